@@ -16,7 +16,7 @@ route:
 # What follows from something worse is not told as well.
 inhibit_rules:
   - source_matchers: [alertname = QuorumLost]
-    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeMissesVotes|OutageJudged"]
+    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent|OutageJudged"]
   - source_matchers: [alertname = EtcdAlarm]
     target_matchers: [alertname =~ "EtcdQuotaNearlyFull|EtcdSlow|ProjectorStuck|NodeNotReady"]
   - source_matchers: [alertname = PostgreSQLDown]

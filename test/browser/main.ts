@@ -55,7 +55,7 @@ async function voteAll(stage: Stage, txId: string, value: string): Promise<void>
 
 const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
   [
-    "five trustees, one of them absent, and it may load nothing from elsewhere",
+    "five trustees, one of them offline, and it may load nothing from elsewhere",
     async (stage) => {
       const { page } = stage;
       const response = await page.goto(urlOf(stage, 0));
@@ -63,7 +63,7 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
       assert.match(policy, /default-src 'none'/);
       await page.locator("[data-trustee]").nth(4).waitFor();
       assert.equal(await page.locator("[data-trustee]").count(), 5);
-      await page.locator("[data-trustee=trustee-5]").getByText("absent").waitFor();
+      await page.locator("[data-trustee=trustee-5]").getByText("offline").waitFor();
       assert.equal(await page.locator("[data-trustee]").getByText("online").count(), 4);
       await page.locator("header.top").getByText("live", { exact: true }).waitFor();
       await page.locator("#submitter").getByText("leading").waitFor();
@@ -114,6 +114,14 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
       assert.equal(await page.locator("[data-tx]").count(), 1);
       await page.locator("#filter").fill("");
       await page.keyboard.press("Escape");
+    },
+  ],
+  [
+    "since when a trustee is absent, and what to do",
+    async ({ page }) => {
+      await page.locator("[data-trustee=trustee-5]").getByText("absent since").waitFor();
+      await page.getByText(/trustee-5 is absent since .*\d:\d\d.* start it/).waitFor();
+      await page.screenshot({ path: join(ARTIFACTS, "2-absent.png"), fullPage: true });
     },
   ],
   [
@@ -237,6 +245,7 @@ async function main(): Promise<number> {
       trustees: 5,
       threshold: 4,
       absent: ["trustee-5"],
+      rules: { deadlineMs: 10_000 },
       logLevel: "warn",
     });
     say("the cluster runs");

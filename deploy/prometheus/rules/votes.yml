@@ -81,14 +81,14 @@ groups:
           summary: "Node {{ $labels.instance }} fails its check {{ $labels.check }}"
           description: "The node runs and is not fit for work: {{ $labels.check }}."
           runbook_url: deploy/runbooks/NodeNotReady.md
-      - alert: TrusteeMissesVotes
-        expr: max by (node) (increase(trustee_missed_votes_total[15m])) > 0
+      - alert: TrusteeAbsent
+        expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} missed votes"
-          description: "{{ $labels.node }} let deadlines pass in {{ $value | printf \"%.0f\" }} transactions within 15 minutes. Under the balanced profile three in a row ban it."
-          runbook_url: deploy/runbooks/TrusteeMissesVotes.md
+          summary: "{{ $labels.node }} is absent since {{ $value | humanizeTimestamp }}"
+          description: "It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence."
+          runbook_url: deploy/runbooks/TrusteeAbsent.md
       - alert: OutageJudged
         expr: sum(increase(outage_judgements_total[10m])) > 0
         labels:
@@ -104,7 +104,7 @@ groups:
           severity: warning
         annotations:
           summary: "The clock of {{ $labels.node }} is off"
-          description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s votes are refused."
+          description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later."
           runbook_url: deploy/runbooks/ClockSkew.md
       - alert: BanStruck
         expr: sum(increase(bans_struck_total[10m])) > 0

@@ -25,8 +25,9 @@ tests:
       - { series: 'quorum_trustees', values: '5x40' }
       # NodeNotReady
       - { series: 'node_check{check="peers",instance="a"}', values: '0x40' }
-      # TrusteeMissesVotes
-      - { series: 'trustee_missed_votes_total{node="t1",instance="a"}', values: '0x10 2x30' }
+      # TrusteeAbsent
+      - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="a"}', values: '0x10 1767225600.5x30' }
+      - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="b"}', values: '0x40' }
       # OutageJudged
       - { series: 'outage_judgements_total{instance="a"}', values: '0x10 1x30' }
       # ClockSkew
@@ -39,6 +40,15 @@ tests:
       - { series: 'reputation_bans_withheld', values: '2x60' }
       # ReceiptsLost
       - { series: 'receipts_lost_total{instance="a"}', values: '0x10 4x30' }
+    alert_rule_test:
+      - alertname: TrusteeAbsent
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: { node: t1, severity: warning }
+            exp_annotations:
+              summary: t1 is absent since 2026-01-01 00:00:00 +0000 UTC
+              description: It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence.
+              runbook_url: deploy/runbooks/TrusteeAbsent.md
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighByzantineRate", alertstate="firing"})
         eval_time: 10m
@@ -64,10 +74,10 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="NodeNotReady", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeMissesVotes", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeAbsent", alertstate="firing"})
         eval_time: 6m
         exp_samples:
-          - { labels: '{alertname="TrusteeMissesVotes", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TrusteeAbsent", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="OutageJudged", alertstate="firing"})
         eval_time: 6m
         exp_samples:
@@ -147,8 +157,8 @@ tests:
       - { series: 'quorum_trustees', values: '4x40' }
       # NodeNotReady: it was starting
       - { series: 'node_check{check="peers",instance="a"}', values: '0x4 1x40' }
-      # TrusteeMissesVotes: long ago
-      - { series: 'trustee_missed_votes_total{node="t1",instance="a"}', values: '2x40' }
+      # TrusteeAbsent: it has voted again
+      - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="a"}', values: '1767225600x10 0x30' }
       # OutageJudged: long ago
       - { series: 'outage_judgements_total{instance="a"}', values: '1x40' }
       # ClockSkew: within what passes
@@ -180,7 +190,7 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="NodeNotReady", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeMissesVotes", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeAbsent", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="OutageJudged", alertstate="firing"})

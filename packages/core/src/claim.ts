@@ -20,7 +20,7 @@ export type Backing =
 export type HeardVote = (stored: SignedVote) => Vote | undefined;
 
 /** The votes of this transaction that trustees of the charter really cast under it. */
-function validVotes(
+export function validVotes(
   { txId, votes }: Pick<TxSnapshot, "txId" | "votes">,
   charter: Charter,
   verify: Verify,

@@ -68,6 +68,7 @@ export {
   decideClaim,
   decideConfirm,
   type HeardVote,
+  validVotes,
   votedUnder,
 } from "./claim.ts";
 export {

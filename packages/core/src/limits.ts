@@ -41,6 +41,8 @@ export const LIMITS = {
   clockSkewToleratedMs: 5_000,
   /** A vote's clock difference beyond which it is refused as stale or from the future, in ms. */
   clockSkewRejectedMs: 30_000,
+  /** Newest transactions that a starting node reads to learn who votes. A trustee at work is in one of them. */
+  absenceReadsMax: 16,
   /** GossipSub duplicate cache: entries and their life in ms. */
   gossipSeenMax: 10_000,
   gossipSeenTtlMs: 60_000,

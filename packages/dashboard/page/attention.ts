@@ -1,4 +1,4 @@
-import type { Tone } from "./format.ts";
+import { clockTime, type Tone } from "./format.ts";
 import type { State } from "./state.ts";
 
 /** The condition of an alert in deploy/prometheus/rules, as far as this page can see it for itself. */
@@ -40,6 +40,13 @@ export function conditionsOf({ status, submitter }: State): readonly Condition[]
         "warn",
         `${fit} trustees can vote and ${status.threshold} are needed: none may fail`,
       );
+    for (const { nodeId, absence } of status.trustees)
+      if (absence)
+        add(
+          "TrusteeAbsent",
+          "warn",
+          `${nodeId} is absent since ${clockTime(absence.since)}. ${absence.advice}`,
+        );
     for (const { nodeId, clockOffsetMs } of status.trustees)
       if (nodeId !== status.nodeId && isClockOff(clockOffsetMs))
         add(

@@ -76,7 +76,8 @@ function ClockOffset({ offsetMs }: { offsetMs: number | null }) {
 
 function TrusteeState({ trustee }: { trustee: Trustee }) {
   if (trustee.banned) return <Badge tone="bad">banned: {words(trustee.banReason ?? "")}</Badge>;
-  return trustee.online ? <Badge tone="good">online</Badge> : <Badge tone="warn">absent</Badge>;
+  if (trustee.absence) return <Badge tone="warn">absent since {clockTime(trustee.absence.since)}</Badge>;
+  return trustee.online ? <Badge tone="good">online</Badge> : <Badge tone="warn">offline</Badge>;
 }
 
 export function Transactions(props: {

@@ -15,6 +15,7 @@ export interface Trustee {
   readonly version: string | null;
   readonly upSince: string | null;
   readonly participation: { readonly votes: number; readonly transactions: number };
+  readonly absence: { readonly since: string; readonly advice: string } | null;
   readonly lastVoteAt: string | null;
   /** This node's clock minus the time in the trustee's last vote. */
   readonly clockOffsetMs: number | null;

@@ -57,7 +57,7 @@ const status = (id: string, word: "COLLECTING" | "SUBMITTED", created = false): 
 beforeEach(() => {
   metrics = memoryMetrics();
   view = new TallyView();
-  board = new TrusteeBoard(metrics);
+  board = new TrusteeBoard(metrics, () => 9_000);
   refresh();
 });
 
@@ -117,6 +117,7 @@ describe("what is seen of each trustee", () => {
       ],
     });
     refresh(1);
+    expect([1, 2].map((i) => count("trustee_absent_since_timestamp_seconds", i))).toEqual([9, 0]);
     expect([1, 2].map((i) => count("trustee_connected", i))).toEqual([1, 0]);
     expect(count("trustee_connected", 0)).toBeNull();
     expect(count("trustee_round_trip_seconds", 1)).toBe(0.02);

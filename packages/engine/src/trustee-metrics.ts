@@ -10,7 +10,7 @@ import type { TallyView } from "./tally-view.ts";
 export interface TrusteeMetrics {
   readonly votes: Counter<"node">;
   readonly lateVotes: Counter<"node">;
-  readonly missedVotes: Counter<"node">;
+  readonly absentSince: Gauge<"node">;
   readonly connected: Gauge<"node">;
   readonly roundTrip: Gauge<"node">;
   readonly clockOffset: Gauge<"node">;
@@ -34,9 +34,9 @@ export function trusteeMetrics(factory: MetricsFactory): TrusteeMetrics {
       help: "Of those, votes that were recorded after their transaction was claimed or aborted.",
       labels,
     }),
-    missedVotes: factory.counter({
-      name: "trustee_missed_votes_total",
-      help: "Transactions whose deadline passed without a vote of the trustee, where that was held against it.",
+    absentSince: factory.gauge({
+      name: "trustee_absent_since_timestamp_seconds",
+      help: "Since when the trustee is absent: it missed a deadline and has not voted since. 0 while it is not.",
       labels,
     }),
     connected: factory.gauge({
@@ -87,8 +87,10 @@ export class TrusteeBoard {
   readonly #metrics: TrusteeMetrics;
   readonly #known = new Set<NodeId>();
   readonly #offsetsMs = new Map<NodeId, number>();
+  readonly #absentSinceMs: (nodeId: NodeId) => number | null;
 
-  constructor(factory: MetricsFactory) {
+  constructor(factory: MetricsFactory, absentSinceMs: (nodeId: NodeId) => number | null) {
+    this.#absentSinceMs = absentSinceMs;
     this.#metrics = trusteeMetrics(factory);
   }
 
@@ -101,10 +103,6 @@ export class TrusteeBoard {
         if (view.votes(change.txId).has(nodeId) || !this.#isKnown(nodeId)) continue;
         this.#metrics.votes.inc({ node: nodeId });
         if (DECIDED.has(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
-      } else if (change.kind === "violation") {
-        const { nodeId, type } = change.violation;
-        if (type === "SILENT_FAILURE" && nodeId !== null && this.#isKnown(nodeId))
-          this.#metrics.missedVotes.inc({ node: nodeId });
       }
   }
 
@@ -140,6 +138,12 @@ export class TrusteeBoard {
       if (roundTripMs !== null)
         metrics.roundTrip.set({ node: nodeId }, roundTripMs / MS_PER_SECOND);
     }
+    for (const node of this.#known) {
+      // A removed or banned trustee can't vote, so its alert would never end.
+      const peerId = set.byNodeId.get(node)?.peerId;
+      const sinceMs = peerId && !view.bans.has(peerId) ? this.#absentSinceMs(node) : null;
+      metrics.absentSince.set({ node }, (sinceMs ?? 0) / MS_PER_SECOND);
+    }
     metrics.threshold.set({}, set.threshold);
     metrics.trustees.set({}, set.trustees.length);
     metrics.reachable.set({}, reachable);
@@ -155,7 +159,7 @@ export class TrusteeBoard {
     // Sets come and go over the years of a process; labels stay.
     if (this.#known.has(nodeId) || this.#known.size >= LIMITS.trusteesMax * 2) return;
     this.#known.add(nodeId);
-    const { votes, lateVotes, missedVotes } = this.#metrics;
-    for (const counter of [votes, lateVotes, missedVotes]) counter.inc({ node: nodeId }, 0);
+    const { votes, lateVotes } = this.#metrics;
+    for (const counter of [votes, lateVotes]) counter.inc({ node: nodeId }, 0);
   }
 }

@@ -33,6 +33,7 @@ import type {
   VoteJournal,
   VoteSigner,
 } from "@quorate/ports";
+import { Absences } from "./absences.ts";
 import { Accusations } from "./accusations.ts";
 import { Admission } from "./admission.ts";
 import { Authors } from "./authors.ts";
@@ -125,12 +126,13 @@ export class TrusteeNode {
   #accusations: Accusations | null = null;
   /** Every refusal of this node, signed (I9). */
   readonly receipts: ReceiptBook;
+  readonly absences: Absences;
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
     this.#deps = dependencies;
     this.#metrics = nodeMetrics(dependencies.metrics);
-    this.#board = new TrusteeBoard(dependencies.metrics);
+    this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
     this.#authors = new Authors(dependencies.gossip, dependencies.onAuthors);
     const { store, gossip, signer, clock, logger, ed25519 } = dependencies;
     const { nodeId } = options;
@@ -150,6 +152,7 @@ export class TrusteeNode {
     });
     const { chain, charters, certifier, outcomes, recover } = dependencies;
     const common = { store, view: this.view, chain, verify: this.#verify, clock, logger };
+    this.absences = new Absences({ ...common, sets: () => this.config.sets });
     this.#cosigner = new Cosigner(options.chain, {
       ...common,
       config: () => this.config,
@@ -224,7 +227,7 @@ export class TrusteeNode {
     this.#config = await charters.follow(options);
     const sound = this.#response.siftBans(bans, versions);
     this.view.load(sound, await store.readPresence(options));
-    await viewOpenTransactions(this.view, store, options);
+    await viewOpenTransactions(this.view, store, (tx) => this.absences.noteStored(tx), options);
     this.#build(this.#config);
     await this.#publisher?.load();
     await this.#deps.outcomes.open(options);
@@ -239,6 +242,7 @@ export class TrusteeNode {
       "charters",
       charters.run((config) => this.#reconfigure(config), this.#running),
     );
+    this.#run("absences", this.absences.restore(this.#running));
     this.#run("cosigner", this.#cosigner.run(this.#running));
     this.#run("confirmations", this.#confirmations.run(this.#running));
     this.#run("receipts", this.receipts.run({ signal: this.#running.signal }));
@@ -375,6 +379,7 @@ export class TrusteeNode {
       receipts: this.receipts,
       offer: (vote) => {
         accusations.taken(vote);
+        this.absences.noteVote(vote.vote.nodeId);
         this.#heard.note(vote);
         return pipeline.offer(vote);
       },
@@ -414,6 +419,7 @@ export class TrusteeNode {
     this.#deadlines?.onView(touched);
     this.#cosigner.onChanges(set, touched);
     this.#confirmations.onView(touched);
+    this.absences.onChanges(set);
     this.#metrics.activeVotes.set({}, this.openTransactions);
     this.#metrics.bannedPeers.set({}, this.view.bans.size);
     this.committed.tell(set, touched);

@@ -69,6 +69,8 @@ export interface NodeStatus {
     readonly banReason: string | null;
     readonly version: string | null;
     readonly apiUrl: string | null;
+    /** It missed a deadline and has not voted since. */
+    readonly absence?: { readonly since: string; readonly advice: string } | null;
     /** These three are not told by nodes of earlier versions. */
     readonly upSince?: string | null;
     /** On how many of the newest decided transactions it voted. */

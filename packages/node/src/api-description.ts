@@ -191,6 +191,7 @@ const NODE_ROUTES: Readonly<Record<string, RouteDescription>> = {
             banReason: orNull(text()),
             version: orNull(text()),
             apiUrl: orNull(text()),
+            absence: orNull(shape({ since: time, advice: text("What to do about it.") })),
             upSince: orNull(time),
             participation: shape({
               votes: whole("Of the newest decided transactions in view, how many it voted on."),

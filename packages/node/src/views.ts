@@ -18,7 +18,14 @@ export const PARTICIPATION_WINDOW = 100;
 export interface StatusContext {
   readonly node: Pick<
     TrusteeNode,
-    "checks" | "set" | "view" | "observers" | "openTransactions" | "pendingVotes" | "clockOffsetMs"
+    | "checks"
+    | "set"
+    | "view"
+    | "observers"
+    | "openTransactions"
+    | "pendingVotes"
+    | "clockOffsetMs"
+    | "absences"
   >;
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -98,6 +105,14 @@ function participationOf(view: TallyView) {
   return { voted, transactions: decided.length };
 }
 
+function absenceJson(sinceMs: number | null, isOnline: boolean): object | null {
+  if (sinceMs === null) return null;
+  const step = isOnline
+    ? "Its node is online: ask its operator to check the program that casts its votes."
+    : "Its node is offline: ask its operator to start it.";
+  return { since: isoTime(sinceMs), advice: `${step} Its next vote ends the absence.` };
+}
+
 export function statusJson({ node, clusterId, nodeId, peerId, version }: StatusContext): object {
   const checks = node.checks();
   const { set } = node;
@@ -125,6 +140,7 @@ export function statusJson({ node, clusterId, nodeId, peerId, version }: StatusC
         online: presence !== undefined,
         banned: node.view.bans.has(t.peerId),
         banReason: ban?.reason ?? null,
+        absence: ban ? null : absenceJson(node.absences.sinceMs(t.nodeId), presence !== undefined),
         version: presence?.version ?? null,
         apiUrl: presence?.apiUrl ?? null,
         upSince: presence === undefined ? null : isoTime(presence.startedAtMs),

@@ -96,6 +96,7 @@ describe("a node's status", () => {
 
   it("tells banned, online and offline trustees apart, and repeats the warnings", () => {
     const trustee = { peerId: "12D3", banReason: null, version: null, apiUrl: null };
+    const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Start it." };
     const status: NodeStatus = {
       clusterId: "c",
       nodeId: "trustee-1",
@@ -110,6 +111,7 @@ describe("a node's status", () => {
       trustees: [
         { ...trustee, nodeId: "trustee-1", online: true, banned: false, apiUrl: "http://x:1" },
         { ...trustee, nodeId: "trustee-2", online: false, banned: false },
+        { ...trustee, nodeId: "trustee-6", online: true, banned: false, absence },
         {
           ...trustee,
           nodeId: "trustee-3",
@@ -135,6 +137,8 @@ describe("a node's status", () => {
     expect(shown).toMatch(/^trustee-1 +online +- +http:\/\/x:1/m);
     expect(shown).toMatch(/^trustee-2 +offline/m);
     expect(shown).toMatch(/^trustee-3 +banned: DOUBLE_VOTING/m);
+    expect(shown).toMatch(/^trustee-6 +absent/m);
+    expect(shown).toContain(`trustee-6 is absent since ${absence.since}.\nStart it.`);
     expect(shown).toMatch(/^etcd +not ok +gone$/m);
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);

@@ -9,6 +9,22 @@ export function paintHealth(health: SubmitterHealth, style: Style): string {
   return health.state === "unknown" ? style.warn(line) : style.bad(line);
 }
 
+/** A trustee's state in a word. */
+export function paintTrustee(trustee: NodeStatus["trustees"][number], style: Style): string {
+  if (trustee.banned) return style.bad(`banned: ${trustee.banReason ?? "unknown reason"}`);
+  if (trustee.absence) return style.warn("absent");
+  return trustee.online ? style.good("online") : style.warn("offline");
+}
+
+/** For each absent trustee: since when, and then what to do. */
+export function absenceLines({ trustees }: NodeStatus): readonly string[] {
+  return trustees.flatMap(({ nodeId, absence }) =>
+    absence
+      ? [`${nodeId} is absent since ${absence.since}.`, ...absence.advice.split(/(?<=\.) /)]
+      : [],
+  );
+}
+
 /** A node and its cluster for a person. */
 export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, style: Style): string {
   const { specified, safety, liveness } = status.faultBounds;
@@ -31,11 +47,7 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     ["TRUSTEE", "STATE", "VERSION", "API", "PEER"],
     status.trustees.map((t) => [
       t.nodeId,
-      t.banned
-        ? style.bad(`banned: ${t.banReason ?? "unknown reason"}`)
-        : t.online
-          ? style.good("online")
-          : style.warn("offline"),
+      paintTrustee(t, style),
       t.version ?? "-",
       t.apiUrl ?? "-",
       t.peerId,
@@ -54,6 +66,8 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     style.dim,
   );
   const warnings = status.faultBounds.warnings.map((w) => style.warn(`warning: ${w}`));
+  const absences = absenceLines(status).join("\n");
+  if (absences !== "") warnings.unshift(style.warn(absences));
   const lists = status.observers.length === 0 ? [trustees] : [trustees, observers];
   return [head, checks, ...lists, ...warnings].join("\n\n");
 }

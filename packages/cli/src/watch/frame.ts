@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from "node:util";
 import type { NodeStatus } from "@quorate/localcluster/client";
 import type { SubmitterStatusView } from "../commands/submissions-client.ts";
+import { absenceLines, paintTrustee } from "../render/status.ts";
 import { fields, table } from "../render/table.ts";
 import { healthLine, healthOf, type SubmitterHealth, unknownHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
@@ -41,6 +42,7 @@ export function watchLine({ node, submitter, sender }: WatchSnapshot): string {
       `epoch ${epoch}`,
       `${online} of ${trustees.length} trustees online`,
       ...(banned.length === 0 ? [] : [`banned: ${banned.join(" ")}`]),
+      ...trustees.flatMap((t) => (t.absence ? `${t.nodeId} absent since ${t.absence.since}` : [])),
       `${openTransactions} open`,
       `${pendingVotes} votes pending`,
     );
@@ -66,10 +68,8 @@ function heading({ node, nodeUrl, atMs }: WatchSnapshot, style: Style): readonly
 
 function trusteeLines({ node }: WatchSnapshot, style: Style): readonly string[] {
   if ("problem" in node) return [];
-  const stateOf = (t: NodeStatus["trustees"][number]): string => {
-    if (t.banned) return style.bad(`banned: ${plain(t.banReason ?? "unknown")}`);
-    return t.online ? style.good("online") : style.warn("offline");
-  };
+  const stateOf = (t: NodeStatus["trustees"][number]): string =>
+    paintTrustee({ ...t, banReason: t.banReason && plain(t.banReason) }, style);
   const { trustees, observers } = node.value;
   const rows = [
     ...trustees.map((t) => [plain(t.nodeId), stateOf(t), plain(t.version ?? "-"), plain(t.peerId)]),
@@ -80,7 +80,10 @@ function trusteeLines({ node }: WatchSnapshot, style: Style): readonly string[] 
       plain(o.peerId),
     ]),
   ];
-  return table(["TRUSTEE", "STATE", "VERSION", "PEER"], rows, style.dim).split("\n");
+  return [
+    ...table(["TRUSTEE", "STATE", "VERSION", "PEER"], rows, style.dim).split("\n"),
+    ...absenceLines(node.value).map((line) => style.warn(plain(line))),
+  ];
 }
 
 function healthIn(submitter: WatchSnapshot["submitter"]): SubmitterHealth {

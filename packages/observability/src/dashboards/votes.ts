@@ -17,11 +17,11 @@ export const votes: DashboardSpec = {
         },
         {
           kind: "time",
-          title: "Missed votes by trustee",
-          note: "Deadlines that passed without a vote, where it was held against the trustee.",
+          title: "Absent trustees",
+          note: "1 from a missed deadline until the trustee votes again.",
           queries: [
             {
-              expr: "max by (node) (increase(trustee_missed_votes_total[15m]))",
+              expr: "max by (node) (trustee_absent_since_timestamp_seconds > bool 0)",
               legend: "{{node}}",
             },
           ],
