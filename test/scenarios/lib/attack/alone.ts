@@ -7,6 +7,7 @@ import { RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";
 import { type ClusterOptions, preloading } from "../cluster/cluster.ts";
 import { DEFENCES_OUT, type Defence, noteOf } from "../cluster/defence.ts";
+import { type PeakMemory, watchPeakMemory } from "../cluster/peak-memory.ts";
 import { jsonRpc } from "../json-rpc.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../scenario.ts";
 import { Intruder } from "./intruder.ts";
@@ -82,6 +83,7 @@ export async function playAlone(
     stepsDirectory: null,
     ...options,
   });
+  const peakMemory = watchPeakMemory(stage.cluster);
   if (out.length > 0) await worksWithout(out, stage);
   const intruder = await Intruder.enter(stage);
   try {
@@ -97,6 +99,7 @@ export async function playAlone(
   for (const { name } of stage.cluster.deaths)
     stage.expect(stage.evil.includes(name), `${name} ended by itself`);
   const before = stage.problems.length;
+  judgeMemory(stage, peakMemory());
   await judge(stage);
   const { problems, notRun, figures, recovery } = stage;
   const detail = { ...figures, "after, ms": recovery };
@@ -129,6 +132,15 @@ async function worksWithout(out: readonly Defence[], stage: Stage): Promise<void
     what: "what was voted before the attack in the contract",
     signal: stage.context.signal,
   });
+}
+
+/** A process above its limit is killed where it is deployed. */
+function judgeMemory(stage: Stage, peaks: readonly PeakMemory[]): void {
+  const honest = peaks.filter(({ name }) => !stage.evil.includes(name));
+  if (honest.length === 0) stage.notRun.push("peak memory: this machine has no /proc");
+  else stage.figures["peak memory, MiB"] = Math.max(...honest.map(({ peakMiB }) => peakMiB));
+  for (const { name, peakMiB, limitMiB } of honest)
+    stage.expect(peakMiB < limitMiB, `${name} took ${peakMiB} MiB, and its limit is ${limitMiB}`);
 }
 
 /** What t honest trustees have voted alike, and nothing has rightly aborted, must be paid in the end. */
