@@ -19,7 +19,6 @@ import type {
   GossipVerdict,
   SignatureExchange,
   TallyStore,
-  VoteJournal,
 } from "@quorate/ports";
 import {
   MemoryChain,
@@ -33,6 +32,7 @@ import {
   SimClock,
   testCertifier,
   testRecover,
+  memoryVoteJournal,
 } from "@quorate/testkit";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
 import { FuzzGossip } from "./fuzz-gossip.ts";
@@ -208,11 +208,7 @@ export class Stage {
     const self = honest(0);
     const nodeId = epochOf(1).nameOf.get(self.peerId);
     if (nodeId === undefined) throw new Error("this node is a trustee");
-    const journal: VoteJournal = {
-      load: async () => ({ entries: [], complete: true }),
-      append: async () => {},
-      close: async () => {},
-    };
+    const journal = memoryVoteJournal();
     const store = this.#sabotage.store?.(this.#store) ?? this.#store;
     const chain = this.#chain;
     const common = { store, chain, recover: RECOVER, clock: this.clock, logger: this.#logger };

@@ -27,6 +27,7 @@ import {
   testCluster,
   txIdOf,
   valueOf,
+  memoryVoteJournal,
 } from "@quorate/testkit";
 
 export interface ClusterOptions {
@@ -174,11 +175,7 @@ export class ClusterWorld {
         recover: this.cluster.recover,
         outcomes: memoryOutcomeJournal(),
         ed25519: nodeEd25519,
-        journal: {
-          load: async () => ({ entries: [], complete: true }),
-          append: async () => {},
-          close: async () => {},
-        },
+        journal: memoryVoteJournal(),
         accusations: memoryAccusationJournal(),
         clock,
         logger: memoryLogger(),

@@ -50,8 +50,6 @@ export const LIMITS = {
   voteSeenMax: 100_000,
   /** Verified votes that a node remembers: some seconds of five trustees at full load, until they are signed for, and up to 40 MB. */
   heardVotesMax: 50_000,
-  /** Own votes that a node remembers having signed. Older ones are looked up in etcd. */
-  journalVotesMax: 100_000,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
   pendingVotesMax: 50_000,
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */

@@ -20,7 +20,9 @@ async function started(): Promise<Absences> {
   const { store, clock, cluster, sets } = world;
   const view = new TallyView();
   const absences = new Absences({ store, view, clock, verify: cluster.verify, sets: () => sets });
-  await viewOpenTransactions(view, store, (stored) => absences.noteStored(stored), {});
+  await viewOpenTransactions(view, store, {}, async (page) => {
+    for (const stored of page) absences.noteStored(stored);
+  });
   await absences.restore({});
   void store.watch(
     await store.revision(),

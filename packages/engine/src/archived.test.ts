@@ -21,6 +21,7 @@ import {
   txIdOf,
   valueOf,
   vote,
+  memoryVoteJournal,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
 import { nodeMetrics } from "./catalogue.ts";
@@ -183,7 +184,6 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
   if (node === undefined) throw new Error("a node runs");
   const { cluster, clock } = world;
   const signed: TxId[] = [];
-  let asked = 0;
   const publisher = new VotePublisher(
     { nodeId: nodeAt(cluster, 0).nodeId, windowMs: 4, intervalMs: 0, frameVotesMax: 256 },
     {
@@ -196,22 +196,14 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
       clock,
       logger: memoryLogger(),
       metrics: nodeMetrics(memoryMetrics()),
-      journal: {
-        load: async () => ({ entries: [], complete: true }),
-        append: async () => {},
-        close: async () => {},
-      },
+      journal: memoryVoteJournal(),
       record: (v) => {
         signed.push(v.vote.txId);
         return node.pipeline.record(v);
       },
-      recordedValue: async (txId) => {
-        asked++;
-        return isArchived((await world.store.read(txId)).snapshot) ? "archived" : undefined;
-      },
+      store: node.store,
     },
   );
-  await publisher.load();
   const castOwn = async (): Promise<unknown> => {
     const outcome = peek(publisher.cast(tx("tx"), valueOf(7)));
     await clock.advance(2_000);
@@ -224,7 +216,7 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
   await clock.advance(100);
   expect(node.view.isArchived(tx("tx"))).toBe(true);
   expect(await castOwn()).toEqual({ kind: "REFUSED", code: "ARCHIVED" });
-  expect(asked).toBe(0);
+  expect(node.operations).not.toContain("read");
   await purge("tx", "all");
   // Out of view: only etcd knows.
   node.view.distrust(tx("tx"));

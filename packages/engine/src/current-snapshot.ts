@@ -40,12 +40,12 @@ export async function* transactionPages(
 export async function viewOpenTransactions(
   view: TallyView,
   store: Pick<TallyStore, "listTransactions">,
-  onStored: (tx: OpenTransaction) => void,
   options: AbortOptions,
+  onPage: (page: readonly OpenTransaction[]) => Promise<void>,
 ): Promise<void> {
-  for await (const page of transactionPages(store, options))
-    for (const tx of page) {
-      if (!isSettled(tx.status)) view.noteExisting(tx.txId, tx.status, tx.record);
-      onStored(tx);
-    }
+  for await (const page of transactionPages(store, options)) {
+    await onPage(page);
+    for (const { txId, status, record } of page)
+      if (!isSettled(status)) view.noteExisting(txId, status, record);
+  }
 }

@@ -16,6 +16,7 @@ import {
   type TallyFault,
   testCluster,
   vote,
+  memoryVoteJournal,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
 import { contractOf, nextOf } from "./test-world.ts";
@@ -83,11 +84,7 @@ class Start {
         signer,
         certifier,
         ed25519: nodeEd25519,
-        journal: {
-          load: async () => ({ entries: [], complete: true }),
-          append: async () => {},
-          close: async () => {},
-        },
+        journal: memoryVoteJournal(),
         accusations: memoryAccusationJournal(),
         clock: this.clock,
         logger: memoryLogger(),

@@ -2,7 +2,6 @@ import {
   type Charter,
   type ClusterId,
   type Epoch,
-  isArchived,
   type NodeId,
   type PeerId,
   type Recover,
@@ -36,6 +35,7 @@ import type {
 import { Absences } from "./absences.ts";
 import { Accusations } from "./accusations.ts";
 import { Admission } from "./admission.ts";
+import { Announcer } from "./announcer.ts";
 import { Authors } from "./authors.ts";
 import { ByzantineResponse } from "./byzantine-response.ts";
 import { type NodeMetrics, nodeMetrics } from "./catalogue.ts";
@@ -47,6 +47,7 @@ import { viewOpenTransactions } from "./current-snapshot.ts";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { type Membership, type Observer, observersOf } from "./membership.ts";
+import { completeJournal } from "./own-votes.ts";
 import { type Check, readinessOf } from "./readiness.ts";
 import { ReceiptBook } from "./receipt-book.ts";
 import { type RefusedByRules, refusalByNetwork, refusalByRules } from "./refusal.ts";
@@ -88,7 +89,7 @@ export interface TrusteeNodeDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: MetricsFactory;
-  /** The node can't go on (its place in the change stream is lost); the process should end. */
+  /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
   /** Called with everybody whose votes matter, at the start and whenever that changes: whom to stay connected with. */
   readonly onAuthors?: ((peers: readonly PeerId[]) => void) | undefined;
@@ -118,6 +119,7 @@ export class TrusteeNode {
   #publisher: VotePublisher | null = null;
   #deadlines: DeadlineMonitor | null = null;
   #streaming = false;
+  readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #heard = new HeardVotes();
   readonly #cosigner: Cosigner;
@@ -138,6 +140,10 @@ export class TrusteeNode {
     const { nodeId } = options;
     this.#probe = new StoreProbe({ store, clock });
     this.#verify = (key, message, signature) => ed25519.verify(key, message, signature);
+    this.#announcer = new Announcer(
+      { ...options, peerId: gossip.localPeerId, startedAtMs: Math.floor(clock.nowMs()) },
+      { store, signer, verify: this.#verify, clock },
+    );
     this.#response = new ByzantineResponse({
       nodeId,
       store,
@@ -221,15 +227,20 @@ export class TrusteeNode {
   /** Loads configuration, bans and open transactions, and only then opens the network port. */
   async start(options: AbortOptions = {}): Promise<void> {
     const { store, charters, gossip, logger } = this.#deps;
+    await this.#deps.journal.open();
     await store.start(options);
+    await this.#announcer.refuseDouble(options);
     const { revision, bans, versions } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
     const sound = this.#response.siftBans(bans, versions);
     this.view.load(sound, await store.readPresence(options));
-    await viewOpenTransactions(this.view, store, (tx) => this.absences.noteStored(tx), options);
+    const own = { ...this.#deps, sets: () => this.config.sets, verify: this.#verify };
+    await viewOpenTransactions(this.view, store, options, (page) => {
+      for (const tx of page) this.absences.noteStored(tx);
+      return completeJournal(this.#options.nodeId, page, own, options);
+    });
     this.#build(this.#config);
-    await this.#publisher?.load();
     await this.#deps.outcomes.open(options);
     for (const [peer, ban] of sound) this.#response.shutOut(peer, ban.reason);
     this.#refreshAuthors();
@@ -251,7 +262,8 @@ export class TrusteeNode {
     await gossip.start(options);
     const deadlines = this.#deadlines;
     if (deadlines !== null) this.#run("deadlines", deadlines.run({ signal: this.#running.signal }));
-    this.#run("presence", this.#announce());
+    this.#run("presence", this.#announcer.run(gossip.status().listening, this.#running));
+    this.#publisher?.onView(this.view.withStatus("COLLECTING"));
     const { epoch, threshold, trustees } = this.#config.set;
     logger.info("node started", {
       peerId: gossip.localPeerId,
@@ -358,10 +370,6 @@ export class TrusteeNode {
           this.#heard.note(vote);
           return pipeline.record(vote);
         },
-        recordedValue: async (txId) => {
-          const { snapshot } = await store.read(txId, { signal: this.#running.signal });
-          return isArchived(snapshot) ? "archived" : snapshot.votes.get(nodeId)?.vote.value;
-        },
       },
     );
     this.#deadlines = new DeadlineMonitor(
@@ -415,6 +423,7 @@ export class TrusteeNode {
     const touched = this.view.apply(set);
     for (const change of set.changes) await this.#onChange(change);
     this.#pipeline?.onView(touched);
+    this.#publisher?.onView(touched);
     this.#admission().onView(touched);
     this.#deadlines?.onView(touched);
     this.#cosigner.onChanges(set, touched);
@@ -442,6 +451,8 @@ export class TrusteeNode {
       else this.#response.shutOut(change.peerId, change.ban.reason);
     } else if (change.kind === "config")
       this.#reconfigure(await readChangedConfig(this.#deps, this.#running));
+    else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
+      this.#announcer.onPresence(change.presence);
     else if (change.kind === "unreadable")
       logger.error("etcd holds what no node of this version wrote", {
         key: change.key,
@@ -473,27 +484,11 @@ export class TrusteeNode {
     if (code !== "EQUIVOCATION" && code !== "RECORD_FORGED") this.#accusations?.refused(vote);
   }
 
-  async #announce(): Promise<void> {
-    const { store, gossip, clock } = this.#deps;
-    await store.announce(
-      {
-        peerId: gossip.localPeerId,
-        nodeId: this.#options.nodeId,
-        addresses: gossip.status().listening,
-        apiUrl: this.#options.apiUrl,
-        version: this.#options.version,
-        startedAtMs: clock.nowMs(),
-      },
-      this.#options.presenceTtlSeconds,
-      { signal: this.#running.signal },
-    );
-  }
-
   #run(name: string, task: Promise<unknown>): void {
     const watched = task.catch((error: unknown) => {
       if (this.#running.signal.aborted) return;
       this.#deps.logger.error("background task failed", { task: name, error });
-      if (name === "watch") this.#deps.onFatal(error);
+      if (name === "watch" || name === "presence") this.#deps.onFatal(error);
     });
     this.#background.push(watched);
     // A finished task is of no more interest; the list must not grow with every violation.

@@ -1,6 +1,7 @@
 import {
   type Charter,
   decodeFrame,
+  emptySnapshot,
   encodeVote,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
@@ -15,6 +16,7 @@ import {
   MemoryNetwork,
   memoryLogger,
   memoryMetrics,
+  memoryVoteJournal,
   nodeAt,
   SimClock,
   testCluster,
@@ -25,8 +27,9 @@ import {
 } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { nodeMetrics } from "./catalogue.ts";
+import { completeJournal } from "./own-votes.ts";
 import { TallyView } from "./tally-view.ts";
-import { nextOf, peek } from "./test-world.ts";
+import { nextOf, peek, World } from "./test-world.ts";
 import type { RecordOutcome } from "./vote-pipeline-options.ts";
 import { VotePublisher } from "./vote-publisher.ts";
 
@@ -70,7 +73,9 @@ async function desk({
   await listener.start();
   const recorded: VerifiedVote[] = [];
   const journaled: JournalEntry[] = [];
+  const disk = memoryVoteJournal();
   const world = {
+    disk,
     clock,
     view: new TallyView(),
     heard,
@@ -98,23 +103,30 @@ async function desk({
       logger: memoryLogger(),
       metrics: nodeMetrics(memoryMetrics()),
       journal: {
-        load: async () => ({ entries: [], complete: true }),
-        append: async (entries) => void journaled.push(...entries),
-        close: async () => {},
+        ...disk,
+        append: (entries) => {
+          journaled.push(...entries);
+          return disk.append(entries);
+        },
         ...journal,
       },
       record: async (v) => {
         recorded.push(v);
         return world.outcome;
       },
-      recordedValue: async (txId) => {
-        world.looked.push(txId);
-        const value = inStore[txId];
-        return value === undefined ? undefined : valueOf(value);
+      store: {
+        readVotesOf: async () => [],
+        read: async (txId) => {
+          world.looked.push(txId);
+          const value = inStore[txId];
+          const all = value === undefined ? recorded : [vote(cluster, 0, txId, value)];
+          const own = all.filter((v) => v.vote.txId === txId && world.outcome.kind === "RECORDED");
+          const votes = new Map(own.map((v) => [v.vote.nodeId, v]));
+          return { snapshot: { ...emptySnapshot(txId), votes }, version: 0n, revision: 0n };
+        },
       },
     },
   );
-  await publisher.load();
   return { ...world, world, publisher };
 }
 
@@ -277,21 +289,20 @@ describe("one value a transaction", () => {
   });
 
   test("what the journal remembers binds after a crash, and may be published again", async () => {
-    const entries = [{ txId: txIdOf("a"), value: valueOf(7) }];
-    const { publisher, clock, heard, looked } = await desk({
-      journal: { load: async () => ({ entries, complete: true }) },
-    });
+    const { publisher, clock, heard, looked, disk } = await desk();
+    await disk.append([vote(cluster, 0, "a", 7).vote]);
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
     const again = cast(publisher, "a", 7);
     await clock.advance(10);
     expect(await again).toEqual({ kind: "RECORDED" });
     expect(heard).toEqual([[["a", 7n]]]);
-    expect(looked).toEqual([]);
+    void cast(publisher, "new");
+    expect(looked).not.toContain("new");
   });
 
-  test("a journal that does not reach back is completed from the store", async () => {
+  test("behind a journal with gaps the store is asked", async () => {
     const { publisher, clock, heard } = await desk({
-      journal: { load: async () => ({ entries: [], complete: false }) },
+      journal: { hasGaps: true },
       recorded: { a: 7 },
     });
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
@@ -303,7 +314,7 @@ describe("one value a transaction", () => {
 
   test("two different values at once, with a slow look-up, are not both signed", async () => {
     const { publisher, clock, heard } = await desk({
-      journal: { load: async () => ({ entries: [], complete: false }) },
+      journal: { hasGaps: true },
     });
     const both = [cast(publisher, "a", 7), cast(publisher, "a", 8)];
     await clock.advance(10);
@@ -380,4 +391,30 @@ test("a vote is signed under the charter of its transaction, and under the one i
     ["open", cluster.set.fingerprint],
     ["new", next.fingerprint],
   ]);
+});
+
+test("a journal is completed by own signatures alone, and its votes are cast again under the same charter alone", async () => {
+  const world = await World.open({ running: 1 });
+  const { nodeId, signer } = nodeAt(cluster, 0);
+  const forged = vote(cluster, 0, "forged", 7);
+  for (const one of [
+    vote(cluster, 0, "old", 7),
+    vote(cluster, 0, "moved", 7),
+    { ...forged, proof: { ...forged.proof, signature: new Uint8Array(64) } },
+  ])
+    world.nodes[0]?.pipeline.offer(one);
+  await world.clock.advance(100);
+  const page = await world.store.listTransactions({ after: null, limit: 9 });
+  expect(page).toHaveLength(3);
+  const next = nextOf(cluster).set;
+  const { publisher, view, clock, heard, disk } = await desk({ charters: [cluster.set, next] });
+  const parts = { store: world.store, sets: () => world.sets, verify: cluster.verify, signer };
+  await completeJournal(nodeId, page, { ...parts, journal: disk, logger: memoryLogger() }, {});
+  await world.close();
+  expect([disk.get(txIdOf("moved"))?.value, disk.hasGaps]).toEqual([7n, true]);
+  for (const { txId, status, record } of page)
+    view.noteExisting(txId, status, txId === "moved" ? { ...record, epoch: next.epoch } : record);
+  publisher.onView(page.map(({ txId }) => txId));
+  await clock.advance(10);
+  expect(heard).toEqual([[["old", 7n]]]);
 });

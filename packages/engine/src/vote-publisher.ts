@@ -1,24 +1,24 @@
 import {
   type Charter,
-  type Epoch,
   encodeFrame,
   encodeVote,
   equalBytes,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
+  isArchived,
   LIMITS,
   type NodeId,
   signFrame,
   type TxId,
   type Value,
   type VerifiedVote,
-  type Verify,
   type Vote,
   verifyFrame,
 } from "@quorate/core";
-import type { Clock, Gossip, Logger, VoteJournal, VoteSigner } from "@quorate/ports";
+import type { Clock, Gossip } from "@quorate/ports";
 import type { NodeMetrics } from "./catalogue.ts";
 import { MovingAverage } from "./moving-average.ts";
+import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "./tally-view.ts";
 import type { RecordOutcome } from "./vote-pipeline-options.ts";
 import type { VoteSpans } from "./vote-spans.ts";
@@ -36,22 +36,15 @@ export interface PublisherOptions {
   readonly frameVotesMax: number;
 }
 
-export interface PublisherDependencies {
+export interface PublisherDependencies extends OwnVoteDependencies {
   /** The set in force. */
   readonly set: () => Charter;
-  readonly sets: () => ReadonlyMap<Epoch, Charter>;
-  readonly signer: VoteSigner;
-  readonly verify: Verify;
   readonly gossip: Gossip;
   readonly view: TallyView;
   readonly clock: Clock;
-  readonly logger: Logger;
   readonly metrics: NodeMetrics;
-  readonly journal: VoteJournal;
   readonly record: (vote: VerifiedVote) => Promise<RecordOutcome>;
   readonly spans?: VoteSpans | undefined;
-  /** This trustee's vote as etcd has it, or that its transaction is archived; asked only when the view and the journal do not tell. */
-  readonly recordedValue: (txId: TxId) => Promise<Value | "archived" | undefined>;
 }
 
 export type CastOutcome =
@@ -68,6 +61,8 @@ const INTERVAL_MS_MAX = 250;
 interface Waiting {
   readonly txId: TxId;
   readonly value: Value;
+  /** Of a vote that no client asked for. */
+  readonly onlyUnder: Charter | undefined;
   readonly resolve: (outcome: RecordOutcome) => void;
 }
 
@@ -76,27 +71,22 @@ interface Signing {
   readonly resolve: (outcome: RecordOutcome) => void;
 }
 
-interface OwnVote {
+interface UnderWay {
   readonly value: Value;
-  /** Null when it was signed in an earlier run, or refused: then it may be published again. */
-  readonly outcome: Promise<RecordOutcome> | null;
-  /** Whether the outcome is that it was recorded: long ago, perhaps. */
-  readonly recorded: boolean;
+  readonly outcome: Promise<RecordOutcome>;
 }
 
 /**
  * Signs and publishes this trustee's own votes: those that come together share one
  * signature and one gossip message, for messages are what gossip costs.
  *
- * Refuses to sign a second value for a transaction, over crashes too, so that an
- * operator's mistake does not become a double vote.
+ * A vote binds its signer for ever: no second value is signed for a transaction, whatever a client asks and etcd forgets.
  */
 export class VotePublisher {
   readonly #options: PublisherOptions;
   readonly #deps: PublisherDependencies;
-  readonly #own = new Map<TxId, OwnVote>();
-  /** False when this trustee may have signed votes that are not in `#own`. */
-  #remembersAll = true;
+  /** Votes whose fate is not known yet. All others are in the journal alone. */
+  readonly #underWay = new Map<TxId, UnderWay>();
   #waiting: Waiting[] = [];
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
@@ -110,45 +100,57 @@ export class VotePublisher {
     this.#deps = dependencies;
   }
 
-  /** Remembers what was signed before this run. Must come before the first `cast`. */
-  async load(): Promise<void> {
-    const { entries, complete } = await this.#deps.journal.load();
-    for (const { txId, value } of entries)
-      this.#own.set(txId, { value, outcome: null, recorded: false });
-    this.#remembersAll = complete;
-  }
-
   /**
    * Casts this trustee's vote. Idempotent: the same value again gives the same outcome, and is
    * published again when the first was refused.
    */
   async cast(txId: TxId, value: Value): Promise<CastOutcome> {
-    const { view, metrics } = this.#deps;
+    const { view, journal, store } = this.#deps;
+    const { nodeId } = this.#options;
     if (!this.#isMember(this.#setFor(txId))) return { kind: "NOT_A_TRUSTEE" };
     if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
     if (view.isArchived(txId)) return { kind: "REFUSED", code: "ARCHIVED" };
-    const recorded = view.votes(txId).get(this.#options.nodeId)?.vote.value;
-    const lookedUp = recorded === undefined ? await this.#lookUp(txId) : undefined;
-    if (lookedUp === "archived") return { kind: "REFUSED", code: "ARCHIVED" };
-    const standing = recorded ?? lookedUp;
-    // The look-up takes time, in which this may have stopped, or the same request come a second time.
-    if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
-    const earlier = this.#own.get(txId);
-    const bound = standing ?? earlier?.value;
-    if (bound !== undefined && bound !== value) return { kind: "ALREADY_VOTED", value: bound };
-    if (recorded !== undefined) return { kind: "RECORDED" };
-    if (earlier !== undefined && earlier.outcome !== null) return earlier.outcome;
-    metrics.votesReceived.inc({ source: "local" });
+    let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
+    let earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
+    const mayBeOld = earlier !== undefined || journal.hasGaps;
+    if (recorded === undefined && mayBeOld && !this.#underWay.has(txId)) {
+      const read = await store.read(txId).catch((error: unknown) => {
+        if (earlier === undefined) throw error;
+      });
+      // Meanwhile this may have stopped, or another request for the transaction may have come.
+      if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
+      if (read !== undefined && isArchived(read.snapshot))
+        return { kind: "REFUSED", code: "ARCHIVED" };
+      recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
+      earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    }
+    const bound = (earlier ?? recorded)?.value ?? value;
+    if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
+    if (recorded?.value === value) return { kind: "RECORDED" };
+    return this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value);
+  }
+
+  /** Casts an old vote again where its transaction is open without it, under the same charter. Under another the client must ask. */
+  onView(touched: Iterable<TxId>): void {
+    const { view, journal } = this.#deps;
+    if (this.#stopped) return;
+    for (const txId of touched) {
+      if (view.status(txId) !== "COLLECTING" || this.#underWay.has(txId)) continue;
+      if (view.votes(txId).has(this.#options.nodeId)) continue;
+      const earlier = journal.get(txId);
+      if (earlier !== undefined && earlier.epoch === view.record(txId)?.epoch)
+        void this.#enqueue(txId, earlier.value, this.#setFor(txId));
+    }
+  }
+
+  #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<RecordOutcome> {
+    this.#deps.metrics.votesReceived.inc({ source: "local" });
     this.#deps.spans?.cast(txId);
-    const outcome = new Promise<RecordOutcome>((resolve) =>
-      this.#waiting.push({ txId, value, resolve }),
-    );
-    this.#remember(txId, { value, outcome, recorded: false });
-    void outcome.then((end) => {
-      // Refused is not the end of it: the same value may be tried again, another never.
-      if (end.kind === "REFUSED") this.#remember(txId, { value, outcome: null, recorded: false });
-      else if (end.kind === "RECORDED") this.#remember(txId, { value, outcome, recorded: true });
-    });
+    const { promise: outcome, resolve } = Promise.withResolvers<RecordOutcome>();
+    this.#waiting.push({ txId, value, onlyUnder, resolve });
+    this.#underWay.set(txId, { value, outcome });
+    void outcome.then(() => this.#underWay.delete(txId));
     this.#arm();
     return outcome;
   }
@@ -164,25 +166,6 @@ export class VotePublisher {
   #isMember(set: Charter): boolean {
     const member = set.byNodeId.get(this.#options.nodeId);
     return member !== undefined && equalBytes(member.publicKey, this.#deps.signer.publicKey);
-  }
-
-  /** What this trustee voted: by its own memory, or according to etcd when that does not reach back far enough. */
-  async #lookUp(txId: TxId): Promise<Value | "archived" | undefined> {
-    const own = this.#own.get(txId);
-    // Recorded, and in view no more: it may be archived since.
-    if (own?.recorded === true) return (await this.#deps.recordedValue(txId)) ?? own.value;
-    if (own !== undefined || this.#remembersAll) return own?.value;
-    return this.#deps.recordedValue(txId);
-  }
-
-  #remember(txId: TxId, own: OwnVote): void {
-    this.#own.set(txId, own);
-    if (this.#own.size <= LIMITS.journalVotesMax) return;
-    this.#remembersAll = false;
-    for (const oldest of this.#own.keys()) {
-      this.#own.delete(oldest);
-      return;
-    }
   }
 
   /** Publishes what waits and takes no more. */
@@ -237,27 +220,31 @@ export class VotePublisher {
 
   /** Journal first: what might have been published must be remembered (persist, then emit). */
   async #publishAll(waiting: readonly Waiting[]): Promise<void> {
+    const entries = waiting.map((one) => {
+      const set = one.onlyUnder ?? this.#setFor(one.txId);
+      return { ...one, set, epoch: set.epoch };
+    });
     try {
-      await this.#deps.journal.append(waiting);
+      await this.#deps.journal.append(entries);
     } catch (error) {
       this.#deps.logger.error("the vote journal can't be written, so nothing is signed", { error });
       for (const w of waiting) w.resolve({ kind: "REFUSED", code: "JOURNAL_FAILED" });
       return;
     }
-    this.#sign(waiting);
+    this.#sign(entries);
   }
 
-  #sign(waiting: readonly Waiting[]): void {
+  #sign(waiting: readonly (Waiting & { readonly set: Charter })[]): void {
     const { nodeId } = this.#options;
     const issuedAtMs = Math.floor(this.#deps.clock.nowMs());
     // Votes of one frame are of one epoch; more than one is in use only after a change of trustees.
     const byEpoch = new Map<Charter, Signing[]>();
-    for (const { txId, value, resolve } of waiting) {
-      const set = this.#setFor(txId);
+    for (const one of waiting) {
+      const { txId, value, set } = one;
       const { fingerprint: charter, epoch } = set;
       const vote: Vote = { charter, epoch, txId, value, nodeId, issuedAtMs };
       const signing = byEpoch.get(set) ?? [];
-      signing.push({ vote, resolve: (outcome) => this.#settle(vote, outcome, resolve) });
+      signing.push({ vote, resolve: (outcome) => this.#settle(vote, outcome, one) });
       byEpoch.set(set, signing);
     }
     for (const [set, signing] of byEpoch)
@@ -265,13 +252,13 @@ export class VotePublisher {
   }
 
   /** The transaction may have opened under another epoch just then: the same value is signed for that one. */
-  #settle(vote: Vote, outcome: RecordOutcome, resolve: Waiting["resolve"]): void {
-    const { txId, value } = vote;
+  #settle(vote: Vote, outcome: RecordOutcome, waiting: Waiting): void {
     const moved = outcome.kind === "REFUSED" && outcome.code === "WRONG_EPOCH";
-    const set = this.#setFor(txId);
-    if (moved && set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped)
-      this.#sign([{ txId, value, resolve }]);
-    else resolve(outcome);
+    const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
+    if (moved && set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
+      this.#waiting.push(waiting);
+      this.#arm();
+    } else waiting.resolve(outcome);
   }
 
   #split(waiting: readonly Signing[]): readonly (readonly Signing[])[] {

@@ -40,8 +40,7 @@ import { createAccusationJournal } from "./accusation-journal.ts";
 import { nodeApi } from "./api-description.ts";
 import { emptyAcceptQueue } from "./empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./events.ts";
-import { beginJournal } from "./line-journal.ts";
-import { createOutcomeJournal } from "./outcome-journal.ts";
+import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
 import { readSeed } from "./read-seed.ts";
 import { addRoutes } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
@@ -208,10 +207,8 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
     start: async (options?: AbortOptions) => {
       await tracing.start();
       steps?.open();
-      // Where it has charters this trustee has run before, and may have signed: then it needs its journals.
-      if (!existsSync(settings.chartersFile))
-        for (const path of [settings.journalFile, settings.outcomesFile])
-          await beginJournal(path, owner);
+      // Where it has charters this trustee has run before, and may have signed: etcd can't tell which outcomes.
+      if (!existsSync(settings.chartersFile)) await beginJournal(settings.outcomesFile, owner);
       // First, so that others can ask what this one waits for.
       await server.start(options);
       logger.info("api listening", { ...server.address() });

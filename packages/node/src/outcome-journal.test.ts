@@ -1,10 +1,10 @@
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { outcomeJournalContract, testCluster, txIdOf, valueOf } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { beginJournal } from "./line-journal.ts";
-import { createOutcomeJournal } from "./outcome-journal.ts";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
 const OWNER = { cluster: set.fingerprint };
@@ -77,4 +77,18 @@ test("another cluster's is refused, and stays as it is", async () => {
   await expect(opening).rejects.toThrow("is not of this cluster");
   await beginJournal(path, OWNER);
   expect(readFileSync(path, "utf8")).toBe(`${other}\na abort\n`);
+});
+
+test("after a full disk the next `put` makes the file whole, with what had failed", async () => {
+  const journal = createOutcomeJournal(path, OWNER);
+  await journal.open();
+  await using file = await open(path, "a");
+  using write = vi.spyOn(Object.getPrototypeOf(file) as typeof file, "appendFile");
+  write.mockRejectedValueOnce(new Error("no space"));
+  await file.write("a ab");
+  const outcome = { kind: "abort", final: false } as const;
+  await expect(journal.put([{ txId: txIdOf("a"), outcome }])).rejects.toThrow("no space");
+  await journal.put([]);
+  expect(readFileSync(path, "utf8")).toBe(`${FIRST}a abort\n`);
+  await journal.close();
 });

@@ -1,6 +1,14 @@
-import { parseEpoch, parseTxId, parseValue, type TxId } from "@quorate/core";
+import { type FileHandle, open } from "node:fs/promises";
+import { type Bytes32, parseEpoch, parseTxId, parseValue, type TxId } from "@quorate/core";
 import type { Outcome, OutcomeJournal } from "@quorate/ports";
-import { createLineJournal, type JournalOwner } from "./line-journal.ts";
+import { replaceFile } from "@quorate/settings";
+import { readExisting } from "./read-existing.ts";
+
+/** Whose journal it is. */
+export interface JournalOwner {
+  /** The fingerprint of the cluster's first charter. */
+  readonly cluster: Bytes32;
+}
 
 /** Lines that say nothing any more and are kept all the same: 5 MB, written anew in less than a second. */
 const OUTDATED_MAX = 100_000;
@@ -9,29 +17,52 @@ const GONE = "gone";
 /** A line with the highest final block at which the contract held what is forgotten. */
 const RECORDED = /^# recorded (\d+)$/;
 
+/** Makes an outcome journal for a trustee that was never here before. One that is there stays. */
+export async function beginJournal(path: string, { cluster }: JournalOwner): Promise<void> {
+  if ((await readExisting(path)) === "") await replaceFile(path, `${cluster}\n`);
+}
+
 /**
  * An outcome journal in a text file: the cluster, then a line with an id and `result VALUE EPOCH`, `abort`, `abort EPOCH` (enough
  * trustees of that charter have signed it), `aborted` (for good) or `gone`; the last one of an id counts. `# recorded BLOCK` tells
  * where the contract held what is gone. `open` rejects when a line is none of these.
  */
 export function createOutcomeJournal(path: string, owner: JournalOwner): OutcomeJournal {
-  const journal = createLineJournal(path, "outcome journal", owner);
   const known = new Map<TxId, Outcome>();
   let lines = 0;
   let recordedAt = 0n;
-  const tidied = async (): Promise<void> => {
-    const all = [...known].map(([txId, outcome]) => `${txId} ${textOf(outcome)}`);
-    lines = all.length;
-    await journal.rewrite(recordedAt === 0n ? all : [`# recorded ${recordedAt}`, ...all]);
+  let isOpen = false;
+  let file: FileHandle | null = null;
+  /** False after a failed write, which may have left half a line: the next one replaces the file. */
+  let isWhole = false;
+  let last: Promise<unknown> = Promise.resolve();
+  const write = async (added: readonly string[]): Promise<void> => {
+    lines += added.length;
+    const mustReplace = !isWhole || lines > known.size + OUTDATED_MAX;
+    isWhole = false;
+    if (mustReplace) {
+      const all = [...known].map(([txId, outcome]) => `${txId} ${textOf(outcome)}\n`);
+      if (recordedAt > 0n) all.unshift(`# recorded ${recordedAt}\n`);
+      await replaceFile(path, `${owner.cluster}\n${all.join("")}`);
+      lines = all.length;
+      await file?.close();
+      file = await open(path, "a", 0o600);
+    } else if (added.length > 0) {
+      await file?.appendFile(`${added.join("\n")}\n`);
+      await file?.datasync();
+    }
+    isWhole = true;
   };
   const append = async (added: readonly string[]): Promise<void> => {
-    lines += added.length;
-    if (lines > known.size + OUTDATED_MAX) await tidied();
-    else await journal.append(added);
+    if (!isOpen) throw new Error(`the outcome journal ${path} is not open`);
+    // One at a time, so that lines are never interleaved.
+    const next = last.then(() => write(added));
+    last = next.catch(() => {});
+    await next;
   };
   return {
     open: async () => {
-      for (const [i, line] of (await journal.load()).entries()) {
+      for (const [i, line] of (await readLines(path, owner)).entries()) {
         const [, block] = RECORDED.exec(line) ?? [];
         if (block !== undefined) {
           recordedAt = BigInt(block);
@@ -47,7 +78,8 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): Outcome
         if (outcome === null) known.delete(txId.value);
         else known.set(txId.value, outcome);
       }
-      await tidied();
+      isOpen = true;
+      await append([]);
     },
     get: (txId) => known.get(txId),
     all: () => known,
@@ -65,11 +97,29 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): Outcome
         // First: a crash may cut off what follows.
         gone.unshift(`# recorded ${block}`);
       }
-      // When it fails, so does the next `put`, which somebody waits for.
+      // When it fails, the next `put` writes it.
       append(gone).catch(() => {});
     },
-    close: () => journal.close(),
+    close: async () => {
+      isOpen = false;
+      await last;
+      await file?.close();
+    },
   };
+}
+
+/** The whole lines after the first. A crash may have torn the last one: no signature followed from it. */
+async function readLines(path: string, { cluster }: JournalOwner): Promise<readonly string[]> {
+  const [first, ...lines] = (await readExisting(path)).split("\n");
+  if (lines.length === 0)
+    throw new Error(
+      `the outcome journal ${path} is missing or empty, though this trustee has run before: without it, it could sign the opposite of what it has signed. Put the file back; if it is lost, give the trustee new keys`,
+    );
+  if (first !== cluster)
+    throw new Error(
+      `the outcome journal ${path} is not of this cluster: its first line is "${first}", not the first charter's fingerprint ${cluster}. Correct "outcomesFile" or "charter"`,
+    );
+  return lines.slice(0, -1);
 }
 
 function textOf(outcome: Outcome): string {

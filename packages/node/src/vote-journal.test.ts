@@ -1,101 +1,45 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LIMITS } from "@quorate/core";
-import { testCluster, txIdOf, valueOf } from "@quorate/testkit";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { beginJournal } from "./line-journal.ts";
+import { testCluster, txIdOf, valueOf, voteJournalContract } from "@quorate/testkit";
+import { afterEach, beforeEach, expect, test } from "vitest";
 import { createVoteJournal } from "./vote-journal.ts";
 
-const OWNER = { cluster: testCluster({ trustees: 4, threshold: 3 }).set.fingerprint };
-const FIRST = `${OWNER.cluster}\n`;
+const { set } = testCluster({ trustees: 4, threshold: 3 });
+const OWNER = { cluster: set.fingerprint };
 
 let directory = "";
 let path = "";
-beforeEach(async () => {
+beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "quorate-journal-"));
   path = join(directory, "votes.journal");
-  await beginJournal(path, OWNER);
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-const entry = (id: string, value: number) => ({ txId: txIdOf(id), value: valueOf(value) });
+voteJournalContract("SQLite", () => createVoteJournal(path, OWNER));
 
-describe("the vote journal", () => {
-  test("is empty and complete at first, and readable by its owner alone", async () => {
-    const journal = createVoteJournal(path, OWNER);
-    expect(await journal.load()).toEqual({ entries: [], complete: true });
-    expect(statSync(path).mode & 0o077).toBe(0);
-    await journal.close();
-  });
+test("the files that a crash leaves have what was appended, and only their owner reads them", async () => {
+  const entry = { txId: txIdOf("a"), value: valueOf(7), epoch: set.epoch };
+  const journal = createVoteJournal(path, OWNER);
+  await journal.open();
+  await journal.append([entry]);
+  for (const end of ["", "-wal"]) {
+    expect(statSync(path + end).mode & 0o077).toBe(0);
+    copyFileSync(path + end, `${path}.crashed${end}`);
+  }
+  const crashed = createVoteJournal(`${path}.crashed`, OWNER);
+  await crashed.open();
+  expect(crashed.get(entry.txId)).toEqual(entry);
+  await Promise.all([journal.close(), crashed.close()]);
+});
 
-  test("gives back after a restart all that was appended, in order", async () => {
-    const first = createVoteJournal(path, OWNER);
-    await first.load();
-    await Promise.all([
-      first.append([entry("a", 1), entry("b", 2)]),
-      first.append([entry("c", 3)]),
-    ]);
-    await first.close();
-    const second = createVoteJournal(path, OWNER);
-    expect(await second.load()).toEqual({
-      entries: [entry("a", 1), entry("b", 2), entry("c", 3)],
-      complete: true,
-    });
-    await second.close();
-  });
-
-  test("has an entry on disk when its append resolves", async () => {
-    const journal = createVoteJournal(path, OWNER);
-    await journal.load();
-    await journal.append([entry("a", 7)]);
-    expect(readFileSync(path, "utf8")).toBe(`${FIRST}a 7\n`);
-    await journal.close();
-  });
-
-  test("drops a last line that a crash tore, for it was never published", async () => {
-    writeFileSync(path, `${FIRST}a 1\nb 2`, { mode: 0o600 });
-    const journal = createVoteJournal(path, OWNER);
-    expect((await journal.load()).entries).toEqual([entry("a", 1)]);
-    await journal.append([entry("c", 3)]);
-    await journal.close();
-    expect(readFileSync(path, "utf8")).toBe(`${FIRST}a 1\nc 3\n`);
-  });
-
-  test("refuses to start on a damaged line, naming file and line", async () => {
-    writeFileSync(path, `${FIRST}a 1\nb\nc 3\n`, { mode: 0o600 });
-    await expect(createVoteJournal(path, OWNER).load()).rejects.toThrow(
-      `${path} is damaged at line 3`,
-    );
-    expect(readFileSync(path, "utf8")).toBe(`${FIRST}a 1\nb\nc 3\n`);
-  });
-
-  test("keeps the newest entries within its bound, and says for ever that others were dropped", async () => {
-    const lines = Array.from({ length: LIMITS.journalVotesMax + 2 }, (_, i) => `t${i} 1\n`);
-    writeFileSync(path, FIRST + lines.join(""), { mode: 0o600 });
-    const first = createVoteJournal(path, OWNER);
-    const loaded = await first.load();
-    await first.close();
-    expect([loaded.entries.length, loaded.entries[0]?.txId, loaded.complete]).toEqual([
-      LIMITS.journalVotesMax,
-      "t2",
-      false,
-    ]);
-    const second = createVoteJournal(path, OWNER);
-    expect((await second.load()).complete).toBe(false);
-    await second.close();
-  });
-
-  test("refuses to start where it was lost: the trustee could vote twice", async () => {
-    rmSync(path);
-    await expect(createVoteJournal(path, OWNER).load()).rejects.toThrow("is missing or empty");
-  });
-
-  test("takes nothing more once it is closed", async () => {
-    const journal = createVoteJournal(path, OWNER);
-    await journal.load();
-    await journal.close();
-    await expect(journal.append([entry("a", 1)])).rejects.toThrow("not open");
-    expect(readFileSync(path, "utf8")).toBe(FIRST);
-  });
+test("a journal that is in use, another cluster's or damaged is refused, with what to do", async () => {
+  const first = createVoteJournal(path, OWNER);
+  await first.open();
+  await expect(createVoteJournal(path, OWNER).open()).rejects.toThrow("Stop it first");
+  await first.close();
+  const other = createVoteJournal(path, { cluster: set.previous });
+  await expect(other.open()).rejects.toThrow("another cluster");
+  writeFileSync(path, "no database");
+  await expect(createVoteJournal(path, OWNER).open()).rejects.toThrow("aside");
 });

@@ -1,41 +1,87 @@
-import { LIMITS, parseTxId, parseValue } from "@quorate/core";
-import type { JournalEntry, VoteJournal } from "@quorate/ports";
-import { createLineJournal, type JournalOwner } from "./line-journal.ts";
+import { appendFile, type FileHandle, open } from "node:fs/promises";
+import { DatabaseSync } from "node:sqlite";
+import { assert, parseEpoch, parseValue, unwrap } from "@quorate/core";
+import type { VoteJournal } from "@quorate/ports";
+import type { JournalOwner } from "./outcome-journal.ts";
 
-/** The second line of a journal from which older entries were dropped. */
-const DROPPED = "# older entries were dropped";
+// With `synchronous = FULL` SQLite would sync each commit on the event loop. `append` syncs the write-ahead log off it.
+// The exclusive lock keeps a second process out, and that log in place.
+const SCHEMA = `
+  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA journal_mode = WAL;
+  PRAGMA synchronous = NORMAL;
+  CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
+  CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
+const INSERT = `
+  INSERT INTO vote SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(?) WHERE true
+  ON CONFLICT DO UPDATE SET epoch = excluded.epoch WHERE value = excluded.value`;
 
-const lineOf = ({ txId, value }: JournalEntry): string => `${txId} ${value}`;
+/** What to do, by SQLite's result code. */
+const DAMAGED = "move it and its -wal file aside: the node then completes a new one from etcd";
+const REMEDIES = new Map<unknown, string>([
+  [5, "another process runs with this key and this journal. Stop it first"],
+  [11, DAMAGED],
+  [26, DAMAGED],
+]);
 
-/**
- * A vote journal in a text file: the cluster, then one line `txId value` an entry. Opened and tidied (cut to its bound, torn last line removed)
- * by `load`.
- * @throws when the file holds a line that is no entry: a damaged journal must be looked at by a person
- */
+/** A vote journal in an SQLite file: it grows for ever, and the node's memory does not. */
 export function createVoteJournal(path: string, owner: JournalOwner): VoteJournal {
-  const journal = createLineJournal(path, "vote journal", owner);
+  let file: (ReturnType<typeof openDatabase> & { readonly log: FileHandle }) | null = null;
+  const opened = () => {
+    assert(file !== null, "the vote journal is open");
+    return file;
+  };
   return {
-    load: async () => {
-      const lines = await journal.load();
-      const isWhole = lines[0] !== DROPPED;
-      const first = isWhole ? 0 : 1;
-      const entries = lines.slice(first).map((line, i) => parse(line, path, i + first + 2));
-      const kept = entries.slice(-LIMITS.journalVotesMax);
-      const complete = isWhole && kept.length === entries.length;
-      await journal.rewrite([...(complete ? [] : [DROPPED]), ...kept.map(lineOf)]);
-      return { entries: kept, complete };
+    open: async () => {
+      if (file !== null) return;
+      await appendFile(path, "", { mode: 0o600 });
+      const parts = openDatabase(path, owner);
+      file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },
-    append: (entries) => journal.append(entries.map(lineOf)),
-    close: () => journal.close(),
+    get: (txId) => {
+      const row = opened().select.get(txId);
+      if (row === undefined) return undefined;
+      const { value, epoch } = row;
+      return { txId, value: unwrap(parseValue(value)), epoch: unwrap(parseEpoch(epoch)) };
+    },
+    append: async (entries) => {
+      const { insert, log } = opened();
+      insert.run(JSON.stringify(entries.map((e) => [e.txId, `${e.value}`, e.epoch])));
+      await log.datasync();
+    },
+    get hasGaps() {
+      return opened().hasGaps;
+    },
+    noteGaps: () => {
+      opened().hasGaps = true;
+      opened().database.exec("UPDATE journal SET has_gaps = 1");
+    },
+    close: async () => {
+      const closing = file;
+      file = null;
+      await closing?.log.close();
+      closing?.database.close();
+    },
   };
 }
 
-function parse(line: string, path: string, number: number): JournalEntry {
-  const [tx, digits, ...rest] = line.split(" ");
-  const txId = parseTxId(tx);
-  const value = parseValue(digits);
-  if (txId.ok && value.ok && rest.length === 0) return { txId: txId.value, value: value.value };
-  throw new Error(
-    `vote journal ${path} is damaged at line ${number}; it tells what this trustee has signed, so restore it before starting`,
-  );
+function openDatabase(path: string, { cluster }: JournalOwner) {
+  const database = new DatabaseSync(path);
+  try {
+    database.exec(SCHEMA);
+    database.prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, 0)").run(cluster);
+    const own = database.prepare("SELECT has_gaps FROM journal WHERE cluster = ?").get(cluster);
+    if (own === undefined) throw new Error("it belongs to another cluster");
+    return {
+      database,
+      hasGaps: own["has_gaps"] === 1,
+      select: database.prepare("SELECT value, epoch FROM vote WHERE tx_id = ?"),
+      insert: database.prepare(INSERT),
+    };
+  } catch (cause) {
+    database.close();
+    const { message, errcode } = cause as Error & { readonly errcode?: number };
+    const remedy = REMEDIES.get(errcode) ?? 'check its disk, "journalFile" and "charter"';
+    throw new Error(`the vote journal ${path} can't be opened (${message}): ${remedy}`, { cause });
+  }
 }

@@ -66,6 +66,10 @@ export interface Presence {
   readonly apiUrl: string | null;
   readonly version: string;
   readonly startedAtMs: number;
+  /** The `startedAtMs` of another process with this key, which this one has seen. */
+  readonly answers?: number | undefined;
+  /** By the node's key over the other fields, in base64. The store does not check it. */
+  readonly signature?: string | undefined;
 }
 
 export type Change =
@@ -243,6 +247,12 @@ export interface TallyStore extends Lifecycle {
   ): Promise<"changed" | "conflict">;
   /** Linearizable read of one transaction, at one revision. */
   read(txId: TxId, options?: AbortOptions): Promise<VersionedSnapshot>;
+  /** The votes that stand in one trustee's name in these transactions. The store does not check them. */
+  readVotesOf(
+    nodeId: NodeId,
+    txIds: readonly TxId[],
+    options?: AbortOptions,
+  ): Promise<readonly SignedVote[]>;
   /**
    * Commits many transactions in as few round trips as the store allows, each
    * with its own guards and its own outcome, in order. Transactions must differ.

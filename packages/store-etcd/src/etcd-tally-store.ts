@@ -58,7 +58,7 @@ import { campaign, type ElectionDependencies, leaderOf } from "./election.ts";
 import { type CallOptions, EtcdHosts } from "./etcd-hosts.ts";
 import { etcdMetrics } from "./etcd-metrics.ts";
 import { keysOf } from "./keys.ts";
-import { readPresences, readStreaksAt, TransactionList } from "./listing.ts";
+import { readPresences, readStreaksAt, readVotesOf, TransactionList } from "./listing.ts";
 import {
   compactBefore,
   countStatuses,
@@ -329,6 +329,11 @@ class EtcdStore implements EtcdTallyStore {
   async readBans(options: AbortOptions = {}): ReturnType<TallyStore["readBans"]> {
     this.#assertRunning();
     return await readBanList(this.#hosts, this.#reading, options);
+  }
+
+  async readVotesOf(nodeId: NodeId, txIds: readonly TxId[], options: AbortOptions = {}) {
+    this.#assertRunning();
+    return await readVotesOf(this.#hosts, this.#reading, { nodeId, txIds }, options);
   }
 
   async listTransactions(

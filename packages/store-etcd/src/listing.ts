@@ -1,12 +1,12 @@
-import { assert, type NodeId, type TxId } from "@quorate/core";
+import { assert, type NodeId, type SignedVote, type TxId } from "@quorate/core";
 import type { OpenTransaction, Presence } from "@quorate/ports";
 import type { IKeyValue, IRangeRequest } from "etcd3";
 import type { CallOptions, EtcdHosts } from "./etcd-hosts.ts";
 import { parseKey } from "./keys.ts";
-import { getRange, keyBytes, rangeEnd, textOf } from "./ops.ts";
+import { get, getRange, keyBytes, rangeEnd, textOf } from "./ops.ts";
 import { readRanges } from "./ranges.ts";
 import type { Reading } from "./snapshot.ts";
-import { readCount, readPresence, readRecord, readStatus } from "./values.ts";
+import { readCount, readPresence, readRecord, readStatus, readVote } from "./values.ts";
 
 const PAGE_MAX = 1_000;
 // As many statuses as our own commits can create in one revision, and so under one create revision.
@@ -154,6 +154,26 @@ export class TransactionList {
 
 function isAfter(row: Place, other: Place): boolean {
   return row.created === other.created ? row.txId > other.txId : row.created > other.created;
+}
+
+export async function readVotesOf(
+  hosts: EtcdHosts,
+  { keys, logger }: Reading,
+  { nodeId, txIds }: { readonly nodeId: NodeId; readonly txIds: readonly TxId[] },
+  options: CallOptions,
+): Promise<readonly SignedVote[]> {
+  const votes: SignedVote[] = [];
+  for (let at = 0; at < txIds.length; at += GETS_PER_TXN) {
+    const part = txIds.slice(at, at + GETS_PER_TXN);
+    const reads = part.map((txId) => get(keys.vote(txId, nodeId)));
+    const { ranges } = await readRanges(hosts, "list", reads, { ...options, logger });
+    for (const [i, txId] of part.entries()) {
+      const kv = ranges[i]?.kvs[0];
+      const read = kv === undefined ? null : readVote(textOf(kv.value), { txId, nodeId });
+      if (read?.ok === true) votes.push(read.value.vote);
+    }
+  }
+  return votes;
 }
 
 export async function readPresences(

@@ -380,6 +380,8 @@ export function writePresence(presence: Presence): string {
     api_url: presence.apiUrl,
     version: presence.version,
     started_at: isoTime(presence.startedAtMs),
+    answers: presence.answers,
+    signature: presence.signature,
   });
 }
 
@@ -399,5 +401,9 @@ export function readPresence(text: string, peerId: PeerId): Read<Presence> {
   if (apiUrl !== null && typeof apiUrl !== "string") return err("presence has an unreadable URL");
   if (typeof version !== "string" || !isTime(startedAtMs))
     return err("presence has no version or start time");
-  return ok({ peerId, nodeId: nodeId.value, addresses, apiUrl, version, startedAtMs });
+  const signed = {
+    answers: typeof f["answers"] === "number" ? f["answers"] : undefined,
+    signature: typeof f["signature"] === "string" ? f["signature"] : undefined,
+  };
+  return ok({ peerId, nodeId: nodeId.value, addresses, apiUrl, version, startedAtMs, ...signed });
 }

@@ -29,7 +29,11 @@ export {
 export { type AuditLogWorld, auditLogContract } from "./contracts/audit-log.contract.ts";
 export { CHAIN_CLUSTER, type ChainWorld, chainContract } from "./contracts/chain.contract.ts";
 export { type GossipWorld, gossipContract } from "./contracts/gossip.contract.ts";
-export { charterFileContract, outcomeJournalContract } from "./contracts/journals.contract.ts";
+export {
+  charterFileContract,
+  outcomeJournalContract,
+  voteJournalContract,
+} from "./contracts/journals.contract.ts";
 export { type RetentionWorld, retentionContract } from "./contracts/retention.contract.ts";
 export { certifiedBatch, type SubmissionStoreWorld } from "./contracts/submission-fixture.ts";
 export { submissionStoreContract } from "./contracts/submission-store.contract.ts";
@@ -94,6 +98,7 @@ export {
   type TallyFault,
   type TallyOperation,
 } from "./memory-tally-store.ts";
+export { memoryVoteJournal } from "./memory-vote-journal.ts";
 export { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
 export { prng, type SeededRandom } from "./prng.ts";
 export { deliveryOf, signaturesOver, signedCharter } from "./sign-documents.ts";

@@ -304,6 +304,12 @@ export class MemoryTallyStore
     return this.#call("violation", options, () => violationsOf(this.#shared, txId));
   }
 
+  readVotesOf(nodeId: NodeId, txIds: readonly TxId[], options: AbortOptions = {}) {
+    return this.#call("list", options, () =>
+      txIds.flatMap((txId) => snapshotOf(this.#shared, txId).snapshot.votes.get(nodeId) ?? []),
+    );
+  }
+
   purge(
     requests: readonly PurgeRequest[],
     options: AbortOptions = {},

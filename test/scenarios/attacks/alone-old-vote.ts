@@ -9,8 +9,8 @@ export const scenario = alone({
     {
       rule: "a node remembers by itself what it has signed",
       module: "engine/src/vote-publisher.ts",
-      text: "    const earlier = this.#own.get(txId);\n    const bound = standing ?? earlier?.value;\n",
-      instead: "const earlier = undefined; const bound = recorded;",
+      text: "(earlier ?? recorded)?.value",
+      instead: "recorded?.value",
     },
   ],
   act: async (stage, intruder) => {

@@ -153,10 +153,10 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "journal-not-consulted",
-    wrong: "forgets over a restart what it has signed",
+    wrong: "forgets what it has signed",
     node: (ports) => ({
       ...ports,
-      journal: replacing(ports.journal, { load: async () => ({ entries: [], complete: true }) }),
+      journal: replacing(ports.journal, { get: () => undefined }),
     }),
   },
   {

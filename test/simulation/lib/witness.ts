@@ -205,8 +205,8 @@ export class Witness {
     });
     const byzantine = cluster.nodes.filter((_, i) => this.#world.isByzantine(i));
     this.trust.onChain(new Map(held), (txId, value) => {
-      const honest = nodes.filter(({ disk }) =>
-        disk.votes.some((vote) => vote.txId === txId && vote.value === value),
+      const honest = nodes.filter(
+        ({ disk }) => disk.votes.get(unwrap(parseTxId(txId)))?.value === value,
       );
       return new Set([...honest.map(({ name }) => name), ...byzantine.map((n) => n.nodeId)]);
     });

@@ -1,5 +1,5 @@
 import { changeThreshold, parseEpoch, type TxId, unwrap } from "@quorate/core";
-import type { CharterFile, Outcome, OutcomeJournal } from "@quorate/ports";
+import type { CharterFile, Outcome, OutcomeJournal, VoteJournal } from "@quorate/ports";
 import { expect, test } from "vitest";
 import { nodeAt, testCluster, txIdOf, valueOf } from "../builders.ts";
 import { signedCharter } from "../sign-documents.ts";
@@ -70,5 +70,30 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
       expect([next.all().size, next.get(four), next.recordedAt]).toEqual([3, certified, 17n]);
       await next.close();
     }
+  });
+}
+
+/** The laws of `VoteJournal`. @param open another run's journal of the same disk each time */
+export function voteJournalContract(name: string, open: () => VoteJournal): void {
+  const entry = (id: string, value: bigint, epoch: number) => ({
+    txId: txIdOf(id),
+    value: valueOf(value),
+    epoch: unwrap(parseEpoch(epoch)),
+  });
+  test(`${name}: a vote journal keeps each first value, its last epoch, and that it has gaps`, async () => {
+    const [largest, again] = [entry("007", 2n ** 64n - 1n, 1), entry("7", 0n, 2)];
+    const first = open();
+    await first.open();
+    await first.open();
+    expect([first.get(largest.txId), first.hasGaps]).toEqual([undefined, false]);
+    await first.append([largest, entry("7", 0n, 1)]);
+    first.noteGaps();
+    await first.append([entry("007", 8n, 2), again]);
+    await first.close();
+    const next = open();
+    await next.open();
+    expect([next.get(largest.txId), next.get(again.txId)]).toEqual([largest, again]);
+    expect(next.hasGaps).toBe(true);
+    await next.close();
   });
 }

@@ -59,6 +59,15 @@ export function tallySigningContract(name: string, makeWorld: () => Promise<Tall
       return (await store.revision()) === before;
     };
 
+    test("one trustee's votes are read from many transactions", async () => {
+      const txIds = Array.from({ length: 300 }, (_, i) => txIdOf(`tx-${i}`));
+      const own = ["tx-3", "tx-299"].map((id) => fixture.vote(0, txIdOf(id), SEVEN));
+      for (const one of [...own, fixture.vote(1, txIdOf("tx-4"), SEVEN)])
+        await castVotes(store, set, epochVersion, { txId: one.vote.txId, votes: [one] });
+      const read = await store.readVotesOf(own[0]?.vote.nodeId ?? fail(), txIds);
+      expect(read.map(({ vote }) => vote)).toEqual(own.map(({ vote }) => vote));
+    });
+
     describe("claims", () => {
       const reach = (txId: TxId): Promise<TxWrites | null> =>
         castVotes(store, set, epochVersion, {

@@ -560,6 +560,8 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
           apiUrl: null,
           version: "0.1.0",
           startedAtMs: NOW_MS,
+          answers: NOW_MS + 1,
+          signature: "c2lnbmVk",
         };
       };
       const gone = ({ changes }: Watched): boolean =>

@@ -1,9 +1,10 @@
-import type { Accusation, AccusationJournal, JournalEntry, VoteJournal } from "@quorate/ports";
+import type { Accusation, AccusationJournal, VoteJournal } from "@quorate/ports";
+import { memoryVoteJournal } from "../memory-vote-journal.ts";
 import type { SimProcess } from "./sim-process.ts";
 
 /** What a node has on its disk: it outlives every process that writes it. */
 export class SimDisk {
-  readonly votes: JournalEntry[] = [];
+  readonly votes: VoteJournal = memoryVoteJournal();
   readonly accusations: Accusation[] = [];
   /** While set, nothing can be written. */
   isFull = false;
@@ -18,19 +19,20 @@ function refuse(): never {
 /** A process's vote journal: an entry is there once the sync is through, whether or not the process lives to hear of it. */
 export function simVoteJournal(disk: SimDisk, process: SimProcess): VoteJournal {
   return {
-    load: async () => ({ entries: [...disk.votes], complete: true }),
+    ...disk.votes,
+    get hasGaps() {
+      return disk.votes.hasGaps;
+    },
     append: async (entries) => {
       if (disk.isFull) refuse();
-      const kept = entries.map(({ txId, value }) => ({ txId, value }));
       // Half of the time is the way to the disk, and the rest the way back.
       await new Promise<void>((resolve) => {
         process.after(disk.syncMs / 2, () => {
-          disk.votes.push(...kept);
+          void disk.votes.append(entries);
           process.after(disk.syncMs / 2, resolve);
         });
       });
     },
-    close: async () => {},
   };
 }
 
