@@ -479,7 +479,7 @@ secrets:
   submitter-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.key" }
   submitter-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.password" }
   submitter-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/tokens.json" }
-  operator-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/operator.token" }
+  operator-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/operate.token" }
   postgres-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/postgres-password" }
   pgpass: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/pgpass" }
   grafana-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/grafana-password" }

@@ -1,20 +1,20 @@
 // Drives the system's Chromium over the operator's page of a real cluster. Each step throws when what a person should
 // see is not there in time. Pictures go to test/browser/artifacts.
 import { strict as assert } from "node:assert";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import {
   type LocalCluster,
+  type LocalNode,
   type LocalServers,
   startCluster,
   startLocalServers,
   startMisbehavingPeer,
 } from "@quorate/localcluster";
 import { createNodeClient } from "@quorate/localcluster/client";
-import { createApiToken } from "@quorate/telemetry";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { findChromium } from "./find-chromium.ts";
 
@@ -43,14 +43,14 @@ async function picture(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(ARTIFACTS, `${name}.png`) });
 }
 
-function urlOf({ cluster }: Stage, index: number): string {
+function nodeOf({ cluster }: Stage, index: number): LocalNode {
   const node = cluster.nodes[index];
   assert(node !== undefined, `there is a node ${index}`);
-  return node.url;
+  return node;
 }
 
 async function voteAll(stage: Stage, txId: string, value: string): Promise<void> {
-  for (const index of [0, 1, 2, 3]) await createNodeClient(urlOf(stage, index)).vote(txId, value);
+  for (const index of [0, 1, 2, 3]) await createNodeClient(nodeOf(stage, index)).vote(txId, value);
 }
 
 const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
@@ -58,7 +58,8 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
     "five trustees, one of them offline, and it may load nothing from elsewhere",
     async (stage) => {
       const { page } = stage;
-      const response = await page.goto(urlOf(stage, 0));
+      const response = await page.goto(nodeOf(stage, 0).pageUrl);
+      assert.equal(await page.evaluate("location.hash"), "", "the token has left the address bar");
       const policy = response?.headers()["content-security-policy"] ?? "";
       assert.match(policy, /default-src 'none'/);
       await page.locator("[data-trustee]").nth(4).waitFor();
@@ -78,7 +79,7 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
       const row = page.locator("[data-tx=tx-live]");
       assert.equal(await row.count(), 0);
       for (let i = 0; i < 6; i++) await voteAll(stage, `tx-before-${i}`, `${100 + i}`);
-      await createNodeClient(urlOf(stage, 0)).vote("tx-live", "42");
+      await createNodeClient(nodeOf(stage, 0)).vote("tx-live", "42");
       await row.getByText("collecting").waitFor();
       await row.getByText("1/5").waitFor();
       await voteAll(stage, "tx-live", "42");
@@ -175,42 +176,35 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
       await picture(page, "6-not-ready");
       await Promise.all(servers.etcd.members.map((member) => member.restart()));
       await banner.waitFor({ state: "detached" });
-      await createNodeClient(urlOf(stage, 0)).vote("tx-after", "7");
+      await createNodeClient(nodeOf(stage, 0)).vote("tx-after", "7");
       await page.locator("[data-tx=tx-after]").waitFor();
     },
   ],
   [
-    "with a token file it asks for a token, for the feed too",
+    "without a link's token it asks for a token, for the feed too",
     async (stage) => {
-      const { page, cluster } = stage;
-      const [node] = cluster.nodes;
-      assert(node !== undefined, "there is a node");
-      const { token, entry } = createApiToken("browser", "read");
-      const file = join(dirname(node.configFile), "tokens.json");
-      await writeFile(file, JSON.stringify([entry]), { mode: 0o600 });
-      const settings: { api: object } = JSON.parse(await readFile(node.configFile, "utf8"));
-      const api = { ...settings.api, tokensFile: "tokens.json" };
-      await writeFile(node.configFile, JSON.stringify({ ...settings, api }));
+      const { page } = stage;
+      const node = nodeOf(stage, 0);
       await node.stop();
       await page.locator(".banner").getByText("does not answer").waitFor();
       await node.start();
-      await page.goto(node.url);
+      await page.getByRole("button", { name: "Forget token" }).click();
       await page.getByLabel("Token").fill("qrt_wrong");
       await page.keyboard.press("Enter");
       await page.getByText("not known here").waitFor();
       await picture(page, "8-token");
-      await page.getByLabel("Token").fill(token);
+      await page.getByLabel("Token").fill(node.token);
       await page.keyboard.press("Enter");
       await page.locator("[data-trustee]").nth(4).waitFor();
       await page.locator("header.top").getByText("live", { exact: true }).waitFor();
-      await createNodeClient(urlOf(stage, 1)).vote("tx-guarded", "9");
+      await createNodeClient(nodeOf(stage, 1)).vote("tx-guarded", "9");
       await page.locator("[data-tx=tx-guarded]").waitFor();
     },
   ],
   [
     "the submitter's own page",
     async ({ cluster, page }) => {
-      await page.goto(cluster.submitter.url);
+      await page.goto(cluster.submitter.pageUrl);
       await page.locator("#submissions").getByText("tx-live").waitFor();
       await picture(page, "7-submitter");
     },

@@ -80,20 +80,23 @@ export const STEPS: readonly Step[] = [
     run: async ({ stack, ports, clusterDirectory }) => {
       const token = async (path: string): Promise<string> =>
         (await readFile(join(clusterDirectory, path), "utf8")).trim();
-      const operator = await token("secrets/operator.token");
-      for (const port of [...ports.trustees, ports.submitter]) {
+      for (const [index, port] of [...ports.trustees, ports.submitter].entries()) {
+        const own = await token(`${TRUSTEES[index] ?? "submitter"}/read.token`);
         const url = `http://127.0.0.1:${port}/v1/status`;
         assert.equal(await statusOf(url), 401, "nobody without a token");
-        assert.equal(await statusOf(url, operator), 200, "an operator");
+        assert.equal(await statusOf(url, own), 200, "its own token");
       }
       const first = ports.trustees[0] ?? 0;
       const foreign = await token("trustee-2/vote.token");
       assert.equal(await statusOf(`http://127.0.0.1:${first}/v1/status`, foreign), 401);
-      const view = await bodyOf(`http://127.0.0.1:${first}/v1/submitter`, operator);
+      const view = await bodyOf(
+        `http://127.0.0.1:${first}/v1/submitter`,
+        await token("trustee-1/read.token"),
+      );
       assert.equal(Reflect.get(view, "problem"), null, "a node reads at the submitter");
       assert.equal(Reflect.get(view, "configured"), true);
       await stack.mustExec("submitter", ["quorate", "submissions", "list"]);
-      return "401 without a token or with another trustee's, 200 with the operator's; a node's page reaches the submitter";
+      return "401 without a token or with another trustee's, 200 with its own; a node's page reaches the submitter";
     },
   },
   {
@@ -267,9 +270,9 @@ async function recordOnChain(
 async function comesBack({ stack, ports, signal, clusterDirectory }: Scene, index: number) {
   const name = TRUSTEES[index] ?? "";
   await stack.until(name, "healthy", ({ health }) => health === "healthy");
-  const token = await readFile(join(clusterDirectory, "secrets", "operator.token"), "utf8");
+  const token = await readFile(join(clusterDirectory, "trustee-1", "read.token"), "utf8");
   const url = `http://127.0.0.1:${ports.trustees[0]}`;
-  const observer = createNodeClient(url, { token: token.trim() });
+  const observer = createNodeClient({ url, token: token.trim() });
   await waitUntil(
     async () => {
       if ((await statusOf(`http://127.0.0.1:${ports.trustees[index]}/ready`)) !== 200) return false;

@@ -13,6 +13,7 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
+import { fetchApi } from "@quorate/localcluster/client";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { memoryLogger, txIdOf } from "@quorate/testkit";
@@ -66,6 +67,7 @@ async function configured(
     etcd: { ...etcd, dialTimeoutMs: 1_000 },
     chain: { ...chain, timeoutMs: 2_000 },
     keyFile: "own.key",
+    api: { tokensFile: join(cluster.directory, "trustee-1", "tokens.json") },
   };
   const node: Json = {
     ...common,
@@ -95,12 +97,10 @@ function expectOneLine(run: AppRun, code: number, ...words: readonly string[]): 
   expect(run.code).toBe(code);
 }
 
-async function votedOn(url: string | undefined, txId: string, value: string) {
-  const response = await fetch(`${url}/v1/votes`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ txId, value }),
-  });
+const nodeAt = (index: number) => cluster.nodes[index] ?? expect.fail("no such node");
+
+async function votedOn(index: number, txId: string, value: string) {
+  const response = await fetchApi(nodeAt(index), "/v1/votes", { body: { txId, value } });
   const body = (await response.json()) as {
     readonly error?: { readonly code: string; readonly message: string; readonly receipt: unknown };
   };
@@ -110,7 +110,7 @@ async function votedOn(url: string | undefined, txId: string, value: string) {
 describe("HTTP", () => {
   test("an id that was decided and archived is refused by its name, with a receipt, by nodes that knew it and after a restart", async () => {
     const vote = (index: number, value: string): ReturnType<typeof votedOn> =>
-      votedOn(cluster.nodes[index]?.url, "tx-archived", value);
+      votedOn(index, "tx-archived", value);
     await Promise.all([vote(0, "7"), vote(1, "8")]);
     const store = createEtcdTallyStore(
       {
@@ -140,7 +140,7 @@ describe("HTTP", () => {
         expect(error?.receipt).toMatchObject({ reason: "archived", txId: "tx-archived" });
       }
     }
-    const gone = await fetch(`${cluster.nodes[0]?.url}/v1/transactions/tx-archived`);
+    const gone = await fetchApi(nodeAt(0), "/v1/transactions/tx-archived");
     expect(gone.status).toBe(410);
     expect(await gone.json()).toMatchObject({
       error: { code: "TX_ARCHIVED", message: expect.stringContaining("aborted: SPLIT_VOTE") },
@@ -154,7 +154,7 @@ describe("HTTP", () => {
   ): Promise<{ readonly status: number; readonly code: string; readonly message: string }> => {
     const response = await fetch(`${cluster.nodes[0]?.url}/v1/votes`, {
       method: "POST",
-      headers: { "content-type": contentType },
+      headers: { "content-type": contentType, authorization: `Bearer ${nodeAt(0).token}` },
       body,
     });
     const answer: unknown = await response.json();
@@ -213,7 +213,7 @@ describe("HTTP", () => {
 
   test("an id that is none can't be asked for, and an unknown one is not found", async () => {
     const get = async (id: string): Promise<number> =>
-      (await fetch(`${cluster.nodes[0]?.url}/v1/transactions/${encodeURIComponent(id)}`)).status;
+      (await fetchApi(nodeAt(0), `/v1/transactions/${encodeURIComponent(id)}`)).status;
     expect(await get("a/b")).toBe(400);
     expect(await get("never-voted-on")).toBe(404);
   });
@@ -393,7 +393,7 @@ test("a node whose key is in no trustee set runs, says why it is not ready, and 
   const port = await freePort();
   const { file, directory: home } = await configured("outsider", "node", (config) => ({
     ...config,
-    api: { port },
+    api: { ...Object(config["api"]), port },
   }));
   const outsider = await spawnLogged({
     name: "outsider",
@@ -413,10 +413,8 @@ test("a node whose key is in no trustee set runs, says why it is not ready, and 
       { timeoutMs: 30_000, what: "the outsider's reason", pollMs: 100 },
     );
     expect(reasons).toMatch(/this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/);
-    const response = await fetch(`${url}/v1/votes`, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: JSON.stringify({ txId: "t", value: "1" }),
+    const response = await fetchApi({ url, token: nodeAt(0).token }, "/v1/votes", {
+      body: { txId: "t", value: "1" },
     });
     expect(response.status).toBe(403);
     expect(await response.json()).toMatchObject({ error: { code: "NOT_A_TRUSTEE" } });

@@ -62,7 +62,7 @@ const WAVES = Array.from({ length: TRANSACTIONS / WAVE }, (_, i) =>
 /** One vote, once. @returns whether the node said that it is recorded. */
 async function voteOnce(node: LocalNode, txId: string): Promise<boolean> {
   try {
-    return (await createNodeClient(node.url).vote(txId, "7")).outcome === "RECORDED";
+    return (await createNodeClient(node).vote(txId, "7")).outcome === "RECORDED";
   } catch (error) {
     // A dead node, or one that can't do it now; anything else is a finding.
     if (error instanceof NodeApiError && (error.retryable || error.code === "UNREACHABLE"))
@@ -96,7 +96,7 @@ async function storedVotes(endpoints: readonly string[], name: string): Promise<
 
 /** Each wait must end with the confirmation: the signal aborts it long before its own time is over. */
 async function allConfirmed(node: LocalNode): Promise<void> {
-  const client = createNodeClient(node.url);
+  const client = createNodeClient(node);
   const wait = {
     until: ["CONFIRMED"],
     timeoutMs: 60_000,
@@ -182,7 +182,7 @@ describe("a crash loses no vote that was answered for", () => {
 });
 
 /** A vote on a connection of its own. @returns the HTTP status, or why there was none. */
-function postVote(url: string, txId: string): Promise<number | string> {
+function postVote({ url, token }: LocalNode, txId: string): Promise<number | string> {
   return new Promise((resolve) => {
     const body = JSON.stringify({ txId, value: "7" });
     const call = request(
@@ -190,7 +190,11 @@ function postVote(url: string, txId: string): Promise<number | string> {
       {
         method: "POST",
         agent: false,
-        headers: { "content-type": "application/json", "content-length": body.length },
+        headers: {
+          "content-type": "application/json",
+          "content-length": body.length,
+          authorization: `Bearer ${token}`,
+        },
       },
       (response) => {
         response.resume();
@@ -214,17 +218,17 @@ describe("SIGTERM", () => {
     // Others' votes come in all the while, so that there is always something to drain.
     loading = true;
     const load = others.map(async (other) => {
-      for (let i = 0; loading; i++) await postVote(other.url, `load-${i}`);
+      for (let i = 0; loading; i++) await postVote(other, `load-${i}`);
     });
     const answers: Promise<number | string>[] = [];
-    for (let i = 0; i < 200; i++) answers.push(postVote(node.url, `drain-${i}`));
+    for (let i = 0; i < 200; i++) answers.push(postVote(node, `drain-${i}`));
     await Promise.race(answers);
     const signalledMs = performance.now();
     process.kill(node.pid, "SIGTERM");
     // These come while it stops: refused with an answer, or not let in at all.
     const late: Promise<number | string>[] = [];
     const exit = await waitForExit(ended.promise, () =>
-      late.push(postVote(node.url, `late-${late.length}`)),
+      late.push(postVote(node, `late-${late.length}`)),
     );
     expect(performance.now() - signalledMs).toBeLessThan(30_000);
     expect(exit).toMatchObject({ code: 0 });

@@ -9,7 +9,7 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
+import { createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { Etcd3 } from "etcd3";
 import { Client } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -43,7 +43,7 @@ afterAll(async () => {
 });
 
 async function settle(txId: string, value: string): Promise<void> {
-  const clients = cluster.nodes.map((node) => createNodeClient(node.url));
+  const clients = cluster.nodes.map((node) => createNodeClient(node));
   await Promise.all(clients.map((client) => client.vote(txId, value)));
   const end = await clients[0]?.transaction(txId, { until: ["CONFIRMED"], timeoutMs: 30_000 });
   expect(end?.status).toBe("CONFIRMED");
@@ -56,7 +56,7 @@ async function stored(prefix: string): Promise<ReadonlyMap<string, string>> {
 }
 
 async function queuedInPostgres(): Promise<readonly string[]> {
-  const status: unknown = await (await fetch(`${cluster.submitter.url}/v1/status`)).json();
+  const status: unknown = await (await fetchApi(cluster.submitter, "/v1/status")).json();
   const schema = typeof status === "object" && status !== null ? Reflect.get(status, "schema") : "";
   const client = new Client({ connectionString: servers.postgres.url });
   await client.connect();

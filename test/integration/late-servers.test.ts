@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startAnvil, startEtcd, startPostgres, waitUntil } from "@quorate/devkit";
 import { type LocalApp, readReadiness, startCluster } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
+import { createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 let directory: string;
@@ -57,7 +57,9 @@ test("processes that start before their servers wait for each of them, say so, a
   try {
     for (const node of cluster.nodes) await untilWaitingFor(node, etcd.endpoints[0] ?? "");
     await untilWaitingFor(cluster.submitter, `127.0.0.1:${port}`);
-    expect((await fetch(`${cluster.nodes[0]?.url}/v1/status`)).status).toBe(503);
+    expect((await fetchApi(cluster.nodes[0] ?? expect.fail("no node"), "/v1/status")).status).toBe(
+      503,
+    );
 
     anvil = await startAnvil({ ...chain, port });
     await untilWaitingFor(cluster.submitter, `127.0.0.1:${postgres.port}`);
@@ -67,7 +69,7 @@ test("processes that start before their servers wait for each of them, say so, a
     await ready;
 
     const until = ["CONFIRMED"] as const;
-    const clients = cluster.nodes.map(({ url }) => createNodeClient(url));
+    const clients = cluster.nodes.map((node) => createNodeClient(node));
     await Promise.all(clients.map((client) => client.vote("tx-1", "7")));
     const end = await clients[0]?.transaction("tx-1", { until, timeoutMs: 30_000 });
     expect(end).toMatchObject({ status: "CONFIRMED", value: "7" });

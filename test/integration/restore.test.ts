@@ -81,7 +81,7 @@ async function vote(...txIds: readonly string[]): Promise<void> {
   for (const txId of txIds) {
     const value = voted.get(txId) ?? BigInt(voted.size + 1);
     voted.set(txId, value);
-    for (const { url } of cluster.nodes) await createNodeClient(url).vote(txId, value.toString());
+    for (const node of cluster.nodes) await createNodeClient(node).vote(txId, value.toString());
   }
 }
 
@@ -246,10 +246,10 @@ test("an etcd restored from an older snapshot leads to no second record, and his
   // Its votes are lost, and its trustees give the same ones again.
   await vote("b-1", "e-1");
   await allOnChain();
-  for (const { url } of cluster.nodes.slice(0, 1))
+  for (const node of cluster.nodes.slice(0, 1))
     for (const txId of ["b-1", "e-1"])
       expect(
-        await createNodeClient(url).transaction(txId, { until: ["CONFIRMED"], timeoutMs: 30_000 }),
+        await createNodeClient(node).transaction(txId, { until: ["CONFIRMED"], timeoutMs: 30_000 }),
       ).toMatchObject({ status: "CONFIRMED" });
   await projected("e-1", "CONFIRMED");
   // Known to history alone now.

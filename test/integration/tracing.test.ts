@@ -79,7 +79,8 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-const clientOf = (index: number) => createNodeClient(cluster.nodes[index]?.url ?? "");
+const clientOf = (index: number) =>
+  createNodeClient(cluster.nodes[index] ?? expect.fail("no such node"));
 
 /** Two of three agree, the second one completing the threshold; waits until it is on the chain. */
 async function decide(txId: string): Promise<void> {

@@ -48,8 +48,8 @@ afterAll(async () => {
 });
 
 function node(number: Trustee): NodeClient {
-  const url = number === 5 ? fifth.url : cluster.nodes[number - 1]?.url;
-  return createNodeClient(url ?? "");
+  const app = number === 5 ? fifth : cluster.nodes[number - 1];
+  return createNodeClient(app ?? expect.fail("no such node"));
 }
 
 async function votes(txId: string, numbers: readonly Trustee[]): Promise<void> {

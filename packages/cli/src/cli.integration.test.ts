@@ -28,6 +28,7 @@ interface Ended {
 function quorate(...argv: string[]): Promise<Ended> {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, ["--conditions=@quorate/source", MAIN, ...argv], {
+      env: { ...process.env, QUORATE_CLUSTER_DIR: join(scratch, "dev", "cluster") },
       stdio: ["ignore", "pipe", "pipe"],
     });
     const text = { stdout: "", stderr: "" };
@@ -84,14 +85,20 @@ describe("quorate cluster create", () => {
     expect((await readdir(out, { recursive: true })).toSorted()).toEqual([
       "anna",
       "anna/node.json",
+      "anna/submitter.token",
       "ben",
       "ben/node.json",
+      "ben/submitter.token",
       "charter.json",
       "cleo",
       "cleo/node.json",
+      "cleo/submitter.token",
       "submitter",
+      "submitter/operate.token",
+      "submitter/read.token",
       "submitter/submitter.json",
       "submitter/submitter.key",
+      "submitter/tokens.json",
     ]);
     const key = await textIn("made", "submitter", "submitter.key");
     expect(made.stdout + made.stderr).not.toContain(key);

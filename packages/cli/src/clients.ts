@@ -1,29 +1,60 @@
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import { isExposed } from "@quorate/core";
-import { createNodeClient, type NodeClient } from "@quorate/localcluster/client";
+import { type ApiAccess, createNodeClient, type NodeClient } from "@quorate/localcluster/client";
+import { roleOfToken } from "@quorate/telemetry/api-tokens";
 import { createSubmitterClient, type SubmitterClient } from "./commands/submissions-client.ts";
 import { CliError } from "./failure.ts";
+import { type ApiKind, clusterTokens, type Env, ownTokens } from "./find-tokens.ts";
 import { nodeUrlFrom, submitterUrlFrom } from "./options.ts";
 
-/** Where `--token-file` puts its value, so that it is asked for in one place. */
-export const TOKEN_FILE_ENV = "QUORATE_TOKEN_FILE";
+const APIS = {
+  node: { urlFrom: nodeUrlFrom, role: "vote" },
+  submitter: { urlFrom: submitterUrlFrom, role: "operate" },
+} as const;
 
-type Env = Readonly<Record<string, string | undefined>>;
+let namedFile: string | undefined;
 
-/** The node that is meant, with the token of `--token-file`. @throws CliError when that can't be used */
+/** Takes the value of `--token-file`, before each command. */
+export function nameTokenFile(path: string | undefined): void {
+  namedFile = path;
+}
+
+/** The node that is meant, with its token. @throws CliError when the token's file can't be used */
 export function nodeClientFrom(flag: string | undefined, env: Env): NodeClient {
-  return createNodeClient(nodeUrlFrom(flag, env), { token: tokenFrom(env) });
+  return createNodeClient(accessTo("node", flag, env));
 }
 
 /** The submitter that is meant, likewise. @throws CliError */
 export function submitterClientFrom(flag: string | undefined, env: Env): SubmitterClient {
-  return createSubmitterClient(submitterUrlFrom(flag, env), { token: tokenFrom(env) });
+  return createSubmitterClient(accessTo("submitter", flag, env));
 }
 
-/** The token to ask with; undefined when none is named. Never on the command line itself, where every process could read it. */
-export function tokenFrom(env: Env): string | undefined {
-  const path = env[TOKEN_FILE_ENV];
-  if (path === undefined) return undefined;
+/** Only the token of `--token-file` goes to any URL. Each other token goes to the URL that it was found with. */
+export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): ApiAccess {
+  const { urlFrom, role } = APIS[kind];
+  // `watch` asks both APIs. The submitter must not learn a token that votes, nor a node one that operates.
+  const fitting = (file: string | undefined): string | undefined => {
+    if (file === undefined) return undefined;
+    const token = readToken(file);
+    return roleOfToken(token) === role || roleOfToken(token) === "read" ? token : undefined;
+  };
+  const asked = urlFrom(flag, env);
+  const isUsual = isSameUrl(asked, urlFrom(undefined, env));
+  const token = fitting(namedFile ?? (isUsual ? env["QUORATE_TOKEN_FILE"] : undefined));
+  if (token !== undefined) return { url: asked, token };
+  const own = ownTokens(kind, env);
+  const url = urlFrom(flag, env, own[0]?.url);
+  const found = [...own, ...clusterTokens(kind, env)].find((one) => isSameUrl(one.url, url));
+  return { url, token: fitting(found?.file) };
+}
+
+function isSameUrl(one: string, other: string): boolean {
+  const bare = (url: string): string => new URL(url).href.replace(/\/+$/, "");
+  return bare(one) === bare(other);
+}
+
+/** From a file, never from the command line, where every process could read it. */
+function readToken(path: string): string {
   let file: number;
   try {
     file = openSync(path, "r");
@@ -34,7 +65,7 @@ export function tokenFrom(env: Env): string | undefined {
     if (isExposed(fstatSync(file), process.getuid?.()))
       throw new CliError(`token file ${path} can be read by others: run chmod 600 ${path}`);
     const token = readFileSync(file, "utf8").trim();
-    if (/^[A-Za-z0-9._~+/=-]{1,200}$/.test(token)) return token;
+    if (roleOfToken(token) !== null) return token;
     throw new CliError(`token file ${path} must hold one token (its content is not shown)`);
   } finally {
     closeSync(file);

@@ -34,8 +34,21 @@ export function describeError(error: unknown, { debug }: { readonly debug: boole
   if (debug) return `${error.stack ?? error.message}${causesOf(error)}`;
   // A bug's message says little without its name.
   return error.constructor === Error || "code" in error || error instanceof CliError
-    ? error.message
+    ? error.message + tokenAdvice(error)
     : `${error.name}: ${error.message}`;
+}
+
+/** What to do when an API has refused the token, or got none. Empty for other errors. */
+export function tokenAdvice(error: unknown): string {
+  if (!(error instanceof Error)) return "";
+  const code = "code" in error ? error.code : null;
+  if (code !== "TOKEN_MISSING" && code !== "TOKEN_UNKNOWN" && code !== "ROLE_MISSING")
+    return tokenAdvice(error.cause);
+  return (
+    ". Use --token-file with that node's vote.token or the submitter's operate.token. " +
+    "Or run this in the trustee's or cluster's directory, or set QUORATE_CONFIG or QUORATE_CLUSTER_DIR: " +
+    "a token found there goes only to the address in its configuration"
+  );
 }
 
 function causesOf(error: Error): string {

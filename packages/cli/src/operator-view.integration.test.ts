@@ -51,6 +51,7 @@ beforeAll(async () => {
     placeOf: (name) =>
       name === "submitter" ? { settings: [{ chain: { rpcUrls: [rpcUrl] } }] } : {},
   });
+  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
   // A submitter that stands by is ready too. One that has just begun to lead has a reason of its own for a moment.
   await waitUntil(isLeading, { timeoutMs: 40_000, pollMs: 250, what: "a leader" });
 });
@@ -108,7 +109,7 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   const both = [...asked, "--submitter", cluster.submitter.url];
   await untilReasons(null);
   isPaid = false;
-  for (const node of cluster.nodes) await createNodeClient(node.url).vote("tx-1", "7");
+  for (const node of cluster.nodes) await createNodeClient(node).vote("tx-1", "7");
   await untilReasons(
     /^chain endpoint: .*HTTP 401\): Your plan has expired: ask the provider, or add another endpoint$/,
   );

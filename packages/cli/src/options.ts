@@ -2,14 +2,18 @@ import { parseHttpUrl, splitCredentials } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
 import { usageError } from "./failure.ts";
 
+/** Where `dev up` keeps its files. */
+export const DEV_DIRECTORY_DEFAULT = ".quorate/dev";
+
 export const NODE_URL_DEFAULT = "http://127.0.0.1:7701";
 
 /** The node to ask: the flag, else the environment, else the first node of a local cluster. */
 export function nodeUrlFrom(
   flag: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
+  otherwise = NODE_URL_DEFAULT,
 ): string {
-  return apiUrl(flag ?? env["QUORATE_NODE"] ?? NODE_URL_DEFAULT);
+  return apiUrl(flag ?? env["QUORATE_NODE"] ?? otherwise);
 }
 
 /** Where the submitter of a local cluster listens. */
@@ -19,8 +23,9 @@ export const SUBMITTER_URL_DEFAULT = "http://127.0.0.1:7600";
 export function submitterUrlFrom(
   flag: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
+  otherwise = SUBMITTER_URL_DEFAULT,
 ): string {
-  return apiUrl(flag ?? env["QUORATE_SUBMITTER"] ?? SUBMITTER_URL_DEFAULT);
+  return apiUrl(flag ?? env["QUORATE_SUBMITTER"] ?? otherwise);
 }
 
 /** A URL that may be shown in every message: without a password. */

@@ -1,6 +1,6 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { Command, CommanderError } from "commander";
-import { TOKEN_FILE_ENV } from "./clients.ts";
+import { nameTokenFile } from "./clients.ts";
 import { addAppCommands, appInvocation, runAttached } from "./commands/app.ts";
 import { addBackupCommands } from "./commands/backup.ts";
 import { addBanCommands } from "./commands/bans.ts";
@@ -31,11 +31,11 @@ export function buildProgram(context: CommandContext): Command {
     .description("Threshold votes of trustees, decided in etcd and written to an EVM chain once.")
     .version(VERSION)
     .option("--debug", "show the stack of an error")
-    .option("--token-file <file>", `file with the token to ask with [${TOKEN_FILE_ENV}]`)
-    .hook("preAction", (command) => {
-      const { tokenFile } = command.opts<{ tokenFile?: string }>();
-      if (tokenFile !== undefined) process.env[TOKEN_FILE_ENV] = tokenFile;
-    })
+    .option(
+      "--token-file <file>",
+      "file with the API token, where none is found [QUORATE_TOKEN_FILE]",
+    )
+    .hook("preAction", (command) => nameTokenFile(command.opts<{ tokenFile?: string }>().tokenFile))
     .configureOutput({
       writeOut: (text) => terminal.data(text.trimEnd()),
       writeErr: (text) => terminal.note(text.trimEnd()),

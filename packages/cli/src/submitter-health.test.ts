@@ -29,7 +29,9 @@ test.each([
   await once(server, "listening");
   const address = server.address();
   const port = typeof address === "object" ? address?.port : 0;
-  const told = healthLine(await healthFromNode(`http://127.0.0.1:${port}`, undefined));
+  const told = healthLine(
+    await healthFromNode({ url: `http://127.0.0.1:${port}`, token: undefined }),
+  );
   if (typeof line === "string") expect(told).toBe(line);
   else expect(told).toMatch(line);
 });

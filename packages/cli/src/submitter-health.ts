@@ -1,3 +1,4 @@
+import { type ApiAccess, fetchApi } from "@quorate/localcluster/client";
 import type { AbortOptions } from "@quorate/ports";
 
 export interface HealthCheck {
@@ -30,16 +31,12 @@ export function healthLine({ state, text }: SubmitterHealth): string {
 
 /** How the submitter is, as the node sees it that a trustee asks anyway. Never rejects. */
 export async function healthFromNode(
-  nodeUrl: string,
-  token: string | undefined,
+  node: ApiAccess,
   { signal = AbortSignal.timeout(TIMEOUT_MS) }: AbortOptions = {},
 ): Promise<SubmitterHealth> {
   let answer: unknown;
   try {
-    const response = await fetch(`${nodeUrl}/v1/submitter`, {
-      signal,
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-    });
+    const response = await fetchApi(node, "/v1/submitter", { signal });
     answer = await response.json();
   } catch {
     return unknownHealth("this node does not tell");

@@ -72,7 +72,7 @@ function Page() {
   }, [shown, selected, open, nextTheme]);
 
   const { status, problem, submitter, samples } = state;
-  const needsToken = problem !== null && (problem.status === 401 || problem.status === 403);
+  const needsToken = problem !== null && problem.status === 401;
   const close = (): void => setOpen(null);
   const times = useMemo(() => samples.map((s) => s.atSeconds), [samples]);
   const rates = useMemo(
@@ -283,13 +283,6 @@ function Tiles({ state }: { state: State }) {
 
 function TokenForm({ problem, onToken }: { problem: ApiError; onToken: () => void }) {
   const [text, setText] = useState("");
-  if (problem.code !== "TOKEN_MISSING" && problem.code !== "TOKEN_UNKNOWN")
-    return (
-      <div class="banner" role="alert">
-        <strong>Not from here</strong>
-        <p>{problem.message}</p>
-      </div>
-    );
   return (
     <form
       class="token"
@@ -312,7 +305,7 @@ function TokenForm({ problem, onToken }: { problem: ApiError; onToken: () => voi
       </label>
       <button type="submit">Use it in this tab</button>
       <p class="note">
-        Make one with <code>quorate token create --name you --role read</code>.
+        One is in <code>read.token</code>, in the directory of this node or submitter.
       </p>
     </form>
   );

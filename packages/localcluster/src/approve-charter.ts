@@ -78,7 +78,7 @@ export async function approveCharter(
   const running = nodes.filter((node) => node.running);
   await waitUntil(
     async () => {
-      const states = await Promise.all(running.map(({ url }) => createNodeClient(url).status()));
+      const states = await Promise.all(running.map((node) => createNodeClient(node).status()));
       return states.every(({ epoch }) => epoch >= next.epoch);
     },
     { timeoutMs: ADOPTED_MS_MAX, what: `all nodes to go by charter ${next.epoch}`, ...options },

@@ -99,12 +99,13 @@ describe("a planned cluster", () => {
     }
   });
 
-  it("made of cards holds no trustee's key", () => {
+  it("made of cards holds no trustee's key, and no token for a node", () => {
     const trustees = ["anna", "ben"].map((name) => makeMember(unwrap(parseNodeId(name))).trustee);
     const made = unwrap(planCluster(request(trustees, 2), containerAddresses));
     expect(made.charter.trustees).toEqual(trustees);
     const paths = made.files.map((file) => file.path);
     expect(paths.filter((path) => path.endsWith(".key"))).toEqual(["submitter/submitter.key"]);
+    expect(paths.filter((path) => /^ben.*token/.test(path))).toEqual(["ben/submitter.token"]);
     const node = nodeSchema.parse(JSON.parse(contentOf(made, "ben/node.json")));
     expect(node.nodeId).toBe("ben");
   });

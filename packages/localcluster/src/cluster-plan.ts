@@ -20,9 +20,11 @@ import {
   thresholdProblems,
   unwrap,
 } from "@quorate/core";
+import { createApiToken } from "@quorate/telemetry/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
 import { configFile, jsonFile, type PlannedFile, secretFile } from "./planned-file.ts";
+import { tokenFiles } from "./token-files.ts";
 
 /** Where the chain is, as configurations hold it. */
 export interface ChainPlace {
@@ -108,6 +110,10 @@ export function planCluster(
     .slice(0, BOOTSTRAP_PEERS_MAX)
     .map(({ reachable }, i) => `${reachable}/p2p/${trustees[i]?.peerId}`);
   const submitter = makeEvmKey();
+  const readers = trustees.map(({ nodeId }) => ({
+    nodeId,
+    ...createApiToken(`node.${nodeId}`, "read"),
+  }));
   const log = { level: logLevel };
   return ok({
     charter,
@@ -119,9 +125,10 @@ export function planCluster(
         const own = plan.nodes[i];
         if (own === undefined) throw new Error(`${nodeId} has no address`);
         const config = nodeConfig(nodeId, { place, bootstrap, addresses: own });
-        return [configFile("node.json", { ...config, ...submitterOf(plan), log }), ...files].map(
-          (file) => ({ ...file, path: `${nodeId}/${file.path}` }),
-        );
+        return [
+          configFile("node.json", { ...config, submitter: submitterOf(plan, own), log }),
+          ...files,
+        ].map((file) => ({ ...file, path: `${nodeId}/${file.path}` }));
       }),
       configFile("submitter/submitter.json", {
         ...place,
@@ -132,6 +139,11 @@ export function planCluster(
         log,
       }),
       secretFile("submitter/submitter.key", submitter.key),
+      ...readers.map(({ nodeId, token }) => secretFile(`${nodeId}/submitter.token`, token)),
+      ...tokenFiles(
+        "operate",
+        readers.map(({ entry }) => entry),
+      ).map((file) => ({ ...file, path: `submitter/${file.path}` })),
     ],
   });
 }
@@ -186,7 +198,8 @@ function nodeConfig(
   };
 }
 
-/** Elsewhere than on this machine it would refuse a node that has no token of it. */
-function submitterOf({ submitterApi: { host, port } }: AddressPlan): object {
-  return host === "127.0.0.1" ? { submitter: { url: `http://${host}:${port}` } } : {};
+/** Only a node on the submitter's machine is told its URL. Elsewhere that address is another program's. */
+function submitterOf({ submitterApi: { host, port } }: AddressPlan, node: NodeAddresses): object {
+  const isBeside = node.reachable.startsWith(`/ip4/${host}/`);
+  return { ...(isBeside ? { url: `http://${host}:${port}` } : {}), tokenFile: "submitter.token" };
 }

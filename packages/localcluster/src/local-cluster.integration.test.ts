@@ -70,9 +70,9 @@ describe("a cluster of processes", () => {
       ["trustee-3", true],
       ["trustee-4", false],
     ]);
-    for (const number of [1, 2, 3]) await createNodeClient(node(number).url).vote("tx-a", "7");
+    for (const number of [1, 2, 3]) await createNodeClient(node(number)).vote("tx-a", "7");
     const until = ["CONFIRMED", "ABORTED_BYZANTINE"] as const;
-    const end = await createNodeClient(node(1).url).transaction("tx-a", {
+    const end = await createNodeClient(node(1)).transaction("tx-a", {
       until,
       timeoutMs: 30_000,
     });

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
   type Charter,
@@ -32,6 +33,10 @@ export interface LocalApp {
   readonly name: string;
   /** Of its HTTP API. */
   readonly url: string;
+  /** For its API: a node's token votes, a submitter's operates. */
+  readonly token: string;
+  /** A link to its web page, with a token that only reads. */
+  readonly pageUrl: string;
   readonly configFile: string;
   readonly logFile: string;
   /** Of the running process; of the last one when it is down; null when it never ran. */
@@ -343,6 +348,8 @@ function managedApp(
   const file = app === "@quorate/node" ? "node.json" : "submitter.json";
   const configFile = join(directory, name, file);
   const logFile = join(directory, `${name}.log`);
+  const tokenOf = (role: string): string =>
+    readFileSync(join(directory, name, `${role}.token`), "utf8").trim();
   let current: LoggedProcess | null = null;
   let wanted = false;
   const end = async (how: "stop" | "kill", options?: AbortOptions): Promise<void> => {
@@ -352,6 +359,8 @@ function managedApp(
   const self: LocalApp & Managed = {
     name,
     url,
+    token: tokenOf(app === "@quorate/node" ? "vote" : "operate"),
+    pageUrl: `${url}/#token=${tokenOf("read")}`,
     configFile,
     logFile,
     get pid() {

@@ -10,8 +10,9 @@ import {
 } from "@quorate/core";
 import { createVoteSigner, generateSeed } from "@quorate/crypto-sodium";
 import { jsonFile, type PlannedFile, secretFile } from "./planned-file.ts";
+import { tokenFiles } from "./token-files.ts";
 
-/** A trustee, with all that its directory holds at first: its two keys, and the card that the others need of it. */
+/** A trustee, with all that its directory holds at first: its two keys, its tokens, and the card that the others need of it. */
 export interface Member {
   readonly trustee: Trustee;
   readonly files: readonly PlannedFile[];
@@ -32,6 +33,7 @@ export function makeMember(nodeId: NodeId, address: string | null = null): Membe
     files: [
       secretFile("node.key", bytesToHex(seed)),
       secretFile("evm.key", key),
+      ...tokenFiles("vote"),
       jsonFile("card.json", makeCard({ nodeId, address }, { node, evm })),
     ],
   };

@@ -4,6 +4,8 @@ import type { AddressInfo } from "node:net";
 import { afterEach, expect, test } from "vitest";
 import { createNodeClient } from "./node-client.ts";
 
+const clientAt = (url: string) => createNodeClient({ url, token: undefined });
+
 let server: Server | null = null;
 
 afterEach(() => {
@@ -41,13 +43,13 @@ test("a vote is sent as decimal text, and what the node says comes back", async 
     status: "COLLECTING",
   };
   const { url, asked } = await answering(200, JSON.stringify(receipt));
-  expect(await createNodeClient(`${url}/`).vote("tx", "7")).toEqual(receipt);
+  expect(await clientAt(`${url}/`).vote("tx", "7")).toEqual(receipt);
   expect(asked).toEqual(['POST /v1/votes {"txId":"tx","value":"7"}']);
 });
 
 test("a refusal keeps the node's code, message and HTTP status", async () => {
   const { url } = await answering(409, '{"error":{"code":"ALREADY_VOTED","message":"voted 1"}}');
-  await expect(createNodeClient(url).vote("tx", "7")).rejects.toMatchObject({
+  await expect(clientAt(url).vote("tx", "7")).rejects.toMatchObject({
     name: "NodeApiError",
     code: "ALREADY_VOTED",
     message: "voted 1",
@@ -58,7 +60,7 @@ test("a refusal keeps the node's code, message and HTTP status", async () => {
 
 test("a transaction nobody voted on is null, not an error", async () => {
   const { url, asked } = await answering(404, '{"error":{"code":"TX_UNKNOWN","message":"no"}}');
-  const client = createNodeClient(url);
+  const client = clientAt(url);
   expect(await client.transaction("a:b")).toBeNull();
   expect(await client.transaction("tx", { until: ["CONFIRMED"], timeoutMs: 10.4 })).toBeNull();
   expect(asked).toEqual([
@@ -72,7 +74,7 @@ test("evidence and bans are asked for under their ids, and nothing in an id leav
     200,
     '{"evidence":[],"next":null,"bans":[],"id":"x","finding":null}\n',
   );
-  const client = createNodeClient(url);
+  const client = clientAt(url);
   expect(await client.evidence()).toMatchObject({ evidence: [] });
   await client.evidence({ after: "a/b=", limit: 5, tx: undefined, node: "n&m" });
   const id = `tx:1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`;
@@ -98,7 +100,7 @@ test("a ban's end is asked for with its reason, and a refusal keeps its code", a
     409,
     '{"error":{"code":"BAN_PERMANENT","message":"it is proven"}}',
   );
-  const lift = createNodeClient(url).liftBan("node-1", { reason: "why", operator: "ada" });
+  const lift = clientAt(url).liftBan("node-1", { reason: "why", operator: "ada" });
   await expect(lift).rejects.toMatchObject({ code: "BAN_PERMANENT", message: "it is proven" });
   expect(asked).toEqual(['POST /v1/bans/node-1/lift {"reason":"why","operator":"ada"}']);
 });
@@ -110,7 +112,7 @@ test.each([
   [404, '{"message":"Not Found"}'],
 ])("whatever else answers (%i %s) is said not to be a node", async (status, body) => {
   const { url } = await answering(status, body);
-  await expect(createNodeClient(url).status()).rejects.toMatchObject({ code: "NOT_A_NODE" });
+  await expect(clientAt(url).status()).rejects.toMatchObject({ code: "NOT_A_NODE" });
 });
 
 test("a closed port is named, with the reason", async () => {
@@ -118,7 +120,7 @@ test("a closed port is named, with the reason", async () => {
   server?.close();
   server?.closeAllConnections();
   server = null;
-  await expect(createNodeClient(url).status()).rejects.toMatchObject({
+  await expect(clientAt(url).status()).rejects.toMatchObject({
     code: "UNREACHABLE",
     message: `no node answers at ${url}: the connection is refused`,
     retryable: true,
@@ -128,7 +130,7 @@ test("a closed port is named, with the reason", async () => {
 test("receipts are asked for as they are wanted", async () => {
   const list = { receipts: [], complete: true };
   const { url, asked } = await answering(200, JSON.stringify(list));
-  const client = createNodeClient(url);
+  const client = clientAt(url);
   expect(await client.receipts()).toEqual(list);
   await client.receipts({ limit: 5, tx: "a:b", reason: "quota", node: "trustee-1" });
   expect(asked).toEqual([
@@ -159,11 +161,11 @@ test("the receipt of a refused vote comes with the error, if it can be one", asy
   };
   const refused = { code: "ALREADY_VOTED", message: "voted 1" };
   const first = await answering(409, JSON.stringify({ error: { ...refused, receipt } }));
-  await expect(createNodeClient(first.url).vote("tx", "7")).rejects.toMatchObject({ receipt });
+  await expect(clientAt(first.url).vote("tx", "7")).rejects.toMatchObject({ receipt });
   server?.close();
   for (const none of [null, undefined, {}, { ...receipt, count: 0 }]) {
     const { url } = await answering(409, JSON.stringify({ error: { ...refused, receipt: none } }));
-    await expect(createNodeClient(url).vote("tx", "7")).rejects.toMatchObject({ receipt: null });
+    await expect(clientAt(url).vote("tx", "7")).rejects.toMatchObject({ receipt: null });
     server?.close();
   }
 });

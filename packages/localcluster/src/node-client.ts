@@ -209,8 +209,7 @@ export class NodeApiError extends Error {
 }
 
 /** A node's HTTP API. Every call may reject with a NodeApiError. */
-export interface NodeClient {
-  readonly url: string;
+export interface NodeClient extends ApiAccess {
   /** Casts the node's own vote. Idempotent for the same value. */
   vote(txId: string, value: string, options?: AbortOptions): Promise<VoteReceipt>;
   /**
@@ -243,16 +242,37 @@ export interface NodeClient {
 const GRACE_MS = 15_000;
 const LONG_POLL_MS_DEFAULT = 5_000;
 
+/** Where an API is, and the token for it. */
+export interface ApiAccess {
+  readonly url: string;
+  readonly token: string | undefined;
+}
+
+/** One request to the API of a node or submitter; a POST of JSON when it has a body. Follows no redirect. */
+export function fetchApi(
+  { url, token }: ApiAccess,
+  path: string,
+  { body, signal }: AbortOptions & { readonly body?: object | undefined } = {},
+): Promise<Response> {
+  return fetch(`${url}${path}`, {
+    headers: {
+      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+      ...(body === undefined ? {} : { "content-type": "application/json" }),
+    },
+    ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
+    redirect: "manual",
+    signal: signal ?? null,
+  });
+}
+
 /** @throws TypeError when the URL is none. */
-export function createNodeClient(
-  url: string,
-  { token }: { readonly token?: string | undefined } = {},
-): NodeClient {
+export function createNodeClient({ url, token }: ApiAccess): NodeClient {
   const base = new URL(url).href.replace(/\/+$/, "");
   const exchange = (path: string, options: CallOptions) => request(base, path, token, options);
   const call = async (path: string, options: CallOptions) => (await exchange(path, options)).answer;
   return {
     url: base,
+    token,
     vote: async (txId, value, options) =>
       expectKeys<VoteReceipt>(
         base,
@@ -339,12 +359,8 @@ async function request(
   let response: Response;
   let text: string;
   try {
-    response = await fetch(`${base}${path}`, {
-      headers: {
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
-      },
-      ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
+    response = await fetchApi({ url: base, token }, path, {
+      body,
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     });
     text = await response.text();

@@ -1,9 +1,12 @@
-import { createMetrics, createOpsServer } from "@quorate/telemetry";
+import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { nodeApi } from "./api-description.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
+
+const caller = createApiToken("test", "read");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 it("docs/openapi.json says what the node serves, each route in words, and nothing that it does not serve", async () => {
   const description = nodeApi("1");
@@ -15,6 +18,7 @@ it("docs/openapi.json says what the node serves, each route in words, and nothin
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 1,
+    tokens: () => [caller.entry],
     description,
   });
   // Nothing is asked of it: only which routes there are is looked at.
@@ -22,7 +26,7 @@ it("docs/openapi.json says what the node serves, each route in words, and nothin
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
   });
-  const document = (await server.app.inject("/v1/openapi.json")).json<{
+  const document = (await server.app.inject({ url: "/v1/openapi.json", headers })).json<{
     paths: Record<string, Record<string, { summary?: string }>>;
   }>();
   const served = Object.entries(document.paths).flatMap(([path, methods]) =>

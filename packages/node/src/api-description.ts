@@ -29,7 +29,7 @@ export function nodeApi(version: string): ApiDescription {
     version,
     routes: NODE_ROUTES,
     description:
-      "One trustee's node. `GET` needs a token with any role, votes one with the role `vote`, and what changes the cluster one with the role `operate`. `/v1/events` is a WebSocket of what is committed: first `{type: hello, revision, …}`, then `{type: revision, revision, events: […]}` with events of the types transaction, ban, unban, violation, presence and epoch. A listener that is too slow is cut off (1013) and should read the present state and connect again.",
+      "One trustee's node. `GET` needs a token with any role, and votes need one with the role `vote`. `/v1/events` is a WebSocket of what is committed: first `{type: hello, revision, …}`, then `{type: revision, revision, events: […]}` with events of the types transaction, ban, unban, violation, presence and epoch. A listener that is too slow is cut off (1013) and should read the present state and connect again.",
   };
 }
 

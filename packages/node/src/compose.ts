@@ -18,6 +18,7 @@ import {
   faultPointFrom,
   type NodeSettings,
   readSecret,
+  SettingFileError,
   StartUp,
   securityOf,
 } from "@quorate/settings";
@@ -34,6 +35,7 @@ import {
   type FlushableLogger,
   readyWhenAllPass,
   systemClock,
+  roleOfToken,
   tokensOf,
 } from "@quorate/telemetry";
 import { createAccusationJournal } from "./accusation-journal.ts";
@@ -178,7 +180,7 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
     metrics,
     logger,
     bodyLimitBytes: LIMITS.httpBodyBytesMax,
-    tokens: api.tokensFile === undefined ? null : tokensOf(api.tokensFile, logger),
+    tokens: tokensOf(api.tokensFile, logger),
     description: nodeApi(version),
     health: () => ({
       status: "ok",
@@ -232,12 +234,19 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
   };
 }
 
+/** The token leaves this machine. A wrong file name must not send a key, or the token that votes. */
+function readOnlyToken(file: string): string {
+  const token = readSecret(file, "token file");
+  if (roleOfToken(token) === "read") return token;
+  throw new SettingFileError(`submitter.tokenFile ${file} must hold a token with the role read`);
+}
+
 function linkOf({ submitter }: NodeSettings): SubmitterLink {
   const { url, tokenFile, explorerUrl } = submitter;
   const bare = (text: string | undefined): string | null => text?.replace(/\/+$/, "") ?? null;
   return {
     url: bare(url),
-    token: tokenFile === undefined ? null : readSecret(tokenFile, "token file"),
+    token: url === undefined || tokenFile === undefined ? null : readOnlyToken(tokenFile),
     explorerUrl: bare(explorerUrl),
   };
 }

@@ -9,7 +9,7 @@ import {
   verifyEvidenceFile,
 } from "@quorate/core";
 import { type BanEntry, StoreError } from "@quorate/ports";
-import { createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
+import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
   castVotes,
   MemoryTallyStore,
@@ -26,6 +26,9 @@ import {
 import { beforeEach, describe, expect, it } from "vitest";
 import { addBanRoutes } from "./ban-routes.ts";
 import { addEvidenceRoutes } from "./evidence-routes.ts";
+
+const caller = createApiToken("test", "operate");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 const cluster = testCluster({
   trustees: 5,
@@ -55,6 +58,7 @@ beforeEach(async () => {
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 8_192,
+    tokens: () => [caller.entry],
   });
   const { peerId, signer } = nodeAt(cluster, 0);
   const node = {
@@ -72,7 +76,9 @@ beforeEach(async () => {
 
 async function ask(url: string, body?: object) {
   const response = await server.app.inject(
-    body === undefined ? { method: "GET", url } : { method: "POST", url, payload: body },
+    body === undefined
+      ? { method: "GET", headers, url }
+      : { method: "POST", headers, url, payload: body },
   );
   return { status: response.statusCode, text: response.body, json: response.json() as never };
 }

@@ -7,7 +7,7 @@ import {
   utf8,
 } from "@quorate/core";
 import { type CastOutcome, ReceiptBook } from "@quorate/engine";
-import { createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
+import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
   MemoryTallyStore,
   memoryLogger,
@@ -24,6 +24,9 @@ import {
 import { beforeEach, describe, expect, it } from "vitest";
 import { refusalReasonOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes } from "./receipt-routes.ts";
+
+const caller = createApiToken("test", "read");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set } = cluster;
@@ -58,6 +61,7 @@ beforeEach(async () => {
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 8_192,
+    tokens: () => [caller.entry],
   });
   const node = { receipts: own, config: { sets: onlySet(set) } };
   addReceiptRoutes(server.app, { node, store, ed25519: nodeEd25519 });
@@ -85,7 +89,7 @@ interface Listed {
 }
 
 async function ask(query = ""): Promise<{ status: number; json: Listed }> {
-  const response = await server.app.inject({ method: "GET", url: `/v1/receipts${query}` });
+  const response = await server.app.inject({ method: "GET", headers, url: `/v1/receipts${query}` });
   return { status: response.statusCode, json: response.json() };
 }
 

@@ -235,7 +235,7 @@ async function waitFor(
   timeoutMs: number,
 ): Promise<void> {
   const bounded = Number.isFinite(timeoutMs)
-    ? Math.min(Math.max(timeoutMs, 0), LONG_POLL_MS_MAX)
+    ? Math.min(Math.max(Math.ceil(timeoutMs), 0), LONG_POLL_MS_MAX)
     : 5_000;
   const signal = AbortSignal.timeout(bounded);
   const { node } = context;

@@ -1,9 +1,18 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { addStaticPage, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
+import {
+  addStaticPage,
+  createApiToken,
+  createMetrics,
+  createOpsServer,
+  type OpsServer,
+} from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
+
+const caller = createApiToken("test", "read");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 let answer: (request: IncomingMessage, response: ServerResponse) => void;
 let asked: string[];
@@ -36,7 +45,7 @@ function serve(link: Partial<SubmitterLink> = {}): OpsServer {
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 100,
-    tokens: null,
+    tokens: () => [caller.entry],
   });
   const url = `http://127.0.0.1:${port}`;
   server.addRoutes((app) => {
@@ -51,7 +60,8 @@ function serve(link: Partial<SubmitterLink> = {}): OpsServer {
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
   const { app } = serve();
-  const ask = async () => (await app.inject("/v1/submitter")).json<Record<string, unknown>>();
+  const ask = async () =>
+    (await app.inject({ url: "/v1/submitter", headers })).json<Record<string, unknown>>();
   expect(await ask()).toMatchObject({
     configured: true,
     problem: null,
@@ -73,7 +83,8 @@ it("says that the submitter refuses or does not answer, and is led nowhere else 
   const { app } = serve();
   const problem = async () => {
     nowMs += 10_000;
-    return (await app.inject("/v1/submitter")).json<{ problem: string }>().problem;
+    return (await app.inject({ url: "/v1/submitter", headers })).json<{ problem: string }>()
+      .problem;
   };
   answer = (_request, response) => response.writeHead(401).end("{}");
   expect(await problem()).toContain("needs a token");
@@ -97,7 +108,7 @@ it("says that the submitter refuses or does not answer, and is led nowhere else 
 it("asks for a submission by its id only, and tells unknown from unavailable", async () => {
   const { app } = serve();
   const ask = async (id: string) => {
-    const response = await app.inject(`/v1/submitter/submissions/${id}`);
+    const response = await app.inject({ url: `/v1/submitter/submissions/${id}`, headers });
     return [response.statusCode, response.json<{ error?: { code: string } }>().error?.code];
   };
   answer = (_request, response) => response.writeHead(404).end('{"error":{"code":"TX_UNKNOWN"}}');
@@ -111,21 +122,22 @@ it("asks for a submission by its id only, and tells unknown from unavailable", a
 
 it("without a submitter it says so", async () => {
   const { app } = serve({ url: null });
-  expect((await app.inject("/v1/submitter")).json()).toMatchObject({
+  expect((await app.inject({ url: "/v1/submitter", headers })).json()).toMatchObject({
     configured: false,
     problem: null,
   });
-  expect((await app.inject("/v1/submitter/submissions/tx-1")).statusCode).toBe(404);
+  expect((await app.inject({ url: "/v1/submitter/submissions/tx-1", headers })).statusCode).toBe(
+    404,
+  );
 });
 
 it("the page's own files are open, and what they show is not", async () => {
   const { app } = serve();
-  const remoteAddress = "192.0.2.7";
-  const page = await app.inject({ url: "/", remoteAddress });
+  const page = await app.inject({ url: "/" });
   expect([page.statusCode, page.body]).toEqual([200, "<p>page</p>"]);
   expect(page.headers["content-security-policy"]).toMatch(
     /^default-src 'none'; script-src 'self';/,
   );
   expect(page.headers["x-content-type-options"]).toBe("nosniff");
-  expect((await app.inject({ url: "/v1/submitter", remoteAddress })).statusCode).toBe(401);
+  expect((await app.inject({ url: "/v1/submitter" })).statusCode).toBe(401);
 });

@@ -59,8 +59,8 @@ async function check(directory: string, signal: AbortSignal): Promise<LiveReport
   say(`voted on ${voted} transactions; now two disagree, and that must ring`);
   // Two against two: neither value can get three votes.
   await Promise.all(
-    cluster.nodes.map(({ url }, i) =>
-      createNodeClient(url)
+    cluster.nodes.map((node, i) =>
+      createNodeClient(node)
         .vote("disputed", String(i % 2), { signal })
         .catch(() => {}),
     ),

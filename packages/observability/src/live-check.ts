@@ -29,7 +29,7 @@ export async function castLoad(
   { forMs, everyMs, signal }: { forMs: number; everyMs: number; signal: AbortSignal },
   pause: (ms: number) => Promise<void>,
 ): Promise<number> {
-  const clients = cluster.nodes.map(({ url }) => createNodeClient(url));
+  const clients = cluster.nodes.map((node) => createNodeClient(node));
   const rounds = Math.floor(forMs / everyMs);
   for (let i = 0; i < rounds && !signal.aborted; i++) {
     await Promise.all(

@@ -157,8 +157,8 @@ const common = {
       port: whole(0, 65_535)
         .default(0)
         .meta({ flag: "api-port", help: "its port; 0 picks a free one" }),
-      tokensFile: path.optional().meta({
-        help: "who may use the HTTP API (quorate token create); without it only this machine may",
+      tokensFile: path.default("tokens.json").meta({
+        help: "hashes of the tokens that may use the HTTP API (quorate token create adds one)",
       }),
     })
     .prefault({}),

@@ -25,7 +25,7 @@ export function settingsPage(): string {
     "- An empty text counts as not given. Spaces and quotes around a text are taken off.",
     "- A list is a JSON list in the file, and a text with commas anywhere.",
     "- Names of files are relative to the configuration file. Secrets stand in files of their own, with mode 0600.",
-    "- Both programs find their file by `--config` or `QUORATE_CONFIG`. The command line asks `QUORATE_NODE` and `QUORATE_SUBMITTER`, with the token in `QUORATE_TOKEN_FILE`.",
+    "- Both programs find their file by `--config` or `QUORATE_CONFIG`. The command line asks `QUORATE_NODE` and `QUORATE_SUBMITTER`, with the token in `QUORATE_TOKEN_FILE` or [one that it finds](API.md#the-command-line).",
     "- No message repeats what was given. Of a URL only host and port are shown.",
     "",
     ...section("Node and submitter", node.filter(sameIn(submitter))),

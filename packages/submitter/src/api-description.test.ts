@@ -1,8 +1,11 @@
-import { createMetrics, createOpsServer } from "@quorate/telemetry";
+import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { addSubmitterRoutes, type SubmitterApiContext } from "./api.ts";
 import { submitterApi } from "./api-description.ts";
+
+const caller = createApiToken("test", "read");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 it("docs/openapi-submitter.json says what the submitter serves, each route in words, and nothing that it does not serve", async () => {
   const description = submitterApi("1");
@@ -14,11 +17,12 @@ it("docs/openapi-submitter.json says what the submitter serves, each route in wo
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 1,
+    tokens: () => [caller.entry],
     description,
   });
   // Nothing is asked of it: only which routes there are is looked at.
   server.addRoutes((app) => addSubmitterRoutes(app, {} as SubmitterApiContext));
-  const document = (await server.app.inject("/v1/openapi.json")).json<{
+  const document = (await server.app.inject({ url: "/v1/openapi.json", headers })).json<{
     paths: Record<string, Record<string, { summary?: string }>>;
   }>();
   const served = Object.entries(document.paths).flatMap(([path, methods]) =>

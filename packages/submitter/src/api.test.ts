@@ -9,7 +9,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { type SenderLease, StoreError, type SubmissionStore } from "@quorate/ports";
-import { createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
+import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
   certifiedBatch,
   createMemorySubmissionStore,
@@ -23,6 +23,9 @@ import {
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, it } from "vitest";
 import { addSubmitterRoutes } from "./api.ts";
+
+const caller = createApiToken("test", "operate");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set } = cluster;
@@ -71,6 +74,7 @@ beforeEach(async () => {
     health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 8_192,
+    tokens: () => [caller.entry],
   });
   addSubmitterRoutes(server.app, {
     clusterId: set.clusterId,
@@ -127,6 +131,7 @@ async function ask(method: "GET" | "POST", url: string, payload?: object): Promi
   const response = await server.app.inject({
     method,
     url,
+    headers,
     ...(payload === undefined ? {} : { payload }),
   });
   return { status: response.statusCode, body: response.json() };

@@ -216,7 +216,7 @@ export async function composeSubmitter(
     metrics,
     logger,
     bodyLimitBytes: LIMITS.httpBodyBytesMax,
-    tokens: api.tokensFile === undefined ? null : tokensOf(api.tokensFile, logger),
+    tokens: tokensOf(api.tokensFile, logger),
     description: submitterApi(version),
     health: () => ({
       status: "ok",

@@ -24,6 +24,7 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-secrets-"));
   const files = {
     "ks.json": await encryptKeystore(KEY, PASSWORD, { scryptN: 2 }),
+    "tokens.json": "[]",
     "ks.password": PASSWORD,
     token: `Bearer ${TOKEN}`,
   };

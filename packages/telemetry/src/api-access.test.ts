@@ -28,7 +28,7 @@ afterEach(async () => {
   for (const server of servers.splice(0)) await server.stop();
 });
 
-function serve(tokens: TokenSource | null): OpsServer {
+function serve(tokens: TokenSource): OpsServer {
   const server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
@@ -56,14 +56,14 @@ async function ask(
   { app }: OpsServer,
   method: "GET" | "POST",
   url: string,
-  from: { headers?: Record<string, string>; remoteAddress?: string } = {},
+  from: { headers?: Record<string, string> } = {},
 ): Promise<readonly [number, unknown]> {
   const response = await app.inject({ method, url, ...from });
   const body: { error?: { code: string }; caller?: string } = response.json();
   return [response.statusCode, body.error?.code ?? body.caller];
 }
 
-describe("with a token file", () => {
+describe("the API", () => {
   const [read, vote, operate] = [made("read"), made("vote"), made("operate")];
   const entries = [read, vote, operate].map(({ entry }) => entry);
 
@@ -92,7 +92,8 @@ describe("with a token file", () => {
 
   it("nobody reads without one, not even from this machine, or with one that is not in the file", async () => {
     const server = serve(() => entries);
-    expect(await ask(server, "GET", "/state")).toEqual([401, "TOKEN_MISSING"]);
+    for (const url of ["/state", "/v1/openapi.json", "/nowhere"])
+      expect(await ask(server, "GET", url)).toEqual([401, "TOKEN_MISSING"]);
     const headers = bearer(made("read").token);
     expect(await ask(server, "GET", "/state", { headers })).toEqual([401, "TOKEN_UNKNOWN"]);
     // What the file holds opens nothing: who has seen the file has no token.
@@ -102,7 +103,7 @@ describe("with a token file", () => {
 
   it("a probe asks for health, readiness and metrics without one", async () => {
     const { app } = serve(() => entries);
-    for (const url of ["/health", "/ready", "/metrics", "/v1/openapi.json"])
+    for (const url of ["/health", "/ready", "/metrics"])
       expect([url, (await app.inject(url)).statusCode]).toEqual([url, 200]);
   });
 
@@ -118,34 +119,56 @@ describe("with a token file", () => {
   });
 });
 
-describe("without a token file", () => {
-  it("this machine may do all, and nobody else anything", async () => {
-    const server = serve(null);
-    expect(await ask(server, "POST", "/order")).toEqual([200, "loopback"]);
-    expect(await ask(server, "POST", "/vote", { remoteAddress: "::1" })).toEqual([200, "loopback"]);
-    const remoteAddress = "192.0.2.7";
-    expect(await ask(server, "GET", "/state", { remoteAddress })).toEqual([401, "TOKENS_NEEDED"]);
-    expect((await server.app.inject({ url: "/ready", remoteAddress })).statusCode).toBe(200);
+describe("a connection", () => {
+  const [ada, ben] = [made("vote"), made("read")];
+  const head = (line: string, ...more: string[]) =>
+    [`${line} HTTP/1.1`, "host: x", ...more, "", ""].join("\r\n");
+  const stateFor = ({ token }: typeof ada) => head("GET /state", `authorization: Bearer ${token}`);
+  async function open(server: OpsServer, text: string) {
+    await server.start();
+    const socket = connect(server.address()?.port ?? 0, "127.0.0.1");
+    socket.write(text);
+    await once(socket, "connect");
+    return socket;
+  }
+
+  it.each([
+    head("POST /vote", "content-type: application/json", "content-length: 50"),
+    head("POST /nowhere", "content-type: application/json", "content-length: 50"),
+    head("GET /health", "transfer-encoding: chunked"),
+    head("GET /health", "connection: upgrade", "upgrade: websocket"),
+  ])("without a token is refused and closed before any body: %j", async (text) => {
+    const socket = await open(
+      serve(() => []),
+      text,
+    );
+    expect((await socket.toArray()).join("")).toMatch(/^HTTP\/1.1 401 .*connection: close/is);
   });
 
-  it("who comes through a proxy is not this machine", async () => {
-    const headers = { "x-forwarded-for": "192.0.2.7" };
-    expect(await ask(serve(null), "GET", "/state", { headers })).toEqual([401, "TOKENS_NEEDED"]);
+  it("without a token can't order many answers at once, or hold up the stop", async () => {
+    const server = serve(() => []);
+    const slow = await open(server, "GET /hea");
+    const greedy = await open(server, head("GET /metrics").repeat(100));
+    expect((await greedy.toArray()).join("").split("200 OK").length).toBeLessThanOrEqual(2);
+    await Promise.all([server.stop(), slow.toArray()]);
   });
 
-  it("a web site can't use it through its visitor's browser", async () => {
-    const server = serve(null);
-    const post = { origin: "https://evil.example" };
-    expect(await ask(server, "POST", "/order", { headers: post })).toEqual([403, "CROSS_ORIGIN"]);
-    const sandboxed = { origin: "null" };
-    expect(await ask(server, "POST", "/order", { headers: sandboxed })).toEqual([
-      403,
-      "CROSS_ORIGIN",
-    ]);
-    const rebound = { host: "evil.example:7701", origin: "http://evil.example:7701" };
-    expect(await ask(server, "GET", "/state", { headers: rebound })).toEqual([403, "HOST_REFUSED"]);
-    const own = { host: "127.0.0.1:7701", origin: "http://127.0.0.1:7701" };
-    expect(await ask(server, "GET", "/state", { headers: own })).toEqual([200, "loopback"]);
+  it("is displaced only by connections of the same caller", async () => {
+    const server = serve(() => [ada.entry, ben.entry]);
+    server.app.server.keepAliveTimeout = 0;
+    const used = async (by: typeof ada) => {
+      const socket = await open(server, stateFor(by));
+      await once(socket, "data");
+      return socket;
+    };
+    const kept = await used(ada);
+    const displaced = once(await used(ben), "close");
+    const length = TELEMETRY_LIMITS.httpConnectionsPerCallerMax;
+    for (let i = 0; i < length; i += 100)
+      await Promise.all(Array.from({ length: 100 }, () => used(ben)));
+    await displaced;
+    kept.write(stateFor(ada));
+    expect(String(await once(kept, "data"))).toContain("200 OK");
   });
 });
 
@@ -189,7 +212,7 @@ describe("a token file", () => {
     };
     const names = async (): Promise<unknown> => {
       await new Promise((done) => setTimeout(done, TELEMETRY_LIMITS.tokensLookIntervalMs + 50));
-      return source()?.map(({ name }) => name);
+      return source().map(({ name }) => name);
     };
     change(list(second), 2_000);
     expect(await names()).toEqual(["b"]);
@@ -227,14 +250,15 @@ describe("the event feed", () => {
   });
 
   it("cuts off a listener whose connection stands still before more than its buffer waits for it", async () => {
-    const server = serve(null);
+    const { token, entry } = made("read");
+    const server = serve(() => [entry]);
     const feed = createEventFeed({ hello: () => ({ hello: true }), logger });
     server.addRoutes((app) => addEventRoute(app, feed));
     await server.start();
     const port = server.address()?.port ?? 0;
     const socket = connect(port, "127.0.0.1");
     socket.write(
-      `GET /v1/events HTTP/1.1\r\nhost: 127.0.0.1:${port}\r\nupgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: ${Buffer.alloc(16).toString("base64")}\r\n\r\n`,
+      `GET /v1/events HTTP/1.1\r\nhost: 127.0.0.1:${port}\r\nauthorization: Bearer ${token}\r\nupgrade: websocket\r\nconnection: upgrade\r\nsec-websocket-version: 13\r\nsec-websocket-key: ${Buffer.alloc(16).toString("base64")}\r\n\r\n`,
     );
     const [first] = await once(socket, "data");
     expect(String(first)).toContain("101 Switching Protocols");

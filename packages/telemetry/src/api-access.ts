@@ -14,13 +14,13 @@ declare module "fastify" {
     access?: RouteAccess;
   }
   interface FastifyRequest {
-    /** The token's name, or "loopback" where there are none; empty on an open route. */
+    /** The token's name; empty on an open route. */
     caller: string;
   }
 }
 
-/** The tokens in force; null where there is no token file. */
-export type TokenSource = () => readonly ApiToken[] | null;
+/** The tokens in force. */
+export type TokenSource = () => readonly ApiToken[];
 
 /**
  * The tokens of a file, read now and again when it has changed: a token is given or taken away without a restart. A file
@@ -59,24 +59,25 @@ interface Refusal {
   readonly message: string;
 }
 
-/** Lets no request through to a route that it may not use. The first hook of all, so nothing is done for who may not ask. */
-export function guardRoutes(app: FastifyInstance, tokens: TokenSource | null): void {
+/**
+ * Refuses a request that lacks the token for its route. This is the first hook, so no body is read before it.
+ * Addresses and the headers Host and Origin play no part: a browser never adds a token for another site.
+ */
+export function guardRoutes(app: FastifyInstance, tokens: TokenSource): void {
   app.decorateRequest("caller", "");
   app.addHook("onRequest", async (request, reply) => {
-    // An unknown route tells nobody anything.
-    if (request.is404) return;
-    const access = request.routeOptions.config.access ?? defaultAccess(request.method);
-    const foreign = crossOrigin(request);
-    if (foreign !== null) return refuse(foreign);
-    if (access === "open") return;
-    const list = tokens?.() ?? null;
-    const verdict = list === null ? judgeLoopback(request) : judgeToken(request, access, list);
-    if (typeof verdict !== "string") return refuse(verdict);
-    request.caller = verdict;
-
-    function refuse({ status, code, message }: Refusal): unknown {
-      if (status === 401) reply.header("www-authenticate", 'Bearer realm="quorate"');
-      return reply.code(status).send(errorBody(code, message));
+    const access = accessOf(request);
+    const verdict = access === "open" ? "" : judgeToken(request, access, tokens());
+    if (typeof verdict === "string") request.caller = verdict;
+    // A response without a socket waits behind another one. One packet could order a thousand of them.
+    if (request.caller === "" && reply.raw.socket === null) {
+      request.socket.destroy();
+      reply.hijack();
+    } else if (typeof verdict !== "string") {
+      if (verdict.status === 401) reply.header("www-authenticate", 'Bearer realm="quorate"');
+      // To keep the connection, Node would have to read the body.
+      reply.header("connection", "close");
+      await reply.code(verdict.status).send(errorBody(verdict.code, verdict.message));
     }
   });
   // A connection that was to be upgraded and was answered instead is no longer the HTTP server's: nobody else would end it.
@@ -85,49 +86,13 @@ export function guardRoutes(app: FastifyInstance, tokens: TokenSource | null): v
   });
 }
 
-function defaultAccess(method: string): RouteAccess {
-  return method === "GET" || method === "HEAD" ? "read" : "operate";
-}
-
-/** A page of another site must not use this API with its visitor's place in the network, by WebSocket neither. */
-function crossOrigin({ headers }: FastifyRequest): Refusal | null {
-  const { origin, host = "" } = headers;
-  if (origin === undefined) return null;
-  const same = URL.canParse(origin) && new URL(origin).host === host;
-  if (same) return null;
-  return {
-    status: 403,
-    code: "CROSS_ORIGIN",
-    message: "pages of other sites may not use this API",
-  };
-}
-
-function judgeLoopback(request: FastifyRequest): "loopback" | Refusal {
-  const { headers, socket } = request;
-  const proxied = headers["x-forwarded-for"] !== undefined || headers["forwarded"] !== undefined;
-  if (!isLoopback(socket.remoteAddress ?? "") || proxied)
-    return {
-      status: 401,
-      code: "TOKENS_NEEDED",
-      message:
-        "without a token file (api.tokensFile) only this machine itself may use the API; make a token with: quorate token create",
-    };
-  // A site's name that is made to point at this machine comes with that name.
-  if (isOwnName(headers.host ?? "")) return "loopback";
-  return {
-    status: 403,
-    code: "HOST_REFUSED",
-    message: "without a token file the API answers to localhost or an IP address only",
-  };
-}
-
-function isLoopback(address: string): boolean {
-  return address === "::1" || /^(::ffff:)?127\./.test(address);
-}
-
-function isOwnName(host: string): boolean {
-  const name = host.replace(/:\d+$/, "").toLowerCase();
-  return name === "localhost" || /^[0-9.]+$/.test(name) || /^\[[0-9a-f:.]+\]$/.test(name);
+function accessOf({ is404, method, headers, routeOptions }: FastifyRequest): RouteAccess {
+  if (is404) return "read";
+  const { access = method === "GET" || method === "HEAD" ? "read" : "operate" } =
+    routeOptions.config;
+  const hasBody = "transfer-encoding" in headers || Number(headers["content-length"]) > 0;
+  // An open route takes neither a body nor a WebSocket from a stranger.
+  return access === "open" && (hasBody || "upgrade" in headers) ? "read" : access;
 }
 
 function judgeToken(
@@ -140,7 +105,7 @@ function judgeToken(
   if (holder === null) {
     const message =
       token === null
-        ? "this needs a token: authorization: Bearer …"
+        ? "this needs a token (authorization: Bearer …)"
         : "this token is not known here (any more)";
     return { status: 401, code: token === null ? "TOKEN_MISSING" : "TOKEN_UNKNOWN", message };
   }

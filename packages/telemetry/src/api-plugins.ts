@@ -66,7 +66,7 @@ export function addApiPlugins(
           token: {
             type: "http",
             scheme: "bearer",
-            description: `A token of api.tokensFile. Without that file none is needed on the machine itself, and nothing else is answered. A browser's WebSocket offers it as the subprotocol ${TOKEN_SUBPROTOCOL}<token> beside ${EVENTS_SUBPROTOCOL}.`,
+            description: `A token of api.tokensFile. A browser's WebSocket offers it as the subprotocol ${TOKEN_SUBPROTOCOL}<token> beside ${EVENTS_SUBPROTOCOL}.`,
           },
         },
       },
@@ -74,9 +74,7 @@ export function addApiPlugins(
     },
   });
   app.register(async (scope) => {
-    scope.get("/v1/openapi.json", { config: { access: "open" }, schema: { hide: true } }, () =>
-      app.swagger(),
-    );
+    scope.get("/v1/openapi.json", { schema: { hide: true } }, () => app.swagger());
   });
 }
 

@@ -8,6 +8,8 @@ export interface RouteDescription {
   readonly summary: string;
   readonly description?: string;
   readonly tags: readonly string[];
+  /** Empty for a route that needs no token. */
+  readonly security?: readonly never[];
   readonly params?: Schema;
   readonly querystring?: Schema;
   readonly body?: Schema;
@@ -54,6 +56,7 @@ export const OPERATIONS_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "GET /health": {
     summary: "The process serves",
     tags: ["Operations"],
+    security: [],
     response: {
       200: shape({ status: text(), uptimeSeconds: { type: "number" }, version: text() }),
     },
@@ -61,6 +64,7 @@ export const OPERATIONS_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "GET /ready": {
     summary: "Whether work may be sent here, and why not",
     tags: ["Operations"],
+    security: [],
     response: {
       200: shape({ ready: flag, checks: list(CHECK) }),
       503: shape({ ready: flag, reasons: list(text()), checks: list(CHECK) }),
@@ -69,6 +73,7 @@ export const OPERATIONS_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "GET /metrics": {
     summary: "Metrics for Prometheus, as text",
     tags: ["Operations"],
+    security: [],
     response: { 200: { type: "string" } },
   },
 };

@@ -5,8 +5,8 @@ import { systemErrorCode, TelemetryError } from "./errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 
 /**
- * What a token lets its holder do. Everyone may read; `vote` may also cast the trustee's votes, `operate` may also lift
- * bans, retry, freeze and thaw. Neither includes the other: whoever runs a node need not be able to speak for its trustee.
+ * What a token lets its holder do. Everyone may read; `vote` may also cast the trustee's votes, `operate` may also retry,
+ * freeze and thaw at the submitter. Neither includes the other.
  */
 export const API_ROLES = ["read", "vote", "operate"] as const;
 export type ApiRole = (typeof API_ROLES)[number];
@@ -27,20 +27,26 @@ export interface NewApiToken {
 const TOKEN_PREFIX = "qrt_";
 const TOKEN_BYTES = 32;
 
-/** @param name who it is for: 1 to 64 of `A-Z a-z 0-9 . _ -` */
+/** @param name who it is for: 1 to 80 of `A-Z a-z 0-9 . _ -` */
 export function createApiToken(name: string, role: ApiRole): NewApiToken {
   // Base64url, so that it fits a header and a WebSocket's subprotocol as it is.
-  const token = `${TOKEN_PREFIX}${randomBytes(TOKEN_BYTES).toString("base64url")}`;
-  return { token, entry: apiTokenEntry(token, name, role) };
+  const token = `${TOKEN_PREFIX}${role}_${randomBytes(TOKEN_BYTES).toString("base64url")}`;
+  return { token, entry: { name, role, sha256: hashOf(token).toString("hex") } };
 }
 
-/** What a token file says of a token that is there already. */
-export function apiTokenEntry(token: string, name: string, role: ApiRole): ApiToken {
-  return { name, role, sha256: hashOf(token).toString("hex") };
+/** The role that a token names, so that its holder can tell where to send it. Null for other text. A server goes by its list. */
+export function roleOfToken(text: string): ApiRole | null {
+  const role = /^qrt_([a-z]+)_[\w-]{1,100}$/.exec(text)?.[1];
+  return isApiRole(role) ? role : null;
+}
+
+/** The text of a token file, one entry a line. */
+export function formatTokenList(entries: readonly ApiToken[]): string {
+  return `[\n${entries.map((entry) => `  ${JSON.stringify(entry)}`).join(",\n")}\n]\n`;
 }
 
 export function isTokenName(text: unknown): text is string {
-  return typeof text === "string" && /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/.test(text);
+  return typeof text === "string" && /^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$/.test(text);
 }
 
 export function isApiRole(text: unknown): text is ApiRole {
@@ -78,7 +84,7 @@ function readEntry(item: unknown): ApiToken | string {
     return "holds a token itself: only its sha256 belongs here (quorate token create prints the line)";
   const unknown = Object.keys(rest)[0];
   if (unknown !== undefined) return "has fields other than name, role and sha256";
-  if (!isTokenName(name)) return "name must be 1 to 64 of A-Z a-z 0-9 . _ -";
+  if (!isTokenName(name)) return "name must be 1 to 80 of A-Z a-z 0-9 . _ -";
   if (!isApiRole(role)) return `role must be one of ${API_ROLES.join(", ")}`;
   if (typeof sha256 !== "string" || !/^[0-9a-f]{64}$/.test(sha256))
     return "sha256 must be 64 lower-case hexadecimal digits";
@@ -97,7 +103,8 @@ export function readTokensFile(path: string): readonly ApiToken[] {
     file = openSync(path, "r");
   } catch (cause) {
     const code = systemErrorCode(cause) ?? "unknown";
-    throw refuse(code === "ENOENT" ? "does not exist" : `can't be read (${code})`, cause);
+    const missing = `does not exist: set api.tokensFile, or make it with quorate token create --file ${path}`;
+    throw refuse(code === "ENOENT" ? missing : `can't be read (${code})`, cause);
   }
   try {
     if (isExposed(fstatSync(file), process.getuid?.()))

@@ -26,6 +26,7 @@ export {
   type NewApiToken,
   parseTokenList,
   readTokensFile,
+  roleOfToken,
 } from "./api-tokens.ts";
 export {
   DISK_VOLUMES,

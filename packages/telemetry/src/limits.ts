@@ -10,8 +10,16 @@ export const TELEMETRY_LIMITS = {
   logDepthMax: 6,
   /** Values in one log line, over all its fields: more is a data dump, not a log line. */
   logValuesMax: 512,
-  /** Open connections of the operations server: scrapers, probes, operators and clients of one trustee. */
-  httpConnectionsMax: 1_000,
+  /** Open connections of one token, and of all callers without one together: 16 MiB of unfinished headers. */
+  httpConnectionsPerCallerMax: 1_000,
+  /** Connections that wait in the kernel: Linux's own default limit. In a shorter queue a burst displaces clients. */
+  httpBacklog: 4_096,
+  /** How long a connection may outlast its time limit, or one without a token the server's stop, in ms. */
+  httpGraceMs: 1_000,
+  /** Nesting of a request body: a batch of votes has three levels. */
+  httpBodyDepthMax: 8,
+  /** Pause between two renderings of the metrics, in ms. One takes a few ms, and needs no token. */
+  metricsPauseMs: 50,
   /** Time to receive one whole request, in ms. A client that dribbles bytes must not hold a connection. */
   httpRequestTimeoutMs: 10_000,
   /** Idle life of a kept-alive connection, in ms. */

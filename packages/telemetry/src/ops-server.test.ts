@@ -3,6 +3,7 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { connect } from "node:net";
 import type { LogFields, Logger } from "@quorate/ports";
 import { afterEach, expect, test } from "vitest";
+import { createApiToken } from "./api-tokens.ts";
 import { createMetrics } from "./metrics.ts";
 import {
   createOpsServer,
@@ -10,6 +11,9 @@ import {
   type OpsServerOptions,
   readyWhenAllPass,
 } from "./ops-server.ts";
+
+const caller = createApiToken("test", "operate");
+const headers = { authorization: `Bearer ${caller.token}` };
 
 const DEADLINE_MS = 5_000;
 const servers: OpsServer[] = [];
@@ -47,6 +51,7 @@ function makeServer(options: Partial<OpsServerOptions> = {}): OpsServer {
     health: () => ({ status: "ok", uptimeSeconds: 1.5, version: "0.1.0" }),
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 64,
+    tokens: () => [caller.entry],
     ...options,
   });
   server.app.post("/echo", async (incoming) => incoming.body);
@@ -76,7 +81,13 @@ async function inFlight(server: OpsServer) {
   });
   await server.start();
   const agent = new Agent({ keepAlive: true });
-  const outgoing = request({ host: "127.0.0.1", port: portOf(server), path: "/slow", agent });
+  const outgoing = request({
+    host: "127.0.0.1",
+    port: portOf(server),
+    path: "/slow",
+    agent,
+    headers,
+  });
   const answered = once(outgoing, "response").then(async ([response]) => await textOf(response));
   outgoing.end();
   await entered.promise;
@@ -135,12 +146,14 @@ test("metrics answers in Prometheus' format", async () => {
 test("a request that is at fault is told why, in JSON and without a stack", async () => {
   const { app } = makeServer();
   const json = { "content-type": "application/json" };
-  const post = (payload: string, headers: Record<string, string> = json) =>
-    app.inject({ method: "POST", url: "/echo", payload, headers });
+  const post = (payload: string, type = json) =>
+    app.inject({ method: "POST", url: "/echo", payload, headers: { ...headers, ...type } });
   const cases = [
-    [await app.inject("/nowhere"), 404, "NOT_FOUND"],
-    [await app.inject("/%zz"), 400, "INVALID_URL"],
+    [await app.inject({ url: "/nowhere", headers }), 404, "NOT_FOUND"],
+    [await app.inject({ url: "/%zz", headers }), 400, "INVALID_URL"],
     [await post('{"a":'), 400, "INVALID_JSON"],
+    [await post(`${"[".repeat(9)}${"]".repeat(9)}`), 400, "INVALID_JSON"],
+    [await app.inject("/health?a=1&a=2"), 400, "QUERY_INVALID"],
     [await post(""), 400, "INVALID_JSON"],
     [await post('{"__proto__":{}}'), 400, "INVALID_JSON"],
     [await post(`"${"x".repeat(100)}"`), 413, "BODY_TOO_LARGE"],
@@ -162,7 +175,7 @@ test("an added route's failure is logged by its pattern and answers nothing but 
   app.get("/broken/:id", () => {
     throw new Error("password is hush");
   });
-  const response = await app.inject("/broken/abc");
+  const response = await app.inject({ url: "/broken/abc", headers });
   expect(response.statusCode).toBe(500);
   expect(response.json()).toEqual({ error: { code: "INTERNAL", message: "internal error" } });
   expect(lines).toMatchObject([{ message: "request failed", fields: { route: "/broken/:id" } }]);
@@ -175,10 +188,10 @@ test("an added route's own refusal keeps its status, code and message", async ()
   });
   const schema = { querystring: { type: "object", required: ["n"] } };
   app.get("/strict", { schema }, () => "fine");
-  expect((await app.inject("/taken")).json()).toEqual({
+  expect((await app.inject({ url: "/taken", headers })).json()).toEqual({
     error: { code: "VOTED", message: "voted already" },
   });
-  const strict = await app.inject("/strict");
+  const strict = await app.inject({ url: "/strict", headers });
   expect(strict.statusCode).toBe(400);
   expect(strict.json()).toMatchObject({ error: { code: "INVALID_REQUEST" } });
 });
@@ -187,7 +200,9 @@ test("the longest transaction id fits a path parameter, percent-encoded too", as
   const { app } = makeServer();
   app.get<{ Params: { id: string } }>("/tx/:id", (incoming) => ({ id: incoming.params.id }));
   const id = ":".repeat(128);
-  expect((await app.inject(`/tx/${encodeURIComponent(id)}`)).json()).toEqual({ id });
+  expect((await app.inject({ url: `/tx/${encodeURIComponent(id)}`, headers })).json()).toEqual({
+    id,
+  });
 });
 
 test("bytes that are no HTTP are answered with 400 in the same shape", async () => {

@@ -1,12 +1,15 @@
 import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
 import { type ApiDescription, addApiPlugins, document } from "./api-plugins.ts";
+import { limitConnections } from "./connections.ts";
 import { systemErrorCode, TelemetryError } from "./errors.ts";
 import { errorBody, httpFailure } from "./http-errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import type { MetricsText } from "./metrics.ts";
+import { refuseOddShapes } from "./request-shape.ts";
 import { untilAborted } from "./until-aborted.ts";
 
 export interface HealthReport {
@@ -50,8 +53,8 @@ export interface OpsServerOptions {
   readonly starting?: () => string | null;
   /** Largest request body, in bytes; a larger one is refused with 413. */
   readonly bodyLimitBytes: number;
-  /** Who may do what; null or absent: this machine itself, all of it, and nobody else. */
-  readonly tokens?: TokenSource | null;
+  /** Who may do what. */
+  readonly tokens: TokenSource;
   /** What the OpenAPI document says of this server. */
   readonly description?: ApiDescription;
 }
@@ -92,6 +95,10 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     logger: false,
     bodyLimit: bodyLimitBytes,
     requestTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
+    http: {
+      headersTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
+      connectionsCheckingInterval: TELEMETRY_LIMITS.httpGraceMs,
+    },
     keepAliveTimeout: TELEMETRY_LIMITS.httpKeepAliveTimeoutMs,
     connectionTimeout: 0,
     forceCloseConnections: "idle",
@@ -104,25 +111,23 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     frameworkErrors: (error, _request, reply) => {
       const { status, body } = httpFailure(error, { bodyLimitBytes });
       // Sent raw, because this hook is generic over every route and so has no reply type to send.
-      reply.raw.writeHead(status, { "content-type": "application/json; charset=utf-8" });
+      reply.raw.writeHead(status, {
+        "content-type": "application/json; charset=utf-8",
+        connection: "close",
+      });
       reply.raw.end(JSON.stringify(body));
     },
     clientErrorHandler: (_error, socket) => answerMalformedRequest(socket),
-  });
-  app.server.maxConnections = TELEMETRY_LIMITS.httpConnectionsMax;
-  // Kept here because closeAllConnections of node:http forgets upgraded sockets (WebSocket).
-  const sockets = new Set<Socket>();
-  app.server.on("connection", (socket) => {
-    sockets.add(socket);
-    socket.once("close", () => sockets.delete(socket));
   });
   let stopping = false;
   let started: Promise<void> | undefined;
   let closed: Promise<void> | undefined;
   shapeErrors(app, options);
+  guardRoutes(app, options.tokens);
+  const connections = limitConnections(app);
   drainWhen(app, () => stopping);
   waitWhile(app, options.starting ?? (() => null));
-  guardRoutes(app, options.tokens ?? null);
+  refuseOddShapes(app);
   const description = options.description ?? NO_DESCRIPTION;
   addApiPlugins(app, description);
   const addDocumented = (add: (app: FastifyInstance) => void): void => {
@@ -135,14 +140,13 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
 
   const close = async (): Promise<void> => {
     await started?.catch(() => undefined);
-    await app.close();
+    const timer = setTimeout(() => connections.closeTokenless(), TELEMETRY_LIMITS.httpGraceMs);
+    await app.close().finally(() => clearTimeout(timer));
   };
   const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
     stopping = true;
     closed ??= close();
-    await untilAborted(closed, signal, () => {
-      for (const socket of sockets) socket.destroy();
-    });
+    await untilAborted(closed, signal, () => connections.closeAll());
   };
   return {
     app,
@@ -180,7 +184,7 @@ async function listen(
   { host, port }: { readonly host: string; readonly port: number },
 ): Promise<void> {
   try {
-    await app.listen({ host, port });
+    await app.listen({ host, port, backlog: TELEMETRY_LIMITS.httpBacklog });
   } catch (cause) {
     const where = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
     if (systemErrorCode(cause) === "EADDRINUSE") {
@@ -204,10 +208,25 @@ function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
     const report = readyReport(options);
     return reply.code(report.ready ? 200 : 503).send(report);
   });
+  const render = sharedRendering(options.metrics);
   app.get("/metrics", open, async (_request, reply) => {
-    const text = await options.metrics.text();
+    const text = await render();
     return reply.header("content-type", options.metrics.contentType).send(text);
   });
+}
+
+/** Requests that come close together wait for one rendering. No answer is older than its request. */
+function sharedRendering(metrics: MetricsText): () => Promise<Buffer> {
+  let pause: Promise<void> = Promise.resolve();
+  let next: Promise<Buffer> | null = null;
+  return () => {
+    next ??= pause.then(async () => {
+      next = null;
+      pause = sleep(TELEMETRY_LIMITS.metricsPauseMs);
+      return Buffer.from(await metrics.text());
+    });
+    return next;
+  };
 }
 
 /** A check that cannot even be made is a reason not to be ready. */

@@ -34,8 +34,10 @@ export const scenario = alone({
       stage.figures[`quorate ${words[0]}`] = said.at(-1);
       return code === 0;
     };
+    const token = join(cluster.directory, "trustee-1", "submitter.token");
+    const submitter = ["--submitter", cluster.submitter.url, "--token-file", token];
     await stage.comes(
-      () => quorate("certificate", target, "--submitter", cluster.submitter.url, "--out", file),
+      () => quorate("certificate", target, ...submitter, "--out", file),
       "the trustees' signatures",
     );
     const config = stage.node("trustee-1").configFile;

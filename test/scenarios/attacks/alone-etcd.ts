@@ -34,8 +34,8 @@ export const scenario = alone({
     await evil.peer.publish([stage.message(evil.key, "8")]);
     await stage.recorded(target, evil.key.name);
     await stage.vote(target);
-    const isFinal = async ({ url }: (typeof honest)[number]): Promise<boolean> =>
-      (await createNodeClient(url).transaction(target))?.final === true;
+    const isFinal = async (node: (typeof honest)[number]): Promise<boolean> =>
+      (await createNodeClient(node).transaction(target))?.final === true;
     await stage.comes(
       async () => (await Promise.all(honest.map(isFinal))).every(Boolean),
       "all to say that it is aborted for good",

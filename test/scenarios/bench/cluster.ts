@@ -110,7 +110,7 @@ async function saturate(
 }
 
 async function cast(node: LocalNode, body: string): Promise<void> {
-  const headers = { "content-type": "application/json" };
+  const headers = { "content-type": "application/json", authorization: `Bearer ${node.token}` };
   const response = await fetch(`${node.url}/v1/votes/batch`, { method: "POST", headers, body });
   const answer = (await response.json()) as { results?: { httpStatus: number }[] };
   // 202: taken, and not recorded yet; whether it is decided is what the watcher counts.

@@ -57,7 +57,7 @@ async function proofAgainst(stage: Stage, nodeId: string): Promise<object> {
     stage.problems.push(`no evidence is stored against ${nodeId} for ${reason}`);
     return { reason };
   }
-  const file = await createNodeClient(exporter.url).evidenceFile(stored.id);
+  const file = await createNodeClient(exporter).evidenceFile(stored.id);
   const { verified, nodeId: accused, sentence } = checkEvidence(Buffer.from(file, "utf8"));
   stage.expect(verified, `the evidence against ${nodeId} does not hold: ${sentence}`);
   stage.expect(!verified || accused === nodeId, `the evidence proves something about ${accused}`);

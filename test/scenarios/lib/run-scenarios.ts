@@ -185,7 +185,6 @@ function contextOf(
     load: (cluster, options = {}) => {
       const load = new OpenLoad({
         ballots: cluster.nodes.filter(({ running }) => running),
-        token: cluster.token,
         rate: 5,
         prefix: "load",
         seed: 1,

@@ -167,7 +167,7 @@ function composeSteps({ out }: CreateRequest): string {
     "  docker build -f deploy/Dockerfile --target anvil -t quorate-anvil:0.1.0 .",
     `  ${compose} --profile anvil up -d`,
     `  ${compose} exec trustee-1 quorate status`,
-    `An operator's token for all APIs is in ${join(out, "secrets", "operator.token")}.`,
+    `The page at http://127.0.0.1:7701 asks for the token in ${join(out, "trustee-1", "read.token")}.`,
   ].join("\n");
 }
 

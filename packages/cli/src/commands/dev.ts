@@ -4,9 +4,7 @@ import type { CommandContext } from "../context.ts";
 import type { DevAttackOptions } from "../dev/attack.ts";
 import type { DevTarget } from "../dev/down.ts";
 import type { DevUpOptions } from "../dev/up.ts";
-import { anyNumber, etcdMembers } from "../options.ts";
-
-const DIRECTORY_DEFAULT = ".quorate/dev";
+import { anyNumber, DEV_DIRECTORY_DEFAULT, etcdMembers } from "../options.ts";
 
 /** `dev up`, `down`, `status`, `approve` and `attack`: a whole cluster on this machine. */
 export function addDevCommands(program: Command, { terminal, done }: CommandContext): void {
@@ -20,7 +18,11 @@ export function addDevCommands(program: Command, { terminal, done }: CommandCont
     .option("--threshold <t>", "identical votes that decide", anyNumber, 4)
     .option("--etcd <members>", "etcd members, 1 or 3", etcdMembers, 1)
     .option("--detach", "return once all is ready; `quorate dev down` stops it")
-    .option("--dir <dir>", "where data, keys and logs go; begins anew each time", DIRECTORY_DEFAULT)
+    .option(
+      "--dir <dir>",
+      "where data, keys and logs go; begins anew each time",
+      DEV_DIRECTORY_DEFAULT,
+    )
     .option("--json", "print one JSON document once all is ready")
     .addOption(new Option("--supervised", "is the process behind --detach").hideHelp())
     .addHelpText(
@@ -39,7 +41,7 @@ Examples:
   dev
     .command("down")
     .description("stop what `dev up` started")
-    .option("--dir <dir>", "the directory given to `dev up`", DIRECTORY_DEFAULT)
+    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
     .option("--json", "print one JSON document")
     .addHelpText("after", "\nExample:\n  quorate dev down")
     .action(
@@ -50,7 +52,7 @@ Examples:
   dev
     .command("status")
     .description("show the health of each part; exit code 1 when one is not well")
-    .option("--dir <dir>", "the directory given to `dev up`", DIRECTORY_DEFAULT)
+    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
     .option("--json", "print one JSON document")
     .addHelpText("after", "\nExample:\n  quorate dev status --json | jq .ok")
     .action(
@@ -62,7 +64,7 @@ Examples:
     .command("approve")
     .description("approve a proposal to the trustees with all keys of the local cluster")
     .argument("<hash>", "the whole hash of the proposal")
-    .option("--dir <dir>", "the directory given to `dev up`", DIRECTORY_DEFAULT)
+    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
     .option("--json", "print one JSON document")
     .addHelpText("after", "\nExample:\n  quorate dev approve 0x5d3c…")
     .action(

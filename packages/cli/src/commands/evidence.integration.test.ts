@@ -37,6 +37,7 @@ beforeAll(async () => {
     absent: ["trustee-4", "trustee-5"],
     withSubmitter: false,
   });
+  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
 });
 
 afterAll(async () => {
@@ -51,7 +52,8 @@ afterAll(async () => {
 
 const txId = (text: string) => unwrap(parseTxId(text));
 const value = (text: string) => unwrap(parseValue(text));
-const url = (number: number): string => cluster.nodes[number - 1]?.url ?? "";
+const node = (number: number) => cluster.nodes[number - 1] ?? expect.fail("no such node");
+const url = (number: number): string => node(number).url;
 
 interface Ended {
   readonly code: number | null;
@@ -104,7 +106,7 @@ async function untilBanned(nodeId: string): Promise<BanList["bans"][number]> {
   let ban: BanList["bans"][number] | undefined;
   await waitUntil(
     async () => {
-      const { bans } = await createNodeClient(url(2)).bans();
+      const { bans } = await createNodeClient(node(2)).bans();
       ban = bans.find((b) => b.nodeId === nodeId);
       return ban !== undefined;
     },
@@ -116,7 +118,7 @@ async function untilBanned(nodeId: string): Promise<BanList["bans"][number]> {
 
 it("a silence ban is shown with its evidence, which verifies offline as an opinion, and is lifted with a reason", async () => {
   traitor = await startMisbehavingPeer(cluster, unwrap(parseNodeId("trustee-4")));
-  for (const number of [1, 2, 3]) await createNodeClient(url(number)).vote("tx-s", "7");
+  for (const number of [1, 2, 3]) await createNodeClient(node(number)).vote("tx-s", "7");
   await traitor.publish(txId("tx-s"), value("7"));
   const ban = await untilBanned("trustee-5");
   expect(ban).toMatchObject({ reason: "SILENT_FAILURE", grade: "OPINION" });
@@ -141,7 +143,7 @@ it("a silence ban is shown with its evidence, which verifies offline as an opini
   expect(lifted.stdout).toContain(`by ada@ops, because: ${reason}`);
   await waitUntil(
     async () => {
-      const { bans } = await createNodeClient(url(1)).bans();
+      const { bans } = await createNodeClient(node(1)).bans();
       return bans.every((b) => b.nodeId !== "trustee-5");
     },
     { timeoutMs: CATCH_TIMEOUT_MS, what: "the end of the ban at another node" },

@@ -1,6 +1,6 @@
 import { parseTxId } from "@quorate/core";
 import type { Command } from "commander";
-import { nodeClientFrom, tokenFrom } from "../clients.ts";
+import { nodeClientFrom } from "../clients.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, EXIT, usageError } from "../failure.ts";
 import { httpUrl } from "../options.ts";
@@ -39,9 +39,7 @@ Examples:
         if (options.json === true) terminal.data(jsonDocument(found));
         else {
           // What is final needs no submitter any more.
-          const health = found.final
-            ? null
-            : await healthFromNode(client.url, tokenFrom(process.env));
+          const health = found.final ? null : await healthFromNode(client);
           terminal.data(renderTransaction(found, terminal.dataStyle, health));
         }
         return EXIT.ok;
@@ -65,7 +63,7 @@ Examples:
         const status = await client.status();
         if (options.json === true) terminal.data(jsonDocument(status));
         else {
-          const health = await healthFromNode(client.url, tokenFrom(process.env));
+          const health = await healthFromNode(client);
           terminal.data(renderStatus(status, health, terminal.dataStyle));
         }
         return EXIT.ok;

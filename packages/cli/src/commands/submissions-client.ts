@@ -1,4 +1,5 @@
 import type { AttemptKind, CertificateJson, SlotState, SubmissionState } from "@quorate/core";
+import { type ApiAccess, fetchApi } from "@quorate/localcluster/client";
 import type { AbortOptions } from "@quorate/ports";
 import type { HealthCheck } from "../submitter-health.ts";
 
@@ -158,10 +159,7 @@ const TIMEOUT_MS = 30_000;
 const SENDER_KEYS = ["address", "counts", "chain"] as const;
 
 /** @throws TypeError when the URL is none. */
-export function createSubmitterClient(
-  url: string,
-  { token }: { readonly token?: string | undefined } = {},
-): SubmitterClient {
+export function createSubmitterClient({ url, token }: ApiAccess): SubmitterClient {
   const base = new URL(url).href.replace(/\/+$/, "");
   const ask = async <T extends object>(
     path: string,
@@ -225,12 +223,8 @@ async function call(
   let response: Response;
   let text: string;
   try {
-    response = await fetch(`${base}${path}`, {
-      headers: {
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-        ...(body === undefined ? {} : { "content-type": "application/json" }),
-      },
-      ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
+    response = await fetchApi({ url: base, token }, path, {
+      body,
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     });
     text = await response.text();

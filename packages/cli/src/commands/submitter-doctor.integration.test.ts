@@ -31,6 +31,7 @@ beforeAll(async () => {
     threshold: 2,
     logLevel: "error",
   });
+  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
 });
 afterAll(async () => {
   await cluster?.stop();
@@ -98,7 +99,7 @@ describe("submitter doctor and submissions, on real parts", () => {
   it("freeze holds a queued value back and the doctor says so; unfreeze lets it through", async () => {
     const freeze = await submissions("freeze", "--reason", "a rehearsal", "--operator", "ada");
     expect(freeze.code, freeze.stderr).toBe(0);
-    for (const node of cluster.nodes) await createNodeClient(node.url).vote("tx-1", "7");
+    for (const node of cluster.nodes) await createNodeClient(node).vote("tx-1", "7");
     await waitUntil(async () => (await submissions("list")).stdout.includes("CERTIFIED"), {
       timeoutMs: 30_000,
       pollMs: 200,

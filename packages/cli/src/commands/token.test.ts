@@ -1,11 +1,19 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  cpSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseTokenList } from "@quorate/telemetry";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { TOKEN_FILE_ENV, tokenFrom } from "../clients.ts";
+import { accessTo } from "../clients.ts";
 import { run } from "../program.ts";
 import { recordingTerminal } from "../test-terminal.ts";
 
@@ -15,7 +23,6 @@ beforeEach(() => {
 });
 afterEach(() => {
   rmSync(directory, { recursive: true });
-  delete process.env[TOKEN_FILE_ENV];
 });
 
 it("a token is told once, and its file keeps what a server needs and nothing that opens it", async () => {
@@ -55,11 +62,11 @@ it("what --token-file names is sent with each request, and refused when others c
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   const { port } = server.address() as AddressInfo;
   const file = join(directory, "token");
-  writeFileSync(file, "qrt_secret\n", { mode: 0o600 });
+  writeFileSync(file, "qrt_read_secret\n", { mode: 0o600 });
   const argv = ["bans", "--node", `http://127.0.0.1:${port}`, "--token-file", file];
   try {
     expect(await run(argv, recordingTerminal())).toBe(0);
-    expect(seen).toEqual(["Bearer qrt_secret"]);
+    expect(seen).toEqual(["Bearer qrt_read_secret"]);
     chmodSync(file, 0o644);
     const terminal = recordingTerminal();
     expect(await run(argv, terminal)).toBe(1);
@@ -69,5 +76,30 @@ it("what --token-file names is sent with each request, and refused when others c
     server.closeAllConnections();
     server.close();
   }
-  expect(tokenFrom({})).toBeUndefined();
+});
+
+it("a token that is found goes only to the API that it was made for", async () => {
+  const at = (path: string): string => join(directory, path);
+  const quorate = (...argv: string[]) => run(argv, recordingTerminal());
+  for (const name of ["anna", "ben"]) await quorate("trustee", "create", name, "--out", at(name));
+  const cards = [at("anna/card.json"), at("ben/card.json")];
+  await quorate("cluster", "create", ...cards, "--threshold", "2", "--out", at("ours"));
+  cpSync(at("ours/ben"), at("ben"), { recursive: true });
+  const [anna, ben, other] = ["http://127.0.0.1:7701", "http://127.0.0.1:7702", "http://x:7702"];
+  const config = { QUORATE_CONFIG: at("ben/node.json") };
+  const cluster = { QUORATE_CLUSTER_DIR: at("ours") };
+  const variable = { QUORATE_TOKEN_FILE: at("ben/vote.token"), QUORATE_NODE: ben };
+  const files = ["ben/vote.token", "ben/submitter.token", "ours/submitter/operate.token"];
+  const sent = (...asked: Parameters<typeof accessTo>) =>
+    files.find((file) => readFileSync(at(file), "utf8").trim() === accessTo(...asked).token);
+  for (const env of [config, variable]) {
+    expect(accessTo("node", undefined, env).url).toBe(ben);
+    expect(sent("node", `${ben}/`, env)).toBe("ben/vote.token");
+    for (const url of [anna, other, `${ben}/proxy`]) expect(sent("node", url, env)).toBeUndefined();
+  }
+  expect(sent("submitter", undefined, config)).toBe("ben/submitter.token");
+  expect(sent("submitter", undefined, cluster)).toBe("ours/submitter/operate.token");
+  expect(sent("submitter", undefined, variable)).toBeUndefined();
+  expect(sent("submitter", other, { ...config, ...cluster })).toBeUndefined();
+  expect(sent("node", ben, cluster)).toBeUndefined();
 });

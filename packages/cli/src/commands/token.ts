@@ -1,7 +1,9 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import {
   API_ROLES,
+  type ApiToken,
   createApiToken,
+  formatTokenList,
   isApiRole,
   isTokenName,
   parseTokenList,
@@ -34,7 +36,7 @@ export function addTokenCommand(program: Command, { terminal, done }: CommandCon
       "after",
       `
 Every token may read. A token with the role vote may also cast the trustee's votes, one with the role
-operate may also lift bans, retry, freeze and thaw. The file is api.tokensFile in the configuration; it
+operate may also retry, freeze and thaw. The file is api.tokensFile in the configuration; it
 is read again when it changes.
 
 Examples:
@@ -60,7 +62,7 @@ Examples:
     );
 }
 
-function addToFile(path: string, entry: object): void {
+function addToFile(path: string, entry: ApiToken): void {
   let text = "[]";
   try {
     text = readFileSync(path, "utf8");
@@ -70,7 +72,7 @@ function addToFile(path: string, entry: object): void {
   }
   const present = parseTokenList(text);
   if (!present.ok) throw new CliError(`${path} ${present.error}; nothing was changed`);
-  const next = `[\n${[...present.value, entry].map((e) => `  ${JSON.stringify(e)}`).join(",\n")}\n]\n`;
+  const next = formatTokenList([...present.value, entry]);
   const checked = parseTokenList(next);
   if (!checked.ok) throw new CliError(`${checked.error}; nothing was changed`);
   writeFileSync(path, next, { mode: 0o600 });
@@ -78,7 +80,7 @@ function addToFile(path: string, entry: object): void {
 
 function tokenName(text: string): string {
   if (isTokenName(text)) return text;
-  throw new InvalidArgumentError("It must be 1 to 64 of A-Z a-z 0-9 . _ -");
+  throw new InvalidArgumentError("It must be 1 to 80 of A-Z a-z 0-9 . _ -");
 }
 
 function role(text: string): string {

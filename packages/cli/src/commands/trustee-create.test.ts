@@ -35,7 +35,7 @@ describe("trustee create", () => {
       nodeId: "anna",
       card: at("anna", "card.json"),
     });
-    for (const file of ["node.key", "evm.key"]) {
+    for (const file of ["node.key", "evm.key", "vote.token", "read.token"]) {
       expect((await stat(at("anna", file))).mode & 0o777).toBe(0o600);
       const key = (await readFile(at("anna", file), "utf8")).trim();
       expect(made.stdout + made.stderr).not.toContain(key);

@@ -61,7 +61,7 @@ export async function createTrusteeAction(
     joined === null
       ? [
           `hand ${card} to the one who makes the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
-          `put the node.json that comes back into ${out}`,
+          `put the files that come back into ${out}, and let them replace none of yours`,
         ]
       : [
           `compare the cluster's charter with another trustee: ${joined.charter}`,
@@ -71,6 +71,7 @@ export async function createTrusteeAction(
         ];
   if (joined?.etcd.userName !== undefined)
     steps.unshift(`get a user of etcd for ${nodeId}, and set etcd.userName and etcd.passwordFile`);
+  steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
   return EXIT.ok;
 }

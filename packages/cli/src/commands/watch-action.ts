@@ -1,5 +1,5 @@
 import { systemClock } from "@quorate/telemetry";
-import { nodeClientFrom, submitterClientFrom, tokenFrom } from "../clients.ts";
+import { nodeClientFrom, submitterClientFrom } from "../clients.ts";
 import { EXIT } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { watchFrame, watchLine } from "../watch/frame.ts";
@@ -19,7 +19,7 @@ export async function watchAction(options: WatchOptions, terminal: Terminal): Pr
   const clock = systemClock();
   const node = nodeClientFrom(options.node, process.env);
   const submitter = submitterClientFrom(options.submitter, process.env);
-  const look = () => takeSnapshot(node, submitter, () => clock.nowMs(), tokenFrom(process.env));
+  const look = () => takeSnapshot(node, submitter, () => clock.nowMs());
   const isDrawn = options.json !== true && process.stdout.isTTY && process.stdin.isTTY;
   const screen = isDrawn ? openScreen(process.stdin, process.stdout) : null;
   const over = new AbortController();

@@ -155,7 +155,7 @@ class Scene implements Stage {
     }
     this.#zeroMs = performance.now();
     let endMs = 0;
-    const witness = createNodeClient(this.#nodeOf("trustee-1").url);
+    const witness = createNodeClient(this.#nodeOf("trustee-1"));
     const end = follow(witness, txId, {
       timeoutMs: END_TIMEOUT_MS,
       onStatus: (tx) => {
@@ -188,7 +188,7 @@ class Scene implements Stage {
     const { txId, signal } = this.#place;
     this.#firstVoteMs ??= performance.now();
     try {
-      const receipt = await createNodeClient(this.#nodeOf(nodeId).url).vote(txId, value, {
+      const receipt = await createNodeClient(this.#nodeOf(nodeId)).vote(txId, value, {
         signal,
       });
       this.say(`${nodeId} votes ${value}: ${receipt.outcome}`);

@@ -18,6 +18,8 @@ export interface DevSummary {
   readonly clusterId: string;
   readonly directory: string;
   readonly threshold: number;
+  /** The first node's web page, with a token that only reads. */
+  readonly pageUrl: string;
   readonly nodes: readonly {
     readonly nodeId: string;
     readonly url: string;

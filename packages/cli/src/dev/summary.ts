@@ -1,5 +1,6 @@
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { COMMAND } from "../command-name.ts";
+import { DEV_DIRECTORY_DEFAULT } from "../options.ts";
 import { fields } from "../render/table.ts";
 import type { Style } from "../terminal.ts";
 import type { DevSummary } from "./state.ts";
@@ -13,6 +14,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     style.bold(`cluster ${clusterId} is ready: ${threshold} of ${nodes.length} trustees`),
     "",
     fields([
+      ["web page", summary.pageUrl],
       ...nodes.map((node) => [node.nodeId, node.url] as const),
       ["submitter", summary.submitter.url],
       ["etcd", etcd.endpoints.join(",")],
@@ -23,6 +25,9 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     ]),
     "",
     style.bold("Try:"),
+    ...(summary.directory === resolve(DEV_DIRECTORY_DEFAULT)
+      ? []
+      : [`  export QUORATE_CLUSTER_DIR='${join(summary.directory, "cluster")}'`]),
     `  for node in ${urls}; do ${COMMAND} vote tx-1 42 --node $node; done`,
     `  ${COMMAND} tx tx-1 --node ${nodes[0]?.url}`,
     `  ${COMMAND} trustee list --config ${join(summary.directory, "cluster", nodes[0]?.nodeId ?? "", "node.json")}`,

@@ -268,6 +268,7 @@ async function summaryOf(
     clusterId: cluster.clusterId,
     directory,
     threshold: cluster.set.threshold,
+    pageUrl: (cluster.nodes[0] ?? submitter).pageUrl,
     nodes: cluster.nodes.map(({ nodeId, url, pid, logFile }) => ({ nodeId, url, pid, logFile })),
     submitter: { url: submitter.url, pid: submitter.pid, logFile: submitter.logFile },
     etcd: { endpoints: etcd.endpoints, etcdctl },

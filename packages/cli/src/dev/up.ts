@@ -56,7 +56,7 @@ async function detach(
 ): Promise<number> {
   await mkdir(directory, { recursive: true });
   const logFile = join(directory, "supervisor.log");
-  const log = await open(logFile, "w");
+  const log = await open(logFile, "w", 0o600);
   const child = spawn(
     process.execPath,
     [...process.execArgv, mainFile(), "dev", "up", "--supervised", ...flagsOf(options, directory)],

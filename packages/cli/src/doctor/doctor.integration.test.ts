@@ -218,7 +218,7 @@ describe("quorate doctor, on real parts", () => {
     await cluster.submitter.stop();
     await node().start();
     expect((await ofSubmitter()).failed).toEqual([]);
-    await createNodeClient(node().url).vote("tx-1", "7");
+    await createNodeClient(node()).vote("tx-1", "7");
     const found = await ofSubmitter();
     expect(found.failed).toEqual(["projector"]);
     expect(found.text("projector")).toMatch(/stands still at revision \d+.*no submitter leads/);

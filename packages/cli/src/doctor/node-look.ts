@@ -17,7 +17,7 @@ import { checkContract } from "./contract.ts";
 import { checkCluster, checkEtcdMembers, clustersIn } from "./etcd-look.ts";
 import { checkJournal, checkSecretFile, readSeedFile } from "./key-file.ts";
 import { checkMembership, checkTwin, checkVersions } from "./membership.ts";
-import { askOwnApi, isRefusal } from "./own-api.ts";
+import { isQuorateAt } from "./own-api.ts";
 import { checkPeers, dialTarget, reach } from "./peers.ts";
 import { checkPorts, type Listen, listenProblem } from "./ports.ts";
 
@@ -183,7 +183,7 @@ export async function diagnoseNode(
   const listens = await listensOf(settings);
   const isBusy = listens.some(({ problem }) => problem === "EADDRINUSE");
   const runsHere =
-    isBusy && ((own !== null && isThis(own, settings)) || (await answersHere(settings, peerId)));
+    isBusy && ((own !== null && isThis(own, settings)) || (await isQuorateAt(settings.api)));
   const twin = checkTwin({ presence: own, runsHere });
   return diagnosisOf([
     check("config", "ok", `node ${settings.nodeId} (${origin})`),
@@ -216,12 +216,6 @@ function isThis(own: Presence, { api, network }: NodeSettings): boolean {
   return (
     isApi || announced.some((port) => port !== undefined && port !== 0 && ports.includes(port))
   );
-}
-
-/** For when etcd can't tell: whether this very node answers at its API's address. */
-async function answersHere({ api }: NodeSettings, peerId: PeerId | null): Promise<boolean> {
-  const own = await askOwnApi(api);
-  return own !== null && (own.field("peerId") === peerId || isRefusal(own));
 }
 
 async function listensOf({ api, network }: NodeSettings) {

@@ -12,7 +12,7 @@ import {
 import { checkContract } from "./contract.ts";
 import { checkSecretFile } from "./key-file.ts";
 import { type CommonLook, lookAtCommon } from "./node-look.ts";
-import { askOwnApi, isRefusal } from "./own-api.ts";
+import { isQuorateAt } from "./own-api.ts";
 import { checkPorts, type Listen, listenProblem } from "./ports.ts";
 import { checkProjector, lookAtProjector } from "./projector.ts";
 import type { SubmitterWorld } from "./submitter-world.ts";
@@ -65,19 +65,11 @@ async function secretsOf({ signer: source }: SubmitterSettings): Promise<readonl
   }
 }
 
-async function portsOf({ api, clusterId }: SubmitterSettings): Promise<DoctorCheck> {
+async function portsOf({ api }: SubmitterSettings): Promise<DoctorCheck> {
   const listen: Listen = { setting: "api.port", ...api };
   const problem = await listenProblem(listen);
-  const running = problem === "EADDRINUSE" && (await isSubmitterAt(api, clusterId));
+  const running = problem === "EADDRINUSE" && (await isQuorateAt(api));
   return checkPorts([{ ...listen, problem }], running);
-}
-
-/** Whether what has the port is a submitter of this cluster; one that wants a token is taken for it. */
-async function isSubmitterAt(api: SubmitterSettings["api"], clusterId: string): Promise<boolean> {
-  const own = await askOwnApi(api);
-  if (own === null) return false;
-  const isOurs = own.field("clusterId") === clusterId && own.field("leading") !== undefined;
-  return isOurs || isRefusal(own);
 }
 
 async function projectorCheck(

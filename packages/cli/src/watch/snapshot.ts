@@ -1,9 +1,15 @@
-import type { NodeClient, NodeStatus } from "@quorate/localcluster/client";
+import {
+  type ApiAccess,
+  fetchApi,
+  type NodeClient,
+  type NodeStatus,
+} from "@quorate/localcluster/client";
 import type {
   SenderView,
   SubmitterClient,
   SubmitterStatusView,
 } from "../commands/submissions-client.ts";
+import { tokenAdvice } from "../failure.ts";
 
 /** One transaction of the list. */
 export interface WatchedTransaction {
@@ -34,15 +40,14 @@ const TRANSACTIONS_MAX = 30;
 
 /** Asks both once. Never rejects for one that is away: that is what is shown then. */
 export async function takeSnapshot(
-  nodeClient: Pick<NodeClient, "url" | "status">,
+  nodeClient: Pick<NodeClient, "url" | "token" | "status">,
   submitterClient: Pick<SubmitterClient, "url" | "status" | "sender">,
   nowMs: () => number,
-  token?: string,
 ): Promise<WatchSnapshot> {
   const signal = (): AbortSignal => AbortSignal.timeout(TIMEOUT_MS);
   const [node, transactions, submitter, sender] = await Promise.all([
     asked(() => nodeClient.status({ signal: signal() })),
-    recent(nodeClient.url, token, signal()),
+    recent(nodeClient, signal()),
     asked(() => submitterClient.status({ signal: signal() })),
     asked(() => submitterClient.sender({ signal: signal() })),
   ]);
@@ -64,21 +69,21 @@ async function asked<T>(ask: () => Promise<T>): Promise<Asked<T>> {
     if (!(error instanceof Error)) return { problem: String(error) };
     // Its own words are about us: "The operation was aborted due to timeout".
     const isLate = error.name === "TimeoutError";
-    return { problem: isLate ? `no answer within ${TIMEOUT_MS / 1_000} s` : error.message };
+    return {
+      problem: isLate
+        ? `no answer within ${TIMEOUT_MS / 1_000} s`
+        : error.message + tokenAdvice(error),
+    };
   }
 }
 
 /** Null from a node that has no such list, or does not answer. */
 async function recent(
-  nodeUrl: string,
-  token: string | undefined,
+  node: ApiAccess,
   signal: AbortSignal,
 ): Promise<readonly WatchedTransaction[] | null> {
   try {
-    const response = await fetch(`${nodeUrl}/v1/transactions?limit=${TRANSACTIONS_MAX}`, {
-      signal,
-      headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-    });
+    const response = await fetchApi(node, `/v1/transactions?limit=${TRANSACTIONS_MAX}`, { signal });
     const body: unknown = await response.json();
     const list: unknown = fieldOf(body, "transactions");
     if (!response.ok || !Array.isArray(list)) return null;

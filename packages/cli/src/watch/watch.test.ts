@@ -92,7 +92,7 @@ describe("quorate watch", () => {
   it("says in its own words that a submitter hangs", async () => {
     const late = () =>
       Promise.reject(new DOMException("The operation was aborted", "TimeoutError"));
-    const away = { url: "http://127.0.0.1:9", status: late, sender: late };
+    const away = { token: undefined, url: "http://127.0.0.1:9", status: late, sender: late };
     const { submitter } = await takeSnapshot(away, away, () => 0);
     expect(submitter).toEqual({ problem: "no answer within 5 s" });
   });

@@ -212,10 +212,10 @@ interface Statement {
 /** What a node says of transactions. By which charter it goes, and whom it bans, is looked at here. */
 async function statementsOf(
   stage: Stage,
-  { name, url }: Stage["honest"][number],
+  { name, url, token }: Stage["honest"][number],
   txIds: Iterable<string>,
 ): Promise<readonly Statement[]> {
-  const client = createNodeClient(url, { token: stage.cluster.token });
+  const client = createNodeClient({ url, token });
   const { epoch, threshold } = await client.status();
   stage.expect(
     epoch === stage.epoch && threshold === THRESHOLD,

@@ -42,7 +42,7 @@ async function launch(node: LocalNode): Promise<void> {
     if (!enough.signal.aborted) throw error;
   });
   const answers = async (): Promise<boolean> =>
-    await createNodeClient(node.url)
+    await createNodeClient(node)
       .status()
       .then(
         () => true,

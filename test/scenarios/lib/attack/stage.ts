@@ -1,6 +1,7 @@
 import type { Evidence, ViolationType } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import type { LocalNode } from "@quorate/localcluster";
+import { createNodeClient } from "@quorate/localcluster/client";
 import { metricOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";
@@ -293,8 +294,7 @@ export class Stage extends Scene {
 }
 
 /** Whether a node acts on a peer's ban. */
-async function bans({ url }: LocalNode, peerId: string): Promise<boolean> {
-  const response = await fetch(`${url}/v1/bans`);
-  const body = (await response.json()) as { bans: { peerId: string }[] };
+async function bans(node: LocalNode, peerId: string): Promise<boolean> {
+  const body = await createNodeClient(node).bans();
   return body.bans.some((ban) => ban.peerId === peerId);
 }

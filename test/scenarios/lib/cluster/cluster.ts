@@ -1,5 +1,3 @@
-import { createHash, randomBytes } from "node:crypto";
-import { writeFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { parseClusterId, type Rules, unwrap } from "@quorate/core";
 import {
@@ -52,8 +50,6 @@ export interface Cluster extends LocalCluster {
   readonly threshold: number;
   /** Where its processes record their steps; null when they do not. */
   readonly stepsDirectory: string | null;
-  /** Opens the API of nodes that are not on loopback. */
-  readonly token: string;
   /** For whoever looks past the product at what it stored. */
   readonly places: Places;
   /** Apps whose process ended and nobody had asked for it. */
@@ -77,12 +73,6 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
   const { servers, directory, trustees = 5, threshold = 3, submitters = 1 } = request;
   const { stepsDirectory = null } = request;
   const schema = `test_${request.clusterId.replaceAll("-", "_")}`;
-  const token = `qrt_${randomBytes(32).toString("base64url")}`;
-  const tokensFile = `${directory}-tokens.json`;
-  const sha256 = createHash("sha256").update(token).digest("hex");
-  await writeFile(tokensFile, JSON.stringify([{ name: "test", role: "vote", sha256 }]), {
-    mode: 0o600,
-  });
   const deaths: LocalApp[] = [];
   const cluster = await startCluster({
     servers,
@@ -99,9 +89,8 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
       const place = request.placeOf?.(name) ?? {};
       const isNode = name.startsWith("trustee");
       const own = isNode ? request.nodeSettings : request.submitterSettings;
-      const away = place.addresses === undefined ? {} : { api: { tokensFile } };
       const postgres = isNode ? {} : { postgres: { schema } };
-      return { ...place, settings: [postgres, away, own, ...(place.settings ?? [])] };
+      return { ...place, settings: [postgres, own, ...(place.settings ?? [])] };
     },
     onDeath: (app) => void deaths.push(app),
     signal: request.signal,
@@ -111,7 +100,6 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     servers,
     threshold,
     stepsDirectory,
-    token,
     deaths,
     places: {
       clusterId,

@@ -5,6 +5,7 @@ import { prng, type SeededRandom } from "@quorate/testkit";
 export interface Ballot {
   readonly name: string;
   readonly url: string;
+  readonly token: string;
 }
 
 /** A transaction on which every honest trustee votes the same value. */
@@ -17,7 +18,6 @@ export interface OfferedTx {
 
 export interface OpenLoadOptions {
   readonly ballots: readonly Ballot[];
-  readonly token: string;
   /** Transactions a second. */
   readonly rate: number;
   readonly prefix: string;
@@ -163,7 +163,7 @@ export class OpenLoad {
         method: "POST",
         headers: {
           "content-type": "application/json",
-          authorization: `Bearer ${this.#options.token}`,
+          authorization: `Bearer ${ballot.token}`,
         },
         body: JSON.stringify({ votes: due.map(({ tx: { txId, value } }) => ({ txId, value })) }),
         signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),

@@ -1,0 +1,85 @@
+import { readdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { DEV_DIRECTORY_DEFAULT } from "./options.ts";
+
+export type Env = Readonly<Record<string, string | undefined>>;
+export type ApiKind = "node" | "submitter";
+
+/** A token's file, and the only URL that may get the token. */
+export interface FoundToken {
+  readonly url: string;
+  readonly file: string;
+}
+
+const ANY_ADDRESS = new Set(["0.0.0.0", "::"]);
+
+/** Tokens of the user's own process: the one of QUORATE_CONFIG, then the one of the working directory. */
+export function ownTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
+  const named = env["QUORATE_CONFIG"];
+  return [
+    ...(named === undefined ? [] : tokensOf(kind, named, env)),
+    ...["submitter.json", "node.json"].flatMap((file) => tokensOf(kind, file, {})),
+  ];
+}
+
+/** Tokens in whole clusters' directories: QUORATE_CLUSTER_DIR, the working directory, then the one of `dev up`. */
+export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
+  return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", join(DEV_DIRECTORY_DEFAULT, "cluster")]
+    .flat()
+    .flatMap((directory) => {
+      const names = attempt(() => readdirSync(directory)) ?? [];
+      if (!names.includes("charter.json")) return [];
+      return (
+        names
+          .map((name) => join(directory, name, `${kind}.json`))
+          // Such a process runs in a container, and its port is another one here.
+          .filter((file) => !ANY_ADDRESS.has(readConfig(file)?.api?.host ?? ""))
+          .flatMap((file) => tokensOf(kind, file, {}))
+      );
+    });
+}
+
+/** The few settings that matter here. To load the whole schema would slow every command. */
+interface Config {
+  readonly nodeId?: string;
+  readonly api?: { readonly host?: string; readonly port?: number };
+  readonly submitter?: { readonly url?: string; readonly tokenFile?: string };
+}
+
+function readConfig(file: string): Config | null {
+  return attempt((): Config => JSON.parse(readFileSync(file, "utf8")));
+}
+
+/** @param env wins over the file, as it does for the process */
+function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundToken[] {
+  const config = readConfig(configFile);
+  if (config === null) return [];
+  const found = (url: unknown, name: unknown): readonly FoundToken[] => {
+    if (typeof url !== "string" || typeof name !== "string" || !URL.canParse(url)) return [];
+    const file = resolve(dirname(configFile), name);
+    const [owner, author] = [file, configFile].map((path) => attempt(() => statSync(path).uid));
+    // A configuration that another user has put there must not say where our token goes.
+    return owner !== null && (author === owner || author === 0) ? [{ url, file }] : [];
+  };
+  const isNode = (env["QUORATE_NODE_ID"] ?? config.nodeId) !== undefined;
+  if (isNode && kind === "submitter")
+    return found(
+      env["QUORATE_SUBMITTER_URL"] ?? config.submitter?.url,
+      env["QUORATE_SUBMITTER_TOKEN_FILE"] ?? config.submitter?.tokenFile,
+    );
+  if (!isNode && kind === "node") return [];
+  const listens = env["QUORATE_API_HOST"] ?? config.api?.host ?? "127.0.0.1";
+  const host = ANY_ADDRESS.has(listens) ? "127.0.0.1" : listens;
+  const port = env["QUORATE_API_PORT"] ?? config.api?.port;
+  const url = `http://${/:/.test(host) ? `[${host}]` : host}:${port}`;
+  return [isNode ? "vote" : "operate", "read"].flatMap((role) => found(url, `${role}.token`));
+}
+
+/** A place that is missing or closed holds no token for this user. */
+function attempt<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
