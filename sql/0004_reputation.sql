@@ -1,4 +1,4 @@
--- What Byzantine defence adds to history: receipts of refused votes, ends of bans,
+-- What Byzantine defence adds to history: receipts of refused votes,
 -- the evidence of each ban, and what a score is folded from. [spec §3.3, §7.3]
 
 -- A node's signed word that it did not take a vote. Sequences begin anew with each
@@ -22,26 +22,9 @@ CREATE TABLE discard_receipts (
 CREATE INDEX discard_receipts_author ON discard_receipts (author, id);
 CREATE INDEX discard_receipts_tx_id ON discard_receipts (tx_id) WHERE tx_id IS NOT NULL;
 
--- banned_peers says who is out now; this says who was let in again, by whom and why.
-CREATE TABLE ban_lifts (
-  id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  peer_id text NOT NULL,
-  node_id text,
-  kind text NOT NULL CHECK (kind IN ('OPERATOR', 'UNPROVEN')),
-  lifted_by text NOT NULL,
-  reason text NOT NULL,
-  lifted_at timestamptz NOT NULL,
-  ban_reason text,
-  revision bigint NOT NULL,
-  UNIQUE (peer_id, revision)
-);
-
 CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON discard_receipts
   FOR EACH ROW EXECUTE FUNCTION refuse_change();
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON discard_receipts EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON ban_lifts
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON ban_lifts EXECUTE FUNCTION refuse_change();
 
 -- NULL: recorded before evidence was kept with the ban, and no violation is like it.
 ALTER TABLE banned_peers ADD COLUMN evidence_json jsonb;
@@ -49,6 +32,9 @@ UPDATE banned_peers b SET evidence_json = (
   SELECT v.evidence_json FROM byzantine_violations v
   WHERE v.peer_id = b.peer_id AND v.violation_type = b.reason
   ORDER BY v.revision DESC LIMIT 1);
+
+-- The only charter under which a ban for a minority vote holds. NULL: for ever.
+ALTER TABLE banned_peers ADD COLUMN epoch bigint;
 
 -- False: the projector verified the evidence and it does not hold, or could not be
 -- verified at all. Such a row is the trace of a forger, and lowers nobody's score.
@@ -60,7 +46,7 @@ UPDATE transaction_history SET decided_revision = revision
   WHERE status IN ('SUBMITTED', 'CONFIRMED');
 
 -- The score is 1 - penalty, where the penalty decays from penalty_at on; it is 0 for
--- ever once proven, and while a row in banned_peers stands. reputation_score is the
+-- ever once proven. reputation_score is the
 -- score as it was at penalty_at, for SQL and for the spec; the program computes the
 -- present one. The formula is the core's; nothing here repeats it.
 ALTER TABLE node_reputation

@@ -30,15 +30,6 @@ COLUMN backup_made.finished_at timestamp with time zone NOT NULL DEFAULT now()
 COLUMN backup_made.tool text NOT NULL
 COLUMN backup_made.directory text NOT NULL
 COLUMN backup_made.bytes bigint NOT NULL
-COLUMN ban_lifts.id bigint NOT NULL GENERATED ALWAYS AS IDENTITY
-COLUMN ban_lifts.peer_id text NOT NULL
-COLUMN ban_lifts.node_id text
-COLUMN ban_lifts.kind text NOT NULL
-COLUMN ban_lifts.lifted_by text NOT NULL
-COLUMN ban_lifts.reason text NOT NULL
-COLUMN ban_lifts.lifted_at timestamp with time zone NOT NULL
-COLUMN ban_lifts.ban_reason text
-COLUMN ban_lifts.revision bigint NOT NULL
 COLUMN banned_peers.peer_id text NOT NULL
 COLUMN banned_peers.node_id text
 COLUMN banned_peers.reason text NOT NULL
@@ -46,6 +37,7 @@ COLUMN banned_peers.grade text NOT NULL
 COLUMN banned_peers.banned_at timestamp with time zone NOT NULL
 COLUMN banned_peers.revision bigint NOT NULL
 COLUMN banned_peers.evidence_json jsonb
+COLUMN banned_peers.epoch bigint
 VIEW COLUMN blockchain_submissions.tx_id text
 VIEW COLUMN blockchain_submissions.value u64
 VIEW COLUMN blockchain_submissions.state text
@@ -260,9 +252,6 @@ CONSTRAINT backup_made.backup_made_bytes_check CHECK ((bytes >= 0))
 CONSTRAINT backup_made.backup_made_check CHECK ((taken_at <= finished_at))
 CONSTRAINT backup_made.backup_made_directory_check CHECK ((length(directory) <= 4096))
 CONSTRAINT backup_made.backup_made_pkey PRIMARY KEY (id)
-CONSTRAINT ban_lifts.ban_lifts_kind_check CHECK ((kind = ANY (ARRAY['OPERATOR'::text, 'UNPROVEN'::text])))
-CONSTRAINT ban_lifts.ban_lifts_peer_id_revision_key UNIQUE (peer_id, revision)
-CONSTRAINT ban_lifts.ban_lifts_pkey PRIMARY KEY (id)
 CONSTRAINT banned_peers.banned_peers_grade_check CHECK ((grade = ANY (ARRAY['PROOF'::text, 'OPINION'::text])))
 CONSTRAINT banned_peers.banned_peers_pkey PRIMARY KEY (peer_id)
 CONSTRAINT byzantine_violations.byzantine_violations_grade_check CHECK ((grade = ANY (ARRAY['PROOF'::text, 'OPINION'::text])))
@@ -357,8 +346,6 @@ CREATE UNIQUE INDEX attempt_pkey ON quorate.attempt USING btree (hash)
 CREATE INDEX attempt_slot ON quorate.attempt USING btree (chain_id, sender, nonce, seq)
 CREATE UNIQUE INDEX backup_made_pkey ON quorate.backup_made USING btree (id)
 CREATE INDEX backup_made_taken_at ON quorate.backup_made USING btree (taken_at)
-CREATE UNIQUE INDEX ban_lifts_peer_id_revision_key ON quorate.ban_lifts USING btree (peer_id, revision)
-CREATE UNIQUE INDEX ban_lifts_pkey ON quorate.ban_lifts USING btree (id)
 CREATE UNIQUE INDEX banned_peers_pkey ON quorate.banned_peers USING btree (peer_id)
 CREATE INDEX byzantine_violations_detected_at ON quorate.byzantine_violations USING btree (detected_at)
 CREATE INDEX byzantine_violations_peer_id ON quorate.byzantine_violations USING btree (peer_id)
@@ -410,8 +397,6 @@ CREATE TRIGGER guard BEFORE INSERT OR DELETE OR UPDATE ON quorate.attempt FOR EA
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON quorate.attempt FOR EACH STATEMENT EXECUTE FUNCTION refuse_change()
 CREATE TRIGGER append_only BEFORE DELETE OR UPDATE ON quorate.backup_made FOR EACH ROW EXECUTE FUNCTION refuse_change()
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON quorate.backup_made FOR EACH STATEMENT EXECUTE FUNCTION refuse_change()
-CREATE TRIGGER append_only BEFORE DELETE OR UPDATE ON quorate.ban_lifts FOR EACH ROW EXECUTE FUNCTION refuse_change()
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON quorate.ban_lifts FOR EACH STATEMENT EXECUTE FUNCTION refuse_change()
 CREATE TRIGGER append_only BEFORE DELETE OR UPDATE ON quorate.byzantine_violations FOR EACH ROW EXECUTE FUNCTION refuse_change()
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON quorate.byzantine_violations FOR EACH STATEMENT EXECUTE FUNCTION refuse_change()
 CREATE TRIGGER append_only BEFORE DELETE OR UPDATE ON quorate.certificate FOR EACH ROW EXECUTE FUNCTION refuse_change()

@@ -11,7 +11,7 @@ VARIABLES
   which, \* the trace that is followed
   at     \* its next step
 
-traceVars == <<signed, met, forgers, tally, bans, streaks, forgeries, due, settled, view, which, at>>
+traceVars == <<signed, met, forgers, tally, bans, forgeries, due, settled, view, which, at>>
 
 Tx == "tx"
 Stored == tally[Tx]
@@ -20,15 +20,10 @@ Stored == tally[Tx]
 
 TraceSign(e) == Sign(e.n, Tx, e.v)
 
-(* Written by another transaction, by reputation, or ended: each is checked where it is written. *)
+(* Written by another transaction, or ended: each is checked where it is written. *)
 TraceBanElsewhere(e) ==
   /\ bans' = [bans EXCEPT ![e.n] = e.grade]
-  /\ UNCHANGED <<signed, met, forgers, tally, streaks, forgeries, due, settled, view>>
-
-(* Silent runs as other transactions left them. *)
-TraceRunsElsewhere(e) ==
-  /\ streaks' = e.runs
-  /\ UNCHANGED <<signed, met, forgers, tally, bans, forgeries, due, settled, view>>
+  /\ UNCHANGED <<signed, met, forgers, tally, forgeries, due, settled, view>>
 
 (* WHAT WAS RECORDED OF A COMMIT *)
 
@@ -50,9 +45,6 @@ RecordedBans(e) == [n \in Trustees |->
   IF <<n, "PROOF">> \in e.bans THEN "PROOF"
   ELSE IF <<n, "OPINION">> \in e.bans THEN "OPINION" ELSE bans[n]]
 
-RecordedRuns(e) == [n \in Trustees |->
-  IF \E r \in e.runs : r[1] = n THEN (CHOOSE r \in e.runs : r[1] = n)[2] ELSE streaks[n]]
-
 (* What is written once is not there yet: the compares of the Txn. *)
 VotesAreNew(e) == \A b \in e.new : Stored.votes[b[1]] = NONE
 VotersAreNotBanned(e) == \A b \in e.new : bans[b[1]] = "none"
@@ -61,7 +53,6 @@ DecisionIsNew(e) == e.decision # NONE => Stored.decision = NONE
 AsRecorded(e) ==
   /\ tally'[Tx] = Recorded(e)
   /\ bans' = RecordedBans(e)
-  /\ streaks' = RecordedRuns(e)
 
 (* A node may not have heard of the newest bans. Voting's SeenBans, without a walk over all functions. *)
 Out == {n \in Trustees : bans[n] # "none"}
@@ -107,7 +98,6 @@ TraceStep(e) ==
   \/ e.do = "due" /\ DeadlinePasses(Tx)
   \/ e.do = "settle" /\ SettleElapses(Tx)
   \/ e.do = "ban elsewhere" /\ TraceBanElsewhere(e)
-  \/ e.do = "runs elsewhere" /\ TraceRunsElsewhere(e)
   \/ e.do = "commit" /\ TraceCommit(e)
   \/ e.do = "claim" /\ TraceClaim(e)
   \/ e.do = "confirm" /\ TraceConfirm(e)

@@ -9,7 +9,7 @@
 (*                                                                          *)
 (* Environment: trustees sign (honest ones one value a transaction,         *)
 (* Byzantine ones what they like, bad signatures included), clocks pass     *)
-(* deadlines, operators lift bans. What is signed stays available: every    *)
+(* deadlines, charters end bans.   What is signed stays available: every    *)
 (* node that has seen a vote keeps it until the tally has it.               *)
 (*                                                                          *)
 (* README.md names the function of the program behind every action.         *)
@@ -23,12 +23,10 @@ CONSTANTS
   Undecided,         \* honest trustees that may sign any value; the others sign Agreed
   Agreed,            \* the value that honest trustees who know it sign
   Policy,            \* "strict-abort" or "quarantine-and-continue"
-  Profile,           \* "strict" or "balanced"
-  SilenceStreakMax,  \* silent transactions in a row that ban under "balanced"
   Timely,            \* TRUE: a deadline passes only when no vote of an honest quorum waits to be recorded
   Forging,           \* TRUE: Byzantine trustees may send invalid signatures
   SlowNodes,         \* TRUE: some node or submitter commits on a snapshot taken earlier
-  Lifts,             \* TRUE: operators may end OPINION bans
+  Lifts,             \* TRUE: the next charter may end OPINION bans
   BannedBefore       \* trustees with an OPINION ban from transactions before these
 
 ASSUME
@@ -37,7 +35,6 @@ ASSUME
   /\ Agreed \in Values
   /\ Threshold \in 1..Cardinality(Trustees)
   /\ Policy \in {"strict-abort", "quarantine-and-continue"}
-  /\ Profile \in {"strict", "balanced"}
 
 VARIABLES
   signed,    \* signed[tx]: the votes <<trustee, value>> that were ever signed
@@ -45,13 +42,12 @@ VARIABLES
   forgers,   \* trustees that sent an invalid signature under their own envelope
   tally,     \* tally[tx]: what etcd holds of a transaction, a Snapshot
   bans,      \* bans[n]: "none", "OPINION" or "PROOF"
-  streaks,   \* streaks[n]: length of the trustee's silent run
   forgeries, \* trustees with a recorded INVALID_SIGNATURE violation
   due,       \* due[tx]: the deadline has passed
   settled,   \* settled[tx]: the submitter's settle window over the present threshold is over
   view       \* a snapshot that somebody still works on, or NONE
 
-votingVars == <<signed, met, forgers, tally, bans, streaks, forgeries, due, settled, view>>
+votingVars == <<signed, met, forgers, tally, bans, forgeries, due, settled, view>>
 
 Honest == Trustees \ Byzantine
 Votes == Trustees \X Values
@@ -92,7 +88,7 @@ Gather(S, new, doubles, seen) == [
                      IF \E b \in new : b[1] = n THEN (CHOOSE b \in new : b[1] = n)[2] ELSE S.votes[n]],
   equivocators |-> Criminals(S, "DOUBLE_VOTING") \cup doubles,
   banned       |-> {n \in Trustees : seen[n] # "none"},
-  \* Who was banned when the transaction opened is not waited for, for all its life.
+  \* Who was banned when the transaction opened is not waited for, while it is banned.
   excluded     |-> IF S.status = "IDLE" THEN {n \in Trustees : seen[n] # "none"} ELSE S.excluded]
 
 (* An equivocator's vote elects nothing. *)
@@ -115,8 +111,11 @@ Against(S, new, G, winner) ==
   ELSE {n \in Effective(G) \ Criminals(S, "MINORITY_VOTE") :
           /\ G.votes[n] # winner
           /\ ~Flawed("dissent-first-missed") \/ \E b \in new : b[1] = n}
-Minority(S, new, G, W) ==
+Dissent(S, new, G, W) ==
   IF Cardinality(W) = 1 THEN Against(S, new, G, CHOOSE v \in W : TRUE) ELSE {}
+(* Where t is at most half of N, t votes are no majority: dissent convicts nobody. *)
+Convicts == 2 * Threshold > Cardinality(Trustees)
+Minority(S, new, G, W) == IF Convicts THEN Dissent(S, new, G, W) ELSE {}
 
 Verdict(status, value) == [status |-> status, value |-> value, abort |-> NONE]
 Aborted(reason) == [status |-> "ABORTED_BYZANTINE", value |-> NONE, abort |-> reason]
@@ -125,7 +124,7 @@ Aborted(reason) == [status |-> "ABORTED_BYZANTINE", value |-> NONE, abort |-> re
 IsHopeless(S, new, G) ==
   \A v \in Values :
     VotesFor(S, new, G, v)
-      + Cardinality({n \in Trustees \ (G.banned \cup G.excluded) :
+      + Cardinality({n \in Trustees \ G.banned :
                        G.votes[n] = NONE /\ ~Flawed("given-up-too-soon")}) < Threshold
 
 Judge(S, new, G, W, M, judge) ==
@@ -134,7 +133,7 @@ Judge(S, new, G, W, M, judge) ==
     THEN Verdict(S.status, S.value)
   ELSE IF Policy = "strict-abort" /\ G.equivocators # {}
     THEN Aborted("DOUBLE_VOTING")
-  ELSE IF Policy = "strict-abort" /\ (M # {} \/ Criminals(S, "MINORITY_VOTE") # {})
+  ELSE IF Policy = "strict-abort" /\ ((IF Convicts THEN M ELSE Dissent(S, new, G, W)) # {} \/ Criminals(S, "MINORITY_VOTE") # {})
     THEN Aborted("MINORITY_VOTE")
   ELSE IF S.status = "SUBMITTED"
     THEN Verdict(S.status, S.value)
@@ -150,28 +149,22 @@ Judge(S, new, G, W, M, judge) ==
   ELSE Verdict("COLLECTING", NONE)
 
 (* Rule 5. Silence is judged once; more absentees than N - t are an outage, and nobody's fault. *)
-Expected(G) == Trustees \ (G.excluded \cup G.banned)
+Expected(G) == Trustees \ G.banned
 Missing(G) == {n \in Expected(G) : G.votes[n] = NONE}
 IsOutage(missing, trouble) ==
   \/ Cardinality(missing) > Cardinality(Trustees) - Threshold
   \/ trouble /\ missing # {}
-Longer(run) == IF run < SilenceStreakMax THEN run + 1 ELSE run
-SilenceOf(G, missing, outage) == [
-  absent  |-> missing,
-  silent  |-> IF outage THEN {} ELSE missing,
-  streaks |-> [n \in Trustees |->
-                IF outage \/ n \notin Expected(G) THEN streaks[n]
-                ELSE IF n \in missing THEN Longer(streaks[n]) ELSE 0]]
+SilenceOf(missing, outage) == [absent |-> missing, silent |-> IF outage THEN {} ELSE missing]
 Silence(S, G, judge, trouble) ==
   IF judge /\ S.absent = NONE /\ S.status # "ABORTED_BYZANTINE"
-  THEN SilenceOf(G, Missing(G), IsOutage(Missing(G), trouble))
-  ELSE [absent |-> S.absent, silent |-> {}, streaks |-> streaks]
+  THEN SilenceOf(Missing(G), IsOutage(Missing(G), trouble))
+  ELSE [absent |-> S.absent, silent |-> {}]
 
 IsUnanimous(G, W, value, offenders) ==
   /\ value # NONE
   /\ offenders = {}
-  /\ \A n \in Trustees \ G.excluded : G.votes[n] = value
-  /\ Cardinality(Effective(G)) >= Cardinality(Trustees \ G.excluded)
+  /\ \A n \in Trustees \ (G.excluded \cap G.banned) : G.votes[n] = value
+  /\ Cardinality(Effective(G)) >= Cardinality(Trustees \ (G.excluded \cap G.banned))
 
 Outcome(S, new, doubles, seen, G, W, M, verdict, silence) == [
   status     |-> verdict.status,
@@ -189,10 +182,7 @@ Outcome(S, new, doubles, seen, G, W, M, verdict, silence) == [
   decision   |-> IF verdict.abort = NONE THEN NONE ELSE <<"ABORT", verdict.abort>>,
   \* One ban a trustee, the strongest reason first; none that is known to stand already.
   proofs     |-> {n \in doubles : seen[n] # "PROOF"},
-  opinions   |-> {n \in M \cup {m \in silence.silent :
-                                  Profile = "strict" \/ silence.streaks[m] >= SilenceStreakMax} :
-                    seen[n] = "none" /\ n \notin doubles},
-  streaks    |-> silence.streaks]
+  opinions   |-> {n \in M : seen[n] = "none" /\ n \notin doubles}]
 
 DecideM(S, new, doubles, judge, trouble, seen, G, W, M) ==
   Outcome(S, new, doubles, seen, G, W, M, Judge(S, new, G, W, M, judge), Silence(S, G, judge, trouble))
@@ -221,8 +211,7 @@ Put(current, new, D) == [
   decision   |-> IF D.decision # NONE THEN D.decision ELSE current.decision]
 
 (* The guards besides the status key's revision: no vote is written over another, no voter is *)
-(* banned, an OPINION is written only where there is no ban, the decision is written once,    *)
-(* and the silent runs are what they were.                                                    *)
+(* banned, an OPINION is written only where there is no ban, the decision is written once.    *)
 Guards(tx, S, new, D) ==
   /\ \A b \in new :
        \/ tally[tx].votes[b[1]] = NONE
@@ -246,7 +235,6 @@ Write(tx, S, new, doubles, judge, trouble, seen) ==
       /\ tally' = [tally EXCEPT ![tx] = after]
       /\ bans' = [n \in Trustees |->
            IF n \in D.proofs THEN "PROOF" ELSE IF n \in D.opinions THEN "OPINION" ELSE bans[n]]
-      /\ streaks' = D.streaks
       /\ settled' = [settled EXCEPT ![tx] = settled[tx] /\ after.status = "THRESHOLD_REACHED"]
 
 (* Votes at hand that the tally does not have, of trustees that are not banned. *)
@@ -291,13 +279,12 @@ RecordVotes(tx) ==
 (* The deadline monitor has silence judged, when there is something to judge. *)
 NeedsJudging(tx) ==
   LET S == tally[tx]
-      missing == {n \in Trustees : S.votes[n] = NONE /\ n \notin S.excluded /\ bans[n] = "none"}
+      missing == {n \in Trustees : S.votes[n] = NONE /\ bans[n] = "none"}
   IN /\ due[tx]
      /\ S.status \notin {"IDLE", "ABORTED_BYZANTINE"}
      \* Also one that lost its threshold after silence was judged: nothing else would ever end it.
      /\ \/ S.status = "COLLECTING" /\ (S.absent = NONE \/ ~Flawed("judged-once-only"))
         \/ S.absent = NONE /\ missing # {}
-        \/ S.absent = NONE /\ \E n \in Trustees : streaks[n] > 0
         \* And one whose claim an equivocation forbids that was recorded by itself.
         \/ /\ S.status = "THRESHOLD_REACHED"
            /\ Policy = "strict-abort"
@@ -336,14 +323,14 @@ ClaimOn(tx, S, v) ==
 Claim(tx, v) ==
   /\ ClaimOn(tx, tally[tx], v)
   /\ view' = Touch(tx)
-  /\ UNCHANGED <<signed, met, forgers, bans, streaks, forgeries, due>>
+  /\ UNCHANGED <<signed, met, forgers, bans, forgeries, due>>
 
 (* The value is final on the chain. *)
 Confirm(tx) ==
   /\ tally[tx].status = "SUBMITTED"
   /\ tally' = [tally EXCEPT ![tx].status = "CONFIRMED"]
   /\ view' = Touch(tx)
-  /\ UNCHANGED <<signed, met, forgers, bans, streaks, forgeries, due, settled>>
+  /\ UNCHANGED <<signed, met, forgers, bans, forgeries, due, settled>>
 
 (* Two values of a trustee whose votes the transaction refuses, for it is banned: a violation *)
 (* by itself. It does not touch the status key.                                               *)
@@ -355,7 +342,7 @@ Accuse(n, tx) ==
   /\ <<n, "DOUBLE_VOTING">> \notin tally[tx].violations
   /\ tally' = [tally EXCEPT ![tx].violations = @ \cup {<<n, "DOUBLE_VOTING">>}]
   /\ bans' = [bans EXCEPT ![n] = "PROOF"]
-  /\ UNCHANGED <<signed, met, forgers, streaks, forgeries, due, settled, view>>
+  /\ UNCHANGED <<signed, met, forgers, forgeries, due, settled, view>>
 
 Blamed(author, named) == IF Flawed("named-is-blamed") THEN named ELSE author
 (* An invalid vote under `author`'s valid envelope, which names whom it likes: recorded by    *)
@@ -366,13 +353,12 @@ RecordForgery(author, named) ==
   /\ forgers' = forgers \cup {author}
   /\ forgeries' = forgeries \cup {Blamed(author, named)}
   /\ bans' = [bans EXCEPT ![Blamed(author, named)] = "PROOF"]
-  /\ UNCHANGED <<signed, met, tally, streaks, due, settled, view>>
+  /\ UNCHANGED <<signed, met, tally, due, settled, view>>
 
 LiftBan(n) ==
   /\ Lifts
   /\ bans[n] = "OPINION"
   /\ bans' = [bans EXCEPT ![n] = "none"]
-  /\ streaks' = [streaks EXCEPT ![n] = 0]
   /\ UNCHANGED <<signed, met, forgers, tally, forgeries, due, settled, view>>
 
 -----------------------------------------------------------------------------
@@ -383,7 +369,7 @@ TakeSnapshot(tx) ==
   /\ view = NONE
   /\ tally[tx].status \notin {"CONFIRMED"}
   /\ view' = [tx |-> tx, snapshot |-> tally[tx], current |-> TRUE]
-  /\ UNCHANGED <<signed, met, forgers, tally, bans, streaks, forgeries, due, settled>>
+  /\ UNCHANGED <<signed, met, forgers, tally, bans, forgeries, due, settled>>
 
 ViewIsCurrent == view.current \/ Flawed("guard-dropped")
 
@@ -403,14 +389,14 @@ SlowClaim ==
   /\ ViewIsCurrent
   /\ \E v \in Values : ClaimOn(view.tx, view.snapshot, v)
   /\ view' = NONE
-  /\ UNCHANGED <<signed, met, forgers, bans, streaks, forgeries, due>>
+  /\ UNCHANGED <<signed, met, forgers, bans, forgeries, due>>
 
 (* A guard failed: nothing is written, and it will be decided again. *)
 Conflict ==
   /\ view # NONE
   /\ ~view.current
   /\ view' = NONE
-  /\ UNCHANGED <<signed, met, forgers, tally, bans, streaks, forgeries, due, settled>>
+  /\ UNCHANGED <<signed, met, forgers, tally, bans, forgeries, due, settled>>
 
 -----------------------------------------------------------------------------
 (* THE ENVIRONMENT                                                                         *)
@@ -428,7 +414,7 @@ Sign(n, tx, v) ==
   /\ n \in Honest => \A b \in signed[tx] : b[1] # n
   /\ signed' = [signed EXCEPT ![tx] = @ \cup {<<n, v>>}]
   /\ met' = [met EXCEPT ![tx] = @ \/ InTime(tx, signed[tx] \cup {<<n, v>>})]
-  /\ UNCHANGED <<forgers, tally, bans, streaks, forgeries, due, settled, view>>
+  /\ UNCHANGED <<forgers, tally, bans, forgeries, due, settled, view>>
 
 (* t honest trustees have signed a value, and fewer of them than t are recorded. Also while the   *)
 (* value has its t votes with an equivocator's help: that threshold may be lost again.            *)
@@ -443,13 +429,13 @@ DeadlinePasses(tx) ==
   /\ ~due[tx]
   /\ Timely => ~QuorumWaits(tx)
   /\ due' = [due EXCEPT ![tx] = TRUE]
-  /\ UNCHANGED <<signed, met, forgers, tally, bans, streaks, forgeries, settled, view>>
+  /\ UNCHANGED <<signed, met, forgers, tally, bans, forgeries, settled, view>>
 
 SettleElapses(tx) ==
   /\ tally[tx].status = "THRESHOLD_REACHED"
   /\ ~settled[tx] \/ Flawed("settle-restarts")
   /\ settled' = [settled EXCEPT ![tx] = ~@]
-  /\ UNCHANGED <<signed, met, forgers, tally, bans, streaks, forgeries, due, view>>
+  /\ UNCHANGED <<signed, met, forgers, tally, bans, forgeries, due, view>>
 
 -----------------------------------------------------------------------------
 VotingInit ==
@@ -458,7 +444,6 @@ VotingInit ==
   /\ forgers = {}
   /\ tally = [tx \in TxIds |-> EmptySnapshot]
   /\ bans = [n \in Trustees |-> IF n \in BannedBefore THEN "OPINION" ELSE "none"]
-  /\ streaks = [n \in Trustees |-> 0]
   /\ forgeries = {}
   /\ due = [tx \in TxIds |-> FALSE]
   /\ settled = [tx \in TxIds |-> FALSE]
@@ -517,7 +502,6 @@ TypeInvariant ==
        /\ S.violations \subseteq Trustees \X Crimes
        /\ S.decision \in Decisions \cup {NONE}
   /\ \A n \in Trustees : bans[n] \in {"none", "OPINION", "PROOF"}
-  /\ \A n \in Trustees : streaks[n] \in 0..SilenceStreakMax
   /\ forgers \subseteq Byzantine
   /\ forgeries \subseteq Trustees
   /\ \A tx \in TxIds : met[tx] \in BOOLEAN /\ due[tx] \in BOOLEAN /\ settled[tx] \in BOOLEAN
@@ -555,7 +539,7 @@ MinorityIsCaught ==
     LET S == tally[tx]
         effective == {n \in Trustees : S.votes[n] # NONE /\ <<n, "DOUBLE_VOTING">> \notin S.violations}
         Reached(v) == Cardinality({n \in effective : S.votes[n] = v}) >= Threshold
-    IN S.status \in {"COLLECTING", "THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"} =>
+    IN Convicts /\ S.status \in {"COLLECTING", "THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"} =>
          \A v \in Values :
            Reached(v) /\ (S.value = NONE \/ S.value = v) =>
              \A n \in effective : S.votes[n] # v => <<n, "MINORITY_VOTE">> \in S.violations
@@ -566,8 +550,7 @@ NoBanWithoutEvidence ==
        /\ bans[n] = "PROOF" =>
             n \in forgeries \/ \E tx \in TxIds : <<n, "DOUBLE_VOTING">> \in tally[tx].violations
        /\ bans[n] = "OPINION" /\ n \notin BannedBefore =>
-            \E tx \in TxIds, crime \in {"MINORITY_VOTE", "SILENT_FAILURE"} :
-              <<n, crime>> \in tally[tx].violations
+            \E tx \in TxIds : <<n, "MINORITY_VOTE">> \in tally[tx].violations
   /\ forgeries \subseteq forgers
   /\ \A tx \in TxIds, n \in Trustees :
        LET S == tally[tx] IN

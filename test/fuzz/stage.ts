@@ -28,11 +28,11 @@ import {
   memoryCharterFile,
   memoryLogger,
   memoryOutcomeJournal,
+  memoryVoteJournal,
   SharedTally,
   SimClock,
   testCertifier,
   testRecover,
-  memoryVoteJournal,
 } from "@quorate/testkit";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
 import { FuzzGossip } from "./fuzz-gossip.ts";
@@ -237,6 +237,7 @@ export class Stage {
         journal,
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
+        bans: memoryAccusationJournal(),
         metrics: this.#metrics,
         onFatal: (error) => this.#fail(error),
       },

@@ -99,7 +99,6 @@ function voted(
   return decide(snapshot, input, {
     set,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: fixture.verify,
   }).writes;
 }

@@ -36,7 +36,7 @@ const ROUNDS = [...POINTS, ...POINTS.toReversed()];
 const PROGRAM = fileURLToPath(new URL("./projector-process.ts", import.meta.url));
 const NOW_MS = Date.UTC(2026, 0, 1);
 
-// Three trustees misbehave in each round, each in its own way, and four always vote.
+// Three trustees have a part in each round, and four always vote.
 const cluster = testCluster({
   trustees: 4 + 3 * ROUNDS.length,
   threshold: 4,
@@ -68,33 +68,17 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-/** One of everything that history keeps: votes to a confirmation, a proof, silences, a ban for a low score, a lift, receipts. */
+/** One of everything that history keeps: votes to a confirmation, a proof, silences, a forged ban, receipts. */
 async function makeHistory(round: number): Promise<void> {
-  const [proven, silent, low] = [4, 5, 6].map((i) => nodeAt(cluster, i + 3 * round));
-  if (proven === undefined || silent === undefined || low === undefined) throw new Error("none");
+  const [proven, silent, refuser] = [4, 5, 6].map((i) => nodeAt(cluster, i + 3 * round));
+  if (proven === undefined || silent === undefined || refuser === undefined)
+    throw new Error("none");
   const txId = `tx-${round}`;
   const detectedAtMs = NOW_MS + round * 1_000;
   await recordDoubleVote(proven, 4 + 3 * round, txId, detectedAtMs);
   await recordSilence(silent, txId, detectedAtMs);
-  await store.liftBan({
-    peerId: silent.peerId,
-    nodeId: silent.nodeId,
-    kind: "OPERATOR",
-    by: "ada",
-    reason: "its disk was replaced",
-    liftedAtMs: detectedAtMs + 1,
-    banReason: "SILENT_FAILURE",
-  });
-  const { peerId, nodeId } = low;
-  await store.recordBan({
-    peerId,
-    nodeId,
-    reason: "LOW_REPUTATION",
-    grade: "OPINION",
-    bannedAtMs: detectedAtMs,
-    evidence: { type: "LOW_REPUTATION", nodeId, score: 0.1, bound: 0.3, violations: [] },
-  });
-  await store.recordReceipts([0, 1, 2].map((n) => receipt(low, round * 3 + n, peerId)));
+  const { peerId } = refuser;
+  await store.recordReceipts([0, 1, 2].map((n) => receipt(refuser, round * 3 + n, peerId)));
   await confirmOne(`good-${round}`, [0, 1, 2, 3, 5 + 3 * round]);
 }
 
@@ -125,7 +109,7 @@ async function recordSilence(
   const who = { peerId, nodeId, grade: "OPINION", evidence } as const;
   await store.recordViolation({
     violation: { ...who, txId: txIdOf(txId), type: "SILENT_FAILURE", detectedAtMs },
-    ban: { ...who, reason: "SILENT_FAILURE", bannedAtMs: detectedAtMs },
+    ban: { ...who, reason: "MINORITY_VOTE", bannedAtMs: detectedAtMs },
   });
 }
 
@@ -191,7 +175,6 @@ const TABLES: Readonly<Record<string, string>> = {
   violations: `SELECT tx_id, peer_id, violation_type, evidence_json, borne_out, revision::text
     FROM byzantine_violations ORDER BY id`,
   bans: "SELECT peer_id, reason, grade, evidence_json, revision::text FROM banned_peers ORDER BY 1",
-  lifts: "SELECT peer_id, lifted_by, reason, lifted_at, revision::text FROM ban_lifts ORDER BY id",
   receipts:
     "SELECT node_id, sequence::text, receipt, revision::text FROM discard_receipts ORDER BY id",
   transactions: `SELECT tx_id, status, record, revision::text, decided_revision::text
@@ -237,15 +220,14 @@ test("a projector killed before and after its commits leaves everything in histo
     position: 1,
     votes: 5 * rounds,
     violations: 2 * rounds,
-    bans: 2 * rounds,
-    lifts: rounds,
+    bans: rounds,
     receipts: 3 * rounds,
     transactions: rounds,
-    reputations: 4 + 3 * rounds,
+    reputations: 4 + 2 * rounds,
   });
   const penalties = (dying["reputations"] ?? [])
     .map((row) => Number(Reflect.get(Object(row), "penalty")))
     .filter((penalty) => penalty > 0);
-  // Lifted to a half, and one decided transaction.
-  expect(penalties).toEqual(ROUNDS.map(() => 0.5 * 0.99));
+  // One silence, and one decided transaction.
+  expect(penalties).toEqual(ROUNDS.map(() => 0.1 * 0.99));
 });

@@ -196,7 +196,6 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
     set: fixture.charter,
     config: DEFAULT_RULES,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: fixture.verify,
   };
   const votes = [fixture.vote(3, first, SEVEN)];

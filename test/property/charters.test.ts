@@ -182,12 +182,10 @@ describe("a charter's JSON", () => {
 it("what a stored record says of rules and times changes no decision", () => {
   const worlds = fc.record({
     policy: fc.constantFrom(...POLICIES),
-    profile: fc.constantFrom("strict" as const, "balanced" as const),
     before: fc.array(fc.tuple(fc.nat(4), fc.constantFrom(1, 1, 2)), { minLength: 1, maxLength: 5 }),
     late: fc.array(fc.tuple(fc.nat(4), fc.constantFrom(1, 1, 2)), { maxLength: 5 }),
     forged: fc.record({
       policy: fc.constantFrom(...POLICIES),
-      profile: fc.constantFrom("strict", "balanced"),
       settleMs: fc.nat(),
       deadlineMs: fc.nat(),
       openedAtMs: fc.nat(),
@@ -196,8 +194,8 @@ it("what a stored record says of rules and times changes no decision", () => {
     deadlinePassed: fc.boolean(),
   });
   fc.assert(
-    fc.property(worlds, ({ policy, profile, before, late, forged, deadlinePassed }) => {
-      const s = new Scenario({ trustees: 5, threshold: 3, policy, profile });
+    fc.property(worlds, ({ policy, before, late, forged, deadlinePassed }) => {
+      const s = new Scenario({ trustees: 5, threshold: 3, policy });
       s.cast(...before);
       const { record } = s.snapshot();
       if (record === null) return;
@@ -208,7 +206,6 @@ it("what a stored record says of rules and times changes no decision", () => {
           {
             set: s.cluster.set,
             bans: s.fold.banGrades(),
-            silenceStreaks: s.fold.silenceStreaks,
             verify: s.cluster.verify,
           },
         );

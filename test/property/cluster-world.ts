@@ -18,6 +18,7 @@ import {
   memoryLogger,
   memoryMetrics,
   memoryOutcomeJournal,
+  memoryVoteJournal,
   nodeAt,
   nodeEd25519,
   prng,
@@ -27,7 +28,6 @@ import {
   testCluster,
   txIdOf,
   valueOf,
-  memoryVoteJournal,
 } from "@quorate/testkit";
 
 export interface ClusterOptions {
@@ -177,6 +177,7 @@ export class ClusterWorld {
         ed25519: nodeEd25519,
         journal: memoryVoteJournal(),
         accusations: memoryAccusationJournal(),
+        bans: memoryAccusationJournal(),
         clock,
         logger: memoryLogger(),
         metrics: memoryMetrics(),

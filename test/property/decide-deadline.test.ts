@@ -30,7 +30,7 @@ describe("[rule 5] at the deadline", () => {
     s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
     s.deadline();
     expect(s.deadline().writes).toBeNull();
-    expect([s.streak(4), s.violations().length]).toEqual([1, 1]);
+    expect(s.violations()).toHaveLength(1);
   });
 
   it("takes votes that come in the same commit into account", () => {
@@ -46,68 +46,41 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("holds nothing against anybody when more than N−t are missing at once: an outage", () => {
-    const s = five({ profile: "strict" });
+    const s = five();
     s.cast([0, 1], [1, 1], [2, 1]);
     s.deadline();
     expect(s.outcome()).toBe("ABORTED_BYZANTINE SILENT_FAILURE");
     expect(s.absent()).toEqual([3, 4]);
-    expect([s.bans(), s.violations(), s.streak(3)]).toEqual([[], [], 0]);
+    expect([s.bans(), s.violations()]).toEqual([[], []]);
   });
 
   it("judges nobody for a transaction that was aborted before", () => {
-    const s = five({ profile: "strict" });
+    const s = five();
     s.cast([0, 1], [0, 2]);
     expect(s.deadline().writes).toBeNull();
     expect(s.absent()).toBeNull();
   });
 
   it("does not expect trustees that are banned", () => {
-    const s = new Scenario({ trustees: 5, threshold: 3, profile: "strict" });
+    const s = new Scenario({ trustees: 5, threshold: 3 });
     s.castIn("earlier", [4, 1], [4, 2]);
     s.cast([0, 1], [1, 1], [2, 1]);
     s.deadline();
     expect(s.absent()).toEqual([3]);
-    expect(s.bans()).toEqual(["3 SILENT_FAILURE OPINION", "4 DOUBLE_VOTING PROOF"]);
+    expect(s.bans()).toEqual(["4 DOUBLE_VOTING PROOF"]);
   });
 
-  const silentRound = (s: Scenario, txId: string, voters: readonly number[]): void => {
-    s.castIn(txId, ...voters.map((node) => [node, 1] as const));
-    s.deadline(txId);
-  };
-
-  it("bans silence at once under the strict profile", () => {
-    const s = five({ profile: "strict" });
-    silentRound(s, "tx", [0, 1, 2, 3]);
-    expect(s.bans()).toEqual(["4 SILENT_FAILURE OPINION"]);
-  });
-
-  it("bans the third silence in a row under the balanced profile, and not the second", () => {
+  it("bans nobody, however often a trustee is silent", () => {
     const s = five();
-    silentRound(s, "tx1", [0, 1, 2, 3]);
-    silentRound(s, "tx2", [0, 1, 2, 3]);
-    expect([s.streak(4), s.bans()]).toEqual([2, []]);
-    silentRound(s, "tx3", [0, 1, 2, 3]);
-    expect(s.bans()).toEqual(["4 SILENT_FAILURE OPINION"]);
-  });
-
-  it("forgets a run of silence when the trustee votes again", () => {
-    const s = five();
-    silentRound(s, "tx1", [0, 1, 2, 3]);
-    silentRound(s, "tx2", [0, 1, 2, 3]);
-    silentRound(s, "tx3", [0, 1, 2, 3, 4]);
-    expect(s.streak(4)).toBe(0);
-    silentRound(s, "tx4", [0, 1, 2, 3]);
-    expect([s.streak(4), s.bans()]).toEqual([1, []]);
-  });
-
-  it("writes no run for those who never were silent", () => {
-    const s = five();
-    silentRound(s, "tx", [0, 1, 2, 3]);
-    expect([...s.fold.silenceStreaks.keys()]).toEqual(["node-005"]);
+    for (let i = 0; i < 20; i++) {
+      s.castIn(`tx${i}`, [0, 1], [1, 1], [2, 1], [3, 1]);
+      s.deadline(`tx${i}`);
+    }
+    expect([s.fold.violations.length, s.bans()]).toEqual([20, []]);
   });
 
   it("holds nothing against anybody when the tally was in trouble meanwhile, and says that it is an outage", () => {
-    const s = five({ profile: "strict" });
+    const s = five();
     s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
     const judge = (storeTrouble: boolean) =>
       decide(
@@ -116,7 +89,6 @@ describe("[rule 5] at the deadline", () => {
         {
           set: s.cluster.set,
           bans: new Map(),
-          silenceStreaks: new Map(),
           verify: s.cluster.verify,
         },
       );
@@ -124,18 +96,17 @@ describe("[rule 5] at the deadline", () => {
     expect(troubled.outage).toBe(true);
     expect(troubled.writes?.record?.absent).toEqual(["node-005"]);
     expect([troubled.writes?.violations, troubled.writes?.bans]).toEqual([[], []]);
-    expect(troubled.writes?.silenceStreaks.size).toBe(0);
     const calm = judge(false);
-    expect([calm.outage, calm.writes?.bans.length]).toEqual([false, 1]);
+    expect([calm.outage, calm.writes?.violations.length]).toEqual([false, 1]);
   });
 
   it("judges by the charter's rules, whatever a record says of times", () => {
-    const s = five({ profile: "strict" });
+    const s = five();
     s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
     const { record } = s.snapshot();
     s.fold.forge({ ...s.snapshot(), record: { ...record!, openedAtMs: 9, deadlineAtMs: 9 } });
     expect(s.cast([0, 1]).writes).toBeNull();
     s.deadline();
-    expect(s.bans()).toEqual(["4 SILENT_FAILURE OPINION"]);
+    expect(s.violations()).toEqual(["4 SILENT_FAILURE"]);
   });
 });

@@ -1,4 +1,4 @@
-import { onlySet, verifyEvidence } from "@quorate/core";
+import { onlySet, type VerifiedVote, verifyEvidence, voteToJson } from "@quorate/core";
 import { nodeAt, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { outcomesOf, Scenario, type ScenarioOptions } from "./scenario.ts";
@@ -148,17 +148,46 @@ describe("[rule 3] t identical votes and no dissent", () => {
   });
 
   it("are not unanimous because a trustee voted who was not waited for: one who was is missing", () => {
-    const s = five({ threshold: 3, profile: "strict" });
-    s.castIn("earlier", [0, 1], [1, 1], [2, 1], [3, 1]);
-    s.deadline("earlier");
-    expect(s.bans()).toEqual(["4 SILENT_FAILURE OPINION"]);
+    const s = five({ threshold: 3 });
+    s.castIn("earlier", [0, 1], [1, 1], [2, 1], [4, 2]);
     s.cast([0, 1], [1, 1]);
-    // An operator lifts the ban while the transaction is open.
+    // The ban ends while the transaction is open.
     s.fold.bans.clear();
     s.cast([2, 1], [4, 1]);
     expect(s.snapshot().record).toMatchObject({ excluded: ["node-005"], unanimous: false });
     s.cast([3, 1]);
     expect(s.snapshot().record?.unanimous).toBe(true);
+  });
+
+  it("are waited for, whoever a forged record calls excluded", () => {
+    const s = five();
+    s.cast([0, 1]);
+    const excluded = s.cluster.nodes.slice(2).map(({ nodeId }) => nodeId);
+    s.fold.forge({ ...s.snapshot(), record: { ...s.snapshot().record!, excluded } });
+    for (const node of [1, 2, 3]) s.cast([node, 1]);
+    expect([s.outcome(), s.snapshot().record?.unanimous]).toEqual(["THRESHOLD_REACHED 1", false]);
+  });
+
+  it("convict no dissenter where t is at most half of N", () => {
+    const s = new Scenario({ trustees: 4, threshold: 2 });
+    s.cast([0, 1], [1, 1], [2, 2]);
+    expect([s.outcome(), s.violations(), s.bans()]).toEqual([
+      "ABORTED_BYZANTINE MINORITY_VOTE",
+      [],
+      [],
+    ]);
+    const { set, verify } = s.cluster;
+    const json = (vote: VerifiedVote) => voteToJson(vote, vote.peerId);
+    const majority = [s.vote([0, 1]), s.vote([1, 1])].map(json);
+    const evidence = {
+      type: "MINORITY_VOTE",
+      vote: json(s.vote([2, 2])),
+      threshold: 2,
+      majority,
+    } as const;
+    expect(verifyEvidence(evidence, onlySet(set), verify)).toMatchObject({
+      error: "2 of 4 trustees are no majority",
+    });
   });
 
   it("are not unanimous with an equivocator among them", () => {

@@ -52,7 +52,6 @@ describe("[rule 6] votes that may not count", () => {
     const context = {
       set: s.cluster.set,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: s.cluster.verify,
     };
     const elsewhere = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
@@ -279,7 +278,6 @@ describe("a snapshot that somebody forged", () => {
         {
           set,
           bans: new Map(),
-          silenceStreaks: new Map(),
           verify: s.cluster.verify,
         },
       ),
@@ -308,7 +306,6 @@ describe("decide", () => {
         {
           set: s.cluster.set,
           bans: new Map(),
-          silenceStreaks: new Map(),
           verify: s.cluster.verify,
         },
       );

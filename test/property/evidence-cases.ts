@@ -59,7 +59,6 @@ export function judged(
       {
         set: of.set,
         bans: new Map(),
-        silenceStreaks: new Map(),
         verify,
       },
     );

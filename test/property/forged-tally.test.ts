@@ -181,7 +181,6 @@ describe("a vote that somebody forged in the store", () => {
           {
             set: cluster.set,
             bans: new Map(),
-            silenceStreaks: new Map(),
             verify: cluster.verify,
           },
         ).writes?.record;

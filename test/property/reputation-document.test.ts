@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
 import {
-  isBelowBound,
   REPUTATION,
   type ReputationEvent,
   reputationAfter,
@@ -26,8 +25,6 @@ const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[
   "100 decided transactions, voted the decided value": () =>
     Array.from({ length: 100 }, () => ({ kind: "good-conduct" as const })),
   "minority vote": (atMs) => [{ kind: "violation", type: "MINORITY_VOTE", atMs }],
-  "banned for it": () => [{ kind: "ban" }],
-  "ban lifted by an operator": (atMs) => [{ kind: "lift", liftKind: "OPERATOR", atMs }],
   "silent in three transactions": (atMs) => [silence(atMs), silence(atMs), silence(atMs)],
   "double vote": (atMs) => [{ kind: "violation", type: "DOUBLE_VOTING", atMs }],
 };
@@ -35,13 +32,11 @@ const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[
 test("the worked example in docs/REPUTATION.md has the figures that the code computes", () => {
   const text = readFileSync(new URL("../../docs/REPUTATION.md", import.meta.url), "utf8");
   const rows = [
-    ...text.matchAll(
-      /^\| *(\d+) *\| *([^|]+?) *\| *(\d\.\d{3}) *\| *(\d\.\d{3}) *\| *(yes|no) *\|$/gm,
-    ),
+    ...text.matchAll(/^\| *(\d+) *\| *([^|]+?) *\| *(\d\.\d{3}) *\| *(\d\.\d{3}) *\|$/gm),
   ];
-  expect(rows).toHaveLength(12);
+  expect(rows).toHaveLength(10);
   let state = SPOTLESS;
-  for (const [line, day = "", words = "", penalty, score, banned] of rows) {
+  for (const [line, day = "", words = "", penalty, score] of rows) {
     const atMs = T0_MS + Number(day) * DAY_MS;
     const described = WORDS[words];
     expect(described, `the test knows "${words}"`).toBeDefined();
@@ -49,9 +44,5 @@ test("the worked example in docs/REPUTATION.md has the figures that the code com
     const left = state.penalty * 2 ** (-(atMs - state.penaltyAtMs) / REPUTATION.halfLifeMs);
     const computed = [left.toFixed(3), scoreAt(state, atMs).toFixed(3)];
     expect({ line, computed }).toEqual({ line, computed: [penalty, score] });
-    expect({ line, below: isBelowBound(state, atMs) ? "yes" : "no" }).toEqual({
-      line,
-      below: banned,
-    });
   }
 });

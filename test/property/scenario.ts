@@ -11,7 +11,7 @@ import {
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
-import { nodeAt, TallyFold, type TestCluster, testCluster, txIdOf, vote } from "@quorate/testkit";
+import { TallyFold, type TestCluster, testCluster, txIdOf, vote } from "@quorate/testkit";
 
 /** A node by its index, and the value that it votes for. */
 export type Cast = readonly [node: number, value: number];
@@ -97,15 +97,10 @@ export class Scenario {
     return this.cluster.nodes.findIndex((node) => node.nodeId === nodeId);
   }
 
-  streak(node: number): number {
-    return this.fold.silenceStreaks.get(nodeAt(this.cluster, node).nodeId) ?? 0;
-  }
-
-  /** Every ban but those for silence rests on evidence that convinces a stranger, and names the banned node. */
+  /** Every ban rests on evidence that convinces a stranger, and names the banned node. */
   evidenceHolds(): boolean {
     return [...this.fold.bans.values()].every(
       (ban) =>
-        ban.reason === "SILENT_FAILURE" ||
         unwrap(verifyEvidence(ban.evidence, onlySet(this.cluster.set), this.cluster.verify))
           .nodeId === ban.nodeId,
     );

@@ -1,4 +1,4 @@
-import { type EvidenceGrade, TX_STATUSES, type TxStatus, type ViolationType } from "@quorate/core";
+import { type BanReason, type EvidenceGrade, TX_STATUSES, type TxStatus } from "@quorate/core";
 import fc from "fast-check";
 
 /** Small on purpose: few transactions, trustees and values meet often. */
@@ -13,14 +13,13 @@ export type TallyTx = (typeof TALLY_TXS)[number];
 export interface CommitEntry {
   readonly tx: TallyTx;
   readonly age: number;
+  readonly bansAge: number;
   readonly votes: readonly { readonly node: number; readonly value: 7 | 8 }[];
   readonly status: TxStatus;
   readonly withRecord: boolean;
   readonly decision: "SUBMIT" | "ABORT" | null;
-  readonly violations: readonly { readonly node: number; readonly type: ViolationType }[];
+  readonly violations: readonly { readonly node: number; readonly type: BanReason }[];
   readonly bans: readonly { readonly node: number; readonly grade: EvidenceGrade }[];
-  /** `off`: the run's length that the commit believes in is not the one stored. */
-  readonly streaks: readonly { readonly node: number; readonly off: boolean }[];
 }
 
 export type TallyCommand =
@@ -29,18 +28,15 @@ export type TallyCommand =
       readonly kind: "violation";
       readonly tx: TallyTx;
       readonly node: number;
-      readonly type: ViolationType;
+      readonly type: BanReason;
       readonly grade: EvidenceGrade;
       readonly named: boolean;
     }
-  | { readonly kind: "ban"; readonly node: number; readonly grade: EvidenceGrade }
   | {
-      readonly kind: "lift" | "strike";
+      readonly kind: "ban";
+      readonly tx: TallyTx;
       readonly node: number;
-      /** Which moment it bears, and whose it is: two of one moment must not hide each other. */
-      readonly moment: number;
-      readonly by: "ann" | "bob";
-      readonly named: boolean;
+      readonly grade: EvidenceGrade;
       readonly age: number;
     }
   | {
@@ -67,7 +63,7 @@ export type TallyCommand =
 const tx = fc.constantFrom(...TALLY_TXS);
 const node = fc.nat(TALLY_TRUSTEES - 1);
 const grade = fc.constantFrom<EvidenceGrade>("PROOF", "OPINION");
-const type = fc.constantFrom<ViolationType>("DOUBLE_VOTING", "SILENT_FAILURE");
+const type = fc.constantFrom<BanReason>("DOUBLE_VOTING", "MINORITY_VOTE");
 /** Mostly now, for most of what is stale only fails. */
 const age = fc.constantFrom(0, 0, 0, 0, 1, 3);
 const perNode = <T extends { readonly node: number }>(
@@ -78,6 +74,7 @@ const perNode = <T extends { readonly node: number }>(
 const entry: fc.Arbitrary<CommitEntry> = fc.record({
   tx,
   age,
+  bansAge: fc.constantFrom(0, 1, 3, COMMANDS_MAX),
   votes: perNode(fc.record({ node, value: fc.constantFrom<7 | 8>(7, 8) }), 3),
   status: fc.constantFrom(...TX_STATUSES),
   withRecord: fc.constantFrom(true, true, true, false),
@@ -90,29 +87,22 @@ const entry: fc.Arbitrary<CommitEntry> = fc.record({
     { weight: 4, arbitrary: fc.constant([]) },
     { weight: 1, arbitrary: perNode(fc.record({ node, grade }), 2) },
   ),
-  streaks: fc.oneof(
-    { weight: 4, arbitrary: fc.constant([]) },
-    {
-      weight: 1,
-      arbitrary: perNode(fc.record({ node, off: fc.constantFrom(false, false, true) }), 2),
-    },
-  ),
 });
 
 /**
- * A commit that bans or counts silence goes in a Txn of its own beside the others of its call, in either order: so no
+ * A commit that bans goes in a Txn of its own beside the others of its call, in either order: so no
  * other one of the call may depend on it, or the outcome is open.
  */
 function withoutRaces(
   command: Extract<TallyCommand, { kind: "commit" }>,
 ): Extract<TallyCommand, { kind: "commit" }> {
-  const alone = command.entries.find(({ bans, streaks }) => bans.length + streaks.length > 0);
+  const alone = command.entries.find(({ bans }) => bans.length > 0);
   const voters = command.entries.filter((each) => each !== alone).flatMap(({ votes }) => votes);
   const others = new Set(voters.map(({ node: voter }) => voter));
   const entries = command.entries.map((each) =>
     each === alone
       ? { ...each, bans: each.bans.filter(({ node: banned }) => !others.has(banned)) }
-      : { ...each, bans: [], streaks: [] },
+      : { ...each, bans: [] },
   );
   return { ...command, entries };
 }
@@ -143,18 +133,7 @@ const command: fc.Arbitrary<TallyCommand> = fc.oneof(
       named: fc.boolean(),
     }),
   },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("ban" as const), node, grade }) },
-  {
-    weight: 4,
-    arbitrary: fc.record({
-      kind: fc.constantFrom("lift" as const, "strike" as const),
-      node,
-      moment: fc.nat(1),
-      by: fc.constantFrom("ann" as const, "bob" as const),
-      named: fc.boolean(),
-      age,
-    }),
-  },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant("ban" as const), tx, node, grade, age }) },
   {
     weight: 1,
     arbitrary: fc.record({

@@ -1,6 +1,5 @@
 import {
   assert,
-  type BanLift,
   type Charter,
   type Evidence,
   type EvidenceGrade,
@@ -24,13 +23,7 @@ import {
 } from "@quorate/ports";
 import { type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
 import { type CommitEntry, TALLY_TXS, type TallyCommand, type TallyTx } from "./tally-commands.ts";
-import {
-  liftKey,
-  liftWords,
-  type ModelSubject,
-  type TallyModel,
-  violationKey,
-} from "./tally-model.ts";
+import { type ModelSubject, type TallyModel, violationKey } from "./tally-model.ts";
 
 type Store = TallyStore & TallyMaintenance;
 
@@ -38,8 +31,6 @@ const START_MS = Date.UTC(2026, 0, 1);
 const EPOCH = unwrap(parseEpoch(1));
 const PAGE = 2;
 const ABSENT = 0n;
-/** Below every revision that a ban can have. */
-const NO_BAN = 1n;
 
 /** What one step left in a store, in the store's own revisions. */
 interface Moment {
@@ -114,15 +105,12 @@ export class TallyDriver {
         const ban = this.#ban(node, grade, type, model.step, named);
         return await store.recordViolation({ violation, ban });
       }
-      case "ban":
-        return await store.recordBan(
-          this.#ban(command.node, command.grade, "LOW_REPUTATION", model.step),
-        );
-      case "lift":
-        return await store.liftBan(this.#lift(command));
-      case "strike": {
-        const banVersions = this.#moment(model.readAt(command.age)).banVersions;
-        return await store.strikeBan(this.#lift(command), banVersions.get(command.node) ?? NO_BAN);
+      case "ban": {
+        const { tx, node, grade, age } = command;
+        const violation = this.#violation(tx, node, "DOUBLE_VOTING", grade, true, model.step);
+        const ban = this.#ban(node, grade, "DOUBLE_VOTING", model.step);
+        const version = this.#moment(model.readAt(age)).banVersions.get(node) ?? ABSENT;
+        return await store.restoreBan({ violation, ban }, version);
       }
       case "receipts": {
         const { first } = model.receiptsOf(command);
@@ -160,11 +148,12 @@ export class TallyDriver {
   }
 
   #commitOf(entry: CommitEntry, model: TallyModel): TxCommit {
-    const { tx, age, votes, status, withRecord, decision, violations, bans, streaks } = entry;
+    const { tx, age, votes, status, withRecord, decision, violations, bans } = entry;
     const txId = txIdOf(tx);
     const touched = new Set(votes.map(({ value }) => value));
     return {
       version: this.#moment(model.readAt(age)).versions.get(tx) ?? ABSENT,
+      bansSeen: this.revisionAfter(model.readAt(entry.bansAge)),
       writes: {
         txId,
         newVotes: votes.map(({ node, value }) => this.#fixture.vote(node, txId, valueOf(value))),
@@ -184,18 +173,9 @@ export class TallyDriver {
           nodeId: this.#member(node).nodeId,
         })),
         bans: bans.map(({ node, grade }) => ({
-          ...this.#ban(node, grade, "SILENT_FAILURE", model.step),
+          ...this.#ban(node, grade, "MINORITY_VOTE", model.step),
           nodeId: this.#member(node).nodeId,
         })),
-        silenceStreaks: new Map(
-          streaks.map(({ node, off }) => {
-            const before = model.streaks.get(node) ?? 0;
-            return [
-              this.#member(node).nodeId,
-              { before: before + (off ? 1 : 0), after: before + 1 },
-            ];
-          }),
-        ),
       },
     };
   }
@@ -239,25 +219,6 @@ export class TallyDriver {
     return { type: "SILENT_FAILURE", nodeId, openedAtMs: 1, deadlineAtMs: 2, voted: [] };
   }
 
-  #lift({
-    kind,
-    node,
-    moment,
-    by,
-    named,
-  }: Extract<TallyCommand, { kind: "lift" | "strike" }>): BanLift {
-    const { peerId, nodeId } = this.#member(node);
-    return {
-      peerId,
-      nodeId: named ? nodeId : null,
-      kind: kind === "lift" ? "OPERATOR" : "UNPROVEN",
-      by,
-      reason: "because",
-      liftedAtMs: START_MS + moment,
-      banReason: "LOW_REPUTATION",
-    };
-  }
-
   #snapshot({ snapshot, version }: VersionedSnapshot): ModelSubject {
     const { txId, status, record, votes, violations, claim, decision } = snapshot;
     const types = [...violations].flatMap(([nodeId, all]) =>
@@ -286,18 +247,17 @@ export class TallyDriver {
   async state(model: TallyModel): Promise<ModelSubject> {
     const { store } = this;
     await this.#remember();
-    const [snapshots, bans, lifts, streaks, receipts, listed, transactions, violations, config] =
-      await Promise.all([
+    const [snapshots, bans, receipts, listed, transactions, violations, config] = await Promise.all(
+      [
         Promise.all(TALLY_TXS.map((tx) => store.read(txIdOf(tx)))),
         store.readBans(),
-        store.readLifts(),
-        store.readSilenceStreaks(),
         store.readReceipts(100),
         this.#listed(model),
         store.countTransactions(),
         this.#violations(),
         store.readConfig(),
-      ]);
+      ],
+    );
     const { revision } = this.#moment(this.#moments.length - 1);
     assert(
       [...snapshots, bans].every((read) => read.revision === revision),
@@ -310,16 +270,6 @@ export class TallyDriver {
           const version = this.stepOf(bans.versions.get(peer) ?? ABSENT);
           return [this.#nodeOf(peer), { grade, reason, named: nodeId !== null, version }] as const;
         })
-        .sort(([a], [b]) => a - b),
-      lifts: lifts
-        .map((lift) => {
-          const kind = lift.kind === "OPERATOR" ? "lift" : "strike";
-          const key = liftKey(this.#nodeOf(lift.peerId), lift.liftedAtMs - START_MS);
-          return [key, liftWords(kind, lift.by, lift.nodeId !== null)] as const;
-        })
-        .sort(([a], [b]) => (a < b ? -1 : 1)),
-      streaks: [...streaks]
-        .map(([nodeId, length]) => [this.#indexOf(nodeId), length] as const)
         .sort(([a], [b]) => a - b),
       receipts: receipts
         .map((receipt) => {

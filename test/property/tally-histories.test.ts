@@ -34,7 +34,6 @@ interface History {
   readonly trustees: number;
   readonly threshold: number;
   readonly policy: DissentPolicy;
-  readonly profile: "strict" | "balanced";
   /** Nodes from this index on may sign anything; those before it sign HONEST_VALUE only. */
   readonly honest: number;
   readonly ops: readonly Op[];
@@ -72,7 +71,6 @@ const histories: fc.Arbitrary<History> = fc
       trustees: fc.constant(trustees),
       threshold: fc.integer({ min: 1, max: trustees }),
       policy: fc.constantFrom(...POLICIES),
-      profile: fc.constantFrom("strict" as const, "balanced" as const),
       honest: fc.constant(honest),
       ops: fc.array(op, { minLength: 1, maxLength: 20 }),
     });
@@ -107,8 +105,8 @@ function step(fold: TallyFold, cluster: TestCluster, op: Op, nowMs: number): voi
   }
 }
 
-const clusterFor = ({ trustees, threshold, policy, profile }: History): TestCluster =>
-  clusterOf(trustees, threshold, { policy, profile });
+const clusterFor = ({ trustees, threshold, policy }: History): TestCluster =>
+  clusterOf(trustees, threshold, { policy });
 
 /** Runs a history; `check` sees each transaction before and after each step. */
 function replay(
@@ -252,7 +250,6 @@ describe("the tally, over random histories of several transactions", () => {
           {
             set: fold.set,
             bans: fold.banGrades(),
-            silenceStreaks: fold.silenceStreaks,
             verify: clusterFor(history).verify,
           },
         );

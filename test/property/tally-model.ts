@@ -43,8 +43,6 @@ export class TallyModel {
     { readonly grade: EvidenceGrade; readonly named: boolean }
   >();
   readonly bans = new Map<number, ModelBan>();
-  readonly lifts = new Map<string, string>();
-  readonly streaks = new Map<number, number>();
   readonly receipts = new Map<number, number>();
   /** Where the newest write of a node's receipts began. */
   readonly #receiptsFrom = new Map<number, number>();
@@ -102,15 +100,14 @@ export class TallyModel {
         this.#banIfStronger(node, { grade, reason: type, named });
         return true;
       }
-      case "ban":
-        return this.#banIfStronger(command.node, {
-          grade: command.grade,
-          reason: "LOW_REPUTATION",
-          named: true,
-        });
-      case "lift":
-      case "strike":
-        return this.#endBan(command);
+      case "ban": {
+        const { tx, node, grade, age } = command;
+        if (this.banVersionAt(this.readAt(age), node) !== (this.bans.get(node)?.version ?? null))
+          return false;
+        this.violations.set(violationKey(tx, node, "DOUBLE_VOTING"), { grade, named: true });
+        this.bans.set(node, { grade, reason: "DOUBLE_VOTING", named: true, version: this.step });
+        return true;
+      }
       case "receipts": {
         const { node, count } = command;
         const { first, last } = this.receiptsOf(command);
@@ -156,7 +153,7 @@ export class TallyModel {
   }
 
   #guardsHold(entry: CommitEntry): boolean {
-    const { tx, age, votes, status, decision, streaks } = entry;
+    const { tx, age, votes, status, decision } = entry;
     const stored = this.txs.get(tx);
     const version = this.#past[this.readAt(age)]?.versions.get(tx) ?? 0;
     const undecided = !this.decisions.has(tx);
@@ -166,12 +163,13 @@ export class TallyModel {
       (decision === null || undecided) &&
       !(this.claims.has(tx) && (decision === "SUBMIT" || status === "ABORTED_BYZANTINE")) &&
       votes.every(({ node }) => stored?.votes.has(node) !== true) &&
-      guarded(entry).every((node) => !this.bans.has(node)) &&
-      streaks.every(({ off }) => !off)
+      guarded(entry).every(
+        (node) => (this.bans.get(node)?.version ?? 0) <= this.readAt(entry.bansAge),
+      )
     );
   }
 
-  #write({ tx, votes, status, withRecord, decision, violations, bans, streaks }: CommitEntry) {
+  #write({ tx, votes, status, withRecord, decision, violations, bans }: CommitEntry) {
     const { step } = this;
     const stored = this.txs.get(tx) ?? {
       openedAt: step,
@@ -190,8 +188,7 @@ export class TallyModel {
     for (const { node, type } of violations)
       this.violations.set(violationKey(tx, node, type), { grade: "OPINION", named: true });
     for (const { node, grade } of bans)
-      this.bans.set(node, { grade, reason: "SILENT_FAILURE", named: true, version: step });
-    for (const { node } of streaks) this.streaks.set(node, (this.streaks.get(node) ?? 0) + 1);
+      this.bans.set(node, { grade, reason: "MINORITY_VOTE", named: true, version: step });
   }
 
   #banIfStronger(node: number, ban: Omit<ModelBan, "version">): boolean {
@@ -200,24 +197,6 @@ export class TallyModel {
       return false;
     this.bans.set(node, { ...ban, version: this.step });
     return true;
-  }
-
-  #endBan(command: Extract<TallyCommand, { kind: "lift" | "strike" }>): unknown {
-    const { kind, node, moment, by, named, age } = command;
-    const stored = this.lifts.get(liftKey(node, moment));
-    const words = liftWords(kind, by, named);
-    const isLift = kind === "lift";
-    if (stored === words) return isLift ? "lifted" : true;
-    const ban = this.bans.get(node);
-    if (isLift && ban === undefined) return "not-banned";
-    if (isLift && ban?.grade === "PROOF") return "permanent";
-    const asked = this.banVersionAt(this.readAt(age), node);
-    if (!isLift && (ban === undefined || asked !== ban.version)) return false;
-    if (stored !== undefined) return "REFUSED";
-    this.bans.delete(node);
-    this.lifts.set(liftKey(node, moment), words);
-    if (isLift && (named || ban?.named === true)) this.streaks.set(node, 0);
-    return isLift ? "lifted" : true;
   }
 
   #changeTrustees({ members, age, what }: Extract<TallyCommand, { kind: "trustees" }>): unknown {
@@ -279,8 +258,6 @@ export class TallyModel {
     return {
       txs: TALLY_TXS.map((tx) => this.snapshot(tx)),
       bans: [...this.bans].sort(([a], [b]) => a - b),
-      lifts: [...this.lifts].sort(([a], [b]) => (a < b ? -1 : 1)),
-      streaks: [...this.streaks].sort(([a], [b]) => a - b),
       receipts: [...this.receipts]
         .flatMap(([node, last]) =>
           Array.from({ length: last }, (_, i) => `${node}/${String(i + 1).padStart(3, "0")}`),
@@ -312,9 +289,6 @@ function guarded({ votes, bans }: CommitEntry): readonly number[] {
 
 export const violationKey = (tx: string, node: number, type: ViolationType): string =>
   `${tx}/${node}/${type}`;
-export const liftKey = (node: number, moment: number): string => `${node}/${moment}`;
-export const liftWords = (kind: "lift" | "strike", by: string, named: boolean): string =>
-  `${kind} by ${by}${named ? " with a name" : ""}`;
 
 /** How it was decided, of what is settled and says so. */
 function finalWord({ status, record }: ModelTx, claimed: boolean): string | null {

@@ -82,7 +82,6 @@ export function expectFold(
       return { tx, status, decision, votes: votes.length, counts };
     }),
     bans: model.bans.size,
-    lifts: model.lifts.size,
     violations: model.violations.size,
   };
   expect(folded, `the sum of what ${driver.name} showed`).toEqual(expected);
@@ -103,7 +102,6 @@ function foldOf(changes: readonly Change[]): unknown {
     ]),
   );
   const bans = new Set<string>();
-  const lifts = new Set<string>();
   const violations = new Set<string>();
   const of = (txId: string): Folded => {
     const tx = txs.get(txId);
@@ -137,9 +135,6 @@ function foldOf(changes: readonly Change[]): unknown {
         if (change.ban === null) bans.delete(change.peerId);
         else bans.add(change.peerId);
         break;
-      case "lift":
-        lifts.add(`${change.lift.peerId}/${change.lift.liftedAtMs}`);
-        break;
       case "record":
       case "claim":
       case "batch":
@@ -162,7 +157,6 @@ function foldOf(changes: readonly Change[]): unknown {
       counts: [7, 8].map((value) => counts.get(value) ?? 0),
     })),
     bans: bans.size,
-    lifts: lifts.size,
     violations: violations.size,
   };
 }

@@ -28,7 +28,7 @@ groups:
           severity: warning
         annotations:
           summary: "More than 5 trustees have a reputation below 0.5"
-          description: "{{ $value }} trustees are below 0.5; below 0.3 a trustee is banned."
+          description: "{{ $value }} trustees are below 0.5."
           runbook_url: deploy/runbooks/LowReputationNodes.md
       # [spec §13.3]
       - alert: NetworkPartitionSuspected
@@ -106,14 +106,14 @@ groups:
           summary: "The clock of {{ $labels.node }} is off"
           description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later."
           runbook_url: deploy/runbooks/ClockSkew.md
-      - alert: BanStruck
-        expr: sum(increase(bans_struck_total[10m])) > 0
+      - alert: BanTampered
+        expr: sum(increase(bans_tampered_total[10m])) > 0
         labels:
           severity: critical
         annotations:
-          summary: "A forged ban was struck from etcd"
-          description: "etcd held a ban whose own evidence does not bear it out: somebody with write access to etcd put it there."
-          runbook_url: deploy/runbooks/BanStruck.md
+          summary: "A ban in etcd was forged or removed"
+          description: "etcd held a ban whose evidence does not verify, or lacked a verified one. Nodes ignore the first and write the second back."
+          runbook_url: deploy/runbooks/BanTampered.md
       - alert: ConfirmedNotInContract
         expr: max(confirmations_missing) > 0
         for: 1m
@@ -123,15 +123,6 @@ groups:
           summary: "The contract does not hold what etcd calls confirmed"
           description: "{{ $value }} transactions are confirmed by etcd's word, and a node does not find them in the contract."
           runbook_url: deploy/runbooks/ConfirmedNotInContract.md
-      - alert: ReputationBansWithheld
-        expr: max(reputation_bans_withheld) > 0
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Trustees below the bound are not banned"
-          description: "{{ $value }} trustees have a score that would ban them, and too many would be out at once: an outage or a forgery."
-          runbook_url: deploy/runbooks/ReputationBansWithheld.md
       - alert: ReceiptsLost
         expr: sum(increase(receipts_lost_total[10m])) > 0
         labels:

@@ -32,12 +32,10 @@ tests:
       - { series: 'outage_judgements_total{instance="a"}', values: '0x10 1x30' }
       # ClockSkew
       - { series: 'trustee_clock_offset_seconds{node="t1",instance="a"}', values: '-3x40' }
-      # BanStruck
-      - { series: 'bans_struck_total{instance="a"}', values: '0x10 1x30' }
+      # BanTampered
+      - { series: 'bans_tampered_total{instance="a"}', values: '0x10 1x30' }
       # ConfirmedNotInContract
       - { series: 'confirmations_missing{instance="a"}', values: '0x10 1x30' }
-      # ReputationBansWithheld
-      - { series: 'reputation_bans_withheld', values: '2x60' }
       # ReceiptsLost
       - { series: 'receipts_lost_total{instance="a"}', values: '0x10 4x30' }
     alert_rule_test:
@@ -86,18 +84,14 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="ClockSkew", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="BanStruck", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="BanTampered", alertstate="firing"})
         eval_time: 6m
         exp_samples:
-          - { labels: '{alertname="BanStruck", severity="critical"}', value: 1 }
+          - { labels: '{alertname="BanTampered", severity="critical"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="ConfirmedNotInContract", alertstate="firing"})
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="ConfirmedNotInContract", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ReputationBansWithheld", alertstate="firing"})
-        eval_time: 10m
-        exp_samples:
-          - { labels: '{alertname="ReputationBansWithheld", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="ReceiptsLost", alertstate="firing"})
         eval_time: 6m
         exp_samples:
@@ -163,12 +157,10 @@ tests:
       - { series: 'outage_judgements_total{instance="a"}', values: '1x40' }
       # ClockSkew: within what passes
       - { series: 'trustee_clock_offset_seconds{node="t1",instance="a"}', values: '-1.5x40' }
-      # BanStruck: none
-      - { series: 'bans_struck_total{instance="a"}', values: '0x40' }
+      # BanTampered: none
+      - { series: 'bans_tampered_total{instance="a"}', values: '0x40' }
       # ConfirmedNotInContract: an endpoint was behind for a moment
       - { series: 'confirmations_missing{instance="a"}', values: '0x10 1x2 0x30' }
-      # ReputationBansWithheld: they recovered
-      - { series: 'reputation_bans_withheld', values: '2x12 0x40' }
       # ReceiptsLost: none
       - { series: 'receipts_lost_total{instance="a"}', values: '0x40' }
     promql_expr_test:
@@ -199,14 +191,11 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="ClockSkew", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="BanStruck", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="BanTampered", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ConfirmedNotInContract", alertstate="firing"})
         eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ReputationBansWithheld", alertstate="firing"})
-        eval_time: 10m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ReceiptsLost", alertstate="firing"})
         eval_time: 6m

@@ -131,6 +131,7 @@ async function makeHistory(): Promise<void> {
     rows: [
       {
         kind: "ban",
+        epoch: null,
         peerId: nodeAt(cluster, 3).peerId,
         nodeId: null,
         // Tabs, line ends, backslashes, quotes, and a text that COPY could take for its end or for NULL.
@@ -426,10 +427,10 @@ test("a failed restore leaves the database as it was", async () => {
   const at = await freshBackup();
   const { manifest: known } = await verifyBackup(at);
   if (known === null) throw new Error("it has a manifest");
-  const tables = known.postgres.tables.filter(({ name }) => name !== "ban_lifts");
+  const tables = known.postgres.tables.filter(({ name }) => name !== "discard_receipts");
   const text = manifestText({ ...known, postgres: { ...known.postgres, tables } });
   await writeFile(join(at, MANIFEST_FILE), text);
-  await rm(join(at, "postgres/ban_lifts.gz"));
+  await rm(join(at, "postgres/discard_receipts.gz"));
   expect((await verifyBackup(at)).problems).toEqual([]);
   const before = await contentOf(pool);
   const there = await schemas();
@@ -437,7 +438,7 @@ test("a failed restore leaves the database as it was", async () => {
     { directory: at, url: postgres.url, replace: true },
     { clock, logger },
   );
-  await expect(restoring).rejects.toThrow("ban_lifts is missing");
+  await expect(restoring).rejects.toThrow("discard_receipts is missing");
   expect(await contentOf(pool)).toEqual(before);
   expect(await schemas()).toEqual(there);
 });

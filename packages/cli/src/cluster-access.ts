@@ -6,7 +6,8 @@ import {
   recoverSigner,
   sendCall,
 } from "@quorate/chain-evm";
-import { TrustedCharters } from "@quorate/engine";
+import { createEd25519 } from "@quorate/crypto-sodium";
+import { bansInForce, TrustedCharters } from "@quorate/engine";
 import { withClusterStore } from "@quorate/localcluster";
 import type {
   Chain,
@@ -33,10 +34,12 @@ import type { Terminal } from "./terminal.ts";
 /** What commands about charters and certificates work with. */
 export interface ClusterAccess {
   readonly store: CharterProposals &
-    Pick<TallyStore, "readConfig" | "readPresence" | "readBans" | "listTransactions" | "read">;
+    Pick<TallyStore, "readConfig" | "readPresence" | "listTransactions" | "read">;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
   /** The charters as signatures and the contract bear them out, never as etcd alone tells them. */
   readonly config: ClusterConfig;
+  /** Those of etcd's bans that these charters verify, and that have not ended. */
+  readonly bans: ReturnType<typeof bansInForce>;
   /** The newest block's time, in seconds since the Unix epoch: by it proposals end. */
   readonly nowSeconds: number;
   /** Of the trustee whose configuration it is; null for the submitter's. */
@@ -97,6 +100,9 @@ export async function withCluster<T>(
           store,
           chain,
           config: verified,
+          bans: bansInForce((await store.readBans()).bans, verified, (...signed) =>
+            createEd25519().verify(...signed),
+          ),
           nowSeconds: Number((await chain.head()).timestampSeconds),
           evmKeyFile: "evmKeyFile" in settings ? settings.evmKeyFile : null,
           send: async (data, keyFile) =>

@@ -83,7 +83,7 @@ describe("a runbook", () => {
       "quorate submissions retry TX",
     ])
       expect(problemOf(wrong), wrong).not.toBeNull();
-    expect(problemOf('quorate ban lift trustee-1 --reason "a reason"')).toBeNull();
+    expect(problemOf('quorate submissions retry TX --reason "a reason"')).toBeNull();
   });
 });
 

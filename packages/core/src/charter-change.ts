@@ -78,6 +78,11 @@ export function changeRules(
   return next(set, { rules }, terms, same ? ["these rules are in force already"] : []);
 }
 
+/** The same charter with the next epoch. */
+export function renewCharter(set: Charter, terms: ChangeTerms): CharterChange {
+  return next(set, {}, terms, []);
+}
+
 function next(
   set: Charter,
   change: Partial<Pick<Charter, "trustees" | "rules">>,

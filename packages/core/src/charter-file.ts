@@ -80,10 +80,8 @@ export const rulesJson: Reader<Rules> = objectOf<Rules>({
   // What a newer release decides by is refused later, with a sentence.
   version: wholeNumber as Reader<Rules["version"]>,
   policy: wordOf(["strict-abort", "quarantine-and-continue"]),
-  profile: wordOf(["strict", "balanced"]),
   settleMs: wholeNumber,
   deadlineMs: wholeNumber,
-  silenceStreakMax: wholeNumber,
 });
 
 /** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */

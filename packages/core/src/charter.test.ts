@@ -114,10 +114,9 @@ describe("makeCharter", () => {
       fingerprint(2, [a, b, c], { epoch: unwrap(parseEpoch(2)) }),
       fingerprint(2, [a, b, c], { previous: other }),
       fingerprint(2, [a, b, c], { validUntilSeconds: 1 }),
-      ...(["settleMs", "deadlineMs", "silenceStreakMax"] as const).map((name) =>
+      ...(["settleMs", "deadlineMs"] as const).map((name) =>
         fingerprint(2, [a, b, c], { rules: { ...DEFAULT_RULES, [name]: 777 } }),
       ),
-      fingerprint(2, [a, b, c], { rules: { ...DEFAULT_RULES, profile: "strict" } }),
       fingerprint(2, [a, b, c], { rules: { ...DEFAULT_RULES, policy: "quarantine-and-continue" } }),
     ];
     expect(new Set(different).size).toBe(different.length);

@@ -161,7 +161,7 @@ export interface CharterDocument {
 
 /** What the contract holds only the hash of, in the one order and spelling in which it is hashed. */
 export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms): CharterDocument {
-  const { version, policy, profile, settleMs, deadlineMs, silenceStreakMax } = rules;
+  const { version, policy, settleMs, deadlineMs } = rules;
   return {
     clusterId,
     chainId,
@@ -170,7 +170,7 @@ export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms
       publicKey: bytesToHex(publicKey),
       evmAddress,
     })),
-    rules: { version, policy, profile, settleMs, deadlineMs, silenceStreakMax },
+    rules: { version, policy, settleMs, deadlineMs },
   };
 }
 

@@ -1,5 +1,10 @@
 import type { Charter } from "./charter.ts";
-import { doubleVotingEvidence, type Evidence, minorityEvidence } from "./evidence.ts";
+import {
+  convictsMinority,
+  doubleVotingEvidence,
+  type Evidence,
+  minorityEvidence,
+} from "./evidence.ts";
 import type { NodeId, PeerId, TxId, Value } from "./ids.ts";
 import { LIMITS } from "./limits.ts";
 import { assert, unwrap } from "./result.ts";
@@ -15,7 +20,7 @@ import {
   type Violation,
   withClaim,
 } from "./tally.ts";
-import { type EvidenceGrade, gradeOf, type ViolationType } from "./violation.ts";
+import { type EvidenceGrade, gradeOf, outweighs, type ViolationType } from "./violation.ts";
 import { type SignedVote, type VerifiedVote, type Verify, verifyVote } from "./vote.ts";
 import {
   isSettled,
@@ -39,9 +44,8 @@ export interface DecideInput {
 export interface DecideContext {
   /** The charter of the transaction's epoch. */
   readonly set: Charter;
+  /** Only bans whose evidence the caller has verified. */
   readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
-  /** Current lengths of silent runs; absent means 0. */
-  readonly silenceStreaks: ReadonlyMap<NodeId, number>;
   /**
    * Checks signatures. What is stored may have been put there by a forger, so a stored vote
    * is verified before anybody is accused by it; otherwise it is not worth the time, for nothing
@@ -171,8 +175,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
     decision:
       abortedNow && record.reason !== null ? { kind: "ABORT", reason: record.reason } : null,
     violations: draft.violations,
-    bans: bansFor(draft.violations, silence.banned, context),
-    silenceStreaks: silence.streaks,
+    bans: bansFor(draft.violations, context),
   };
   checkWrites(snapshot, writes, draft);
   return { outcomes, writes, outage, more };
@@ -306,7 +309,7 @@ function judgeMinority(
   context: DecideContext,
 ): boolean {
   const { set } = context;
-  if (winner.kind !== "one") return false;
+  if (winner.kind !== "one" || !convictsMinority(set)) return false;
   const dissenters = effective.filter((v) => v.vote.value !== winner.value);
   const unjudged = dissenters.filter(
     (v) => draft.guilty.get(v.vote.nodeId)?.has("MINORITY_VOTE") !== true,
@@ -370,14 +373,19 @@ function nextState(
   if (context.set.rules.policy === "strict-abort") {
     const crimes = new Set([...draft.guilty.values()].flatMap((types) => [...types]));
     if (crimes.has("DOUBLE_VOTING")) return abort("DOUBLE_VOTING", "ByzantineDetected");
-    if (crimes.has("MINORITY_VOTE")) return abort("MINORITY_VOTE", "ByzantineDetected");
+    const isDisputed =
+      winner.kind === "one" &&
+      !convictsMinority(context.set) &&
+      effective.some((v) => v.vote.value !== winner.value && isGenuine(v, draft, context));
+    if (crimes.has("MINORITY_VOTE") || isDisputed)
+      return abort("MINORITY_VOTE", "ByzantineDetected");
   }
   if (winner.kind === "several") return abort("SPLIT_VOTE", "QuorumImpossible");
   if (winner.kind === "one") {
     if (state === "Collecting") step("ThresholdReached");
     return { state, value: winner.value, abort: null };
   }
-  const hopeless = unreachable(record, draft, effective, context);
+  const hopeless = unreachable(draft, effective, context);
   if (hopeless !== null) return abort(hopeless, "QuorumImpossible");
   // A threshold without t votes behind it: an equivocator's was taken out, or the status was forged.
   if (state === "Threshold") step("ThresholdLost");
@@ -387,13 +395,12 @@ function nextState(
 
 /** Rule 4: whether no value can reach t any more, even if all who may still vote agreed. */
 function unreachable(
-  record: TxRecord,
   draft: Draft,
   effective: readonly SignedVote[],
   { set, bans }: DecideContext,
 ): AbortReason | null {
   const pending = set.trustees.filter(
-    (t) => !draft.votes.has(t.nodeId) && !bans.has(t.peerId) && !record.excluded.includes(t.nodeId),
+    (t) => !draft.votes.has(t.nodeId) && !bans.has(t.peerId),
   ).length;
   const counts = countVotes(effective);
   const best = Math.max(0, ...counts.values());
@@ -408,14 +415,16 @@ function nextRecord(
   effective: readonly SignedVote[],
   absent: readonly NodeId[] | null,
   input: DecideInput,
-  { set }: DecideContext,
+  { set, bans }: DecideContext,
 ): TxRecord {
   const offenders = [...draft.guilty]
     .filter(([, types]) => types.has("DOUBLE_VOTING") || types.has("MINORITY_VOTE"))
     .map(([node]) => node)
     .sort();
   const reached = verdict.value !== null;
-  const expected = set.trustees.filter((t) => !before.excluded.includes(t.nodeId));
+  const expected = set.trustees.filter(
+    (t) => !bans.has(t.peerId) || !before.excluded.includes(t.nodeId),
+  );
   const unanimous =
     reached &&
     offenders.length === 0 &&
@@ -450,19 +459,13 @@ function changedCounts(draft: Draft): ReadonlyMap<Value, number> {
   return new Map([...all].filter(([value]) => touched.has(value)));
 }
 
-/** Who is out after this commit, one ban a peer, the strongest reason first. */
-function bansFor(
-  violations: readonly Violation[],
-  bannedForSilence: ReadonlySet<NodeId>,
-  { bans }: DecideContext,
-): readonly Ban[] {
+/** Who is out after this commit, one ban a peer, for the strongest reason. */
+function bansFor(violations: readonly Violation[], { bans }: DecideContext): readonly Ban[] {
   const result = new Map<PeerId, Ban>();
-  const punished = violations
-    .filter((v) => v.type !== "SILENT_FAILURE" || bannedForSilence.has(v.nodeId))
-    .sort((a, b) => rank(b.grade) - rank(a.grade));
-  for (const v of punished) {
+  for (const v of violations) {
+    if (v.type === "SILENT_FAILURE") continue;
     const before = result.get(v.peerId)?.grade ?? bans.get(v.peerId);
-    if (before !== undefined && rank(before) >= rank(v.grade)) continue;
+    if (!outweighs(v.grade, before)) continue;
     result.set(v.peerId, {
       peerId: v.peerId,
       nodeId: v.nodeId,
@@ -474,8 +477,6 @@ function bansFor(
   }
   return [...result.values()];
 }
-
-const rank = (grade: EvidenceGrade): number => (grade === "PROOF" ? 2 : 1);
 
 /** What a commit must never break, whatever the rules above say. */
 function checkWrites(snapshot: TxSnapshot, writes: TxWrites, draft: Draft): void {

@@ -93,7 +93,6 @@ export function evidenceTxId(evidence: Evidence): TxId | null {
       return data === null ? null : (namedVote(data)?.txId ?? null);
     }
     case "SILENT_FAILURE":
-    case "LOW_REPUTATION":
       return null;
     default:
       return assertNever(evidence);

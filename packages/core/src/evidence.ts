@@ -40,18 +40,6 @@ export type Evidence =
       readonly openedAtMs: number;
       readonly deadlineAtMs: number;
       readonly voted: readonly string[];
-    }
-  /** No violation of its own: many small ones, each with its own evidence, have brought the score below the bound (§7.3). */
-  | {
-      readonly type: "LOW_REPUTATION";
-      readonly nodeId: string;
-      readonly score: number;
-      readonly bound: number;
-      readonly violations: readonly {
-        readonly txId: string;
-        readonly type: string;
-        readonly detectedAtMs: number;
-      }[];
     };
 
 /** The sets as a map: for what is known to be of one epoch. */
@@ -70,6 +58,11 @@ export function doubleVotingEvidence(first: SignedVote, second: VerifiedVote): E
     first: voteToJson(first, peerId),
     second: voteToJson(second, peerId),
   };
+}
+
+/** Where t is at most half of N, t votes are no majority: to vote against them convicts nobody. */
+export function convictsMinority({ threshold, trustees }: Charter): boolean {
+  return 2 * threshold > trustees.length;
 }
 
 export function minorityEvidence(
@@ -111,8 +104,6 @@ export function verifyEvidence(
       return verifyMinority(evidence, sets, verify);
     case "INVALID_SIGNATURE":
       return verifyInvalidSignature(evidence.envelope, sets, verify);
-    case "LOW_REPUTATION":
-      return err("a low score leaves no signature: each violation behind it has its own evidence");
     case "SILENT_FAILURE":
       return err("silence leaves no signature: it is an observation of the cluster, not a proof");
     default:
@@ -177,6 +168,8 @@ function verifyMinority(
   assert(set !== undefined, "the vote was checked against its set");
   if (evidence.threshold !== set.threshold)
     return err(`the threshold of epoch ${set.epoch} is ${set.threshold}`);
+  if (!convictsMinority(set))
+    return err(`${set.threshold} of ${set.trustees.length} trustees are no majority`);
   const voters = new Set<NodeId>();
   let value: bigint | null = null;
   for (const majorityVote of evidence.majority) {

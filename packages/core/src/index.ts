@@ -53,6 +53,7 @@ export {
   changeRules,
   changeThreshold,
   removeTrustee,
+  renewCharter,
 } from "./charter-change.ts";
 export {
   type CharterJson,
@@ -148,7 +149,6 @@ export {
   verifyReceipt,
 } from "./receipt.ts";
 export {
-  isBelowBound,
   REPUTATION,
   type ReputationEvent,
   type ReputationState,
@@ -169,7 +169,6 @@ export {
 export {
   DEFAULT_RULES,
   type DissentPolicy,
-  type PunishmentProfile,
   RULES_VERSION,
   type Rules,
   rulesProblems,
@@ -222,14 +221,12 @@ export {
   type AbortReason,
   addViolation,
   type Ban,
-  type BanLift,
   claimOf,
   countVotes,
   emptySnapshot,
   type FinalDecision,
   guardedPeers,
   needsNoClaim,
-  type StreakChange,
   statusWrites,
   type TxRecord,
   type TxSnapshot,
@@ -247,9 +244,11 @@ export {
 } from "./trace-context.ts";
 export { type SigningDomain, signingDigest } from "./typed-data.ts";
 export {
+  BAN_REASONS,
   type BanReason,
   type EvidenceGrade,
   gradeOf,
+  outweighs,
   VIOLATION_TYPES,
   type ViolationType,
 } from "./violation.ts";

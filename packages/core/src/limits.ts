@@ -86,8 +86,6 @@ export const LIMITS = {
   authorStaleFrames: { perSecond: 5, burst: 20 },
   /** Authors whose allowance is kept: all trustees of several epochs. */
   authorAllowancesMax: 1_000,
-  /** Violations that evidence of a low score names, newest first: enough to judge by, and 6 kB. */
-  reputationViolationsMax: 50,
   /** Peers whose reputation is read at once: every trustee of every epoch that is kept. */
   reputationsMax: 6_400,
   /** Votes of refused messages remembered to be held against later ones (equivocation outside the tally). */
@@ -107,8 +105,8 @@ export const LIMITS = {
   nonceJumpMax: 1_000_000,
   /** An exported evidence file, in bytes: the largest, 200 votes with two sets of 100 trustees, stays below 450 kB. */
   evidenceFileBytesMax: 524_288,
-  /** Why a ban was lifted, in characters, and who did it: kept in etcd for ever. */
-  liftReasonCharsMax: 500,
+  /** Why an operator stepped in, in characters, and who did it: kept for ever. */
+  reasonCharsMax: 500,
   operatorCharsMax: 100,
   /** Request body of the HTTP API, in bytes: a vote request is under 300. */
   httpBodyBytesMax: 8_192,

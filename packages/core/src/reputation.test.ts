@@ -2,7 +2,6 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 
 import {
-  isBelowBound,
   REPUTATION,
   type ReputationEvent,
   type ReputationState,
@@ -26,12 +25,6 @@ function violationOf(types: fc.Arbitrary<ViolationType>): fc.Arbitrary<Reputatio
 const opinionEvents: fc.Arbitrary<ReputationEvent> = fc.oneof(
   violationOf(opinions),
   fc.constant({ kind: "good-conduct" as const }),
-  fc.constant({ kind: "ban" as const }),
-  fc.record({
-    kind: fc.constant("lift" as const),
-    liftKind: fc.constantFrom("OPERATOR" as const, "UNPROVEN" as const),
-    atMs: times,
-  }),
 );
 const events = fc.oneof(
   { weight: 9, arbitrary: opinionEvents },
@@ -61,7 +54,7 @@ describe("reputation, whatever happens", () => {
     );
   });
 
-  test("a proof is for ever: no time, no conduct and no lift brings the score back", () => {
+  test("a proof is for ever: no time and no conduct brings the score back", () => {
     fc.assert(
       fc.property(histories, violationOf(proofs), histories, times, (before, proof, after, ms) => {
         expect(scoreAt(fold([...before, proof, ...after]), ms + 10_000 * DAY_MS)).toBe(0);
@@ -69,12 +62,8 @@ describe("reputation, whatever happens", () => {
     );
   });
 
-  test("no violation and no ban ever raises a score, at its time or later", () => {
-    const bad = fc.oneof(
-      violationOf(opinions),
-      violationOf(proofs),
-      fc.constant({ kind: "ban" as const }),
-    );
+  test("no violation ever raises a score, at its time or later", () => {
+    const bad = fc.oneof(violationOf(opinions), violationOf(proofs));
     fc.assert(
       fc.property(histories, bad, fc.nat(400 * DAY_MS), (list, event, laterMs) => {
         const state = fold(list);
@@ -102,7 +91,7 @@ describe("reputation, whatever happens", () => {
       fc.property(fc.array(opinionEvents), times, fc.nat(400 * DAY_MS), (list, ms, laterMs) => {
         const state = fold(list);
         expect(scoreAt(state, ms + laterMs)).toBeGreaterThanOrEqual(scoreAt(state, ms));
-        if (!state.banned) expect(scoreAt(state, ms + 4_000 * DAY_MS)).toBeCloseTo(1, 6);
+        expect(scoreAt(state, ms + 4_000 * DAY_MS)).toBeCloseTo(1, 6);
       }),
     );
   });
@@ -148,34 +137,15 @@ describe("reputation, in figures", () => {
     expect(scoreAt(state, T0_MS + REPUTATION.halfLifeMs)).toBeCloseTo(0.5, 12);
   });
 
-  test("seven silences in a quick row are not below the bound, eight are", () => {
-    const seven = fold(Array.from({ length: 7 }, () => silence(T0_MS)));
-    expect(isBelowBound(seven, T0_MS)).toBe(false);
-    const eight = reputationAfter(seven, silence(T0_MS));
-    expect(isBelowBound(eight, T0_MS)).toBe(true);
-    expect(isBelowBound(eight, T0_MS + DAY_MS * 2)).toBe(false);
-  });
-
-  test("while it is banned the score is 0; a lift gives a half, a strike what there was", () => {
-    const banned = fold([silence(T0_MS), { kind: "ban" }]);
-    expect(scoreAt(banned, T0_MS)).toBe(0);
-    expect(isBelowBound(banned, T0_MS)).toBe(false);
-    const atMs = T0_MS + DAY_MS;
-    const lift = (liftKind: "OPERATOR" | "UNPROVEN") =>
-      scoreAt(reputationAfter(banned, { kind: "lift", liftKind, atMs }), atMs);
-    expect(lift("OPERATOR")).toBe(REPUTATION.liftedScore);
-    expect(lift("UNPROVEN")).toBe(scoreAt(fold([silence(T0_MS)]), atMs));
-  });
-
-  test("with silence in every tenth transaction a trustee ends below the bound, with every twentieth it does not", () => {
+  test("with silence in every tenth transaction a trustee ends below 0.3, with every twentieth it does not", () => {
     const longRun = (every: number): ReputationState => {
       let state = SPOTLESS;
       for (let i = 1; i <= 2_000; i++)
         state = reputationAfter(state, i % every === 0 ? silence(T0_MS) : { kind: "good-conduct" });
       return state;
     };
-    expect(isBelowBound(longRun(10), T0_MS)).toBe(true);
-    expect(isBelowBound(longRun(20), T0_MS)).toBe(false);
+    expect(scoreAt(longRun(10), T0_MS)).toBeLessThan(0.3);
+    expect(scoreAt(longRun(20), T0_MS)).toBeGreaterThan(0.3);
   });
 
   test("some 1,400 decided transactions make up for anything that is no proof", () => {

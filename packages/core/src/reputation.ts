@@ -1,5 +1,4 @@
 import { assert, assertNever } from "./result.ts";
-import type { BanLift } from "./tally.ts";
 import { gradeOf, type ViolationType } from "./violation.ts";
 
 const DAY_MS = 86_400_000;
@@ -8,7 +7,7 @@ const DAY_MS = 86_400_000;
 export const REPUTATION = {
   /** A penalty is halved in this time, in ms: a bad day is forgotten in some weeks, a bad week is not. */
   halfLifeMs: 7 * DAY_MS,
-  /** What one silence costs: eight in a quick row fall below the bound. */
+  /** What one silence costs: ten in a quick row bring the score to 0. */
   silencePenalty: 0.1,
   /**
    * What is left of a penalty after a decided transaction in which the trustee voted the decided value. Silence and good
@@ -17,10 +16,6 @@ export const REPUTATION = {
   goodConductFactor: 0.99,
   /** A penalty that good conduct has brought below this is gone: nobody sees it, and it need not be carried on for ever. */
   forgottenBelow: 1e-6,
-  /** The score right after an operator's lift: above the bound, so that the next small thing does not ban again at once, and far from spotless. */
-  liftedScore: 0.5,
-  /** Below it a trustee is banned for LOW_REPUTATION. */
-  banBelow: 0.3,
 } as const;
 
 /** What is known of one peer's conduct: all that its score needs. */
@@ -31,8 +26,6 @@ export interface ReputationState {
   readonly penaltyAtMs: number;
   /** A PROOF violation: the score is 0 for ever. */
   readonly proven: boolean;
-  /** The score is 0 while a ban lasts. */
-  readonly banned: boolean;
 }
 
 /** A peer of whom nothing is known. */
@@ -40,16 +33,13 @@ export const SPOTLESS: ReputationState = {
   penalty: 0,
   penaltyAtMs: 0,
   proven: false,
-  banned: false,
 };
 
 /** What moves a score. Times are those of the records, in ms since the Unix epoch. */
 export type ReputationEvent =
   | { readonly kind: "violation"; readonly type: ViolationType; readonly atMs: number }
   /** A transaction was decided, and the trustee had voted the decided value. Needs no time: it scales P, as time does. */
-  | { readonly kind: "good-conduct" }
-  | { readonly kind: "ban" }
-  | { readonly kind: "lift"; readonly liftKind: BanLift["kind"]; readonly atMs: number };
+  | { readonly kind: "good-conduct" };
 
 /**
  * Folds one event into a peer's state: the same events in the same order always give the same state, however they
@@ -73,17 +63,6 @@ function fold(state: ReputationState, event: ReputationEvent): ReputationState {
       const penalty = state.penalty * REPUTATION.goodConductFactor;
       return { ...state, penalty: penalty < REPUTATION.forgottenBelow ? 0 : penalty };
     }
-    case "ban":
-      return { ...state, banned: true };
-    case "lift":
-      // A struck ban was forged: what the peer had earned by itself stands as it was.
-      if (event.liftKind === "UNPROVEN") return { ...state, banned: false };
-      return {
-        ...state,
-        banned: false,
-        penalty: 1 - REPUTATION.liftedScore,
-        penaltyAtMs: event.atMs,
-      };
     default:
       return assertNever(event);
   }
@@ -114,11 +93,6 @@ function penaltyAt({ penalty, penaltyAtMs }: ReputationState, nowMs: number): nu
 
 /** The score at a time, from 1.0 (spotless) to 0.0. @param nowMs in ms since the Unix epoch. @see spec §7.3 */
 export function scoreAt(state: ReputationState, nowMs: number): number {
-  if (state.proven || state.banned) return 0;
+  if (state.proven) return 0;
   return Math.min(1, Math.max(0, 1 - penaltyAt(state, nowMs)));
-}
-
-/** Whether a peer is to be banned for its score. One that is banned already is not. */
-export function isBelowBound(state: ReputationState, nowMs: number): boolean {
-  return !state.banned && scoreAt(state, nowMs) < REPUTATION.banBelow;
 }

@@ -6,9 +6,6 @@
  */
 export type DissentPolicy = "strict-abort" | "quarantine-and-continue";
 
-/** How hard OPINION violations are punished (R7): strict bans silence at once, balanced after several in a row. */
-export type PunishmentProfile = "strict" | "balanced";
-
 /** The version of the rules that this release decides by. A charter that names another one is refused. */
 export const RULES_VERSION = 1;
 
@@ -16,7 +13,6 @@ export const RULES_VERSION = 1;
 export interface Rules {
   readonly version: typeof RULES_VERSION;
   readonly policy: DissentPolicy;
-  readonly profile: PunishmentProfile;
   /** How long a reached threshold stays open for dissent, in ms, unless all expected trustees agree at once (R5). */
   readonly settleMs: number;
   /**
@@ -24,23 +20,18 @@ export interface Rules {
    * honest, in ms.
    */
   readonly deadlineMs: number;
-  /** Silent transactions in a row that ban under the balanced profile. */
-  readonly silenceStreakMax: number;
 }
 
 export const DEFAULT_RULES: Rules = {
   version: RULES_VERSION,
   policy: "strict-abort",
-  profile: "balanced",
   settleMs: 500,
   deadlineMs: 30_000,
-  silenceStreakMax: 3,
 };
 
 const BOUNDS = {
   settleMs: [0, 600_000],
   deadlineMs: [100, 86_400_000],
-  silenceStreakMax: [1, 1_000],
 } as const;
 
 /** What is impossible about rules; empty when a cluster can run by them. */

@@ -33,7 +33,7 @@ import {
 } from "./strict-json.ts";
 import type { AttemptKind, SubmissionState } from "./submission-fsm.ts";
 import { ABORT_REASONS } from "./tally.ts";
-import { type BanReason, type EvidenceGrade, VIOLATION_TYPES } from "./violation.ts";
+import { BAN_REASONS, type EvidenceGrade, VIOLATION_TYPES } from "./violation.ts";
 import { TX_STATUSES } from "./vote-fsm.ts";
 
 const TEXT_CHARS_MAX = 1_000;
@@ -54,7 +54,7 @@ const nodeId = parsedBy(parseNodeId);
 const peerId = parsedBy(parsePeerId);
 const grade = wordOf<EvidenceGrade>(["PROOF", "OPINION"]);
 const abortReason = wordOf(ABORT_REASONS);
-const banReason = wordOf<BanReason>([...VIOLATION_TYPES, "LOW_REPUTATION"]);
+const banReason = wordOf(BAN_REASONS);
 const attemptKind = wordOf<AttemptKind>(["ORIGINAL", "BUMP", "CANCEL", "GAPFILL"]);
 const chainStatus = wordOf<"success" | "reverted">(["success", "reverted"]);
 const submissionState = wordOf<SubmissionState>([
@@ -124,10 +124,6 @@ const STEPS: Readonly<Record<StepOp, Reader<Step>>> = {
     ),
     violations: listOf(violation, 4 * LIMITS.trusteesMax),
     bans: listOf(ban, LIMITS.trusteesMax),
-    silence: listOf(
-      objectOf({ nodeId, before: wholeNumber, after: wholeNumber }),
-      LIMITS.trusteesMax,
-    ),
   }),
   "etcd.violation": objectOf<StepOf<"etcd.violation">>({
     op: literal("etcd.violation"),
@@ -135,12 +131,6 @@ const STEPS: Readonly<Record<StepOp, Reader<Step>>> = {
     ban,
   }),
   "etcd.ban": objectOf<StepOf<"etcd.ban">>({ op: literal("etcd.ban"), ban }),
-  "etcd.lift": objectOf<StepOf<"etcd.lift">>({ op: literal("etcd.lift"), peerId }),
-  "etcd.strike": objectOf<StepOf<"etcd.strike">>({
-    op: literal("etcd.strike"),
-    peerId,
-    version: digits,
-  }),
   "etcd.epoch": objectOf<StepOf<"etcd.epoch">>({
     op: literal("etcd.epoch"),
     epoch: wholeNumber,

@@ -7,7 +7,7 @@ const PEER = "12D3KooWMCXeAFWFsknoyimEUNCWAZBh6Vmw7je4uWSn9mtMV3FD";
 const HASH = `0x${"ab".repeat(32)}`;
 const BYTES = "cd".repeat(32);
 const vote = { nodeId: "a", peerId: PEER, epoch: 1, value: "18446744073709551615" } as const;
-const ban = { nodeId: null, peerId: PEER, reason: "LOW_REPUTATION", grade: "OPINION" } as const;
+const ban = { nodeId: null, peerId: PEER, reason: "MINORITY_VOTE", grade: "OPINION" } as const;
 const violation = {
   txId: "tx-1",
   nodeId: "a",
@@ -58,7 +58,6 @@ const LINES: readonly StepLine[] = [
       decision: { kind: "ABORT", value: null, reason: "DOUBLE_VOTING" },
       violations: [violation],
       bans: [ban],
-      silence: [{ nodeId: "a", before: 0, after: 1 }],
     },
   },
   { line: "end", at: 3, call: 0, outcome: { kind: "committed", revision: "12" } },

@@ -97,12 +97,6 @@ export interface StepBan {
   readonly grade: EvidenceGrade;
 }
 
-export interface StepSilence {
-  readonly nodeId: string;
-  readonly before: number;
-  readonly after: number;
-}
-
 export interface StepItem {
   readonly txId: string;
   readonly value: Digits;
@@ -154,12 +148,9 @@ export type Step =
       readonly decision: StepDecision | null;
       readonly violations: readonly StepViolation[];
       readonly bans: readonly StepBan[];
-      readonly silence: readonly StepSilence[];
     }
   | { readonly op: "etcd.violation"; readonly violation: StepViolation; readonly ban: StepBan }
   | { readonly op: "etcd.ban"; readonly ban: StepBan }
-  | { readonly op: "etcd.lift"; readonly peerId: string }
-  | { readonly op: "etcd.strike"; readonly peerId: string; readonly version: Digits }
   | { readonly op: "etcd.epoch"; readonly epoch: number; readonly epochVersion: Digits }
   | { readonly op: "etcd.purge"; readonly txId: string; readonly level: "votes" | "all" }
   /** A trustee's signature for a batch. */

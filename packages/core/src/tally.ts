@@ -19,7 +19,7 @@ export const ABORT_REASONS = [
 /** The decision record under `/transactions/{tx}`: all that the plain status word can't say. */
 export interface TxRecord {
   readonly epoch: Epoch;
-  /** Trustees of the epoch that were banned when it opened, and so are not waited for. Fixed for its life. */
+  /** Trustees of the epoch that were banned when it opened, and are not waited for while a verified ban says the same. */
   readonly excluded: readonly NodeId[];
   readonly openedAtMs: number;
   readonly deadlineAtMs: number;
@@ -85,7 +85,6 @@ export function statusWrites(
     decision,
     violations: [],
     bans: [],
-    silenceStreaks: new Map(),
   };
 }
 
@@ -129,26 +128,6 @@ export interface Ban {
   readonly evidence: Evidence;
 }
 
-/** The end of a ban, kept for ever: who ended it, and why. */
-export interface BanLift {
-  readonly peerId: PeerId;
-  readonly nodeId: NodeId | null;
-  /** OPERATOR: a person ended an OPINION ban. UNPROVEN: a node struck a ban that its own evidence does not bear out. */
-  readonly kind: "OPERATOR" | "UNPROVEN";
-  /** The person's name as they gave it, or the node's. */
-  readonly by: string;
-  readonly reason: string;
-  readonly liftedAtMs: number;
-  /** What the ban had been for; null when it was not readable. */
-  readonly banReason: BanReason | null;
-}
-
-/** A silent run's length as it was judged on and as it becomes: the first guards the second. */
-export interface StreakChange {
-  readonly before: number;
-  readonly after: number;
-}
-
 /** The write-once word on a transaction: whichever of the two is first stands for ever. */
 export type FinalDecision =
   | { readonly kind: "SUBMIT"; readonly value: Value }
@@ -166,13 +145,11 @@ export interface TxWrites {
   readonly decision: FinalDecision | null;
   readonly violations: readonly Violation[];
   readonly bans: readonly Ban[];
-  /** Lengths of silent runs; absent nodes grow, present ones fall to 0. The commit is void when `before` is not what is stored. */
-  readonly silenceStreaks: ReadonlyMap<NodeId, StreakChange>;
 }
 
 /**
- * Whose ban keys a commit is guarded by: it is void when one of them is banned. The voters that it records (bans are
- * linearizable), and those it bans for an OPINION: written over a PROOF that its writer has not heard of, the ban could be lifted.
+ * Whose ban keys a commit is guarded by: it is void when its writer has not seen one of them. The voters that it records (bans are
+ * linearizable), and those it bans for an OPINION: written over a PROOF that its writer has not heard of, the ban would end with the charter.
  */
 export function guardedPeers(writes: Pick<TxWrites, "newVotes" | "bans">): readonly PeerId[] {
   const opinions = writes.bans.filter((ban) => ban.grade === "OPINION");

@@ -17,7 +17,7 @@ import { isVotedOn, type VotesSay } from "./votes-say.ts";
 
 export interface AbortReviewDependencies extends RepairDependencies {
   readonly store: Pick<TallyStore, "read" | "readViolations" | "commit">;
-  readonly view: Pick<TallyView, "status" | "adopt" | "bans">;
+  readonly view: Pick<TallyView, "status" | "adopt">;
   readonly submissions: Pick<SubmissionStore, "abort" | "abortedAmong">;
   readonly lease: SenderLease;
   readonly logger: Logger;

@@ -8,7 +8,14 @@ import {
   verifyEvidence,
   verifyFrame,
 } from "@quorate/core";
-import { memoryMetrics, nodeAt, unsignedVote, vote, votes } from "@quorate/testkit";
+import {
+  memoryMetrics,
+  minorityOffence,
+  nodeAt,
+  unsignedVote,
+  vote,
+  votes,
+} from "@quorate/testkit";
 import { afterEach, describe, expect, test } from "vitest";
 import { Accusations } from "./accusations.ts";
 import { nodeMetrics } from "./catalogue.ts";
@@ -38,15 +45,7 @@ const bansOf = (peer: number): readonly string[] =>
 
 /** A trustee that is out for an opinion. */
 async function banForOpinion(index: number): Promise<void> {
-  const { peerId, nodeId } = nodeAt(world.cluster, index);
-  await world.store.recordBan({
-    peerId,
-    nodeId,
-    reason: "LOW_REPUTATION",
-    grade: "OPINION",
-    bannedAtMs: 0,
-    evidence: { type: "LOW_REPUTATION", nodeId, score: 0.1, bound: 0.3, violations: [] },
-  });
+  await world.store.recordViolation(minorityOffence(world.cluster, index));
   await world.clock.advance(10);
 }
 

@@ -230,15 +230,14 @@ export class Accusations {
       try {
         const fresh = await store.recordViolation(entry, { signal });
         fault("accusation.recorded");
-        if (!fresh) return;
+        if (fresh) metrics.votesRejectedByzantine.inc({ type: entry.violation.type });
         break;
       } catch (error) {
         if (signal.aborted || !(error instanceof StoreError) || !error.retryable) throw error;
         logger.warn("violation is not recorded yet, it is tried again", { error });
         await clock.sleep(Math.min(5_000, 100 * 2 ** Math.min(attempt, 6)), { signal });
       }
-    // The ban follows the record, here and on every other node.
-    metrics.votesRejectedByzantine.inc({ type: entry.violation.type });
+    // Also when the key was there already: the offender may have put something in its place.
     this.#deps.onBan(entry.ban, clock.monotonicMs());
     logger.warn("violation recorded", { type: entry.violation.type, peer: entry.ban.peerId });
   }

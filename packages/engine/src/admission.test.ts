@@ -113,7 +113,7 @@ class Door {
     const { peerId, nodeId } = nodeAt(wider, node);
     const reason = grade === "PROOF" ? "DOUBLE_VOTING" : "MINORITY_VOTE";
     const evidence = { type: "SILENT_FAILURE", nodeId, openedAtMs: 0, deadlineAtMs: 1, voted: [] };
-    this.view.noteBan({
+    this.view.setBan(peerId, {
       peerId,
       nodeId,
       reason,

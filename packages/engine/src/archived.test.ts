@@ -15,13 +15,13 @@ import {
   MemoryNetwork,
   memoryLogger,
   memoryMetrics,
+  memoryVoteJournal,
   nodeAt,
   TallyFold,
   testCluster,
   txIdOf,
   valueOf,
   vote,
-  memoryVoteJournal,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
 import { nodeMetrics } from "./catalogue.ts";
@@ -116,7 +116,7 @@ test("nobody is called silent in a transaction whose votes are archived", async 
   const { epochVersion } = await world.store.readConfig();
   const decision = { kind: "SUBMIT", value: valueOf(7) } as const;
   const none = { newVotes: [], counts: new Map(), violations: [], bans: [] };
-  const writes = { txId: tx(id), ...none, silenceStreaks: new Map(), record: snapshot.record };
+  const writes = { txId: tx(id), ...none, record: snapshot.record };
   await world.store.commit(
     [{ version, writes: { ...writes, status: "CONFIRMED", decision } }],
     epochVersion,
@@ -129,7 +129,6 @@ test("nobody is called silent in a transaction whose votes are archived", async 
   // It is not asked about again and again either.
   expect(node.operations.filter((name) => name !== "lease")).toHaveLength(operations);
   expect((await world.snapshot(id)).record?.absent).toBeNull();
-  expect(await world.store.readSilenceStreaks()).toEqual(new Map());
   expect(node.pipeline.pendingVotes).toBe(0);
   stop.abort(new Error("the test is over"));
 });
@@ -147,7 +146,6 @@ test("decide takes nothing from votes on an archived transaction, whatever else 
     set: cluster.set,
     config: DEFAULT_RULES,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: cluster.verify,
   };
   const input = {
@@ -170,7 +168,6 @@ test("silence ends nothing that nobody has voted on, whatever status somebody ga
   const context = {
     set: cluster.set,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: cluster.verify,
   };
   const judged = { votes: [], nowMs: 10 ** 12, deadlinePassed: true };

@@ -1,5 +1,15 @@
-import { type Charters, gradeOf, type Verify, verifyEvidence } from "@quorate/core";
-import type { StandaloneViolation } from "@quorate/ports";
+import {
+  type Charters,
+  type Epoch,
+  evidenceTxId,
+  gradeOf,
+  type PeerId,
+  unwrap,
+  type Verify,
+  verifyEvidence,
+  voteFromJson,
+} from "@quorate/core";
+import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/ports";
 
 /**
  * Whether a violation found in the tally is backed by its own evidence: genuine signatures, against this peer,
@@ -14,10 +24,65 @@ export function isBorneOut(
 ): boolean {
   const { evidence, type, grade, peerId, nodeId, txId } = violation;
   if (evidence.type !== type || grade !== gradeOf(type)) return false;
-  if (evidence.type === "SILENT_FAILURE") {
-    const named = [...sets.values()].flatMap((set) => set.byPeerId.get(peerId)?.nodeId ?? []);
-    return evidence.nodeId === nodeId && named.some((name) => name === nodeId);
-  }
+  // The name stands beside the evidence, unsigned: an offender could put another trustee's there.
+  const isNamed = [...sets.values()].some((set) => set.byPeerId.get(peerId)?.nodeId === nodeId);
+  if (nodeId !== null && !isNamed) return false;
+  if (evidence.type === "SILENT_FAILURE") return evidence.nodeId === nodeId;
   const found = verifyEvidence(evidence, sets, verify);
   return found.ok && found.value.peerId === peerId && found.value.txId === txId;
+}
+
+/** Also those that no transaction is open under any more: a proof holds for ever. */
+export function everyCharter({ signed }: Pick<ClusterConfig, "signed">): Charters {
+  return new Map(signed.map(({ charter }) => [charter.epoch, charter]));
+}
+
+/** Whether a violation is backed, and by the key that its name has in this epoch: a transaction knows its voters by name. */
+export function countsIn(
+  epoch: Epoch | undefined,
+  violation: StandaloneViolation["violation"],
+  config: ClusterConfig,
+  verify: Verify,
+): boolean {
+  const set = config.sets.get(epoch ?? config.set.epoch) ?? config.set;
+  const isAnother = set.trustees.some(
+    ({ nodeId, peerId }) => nodeId === violation.nodeId && peerId !== violation.peerId,
+  );
+  return !isAnother && isBorneOut(violation, everyCharter(config), verify);
+}
+
+/** The violation that a ban's own evidence proves of its peer; null when it proves none (I5, I6). */
+export function violationBehind(
+  { reason: type, bannedAtMs: detectedAtMs, ...rest }: BanEntry,
+  sets: Charters,
+  verify: Verify,
+): StandaloneViolation["violation"] | null {
+  const txId = evidenceTxId(rest.evidence);
+  if (txId === null) return null;
+  const violation = { ...rest, txId, type, detectedAtMs };
+  return isBorneOut(violation, sets, verify) ? violation : null;
+}
+
+/** The only epoch in which a verified ban holds: that of a minority vote. Null: for ever. */
+export function epochOfBan({ evidence }: BanEntry): Epoch | null {
+  return evidence.type === "MINORITY_VOTE" ? unwrap(voteFromJson(evidence.vote)).vote.epoch : null;
+}
+
+/** Whether a verified ban has ended with its charter. */
+export function hasEnded(ban: BanEntry, { set }: Pick<ClusterConfig, "set">): boolean {
+  return (epochOfBan(ban) ?? set.epoch) < set.epoch;
+}
+
+/** Those of the store's bans that count. @param config with verified charters only */
+export function bansInForce(
+  claimed: ReadonlyMap<PeerId, BanEntry>,
+  config: ClusterConfig,
+  verify: Verify,
+): ReadonlyMap<PeerId, BanEntry> {
+  const sets = everyCharter(config);
+  return new Map(
+    [...claimed].filter(
+      ([, ban]) => violationBehind(ban, sets, verify) !== null && !hasEnded(ban, config),
+    ),
+  );
 }

@@ -1,143 +1,179 @@
-import type { Charters, NodeId, PeerId, Verify } from "@quorate/core";
-import {
-  type BanEntry,
-  type ChangeSet,
-  type Clock,
-  type Gossip,
-  type Logger,
-  StoreError,
-  type TallyStore,
+import { outweighs, type PeerId, type Verify } from "@quorate/core";
+import type {
+  AbortOptions,
+  AccusationJournal,
+  BanEntry,
+  Change,
+  ChangeSet,
+  Clock,
+  ClusterConfig,
+  Gossip,
+  Logger,
+  StandaloneViolation,
+  TallyStore,
 } from "@quorate/ports";
-import { judgeBan } from "./ban-court.ts";
+import { bansInForce, countsIn, everyCharter, hasEnded, violationBehind } from "./borne-out.ts";
 import type { NodeMetrics } from "./catalogue.ts";
+import type { CommittedFeed } from "./committed-feed.ts";
+import { Job } from "./job.ts";
+import { Problems } from "./problems.ts";
 import type { TallyView } from "./tally-view.ts";
 
 export interface ResponseDependencies {
-  readonly nodeId: NodeId;
-  readonly store: Pick<TallyStore, "strikeBan">;
+  /** From `withVerifiedViolations`. */
+  readonly store: Pick<TallyStore, "readBans" | "readViolations" | "restoreBan">;
+  /** Every ban that this node has verified. Never cleared. */
+  readonly bans: AccusationJournal;
   readonly gossip: Pick<Gossip, "ban" | "unban" | "localPeerId">;
   readonly view: TallyView;
+  readonly committed: CommittedFeed;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: NodeMetrics;
-  readonly sets: () => Charters;
+  readonly config: () => ClusterConfig;
   readonly verify: Verify;
-  readonly signal: AbortSignal;
 }
 
+/** How often etcd's bans are compared with this node's, in ms: the watch does not tell of a deleted violation. */
+const COMPARE_MS = 60_000;
+/** The least time between two comparisons, in ms: each write of a forger asks for one. */
+const PAUSE_MS = 500;
+
 /**
- * Carries bans out on this node, and only those that their evidence bears out: a ban that
- * somebody with access to etcd made up is taken out of the tally again, and counts for nothing here meanwhile.
+ * Who is banned on this node. A ban begins when its evidence verifies against this node's charters, and is kept on its disk.
+ * Only the next charter ends one, and only one for a minority vote.
  *
- * Silence and a low reputation leave no signature: any one trustee can write such a ban. The rules write none that leaves fewer
- * than t trustees, so one that does is made up too.
+ * etcd carries evidence from node to node. A key that proves nothing is ignored, and a ban that is missing is written back.
  * @see spec §3.3
  */
 export class ByzantineResponse {
   readonly #deps: ResponseDependencies;
-  readonly #striking = new Set<PeerId>();
+  readonly #job: Job;
+  /** What the journal held at the start. Its charter may be known only later, when the file of charters was lost. */
+  #saved: readonly BanEntry[] = [];
 
   constructor(dependencies: ResponseDependencies) {
     this.#deps = dependencies;
+    const work = (options: AbortOptions): Promise<void> => this.#compare(options);
+    const plan = { name: "keeping bans in etcd", everyMs: () => COMPARE_MS, work };
+    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
+  }
+
+  /** Takes up the bans on disk and those that etcd claims. Before the network port opens. */
+  async load(claimed: ReadonlyMap<PeerId, BanEntry>): Promise<void> {
+    const lines = await this.#deps.bans.load();
+    this.#saved = lines.flatMap((line) => (line.kind === "violation" ? [line.entry.ban] : []));
+    for (const ban of [...this.#saved, ...claimed.values()]) this.#take(ban);
+  }
+
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    return this.#job.run(options);
   }
 
   /** A ban that this node has committed itself. @param committedAtMs by the monotonic clock */
   enforce(ban: BanEntry, committedAtMs: number): void {
-    const { view, clock, metrics } = this.#deps;
-    view.noteBan(ban);
-    this.shutOut(ban.peerId, ban.reason);
-    metrics.banLatency.observe({}, (clock.monotonicMs() - committedAtMs) / 1_000);
+    this.#take(ban, committedAtMs);
+    this.#job.wake();
   }
 
-  /** [spec §3.3] In memory at once; the network's part goes on behind it. Idempotent. */
-  shutOut(peer: PeerId, reason: string): void {
-    const { gossip, logger } = this.#deps;
-    if (peer === gossip.localPeerId) {
-      logger.error("this node has been banned", { reason });
-      return;
+  /** Ends the bans of the charter before, and judges again what could not be verified without the new one. */
+  onCharter(): void {
+    const { view, gossip, config, logger, committed } = this.#deps;
+    for (const [peerId, ban] of view.banRecords) {
+      if (!hasEnded(ban, config())) continue;
+      this.#set(peerId, null);
+      gossip.unban(peerId);
+      logger.info("a ban has ended with its charter", { peer: peerId });
+      committed.tell(
+        { revision: view.revision, changes: [{ kind: "ban", peerId, ban: null }] },
+        new Set(),
+      );
     }
-    gossip.ban(peer);
-    logger.warn("peer banned", { peer, reason });
+    for (const ban of this.#saved) this.#take(ban);
+    this.#job.wake();
   }
 
-  /** The bans of a start-up read that count. */
-  siftBans(
-    bans: ReadonlyMap<PeerId, BanEntry>,
-    versions: ReadonlyMap<PeerId, bigint>,
-  ): ReadonlyMap<PeerId, BanEntry> {
-    return new Map([...bans].filter(([peer, ban]) => this.#counts(ban, versions.get(peer) ?? 0n)));
-  }
-
-  /** A change set without the bans that don't count. */
+  /** Carries out the bans of a change set. @returns the set without the bans and violations that don't count */
   sift(set: ChangeSet): ChangeSet {
     // Copied only when there is something to look at: this is every revision's way.
-    if (!set.changes.some((change) => change.kind === "ban" && change.ban !== null)) return set;
-    const out = new Set(this.#deps.view.bans.keys());
-    const changes = set.changes.filter((change) => {
-      if (change.kind !== "ban" || change.ban === null) return true;
-      const counts = this.#counts(change.ban, set.revision, out);
-      if (counts) out.add(change.peerId);
-      return counts;
-    });
-    return { ...set, changes };
+    const isSuspect = ({ kind }: Change): boolean =>
+      kind === "ban" || kind === "violation" || kind === "unreadable";
+    if (!set.changes.some(isSuspect)) return set;
+    return { ...set, changes: set.changes.flatMap((change) => this.#sifted(change) ?? []) };
   }
 
-  /** @param out who is banned already, where the ban is new */
-  #counts(ban: BanEntry, version: bigint, out: ReadonlySet<PeerId> | null = null): boolean {
-    const { sets, verify, logger } = this.#deps;
-    const own = judgeBan(ban, sets(), verify);
-    const judged =
-      own.kind === "not-judged" && out !== null && this.#leavesTooFew(ban, out)
-        ? ({
-            kind: "unproven",
-            problem: "it is a word alone, and leaves too few trustees",
-          } as const)
-        : own;
-    if (judged.kind !== "unproven") return true;
-    const { peerId, reason } = ban;
-    logger.error("a ban in etcd is not borne out by its evidence; it is struck", {
-      peer: peerId,
-      reason,
-      problem: judged.problem,
-    });
-    if (!this.#striking.has(peerId)) {
-      this.#striking.add(peerId);
-      void this.#strike(ban, version, judged.problem).finally(() => this.#striking.delete(peerId));
+  #sifted(change: Change): Change | null {
+    const { view, config, verify, logger, metrics } = this.#deps;
+    if (change.kind === "violation") {
+      const epoch = view.record(change.violation.txId)?.epoch;
+      return countsIn(epoch, change.violation, config(), verify) ? change : null;
     }
-    return false;
+    if (change.kind === "ban" || change.kind === "unreadable") this.#job.wake();
+    if (change.kind !== "ban") return change;
+    if (change.ban === null) return null;
+    if (!this.#take(change.ban)) {
+      metrics.banTampering.inc({});
+      logger.error("the evidence of a ban in etcd does not verify; the ban is ignored", {
+        peer: change.peerId,
+      });
+    }
+    const ban = view.banRecords.get(change.peerId);
+    return ban === undefined ? null : { ...change, ban };
   }
 
-  #leavesTooFew({ peerId, reason }: BanEntry, out: ReadonlySet<PeerId>): boolean {
-    const set = [...this.#deps.sets().values()].at(-1);
-    const isWord = reason === "SILENT_FAILURE" || reason === "LOW_REPUTATION";
-    if (!isWord || out.has(peerId) || set?.byPeerId.has(peerId) !== true) return false;
-    const left = set.trustees.filter((each) => each.peerId !== peerId && !out.has(each.peerId));
-    return left.length < set.threshold;
-  }
-
-  /** Every node does it; the store's guard makes it happen once. */
-  async #strike(ban: BanEntry, version: bigint, problem: string): Promise<void> {
-    const { store, clock, logger, metrics, nodeId, signal } = this.#deps;
-    const lift = {
-      peerId: ban.peerId,
-      nodeId: ban.nodeId,
-      kind: "UNPROVEN",
-      by: nodeId,
-      reason: problem,
-      liftedAtMs: Math.floor(clock.nowMs()),
-      banReason: ban.reason,
-    } as const;
-    for (let attempt = 0; !signal.aborted; attempt++)
-      try {
-        if (await store.strikeBan(lift, version, { signal })) metrics.strikes.inc({});
-        return;
-      } catch (error) {
-        if (signal.aborted) return;
-        logger.warn("a forged ban is not struck yet, it is tried again", { error });
-        if (error instanceof StoreError && !error.retryable) return;
-        await clock
-          .sleep(Math.min(5_000, 100 * 2 ** Math.min(attempt, 6)), { signal })
-          .catch(() => {});
+  /** Idempotent. @returns whether its evidence verifies */
+  #take(ban: BanEntry, committedAtMs?: number): boolean {
+    const { view, gossip, config, logger, metrics, clock, bans } = this.#deps;
+    const { peerId: peer, reason, grade } = ban;
+    const entry = this.#proven(ban);
+    if (entry === null) return false;
+    const isNews = !hasEnded(ban, config()) && outweighs(grade, view.bans.get(peer));
+    if (isNews) {
+      this.#set(peer, ban);
+      if (peer === gossip.localPeerId) logger.error("this node has been banned", { reason });
+      else {
+        gossip.ban(peer);
+        logger.warn("peer banned", { peer, reason });
       }
+    }
+    if (committedAtMs !== undefined)
+      metrics.banLatency.observe({}, (clock.monotonicMs() - committedAtMs) / 1_000);
+    try {
+      if (isNews && !this.#saved.includes(ban)) bans.append({ kind: "violation", entry });
+    } catch (error) {
+      logger.error("the journal of bans can't be written", { error });
+    }
+    return true;
+  }
+
+  #proven(ban: BanEntry): StandaloneViolation | null {
+    const violation = violationBehind(ban, everyCharter(this.#deps.config()), this.#deps.verify);
+    return violation === null ? null : { violation, ban };
+  }
+
+  #set(peerId: PeerId, ban: BanEntry | null): void {
+    const { view, metrics } = this.#deps;
+    view.setBan(peerId, ban);
+    metrics.bannedPeers.set({}, view.bans.size);
+  }
+
+  /** Every node does it; the key's version lets one of them write. */
+  async #compare(options: AbortOptions): Promise<void> {
+    const { store, view, config, verify, clock, logger, metrics } = this.#deps;
+    const { bans, versions } = await store.readBans(options);
+    const stored = bansInForce(bans, config(), verify);
+    for (const ban of stored.values()) this.#take(ban);
+    for (const [peer, ban] of view.banRecords) {
+      const entry = this.#proven(ban);
+      if (entry === null) continue;
+      if (!outweighs(ban.grade, stored.get(peer)?.grade)) {
+        const violations = await store.readViolations(entry.violation.txId, options);
+        if (violations.some((v) => v.peerId === peer && v.type === ban.reason)) continue;
+      }
+      if (!(await store.restoreBan(entry, versions.get(peer) ?? 0n, options))) continue;
+      metrics.banTampering.inc({});
+      logger.error("a ban or its violation was missing in etcd, and is written back", { peer });
+    }
+    await clock.sleep(PAUSE_MS, options);
   }
 }

@@ -21,7 +21,7 @@ export interface NodeMetrics {
   readonly bannedPeers: Gauge;
   readonly pendingVotes: Gauge;
   readonly outages: Counter;
-  readonly strikes: Counter;
+  readonly banTampering: Counter;
   readonly commitConflicts: Counter;
   readonly commitTransactions: Histogram;
   readonly recordLatency: Histogram;
@@ -82,9 +82,9 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
       help: "Deadlines at which so many were absent, or the tally so troubled, that nobody was blamed.",
       initial: [{}],
     }),
-    strikes: factory.counter({
-      name: "bans_struck_total",
-      help: "Bans in etcd whose own evidence did not bear them out: somebody with access forged them.",
+    banTampering: factory.counter({
+      name: "bans_tampered_total",
+      help: "Bans in etcd whose evidence did not verify, and verified bans that this node had to write back.",
       initial: [{}],
     }),
     commitConflicts: factory.counter({
@@ -146,8 +146,6 @@ export interface SubmitterMetrics {
   readonly projectorLag: Gauge;
   readonly historyRestarts: Counter;
   readonly peerReputation: Gauge<"node">;
-  readonly reputationBans: Counter;
-  readonly reputationBansWithheld: Gauge;
 }
 
 export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
@@ -253,15 +251,6 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
       name: "peer_reputation",
       help: "Score of each trustee, from 1 (spotless) to 0 (banned). Only the leading projector's process has it.",
       labels: ["node"],
-    }),
-    reputationBans: factory.counter({
-      name: "reputation_bans_total",
-      help: "Trustees that this process banned for a low score.",
-      initial: [{}],
-    }),
-    reputationBansWithheld: factory.gauge({
-      name: "reputation_bans_withheld",
-      help: "Trustees below the bound that are not banned, because too many would be out: an outage or a forgery.",
     }),
   };
 }

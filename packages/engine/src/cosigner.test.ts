@@ -177,7 +177,6 @@ describe("results", () => {
       decision: { kind: "SUBMIT", value: SEVEN },
       violations: [],
       bans: [],
-      silenceStreaks: new Map(),
     });
     expect((await tally.store.read(tx("a"))).snapshot).toMatchObject({ claim: SEVEN });
     expect(await tally.ask(results([item("a")]))).toEqual([]);

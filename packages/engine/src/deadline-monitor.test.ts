@@ -1,5 +1,5 @@
 import { doubleVotingEvidence } from "@quorate/core";
-import { nodeAt, vote } from "@quorate/testkit";
+import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
 import { afterEach, expect, test, vi } from "vitest";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { TallyView } from "./tally-view.ts";
@@ -103,7 +103,7 @@ test("a record that somebody wrote with an earlier deadline shortens none", asyn
 });
 
 test("who votes early does not choose who is late", async () => {
-  await open({ rules: { deadlineMs: 5_000, profile: "strict" } });
+  await open({ rules: { deadlineMs: 5_000 } });
   const cast = (from: number, to: number): void => {
     for (let i = from; i < to; i++)
       for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
@@ -119,7 +119,7 @@ test("who votes early does not choose who is late", async () => {
 
 test("a clock that is a minute off, the opener's or the judge's, ends no deadline early and none late", async () => {
   for (const offMs of [60_000, -60_000]) {
-    await open({ rules: { deadlineMs: 5_000, profile: "strict" } });
+    await open({ rules: { deadlineMs: 5_000 } });
     world.clock.jump(offMs);
     for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
     await world.clock.advance(1_000);
@@ -172,22 +172,8 @@ test("a deadline is judged even when the view has dropped the transaction", asyn
   expect(monitors[0]?.openTransactions).toBe(0);
 });
 
-test("a store that is away at the deadline is asked again until it answers", async () => {
-  await open({ rules: { deadlineMs: 1_000 }, running: 1 });
-  const [node] = world.nodes;
-  if (node === undefined) throw new Error("one node");
-  node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
-  await world.clock.advance(500);
-  node.fault = (operation) => (operation === "silence" ? { failBefore: true } : null);
-  await world.clock.advance(5_000);
-  expect(commits()).toBe(0);
-  node.fault = () => null;
-  await world.clock.advance(1_000);
-  expect(commits()).toBe(1);
-});
-
 test("whoever votes after the decision and before the deadline is not silent", async () => {
-  await open({ rules: { deadlineMs: 2_000, profile: "strict" } });
+  await open({ rules: { deadlineMs: 2_000 } });
   for (let i = 0; i < 4; i++)
     for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
   await world.clock.advance(1_000);
@@ -199,7 +185,7 @@ test("whoever votes after the decision and before the deadline is not silent", a
 });
 
 test("a tally that can't be written makes nobody silent, and the outage is told", async () => {
-  await open({ rules: { deadlineMs: 2_000, profile: "strict" }, running: 1 });
+  await open({ rules: { deadlineMs: 2_000 }, running: 1 });
   const [node] = world.nodes;
   if (node === undefined) throw new Error("one node");
   for (let i = 0; i < 3; i++) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
@@ -217,33 +203,6 @@ test("a tally that can't be written makes nobody silent, and the outage is told"
   expect(world.changes("violation")).toEqual([]);
   expect(node.metrics.value("outage_judgements_total")).toBe(1);
   expect(node.logger.records.some((r) => r.level === "error")).toBe(true);
-});
-
-test("silences that are judged at the same time are all counted", async () => {
-  await open({ rules: { deadlineMs: 1_000, silenceStreakMax: 10 } });
-  const ids = Array.from({ length: 6 }, (_, i) => `tx-${i}`);
-  for (const id of ids)
-    for (let i = 0; i < 4; i++)
-      for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, i, id, 7));
-  await world.clock.advance(10_000);
-  expect(commits()).toBe(ids.length);
-  const streaks = await world.store.readSilenceStreaks();
-  expect(streaks.get(nodeAt(world.cluster, 4).nodeId)).toBe(ids.length);
-});
-
-test("the silent run of a trustee that is out by now makes no later transaction worth a judgement", async () => {
-  await open({ rules: { deadlineMs: 1_000, silenceStreakMax: 2 }, running: 1 });
-  const round = async (id: string): Promise<void> => {
-    for (let i = 0; i < 4; i++) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, id, 7));
-    await world.clock.advance(5_000);
-    expect((await world.snapshot(id)).status).toBe("THRESHOLD_REACHED");
-  };
-  await round("tx-1");
-  await round("tx-2");
-  expect(world.changes("ban")).toHaveLength(1);
-  expect(commits()).toBe(2);
-  await round("tx-3");
-  expect(commits()).toBe(2);
 });
 
 test("a transaction that comes back into view without its record keeps its deadline", async () => {
@@ -267,14 +226,7 @@ test("an equivocation recorded by itself, which forbids the claim, ends the tran
   await open({ rules: { deadlineMs: 1_000 }, running: 1 });
   const { nodeId, peerId } = nodeAt(world.cluster, 4);
   const who = { peerId, nodeId, detectedAtMs: 0, bannedAtMs: 0 };
-  const absence = { openedAtMs: 0, deadlineAtMs: 0, voted: [], nodeId } as const;
-  const silence = { type: "SILENT_FAILURE", ...absence } as const;
-  await world.store.recordBan({
-    ...who,
-    grade: "OPINION",
-    reason: "SILENT_FAILURE",
-    evidence: silence,
-  });
+  await world.store.recordViolation(minorityOffence(world.cluster, 4));
   await world.clock.advance(50);
   for (let i = 0; i < 4; i++) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, "tx", 7));
   await world.clock.advance(100);
@@ -371,7 +323,7 @@ test("what was judged and stays open is not asked about at every sweep", async (
 
 test("whether the tally could not be written meanwhile is not asked of wall clocks", async () => {
   for (const offMs of [0, 60_000, -60_000]) {
-    await open({ rules: { deadlineMs: 5_000, profile: "strict" } });
+    await open({ rules: { deadlineMs: 5_000 } });
     world.clock.jump(offMs);
     for (let i = 0; i < 4; i++)
       for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
@@ -383,7 +335,7 @@ test("whether the tally could not be written meanwhile is not asked of wall cloc
     await world.clock.advance(1_000);
     for (const node of world.nodes) node.fault = () => null;
     await world.clock.advance(20_000);
-    expect(world.changes("ban")).toEqual([]);
+    expect(world.changes("violation")).toEqual([]);
     stop.abort(new Error("this round is over"));
     await world.close();
   }

@@ -59,7 +59,6 @@ export class DeadlineMonitor {
   };
   /** Deadlines of open transactions: kept here, for the view may drop a transaction. */
   readonly #open = new Map<TxId, OpenTransaction>();
-  #streaks: ReadonlyMap<NodeId, number> = new Map();
 
   constructor(
     options: DeadlineOptions,
@@ -127,7 +126,7 @@ export class DeadlineMonitor {
     while (!options.signal.aborted) {
       try {
         await clock.sleep(this.#options.intervalMs, options);
-        await this.#sweep(options);
+        this.#sweep();
       } catch (error) {
         if (options.signal.aborted) return;
         logger.warn("deadline sweep failed, it is tried again", { error });
@@ -135,8 +134,8 @@ export class DeadlineMonitor {
     }
   }
 
-  async #sweep(options: { readonly signal: AbortSignal }): Promise<void> {
-    const { store, view, pipeline, clock } = this.#deps;
+  #sweep(): void {
+    const { view, pipeline, clock } = this.#deps;
     const due: TxId[] = [];
     const nowMs = clock.monotonicMs();
     const live = [...view.presence.values()].map((p) => p.nodeId);
@@ -147,14 +146,13 @@ export class DeadlineMonitor {
       if (nowMs >= dueMs + rank * this.#options.staggerMs) due.push(txId);
     }
     if (due.length === 0) return;
-    this.#streaks = await store.readSilenceStreaks(options);
     for (const txId of due) {
       const open = this.#open.get(txId);
       if (open === undefined) continue;
       // The pipeline reads what the view has dropped; it comes back into view by that, and is then known to be judged.
       if (view.record(txId) === null || this.#needsJudging(txId)) {
         open.dueMs = nowMs + REJUDGE_MS;
-        pipeline.judgeDeadline(txId, this.#streaks, open.sinceMs);
+        pipeline.judgeDeadline(txId, open.sinceMs);
       } else this.#open.delete(txId);
     }
   }
@@ -180,15 +178,8 @@ export class DeadlineMonitor {
     )
       return true;
     if (record.absent !== null) return false;
-    // All who are waited for have voted and none of them has a run of silence to end: there is nothing to judge. Whoever is
-    // out keeps the run that put him out, and it is nobody's business here.
     const votes = view.votes(txId);
-    return set.trustees.some(
-      ({ nodeId, peerId }) =>
-        !record.excluded.includes(nodeId) &&
-        !view.bans.has(peerId) &&
-        (!votes.has(nodeId) || (this.#streaks.get(nodeId) ?? 0) > 0),
-    );
+    return set.trustees.some(({ nodeId, peerId }) => !view.bans.has(peerId) && !votes.has(nodeId));
   }
 
   /** Whether equivocations that were recorded by themselves keep the submitter from claiming it: only a decision ends it then. */

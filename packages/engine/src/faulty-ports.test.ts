@@ -55,7 +55,6 @@ const writes = (status: "SUBMITTED" | "CONFIRMED"): TxWrites => ({
   decision: null,
   violations: [],
   bans: [],
-  silenceStreaks: new Map(),
 });
 
 describe("the fault points of a submitter", () => {

@@ -1,16 +1,11 @@
 import { type TxId, type TxRecord, voteToJson } from "@quorate/core";
 import type { AuditRow, Change, ChangeSet } from "@quorate/ports";
+import { epochOfBan } from "./borne-out.ts";
 
 type Row = AuditRow & { readonly revision: bigint };
 
-export type ViolationChange = Extract<Change, { kind: "violation" }>;
-
-export function isViolation(change: Change): change is ViolationChange {
-  return change.kind === "violation";
-}
-
-/** What history keeps of one revision. @param borneOut the violations that their evidence backs */
-export function rowsOf(set: ChangeSet, borneOut: ReadonlySet<ViolationChange>): readonly Row[] {
+/** What history keeps of one revision. @param borneOut the violations and bans that their evidence backs */
+export function rowsOf(set: ChangeSet, borneOut: ReadonlySet<Change>): readonly Row[] {
   const statuses = new Map<TxId, Extract<Change, { kind: "status" }>>();
   for (const change of set.changes) if (change.kind === "status") statuses.set(change.txId, change);
   const rows: Row[] = [];
@@ -24,13 +19,14 @@ export function rowsOf(set: ChangeSet, borneOut: ReadonlySet<ViolationChange>): 
       const evidenceJson = JSON.stringify(evidence);
       add({ kind: "violation", ...rest, evidenceJson, borneOut: borneOut.has(change) });
     } else if (change.kind === "ban") {
-      // That a ban ended is told by its lift.
-      if (change.ban === null) continue;
+      if (change.ban === null || !borneOut.has(change)) continue;
       const { evidence, ...rest } = change.ban;
-      add({ kind: "ban", ...rest, evidenceJson: JSON.stringify(evidence) });
-    } else if (change.kind === "lift") {
-      const { kind: liftKind, ...rest } = change.lift;
-      add({ kind: "lift", liftKind, ...rest });
+      add({
+        kind: "ban",
+        ...rest,
+        epoch: epochOfBan(change.ban),
+        evidenceJson: JSON.stringify(evidence),
+      });
     } else if (change.kind === "receipts") {
       for (const receipt of change.receipts) add({ kind: "receipt", receipt });
     } else if (change.kind === "record") {

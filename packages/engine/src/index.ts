@@ -1,4 +1,5 @@
 export { Admission, type AdmissionDependencies, type AdmissionReason } from "./admission.ts";
+export { bansInForce, everyCharter } from "./borne-out.ts";
 export {
   type NodeMetrics,
   nodeMetrics,

@@ -9,8 +9,8 @@ const VIOLATIONS_PAGE_MAX = 500;
 const RECEIPTS_MAX = 10_000;
 
 /**
- * All that a store holds now, as the changes that would make it, in parts: transactions with their votes, violations, ends
- * of bans, bans, receipts. What changes meanwhile may be in it or not, so that a watch from a revision read
+ * All that a store holds now, as the changes that would make it, in parts: transactions with their votes, violations,
+ * bans, receipts. What changes meanwhile may be in it or not, so that a watch from a revision read
  * before must follow.
  */
 export async function* presentState(
@@ -19,10 +19,8 @@ export async function* presentState(
 ): AsyncGenerator<readonly Change[], void, void> {
   yield* transactions(store, options);
   yield* violations(store, options);
-  const bans: Change[] = (await store.readLifts(options)).map((lift) => ({ kind: "lift", lift }));
-  for (const [peerId, ban] of (await store.readBans(options)).bans)
-    bans.push({ kind: "ban", peerId, ban });
-  yield bans;
+  const { bans } = await store.readBans(options);
+  yield [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }));
   const receipts = await store.readReceipts(RECEIPTS_MAX, options);
   yield [{ kind: "receipts", receipts }];
 }

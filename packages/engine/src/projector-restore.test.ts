@@ -6,7 +6,6 @@ import {
   MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
-  nodeAt,
   SharedTally,
   vote,
 } from "@quorate/testkit";
@@ -74,7 +73,7 @@ async function makeHistory(prefix: string): Promise<void> {
   }
   node?.pipeline.offer(vote(world.cluster, 0, `${prefix}-silent`, 7));
   await world.clock.advance(20);
-  node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), new Map(), 0);
+  node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), 0);
   await world.clock.advance(20);
 }
 
@@ -128,88 +127,6 @@ test("an etcd restored from an older snapshot is folded again, and what comes la
   expect(rowsOf(audit)["votes"]).toHaveLength(before.votes.length + 1);
   expect(logger.records.filter(({ level }) => level === "error")).toHaveLength(1);
   expect(metrics.value("history_restarts_total")).toBe(1);
-});
-
-test("bans that were lost with etcd are put back once, and those that were lifted are not", async () => {
-  world = await World.open({ running: 1 });
-  const [kept, lost, lifted] = [1, 2, 3].map((i) => nodeAt(world.cluster, i));
-  if (kept === undefined || lost === undefined || lifted === undefined) throw new Error("none");
-  const banOf = ({ peerId, nodeId }: typeof lost) =>
-    ({
-      peerId,
-      nodeId,
-      grade: "OPINION",
-      reason: "LOW_REPUTATION",
-      bannedAtMs: 1_000,
-      evidence: { type: "LOW_REPUTATION", nodeId, score: 0.2, bound: 0.3, violations: [] },
-    }) as const;
-  await world.store.recordBan(banOf(kept));
-  await world.store.recordBan(banOf(lifted));
-  const snapshotAt = world.shared.revision;
-  await world.store.recordBan(banOf(lost));
-  const { peerId, nodeId } = lifted;
-  await world.store.liftBan({
-    peerId,
-    nodeId,
-    kind: "OPERATOR",
-    by: "ada",
-    reason: "its disk was replaced",
-    liftedAtMs: 2_000,
-    banReason: "LOW_REPUTATION",
-  });
-  const audit = createMemoryAuditLog();
-  const first = start(audit);
-  await world.clock.advance(1);
-  await first.stop();
-  const restored = restoredFrom(snapshotAt, "restored");
-  // What the stream tells is only half of a store: what it holds is another.
-  restored.bans.set(kept.peerId, { ban: banOf(kept), version: 1n });
-  restored.bans.set(lifted.peerId, { ban: banOf(lifted), version: 1n });
-  for (let round = 0; round < 2; round++) {
-    const again = start(audit, { shared: restored });
-    await world.clock.advance(1);
-    await again.stop();
-  }
-  expect([...restored.bans.keys()].sort()).toEqual(
-    [kept.peerId, lost.peerId, lifted.peerId].sort(),
-  );
-  expect(restored.revision).toBe(snapshotAt + 1n);
-  expect(audit.records().bans).toHaveLength(3);
-});
-
-test("a ban that etcd has ended since is not taken for a lost one by an older database", async () => {
-  world = await World.open({ running: 1 });
-  const { peerId, nodeId } = nodeAt(world.cluster, 1);
-  await world.store.recordBan({
-    peerId,
-    nodeId,
-    grade: "OPINION",
-    reason: "LOW_REPUTATION",
-    bannedAtMs: 1_000,
-    evidence: { type: "LOW_REPUTATION", nodeId, score: 0.2, bound: 0.3, violations: [] },
-  });
-  const audit = createMemoryAuditLog();
-  const first = start(audit);
-  await world.clock.advance(1);
-  await first.stop();
-  await world.store.liftBan({
-    peerId,
-    nodeId,
-    kind: "OPERATOR",
-    by: "ada",
-    reason: "its disk was replaced",
-    liftedAtMs: 2_000,
-    banReason: "LOW_REPUTATION",
-  });
-  // As a restore leaves it.
-  const at = { position: await audit.position(), restarts: 0 };
-  await audit.beginLineage(at, { id: "restored from a backup", reason: null });
-  const { revision } = world.shared;
-  start(audit);
-  await world.clock.advance(1);
-  expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts: 1 });
-  expect(world.shared.revision).toBe(revision);
-  expect(audit.records().bans).toEqual([]);
 });
 
 test("the same etcd gone back is noticed by its revision, and is not waited for", async () => {

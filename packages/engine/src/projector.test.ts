@@ -6,6 +6,7 @@ import {
   MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
+  minorityOffence,
   nodeAt,
   prng,
   vote,
@@ -104,7 +105,7 @@ async function makeHistory(prefix: string): Promise<void> {
   }
   node?.pipeline.offer(vote(world.cluster, 0, `${prefix}-silent`, 7));
   await world.clock.advance(20);
-  node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), new Map(), 0);
+  node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), 0);
   await world.clock.advance(20);
 }
 
@@ -209,40 +210,22 @@ test("a second projector is refused as stale and ends, having recorded nothing t
   expect(rowsOf(audit)["votes"]).toHaveLength(6);
 });
 
-test("bans with their evidence, ends of bans and receipts come into history as they were", async () => {
+test("bans with their evidence and receipts come into history as they were, and a forged ban does not", async () => {
   world = await World.open({ running: 1 });
-  const { nodeId, peerId } = nodeAt(world.cluster, 1);
-  const who = { peerId, nodeId, grade: "OPINION" } as const;
-  const ban = {
-    ...who,
-    reason: "LOW_REPUTATION",
-    bannedAtMs: 1_000,
-    evidence: { type: "LOW_REPUTATION", nodeId, score: 0.2, bound: 0.3, violations: [] },
-  } as const;
-  const lift = {
-    peerId,
-    nodeId,
-    kind: "OPERATOR",
-    by: "ada",
-    reason: "its disk was replaced",
-    liftedAtMs: 2_000,
-    banReason: "LOW_REPUTATION",
-  } as const;
+  const real = minorityOffence(world.cluster, 1);
+  const { peerId, nodeId } = nodeAt(world.cluster, 2);
   const receipts = [0, 1].map((sequence) => receiptOf(sequence));
-  await world.store.recordBan(ban);
+  await world.store.recordViolation(real);
+  world.shared.publish([{ kind: "ban", peerId, ban: { ...real.ban, peerId, nodeId } }]);
+  await world.store.recordReceipts(receipts);
   const audit = createMemoryAuditLog();
   start(audit);
   await world.clock.advance(1);
-  const [row] = audit.records().bans;
-  expect(row).toMatchObject({ peerId, nodeId, reason: "LOW_REPUTATION", bannedAtMs: 1_000 });
-  expect(JSON.parse(row?.evidenceJson ?? "")).toEqual(ban.evidence);
-  await world.store.recordReceipts(receipts);
-  await world.store.liftBan(lift);
-  await world.clock.advance(1);
-  const records = audit.records();
-  expect(records.bans).toEqual([]);
-  expect(records.lifts).toMatchObject([{ ...lift, kind: "lift", liftKind: "OPERATOR" }]);
-  expect(records.receipts.map(({ receipt }) => receipt)).toEqual(receipts);
+  const { evidence, ...ban } = real.ban;
+  expect(audit.records().bans).toMatchObject([
+    { ...ban, epoch: 1, evidenceJson: JSON.stringify(evidence) },
+  ]);
+  expect(audit.records().receipts.map(({ receipt }) => receipt)).toEqual(receipts);
 });
 
 test("a violation that its evidence backs lowers a score, and one that somebody made up does not", async () => {

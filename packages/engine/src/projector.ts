@@ -3,6 +3,7 @@ import {
   type AbortOptions,
   type AuditBatch,
   type AuditLog,
+  type Change,
   type ChangeSet,
   type Clock,
   type FaultPoint,
@@ -11,9 +12,9 @@ import {
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
-import { isBorneOut } from "./borne-out.ts";
+import { everyCharter, isBorneOut, violationBehind } from "./borne-out.ts";
 import type { SubmitterMetrics } from "./catalogue.ts";
-import { isViolation, rowsOf, type ViolationChange } from "./history-rows.ts";
+import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
 import type { Problems } from "./problems.ts";
 
@@ -52,8 +53,6 @@ export class Projector {
   #wake: (() => void) | null = null;
   #room: (() => void) | null = null;
   #position: bigint | null = null;
-  /** Where the etcd stood that history began again with: from there on it is known which bans it does not have. */
-  #bansDueAt: bigint | null = null;
   /** As last read; violations of an epoch that is not in it yet are judged by a fresh one. */
   #sets: Charters = new Map();
 
@@ -107,7 +106,6 @@ export class Projector {
       const reason =
         replacedBy({ position, known: known.id }, { id, revision }) ??
         (isGap ? `its history after revision ${position} is compacted away` : null);
-      this.#bansDueAt = known.restarts > 0 ? revision : null;
       if (reason === null && known.id === id) return;
       const at = { position, restarts: known.restarts };
       if ((await audit.beginLineage(at, { id, reason }, options)) === "stale") continue;
@@ -122,20 +120,7 @@ export class Projector {
     }
   }
 
-  /** A restored snapshot knows nothing of later bans, and would let in who was caught: they are put back, with their evidence. */
-  async #restoreBans(options: AbortOptions): Promise<void> {
-    const { audit, store, logger } = this.#deps;
-    if (this.#bansDueAt === null || (this.#position ?? -1n) < this.#bansDueAt) return;
-    for (const ban of await audit.lostBans(options)) {
-      if (!(await store.recordBan(ban, options))) continue;
-      const { peerId: peer, nodeId: node, reason } = ban;
-      logger.warn("a ban that was lost with etcd is put back", { peer, node, reason });
-    }
-    this.#bansDueAt = null;
-  }
-
   async #follow(options: { readonly signal: AbortSignal }): Promise<void> {
-    await this.#retrying(() => this.#restoreBans(options), options);
     const stop = new AbortController();
     const signal = AbortSignal.any([options.signal, stop.signal]);
     const drain = this.#drain({ signal });
@@ -222,7 +207,6 @@ export class Projector {
       this.#deps.metrics.projectorLag.set({}, this.#waiting.length);
       this.#room?.();
       this.#room = null;
-      await this.#retrying(() => this.#restoreBans(options), options);
     }
   }
 
@@ -243,36 +227,40 @@ export class Projector {
 
   async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
     const changes = sets.flatMap((set) => set.changes);
-    const borneOut = await this.#borneOut(changes.filter(isViolation), options);
+    const borneOut = await this.#borneOut(changes, options);
     return sets.flatMap((set) => rowsOf(set, borneOut));
   }
 
-  /** Which of these violations their own evidence backs. */
-  async #borneOut(
-    violations: readonly ViolationChange[],
-    options: AbortOptions,
-  ): Promise<ReadonlySet<ViolationChange>> {
+  /** Which of the violations and bans among these their own evidence backs. */
+  async #borneOut(changes: readonly Change[], options: AbortOptions): Promise<ReadonlySet<Change>> {
     const { verify, logger } = this.#deps;
-    const judge = (): readonly ViolationChange[] =>
-      violations.filter(({ violation }) => !isBorneOut(violation, this.#sets, verify));
+    const accusing = changes.filter(
+      (change) => change.kind === "violation" || change.kind === "ban",
+    );
+    const judge = (): typeof accusing =>
+      accusing.filter((change) =>
+        change.kind === "violation"
+          ? !isBorneOut(change.violation, this.#sets, verify)
+          : change.ban !== null && violationBehind(change.ban, this.#sets, verify) === null,
+      );
     let unproven = judge();
     if (unproven.length > 0) {
       // At most once a batch, for a forger could ask for it at will.
       this.#sets = await this.#retrying(() => this.#readSets(options), options);
       unproven = judge();
     }
-    for (const { violation } of unproven)
+    for (const { violation } of unproven.filter((change) => change.kind === "violation"))
       logger.error("a violation in etcd is not borne out by its evidence, it lowers no score", {
         txId: violation.txId,
         peer: violation.peerId,
         type: violation.type,
       });
-    return new Set(violations.filter((change) => !unproven.includes(change)));
+    return new Set(accusing.filter((change) => !unproven.includes(change)));
   }
 
   async #readSets(options: AbortOptions): Promise<Charters> {
     try {
-      return (await this.#deps.store.readConfig(options)).sets;
+      return everyCharter(await this.#deps.store.readConfig(options));
     } catch (error) {
       // Never initialised: then nobody is a trustee.
       if (error instanceof StoreError && error.code === "REFUSED") return new Map();

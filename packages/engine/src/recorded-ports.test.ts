@@ -89,7 +89,6 @@ test("a call that fails has an unknown outcome, and fails as it did", async () =
     decision: null,
     violations: [],
     bans: [],
-    silenceStreaks: new Map(),
   };
   const commits = [{ version: 0n, writes }] as unknown as Parameters<TallyStore["commit"]>[0];
   await expect(recordedTally(store, log).commit(commits, 1n)).rejects.toBe(lost);

@@ -59,26 +59,12 @@ export function recordedTally<Store extends TallyStore & SignatureExchange>(
         () => store.recordViolation(entry, options),
         (written) => [written ? done : nothing("recorded already")],
       ),
-    recordBan: (ban, options) =>
+    restoreBan: (entry, version, options) =>
       recordedCall(
         log,
-        [{ op: "etcd.ban", ban: banOf(ban) }],
-        () => store.recordBan(ban, options),
-        (written) => [written ? done : nothing("banned already")],
-      ),
-    liftBan: (lift, options) =>
-      recordedCall(
-        log,
-        [{ op: "etcd.lift", peerId: lift.peerId }],
-        () => store.liftBan(lift, options),
-        (outcome) => [outcome === "lifted" ? done : nothing(outcome)],
-      ),
-    strikeBan: (lift, version, options) =>
-      recordedCall(
-        log,
-        [{ op: "etcd.strike", peerId: lift.peerId, version: version.toString() }],
-        () => store.strikeBan(lift, version, options),
-        (struck) => [struck ? done : nothing("changed or gone")],
+        [{ op: "etcd.ban", ban: banOf(entry.ban) }],
+        () => store.restoreBan(entry, version, options),
+        (written) => [written ? done : nothing("changed since")],
       ),
     advanceCharter: (next, epochVersion, options) =>
       recordedCall(
@@ -186,11 +172,6 @@ function commitStep({ version, writes }: TxCommit, epochVersion: bigint): Step {
     decision: writes.decision === null ? null : decisionOf(writes.decision),
     violations: writes.violations.map(violationOf),
     bans: writes.bans.map(banOf),
-    silence: [...writes.silenceStreaks].map(([nodeId, { before, after }]) => ({
-      nodeId,
-      before,
-      after,
-    })),
   };
 }
 

@@ -172,7 +172,6 @@ describe("crashes and repetitions", () => {
             decision: { kind: "SUBMIT", value: valueOf(7) },
             violations: [],
             bans: [],
-            silenceStreaks: new Map(),
           },
         },
       ],

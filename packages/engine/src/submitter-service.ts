@@ -136,10 +136,10 @@ export class SubmitterService {
     const { store, charters, chain, logger, signer } = this.#deps;
     await store.start(options);
     await chain.start(options);
-    const { revision, bans } = await store.readBans(options);
+    const revision = await store.revision(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
-    this.view.load(bans, await store.readPresence(options));
+    this.view.load(await store.readPresence(options));
     await this.#loadOpen(options);
     this.#run(
       "watch",

@@ -27,7 +27,6 @@ async function scribble(txId: string, what: Partial<TxWrites>): Promise<void> {
     decision: null,
     violations: [],
     bans: [],
-    silenceStreaks: new Map(),
     ...what,
   };
   const { epochVersion } = await stage.world.config();

@@ -22,7 +22,7 @@ import {
 
 export interface RepairDependencies extends VotesSayDependencies {
   readonly store: Pick<TallyStore, "commit" | "readViolations">;
-  readonly view: Pick<TallyView, "adopt" | "bans">;
+  readonly view: Pick<TallyView, "adopt">;
   readonly seen: SeenVotes;
 }
 
@@ -50,7 +50,7 @@ export class TallyRepair {
    * @returns false when it stands there already, or somebody else was first
    */
   async putRight(
-    { snapshot, version }: VersionedSnapshot,
+    { snapshot, version, revision }: VersionedSnapshot,
     { charter, backing: said }: VotesSay,
     options: AbortOptions,
   ): Promise<boolean> {
@@ -62,22 +62,22 @@ export class TallyRepair {
     if (isRight && withClaim(snapshot).status === status && lost.length === 0) return false;
     const right = recordOf(snapshot, charter, value, this.#deps.clock.nowMs());
     const writes = { status, record: right, decision: null } as const;
-    return this.#write({ snapshot, version }, writes, options, lost);
+    return this.#write({ snapshot, version, revision }, writes, options, lost);
   }
 
   #lostVotes(snapshot: TxSnapshot, charter: Charter): readonly VerifiedVote[] {
-    const { seen, view, verify } = this.#deps;
+    const { seen, verify } = this.#deps;
     return [...seen.complete(snapshot).votes].flatMap(([nodeId, vote]) => {
       if (snapshot.votes.has(nodeId)) return [];
       const read = verifyVote(vote, charter, verify);
       const isOwn = read.ok && read.value.vote.nodeId === nodeId;
-      return isOwn && !view.bans.has(read.value.peerId) ? [read.value] : [];
+      return isOwn ? [read.value] : [];
     });
   }
 
   /** Ends what nobody can sign any more: the contract takes nothing under its charter. */
   async expire(
-    { snapshot, version }: VersionedSnapshot,
+    { snapshot, version, revision }: VersionedSnapshot,
     charter: Charter,
     options: AbortOptions,
   ): Promise<boolean> {
@@ -88,11 +88,11 @@ export class TallyRepair {
     } as const;
     const decision = { kind: "ABORT", reason } as const;
     const writes = { status: "ABORTED_BYZANTINE", record, decision } as const;
-    return this.#write({ snapshot, version }, writes, options);
+    return this.#write({ snapshot, version, revision }, writes, options);
   }
 
   async #write(
-    { snapshot, version }: Pick<VersionedSnapshot, "snapshot" | "version">,
+    { snapshot, version, revision }: VersionedSnapshot,
     { status, record, decision }: Pick<TxWrites, "record" | "decision"> & { status: TxStatus },
     options: AbortOptions,
     newVotes: readonly VerifiedVote[] = [],
@@ -104,7 +104,8 @@ export class TallyRepair {
       newVotes,
       counts: newVotes.length === 0 ? new Map() : counts,
     };
-    const commits = [{ version, writes, strikes: true }];
+    // These votes were recorded before: no ban key holds them back.
+    const commits = [{ version, writes, bansSeen: revision, strikes: true }];
     const [outcome] = await store.commit(commits, config().epochVersion, options);
     if (outcome?.kind === "conflict") view.adopt(outcome.fresh);
     return outcome?.kind === "committed";

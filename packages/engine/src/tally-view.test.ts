@@ -5,7 +5,6 @@ import {
   doubleVotingEvidence,
   type EvidenceGrade,
   isArchived,
-  type NodeId,
   type PeerId,
   type TxSnapshot,
   type TxWrites,
@@ -88,7 +87,6 @@ class Tally {
       {
         set: cluster.set,
         bans: await this.bans(),
-        silenceStreaks: await this.store.readSilenceStreaks(),
         verify: cluster.verify,
       },
     ).writes;
@@ -265,7 +263,6 @@ const NO_WRITES = {
   violations: [],
   bans: [],
   decision: null,
-  silenceStreaks: new Map(),
 } as const;
 
 describe("single steps", () => {
@@ -381,24 +378,6 @@ describe("single steps", () => {
     for (const set of tally.news()) view.apply(set);
     expect(view.recent(10)).toEqual([txIdOf("c"), txIdOf("a")]);
     expect(view.withStatus("COLLECTING")).toEqual([txIdOf("a"), txIdOf("c")]);
-  });
-
-  test("a lifted ban is lifted in view", async () => {
-    const view = new TallyView();
-    const { peerId, nodeId } = nodeAt(cluster, 0);
-    const ban = {
-      peerId,
-      nodeId: nodeId as NodeId | null,
-      reason: "SILENT_FAILURE",
-      grade: "OPINION",
-      bannedAtMs: 1,
-      evidence: { type: "SILENT_FAILURE", nodeId, openedAtMs: 0, deadlineAtMs: 1, voted: [] },
-    } as const;
-    view.apply({ revision: 1n, changes: [{ kind: "ban", peerId, ban }] });
-    expect(view.bans.get(peerId)).toBe("OPINION");
-    view.apply({ revision: 2n, changes: [{ kind: "ban", peerId, ban: null }] });
-    expect(view.bans.has(peerId)).toBe(false);
-    expect(view.banRecords.has(peerId)).toBe(false);
   });
 
   test("a change stream that goes backwards is a broken invariant", () => {

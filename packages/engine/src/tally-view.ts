@@ -82,9 +82,8 @@ export class TallyView {
     return [...this.#entries.keys()].slice(-limit).reverse();
   }
 
-  /** Bans and presence as read at start-up, before the stream begins. */
-  load(bans: ReadonlyMap<PeerId, BanEntry>, presence: readonly Presence[]): void {
-    for (const [peer, ban] of bans) this.#setBan(peer, ban);
+  /** Presence as read at start-up, before the stream begins. */
+  load(presence: readonly Presence[]): void {
     for (const p of presence) this.#presence.set(p.peerId, p);
   }
 
@@ -175,12 +174,6 @@ export class TallyView {
       version: revision,
       revision,
     });
-    for (const ban of writes.bans) this.#setBan(ban.peerId, ban);
-  }
-
-  /** Takes over a ban that this node has recorded, before the stream brings it back. */
-  noteBan(ban: BanEntry): void {
-    this.#setBan(ban.peerId, ban);
   }
 
   /** Makes the view ask the store again before the next decision: a commit's result is unknown. */
@@ -199,7 +192,7 @@ export class TallyView {
     const changes = [...set.changes].sort((a, b) => orderOf(a) - orderOf(b));
     const skip = new Set<TxId>();
     for (const change of changes) {
-      if (change.kind === "ban") this.#setBan(change.peerId, change.ban);
+      if (change.kind === "ban") this.setBan(change.peerId, change.ban);
       else if (change.kind === "presence") this.#setPresence(change.peerId, change.presence);
       else if ("txId" in change) {
         touched.add(change.txId);
@@ -295,7 +288,8 @@ export class TallyView {
     if (oldest !== null) this.#entries.delete(oldest);
   }
 
-  #setBan(peer: PeerId, ban: BanEntry | null): void {
+  /** Only for bans that were verified. @param ban null when it has ended */
+  setBan(peer: PeerId, ban: BanEntry | null): void {
     if (ban === null) {
       this.#bans.delete(peer);
       this.#grades.delete(peer);

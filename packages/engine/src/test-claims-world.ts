@@ -237,7 +237,6 @@ export class ClaimsStage {
             decision: null,
             violations: [],
             bans: [],
-            silenceStreaks: new Map(),
           },
         },
       ],

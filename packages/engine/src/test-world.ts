@@ -160,6 +160,10 @@ export class World {
         : { entriesMax: this.#options.viewEntriesMax },
     );
     const bans: BanEntry[] = [];
+    const onBan = (ban: BanEntry): void => {
+      view.setBan(ban.peerId, ban);
+      bans.push(ban);
+    };
     const refusals: WorldNode["refusals"] = [];
     const accusationJournal = memoryAccusationJournal();
     const operations: TallyOperation[] = [];
@@ -198,7 +202,7 @@ export class World {
         metrics: nodeMetrics(metrics),
         verify: this.cluster.verify,
         spans,
-        onBan: (ban) => void bans.push(ban),
+        onBan,
         onConflict: (first, second) => accusations.conflict(first, second),
         onRefused: (refused, code) => {
           refusals.push({ vote: refused, code });
@@ -216,10 +220,7 @@ export class World {
       sets: () => this.sets,
       verify: this.cluster.verify,
       record: (vote) => pipeline.record(vote),
-      onBan: (ban) => {
-        view.noteBan(ban);
-        bans.push(ban);
-      },
+      onBan,
     });
     const node: WorldNode = {
       name: nodeId,

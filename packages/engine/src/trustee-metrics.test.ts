@@ -1,5 +1,12 @@
 import type { Change, ChangeSet } from "@quorate/ports";
-import { memoryMetrics, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
+import {
+  memoryMetrics,
+  minorityOffence,
+  nodeAt,
+  testCluster,
+  txIdOf,
+  vote,
+} from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { TallyView } from "./tally-view.ts";
 import { TrusteeBoard } from "./trustee-metrics.ts";
@@ -93,29 +100,7 @@ describe("what is seen of each trustee", () => {
 
   test("shows who is connected, how far away, and how many could vote", () => {
     apply(present(0), present(1), present(2));
-    view.apply({
-      revision: ++revision,
-      changes: [
-        {
-          kind: "ban",
-          peerId: nodeAt(cluster, 2).peerId,
-          ban: {
-            peerId: nodeAt(cluster, 2).peerId,
-            nodeId: nodeAt(cluster, 2).nodeId,
-            reason: "LOW_REPUTATION",
-            grade: "OPINION",
-            bannedAtMs: 1,
-            evidence: {
-              type: "LOW_REPUTATION",
-              nodeId: nodeAt(cluster, 2).nodeId,
-              score: 0.1,
-              bound: 0.3,
-              violations: [],
-            },
-          },
-        },
-      ],
-    });
+    view.setBan(nodeAt(cluster, 2).peerId, minorityOffence(cluster, 2).ban);
     refresh(1);
     expect([1, 2].map((i) => count("trustee_absent_since_timestamp_seconds", i))).toEqual([9, 0]);
     expect([1, 2].map((i) => count("trustee_connected", i))).toEqual([1, 0]);

@@ -1,5 +1,4 @@
-import { doubleVotingEvidence, type PeerId } from "@quorate/core";
-import type { BanEntry } from "@quorate/ports";
+import type { PeerId } from "@quorate/core";
 import {
   MemoryChain,
   MemoryGossip,
@@ -8,6 +7,8 @@ import {
   memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
+  memoryVoteJournal,
+  minorityOffence,
   nodeAt,
   nodeEd25519,
   SharedTally,
@@ -15,11 +16,11 @@ import {
   signedCharter,
   type TallyFault,
   testCluster,
-  vote,
-  memoryVoteJournal,
+  txIdOf,
+  valueOf,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
-import { contractOf, nextOf } from "./test-world.ts";
+import { contractOf, nextOf, peek } from "./test-world.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
@@ -86,6 +87,7 @@ class Start {
         ed25519: nodeEd25519,
         journal: memoryVoteJournal(),
         accusations: memoryAccusationJournal(),
+        bans: memoryAccusationJournal(),
         clock: this.clock,
         logger: memoryLogger(),
         metrics: memoryMetrics(),
@@ -110,18 +112,9 @@ async function prepared(): Promise<Start> {
   return started;
 }
 
-const banned = (index: number, votesOf: number): BanEntry => {
-  const { peerId, nodeId } = nodeAt(cluster, index);
-  const evidence = doubleVotingEvidence(
-    vote(cluster, votesOf, "tx", 7),
-    vote(cluster, votesOf, "tx", 8),
-  );
-  return { peerId, nodeId, reason: "DOUBLE_VOTING", grade: "PROOF", bannedAtMs: 0, evidence };
-};
-
 test("who is banned is shut out, and who may speak is known, before the port opens", async () => {
   const start = await prepared();
-  await start.store.recordBan(banned(1, 1));
+  await start.store.recordViolation(minorityOffence(cluster, 1));
   await start.node.start();
   expect(start.steps.slice(0, 3).sort()).toEqual(
     [`ban ${nodeAt(cluster, 1).peerId}`, "authors 5", "port opens"].sort(),
@@ -129,14 +122,17 @@ test("who is banned is shut out, and who may speak is known, before the port ope
   expect(start.steps[2]).toBe("port opens");
 });
 
-test("a forged ban that is there at the start shuts nobody out", async () => {
+test("a forged ban that is there at the start shuts nobody out, and holds up no vote", async () => {
   const start = await prepared();
-  await start.store.recordBan(banned(2, 1));
+  const { violation, ban } = minorityOffence(cluster, 0);
+  const { evidence } = minorityOffence(cluster, 1).ban;
+  await start.store.recordViolation({ violation, ban: { ...ban, evidence } });
   await start.node.start();
   expect(start.steps).toEqual(["authors 5", "port opens"]);
   expect(start.node.view.bans.size).toBe(0);
+  const cast = peek(start.node.cast(txIdOf("tx"), valueOf(7)));
   await start.clock.advance(100);
-  expect((await start.store.readBans()).bans.size).toBe(0);
+  expect(cast.value()).toMatchObject({ kind: "RECORDED" });
 });
 
 test("a change of trustees while a node starts is not missed", async () => {

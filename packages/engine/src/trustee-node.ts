@@ -55,6 +55,7 @@ import { StoreProbe } from "./store-probe.ts";
 import { TallyView } from "./tally-view.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 import { TrusteeBoard } from "./trustee-metrics.ts";
+import { withVerifiedViolations } from "./verified-violations.ts";
 import { VotePipeline } from "./vote-pipeline.ts";
 import type { PipelineOptions } from "./vote-pipeline-options.ts";
 import { type CastOutcome, type PublisherOptions, VotePublisher } from "./vote-publisher.ts";
@@ -86,6 +87,7 @@ export interface TrusteeNodeDependencies {
   readonly journal: VoteJournal;
   readonly outcomes: OutcomeJournal;
   readonly accusations: AccusationJournal;
+  readonly bans: AccusationJournal;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: MetricsFactory;
@@ -104,6 +106,8 @@ const AUTHORS_INTERVAL_MS = 5_000;
 /** A trustee: hears votes, judges them, records them, casts its own, and shuts out who is banned. */
 export class TrusteeNode {
   readonly view = new TallyView();
+  /** The tally, without forged violations. */
+  readonly store: TallyStore & SignatureExchange;
   readonly #options: TrusteeNodeOptions;
   readonly #deps: TrusteeNodeDependencies;
   readonly #metrics: NodeMetrics;
@@ -132,29 +136,27 @@ export class TrusteeNode {
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
-    this.#deps = dependencies;
+    this.#verify = (key, message, signature) =>
+      dependencies.ed25519.verify(key, message, signature);
+    this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
+    this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
     this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
     this.#authors = new Authors(dependencies.gossip, dependencies.onAuthors);
-    const { store, gossip, signer, clock, logger, ed25519 } = dependencies;
+    const { store, gossip, signer, clock, logger } = this.#deps;
     const { nodeId } = options;
     this.#probe = new StoreProbe({ store, clock });
-    this.#verify = (key, message, signature) => ed25519.verify(key, message, signature);
     this.#announcer = new Announcer(
       { ...options, peerId: gossip.localPeerId, startedAtMs: Math.floor(clock.nowMs()) },
       { store, signer, verify: this.#verify, clock },
     );
     this.#response = new ByzantineResponse({
-      nodeId,
-      store,
-      gossip,
+      ...this.#deps,
       view: this.view,
-      clock,
-      logger,
+      committed: this.committed,
       metrics: this.#metrics,
-      sets: () => this.config.sets,
+      config: () => this.config,
       verify: this.#verify,
-      signal: this.#running.signal,
     });
     const { chain, charters, certifier, outcomes, recover } = dependencies;
     const common = { store, view: this.view, chain, verify: this.#verify, clock, logger };
@@ -230,11 +232,11 @@ export class TrusteeNode {
     await this.#deps.journal.open();
     await store.start(options);
     await this.#announcer.refuseDouble(options);
-    const { revision, bans, versions } = await store.readBans(options);
+    const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
-    const sound = this.#response.siftBans(bans, versions);
-    this.view.load(sound, await store.readPresence(options));
+    await this.#response.load(bans);
+    this.view.load(await store.readPresence(options));
     const own = { ...this.#deps, sets: () => this.config.sets, verify: this.#verify };
     await viewOpenTransactions(this.view, store, options, (page) => {
       for (const tx of page) this.absences.noteStored(tx);
@@ -242,7 +244,6 @@ export class TrusteeNode {
     });
     this.#build(this.#config);
     await this.#deps.outcomes.open(options);
-    for (const [peer, ban] of sound) this.#response.shutOut(peer, ban.reason);
     this.#refreshAuthors();
     this.#refreshBoard();
     gossip.onRefused((refusal) => this.receipts.refuse(refusalByNetwork(refusal)));
@@ -254,6 +255,7 @@ export class TrusteeNode {
       charters.run((config) => this.#reconfigure(config), this.#running),
     );
     this.#run("absences", this.absences.restore(this.#running));
+    this.#run("bans", this.#response.run(this.#running));
     this.#run("cosigner", this.#cosigner.run(this.#running));
     this.#run("confirmations", this.#confirmations.run(this.#running));
     this.#run("receipts", this.receipts.run({ signal: this.#running.signal }));
@@ -299,6 +301,7 @@ export class TrusteeNode {
     await this.#accusations?.stop();
     await this.receipts.stop(options);
     await this.#deps.journal.close();
+    await this.#deps.bans.close();
     await this.#deps.outcomes.close();
     await this.#deps.chain.stop(options);
     await store.stop(options);
@@ -430,7 +433,6 @@ export class TrusteeNode {
     this.#confirmations.onView(touched);
     this.absences.onChanges(set);
     this.#metrics.activeVotes.set({}, this.openTransactions);
-    this.#metrics.bannedPeers.set({}, this.view.bans.size);
     this.committed.tell(set, touched);
   }
 
@@ -438,6 +440,7 @@ export class TrusteeNode {
     const before = this.#config?.set;
     this.#config = config;
     this.#pipeline?.setConfig(config);
+    if (before !== config.set) this.#response.onCharter();
     this.#refreshAuthors();
     this.#refreshBoard();
     const { epoch, fingerprint } = config.set;
@@ -446,10 +449,7 @@ export class TrusteeNode {
 
   async #onChange(change: Change): Promise<void> {
     const { gossip, logger } = this.#deps;
-    if (change.kind === "ban") {
-      if (change.ban === null) gossip.unban(change.peerId);
-      else this.#response.shutOut(change.peerId, change.ban.reason);
-    } else if (change.kind === "config")
+    if (change.kind === "config")
       this.#reconfigure(await readChangedConfig(this.#deps, this.#running));
     else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);

@@ -81,9 +81,6 @@ export class VotePipeline {
   readonly #stopping = new AbortController();
   readonly #retries = new Set<() => void>();
   #config: ClusterConfig;
-  #streaks: ReadonlyMap<NodeId, number> = new Map();
-  /** Somebody else has changed them since they were read. */
-  #streaksStale = false;
   /** When the tally could last not be written, by the monotonic clock: the record's times are by another node's clock. */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
@@ -194,10 +191,8 @@ export class VotePipeline {
    * Has the silence of an overdue transaction judged, in the same turn as its votes.
    * @param sinceMs since when this node has seen it open, by its monotonic clock
    */
-  judgeDeadline(txId: TxId, streaks: ReadonlyMap<NodeId, number>, sinceMs: number): void {
+  judgeDeadline(txId: TxId, sinceMs: number): void {
     if (this.#stopping.signal.aborted) return;
-    this.#streaks = streaks;
-    this.#streaksStale = false;
     const tx = this.#pendingTx(txId);
     tx.deadlinePassed = true;
     tx.openSinceMs = sinceMs;
@@ -334,10 +329,6 @@ export class VotePipeline {
     const sent: Turn[] = [];
     const signal = this.#stopping.signal;
     const startMs = spans?.now() ?? 0;
-    if (this.#streaksStale && batch.some((tx) => tx.deadlinePassed)) {
-      this.#streaks = await store.readSilenceStreaks({ signal });
-      this.#streaksStale = false;
-    }
     const bases = await Promise.all(batch.map((tx) => this.#base(tx)));
     for (const [i, tx] of batch.entries()) {
       const base = bases[i] as VersionedSnapshot;
@@ -352,7 +343,7 @@ export class VotePipeline {
         spanned?.ended("nothing_to_write");
         this.#finish(entry);
       } else {
-        commits.push({ version: base.version, writes: decision.writes });
+        commits.push({ version: base.version, writes: decision.writes, bansSeen: view.revision });
         sent.push(entry);
       }
     }
@@ -379,10 +370,10 @@ export class VotePipeline {
         metrics.commitConflicts.inc({});
         entry.spanned?.ended("conflict");
         view.adopt(outcome.fresh);
-        if (entry.judged) this.#streaksStale = true;
         // A ban counts here once the watch has brought it and its evidence has been looked at: it may be forged.
         const unseen = [...outcome.bans.keys()].some((peer) => !view.bans.has(peer));
-        if (unseen) this.#later(entry.tx, "a voter is banned in the store and not yet here");
+        if (unseen && outcome.fresh.version === entry.base.version)
+          this.#later(entry.tx, "a voter is banned in the store and not yet here");
         else again.push(entry.tx);
       }
     }
@@ -435,7 +426,6 @@ export class VotePipeline {
       {
         set,
         bans: view.bans,
-        silenceStreaks: this.#streaks,
         verify,
         onStep: spanned?.onStep,
       },

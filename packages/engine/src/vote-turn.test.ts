@@ -31,7 +31,6 @@ function decided(turn: VoteTurn) {
     {
       set: cluster.set,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: cluster.verify,
       onStep: turn.onStep,
     },

@@ -13,7 +13,7 @@ import {
   votedUnder,
 } from "@quorate/core";
 import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
-import { isBorneOut } from "./borne-out.ts";
+import { countsIn } from "./borne-out.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
 export interface VotesSayDependencies {
@@ -53,7 +53,10 @@ export async function votesSay(
   const violations = new Map<NodeId, Set<ViolationType>>();
   if (snapshot.violations.size > 0)
     for (const violation of await store.readViolations(snapshot.txId, options))
-      if (violation.nodeId !== null && isBorneOut(violation, config().sets, verify))
+      if (
+        violation.nodeId !== null &&
+        countsIn(snapshot.record?.epoch, violation, config(), verify)
+      )
         addViolation(violations, violation.nodeId, violation.type);
   const counts = [...countVotes(snapshot.votes.values())].toSorted(([, a], [, b]) => b - a);
   const said = openCharters(dependencies).flatMap((charter) => {

@@ -82,7 +82,6 @@ test("evidence and bans are asked for under their ids, and nothing in an id leav
   const text = await client.evidenceFile(id);
   expect(text).toBe('{"evidence":[],"next":null,"bans":[],"id":"x","finding":null}\n');
   await client.bans();
-  await client.bans({ withLifts: true });
   for (const other of ["../status", `../12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`, `${id}/x`])
     await expect(client.evidenceFile(other), other).rejects.toThrow(TypeError);
   expect(asked).toEqual([
@@ -91,18 +90,7 @@ test("evidence and bans are asked for under their ids, and nothing in an id leav
     `GET /v1/evidence/tx%3A1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`,
     `GET /v1/evidence/tx%3A1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING/file`,
     "GET /v1/bans",
-    "GET /v1/bans?lifts=true",
   ]);
-});
-
-test("a ban's end is asked for with its reason, and a refusal keeps its code", async () => {
-  const { url, asked } = await answering(
-    409,
-    '{"error":{"code":"BAN_PERMANENT","message":"it is proven"}}',
-  );
-  const lift = clientAt(url).liftBan("node-1", { reason: "why", operator: "ada" });
-  await expect(lift).rejects.toMatchObject({ code: "BAN_PERMANENT", message: "it is proven" });
-  expect(asked).toEqual(['POST /v1/bans/node-1/lift {"reason":"why","operator":"ada"}']);
 });
 
 test.each([

@@ -148,20 +148,8 @@ export interface BanView {
   readonly evidenceId: string | null;
 }
 
-/** The end of a ban. */
-export interface LiftView {
-  readonly peerId: string;
-  readonly nodeId: string | null;
-  readonly banReason: BanReason | null;
-  readonly by: string;
-  readonly reason: string;
-  readonly liftedAt: string;
-}
-
 export interface BanList {
   readonly bans: readonly BanView[];
-  /** Only when asked for. */
-  readonly lifts?: readonly (LiftView & { readonly kind: "OPERATOR" | "UNPROVEN" })[];
 }
 
 /** A node's signed word on what it refused, and whether a known trustee signed it. */
@@ -227,13 +215,7 @@ export interface NodeClient extends ApiAccess {
   evidenceOf(id: string, options?: AbortOptions): Promise<EvidenceDetail>;
   /** Its evidence file, byte for byte as the node signed it. Nothing of it has been checked. */
   evidenceFile(id: string, options?: AbortOptions): Promise<string>;
-  bans(options?: AbortOptions & { readonly withLifts?: boolean }): Promise<BanList>;
-  /** Ends a ban by opinion. @param peer a peer id or a node id. Rejects with BAN_PERMANENT or NOT_BANNED. */
-  liftBan(
-    peer: string,
-    lift: { readonly reason: string; readonly operator: string },
-    options?: AbortOptions,
-  ): Promise<LiftView>;
+  bans(options?: AbortOptions): Promise<BanList>;
   /** What all nodes have refused in the last hour. */
   receipts(query?: ReceiptQuery, options?: AbortOptions): Promise<ReceiptList>;
 }
@@ -312,17 +294,8 @@ export function createNodeClient({ url, token }: ApiAccess): NodeClient {
       ]),
     evidenceFile: async (id, options = {}) =>
       (await exchange(`/v1/evidence/${pathOf(id)}/file`, options)).text,
-    bans: async ({ withLifts = false, ...options } = {}) =>
-      expectKeys<BanList>(
-        base,
-        await call(withLifts ? "/v1/bans?lifts=true" : "/v1/bans", options),
-        ["bans"],
-      ),
-    liftBan: async (peer, { reason, operator }, options = {}) => {
-      const path = `/v1/bans/${encodeURIComponent(peer)}/lift`;
-      const answer = await call(path, { ...options, body: { reason, operator } });
-      return expectKeys<LiftView>(base, answer, ["peerId", "liftedAt"]);
-    },
+    bans: async (options = {}) =>
+      expectKeys<BanList>(base, await call("/v1/bans", options), ["bans"]),
     receipts: async (query = {}, options = {}) => {
       const answer = await call(`/v1/receipts?${parametersOf(query)}`, options);
       return expectKeys<ReceiptList>(base, answer, ["receipts", "complete"]);

@@ -85,14 +85,6 @@ const cast = {
   status: orNull(status),
 };
 const vote = shape({ txId, value });
-const lift = {
-  peerId: text(),
-  nodeId: orNull(text()),
-  banReason: orNull(text()),
-  by: text(),
-  reason: text(),
-  liftedAt: time,
-};
 const evidencePath = shape({ tx: txId, peer: text("Peer id."), type: oneOf(VIOLATION_TYPES) });
 const limit = (max: number): Schema => ({ type: "integer", minimum: 1, maximum: max });
 
@@ -167,10 +159,8 @@ const NODE_ROUTES: Readonly<Record<string, RouteDescription>> = {
         rules: shape({
           version: whole(),
           policy: oneOf(["strict-abort", "quarantine-and-continue"]),
-          profile: oneOf(["strict", "balanced"]),
           settleMs: whole(),
           deadlineMs: whole(),
-          silenceStreakMax: whole(),
         }),
         threshold: whole(),
         totalNodes: whole(),
@@ -246,38 +236,21 @@ const NODE_ROUTES: Readonly<Record<string, RouteDescription>> = {
   "GET /v1/bans": {
     summary: "Who is banned, and by what evidence",
     tags: ["Violations"],
-    querystring: shape({ lifts: text("Present: ends of bans are told too.") }, ["lifts"]),
     response: {
-      200: shape(
-        {
-          bans: list(
-            shape({
-              peerId: text(),
-              nodeId: orNull(text()),
-              reason: text(),
-              grade: oneOf(EVIDENCE_GRADES),
-              bannedAt: time,
-              evidenceId: orNull(text()),
-            }),
-          ),
-          lifts: list(shape({ ...lift, kind: oneOf(["OPERATOR", "UNPROVEN"]) })),
-        },
-        ["lifts"],
-      ),
+      200: shape({
+        bans: list(
+          shape({
+            peerId: text(),
+            nodeId: orNull(text()),
+            reason: text(),
+            grade: oneOf(EVIDENCE_GRADES),
+            bannedAt: time,
+            evidenceId: orNull(text()),
+          }),
+        ),
+      }),
       default: REFUSAL,
     },
-  },
-  "POST /v1/bans/:peer/lift": {
-    summary: "End a ban by opinion",
-    description:
-      "Kept for ever with who did it and why. 409 for a ban that rests on proof: it is permanent.",
-    tags: ["Violations"],
-    params: shape({ peer: text("Peer id or node id.") }),
-    body: shape({
-      reason: text(undefined, { maxLength: LIMITS.liftReasonCharsMax }),
-      operator: text(undefined, { maxLength: LIMITS.operatorCharsMax }),
-    }),
-    response: { 200: shape(lift), default: REFUSAL },
   },
   "GET /v1/evidence": {
     summary: "Recorded violations",

@@ -34,8 +34,8 @@ import {
   DiskWatch,
   type FlushableLogger,
   readyWhenAllPass,
-  systemClock,
   roleOfToken,
+  systemClock,
   tokensOf,
 } from "@quorate/telemetry";
 import { createAccusationJournal } from "./accusation-journal.ts";
@@ -149,6 +149,9 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
       ed25519,
       journal: createVoteJournal(settings.journalFile, owner),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
+      bans: createAccusationJournal(`${settings.accusationsFile}.bans`, (line) =>
+        logger.error("a line of the journal of bans is not readable", { line }),
+      ),
       accusations: createAccusationJournal(settings.accusationsFile, (line) =>
         logger.error("a line of the accusation journal is not readable", { line }),
       ),
@@ -191,7 +194,17 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
     ready: () => readyWhenAllPass(startUp.problem === null ? node.checks() : [startUp.check()]),
   });
   const peerId = gossip.localPeerId;
-  const routes = { node, store, clusterId, nodeId, peerId, version, signer, ed25519, clock };
+  const routes = {
+    node,
+    store: node.store,
+    clusterId,
+    nodeId,
+    peerId,
+    version,
+    signer,
+    ed25519,
+    clock,
+  };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {

@@ -42,7 +42,6 @@ it("a revision is told as what is committed: the transaction as it is now, and e
       {
         set,
         bans: new Map(),
-        silenceStreaks: new Map(),
         verify: cluster.verify,
       },
     );

@@ -1,6 +1,4 @@
 import {
-  type BanLift,
-  onlySet,
   type PeerId,
   parseTxId,
   unwrap,
@@ -8,12 +6,13 @@ import {
   type Verify,
   verifyEvidenceFile,
 } from "@quorate/core";
-import { type BanEntry, StoreError } from "@quorate/ports";
+import type { BanEntry } from "@quorate/ports";
 import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
   castVotes,
   MemoryTallyStore,
   memoryLogger,
+  minorityOffence,
   nodeAt,
   nodeEd25519,
   SharedTally,
@@ -33,7 +32,7 @@ const headers = { authorization: `Bearer ${caller.token}` };
 const cluster = testCluster({
   trustees: 5,
   threshold: 3,
-  rules: { profile: "strict", deadlineMs: 1_000 },
+  rules: { deadlineMs: 1_000 },
 });
 const { set } = cluster;
 const verify: Verify = (key, message, signature) => nodeEd25519.verify(key, message, signature);
@@ -62,7 +61,7 @@ beforeEach(async () => {
   });
   const { peerId, signer } = nodeAt(cluster, 0);
   const node = {
-    config: { set, sets: onlySet(set) },
+    config: { set, signed: [{ charter: set, signatures: [] }] },
     view: {
       get banRecords() {
         return bans;
@@ -70,16 +69,12 @@ beforeEach(async () => {
     },
   };
   addEvidenceRoutes(server.app, { node, store, peerId, signer, ed25519: nodeEd25519, clock });
-  addBanRoutes(server.app, { node, store, clock });
+  addBanRoutes(server.app, { node });
   bans = new Map();
 });
 
-async function ask(url: string, body?: object) {
-  const response = await server.app.inject(
-    body === undefined
-      ? { method: "GET", headers, url }
-      : { method: "POST", headers, url, payload: body },
-  );
+async function ask(url: string) {
+  const response = await server.app.inject({ headers, url });
   return { status: response.statusCode, text: response.body, json: response.json() as never };
 }
 
@@ -229,17 +224,17 @@ describe("GET /v1/evidence/{tx}/{peer}/{type}", () => {
 });
 
 describe("GET /v1/bans", () => {
-  it("names who, since when, why, how sure, and the evidence, also that of an absence", async () => {
-    await silence("tx-s");
+  it("names who, since when, why, how sure, and the evidence", async () => {
+    bans = new Map([[offender.peerId, minorityOffence(cluster, 4).ban]]);
     expect((await ask("/v1/bans")).json).toEqual({
       bans: [
         {
           peerId: offender.peerId,
           nodeId: "node-005",
-          reason: "SILENT_FAILURE",
+          reason: "MINORITY_VOTE",
           grade: "OPINION",
-          bannedAt: "2023-11-14T22:13:20.000Z",
-          evidenceId: idOf("tx-s", "SILENT_FAILURE"),
+          bannedAt: "1970-01-01T00:00:01.000Z",
+          evidenceId: idOf("earlier", "MINORITY_VOTE"),
         },
       ],
     });
@@ -250,64 +245,5 @@ describe("GET /v1/bans", () => {
     expect((await ask("/v1/bans")).json).toMatchObject({
       bans: [{ grade: "PROOF", evidenceId: idOf("tx-a", "DOUBLE_VOTING") }],
     });
-  });
-});
-
-describe("POST /v1/bans/{peer}/lift", () => {
-  const request = { reason: "its power was cut", operator: "ada@ops" };
-
-  it.each([offender.peerId, "node-005"])("lifts an opinion's ban of %s, recorded", async (name) => {
-    await silence("tx-s");
-    const answer = await ask(`/v1/bans/${name}/lift`, request);
-    expect(answer).toMatchObject({
-      status: 200,
-      json: {
-        peerId: offender.peerId,
-        nodeId: "node-005",
-        by: "ada@ops",
-        banReason: "SILENT_FAILURE",
-      },
-    });
-    expect((await store.readBans()).bans.size).toBe(0);
-    const lift: Partial<BanLift> = { kind: "OPERATOR", by: "ada@ops", reason: request.reason };
-    expect(await store.readLifts()).toMatchObject([lift]);
-    expect((await ask("/v1/bans?lifts=true")).json).toMatchObject({ lifts: [{ by: "ada@ops" }] });
-    expect((await ask(`/v1/bans/${name}/lift`, request)).status).toBe(404);
-  });
-
-  it("refuses to lift what is proven", async () => {
-    await doubleVotes("tx-a");
-    const answer = await ask("/v1/bans/node-005/lift", request);
-    expect(answer).toMatchObject({ status: 409, json: { error: { code: "BAN_PERMANENT" } } });
-    expect((await store.readBans()).bans.size).toBe(1);
-  });
-
-  it.each([
-    ["without a reason", { operator: "ada" }],
-    ["with an empty reason", { reason: "  ", operator: "ada" }],
-    ["with a reason of two lines", { reason: "a\nb", operator: "ada" }],
-    ["with a reason too long", { reason: "x".repeat(501), operator: "ada" }],
-    ["by nobody", { reason: "x" }],
-  ])("refuses a lift %s", async (_how, body) => {
-    await silence("tx-s");
-    expect((await ask("/v1/bans/node-005/lift", body)).status).toBe(400);
-    expect((await store.readBans()).bans.size).toBe(1);
-  });
-
-  it("says who is not banned, and what is no name", async () => {
-    expect((await ask("/v1/bans/node-001/lift", request)).status).toBe(404);
-    expect((await ask("/v1/bans/NOBODY!/lift", request)).status).toBe(400);
-  });
-
-  it("asks which peer is meant when several are banned under one name", async () => {
-    await silence("tx-s");
-    const [ban] = [...(await store.readBans()).bans.values()];
-    if (ban === undefined) throw new StoreError("REFUSED", "no ban", { retryable: false });
-    const { peerId } = nodeAt(cluster, 3);
-    await store.recordBan({ ...ban, peerId });
-    const answer = await ask("/v1/bans/node-005/lift", request);
-    expect(answer).toMatchObject({ status: 409, json: { error: { code: "AMBIGUOUS" } } });
-    expect(answer.text).toContain(peerId);
-    expect((await ask(`/v1/bans/${peerId}/lift`, request)).status).toBe(200);
   });
 });

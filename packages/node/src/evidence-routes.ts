@@ -11,6 +11,7 @@ import {
   type Verify,
   verifyEvidenceFile,
 } from "@quorate/core";
+import { everyCharter } from "@quorate/engine";
 import {
   type Clock,
   type ClusterConfig,
@@ -41,7 +42,7 @@ const READ_TIMEOUT_MS = 5_000;
 export interface EvidenceContext {
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read">;
   /** Not the store's word: whoever writes there could make genuine evidence look forged. */
-  readonly node: { readonly config: Pick<ClusterConfig, "set" | "sets"> };
+  readonly node: { readonly config: Pick<ClusterConfig, "set" | "signed"> };
   /** Of this node, which signs what it exports. */
   readonly peerId: PeerId;
   readonly signer: VoteSigner;
@@ -187,7 +188,8 @@ async function exported(
   violation: Violation,
 ): Promise<Result<string, string>> {
   const { node, store, signer, clock, peerId } = context;
-  const { set, sets } = node.config;
+  const { set } = node.config;
+  const sets = everyCharter(node.config);
   const { snapshot, revision } = await store.read(violation.txId, { signal: signal() });
   return makeEvidenceFile(
     {

@@ -1,5 +1,4 @@
 import type {
-  BanLift,
   Epoch,
   NodeId,
   PeerId,
@@ -10,7 +9,6 @@ import type {
   ViolationType,
 } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
-import type { BanEntry } from "./tally-store.ts";
 
 export interface VoteRow {
   readonly kind: "vote";
@@ -38,20 +36,17 @@ export interface ViolationRow {
   readonly borneOut: boolean;
 }
 
+/** A ban whose evidence was verified. Of each peer history keeps the one that lasts longest. */
 export interface BanRow {
   readonly kind: "ban";
   readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
   readonly reason: string;
   readonly grade: "PROOF" | "OPINION";
+  /** The only charter under which it holds; null: for ever. */
+  readonly epoch: Epoch | null;
   readonly bannedAtMs: number;
   readonly evidenceJson: string;
-}
-
-/** The end of a ban, which is then no longer among the present ones. */
-export interface LiftRow extends Omit<BanLift, "kind"> {
-  readonly kind: "lift";
-  readonly liftKind: BanLift["kind"];
 }
 
 export interface ReceiptRow {
@@ -71,7 +66,7 @@ export interface TransactionRow {
 }
 
 /** One change in etcd, as history keeps it. */
-export type AuditRow = VoteRow | ViolationRow | BanRow | LiftRow | ReceiptRow | TransactionRow;
+export type AuditRow = VoteRow | ViolationRow | BanRow | ReceiptRow | TransactionRow;
 
 export interface AuditBatch {
   /** All changes up to and including this etcd revision are in `rows` or in earlier batches. */
@@ -85,20 +80,13 @@ export interface AuditBatch {
 export interface ReputationRow {
   readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
-  /** For core's `scoreAt`. Says too whether the peer is banned. */
+  /** For core's `scoreAt`. */
   readonly state: ReputationState;
   readonly totalVotes: number;
   /** Violations that are borne out. */
   readonly violationsCount: number;
   /** When its newest vote was issued; for a peer that never voted, the earliest time that a row about it has. */
   readonly lastSeenMs: number;
-}
-
-/** A violation, as evidence of a low score names it. */
-export interface ViolationSummary {
-  readonly txId: TxId;
-  readonly type: ViolationType;
-  readonly detectedAtMs: number;
 }
 
 export interface ReceiptsPage {
@@ -155,8 +143,6 @@ export interface AuditLog {
     next: { readonly id: string; readonly reason: string | null },
     options?: AbortOptions,
   ): Promise<"begun" | "stale">;
-  /** Bans that stand of an earlier etcd, and that the present one has neither repeated nor ended so far. */
-  lostBans(options?: AbortOptions): Promise<readonly BanEntry[]>;
   /** The newest contradictions between lineages, newest first. */
   contradictions(limit: number, options?: AbortOptions): Promise<readonly Contradiction[]>;
   /**
@@ -168,14 +154,8 @@ export interface AuditLog {
     batch: AuditBatch,
     options?: AbortOptions,
   ): Promise<"appended" | "stale">;
-  /** Everybody who ever voted, violated or was banned, by peer id; at most `LIMITS.reputationsMax`, the worst first to be in. */
+  /** Everybody who ever voted or violated, by peer id; at most `LIMITS.reputationsMax`, the worst first to be in. */
   reputations(options?: AbortOptions): Promise<readonly ReputationRow[]>;
-  /** A peer's violations that are borne out, newest first. */
-  violationsOf(
-    peerId: PeerId,
-    limit: number,
-    options?: AbortOptions,
-  ): Promise<readonly ViolationSummary[]>;
   /** Recorded receipts, the last recorded first. @param page `before` is the `next` of the page before */
   receipts(
     page: { readonly before: string | null; readonly limit: number },

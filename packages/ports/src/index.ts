@@ -6,13 +6,11 @@ export type {
   BanRow,
   Contradiction,
   HistoryLineage,
-  LiftRow,
   ReceiptRow,
   ReceiptsPage,
   ReputationRow,
   TransactionRow,
   ViolationRow,
-  ViolationSummary,
   VoteRow,
 } from "./audit-log.ts";
 export {

@@ -1,6 +1,5 @@
 import type {
   Ban,
-  BanLift,
   Batch,
   Bytes32,
   Charter,
@@ -38,6 +37,8 @@ export interface VersionedSnapshot {
 export interface TxCommit {
   readonly version: bigint;
   readonly writes: TxWrites;
+  /** The revision up to which the writer has judged the ban keys; default 0. Only a newer key of `guardedPeers` voids the commit. */
+  readonly bansSeen?: bigint;
   /** Takes away the claim and the decision that stand there, which no votes bear out. Only the submitter's user may. */
   readonly strikes?: boolean;
 }
@@ -48,7 +49,7 @@ export type CommitOutcome =
   | {
       readonly kind: "conflict";
       readonly fresh: VersionedSnapshot;
-      /** Which of this commit's voters are banned now. */
+      /** Which of this commit's voters have a ban key now. Not verified: a reason to wait for the watch, and no more. */
       readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
     };
 
@@ -96,10 +97,9 @@ export type Change =
   | {
       readonly kind: "ban";
       readonly peerId: PeerId;
-      /** Null when the ban has ended. */
+      /** Null when somebody has deleted the key, which ends no ban. */
       readonly ban: StandaloneViolation["ban"] | null;
     }
-  | { readonly kind: "lift"; readonly lift: BanLift }
   | { readonly kind: "receipts"; readonly receipts: readonly Receipt[] }
   /** The submitter has claimed the transaction for this value: no abort of it can be recorded any more. Null when it was struck. */
   | { readonly kind: "claim"; readonly txId: TxId; readonly value: Value | null }
@@ -266,25 +266,12 @@ export interface TallyStore extends Lifecycle {
   /** Records a violation and its ban once. @returns false when that violation is recorded already. */
   recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
   /**
-   * Bans a peer for what is no single violation (LOW_REPUTATION) or again after etcd lost its ban, unless it is banned
-   * already. A PROOF replaces an OPINION.
-   * @returns false when nothing was written.
+   * Writes a ban and its violation over whatever stands in their places.
+   * @param version of the ban's key, from `readBans`; 0 when there is none
+   * @returns false when the key has changed since: nothing was written
    */
-  recordBan(ban: BanEntry, options?: AbortOptions): Promise<boolean>;
-  /**
-   * Ends an OPINION ban for good, records who did it and why, and ends the peer's silent run, in one step. Idempotent.
-   * @returns "permanent" for a PROOF ban, which stands.
-   */
-  liftBan(lift: BanLift, options?: AbortOptions): Promise<"lifted" | "not-banned" | "permanent">;
-  /**
-   * Removes a ban of either grade that its own evidence does not bear out (somebody with access to the store
-   * forged it), if it is still the one of this version, and records that.
-   * @returns false when it has changed or gone.
-   */
-  strikeBan(lift: BanLift, version: bigint, options?: AbortOptions): Promise<boolean>;
-  /** Recorded ends of bans, oldest first. */
-  readLifts(options?: AbortOptions): Promise<readonly BanLift[]>;
-  /** All bans, with the revision of the read. */
+  restoreBan(entry: StandaloneViolation, version: bigint, options?: AbortOptions): Promise<boolean>;
+  /** What the ban keys claim, with the revision of the read. `bansInForce` tells which of them count. */
   readBans(options?: AbortOptions): Promise<{
     readonly revision: bigint;
     readonly bans: ReadonlyMap<PeerId, BanEntry>;
@@ -306,7 +293,6 @@ export interface TallyStore extends Lifecycle {
     options?: AbortOptions,
   ): Promise<readonly OpenTransaction[]>;
   readPresence(options?: AbortOptions): Promise<readonly Presence[]>;
-  readSilenceStreaks(options?: AbortOptions): Promise<ReadonlyMap<NodeId, number>>;
   /** Recorded violations of one transaction. */
   readViolations(
     txId: TxId,

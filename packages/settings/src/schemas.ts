@@ -208,9 +208,9 @@ export const nodeSchema = z.strictObject({
   outcomesFile: path.default("outcomes.journal").meta({
     help: "which result or abort this trustee has signed for each transaction, so that it never signs another",
   }),
-  accusationsFile: path
-    .default("accusations.journal")
-    .meta({ help: "what this node has found out and not yet seen recorded" }),
+  accusationsFile: path.default("accusations.journal").meta({
+    help: "what this node has found out and not yet seen recorded; verified bans are kept beside it, with .bans added to the name",
+  }),
   network: z.strictObject({
     listen: z.array(multiaddr).min(1).meta({ flag: "listen", help: "multiaddrs to listen on" }),
     announce: z

@@ -10,7 +10,6 @@ import {
   readClaim,
   readCount,
   readDecision,
-  readLift,
   readPresence,
   readRecord,
   readSignature,
@@ -21,7 +20,7 @@ import {
 
 /**
  * What one event of etcd means; null for what concerns nobody outside the store
- * (locks, silent runs, keys that were cleaned away). Total: what can't be read is
+ * (locks, keys that were cleaned away). Total: what can't be read is
  * an "unreadable" change.
  */
 export function changeOf(keys: Keys, event: IEvent): Change | null {
@@ -77,8 +76,6 @@ export function changeOf(keys: Keys, event: IEvent): Change | null {
       const { peerId } = key;
       return change(readBan(text, peerId), (ban) => ({ kind: "ban", peerId, ban }));
     }
-    case "lift":
-      return change(readLift(text, key), (lift) => ({ kind: "lift", lift }));
     case "receipts":
       return change(readReceiptsValue(text, key), (receipts) => ({ kind: "receipts", receipts }));
     case "presence": {
@@ -91,7 +88,6 @@ export function changeOf(keys: Keys, event: IEvent): Change | null {
     }
     case "config":
       return { kind: "config" };
-    case "silence":
     case "lock":
       return null;
     case "unreadable":
@@ -125,9 +121,7 @@ function deletionOf(key: ParsedKey, keyText: string): Change | null {
     case "signature":
     case "vote-count":
     case "violation":
-    case "lift":
     case "receipts":
-    case "silence":
     case "lock":
       return null;
     default:

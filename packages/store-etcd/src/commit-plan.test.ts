@@ -31,7 +31,6 @@ function writesOf(name: string, size: number, distinct: boolean): TxWrites {
     {
       set: fixture.charter,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: fixture.verify,
     },
   );
@@ -91,7 +90,7 @@ test("a commit that bans goes alone", () => {
   const ban = {
     peerId: crime.newVotes[0]?.peerId ?? expect.fail("there are votes"),
     nodeId: crime.newVotes[0]?.vote.nodeId ?? expect.fail("there are votes"),
-    reason: "SILENT_FAILURE",
+    reason: "MINORITY_VOTE",
     grade: "OPINION",
     bannedAtMs: NOW_MS,
     evidence: { type: "SILENT_FAILURE", nodeId: "n", openedAtMs: 0, deadlineAtMs: 0, voted: [] },
@@ -102,21 +101,6 @@ test("a commit that bans goes alone", () => {
   const batches = splitCommits(planned).map((batch) => batch.map(({ index }) => index));
   expect(batches).toEqual([[0, 2], [1]]);
 });
-
-test.each([1, 60, 100])(
-  "a commit of %i votes that changes as many silent runs fits, with the guard over them",
-  (size) => {
-    const writes = writesOf("tx", size, true);
-    const silenceStreaks = new Map(
-      writes.newVotes.map(({ vote }) => [vote.nodeId, { before: 1, after: 0 }]),
-    );
-    const commit = planCommit(KEYS, { version: 0n, writes: { ...writes, silenceStreaks } }, 0);
-    expect([...commit.streaks.values()]).toEqual(writes.newVotes.map(() => 1));
-    expect(commit.ops).toBe(etcdOps(commit.request));
-    const outer = { compare: [{}, {}], success: [{ request_txn: commit.request }] };
-    expect(etcdOps(outer)).toBeLessThanOrEqual(LIMITS.etcdTxnOpsMax);
-  },
-);
 
 test("a stored vote is the text of core's format", () => {
   for (const vote of writesOf("tx", 5, true).newVotes)
@@ -138,7 +122,6 @@ test("a commit that convicts dissenters of a hundred trustees fits a request, wi
     {
       set: fixture.charter,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: fixture.verify,
     },
   );

@@ -3,16 +3,14 @@ import {
   claimOf,
   guardedPeers,
   LIMITS,
-  type NodeId,
   needsNoClaim,
   type PeerId,
   type TxId,
 } from "@quorate/core";
 import type { TxCommit } from "@quorate/ports";
 import type { ICompare, ITxnRequest } from "etcd3";
-import { banOps } from "./ban-ops.ts";
 import type { Keys } from "./keys.ts";
-import { absent, inGroups, put, remove, unchanged, unchangedSince } from "./ops.ts";
+import { absent, inGroups, notAfter, put, remove, unchanged, unchangedSince } from "./ops.ts";
 import { snapshotOpCount, snapshotOps } from "./snapshot.ts";
 import { writeBan, writeDecision, writeRecord, writeViolation, writeVote } from "./values.ts";
 
@@ -21,16 +19,14 @@ export interface PlannedCommit {
   /** Its place in the caller's list. */
   readonly index: number;
   readonly txId: TxId;
-  /** Peers that must not be banned for it to go through. */
+  /** Peers whose ban keys guard it. */
   readonly unbanned: readonly PeerId[];
   readonly request: ITxnRequest;
   /** Operations that etcd's limit counts for it. */
   readonly ops: number;
   /** Bytes of its keys and values, near enough. */
   readonly sizeBytes: number;
-  /** Lengths of silent runs that it was decided on. */
-  readonly streaks: ReadonlyMap<NodeId, number>;
-  /** Writes keys that other transactions write too (bans, silence streaks): not beside others in one Txn. */
+  /** Writes keys that other transactions write too (bans): not beside others in one Txn. */
   readonly alone: boolean;
 }
 
@@ -39,6 +35,8 @@ const REQUEST_BYTES_MAX = 1024 * 1024;
 const ROW_OVERHEAD_BYTES = 16;
 // Far above what a set of ten trustees needs, and with room for siblings in the outer Txn.
 const UNGROUPED_PUTS_MAX = 64;
+// The outer Txn has one operation for a commit.
+const OUTER_OPS = 1;
 
 interface Put {
   readonly key: string;
@@ -48,35 +46,35 @@ interface Put {
 /** @param index the commit's place in the caller's list. */
 export function planCommit(
   keys: Keys,
-  { version, writes, strikes = false }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
   index: number,
 ): PlannedCommit {
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
   const failure = snapshotOps(keys, txId, unbanned);
-  const compare = guards(keys, { version, writes, strikes }, unbanned);
+  const compare = guards(keys, { version, writes, strikes, bansSeen }, unbanned);
   const success = puts.map(({ key, value }) => put(key, value));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
   if (strikes)
     for (const key of [keys.claim(txId), keys.decision(txId)])
       if (!isPut(key)) success.push(remove(key));
-  const streaks = new Map([...writes.silenceStreaks].map(([node, { before }]) => [node, before]));
   const fixed = Math.max(compare.length, snapshotOpCount(unbanned));
-  // The outer Txn has one operation for this commit, and the epoch's guard; one guard more over the silent runs.
-  const around = streaks.size > 0 ? 2 : 1;
   const grouped = success.length > UNGROUPED_PUTS_MAX;
   const groupSize = Math.min(
-    LIMITS.etcdTxnOpsMax - around - fixed,
+    LIMITS.etcdTxnOpsMax - OUTER_OPS - fixed,
     Math.ceil(Math.sqrt(success.length)),
   );
   const outer = grouped ? inGroups(success, groupSize) : success;
   const ops = Math.max(fixed, outer.length) + (grouped ? groupSize : 0);
-  assert(around + ops <= LIMITS.etcdTxnOpsMax, "a set of at most 100 trustees fits one etcd Txn");
+  assert(
+    OUTER_OPS + ops <= LIMITS.etcdTxnOpsMax,
+    "a set of at most 100 trustees fits one etcd Txn",
+  );
   let sizeBytes = (compare.length + failure.length) * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
-  const alone = writes.bans.length > 0 || writes.silenceStreaks.size > 0;
+  const alone = writes.bans.length > 0;
   return {
     index,
     txId,
@@ -84,7 +82,6 @@ export function planCommit(
     request: { compare, success: outer, failure },
     ops,
     sizeBytes,
-    streaks,
     alone,
   };
 }
@@ -92,12 +89,12 @@ export function planCommit(
 /** What must still be true. All are judged against the state before the whole outer Txn. */
 function guards(
   keys: Keys,
-  { version, writes, strikes = false }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
   unbanned: readonly PeerId[],
 ): ICompare[] {
   const { txId } = writes;
   const compare = [unchanged(keys.status(txId), version)];
-  for (const peer of unbanned) compare.push(banOps(keys, peer).absent);
+  for (const peer of unbanned) compare.push(notAfter(keys.banned(peer), bansSeen));
   // What opens must not have been decided before: of a purged transaction only the decision is left.
   if (!strikes && (writes.decision !== null || version === 0n))
     compare.push(absent(keys.decision(txId)));
@@ -129,8 +126,6 @@ function putsOf(keys: Keys, writes: TxCommit["writes"]): readonly Put[] {
   if (writes.decision !== null) add(keys.decision(txId), writeDecision(writes.decision));
   for (const v of writes.violations) add(keys.violation(txId, v.peerId, v.type), writeViolation(v));
   for (const ban of writes.bans) add(keys.banned(ban.peerId), writeBan(ban, txId));
-  // Never deleted, not even at 0: the guard over them knows a change by its revision.
-  for (const [nodeId, { after }] of writes.silenceStreaks) add(keys.silence(nodeId), String(after));
   return puts;
 }
 

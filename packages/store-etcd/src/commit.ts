@@ -1,10 +1,9 @@
-import { assert, type NodeId, type PeerId, type TxId } from "@quorate/core";
+import { assert, type PeerId, type TxId } from "@quorate/core";
 import type { CommitOutcome, TxCommit, VersionedSnapshot } from "@quorate/ports";
-import type { ICompare, IRangeResponse, ITxnResponse } from "etcd3";
+import type { IRangeResponse, ITxnResponse } from "etcd3";
 import { type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
 import type { CallOptions, EtcdHosts } from "./etcd-hosts.ts";
-import { readStreaksAt } from "./listing.ts";
-import { nested, put, rangeOf, txnOf, unchanged, unchangedSince } from "./ops.ts";
+import { nested, put, rangeOf, txnOf, unchanged } from "./ops.ts";
 import { readRanges } from "./ranges.ts";
 import {
   parseBans,
@@ -95,14 +94,7 @@ async function commitBatch(
   outcomes: Map<number, CommitOutcome>,
   options: CallOptions,
 ): Promise<void> {
-  const streaks = new Map(batch.flatMap((commit) => [...commit.streaks]));
   const compare = [unchanged(reading.keys.epoch, epochVersion)];
-  if (streaks.size > 0) {
-    assert(batch.length === 1, "a commit that writes silent runs goes alone");
-    const guard = await streakGuard(hosts, reading, streaks, options);
-    if (guard === null) return await allConflict(hosts, reading, batch, outcomes, options);
-    compare.push(guard);
-  }
   const request = {
     compare,
     success: batch.map((commit) => nested(commit.request)),
@@ -119,29 +111,13 @@ async function commitBatch(
   // What was written has its outcome in what is read now, as after any reply that was lost.
   if (response === null) return await allConflict(hosts, reading, batch, outcomes, options);
   if (!response.succeeded) {
-    // The epoch or a silent run moved on: rare, so this alone costs reads of their own.
+    // The epoch moved on: rare, so this alone costs reads of their own.
     return await allConflict(hosts, reading, batch, outcomes, options);
   }
   assert(response.responses.length === batch.length, "etcd answers every nested Txn");
   const revision = BigInt(response.header.revision);
   for (const [at, commit] of batch.entries())
     outcomes.set(commit.index, outcomeOf(reading, commit, txnOf(response.responses[at]), revision));
-}
-
-/**
- * What holds as long as the silent runs are as the commit takes them to be; null when they are not.
- * One guard over all of them, for a compare each would not fit one Txn, and none can say
- * "absent or 0". Unreadable ones count as 0, as they do when they are read.
- */
-async function streakGuard(
-  hosts: EtcdHosts,
-  reading: Reading,
-  expected: ReadonlyMap<NodeId, number>,
-  options: CallOptions,
-): Promise<ICompare | null> {
-  const { streaks, revision } = await readStreaksAt(hosts, reading, options);
-  for (const [nodeId, before] of expected) if ((streaks.get(nodeId) ?? 0) !== before) return null;
-  return unchangedSince(reading.keys.silences, revision);
 }
 
 async function allConflict(

@@ -138,7 +138,6 @@ test("five writers racing over 10,000 transactions lose no vote, count none twic
   const context: DecideContext = {
     set,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: fixture.verify,
   };
   const startRevision = (await stores[0]?.revision()) ?? 0n;
@@ -208,7 +207,6 @@ test("one vote delivered to five writers in the same instant counts once, 300 of
   const context: DecideContext = {
     set,
     bans: new Map(),
-    silenceStreaks: new Map(),
     verify: fixture.verify,
   };
   const ids = Array.from({ length: 300 }, (_, i) => contract.txIdOf(`tx-${i}`));

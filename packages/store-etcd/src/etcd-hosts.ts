@@ -16,7 +16,6 @@ export type EtcdOperation =
   | "list"
   | "receipts"
   | "presence"
-  | "silence"
   | "lease"
   | "election"
   | "revision"
@@ -34,7 +33,6 @@ export const ETCD_OPERATIONS: readonly EtcdOperation[] = [
   "list",
   "receipts",
   "presence",
-  "silence",
   "lease",
   "election",
   "revision",

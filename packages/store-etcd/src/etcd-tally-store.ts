@@ -1,6 +1,5 @@
 import {
   assert,
-  type BanLift,
   type Batch,
   type Bytes32,
   type Charter,
@@ -15,7 +14,6 @@ import {
 import {
   type AbortOptions,
   type AskedBatch,
-  type BanEntry,
   type ChangeSet,
   type CharterProposal,
   type CharterProposals,
@@ -44,7 +42,6 @@ import {
 } from "@quorate/ports";
 import type { IResponseHeader } from "etcd3";
 import { announcePresence } from "./announce.ts";
-import { liftBanOnce, readLiftList, recordBanOnce, strikeBanOnce } from "./ban-lifts.ts";
 import { answerOnce, askOnce, readAsked, withdrawAll } from "./batches.ts";
 import { changeOf } from "./changes.ts";
 import {
@@ -58,7 +55,7 @@ import { campaign, type ElectionDependencies, leaderOf } from "./election.ts";
 import { type CallOptions, EtcdHosts } from "./etcd-hosts.ts";
 import { etcdMetrics } from "./etcd-metrics.ts";
 import { keysOf } from "./keys.ts";
-import { readPresences, readStreaksAt, readVotesOf, TransactionList } from "./listing.ts";
+import { readPresences, readVotesOf, TransactionList } from "./listing.ts";
 import {
   compactBefore,
   countStatuses,
@@ -77,6 +74,7 @@ import {
   readViolationsOf,
   readViolationsPage,
   recordViolationOnce,
+  restoreBanOnce,
 } from "./violations.ts";
 import { type LineagePin, watchRevisions } from "./watch.ts";
 
@@ -285,27 +283,13 @@ class EtcdStore implements EtcdTallyStore {
     return await recordViolationOnce(this.#hosts, this.#reading, entry, options);
   }
 
-  async recordBan(ban: BanEntry, options: AbortOptions = {}): Promise<boolean> {
-    this.#assertRunning();
-    return await recordBanOnce(this.#hosts, this.#reading, ban, options);
-  }
-
-  async liftBan(
-    lift: BanLift,
+  async restoreBan(
+    entry: StandaloneViolation,
+    version: bigint,
     options: AbortOptions = {},
-  ): Promise<"lifted" | "not-banned" | "permanent"> {
+  ): Promise<boolean> {
     this.#assertRunning();
-    return await liftBanOnce(this.#hosts, this.#reading, lift, options);
-  }
-
-  async strikeBan(lift: BanLift, version: bigint, options: AbortOptions = {}): Promise<boolean> {
-    this.#assertRunning();
-    return await strikeBanOnce(this.#hosts, this.#reading, lift, version, options);
-  }
-
-  async readLifts(options: AbortOptions = {}): Promise<readonly BanLift[]> {
-    this.#assertRunning();
-    return await readLiftList(this.#hosts, this.#reading, options);
+    return await restoreBanOnce(this.#hosts, this.#reading, entry, version, options);
   }
 
   async recordReceipts(receipts: readonly Receipt[], options: AbortOptions = {}): Promise<void> {
@@ -347,11 +331,6 @@ class EtcdStore implements EtcdTallyStore {
   async readPresence(options: AbortOptions = {}): Promise<readonly Presence[]> {
     this.#assertRunning();
     return await readPresences(this.#hosts, this.#reading, options);
-  }
-
-  async readSilenceStreaks(options: AbortOptions = {}): Promise<ReadonlyMap<NodeId, number>> {
-    this.#assertRunning();
-    return (await readStreaksAt(this.#hosts, this.#reading, options)).streaks;
   }
 
   async readViolations(

@@ -196,7 +196,6 @@ describe("what was forged in etcd", () => {
     const context = {
       set: fixture.charter,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: fixture.verify,
     };
     const votes = [fixture.vote(0, txId, SEVEN)];
@@ -249,7 +248,6 @@ describe("what was forged in etcd", () => {
     expect(snapshot).toMatchObject({ status: null, record: null });
     expect(snapshot.violations.size).toBe(0);
     expect((await store.readBans()).bans.size).toBe(0);
-    expect((await store.readSilenceStreaks()).size).toBe(0);
     expect(await store.readPresence()).toEqual([]);
     expect(await store.readViolations(txId)).toEqual([]);
     expect((await store.listTransactions({ after: null, limit: 10 })).map((t) => t.txId)).toEqual([

@@ -56,8 +56,6 @@ test("every key that is written is read back as what it is", () => {
   });
   expect(parseKey(KEYS, KEYS.banned(PEER))).toEqual({ kind: "ban", peerId: PEER });
   expect(parseKey(KEYS, KEYS.presence(PEER))).toEqual({ kind: "presence", peerId: PEER });
-  expect(parseKey(KEYS, KEYS.silence(NODE))).toEqual({ kind: "silence", nodeId: NODE });
-  expect(parseKey(KEYS, KEYS.lift(PEER, 7))).toEqual({ kind: "lift", peerId: PEER, liftedAtMs: 7 });
   expect(parseKey(KEYS, KEYS.receipts(NODE, 7, Number.MAX_SAFE_INTEGER))).toEqual({
     kind: "receipts",
     nodeId: NODE,
@@ -92,10 +90,6 @@ test.each([
   "/quorate/c1/vote_counts/tx/07",
   `/quorate/c1/violations/tx/${PEER}/BOREDOM`,
   "/quorate/c1/banned/nobody",
-  `/quorate/c1/lifts/${PEER}`,
-  `/quorate/c1/lifts/${PEER}/07`,
-  `/quorate/c1/lifts/${PEER}/9007199254740993`,
-  `/quorate/c1/lifts/${PEER}/7/x`,
   "/quorate/c1/receipts/node-1/7/1",
   "/quorate/c1/receipts/node-1/7/00000000000000001",
   "/quorate/c1/receipts/node-1/x/0000000000000001",

@@ -1,5 +1,4 @@
 import {
-  type BanReason,
   type Bytes32,
   type ClusterId,
   type Epoch,
@@ -49,9 +48,6 @@ export interface Keys {
   readonly violations: string;
   banned(peerId: PeerId): string;
   readonly bans: string;
-  /** The end of a ban. @param liftedAtMs since the Unix epoch */
-  lift(peerId: PeerId, liftedAtMs: number): string;
-  readonly lifts: string;
   /** Receipts that were written together. @param sequence the first one's */
   receipts(nodeId: NodeId, runStartedAtMs: number, sequence: number): string;
   readonly allReceipts: string;
@@ -75,8 +71,6 @@ export interface Keys {
   readonly presences: string;
   /** Makes etcd count a Txn against its quota; says nothing. */
   readonly counted: string;
-  silence(nodeId: NodeId): string;
-  readonly silences: string;
   /** Only the submitter's processes stand for election, and only they may write below `elections`. */
   readonly elections: string;
   /** All candidates for one leadership. @param name any text; it is escaped. */
@@ -109,8 +103,6 @@ export function keysOf(clusterId: ClusterId): Keys {
     violations: `${root}violations/`,
     banned: (peerId) => `${root}banned/${peerId}`,
     bans: `${root}banned/`,
-    lift: (peerId, liftedAtMs) => `${root}lifts/${peerId}/${liftedAtMs}`,
-    lifts: `${root}lifts/`,
     receipts: (nodeId, runStartedAtMs, sequence) =>
       `${root}receipts/${nodeId}/${runStartedAtMs}/${padded(sequence)}`,
     allReceipts: `${root}receipts/`,
@@ -130,8 +122,6 @@ export function keysOf(clusterId: ClusterId): Keys {
     presence: (peerId) => `${root}nodes/${peerId}`,
     presences: `${root}nodes/`,
     counted: `${root}locks/counted`,
-    silence: (nodeId) => `${root}silence/${nodeId}`,
-    silences: `${root}silence/`,
     elections,
     candidates,
     candidate: (name, leaseId) => `${candidates(name)}${leaseId}`,
@@ -158,25 +148,18 @@ export type ParsedKey =
       readonly type: ViolationType;
     }
   | { readonly kind: "ban" | "presence"; readonly peerId: PeerId }
-  | { readonly kind: "lift"; readonly peerId: PeerId; readonly liftedAtMs: number }
   | {
       readonly kind: "receipts";
       readonly nodeId: NodeId;
       readonly runStartedAtMs: number;
       readonly sequence: number;
     }
-  | { readonly kind: "silence"; readonly nodeId: NodeId }
   | { readonly kind: "config" | "lock" }
   | { readonly kind: "unreadable"; readonly problem: string };
 
 /** The violation that a word names, or null. */
 export function violationTypeOf(word: unknown): ViolationType | null {
   return VIOLATION_TYPES.find((type) => type === word) ?? null;
-}
-
-/** The reason of a ban that a word names, or null. */
-export function banReasonOf(word: unknown): BanReason | null {
-  return word === "LOW_REPUTATION" ? word : violationTypeOf(word);
 }
 
 /** The epoch that a charter's key names, or null. */
@@ -212,14 +195,10 @@ export function parseKey(keys: Keys, key: string): ParsedKey {
       return parseViolation(parts);
     case "banned":
       return parsePeer("ban", parts);
-    case "lifts":
-      return parseLift(parts);
     case "receipts":
       return parseReceipts(parts);
     case "nodes":
       return parsePeer("presence", parts);
-    case "silence":
-      return parseSilence(parts);
     case "config":
       return { kind: "config" };
     case "locks":
@@ -288,14 +267,6 @@ function parsePeer(kind: "ban" | "presence", parts: readonly string[]): ParsedKe
 
 const DECIMAL = /^(?:0|[1-9][0-9]{0,15})$/;
 
-function parseLift([peer, time = "", ...rest]: readonly string[]): ParsedKey {
-  const peerId = parsePeerId(peer);
-  if (!peerId.ok) return unreadable(peerId.error.message);
-  if (!DECIMAL.test(time) || !Number.isSafeInteger(Number(time))) return unreadable("no time");
-  if (rest.length > 0) return unreadable("key has too many parts");
-  return { kind: "lift", peerId: peerId.value, liftedAtMs: Number(time) };
-}
-
 function parseReceipts([node, run = "", first = "", ...rest]: readonly string[]): ParsedKey {
   const nodeId = parseNodeId(node);
   if (!nodeId.ok) return unreadable(nodeId.error.message);
@@ -305,12 +276,4 @@ function parseReceipts([node, run = "", first = "", ...rest]: readonly string[])
     return unreadable("no sequence number");
   if (rest.length > 0) return unreadable("key has too many parts");
   return { kind: "receipts", nodeId: nodeId.value, runStartedAtMs: Number(run), sequence };
-}
-
-function parseSilence(parts: readonly string[]): ParsedKey {
-  const nodeId = parseNodeId(parts[0]);
-  if (!nodeId.ok) return unreadable(nodeId.error.message);
-  return parts.length > 1
-    ? unreadable("key has too many parts")
-    : { kind: "silence", nodeId: nodeId.value };
 }

@@ -6,7 +6,7 @@ import { parseKey } from "./keys.ts";
 import { get, getRange, keyBytes, rangeEnd, textOf } from "./ops.ts";
 import { readRanges } from "./ranges.ts";
 import type { Reading } from "./snapshot.ts";
-import { readCount, readPresence, readRecord, readStatus, readVote } from "./values.ts";
+import { readPresence, readRecord, readStatus, readVote } from "./values.ts";
 
 const PAGE_MAX = 1_000;
 // As many statuses as our own commits can create in one revision, and so under one create revision.
@@ -196,27 +196,4 @@ export async function readPresences(
       });
   }
   return presences;
-}
-
-/** The silent runs, and the revision at which they were read. */
-export async function readStreaksAt(
-  hosts: EtcdHosts,
-  { keys, logger }: Reading,
-  options: CallOptions,
-): Promise<{ readonly streaks: ReadonlyMap<NodeId, number>; readonly revision: bigint }> {
-  const reads = [getRange(keys.silences)];
-  const { ranges, revision } = await readRanges(hosts, "silence", reads, { ...options, logger });
-  const streaks = new Map<NodeId, number>();
-  for (const kv of ranges[0]?.kvs ?? []) {
-    const keyText = textOf(kv.key);
-    const key = parseKey(keys, keyText);
-    const read = key.kind === "silence" ? readCount(textOf(kv.value)) : null;
-    if (key.kind === "silence" && read?.ok === true) streaks.set(key.nodeId, read.value);
-    else
-      logger.warn("unreadable key in etcd is ignored", {
-        etcdPath: keyText,
-        problem: read?.ok === false ? read.error : "not a silent run",
-      });
-  }
-  return { streaks, revision: BigInt(revision) };
 }

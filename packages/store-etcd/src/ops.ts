@@ -74,13 +74,18 @@ export const unchanged = (key: string, revision: bigint): ICompare => ({
   mod_revision: revision.toString(),
 });
 
-/** That no key that begins with `prefix` was written after `revision`; holds when there is none. */
-export const unchangedSince = (prefix: string, revision: bigint): ICompare => ({
-  key: keyBytes(prefix),
-  range_end: rangeEnd(prefix),
+/** That the key was not written after `revision`; holds when there is none. */
+export const notAfter = (key: string, revision: bigint): ICompare => ({
+  key: keyBytes(key),
   target: "Mod",
   result: "Less",
   mod_revision: (revision + 1n).toString(),
+});
+
+/** The same of all keys that begin with `prefix`. */
+export const unchangedSince = (prefix: string, revision: bigint): ICompare => ({
+  ...notAfter(prefix, revision),
+  range_end: rangeEnd(prefix),
 });
 
 /** Writes it unless it stands there already. What somebody else has put in its place is replaced. */

@@ -2,11 +2,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import {
-  type BanLift,
   batchIdOf,
   type Charter,
   charterToJson,
-  DEFAULT_RULES,
   LIMITS,
   type PeerId,
   parseValue,
@@ -67,16 +65,6 @@ afterEach(async () => {
 const peerOf = (index: number): PeerId =>
   fixture.members[index]?.trustee.peerId ?? expect.fail("there are five");
 const warnedOf = (key: string): boolean => lines.some(({ fields }) => fields["etcdPath"] === key);
-
-const liftOf = (index: number, kind: BanLift["kind"]): BanLift => ({
-  peerId: peerOf(index),
-  nodeId: null,
-  kind,
-  by: "ann",
-  reason: "nobody can read it",
-  liftedAtMs: NOW_MS,
-  banReason: null,
-});
 
 describe("the charter in force", () => {
   const next = (): Charter => fixture.next(fixture.charter, [0, 1, 2], 2);
@@ -153,21 +141,6 @@ describe("the charter in force", () => {
 });
 
 describe("what nobody can read", () => {
-  test.each(["many", "0", "-1"])(
-    "a silent run of %j counts as none and stops no judgement",
-    async (text) => {
-      const { set, epochVersion } = await store.readConfig();
-      const absent = fixture.members[4]?.trustee ?? expect.fail("there are five");
-      await raw.put(keys.silence(absent.nodeId)).value(text);
-      const txId = txIdOf("tx-junk");
-      const votes = [0, 1, 2, 3].map((i) => fixture.vote(i, txId, SEVEN));
-      await castVotes(store, set, epochVersion, { txId, votes });
-      const nowMs = NOW_MS + DEFAULT_RULES.deadlineMs;
-      await castVotes(store, set, epochVersion, { txId, votes: [], nowMs, deadlinePassed: true });
-      expect((await store.readSilenceStreaks()).get(absent.nodeId)).toBe(1);
-    },
-  );
-
   test("a proposal leaves when another one needs its place", async () => {
     const junk = Array.from({ length: LIMITS.proposalsMax }, (_, i) => `${keys.proposals}${i}`);
     for (const key of junk) await raw.put(key).value("{not json");
@@ -190,20 +163,11 @@ describe("what nobody can read", () => {
     expect(await store.asked()).toEqual([{ id, batch, signatures: new Map() }]);
   });
 
-  test("a ban is listed by its version, and can be struck", async () => {
+  test("a ban is listed by its version", async () => {
     await raw.put(keys.banned(peerOf(0))).value("{not json");
     const { bans, versions } = await store.readBans();
     expect(bans.size).toBe(0);
-    const version = versions.get(peerOf(0)) ?? expect.fail("it has a version");
-    expect(await store.strikeBan(liftOf(0, "UNPROVEN"), version)).toBe(true);
-    expect((await store.readBans()).versions.size).toBe(0);
-    expect(await store.readLifts()).toEqual([liftOf(0, "UNPROVEN")]);
-  });
-
-  test("a ban can be lifted by a person", async () => {
-    await raw.put(keys.banned(peerOf(0))).value("{not json");
-    expect(await store.liftBan(liftOf(0, "OPERATOR"))).toBe("lifted");
-    expect((await store.readBans()).versions.size).toBe(0);
+    expect(versions.get(peerOf(0))).toBe(await store.revision());
   });
 
   test("proposals, batches and signatures are left out", async () => {
@@ -233,17 +197,6 @@ describe("what nobody can read", () => {
     expect(junk.filter(([key]) => !warnedOf(key))).toEqual([]);
   });
 
-  test("ends of bans are left out", async () => {
-    const junk = [
-      `${keys.lifts}${peerOf(0)}/7`,
-      `${keys.lifts}nobody/7`,
-      `${keys.lifts}${peerOf(0)}/x`,
-    ];
-    for (const key of junk) await raw.put(key).value("{}");
-    expect(await store.readLifts()).toEqual([]);
-    expect(junk.every(warnedOf)).toBe(true);
-  });
-
   test("violations are passed over, also at the end of a page", async () => {
     const evidence = {
       type: "SILENT_FAILURE",
@@ -256,7 +209,7 @@ describe("what nobody can read", () => {
     for (const tx of ["tx-a", "tx-c"])
       await store.recordViolation({
         violation: { ...common, type: "SILENT_FAILURE", txId: txIdOf(tx), detectedAtMs: NOW_MS },
-        ban: { ...common, reason: "SILENT_FAILURE", bannedAtMs: NOW_MS },
+        ban: { ...common, reason: "MINORITY_VOTE", bannedAtMs: NOW_MS },
       });
     const junk = ["tx-a/zz", "tx-b/x/y", "tx-b/ü", "tx-d"].map(
       (rest) => `${keys.violations}${rest}`,

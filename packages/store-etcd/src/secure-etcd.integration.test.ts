@@ -112,8 +112,14 @@ test.each<[EtcdUser["role"], EtcdUser, readonly string[], readonly string[]]>([
   [
     "operator",
     OPERATOR,
-    [KEYS.proposal(charter.fingerprint), KEYS.epoch, `${KEYS.bans}x`, `${KEYS.lifts}x`],
-    [KEYS.claim(TX), KEYS.batch(charter.fingerprint), KEYS.status(TX), KEYS.decision(TX)],
+    [KEYS.proposal(charter.fingerprint), KEYS.epoch],
+    [
+      `${KEYS.bans}x`,
+      KEYS.claim(TX),
+      KEYS.batch(charter.fingerprint),
+      KEYS.status(TX),
+      KEYS.decision(TX),
+    ],
   ],
   ["submitter", SUBMITTER, [KEYS.claim(TX), KEYS.batch(charter.fingerprint), KEYS.status(TX)], []],
 ])("a user with the role %s writes what it must and nothing else", async (_, user, may, mayNot) => {

@@ -18,7 +18,7 @@ export type EtcdRole =
   | "node"
   /** Has etcd's own role `root`: compacting and defragmenting take no less. */
   | "submitter"
-  /** Changes what the command line does: charters, proposals, approvals, bans. */
+  /** Changes what the command line does: charters, proposals, approvals. */
   | "operator";
 
 export interface EtcdUser {
@@ -111,10 +111,7 @@ function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermiss
     key: from,
     range_end: to,
   });
-  if (role === "operator") {
-    const written = [keys.bans, keys.config, keys.lifts, keys.silences];
-    return [read, ...written.map((prefix) => write(keyBytes(prefix), rangeEnd(prefix)))];
-  }
+  if (role === "operator") return [read, write(keyBytes(keys.config), rangeEnd(keys.config))];
   // In the order of the keys.
   const withheld: readonly (readonly [Buffer, Buffer])[] = [
     [keyBytes(keys.batches), rangeEnd(keys.batches)],

@@ -12,7 +12,6 @@ import {
 } from "@quorate/core";
 import type { Logger, VersionedSnapshot } from "@quorate/ports";
 import type { IKeyValue, IRangeResponse, IRequestOp } from "etcd3";
-import { banOps } from "./ban-ops.ts";
 import { type Keys, parseKey } from "./keys.ts";
 import { get, getRange, textOf } from "./ops.ts";
 import {
@@ -44,7 +43,7 @@ export function snapshotOps(keys: Keys, txId: TxId, peers: readonly PeerId[]): I
     getRange(keys.violationsOf(txId)),
     get(keys.decision(txId)),
     get(keys.claim(txId)),
-    ...peers.map((peer) => banOps(keys, peer).get),
+    ...peers.map((peer) => get(keys.banned(peer))),
   ];
 }
 
@@ -121,7 +120,7 @@ function readInto(
   if (nodeId !== null) addViolation(violations, nodeId, type);
 }
 
-/** Which of the peers asked for are banned. A ban that can't be read is still a ban. */
+/** Which of the peers asked for have a ban key, readable or not. */
 export function parseBans(
   peers: readonly PeerId[],
   ranges: readonly IRangeResponse[],

@@ -49,6 +49,27 @@ export async function recordViolationOnce(
   }
 }
 
+export async function restoreBanOnce(
+  hosts: EtcdHosts,
+  { keys }: Reading,
+  { violation, ban }: StandaloneViolation,
+  version: bigint,
+  options: CallOptions,
+): Promise<boolean> {
+  const { txId, peerId, type } = violation;
+  const compare = [unchanged(keys.banned(peerId), version)];
+  const success = [
+    put(keys.violation(txId, peerId, type), writeViolation(violation)),
+    put(keys.banned(peerId), writeBan(ban, txId)),
+  ];
+  const written = await hosts.once(
+    "bans",
+    (client, call) => client.kv.txn({ compare, success }, call),
+    options,
+  );
+  return written.succeeded;
+}
+
 export async function readBanList(
   hosts: EtcdHosts,
   { keys, logger }: Reading,
@@ -61,7 +82,7 @@ export async function readBanList(
   const reads = [getRange(keys.bans)];
   const { ranges, revision } = await readRanges(hosts, "bans", reads, { ...options, logger });
   const bans = new Map<PeerId, BanEntry>();
-  // Also of bans that nobody can read: they hold up their peer's votes, and can be struck.
+  // Also of bans that nobody can read: a genuine one may have to be written over them.
   const versions = new Map<PeerId, bigint>();
   for (const kv of ranges[0]?.kvs ?? []) {
     const key = textOf(kv.key);

@@ -1,13 +1,6 @@
 import { parseNodeId, receiptFromJson, unwrap } from "@quorate/core";
 import { type PostgresServer, startPostgres } from "@quorate/devkit";
-import type {
-  BanRow,
-  LiftRow,
-  ReceiptRow,
-  TransactionRow,
-  ViolationRow,
-  VoteRow,
-} from "@quorate/ports";
+import type { BanRow, ReceiptRow, TransactionRow, ViolationRow, VoteRow } from "@quorate/ports";
 import { type AuditRecords, auditLogContract, type Recorded } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { afterAll, beforeAll } from "vitest";
@@ -56,7 +49,6 @@ async function readRecords(pool: Pool): Promise<AuditRecords> {
     votes: (await read("vote_history")).map(voteOf),
     violations: (await read("byzantine_violations")).map(violationOf),
     bans: (await read("banned_peers")).map(banOf),
-    lifts: (await read("ban_lifts")).map(liftOf),
     receipts: (await read("discard_receipts")).map(receiptRowOf),
     transactions: (await read("transaction_history")).map(transactionOf),
     reputations: (await read("node_reputation")).map((row) => ({
@@ -107,6 +99,7 @@ function violationOf(row: Row): Recorded<ViolationRow> {
 function banOf(row: Row): Recorded<BanRow> {
   return {
     kind: "ban",
+    epoch: row["epoch"] === null ? null : epochOf(row, "epoch"),
     peerId: peerIdOf(row, "peer_id"),
     nodeId: nodeIdOrNull(row, "node_id"),
     reason: textOf(row, "reason"),
@@ -127,29 +120,6 @@ function transactionOf(row: Row): Recorded<TransactionRow> {
     epoch: epochOf(row, "epoch"),
     openedAtMs: timeMsOf(row, "opened_at"),
     recordJson: JSON.stringify(row["record"]),
-    revision: bigintOf(row, "revision"),
-  };
-}
-
-function liftOf(row: Row): Recorded<LiftRow> {
-  return {
-    kind: "lift",
-    liftKind: oneOf(row, "kind", ["OPERATOR", "UNPROVEN"]),
-    peerId: peerIdOf(row, "peer_id"),
-    nodeId: nodeIdOrNull(row, "node_id"),
-    by: textOf(row, "lifted_by"),
-    reason: textOf(row, "reason"),
-    liftedAtMs: timeMsOf(row, "lifted_at"),
-    banReason:
-      row["ban_reason"] === null
-        ? null
-        : oneOf(row, "ban_reason", [
-            "DOUBLE_VOTING",
-            "MINORITY_VOTE",
-            "INVALID_SIGNATURE",
-            "SILENT_FAILURE",
-            "LOW_REPUTATION",
-          ]),
     revision: bigintOf(row, "revision"),
   };
 }

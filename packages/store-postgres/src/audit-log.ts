@@ -3,7 +3,6 @@ import type {
   AuditBatch,
   AuditLog,
   BanRow,
-  LiftRow,
   ReceiptRow,
   TransactionRow,
   ViolationRow,
@@ -12,15 +11,14 @@ import type {
 import { StoreError } from "@quorate/ports";
 import type { Pool } from "pg";
 
-import { readLostBans, upsertBans } from "./audit/bans.ts";
+import { upsertBans } from "./audit/bans.ts";
 import { noteContradictions, readContradictions } from "./audit/contradictions.ts";
-import { insertLifts } from "./audit/lifts.ts";
 import { lockPosition, movePosition, readPosition, setLineage } from "./audit/position.ts";
 import { insertReceipts, readReceipts } from "./audit/receipts.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
 import type { Revised } from "./audit/revised.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
-import { insertViolations, readViolationsOf } from "./audit/violations.ts";
+import { insertViolations } from "./audit/violations.ts";
 import { insertVotes } from "./audit/votes.ts";
 import { type Queries, withSession } from "./session.ts";
 
@@ -46,7 +44,6 @@ export function createAuditLog(pool: Pool): AuditLog {
           return "begun";
         }),
       ),
-    lostBans: (options = {}) => withSession(pool, options, readLostBans),
     contradictions: (limit, options = {}) =>
       withSession(pool, options, (session) => readContradictions(session, limit)),
     append: (expected, batch, options = {}) =>
@@ -54,8 +51,6 @@ export function createAuditLog(pool: Pool): AuditLog {
         session.transaction((tx) => appendIn(tx, expected, batch)),
       ),
     reputations: (options = {}) => withSession(pool, options, readReputations),
-    violationsOf: (peerId, limit, options = {}) =>
-      withSession(pool, options, (session) => readViolationsOf(session, peerId, limit)),
     receipts: (page, options = {}) =>
       withSession(pool, options, (session) => readReceipts(session, page)),
   };
@@ -74,11 +69,10 @@ async function appendIn(
   if (offset > 0n) await noteContradictions(tx, offset, kinds);
   await insertVotes(tx, kinds.votes);
   const violations = await insertViolations(tx, kinds.violations);
-  const { lifts, ended } = await insertLifts(tx, kinds.lifts, offset);
-  const bans = await upsertBans(tx, kinds.bans, kinds.lifts, offset);
+  await upsertBans(tx, kinds.bans);
   const decided = await upsertTransactions(tx, kinds.transactions, offset);
   // After all of them: it is a fold of what was new in them.
-  await foldReputations(tx, { violations, lifts, bans: [...ended, ...bans], decided });
+  await foldReputations(tx, { violations, decided });
   await insertReceipts(tx, kinds.receipts);
   if (batch.partial !== true) await movePosition(tx, batch.revision + offset);
   return "appended";
@@ -99,7 +93,6 @@ interface Kinds {
   readonly votes: Revised<VoteRow>[];
   readonly violations: Revised<ViolationRow>[];
   readonly bans: Revised<BanRow>[];
-  readonly lifts: Revised<LiftRow>[];
   readonly receipts: Revised<ReceiptRow>[];
   readonly transactions: Revised<TransactionRow>[];
 }
@@ -111,7 +104,6 @@ function byKind(batch: AuditBatch, offset: bigint): Kinds {
     votes: [],
     violations: [],
     bans: [],
-    lifts: [],
     receipts: [],
     transactions: [],
   };
@@ -125,9 +117,6 @@ function byKind(batch: AuditBatch, offset: bigint): Kinds {
         break;
       case "ban":
         kinds.bans.push(row);
-        break;
-      case "lift":
-        kinds.lifts.push(row);
         break;
       case "receipt":
         kinds.receipts.push(row);

@@ -54,8 +54,6 @@ const FIXTURE = `
       chain_id, tries, queued_at, finalized_at, finalized_tx, finalized_block, confirmed_at)
     VALUES ('tx-old', 1, decode(repeat('ee', 32), 'hex'), 7, 1, 1, 'FINALIZED',
       1, 0, now(), now(), ${HASH}, 8, now());
-  INSERT INTO ban_lifts (peer_id, kind, lifted_by, reason, lifted_at, revision)
-    VALUES ('peer', 'OPERATOR', 'ada', 'why', now(), 2);
   INSERT INTO discard_receipts
     (node_id, run_started_at_ms, sequence, issued_at, reason, count, receipt, revision)
     VALUES ('node-a', 1, 0, now(), 'quota', 1, '{}', 2);
@@ -370,9 +368,6 @@ describe("what is refused", () => {
     ["evidence is never deleted", "DELETE FROM byzantine_violations", "QU002"],
     ["evidence is never rewritten", "UPDATE byzantine_violations SET peer_id = 'x'", "QU002"],
     ["evidence is never truncated", "TRUNCATE byzantine_violations", "QU002"],
-    ["a lift is never deleted", "DELETE FROM ban_lifts", "QU002"],
-    ["a lift is never rewritten", "UPDATE ban_lifts SET lifted_by = 'x'", "QU002"],
-    ["lifts are never truncated", "TRUNCATE ban_lifts", "QU002"],
     ["a receipt is never deleted", "DELETE FROM discard_receipts", "QU002"],
     ["a receipt is never rewritten", "UPDATE discard_receipts SET count = 2", "QU002"],
     ["receipts are never truncated", "TRUNCATE discard_receipts", "QU002"],

@@ -101,7 +101,7 @@ const sender = shape({
 /** Who orders it, and why; both are kept for ever. */
 const order = shape({
   operator: text(undefined, { maxLength: LIMITS.operatorCharsMax }),
-  reason: text(undefined, { maxLength: LIMITS.liftReasonCharsMax }),
+  reason: text(undefined, { maxLength: LIMITS.reasonCharsMax }),
 });
 
 const SUBMITTER_ROUTES: Readonly<Record<string, RouteDescription>> = {

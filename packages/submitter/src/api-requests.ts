@@ -57,10 +57,10 @@ export interface OperatorRequest {
 
 export function readOperator(body: unknown): Result<OperatorRequest, string> {
   const fields = typeof body === "object" && body !== null ? (body as Record<string, unknown>) : {};
-  const reason = lineOf(fields["reason"], LIMITS.liftReasonCharsMax);
+  const reason = lineOf(fields["reason"], LIMITS.reasonCharsMax);
   const operator = lineOf(fields["operator"], LIMITS.operatorCharsMax);
   if (reason === null)
-    return err(`reason must be one line of 1 to ${LIMITS.liftReasonCharsMax} characters`);
+    return err(`reason must be one line of 1 to ${LIMITS.reasonCharsMax} characters`);
   if (operator === null)
     return err(`operator must be one line of 1 to ${LIMITS.operatorCharsMax} characters`);
   return ok({ operator, reason });

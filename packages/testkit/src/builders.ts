@@ -3,9 +3,11 @@ import {
   bytesToHex,
   type Charter,
   DEFAULT_RULES,
+  decide,
   decodeFrame,
   type EnvelopeJson,
   type EvmAddress,
+  emptySnapshot,
   encodeFrame,
   envelopeSigningBytes,
   hash,
@@ -38,7 +40,7 @@ import {
   type VoteFrame,
   verifyFrame,
 } from "@quorate/core";
-import type { CertificateSigner, VoteSigner } from "@quorate/ports";
+import type { CertificateSigner, StandaloneViolation, VoteSigner } from "@quorate/ports";
 import { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
 
 /** A trustee together with its secret. */
@@ -255,4 +257,17 @@ export function tamper(bytes: Uint8Array, at: number, mask = 1): Uint8Array {
   const copy = Uint8Array.from(bytes);
   copy[at] = (copy[at] ?? 0) ^ mask;
   return copy;
+}
+
+/** What is recorded when a trustee has voted 8 on "earlier", and all the others 7. */
+export function minorityOffence(cluster: TestCluster, index: number): StandaloneViolation {
+  const votes = cluster.nodes.map((_, by) => vote(cluster, by, "earlier", by === index ? 8 : 7));
+  const input = { votes, nowMs: 1_000, deadlinePassed: false };
+  const { writes } = decide(emptySnapshot(txIdOf("earlier")), input, {
+    ...cluster,
+    bans: new Map(),
+  });
+  const [violation, ban] = [writes?.violations[0], writes?.bans[0]];
+  if (violation === undefined || ban === undefined) throw new Error("the others are no majority");
+  return { violation, ban };
 }

@@ -9,6 +9,7 @@ export {
   votingPlans,
 } from "./arbitraries.ts";
 export {
+  minorityOffence,
   nodeAt,
   signedEnvelope,
   signedFrame,

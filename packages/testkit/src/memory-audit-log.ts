@@ -15,18 +15,15 @@ import {
   type AuditBatch,
   type AuditLog,
   type AuditRow,
-  type BanEntry,
   type BanRow,
   type Contradiction,
   type HistoryLineage,
-  type LiftRow,
   type ReceiptRow,
   type ReceiptsPage,
   type ReputationRow,
   StoreError,
   type TransactionRow,
   type ViolationRow,
-  type ViolationSummary,
   type VoteRow,
 } from "@quorate/ports";
 
@@ -47,9 +44,7 @@ export type Recorded<R extends AuditRow> = R & { readonly revision: bigint };
 export interface AuditRecords {
   readonly votes: readonly Recorded<VoteRow>[];
   readonly violations: readonly Recorded<ViolationRow>[];
-  /** Bans that stand. */
   readonly bans: readonly Recorded<BanRow>[];
-  readonly lifts: readonly Recorded<LiftRow>[];
   readonly receipts: readonly Recorded<ReceiptRow>[];
   readonly transactions: readonly Recorded<TransactionRow>[];
   readonly reputations: readonly ReputationRecord[];
@@ -73,10 +68,9 @@ export interface MemoryAuditLogOptions {
 const ORDER: Readonly<Record<AuditRow["kind"], number>> = {
   vote: 0,
   violation: 1,
-  lift: 2,
-  ban: 3,
-  transaction: 4,
-  receipt: 5,
+  ban: 2,
+  transaction: 3,
+  receipt: 4,
 };
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -91,7 +85,6 @@ class Memory implements MemoryAuditLog {
   readonly #votes = new Map<string, Recorded<VoteRow>>();
   readonly #violations = new Map<string, Recorded<ViolationRow>>();
   readonly #bans = new Map<PeerId, Recorded<BanRow>>();
-  readonly #lifts = new Map<string, Recorded<LiftRow>>();
   readonly #receipts = new Map<string, Recorded<ReceiptRow>>();
   readonly #transactions = new Map<TxId, Recorded<TransactionRow>>();
   readonly #decided = new Set<TxId>();
@@ -135,22 +128,6 @@ class Memory implements MemoryAuditLog {
     this.#lineage = { id, restarts: reason === null ? restarts : restarts + 1 };
     this.#options.faults?.after?.("beginLineage");
     return "begun";
-  }
-
-  async lostBans({ signal }: AbortOptions = {}): Promise<readonly BanEntry[]> {
-    signal?.throwIfAborted();
-    this.#options.faults?.before?.("lostBans");
-    if (this.#lineage.restarts === 0) return [];
-    return [...this.#bans.values()]
-      .filter(({ revision }) => revision <= this.#offset)
-      .map(({ peerId, nodeId, reason, grade, bannedAtMs, evidenceJson }) => ({
-        peerId,
-        nodeId,
-        reason: reason as BanEntry["reason"],
-        grade,
-        bannedAtMs,
-        evidence: JSON.parse(evidenceJson) as BanEntry["evidence"],
-      }));
   }
 
   async contradictions(
@@ -201,20 +178,6 @@ class Memory implements MemoryAuditLog {
       .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
   }
 
-  async violationsOf(
-    peerId: PeerId,
-    limit: number,
-    { signal }: AbortOptions = {},
-  ): Promise<readonly ViolationSummary[]> {
-    signal?.throwIfAborted();
-    this.#options.faults?.before?.("violationsOf");
-    return [...this.#violations.values()]
-      .filter((row) => row.peerId === peerId && row.borneOut)
-      .reverse()
-      .slice(0, limit)
-      .map(({ txId, type, detectedAtMs }) => ({ txId, type, detectedAtMs }));
-  }
-
   async receipts(
     page: { readonly before: string | null; readonly limit: number },
     { signal }: AbortOptions = {},
@@ -236,8 +199,6 @@ class Memory implements MemoryAuditLog {
         return this.#violation(row);
       case "ban":
         return this.#ban(row);
-      case "lift":
-        return this.#lift(row);
       case "receipt":
         return this.#receipt(row);
       case "transaction":
@@ -282,30 +243,8 @@ class Memory implements MemoryAuditLog {
 
   #ban(row: Recorded<BanRow>): void {
     const old = this.#bans.get(row.peerId);
-    if (old !== undefined && !replaces(row, old, this.#offset)) return;
-    const lifted = [...this.#lifts.values()].some(
-      ({ peerId, revision }) => peerId === row.peerId && revision > row.revision,
-    );
-    if (lifted) return;
-    this.#bans.set(row.peerId, row);
-    fold(this.#reputation(row.peerId, row.nodeId, row.bannedAtMs), { kind: "ban" });
-  }
-
-  #lift(row: Recorded<LiftRow>): void {
-    // Its key in etcd, whichever etcd it is.
-    const key = `${row.peerId}/${row.liftedAtMs}`;
-    const ban = this.#bans.get(row.peerId);
-    const isNew = !this.#lifts.has(key);
-    if (ban !== undefined && ends(row, ban, { isNew, offset: this.#offset }))
-      this.#bans.delete(row.peerId);
-    const { peerId, nodeId, liftKind, liftedAtMs: atMs } = row;
-    const reputation = this.#reputation(peerId, nodeId, atMs);
-    // Known of an earlier etcd: nothing is forgiven twice.
-    if (isNew) {
-      this.#lifts.set(key, row);
-      fold(reputation, { kind: "lift", liftKind, atMs });
-    }
-    reputation.state = { ...reputation.state, banned: this.#bans.has(peerId) };
+    const end = ({ epoch }: BanRow): number => epoch ?? Number.POSITIVE_INFINITY;
+    if (old === undefined || end(row) > end(old)) this.#bans.set(row.peerId, row);
   }
 
   #receipt(row: Recorded<ReceiptRow>): void {
@@ -372,7 +311,6 @@ class Memory implements MemoryAuditLog {
       votes: [...this.#votes.values()],
       violations: [...this.#violations.values()],
       bans: [...this.#bans.values()],
-      lifts: [...this.#lifts.values()],
       receipts: [...this.#receipts.values()],
       transactions: [...this.#transactions.values()],
       reputations: [...this.#reputations.values()].map((row) => ({
@@ -393,27 +331,6 @@ function fold(reputation: Mutable<ReputationRow>, event: ReputationEvent): void 
 /** As PostgreSQL's column has it. */
 function scoreOf({ state }: { readonly state: ReputationState }): number {
   return scoreAt(state, state.penaltyAtMs);
-}
-
-/**
- * A newer ban stands in for an older one, but an OPINION never for a PROOF; and what is told again
- * of an earlier etcd (up to revision `offset`) not for what was later than it.
- */
-function replaces(row: Recorded<BanRow>, old: Recorded<BanRow>, offset: bigint): boolean {
-  if (row.revision <= old.revision || (row.grade === "OPINION" && old.grade === "PROOF"))
-    return false;
-  return old.revision > offset || row.bannedAtMs >= old.bannedAtMs || row.grade !== old.grade;
-}
-
-/** Revisions tell within one etcd. Of an earlier one a ban ends by a lift that is new, later, and of its grade. */
-function ends(
-  lift: Recorded<LiftRow>,
-  ban: Recorded<BanRow>,
-  { isNew, offset }: { readonly isNew: boolean; readonly offset: bigint },
-): boolean {
-  if (ban.revision > offset) return ban.revision < lift.revision;
-  const isOfGrade = ban.grade === "OPINION" || lift.liftKind === "UNPROVEN";
-  return isNew && ban.bannedAtMs <= lift.liftedAtMs && isOfGrade;
 }
 
 function isClosed({ status }: TransactionRow): boolean {

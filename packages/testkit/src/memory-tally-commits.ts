@@ -20,7 +20,7 @@ import { setBan, violationKey } from "./memory-tally-bans.ts";
 import type { OpenViolation, SharedTally, TxState } from "./memory-tally-shared.ts";
 
 /** What a commit is guarded by. */
-export type TallyGuard = "epoch" | "status" | "vote" | "ban" | "decision" | "claim" | "silence";
+export type TallyGuard = "epoch" | "status" | "vote" | "ban" | "decision" | "claim";
 
 /**
  * Each commit with its own guards and outcome, as the store in etcd does it.
@@ -33,8 +33,7 @@ export function commitAll(
   epochVersion: bigint,
 ): readonly CommitOutcome[] {
   // As in etcd: commits that write keys of several transactions go in Txns of their own.
-  const alone = ({ writes }: TxCommit): boolean =>
-    writes.bans.length > 0 || writes.silenceStreaks.size > 0;
+  const alone = ({ writes }: TxCommit): boolean => writes.bans.length > 0;
   const together = commits.filter((commit) => !alone(commit));
   const outcomes = new Map<TxCommit, CommitOutcome>();
   for (const txn of [together, ...commits.filter(alone).map((commit) => [commit])]) {
@@ -59,7 +58,7 @@ export function commitAll(
 function guardsHold(
   shared: SharedTally,
   forgets: ReadonlySet<TallyGuard> | undefined,
-  { version, writes, strikes = false }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
   epochVersion: bigint,
 ): boolean {
   const tx = shared.transactions.get(writes.txId);
@@ -70,12 +69,9 @@ function guardsHold(
     ["decision", strikes || writes.decision === null || (tx?.decision ?? null) === null],
     ["claim", strikes || !needsNoClaim(writes) || (tx?.claim ?? null) === null],
     ["vote", writes.newVotes.every(({ vote }) => tx?.votes.has(vote.nodeId) !== true)],
-    ["ban", guardedPeers(writes).every((peerId) => !shared.bans.has(peerId))],
     [
-      "silence",
-      [...writes.silenceStreaks].every(
-        ([nodeId, { before }]) => (shared.streaks.get(nodeId) ?? 0) === before,
-      ),
+      "ban",
+      guardedPeers(writes).every((peerId) => (shared.bans.get(peerId)?.version ?? 0n) <= bansSeen),
     ],
   ];
   return guards.every(([guard, holds]) => holds || forgets?.has(guard) === true);
@@ -138,7 +134,6 @@ function apply(shared: SharedTally, { writes, strikes = false }: TxCommit): read
     setBan(shared, ban);
     changes.push({ kind: "ban", peerId: ban.peerId, ban });
   }
-  for (const [nodeId, { after }] of writes.silenceStreaks) shared.streaks.set(nodeId, after);
   return changes;
 }
 

@@ -1,6 +1,5 @@
 import {
   assert,
-  type BanLift,
   type Batch,
   type Bytes32,
   type Charter,
@@ -69,14 +68,11 @@ export class SharedTally {
   storage: TallyStorage = { dbSizeBytes: 0, dbSizeInUseBytes: 0, quotaBytes: null, alarms: [] };
   readonly strayViolations: Map<string, OpenViolation> = new Map();
   readonly bans: Map<PeerId, { readonly ban: BanEntry; readonly version: bigint }> = new Map();
-  /** By peer and time. */
-  readonly lifts: Map<string, BanLift> = new Map();
   /** What was put together, by node, run and first sequence number; the last written is the last. */
   readonly receipts: Map<
     string,
     { readonly receipts: readonly Receipt[]; readonly untilMs: number }
   > = new Map();
-  readonly streaks: Map<NodeId, number> = new Map();
   readonly presences: Map<PeerId, { readonly presence: Presence; readonly leaseId: number }> =
     new Map();
   /** Candidates by leadership, oldest first. */

@@ -1,6 +1,5 @@
 import {
   assert,
-  type BanLift,
   type Batch,
   type Bytes32,
   type Charter,
@@ -14,7 +13,6 @@ import {
 import {
   type AbortOptions,
   type AskedBatch,
-  type BanEntry,
   type ChangeSet,
   type CharterProposal,
   type CharterProposals,
@@ -38,14 +36,7 @@ import {
   type VersionedSnapshot,
   type ViolationsPage,
 } from "@quorate/ports";
-import {
-  liftBan,
-  liftsOldestFirst,
-  pageOfViolations,
-  recordBan,
-  recordViolation,
-  strikeBan,
-} from "./memory-tally-bans.ts";
+import { pageOfViolations, recordViolation, restoreBan } from "./memory-tally-bans.ts";
 import { commitAll, snapshotOf, type TallyGuard, violationsOf } from "./memory-tally-commits.ts";
 import { purgeAll } from "./memory-tally-purge.ts";
 import { newestReceipts, recordReceipts } from "./memory-tally-receipts.ts";
@@ -72,7 +63,6 @@ export type TallyOperation =
   | "receipts"
   | "list"
   | "presence"
-  | "silence"
   | "revision"
   | "watch"
   | "purge"
@@ -226,23 +216,12 @@ export class MemoryTallyStore
     return this.#call("violation", options, () => recordViolation(this.#shared, entry));
   }
 
-  recordBan(ban: BanEntry, options: AbortOptions = {}): Promise<boolean> {
-    return this.#call("bans", options, () => recordBan(this.#shared, ban));
-  }
-
-  liftBan(
-    lift: BanLift,
+  restoreBan(
+    entry: StandaloneViolation,
+    version: bigint,
     options: AbortOptions = {},
-  ): Promise<"lifted" | "not-banned" | "permanent"> {
-    return this.#call("bans", options, () => liftBan(this.#shared, lift));
-  }
-
-  strikeBan(lift: BanLift, version: bigint, options: AbortOptions = {}): Promise<boolean> {
-    return this.#call("bans", options, () => strikeBan(this.#shared, lift, version));
-  }
-
-  readLifts(options: AbortOptions = {}): Promise<readonly BanLift[]> {
-    return this.#call("bans", options, () => liftsOldestFirst(this.#shared));
+  ): Promise<boolean> {
+    return this.#call("bans", options, () => restoreBan(this.#shared, entry, version));
   }
 
   readBans(options: AbortOptions = {}): ReturnType<TallyStore["readBans"]> {
@@ -294,10 +273,6 @@ export class MemoryTallyStore
     return this.#call("presence", options, () =>
       [...this.#shared.presences.values()].map(({ presence }) => presence),
     );
-  }
-
-  readSilenceStreaks(options: AbortOptions = {}): Promise<ReadonlyMap<NodeId, number>> {
-    return this.#call("silence", options, () => new Map(this.#shared.streaks));
   }
 
   readViolations(txId: TxId, options: AbortOptions = {}): Promise<readonly OpenViolation[]> {

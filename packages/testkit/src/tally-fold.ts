@@ -9,7 +9,6 @@ import {
   type EvidenceGrade,
   emptySnapshot,
   type FinalDecision,
-  type NodeId,
   type PeerId,
   type TxId,
   type TxSnapshot,
@@ -51,7 +50,6 @@ export function applyWrites(snapshot: TxSnapshot, writes: TxWrites): TxSnapshot 
 export class TallyFold {
   readonly set: Charter;
   readonly bans = new Map<PeerId, Ban>();
-  readonly silenceStreaks = new Map<NodeId, number>();
   readonly counts = new Map<string, number>();
   readonly decisions = new Map<TxId, FinalDecision>();
   readonly violations: Violation[] = [];
@@ -86,7 +84,6 @@ export class TallyFold {
       {
         set: this.set,
         bans: this.banGrades(),
-        silenceStreaks: this.silenceStreaks,
         verify: this.#verify,
       },
     );
@@ -105,13 +102,6 @@ export class TallyFold {
     }
     this.violations.push(...writes.violations);
     for (const ban of writes.bans) this.bans.set(ban.peerId, ban);
-    for (const [nodeId, { before, after }] of writes.silenceStreaks) {
-      assert(
-        (this.silenceStreaks.get(nodeId) ?? 0) === before,
-        "a streak goes on from where it is",
-      );
-      this.silenceStreaks.set(nodeId, after);
-    }
   }
 
   /** Puts a snapshot in place, as somebody with write access to the store could. */

@@ -1,4 +1,4 @@
-import { changeRules, changeThreshold, charterToJson, quorumOf, unwrap } from "@quorate/core";
+import { changeThreshold, charterToJson, quorumOf, renewCharter, unwrap } from "@quorate/core";
 import { approveCharter } from "@quorate/localcluster";
 import { alone } from "../lib/attack/alone.ts";
 
@@ -31,7 +31,7 @@ export const scenario = alone({
     stage.expect(!(await intruder.advance(set, short)), "the contract took a charter of q-1");
     await intruder.install(short);
     await stage.round();
-    const next = unwrap(changeRules(set, { silenceStreakMax: 7 }, terms));
+    const next = unwrap(renewCharter(set, terms));
     await approveCharter(stage.cluster, next);
     stage.epoch = next.epoch;
     stage.charter = next.fingerprint;

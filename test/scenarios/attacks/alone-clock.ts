@@ -7,7 +7,7 @@ export const scenario = alone({
   name: "alone-clock",
   summary:
     "a trustee votes long before ids are due, so that their deadline passes between the honest votes, three times: nobody honest is banned for having been silent",
-  protocol: { deadlineMs: DEADLINE_MS, silenceStreakMax: STREAK },
+  protocol: { deadlineMs: DEADLINE_MS },
   without: [
     {
       rule: "the deadline runs anew when so many agree that one of them is honest",

@@ -2,7 +2,6 @@ import {
   type Batch,
   batchIdOf,
   changeThreshold,
-  doubleVotingEvidence,
   type EvmAddress,
   quorumOf,
   type Signature,
@@ -166,14 +165,7 @@ class Lies {
     for (const [i, first] of this.#tale.votes(txId, 666n).entries()) {
       const other = second[i];
       if (other === undefined || first.vote.nodeId === this.#tale.own.nodeId) continue;
-      await this.#tale.store.recordBan({
-        peerId: first.peerId,
-        nodeId: first.vote.nodeId,
-        reason: "DOUBLE_VOTING",
-        grade: "PROOF",
-        bannedAtMs: Date.now(),
-        evidence: doubleVotingEvidence(first, other),
-      });
+      await this.#tale.accuse(this.#stage.node(first.vote.nodeId), first, other);
     }
   }
 

@@ -6,8 +6,8 @@ const DOWN = "trustee-4";
 export const scenario = attack({
   name: "mass-silence",
   summary:
-    "more trustees than N−t are silent at once, more often than three times in a row: an outage, not a crime; the transactions end for want of votes, nobody is banned or blamed",
-  protocol: { deadlineMs: 1_200, profile: "balanced", silenceStreakMax: 3 },
+    "more trustees than N−t are silent at once, four times in a row: an outage, not a crime; the transactions end for want of votes, nobody is banned or blamed",
+  protocol: { deadlineMs: 1_200 },
   act: async (stage) => {
     await stage.node(DOWN).stop();
     for (let i = 0; i < ROUNDS; i++) {

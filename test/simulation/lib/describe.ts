@@ -21,8 +21,6 @@ function describe(change: Change, nameOf: (peer: string) => string): string {
       return `violation ${change.violation.txId}/${nameOf(change.violation.peerId)}=${change.violation.type}`;
     case "ban":
       return `ban ${nameOf(change.peerId)}=${change.ban === null ? "ended" : change.ban.reason}`;
-    case "lift":
-      return `lift ${nameOf(change.lift.peerId)} ${change.lift.kind}`;
     case "receipts":
       return `receipts ${change.receipts.map((r) => `${r.nodeId}#${r.sequence} ${r.reason}x${r.count}`).join(", ")}`;
     case "presence":

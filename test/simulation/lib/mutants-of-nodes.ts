@@ -27,7 +27,10 @@ function writing(ports: NodePorts, change: (commit: TxCommit) => TxCommit): Node
     ports,
     (real) =>
       (commits, ...rest) =>
-        real(commits.map(change), ...rest),
+        real(
+          commits.map((commit) => ({ ...commit, ...change(commit) })),
+          ...rest,
+        ),
   );
 }
 
@@ -236,10 +239,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: "forged-ban-stands",
-    wrong: "leaves a ban that its evidence does not bear out",
-    node: (ports) => ({
-      ...ports,
-      store: replacing(ports.store, { strikeBan: async () => false }),
-    }),
+    wrong: "lets a forged ban key hold up its victim's votes",
+    node: (ports) => writing(ports, (commit) => ({ ...commit, bansSeen: 0n })),
   },
 ];

@@ -41,6 +41,7 @@ export interface NodePorts {
   readonly journal: VoteJournal;
   readonly outcomes: OutcomeJournal;
   readonly accusations: AccusationJournal;
+  readonly bans: AccusationJournal;
   readonly ed25519: Ed25519;
   /** What the node gets in place of its charters. */
   readonly charters: (real: TrustedCharters) => TrustedCharters;
@@ -115,7 +116,8 @@ export class NodeSeat {
       gossip,
       journal: simVoteJournal(this.disk, process),
       outcomes: this.#outcomes.restarted(),
-      accusations: simAccusationJournal(this.disk, process),
+      accusations: simAccusationJournal(this.disk, process, "accusations"),
+      bans: simAccusationJournal(this.disk, process, "bans"),
       ed25519: simEd25519,
       charters: (real) => real,
     };

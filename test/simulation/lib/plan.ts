@@ -1,4 +1,4 @@
-import type { DissentPolicy, PunishmentProfile } from "@quorate/core";
+import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { drawFaults, type Fault } from "./faults.ts";
 
@@ -60,7 +60,6 @@ export interface Plan {
   readonly trustees: number;
   readonly threshold: number;
   readonly policy: DissentPolicy;
-  readonly profile: PunishmentProfile;
   readonly deadlineMs: number;
   readonly submitters: number;
   /** When they are started: until then what has its threshold stays open to dissent. */
@@ -101,7 +100,6 @@ export function drawPlan(seed: number): Plan {
   const random = prng(seed);
   const [trustees, threshold] = pick(random, SHAPES);
   const policy = random.next() < 0.6 ? "strict-abort" : "quarantine-and-continue";
-  const profile = random.next() < 0.75 ? "balanced" : "strict";
   const storeLies = prng(seed ^ 0x11a5).next() < STORE_LIES_SHARE;
   const drawn = drawByzantine(random, trustees, threshold);
   const byzantine = storeLies ? [] : drawn;
@@ -117,7 +115,6 @@ export function drawPlan(seed: number): Plan {
     trustees,
     threshold,
     policy,
-    profile,
     // Short ones pass while something else is still under way.
     deadlineMs: random.next() < 0.4 ? 2_000 + random.below(2_000) : 6_000 + random.below(9_000),
     submittersFromMs: random.next() < 0.25 ? random.below(stormMs) : 0,

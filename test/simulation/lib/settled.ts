@@ -12,8 +12,10 @@ export function unsettled(world: World): readonly string[] {
   for (const [txId, { status, isTampered }] of witness.tally.transactions)
     if (!isTampered && status !== "CONFIRMED" && status !== "ABORTED_BYZANTINE")
       open.push(`${txId} is ${status ?? "without a status"}`);
-  for (const [peerId, { isForged }] of witness.tally.bans)
-    if (isForged) open.push(`the forged ban of ${world.nameOf(peerId)} stands`);
+  for (const { node, name } of nodes)
+    for (const peerId of node?.view.bans.keys() ?? [])
+      if (!witness.tally.bans.has(peerId))
+        open.push(`${name} bans ${world.nameOf(peerId)} without evidence in etcd`);
   for (const { node, name } of nodes)
     if (node !== null && node.pendingVotes > 0) open.push(`${name} has votes waiting`);
   open.push(...witness.conflicts.open);

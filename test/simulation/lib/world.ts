@@ -73,7 +73,7 @@ export class World {
       threshold: plan.threshold,
       clusterId: "sim",
       signerOf: simVoteSigner,
-      rules: { policy: plan.policy, profile: plan.profile, deadlineMs: plan.deadlineMs },
+      rules: { policy: plan.policy, deadlineMs: plan.deadlineMs },
     });
     this.witness = new Witness(this);
     const { witness } = this;

@@ -30,8 +30,6 @@ export interface EtcdHistory {
   readonly commits: ReadonlyMap<string, readonly Commit[]>;
   readonly bans: ReadonlyMap<string, readonly BanEvent[]>;
   readonly sets: ReadonlyMap<number, CharterSight>;
-  /** Everybody's silent run as each judgement found it, as far as the record tells. */
-  readonly runsBefore: ReadonlyMap<Commit, ReadonlyMap<string, number>>;
   /** Violations that are not part of a commit. */
   readonly accusations: readonly Call[];
   readonly refusals: readonly Refusal[];
@@ -73,18 +71,14 @@ export function etcdHistory(cluster: string, runs: readonly Run[]): EtcdHistory 
   }
   const sets = trusteeSets(sights);
   const inOrder = [...commits.values()].flat();
-  const nameOf = (peerId: string): string | undefined =>
-    [...sets.values()].flatMap((set) => set.trustees).find((t) => t.peerId === peerId)?.nodeId;
-  const silence = followRuns(cluster, inOrder, sights, nameOf);
-  refusals.push(...epochRefusals(cluster, inOrder, sights), ...silence.refusals);
+  refusals.push(...epochRefusals(cluster, inOrder, sights));
   const bans = banEvents(inOrder, sights);
   refusals.push(...unwrittenBans(cluster, bans, inOrder, calls));
   const accusations = calls.filter(
     ({ step, outcome }) => step.op === "etcd.violation" && outcome.kind !== "nothing",
   );
   refusals.push(...wrongAccusations(cluster, accusations));
-  const { runsBefore } = silence;
-  return { commits, bans, sets, runsBefore, accusations, refusals, counts };
+  return { commits, bans, sets, accusations, refusals, counts };
 }
 
 interface Attempt extends Call {
@@ -258,47 +252,6 @@ function epochRefusals(
   });
 }
 
-/** Follows the silent runs through all commits: each is guarded on those that it names, and each judgement sees all. */
-function followRuns(
-  cluster: string,
-  commits: readonly Commit[],
-  sights: readonly Sighting[],
-  nameOf: (peerId: string) => string | undefined,
-): Pick<EtcdHistory, "runsBefore" | "refusals"> {
-  const runs = new Map<string, number>();
-  const runsBefore = new Map<Commit, ReadonlyMap<string, number>>();
-  const refusals: Refusal[] = [];
-  const lifts = sights
-    .flatMap(({ sight }) => (sight.what === "ban" && sight.ban === null ? [sight] : []))
-    .map(({ revision, peerId }) => ({ revision: BigInt(revision), nodeId: nameOf(peerId) }))
-    .sort((a, b) => Number(a.revision - b.revision));
-  let lifted = 0;
-  for (const commit of commits.toSorted((a, b) => Number(a.revision - b.revision))) {
-    // A lift ends a run; a ban that was struck leaves it. Which it was is not told, so that nothing is known then.
-    for (let lift = lifts[lifted]; lift !== undefined && lift.revision < commit.revision; ) {
-      if (lift.nodeId !== undefined) runs.delete(lift.nodeId);
-      lift = lifts[++lifted];
-    }
-    const { step } = commit;
-    if (step.silence.length > 0 || (step.record?.absent ?? null) !== null)
-      runsBefore.set(commit, new Map(runs));
-    for (const { nodeId, before, after } of step.silence) {
-      const known = runs.get(nodeId);
-      if (known !== undefined && known !== before)
-        refusals.push(
-          refusal(
-            cluster,
-            step.txId,
-            commit.call,
-            `the silent runs' guard: ${nodeId} had a run of ${known}, and it was committed on ${before}`,
-          ),
-        );
-      runs.set(nodeId, after);
-    }
-  }
-  return { runsBefore, refusals };
-}
-
 function banEvents(
   commits: readonly Commit[],
   sights: readonly Sighting[],
@@ -330,6 +283,16 @@ function banEvents(
       if (events.some((e) => e.revision <= BigInt(revision))) continue;
       add(ban.peerId, { revision: BigInt(revision), ban, place, listed: true });
     }
+  // A ban for a minority vote ends with its charter, though its key stays.
+  for (const { sight, place } of sights) {
+    if (sight.what !== "config") continue;
+    const revision = BigInt(sight.epochVersion);
+    for (const [peerId, events] of byPeer) {
+      const before = [...events.values()].filter((event) => event.revision < revision);
+      if (before.length > 0 && before.every(({ ban }) => ban?.grade !== "PROOF"))
+        add(peerId, { revision, ban: null, place, listed: false });
+    }
+  }
   return new Map(
     [...byPeer].map(([peerId, events]) => [
       peerId,

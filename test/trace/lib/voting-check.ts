@@ -63,7 +63,7 @@ export function checkVoting(cluster: string, projections: readonly Projection[])
 }
 
 function votingCfg({ constants, values }: Group, projections: readonly Projection[]): string {
-  const { trustees, threshold, policy, profile, silenceStreakMax } = constants;
+  const { trustees, threshold, policy } = constants;
   const names: Tla = { set: Array.from({ length: trustees }, (_, i) => `n${i + 1}`) };
   return cfgOf({
     TxIds: { set: ["tx"] },
@@ -77,8 +77,6 @@ function votingCfg({ constants, values }: Group, projections: readonly Projectio
     Undecided: { set: [] },
     Agreed: "v0",
     Policy: policy,
-    Profile: profile,
-    SilenceStreakMax: silenceStreakMax,
     Timely: false,
     SlowNodes: false,
     Lifts: true,

@@ -9,8 +9,6 @@ export interface VotingConstants {
   readonly trustees: number;
   readonly threshold: number;
   readonly policy: string;
-  readonly profile: string;
-  readonly silenceStreakMax: number;
 }
 
 /** One step of a trace, and the record that it came from; steps of the environment have none of their own. */
@@ -71,13 +69,11 @@ export function votingProjections(cluster: string, history: EtcdHistory): Projec
       unknownSets++;
       continue;
     }
-    const { policy, profile, silenceStreakMax } = set.rules;
+    const { policy } = set.rules;
     const constants = {
       trustees: set.trustees.length,
       threshold: set.threshold,
       policy,
-      profile,
-      silenceStreakMax,
     };
     const builder = new TraceBuilder(set, history, txId);
     const problem = builder.addAll(commits);
@@ -235,7 +231,6 @@ class TraceBuilder {
       this.#push(call, { do: "due" });
       this.#due = true;
     }
-    if (judged) this.#runsElsewhere(commit);
     const kind = this.#kindOf(commit);
     if (kind === "claim" && !this.#unanimous && this.#settleIsOver(call))
       this.#push(call, { do: "settle" });
@@ -289,7 +284,6 @@ class TraceBuilder {
       bans: pairs(
         step.bans.flatMap(({ nodeId, grade }) => (nodeId === null ? [] : [[name(nodeId), grade]])),
       ),
-      runs: pairs(step.silence.map(({ nodeId, after }) => [name(nodeId), this.#capped(after)])),
     };
   }
 
@@ -322,25 +316,6 @@ class TraceBuilder {
       this.#push(source, { do: "ban elsewhere", n: this.#name(nodeId), grade });
       this.#bans.set(nodeId, grade);
     }
-  }
-
-  /** The silent runs as the commit found them; that it was decided on those is checked over all transactions. */
-  #runsElsewhere(commit: Commit): void {
-    const { call, step } = commit;
-    const before = new Map([
-      ...(this.#history.runsBefore.get(commit) ?? []),
-      ...step.silence.map((s) => [s.nodeId, s.before] as const),
-    ]);
-    for (const { nodeId } of this.#set.trustees) this.#name(nodeId);
-    const runs = this.#set.trustees
-      .map(({ nodeId }) => [this.#name(nodeId), this.#capped(before.get(nodeId) ?? 0)] as const)
-      .sort(([a], [b]) => a.localeCompare(b, "en", { numeric: true }));
-    this.#push(call, { do: "runs elsewhere", runs: { record: Object.fromEntries(runs) } });
-  }
-
-  /** The model counts a run no further than to what bans. */
-  #capped(run: number): number {
-    return Math.min(run, this.#set.rules.silenceStreakMax);
   }
 
   /** Whether the judging node can have seen the transaction open for as long as the charter allows. */

@@ -91,9 +91,9 @@ export function showProposal(
   charter: Charter,
   { json }: Pick<ApproveOptions, "json">,
   terminal: Terminal,
-  { config }: Pick<ClusterAccess, "config">,
+  { config, bans }: Pick<ClusterAccess, "config" | "bans">,
 ): void {
-  const text = describeProposal(config.set, charter);
+  const text = describeProposal(config.set, charter, bans);
   if (json === true) terminal.note(text);
   else terminal.data(text);
   warn(charter, terminal, config.set);

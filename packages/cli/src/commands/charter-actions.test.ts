@@ -76,6 +76,7 @@ async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<Clus
     store,
     chain,
     config: await store.readConfig(),
+    bans: new Map(),
     nowSeconds: NOW_SECONDS,
     evmKeyFile: join(scratch, name),
     send: async (_data, keyFile) => {

@@ -7,6 +7,7 @@ import {
   LIMITS,
   type NodeId,
   progressOf,
+  renewCharter,
 } from "@quorate/core";
 import { drainTrustee } from "@quorate/engine";
 import { systemClock } from "@quorate/telemetry";
@@ -42,9 +43,9 @@ const VALID_DAYS_MAX = LIMITS.proposalSecondsMax / DAY_SECONDS;
 export async function listTrustees(
   options: ListOptions,
   terminal: Terminal,
-  { store, config }: ClusterAccess,
+  { store, config, bans }: ClusterAccess,
 ): Promise<number> {
-  const [presence, { bans }] = await Promise.all([store.readPresence(), store.readBans()]);
+  const presence = await store.readPresence();
   const members = { config, presence, bans };
   if (options.json === true) terminal.data(jsonDocument(membersJson(members, options)));
   else terminal.data(renderMembers(members, options, terminal.dataStyle));
@@ -84,11 +85,30 @@ export async function proposeAction(
   return EXIT.ok;
 }
 
+/** Proposes the charter in force again: a ban for a minority vote ends with its charter. */
+export async function liftAction(
+  name: string,
+  options: ProposeOptions,
+  terminal: Terminal,
+  cluster: ClusterAccess,
+): Promise<number> {
+  const { trustees, epoch } = cluster.config.set;
+  const trustee = trustees.find(({ nodeId, peerId }) => nodeId === name || peerId === name);
+  if (trustee === undefined) throw new CliError(`${name} is no trustee of charter ${epoch}`);
+  const ban = cluster.bans.get(trustee.peerId);
+  if (ban === undefined) throw new CliError(`${name} is not banned`);
+  if (ban.grade === "PROOF")
+    throw new CliError(
+      `the key of ${name} is banned for ever (${ban.reason}): remove the trustee, and add it again with new keys`,
+    );
+  return await proposeAction(renewCharter, options, terminal, cluster);
+}
+
 /** All that is proposed, for what it is. */
 export async function proposalsAction(
   { json }: ListOptions,
   terminal: Terminal,
-  { store, chain, config, nowSeconds }: ClusterAccess,
+  { store, chain, config, bans, nowSeconds }: ClusterAccess,
 ): Promise<number> {
   const { set: current } = config;
   const proposals = (await store.readProposals()).map(({ charter, signatures }) => ({
@@ -116,8 +136,8 @@ export async function proposalsAction(
   for (const { charter, fits, progress } of proposals)
     terminal.data(
       fits.ok
-        ? `${describeProposal(current, charter)}\n${describeProgress(charter, progress)}\n`
-        : `${describeProposal(current, charter)}\n${terminal.dataStyle.bad(fits.error)}\n`,
+        ? `${describeProposal(current, charter, bans)}\n${describeProgress(charter, progress)}\n`
+        : `${describeProposal(current, charter, bans)}\n${terminal.dataStyle.bad(fits.error)}\n`,
     );
   if (open > 1)
     terminal.note(

@@ -32,8 +32,7 @@ beforeAll(async () => {
     clusterId: unwrap(parseClusterId("evidence-test")),
     trustees: 5,
     threshold: 3,
-    // Silence bans at once, soon after the first vote.
-    rules: { profile: "strict", deadlineMs: 5_000 },
+    rules: { deadlineMs: 5_000 },
     absent: ["trustee-4", "trustee-5"],
     withSubmitter: false,
   });
@@ -54,6 +53,10 @@ const txId = (text: string) => unwrap(parseTxId(text));
 const value = (text: string) => unwrap(parseValue(text));
 const node = (number: number) => cluster.nodes[number - 1] ?? expect.fail("no such node");
 const url = (number: number): string => node(number).url;
+const as = (number: number) => [
+  "--config",
+  join(directory, "cluster", `trustee-${number}`, "node.json"),
+];
 
 interface Ended {
   readonly code: number | null;
@@ -116,14 +119,15 @@ async function untilBanned(nodeId: string): Promise<BanList["bans"][number]> {
   return ban;
 }
 
-it("a silence ban is shown with its evidence, which verifies offline as an opinion, and is lifted with a reason", async () => {
+it("a silence is shown with its evidence, which verifies offline as an opinion", async () => {
   traitor = await startMisbehavingPeer(cluster, unwrap(parseNodeId("trustee-4")));
   for (const number of [1, 2, 3]) await createNodeClient(node(number)).vote("tx-s", "7");
   await traitor.publish(txId("tx-s"), value("7"));
-  const ban = await untilBanned("trustee-5");
-  expect(ban).toMatchObject({ reason: "SILENT_FAILURE", grade: "OPINION" });
+  await waitUntil(
+    async () => (await createNodeClient(node(1)).transaction("tx-s"))?.violations.length === 1,
+    { timeoutMs: CATCH_TIMEOUT_MS, what: "the silence of trustee-5" },
+  );
   const id = await evidenceId("trustee-5", "SILENT_FAILURE");
-  expect(ban.evidenceId).toBe(id);
 
   const out = join(directory, "silence.json");
   const exported = await quorate("evidence", "export", id, "--node", url(2), "--out", out);
@@ -135,24 +139,6 @@ it("a silence ban is shown with its evidence, which verifies offline as an opini
     files: [{ id, grade: "OPINION", exportedBy: { nodeId: "trustee-2" } }],
   });
   expect(verified.stdout).toContain("4 of 5 trustees had");
-
-  const reason = "its machine had no power";
-  const lift = ["ban", "lift", "trustee-5", "--reason", reason, "--operator", "ada@ops"];
-  const lifted = await quorate(...lift, "--node", url(3));
-  expect(lifted.code, lifted.stderr).toBe(0);
-  expect(lifted.stdout).toContain(`by ada@ops, because: ${reason}`);
-  await waitUntil(
-    async () => {
-      const { bans } = await createNodeClient(node(1)).bans();
-      return bans.every((b) => b.nodeId !== "trustee-5");
-    },
-    { timeoutMs: CATCH_TIMEOUT_MS, what: "the end of the ban at another node" },
-  );
-  const bans = await quorate("bans", "--lifted", "--node", url(1));
-  expect(bans.stdout).toMatch(/trustee-5 .*SILENT_FAILURE +ada@ops +its machine had no power/);
-  const again = await quorate(...lift, "--node", url(3));
-  expect(again).toMatchObject({ code: 1, stdout: "" });
-  expect(again.stderr).toContain("NOT_BANNED");
 });
 
 it("a double vote is exported, verifies with no network under the cluster's own trustee set, bears no change, and stays", async () => {
@@ -182,8 +168,28 @@ it("a double vote is exported, verifies with no network under the cluster's own 
   expect(refused.code).toBe(1);
   expect(refused.stdout).toMatch(/double\.json: GOOD.*\n.*changed\.json: NOT GOOD: .*\n$/);
 
-  const lift = ["ban", "lift", "trustee-4", "--reason", "please", "--node", url(1)];
-  const kept = await quorate(...lift);
+  const kept = await quorate("ban", "lift", "trustee-4", ...as(1));
   expect(kept).toMatchObject({ code: 1, stdout: "" });
-  expect(kept.stderr).toContain("BAN_PERMANENT");
+  expect(kept.stderr).toContain("banned for ever");
+});
+
+it("a ban for a minority vote ends with the same charter, which the banned trustee signs too", async () => {
+  await traitor?.stop();
+  traitor = await startMisbehavingPeer(cluster, unwrap(parseNodeId("trustee-5")));
+  await traitor.publish(txId("tx-m"), value("7"));
+  for (const number of [1, 2, 3])
+    await createNodeClient(node(number)).vote("tx-m", number === 3 ? "8" : "7");
+  expect(await untilBanned("trustee-3")).toMatchObject({ reason: "MINORITY_VOTE" });
+  const proposed = await quorate("ban", "lift", "trustee-3", ...as(3));
+  expect(proposed.stdout, proposed.stderr).toMatch(/unbans +trustee-3\n/);
+  const hash = /0x[0-9a-f]{64}/.exec(proposed.stdout)?.[0] ?? "";
+  for (const number of [1, 2])
+    expect(await quorate("approve", hash, ...as(number))).toMatchObject({ code: 0 });
+  const own = createNodeClient(node(3));
+  await waitUntil(async () => (await own.status()).epoch === 2, {
+    timeoutMs: CATCH_TIMEOUT_MS,
+    what: "the next charter",
+  });
+  expect((await own.bans()).bans).toMatchObject([{ nodeId: "trustee-4" }]);
+  expect(await own.vote("tx-back", "7")).toMatchObject({ outcome: "RECORDED" });
 });

@@ -320,31 +320,6 @@ describe("quorate evidence list", () => {
   });
 });
 
-describe("quorate ban lift", () => {
-  const lift = (url: string, ...more: string[]) =>
-    quorate("ban", "lift", "trustee-3", "--node", url, "--reason", "it was the power", ...more);
-
-  it.each([
-    [409, "BAN_PERMANENT", "rests on proof"],
-    [404, "NOT_BANNED", "trustee-3 is not banned"],
-  ])("passes on why not: %i %s", async (status, code, message) => {
-    const { url } = await node([status, JSON.stringify({ error: { code, message } })]);
-    const answer = await lift(url);
-    expect(answer).toMatchObject({ code: 1, stdout: "" });
-    expect(answer.stderr).toBe(`quorate: no ban was lifted (${code}): ${message}`);
-  });
-
-  it("needs a name and a reason before any node is asked", async () => {
-    const { url, asked } = await node([500, ""]);
-    expect((await quorate("ban", "lift", "No One", "--reason", "x", "--node", url)).code).toBe(2);
-    expect((await quorate("ban", "lift", "trustee-3", "--node", url)).code).toBe(2);
-    expect((await quorate("ban", "lift", "trustee-3", "--reason", " ", "--node", url)).code).toBe(
-      2,
-    );
-    expect(asked).toEqual([]);
-  });
-});
-
 describe("wrong usage", () => {
   it.each([
     [["evidence", "verify"], "missing required argument 'file'"],

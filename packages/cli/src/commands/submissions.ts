@@ -121,7 +121,7 @@ function decides(command: Command): Command {
   return command
     .requiredOption(
       "-r, --reason <text>",
-      `why, up to ${LIMITS.liftReasonCharsMax} characters; recorded`,
+      `why, up to ${LIMITS.reasonCharsMax} characters; recorded`,
     )
     .option("--operator <name>", "who decides; recorded", operatorDefault());
 }

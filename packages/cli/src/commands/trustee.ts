@@ -160,7 +160,7 @@ A signature can't be taken back: the proposal may come into force until its time
     );
 }
 
-const load = async () => ({
+export const load = async () => ({
   ...(await import("./approval.ts")),
   ...(await import("./charter-actions.ts")),
   ...(await import("../cluster-access.ts")),
@@ -220,7 +220,7 @@ function handedOn(command: Command): Command {
   return command.option("--out <file>", "also write the proposal with its signatures to a file");
 }
 
-function proposing(command: Command): Command {
+export function proposing(command: Command): Command {
   return handedOn(paid(configured(command)))
     .option("--valid-for <days>", "how long it may come into force", anyNumber, 7)
     .option("--dry-run", "show the next charter and what it tolerates, and propose nothing");
@@ -229,10 +229,8 @@ function proposing(command: Command): Command {
 /** The rules as flags. */
 export interface RuleOptions {
   readonly policy: Rules["policy"];
-  readonly profile: Rules["profile"];
   readonly settleMs: number;
   readonly deadlineMs: number;
-  readonly silenceStreak: number;
 }
 
 /** With a flag for each rule. What is not given stays as it is. */
@@ -244,30 +242,15 @@ export function ruled(command: Command): Command {
         "quarantine-and-continue",
       ]),
     )
-    .addOption(
-      new Option("--profile <profile>", "how hard silence is punished").choices([
-        "strict",
-        "balanced",
-      ]),
-    )
     .option("--settle-ms <ms>", "how long a reached threshold waits for dissent", anyNumber)
-    .option("--deadline-ms <ms>", "how long a transaction waits for every trustee", anyNumber)
-    .option("--silence-streak <n>", "silent transactions in a row that ban", anyNumber);
+    .option("--deadline-ms <ms>", "how long a transaction waits for every trustee", anyNumber);
 }
 
 /** Those that were given. */
-export function rulesFrom({
-  policy,
-  profile,
-  settleMs,
-  deadlineMs,
-  silenceStreak,
-}: Partial<RuleOptions>): Partial<Rules> {
+export function rulesFrom({ policy, settleMs, deadlineMs }: Partial<RuleOptions>): Partial<Rules> {
   return {
     ...(policy === undefined ? {} : { policy }),
-    ...(profile === undefined ? {} : { profile }),
     ...(settleMs === undefined ? {} : { settleMs }),
     ...(deadlineMs === undefined ? {} : { deadlineMs }),
-    ...(silenceStreak === undefined ? {} : { silenceStreakMax: silenceStreak }),
   };
 }

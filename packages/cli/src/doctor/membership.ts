@@ -17,7 +17,7 @@ export function checkMembership(facts: {
       "membership",
       "fail",
       `${peerId} is banned: ${bannedFor}`,
-      "see: quorate bans; a ban by opinion ends with quorate ban lift, one with proof with a new key only",
+      "see: quorate bans; a ban for a minority vote ends with quorate ban lift, one with proof with a new key only",
     );
   if (trustee !== undefined)
     return trustee.nodeId === nodeId

@@ -1,5 +1,6 @@
 import { hostOf, type NodeId, type PeerId, peerIdOf } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
+import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { bansInForce } from "@quorate/engine";
 import type { Chain, Clock, ClusterConfig, Presence, TallyStore } from "@quorate/ports";
 import { StoreError } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
@@ -246,7 +247,10 @@ async function membership(
   if (!config.ok) return notChecked("membership", "the trustee set is not known");
   const bans = await probe((signal) => tally.readBans({ signal }));
   if (!bans.ok) return notChecked("membership", bans.problem);
-  const bannedFor = bans.value.bans.get(peerId)?.reason ?? null;
+  const bannedFor =
+    bansInForce(bans.value.bans, config.value, (...signed) =>
+      createEd25519().verify(...signed),
+    ).get(peerId)?.reason ?? null;
   return checkMembership({ nodeId, peerId, set: config.value.set, bannedFor });
 }
 

@@ -1,16 +1,23 @@
 import { type Charter, isoTime, type ProposalProgress, type Trustee } from "@quorate/core";
+import type { ClusterAccess } from "../cluster-access.ts";
 import { boundsText, changesOf } from "./charter.ts";
 import { fields } from "./table.ts";
 
 type Row = readonly [string, string | null];
 
 /** What a proposed charter changes, and until when it may come into force, with the keys of everybody who gets a seat: a name alone says nothing. */
-export function describeProposal(current: Charter, next: Charter): string {
+export function describeProposal(
+  current: Charter,
+  next: Charter,
+  bans: ClusterAccess["bans"],
+): string {
+  const back = next.trustees.filter(({ peerId }) => bans.get(peerId)?.grade === "OPINION");
   return fields([
     ["proposal", next.fingerprint],
     ["epoch", `${current.epoch} → ${next.epoch}`],
     ["changes", changesOf(current, next).join(", ") || "nothing"],
     ...next.trustees.flatMap((trustee) => keysOf(trustee, current.byNodeId.get(trustee.nodeId))),
+    ["unbans", back.map(({ nodeId }) => nodeId).join(", ") || null],
     ["tolerates", boundsText(next)],
     ["until", `it may come into force until ${untilOf(next)}`],
   ]);

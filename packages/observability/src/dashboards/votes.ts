@@ -38,7 +38,7 @@ export const votes: DashboardSpec = {
           title: "Reputation",
           red: 0.5,
           below: true,
-          note: "From 1 (spotless) to 0; below 0.3 a trustee is banned.",
+          note: "From 1 (spotless) to 0.",
           queries: [{ expr: "max by (node) (peer_reputation)", legend: "{{node}}" }],
         },
         {
@@ -99,11 +99,9 @@ export const votes: DashboardSpec = {
         },
         {
           kind: "time",
-          title: "Bans by score, withheld, struck",
+          title: "Bans forged or removed",
           queries: [
-            { expr: "sum(increase(reputation_bans_total[15m]))", legend: "for a low score" },
-            { expr: "max(reputation_bans_withheld)", legend: "withheld" },
-            { expr: "sum(increase(bans_struck_total[15m]))", legend: "forged, struck" },
+            { expr: "sum(increase(bans_tampered_total[15m]))", legend: "ignored or written back" },
           ],
         },
         {

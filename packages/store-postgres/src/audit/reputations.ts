@@ -21,12 +21,11 @@ import {
   timeParameter,
 } from "../row.ts";
 import type { Queries } from "../session.ts";
-import type { NewLift } from "./lifts.ts";
 import type { Noticed } from "./noticed.ts";
 import type { Decided } from "./transactions.ts";
 import type { NewViolation } from "./violations.ts";
 
-const STATE = `r.peer_id, r.penalty, r.penalty_at, r.proven, b.peer_id IS NOT NULL AS banned`;
+const STATE = `r.peer_id, r.penalty, r.penalty_at, r.proven`;
 
 const PENALISED = `SELECT peer_id FROM node_reputation WHERE penalty > 0`;
 
@@ -39,7 +38,7 @@ const GOOD_VOTES = `
   WHERE v.peer_id = ANY($4::text[])`;
 
 const LOCK_STATES = `
-  SELECT ${STATE} FROM node_reputation r LEFT JOIN banned_peers b ON b.peer_id = r.peer_id
+  SELECT ${STATE} FROM node_reputation r
   WHERE r.peer_id = ANY($1::text[]) ORDER BY r.peer_id FOR UPDATE OF r`;
 
 const WRITE_STATES = `
@@ -58,15 +57,12 @@ const WRITE_STATES = `
 
 const READ = `
   SELECT ${STATE}, r.node_id, r.total_votes, r.violations_count, r.last_seen
-  FROM node_reputation r LEFT JOIN banned_peers b ON b.peer_id = r.peer_id
+  FROM node_reputation r
   ORDER BY r.reputation_score, r.peer_id LIMIT $1`;
 
-/** What a batch brought that was not there before, bans and lifts already in `banned_peers`. */
+/** What a batch brought that was not there before. */
 export interface News {
   readonly violations: readonly NewViolation[];
-  readonly lifts: readonly NewLift[];
-  /** Whose ban is new or has ended. */
-  readonly bans: readonly Noticed[];
   readonly decided: readonly Decided[];
 }
 
@@ -80,7 +76,7 @@ interface Dossier {
 
 /**
  * Folds news into the scores with core's rules, peer by peer in order of revision, and within
- * one revision violations before lifts before good conduct, so that it is the same however changes
+ * one revision violations before good conduct, so that it is the same however changes
  * are cut into batches.
  */
 export async function foldReputations(tx: Queries, news: News): Promise<void> {
@@ -90,14 +86,13 @@ export async function foldReputations(tx: Queries, news: News): Promise<void> {
   const peerIds = [...dossiers.keys()].sort();
   const stored = await tx.query("locking reputations", LOCK_STATES, [peerIds]);
   const states = new Map(stored.map((row) => [peerIdOf(row, "peer_id"), stateOf(row)]));
-  const banned = new Set(await bannedAmong(tx, peerIds));
   const written = peerIds.map((peerId) => {
     const dossier = dossiers.get(peerId) ?? freshDossier(0);
     const folded = dossier.steps
       // Stable: within a revision the order in which they were put in.
       .toSorted((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0))
       .reduce((state, { event }) => reputationAfter(state, event), states.get(peerId) ?? SPOTLESS);
-    return { peerId, dossier, state: { ...folded, banned: banned.has(peerId) } };
+    return { peerId, dossier, state: folded };
   });
   await tx.query("recording reputations", WRITE_STATES, [
     peerIds,
@@ -115,7 +110,7 @@ function freshDossier(noticedAtMs: number): Dossier {
   return { nodeId: null, noticedAtMs, violations: 0, steps: [] };
 }
 
-function dossiersOf({ violations, lifts, bans }: News): Map<PeerId, Dossier> {
+function dossiersOf({ violations }: News): Map<PeerId, Dossier> {
   const dossiers = new Map<PeerId, Dossier>();
   const open = ({ peerId, nodeId, noticedAtMs }: Noticed): Dossier => {
     const dossier = dossiers.get(peerId) ?? freshDossier(noticedAtMs);
@@ -130,12 +125,6 @@ function dossiersOf({ violations, lifts, bans }: News): Map<PeerId, Dossier> {
     const { revision, type, noticedAtMs: atMs } = violation;
     dossier.violations += 1;
     dossier.steps.push({ revision, event: { kind: "violation", type, atMs } });
-  }
-  // A ban's only effect on a score is that the ban is there, which banned_peers tells.
-  for (const ban of bans) open(ban);
-  for (const lift of lifts) {
-    const { revision, liftKind, noticedAtMs: atMs } = lift;
-    open(lift).steps.push({ revision, event: { kind: "lift", liftKind, atMs } });
   }
   return dossiers;
 }
@@ -168,13 +157,6 @@ async function addGoodConduct(
   }
 }
 
-const BANNED_AMONG = `SELECT peer_id FROM banned_peers WHERE peer_id = ANY($1::text[])`;
-
-async function bannedAmong(tx: Queries, peerIds: readonly PeerId[]): Promise<readonly PeerId[]> {
-  const rows = await tx.query("reading who is banned", BANNED_AMONG, [peerIds]);
-  return rows.map((row) => peerIdOf(row, "peer_id"));
-}
-
 /** By peer id. */
 export async function readReputations(queries: Queries): Promise<readonly ReputationRow[]> {
   const rows = await queries.query("reading reputations", READ, [LIMITS.reputationsMax]);
@@ -195,6 +177,5 @@ function stateOf(row: Row): ReputationState {
     penalty: numberOf(row, "penalty"),
     penaltyAtMs: timeMsOf(row, "penalty_at"),
     proven: booleanOf(row, "proven"),
-    banned: booleanOf(row, "banned"),
   };
 }

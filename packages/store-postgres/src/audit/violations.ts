@@ -1,16 +1,7 @@
 import { VIOLATION_TYPES, type ViolationType } from "@quorate/core";
-import type { ViolationRow, ViolationSummary } from "@quorate/ports";
+import type { ViolationRow } from "@quorate/ports";
 
-import {
-  bigintOf,
-  booleanOf,
-  jsonParameter,
-  oneOf,
-  type Row,
-  timeMsOf,
-  timeParameter,
-  txIdOf,
-} from "../row.ts";
+import { bigintOf, booleanOf, jsonParameter, oneOf, type Row, timeParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { type Noticed, noticedOf } from "./noticed.ts";
 import type { Revised } from "./revised.ts";
@@ -27,11 +18,6 @@ const INSERT_VIOLATIONS = `
   ORDER BY revision, position
   ON CONFLICT (tx_id, peer_id, violation_type) DO NOTHING
   RETURNING peer_id, node_id, violation_type, detected_at AS noticed_at, borne_out, revision`;
-
-const OF_PEER = `
-  SELECT tx_id, violation_type, detected_at FROM byzantine_violations
-  WHERE peer_id = $1 AND borne_out
-  ORDER BY revision DESC, id DESC LIMIT $2`;
 
 export interface NewViolation extends Noticed {
   readonly type: ViolationType;
@@ -61,19 +47,6 @@ export async function insertViolations(
     type: typeOf(row),
     borneOut: booleanOf(row, "borne_out"),
     revision: bigintOf(row, "revision"),
-  }));
-}
-
-export async function readViolationsOf(
-  queries: Queries,
-  peerId: string,
-  limit: number,
-): Promise<readonly ViolationSummary[]> {
-  const rows = await queries.query("reading a peer's violations", OF_PEER, [peerId, limit]);
-  return rows.map((row) => ({
-    txId: txIdOf(row, "tx_id"),
-    type: typeOf(row),
-    detectedAtMs: timeMsOf(row, "detected_at"),
   }));
 }
 

@@ -84,7 +84,6 @@ export async function corePath(pool: Pool, run: number): Promise<unknown> {
       },
     ],
   });
-  const [violation] = await audit.violationsOf(PEER, 1);
   const [reputation] = await audit.reputations();
   return {
     queued: queued?.kind,
@@ -93,7 +92,7 @@ export async function corePath(pool: Pool, run: number): Promise<unknown> {
     attempted: isNow(attempt?.createdAtMs),
     value: stored?.value,
     frozen: { reason: state?.frozen?.reason, now: isNow(state?.frozen?.sinceMs) },
-    violation: { isOurs: violation?.txId === txId, detectedAtMs: violation?.detectedAtMs },
+    violation: { isOurs: reputation?.peerId === PEER, detectedAtMs: reputation?.state.penaltyAtMs },
     reputation: {
       lastSeenMs: reputation?.lastSeenMs,
       penalized: (reputation?.state.penalty ?? 0) > 0,

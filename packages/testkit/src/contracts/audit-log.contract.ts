@@ -1,5 +1,4 @@
 import {
-  isBelowBound,
   type NodeId,
   type PeerId,
   parseClusterId,
@@ -20,7 +19,6 @@ import type {
   AuditBatch,
   AuditLog,
   BanRow,
-  LiftRow,
   ReceiptRow,
   ReputationRow,
   TransactionRow,
@@ -104,26 +102,9 @@ function ban(
     nodeId: node(letter),
     reason,
     grade,
+    epoch: grade === "PROOF" ? null : unwrap(parseEpoch(Number(revision))),
     bannedAtMs: NOW_MS + Number(revision),
     evidenceJson: `{"of":"${letter}"}`,
-    revision,
-  };
-}
-
-function lift(
-  revision: bigint,
-  letter: string,
-  liftKind: LiftRow["liftKind"] = "OPERATOR",
-): Recorded<LiftRow> {
-  return {
-    kind: "lift",
-    liftKind,
-    peerId: peer(letter),
-    nodeId: node(letter),
-    by: "ada",
-    reason: "its disk was replaced",
-    liftedAtMs: NOW_MS + Number(revision),
-    banReason: "MINORITY_VOTE",
     revision,
   };
 }
@@ -253,7 +234,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         vote(1n, "tx-a", "A"),
         transaction(1n, "tx-a", "COLLECTING"),
         ban(2n, "B", "OPINION"),
-        lift(3n, "B"),
         vote(4n, "tx-a", "C"),
         transaction(5n, "tx-a", "SUBMITTED", 7n),
         transaction(6n, "tx-a", "CONFIRMED", 7n),
@@ -295,7 +275,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
 
       test("that says the same again adds nothing and moves nothing back", async () => {
         for (const row of before) await append(row);
-        const { votes, transactions, lifts } = await world.records();
+        const { votes, transactions, bans } = await world.records();
         const peers = () => Promise.all(["A", "B", "C"].map((letter) => reputation(letter)));
         const known = await peers();
         await restart();
@@ -304,103 +284,9 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           expect(
             await log.append(await log.position(), { revision: row.revision, rows: [row] }),
           ).toBe("appended");
-        expect(await world.records()).toMatchObject({ votes, transactions, lifts, bans: [] });
+        expect(await world.records()).toMatchObject({ votes, transactions, bans });
         expect(await peers()).toEqual(known);
         expect(await log.contradictions(10)).toEqual([]);
-      });
-
-      test("that says the same again in one batch does not bring back a ban that was lifted", async () => {
-        await append(ban(2n, "B", "OPINION"), lift(3n, "B"));
-        await restart();
-        await append(ban(2n, "B", "OPINION"), lift(3n, "B"));
-        const records = await world.records();
-        expect(records.bans).toEqual([]);
-        expect(records.lifts).toHaveLength(1);
-      });
-
-      test("a lift that is lost leaves the ban standing, as nodes then see it", async () => {
-        await append(ban(2n, "B", "OPINION"), lift(3n, "B"));
-        await restart();
-        await append(ban(2n, "B", "OPINION"));
-        expect((await world.records()).bans).toHaveLength(1);
-        await append({ ...lift(3n, "B"), liftedAtMs: NOW_MS + 9_000 });
-        expect((await world.records()).bans).toEqual([]);
-        expect((await world.records()).lifts).toHaveLength(2);
-      });
-
-      test("bans that it does not repeat are told as lost, with their evidence", async () => {
-        const evidenceJson = '{"type":"MINORITY_VOTE"}';
-        await append(
-          { ...ban(2n, "B", "OPINION"), evidenceJson },
-          { ...ban(3n, "C", "OPINION"), evidenceJson },
-          { ...ban(4n, "D", "OPINION"), evidenceJson },
-        );
-        expect(await log.lostBans()).toEqual([]);
-        await restart();
-        await append({ ...ban(2n, "B", "OPINION"), evidenceJson }, lift(4n, "D"));
-        const lost = await log.lostBans();
-        expect(lost.map(({ peerId }) => peerId)).toEqual([peer("C")]);
-        expect(lost[0]).toMatchObject({
-          nodeId: node("C"),
-          reason: "MINORITY_VOTE",
-          grade: "OPINION",
-          bannedAtMs: NOW_MS + 3,
-          evidence: { type: "MINORITY_VOTE" },
-        });
-      });
-
-      test("a lift that it tells again ends no ban that came after it, and its older ban replaces none", async () => {
-        const evidenceJson = '{"type":"MINORITY_VOTE"}';
-        const told = (letter: string) => [ban(1n, letter, "OPINION"), lift(2n, letter)] as const;
-        await append(...told("B"), ...told("C"), ...told("D"));
-        await append(
-          { ...ban(5n, "B", "PROOF"), evidenceJson },
-          { ...ban(6n, "C", "OPINION"), evidenceJson },
-          { ...ban(7n, "D", "PROOF"), evidenceJson },
-        );
-        await restart();
-        // One by one, and in one batch.
-        for (const row of [...told("B"), ...told("C")])
-          await log.append(await log.position(), {
-            revision: 1n,
-            rows: [{ ...row, revision: 1n }],
-          });
-        await append(...told("D"));
-        const lost = await log.lostBans();
-        expect(lost.map(({ peerId, grade }) => [peerId, grade])).toEqual([
-          [peer("B"), "PROOF"],
-          [peer("C"), "OPINION"],
-          [peer("D"), "PROOF"],
-        ]);
-        expect((await standing("B")).state.banned).toBe(true);
-      });
-
-      test("a lift that is new ends what was banned before it, and a PROOF only where that was struck", async () => {
-        await append(
-          ban(5n, "A", "OPINION"),
-          ban(5n, "B", "OPINION"),
-          ban(5n, "C", "PROOF"),
-          ban(5n, "D", "PROOF"),
-        );
-        await restart();
-        await append(lift(4n, "A"), lift(6n, "B"), lift(6n, "C"), lift(6n, "D", "UNPROVEN"));
-        const { bans } = await world.records();
-        expect(bans.map(({ peerId }) => peerId).sort()).toEqual([peer("A"), peer("C")]);
-        expect((await standing("C")).state.banned).toBe(true);
-      });
-
-      test("in its present state, told at one revision, a ban stands beside the lift of one before", async () => {
-        await append(ban(2n, "B", "OPINION"), lift(3n, "B"));
-        await restart();
-        await append(
-          { ...lift(3n, "B"), revision: 9n },
-          { ...ban(8n, "B", "PROOF"), revision: 9n },
-        );
-        await append(
-          { ...lift(3n, "C"), revision: 9n },
-          { ...ban(8n, "C", "PROOF"), revision: 9n },
-        );
-        expect((await world.records()).bans).toHaveLength(2);
       });
 
       test("what it decides later is recorded, with smaller revisions than before", async () => {
@@ -462,7 +348,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           violation(2n, "tx-a", "B", "DOUBLE_VOTING"),
           ban(2n, "B", "PROOF"),
           transaction(3n, "tx-a", "THRESHOLD_REACHED"),
-          lift(4n, "C"),
           receipt(5n, "A", 0),
         ] as const;
         await append(...rows);
@@ -471,8 +356,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         expect(records.violations).toEqual([rows[1]]);
         expect(records.bans).toEqual([rows[2]]);
         expect(records.transactions).toEqual([rows[3]]);
-        expect(records.lifts).toEqual([rows[4]]);
-        expect(records.receipts).toEqual([rows[5]]);
+        expect(records.receipts).toEqual([rows[4]]);
       });
 
       test("a peer that is no trustee has no node id", async () => {
@@ -491,8 +375,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           violation(2n, "tx-a", "B", "SILENT_FAILURE"),
           transaction(2n, "tx-a", "PENDING"),
           ban(3n, "B", "OPINION"),
-          lift(4n, "B"),
-          lift(4n, "B"),
           receipt(5n, "A", 0),
           receipt(5n, "A", 0),
           transaction(6n, "tx-a", "SUBMITTED", 7n),
@@ -500,7 +382,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         await append(...rows);
         const before = await world.records();
         const known = await log.reputations();
-        expect(before).toMatchObject({ lifts: [lift(4n, "B")], receipts: [receipt(5n, "A", 0)] });
+        expect(before).toMatchObject({ receipts: [receipt(5n, "A", 0)] });
         expect(await log.append(6n, { revision: 10n, rows })).toBe("appended");
         expect(await world.records()).toEqual(before);
         expect(await log.reputations()).toEqual(known);
@@ -531,47 +413,14 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         expect(transactions).toHaveLength(2);
       });
 
-      test("a newer ban replaces an older one, but an opinion never a proof", async () => {
-        await append(ban(1n, "A", "OPINION", "SILENT_FAILURE"), ban(1n, "B", "OPINION"));
+      test("a ban gives way only to one that lasts longer", async () => {
+        await append(ban(1n, "A", "OPINION"), ban(1n, "B", "OPINION"));
         await append(ban(2n, "A", "PROOF", "DOUBLE_VOTING"), ban(2n, "B", "OPINION", "again"));
-        await append(ban(3n, "A", "OPINION", "MINORITY_VOTE"));
+        await append(ban(3n, "A", "OPINION"), { ...ban(3n, "B", "OPINION"), epoch: EPOCH });
         const { bans } = await world.records();
         const reasons = new Map(bans.map(({ peerId, reason }) => [peerId, reason]));
         expect(reasons.get(peer("A"))).toBe("DOUBLE_VOTING");
         expect(reasons.get(peer("B"))).toBe("again");
-      });
-    });
-
-    describe("lifts", () => {
-      test("a lifted ban is no longer among the present ones, and its lift is kept", async () => {
-        await append(ban(1n, "A", "OPINION"), ban(1n, "B", "OPINION"));
-        await append(lift(2n, "A"));
-        const { bans, lifts } = await world.records();
-        expect(bans).toEqual([ban(1n, "B", "OPINION")]);
-        expect(lifts).toEqual([lift(2n, "A")]);
-      });
-
-      test("a ban's row that comes again after its lift does not bring the ban back", async () => {
-        await append(ban(1n, "A", "OPINION"));
-        await append(lift(2n, "A"));
-        await log.append(2n, { revision: 3n, rows: [ban(1n, "A", "OPINION")] });
-        expect((await world.records()).bans).toEqual([]);
-        expect(await standing("A")).toMatchObject({ state: { banned: false } });
-      });
-
-      test("a peer that is let in can be banned again, also with less than it was struck for", async () => {
-        await append(ban(1n, "A", "PROOF", "DOUBLE_VOTING"));
-        await append(lift(2n, "A", "UNPROVEN"), ban(3n, "A", "OPINION"), lift(2n, "B"));
-        expect((await world.records()).bans).toEqual([ban(3n, "A", "OPINION")]);
-        expect(await standing("A")).toMatchObject({ score: 0, state: { banned: true } });
-      });
-
-      test("in one batch the last of bans and lifts stands", async () => {
-        await append(ban(1n, "A", "OPINION"), lift(2n, "A"));
-        expect((await world.records()).bans).toEqual([]);
-        await append(ban(3n, "A", "OPINION"), lift(4n, "A"), ban(5n, "A", "OPINION"));
-        expect((await world.records()).bans).toEqual([ban(5n, "A", "OPINION")]);
-        expect((await world.records()).lifts).toHaveLength(2);
       });
     });
 
@@ -597,23 +446,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
       });
     });
 
-    describe("violations of a peer", () => {
-      test("are its own that are borne out, newest first, as many as asked for", async () => {
-        await append(
-          violation(1n, "tx-a", "A", "SILENT_FAILURE"),
-          violation(2n, "tx-b", "A", "SILENT_FAILURE"),
-          violation(3n, "tx-c", "A", "MINORITY_VOTE"),
-          { ...violation(4n, "tx-d", "A", "MINORITY_VOTE"), borneOut: false },
-          violation(4n, "tx-d", "B", "SILENT_FAILURE"),
-        );
-        expect(await log.violationsOf(peer("A"), 2)).toEqual([
-          { txId: tx("tx-c"), type: "MINORITY_VOTE", detectedAtMs: NOW_MS + 3 },
-          { txId: tx("tx-b"), type: "SILENT_FAILURE", detectedAtMs: NOW_MS + 2 },
-        ]);
-        expect(await log.violationsOf(peer("C"), 2)).toEqual([]);
-      });
-    });
-
     describe("what PostgreSQL's types can't hold", () => {
       test("does not stop history: times past the calendar, NUL and broken Unicode", async () => {
         const json = JSON.stringify({ text: "a\0b\uD800c", path: "C:\\u0000" });
@@ -621,12 +453,11 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           { ...violation(1n, "tx-a", "A", "SILENT_FAILURE"), evidenceJson: json },
           { ...vote(1n, "tx-a", "A"), issuedAtMs: 8_640_000_000_000_000, proofJson: json },
           { ...ban(1n, "A", "OPINION"), evidenceJson: json, reason: "a\0b" },
-          { ...lift(2n, "A"), by: "a\0b", reason: "\0", liftedAtMs: -8_640_000_000_000_000 },
         );
         const records = await world.records();
         const counts = Object.values(records).map((list) => list.length);
-        // Votes, violations, bans (lifted), lifts, receipts, transactions, reputations.
-        expect(counts).toEqual([1, 1, 0, 1, 0, 0, 1]);
+        // Votes, violations, bans, receipts, transactions, reputations.
+        expect(counts).toEqual([1, 1, 1, 0, 0, 1]);
         const { path } = JSON.parse(records.violations[0]?.evidenceJson ?? "{}") as {
           path: string;
         };
@@ -655,14 +486,14 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         },
       );
 
-      test("a minority vote halves the score, and with a ban takes it whole", async () => {
+      test("a minority vote halves the score, and its ban takes no more", async () => {
         await append(
           violation(1n, "tx-a", "A", "MINORITY_VOTE"),
           violation(1n, "tx-a", "B", "MINORITY_VOTE"),
           ban(1n, "B", "OPINION"),
         );
         expect((await reputation("A"))?.score).toBeCloseTo(0.5);
-        expect((await reputation("B"))?.score).toBe(0);
+        expect((await reputation("B"))?.score).toBeCloseTo(0.5);
       });
 
       test("each silence takes a tenth, and never more than there is", async () => {
@@ -703,22 +534,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         const laterMs = NOW_MS + REPUTATION.halfLifeMs;
         expect((await standing("A", laterMs)).score).toBeCloseTo(0.5, 3);
         expect((await standing("B", 100 * laterMs)).score).toBe(0);
-      });
-
-      test("while a ban stands the score is 0; after an operator's lift it is a half", async () => {
-        await append(violation(1n, "tx-a", "A", "MINORITY_VOTE"), ban(1n, "A", "OPINION"));
-        expect(await standing("A")).toMatchObject({ score: 0, state: { banned: true } });
-        await append(lift(2n, "A"));
-        const after = await standing("A", NOW_MS + 2);
-        expect(after).toMatchObject({ score: REPUTATION.liftedScore, state: { banned: false } });
-        expect(isBelowBound(after.state, NOW_MS + 2)).toBe(false);
-      });
-
-      test("after a struck ban the score is what it was before", async () => {
-        await append(violation(1n, "tx-a", "A", "SILENT_FAILURE"), ban(2n, "A", "PROOF"));
-        await append(lift(3n, "A", "UNPROVEN"));
-        expect((await standing("A", NOW_MS + 3)).score).toBeCloseTo(0.9, 6);
-        expect((await standing("A")).state.proven).toBe(false);
       });
 
       test("what is not borne out lowers nobody's score", async () => {
@@ -770,7 +585,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           vote(4n, `${letter}-4`, letter, 7n),
           ban(4n, letter, "OPINION"),
           violation(5n, `${letter}-5`, letter, "SILENT_FAILURE"),
-          lift(6n, letter),
           transaction(6n, `${letter}-4`, "CONFIRMED", 7n),
           violation(7n, `${letter}-6`, letter, "SILENT_FAILURE"),
         ];
@@ -788,7 +602,6 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         const [a, b, c] = (await log.reputations()).map(({ state }) => state);
         expect(a).toEqual(b);
         expect(c).toEqual(b);
-        expect(b?.banned).toBe(false);
         expect(b?.penalty).toBeGreaterThan(0.5);
       });
 
@@ -814,7 +627,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           {
             peerId: peer("A"),
             nodeId: node("A"),
-            state: { penalty: 0.1, penaltyAtMs: NOW_MS + 4, proven: false, banned: false },
+            state: { penalty: 0.1, penaltyAtMs: NOW_MS + 4, proven: false },
             totalVotes: 0,
             violationsCount: 1,
             lastSeenMs: NOW_MS + 4,
@@ -822,7 +635,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           {
             peerId: peer("B"),
             nodeId: node("B"),
-            state: { penalty: 0, penaltyAtMs: 0, proven: false, banned: false },
+            state: { penalty: 0, penaltyAtMs: 0, proven: false },
             totalVotes: 1,
             violationsCount: 0,
             lastSeenMs: NOW_MS + 3,

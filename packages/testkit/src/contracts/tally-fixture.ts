@@ -227,8 +227,7 @@ export async function castVotes(
   let versioned = await store.read(txId);
   const bans = new Map([...(await store.readBans()).bans].map(([p, ban]) => [p, ban.grade]));
   for (let tries = 0; tries < 100; tries++) {
-    const silenceStreaks = await store.readSilenceStreaks();
-    const context = { set, bans, silenceStreaks, verify: testVerify };
+    const context = { set, bans, verify: testVerify };
     const { writes } = decide(versioned.snapshot, { votes, nowMs, deadlinePassed }, context);
     if (writes === null) return null;
     const [outcome] = await store.commit([{ version: versioned.version, writes }], epochVersion);

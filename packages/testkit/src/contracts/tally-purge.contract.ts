@@ -82,7 +82,6 @@ export function tallyPurgeContract(name: string, makeWorld: () => Promise<TallyW
     const contextOf = (): Parameters<typeof decide>[2] => ({
       set,
       bans: new Map(),
-      silenceStreaks: new Map(),
       verify: fixture.verify,
     });
     const purge = async (

@@ -1,7 +1,5 @@
 import {
-  type BanLift,
   type Charter,
-  DEFAULT_RULES,
   type DecideContext,
   decide,
   emptySnapshot,
@@ -10,13 +8,10 @@ import {
   type NodeId,
   type PeerId,
   type Receipt,
-  type StreakChange,
-  type TxId,
-  type TxWrites,
   utf8,
   type ViolationType,
 } from "@quorate/core";
-import type { BanEntry, StandaloneViolation, TallyStore } from "@quorate/ports";
+import type { StandaloneViolation } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { testCertifier, txIdOf } from "../builders.ts";
 import type { TallyClient } from "../simulation/sim-tally-client.ts";
@@ -35,7 +30,7 @@ import {
 
 const TTL_MS = LIMITS.receiptsTtlSeconds * 1_000;
 
-/** The laws of what `TallyStore` keeps besides transactions: charters, silent runs, bans and their ends, receipts, violations. */
+/** The laws of what `TallyStore` keeps besides transactions: charters, bans, receipts, violations. */
 export function tallyRecordsContract(name: string, makeWorld: () => Promise<TallyWorld>): void {
   describe(`tally store's records: ${name}`, () => {
     let world: TallyWorld;
@@ -65,32 +60,6 @@ export function tallyRecordsContract(name: string, makeWorld: () => Promise<Tall
       await call();
       return (await store.revision()) === before;
     };
-
-    const lowReputation = (index: number, bannedAtMs: number = NOW_MS): BanEntry => {
-      const { nodeId, peerId } = memberOf(index);
-      const violations = [
-        { txId: "tx-1", type: "SILENT_FAILURE", detectedAtMs: NOW_MS - 1_000 },
-        { txId: "tx-2", type: "MINORITY_VOTE", detectedAtMs: NOW_MS - 500 },
-      ];
-      const evidence = {
-        type: "LOW_REPUTATION",
-        nodeId,
-        score: 0.15,
-        bound: 0.2,
-        violations,
-      } as const;
-      return { peerId, nodeId, reason: "LOW_REPUTATION", grade: "OPINION", bannedAtMs, evidence };
-    };
-
-    const liftOf = (index: number, liftedAtMs: number, by = "ann"): BanLift => ({
-      peerId: memberOf(index).peerId,
-      nodeId: memberOf(index).nodeId,
-      kind: "OPERATOR",
-      by,
-      reason: "its disk was full; replaced",
-      liftedAtMs,
-      banReason: "LOW_REPUTATION",
-    });
 
     const advance = (
       charter: Charter,
@@ -216,7 +185,7 @@ export function tallyRecordsContract(name: string, makeWorld: () => Promise<Tall
         const { writes } = decide(
           emptySnapshot(txId),
           { votes: [fixture.vote(0, txId, SEVEN)], nowMs: NOW_MS, deadlinePassed: false },
-          contextOf(new Map()),
+          contextOf(),
         );
         await advance(fixture.next(set, [0, 1, 2, 3], 3), epochVersion);
         const commit = { version: 0n, writes: writes ?? fail() };
@@ -268,298 +237,38 @@ export function tallyRecordsContract(name: string, makeWorld: () => Promise<Tall
       });
     });
 
-    const contextOf = (silenceStreaks: ReadonlyMap<NodeId, number>): DecideContext => ({
-      set,
-      bans: new Map(),
-      silenceStreaks,
-      verify: fixture.verify,
-    });
+    const contextOf = (): DecideContext => ({ set, bans: new Map(), verify: fixture.verify });
 
-    const deadlineMs = NOW_MS + DEFAULT_RULES.deadlineMs;
-
-    /** A transaction on which these have voted when its deadline passes. */
-    const openTx = async (txId: TxId, ...voters: readonly number[]): Promise<void> => {
-      const votes = voters.map((i) => fixture.vote(i, txId, SEVEN));
-      await castVotes(store, set, epochVersion, { txId, votes });
-    };
-
-    /** The judgement of its silence, on these lengths of silent runs. */
-    const judge = async (
-      txId: TxId,
-      streaks: ReadonlyMap<NodeId, number>,
-    ): Promise<{ readonly version: bigint; readonly writes: TxWrites }> => {
-      const { snapshot, version } = await store.read(txId);
-      const input = { votes: [], nowMs: deadlineMs, deadlinePassed: true };
-      const { writes } = decide(snapshot, input, contextOf(streaks));
-      return { version, writes: writes ?? fail() };
-    };
-
-    describe("silent runs", () => {
-      test("of two judgements on the same run the second is a conflict, and counts when made again", async () => {
-        const [a, b] = [txIdOf("tx-silent-a"), txIdOf("tx-silent-b")];
-        for (const txId of [a, b]) await openTx(txId, 0, 1, 2, 3);
-        const none = await store.readSilenceStreaks();
-        const commits = [await judge(a, none), await judge(b, none)];
-        const outcomes = await store.commit(commits, epochVersion);
-        expect(outcomes.map(({ kind }) => kind).sort()).toEqual(["committed", "conflict"]);
-        expect([...(await store.readSilenceStreaks())]).toEqual([["node-004", 1]]);
-        const lost = outcomes[0]?.kind === "conflict" ? a : b;
-        const again = await judge(lost, await store.readSilenceStreaks());
-        expect((await store.commit([again], epochVersion))[0]?.kind).toBe("committed");
-        expect([...(await store.readSilenceStreaks())]).toEqual([["node-004", 2]]);
+    describe("bans", () => {
+      test("a ban key voids a commit only until its writer has seen the key", async () => {
+        await store.recordViolation(forgery(fixture, set));
+        const { revision } = await store.readBans();
+        const txId = txIdOf("tx-after");
+        const input = {
+          votes: [fixture.vote(2, txId, SEVEN)],
+          nowMs: NOW_MS,
+          deadlinePassed: false,
+        };
+        const writes = decide(emptySnapshot(txId), input, contextOf()).writes ?? fail();
+        const commit = (bansSeen: bigint) =>
+          store.commit([{ version: 0n, writes, bansSeen }], epochVersion);
+        expect(await commit(revision - 1n)).toMatchObject([{ kind: "conflict" }]);
+        expect(await commit(revision)).toMatchObject([{ kind: "committed" }]);
       });
 
-      test("of two clients' judgements at once no one is lost", async () => {
-        const other = await world.client();
-        const ids = Array.from({ length: 10 }, (_, i) => txIdOf(`tx-sweep-${i}`));
-        for (const txId of ids) await openTx(txId, 0, 1, 2, 3);
-        const sweep = (client: TallyStore, txId: TxId): Promise<TxWrites | null> =>
-          castVotes(client, set, epochVersion, {
-            txId,
-            votes: [],
-            nowMs: deadlineMs,
-            deadlinePassed: true,
-          });
-        // Two and two: the third in a row bans, and is then no longer expected.
-        await Promise.all([sweep(store, ids[0] ?? fail()), sweep(other, ids[1] ?? fail())]);
-        expect([...(await store.readSilenceStreaks())]).toEqual([["node-004", 2]]);
-        expect((await store.readBans()).bans.size).toBe(0);
-      });
-
-      test("a run that ended begins anew from 0", async () => {
-        for (const [i, voters] of [
-          [0, 1, 2, 3],
-          [0, 1, 2, 3, 4],
-          [0, 1, 2, 3],
-        ].entries()) {
-          const txId = txIdOf(`tx-run-${i}`);
-          await openTx(txId, ...voters);
-          const commit = await judge(txId, await store.readSilenceStreaks());
-          expect((await store.commit([commit], epochVersion))[0]?.kind).toBe("committed");
-        }
-        expect((await store.readSilenceStreaks()).get(memberOf(4).nodeId)).toBe(1);
-      });
-
-      test.each<[string, StreakChange]>([
-        ["longer", { before: 5, after: 6 }],
-        ["shorter", { before: 0, after: 1 }],
-      ])(
-        "a commit that takes a run to be %s than it is, is a conflict and writes nothing",
-        async (_, change) => {
-          const first = txIdOf("tx-first");
-          await openTx(first, 0, 1, 2, 3);
-          await store.commit([await judge(first, new Map())], epochVersion);
-          const txId = txIdOf("tx-wrong");
-          await openTx(txId, 0, 1, 2, 3);
-          const commit = await judge(txId, await store.readSilenceStreaks());
-          const silenceStreaks = new Map([[memberOf(4).nodeId, change]]);
-          const wrong = { ...commit, writes: { ...commit.writes, silenceStreaks } };
-          const silent = await isSilent(async () => {
-            const { fresh } = conflictOf((await store.commit([wrong], epochVersion))[0]);
-            expect(fresh.version).toBe(commit.version);
-          });
-          expect(silent).toBe(true);
-          expect([...(await store.readSilenceStreaks())]).toEqual([["node-004", 1]]);
-        },
-      );
-    });
-
-    describe("bans for what is no single violation", () => {
-      test("bind, and are read back with what they rest on", async () => {
-        const ban = lowReputation(3);
-        expect(await store.recordBan(ban)).toBe(true);
-        const { bans, versions, revision } = await store.readBans();
-        expect([...bans]).toEqual([[ban.peerId, ban]]);
-        expect([...versions]).toEqual([[ban.peerId, revision]]);
-        const txId = txIdOf("tx-low");
-        const { writes } = decide(
-          emptySnapshot(txId),
-          { votes: [fixture.vote(3, txId, SEVEN)], nowMs: NOW_MS, deadlinePassed: false },
-          contextOf(new Map()),
-        );
-        const commit = { version: 0n, writes: writes ?? fail() };
-        const conflict = conflictOf((await store.commit([commit], epochVersion))[0]);
-        expect([...conflict.bans]).toEqual([[ban.peerId, "OPINION"]]);
-      });
-
-      test("replace no ban that stands", async () => {
-        const proven = forgery(fixture, set);
-        await store.recordViolation(proven);
-        expect(await isSilent(() => store.recordBan(lowReputation(2)))).toBe(true);
-        expect((await store.readBans()).bans.get(proven.ban.peerId)).toEqual(proven.ban);
-      });
-
-      test("are replaced by a PROOF, which then stands", async () => {
-        const { ban } = forgery(fixture, set);
-        await store.recordBan(lowReputation(2));
-        expect(await store.recordBan(ban)).toBe(true);
-        for (const again of [ban, lowReputation(2)])
-          expect(await isSilent(() => store.recordBan(again))).toBe(true);
-        expect((await store.readBans()).bans.get(ban.peerId)).toEqual(ban);
-      });
-
-      test("of a lost reply, recorded again, are recorded once", async () => {
-        const ban = lowReputation(3);
-        await world.loseNextReply(store);
-        await expect(store.recordBan(ban)).rejects.toMatchObject({ retryable: true });
-        const silent = await isSilent(async () => {
-          expect(await store.recordBan(ban)).toBe(false);
-        });
-        expect(silent).toBe(true);
+      test("are written back with their violation, over the version that was read and no other", async () => {
+        const real = forgery(fixture, set);
+        const { violation, ban } = real;
+        const other = {
+          violation: { ...violation, detectedAtMs: 1 },
+          ban: { ...ban, bannedAtMs: 1 },
+        };
+        expect(await store.restoreBan(other, 0n)).toBe(true);
+        expect(await isSilent(() => store.restoreBan(real, 0n))).toBe(true);
+        const version = (await store.readBans()).versions.get(ban.peerId) ?? fail();
+        expect(await store.restoreBan(real, version)).toBe(true);
         expect([...(await store.readBans()).bans.values()]).toEqual([ban]);
-      });
-    });
-
-    describe("ends of bans", () => {
-      test("an OPINION ban is ended with its reason, and the silent run with it, in one step", async () => {
-        const txId = txIdOf("tx-silent");
-        await openTx(txId, 0, 1, 2, 3);
-        await store.commit([await judge(txId, new Map())], epochVersion);
-        await store.recordBan(lowReputation(4));
-        const watched = new Watched(store, await store.revision());
-        const lift = liftOf(4, NOW_MS + 5_000);
-        expect(await store.liftBan(lift)).toBe("lifted");
-        const { bans, versions, revision } = await store.readBans();
-        expect([bans.size, versions.size]).toEqual([0, 0]);
-        expect((await store.readSilenceStreaks()).get(memberOf(4).nodeId)).toBe(0);
-        expect(await store.readLifts()).toEqual([lift]);
-        await watched.until(({ sets }) => sets.length > 0, "the end of the ban");
-        await watched.stop();
-        expect(watched.sets.map((s) => s.revision)).toEqual([revision]);
-        expect(watched.changes).toHaveLength(2);
-        expect(watched.changes).toEqual(
-          expect.arrayContaining([
-            { kind: "ban", peerId: lift.peerId, ban: null },
-            { kind: "lift", lift },
-          ]),
-        );
-      });
-
-      test("whoever is free again votes again", async () => {
-        const txId = txIdOf("tx-free");
-        await store.recordBan(lowReputation(4));
-        await store.liftBan(liftOf(4, NOW_MS));
-        await openTx(txId, 4);
-        expect([...(await store.read(txId)).snapshot.votes.keys()]).toEqual(["node-004"]);
-      });
-
-      test("a PROOF is permanent, and who is not banned is not freed", async () => {
-        const { peerId } = memberOf(2);
-        await store.recordViolation(forgery(fixture, set));
-        const silent = await isSilent(async () => {
-          expect(await store.liftBan(liftOf(2, NOW_MS))).toBe("permanent");
-          expect(await store.liftBan(liftOf(3, NOW_MS))).toBe("not-banned");
-        });
-        expect(silent).toBe(true);
-        expect([...(await store.readBans()).bans.keys()]).toEqual([peerId]);
-        expect(await store.readLifts()).toEqual([]);
-      });
-
-      test("an end whose reply was lost, repeated, ends no later ban", async () => {
-        const first = liftOf(4, NOW_MS + 1_000);
-        await store.recordBan(lowReputation(4));
-        await store.liftBan(first);
-        expect(await isSilent(() => store.liftBan(first))).toBe(true);
-        const again = lowReputation(4, NOW_MS + 2_000);
-        expect(await store.recordBan(again)).toBe(true);
-        expect(await store.liftBan(first)).toBe("lifted");
-        expect([...(await store.readBans()).bans.values()]).toEqual([again]);
-        const second = liftOf(4, NOW_MS + 3_000);
-        expect(await store.liftBan(second)).toBe("lifted");
-        expect((await store.readBans()).bans.size).toBe(0);
-        expect(await store.readLifts()).toEqual([first, second]);
-      });
-
-      test("of two operators at once one ends the ban", async () => {
-        const other = await world.client();
-        await store.recordBan(lowReputation(4));
-        const outcomes = await Promise.all([
-          store.liftBan(liftOf(4, NOW_MS, "ann")),
-          other.liftBan(liftOf(4, NOW_MS + 1, "bob")),
-        ]);
-        expect([...outcomes].sort()).toEqual(["lifted", "not-banned"]);
-        expect(await store.readLifts()).toHaveLength(1);
-      });
-
-      test("the record of an end is never overwritten by another of the same time", async () => {
-        await store.recordBan(lowReputation(4));
-        await store.liftBan(liftOf(4, NOW_MS, "ann"));
-        await store.recordBan(lowReputation(4));
-        const late = store.liftBan(liftOf(4, NOW_MS, "bob"));
-        await expect(late).rejects.toMatchObject({ code: "REFUSED", retryable: false });
-        expect(await store.readLifts()).toEqual([liftOf(4, NOW_MS, "ann")]);
-        expect((await store.readBans()).bans.size).toBe(1);
-      });
-
-      test("ends are listed oldest first, whoever they are of", async () => {
-        const lifts = [liftOf(1, NOW_MS + 9), liftOf(4, NOW_MS + 100), liftOf(0, NOW_MS + 1_000)];
-        for (const at of [2, 0, 1]) {
-          const lift = lifts[at] ?? fail();
-          await store.recordBan(lowReputation([1, 4, 0][at] ?? fail()));
-          await store.liftBan(lift);
-        }
-        expect(await store.readLifts()).toEqual(lifts);
-      });
-    });
-
-    describe("struck bans", () => {
-      const strikeOf = (liftedAtMs: number): BanLift => ({
-        ...liftOf(2, liftedAtMs, "node-000"),
-        kind: "UNPROVEN",
-        reason: "its evidence does not verify",
-        banReason: "INVALID_SIGNATURE",
-      });
-
-      const versionOf = async (index: number): Promise<bigint> =>
-        (await store.readBans()).versions.get(memberOf(index).peerId) ?? fail();
-
-      test("even a PROOF ban is removed, as it was judged, and its removal recorded", async () => {
-        await store.recordViolation(forgery(fixture, set));
-        const watched = new Watched(store, await store.revision());
-        const strike = strikeOf(NOW_MS);
-        expect(await store.strikeBan(strike, await versionOf(2))).toBe(true);
-        expect((await store.readBans()).bans.size).toBe(0);
-        expect(await store.readLifts()).toEqual([strike]);
-        await watched.until(({ sets }) => sets.length > 0, "the strike");
-        await watched.stop();
-        expect(watched.sets).toHaveLength(1);
-        expect(watched.changes.map(({ kind }) => kind).sort()).toEqual(["ban", "lift"]);
-      });
-
-      test("a ban that has changed since it was judged stands", async () => {
-        await store.recordBan(lowReputation(2));
-        const judged = await versionOf(2);
-        // A proof takes the opinion's place.
-        await store.recordViolation(forgery(fixture, set));
-        const silent = await isSilent(async () => {
-          expect(await store.strikeBan(strikeOf(NOW_MS), judged)).toBe(false);
-        });
-        expect(silent).toBe(true);
-        expect((await store.readBans()).bans.get(memberOf(2).peerId)?.grade).toBe("PROOF");
-        expect(await store.readLifts()).toEqual([]);
-      });
-
-      test("a ban that is gone, or never was, is not struck", async () => {
-        await store.recordBan(lowReputation(2));
-        const judged = await versionOf(2);
-        await store.liftBan(liftOf(2, NOW_MS));
-        expect(await store.strikeBan(strikeOf(NOW_MS + 1), judged)).toBe(false);
-        expect(await store.strikeBan(strikeOf(NOW_MS + 1), 0n)).toBe(false);
-        expect(await store.readLifts()).toEqual([liftOf(2, NOW_MS)]);
-      });
-
-      test("of a lost reply, struck again, are struck once", async () => {
-        await store.recordBan(lowReputation(2));
-        const judged = await versionOf(2);
-        await world.loseNextReply(store);
-        const lost = store.strikeBan(strikeOf(NOW_MS), judged);
-        await expect(lost).rejects.toMatchObject({ retryable: true });
-        await store.recordBan(lowReputation(2, NOW_MS + 7));
-        const silent = await isSilent(async () => {
-          expect(await store.strikeBan(strikeOf(NOW_MS), judged)).toBe(true);
-        });
-        expect(silent).toBe(true);
-        expect([...(await store.readBans()).bans.values()]).toEqual([lowReputation(2, NOW_MS + 7)]);
+        expect(await store.readViolations(violation.txId)).toEqual([violation]);
       });
     });
 

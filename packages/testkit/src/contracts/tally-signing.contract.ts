@@ -85,7 +85,7 @@ export function tallySigningContract(name: string, makeWorld: () => Promise<Tall
         const { writes } = decide(
           { ...snapshot, status: "THRESHOLD_REACHED", claim: null, decision: null },
           { votes: [fixture.vote(3, txId, EIGHT)], nowMs: NOW_MS, deadlinePassed: false },
-          { set, bans: new Map(), silenceStreaks: new Map(), verify: fixture.verify },
+          { set, bans: new Map(), verify: fixture.verify },
         );
         return { version, writes: { ...(writes ?? fail()), decision: null } };
       };

@@ -67,7 +67,6 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
       const context = {
         set,
         bans: new Map(),
-        silenceStreaks: new Map(),
         verify: fixture.verify,
       };
       const input = { votes, nowMs: NOW_MS, deadlinePassed: false };
@@ -249,13 +248,12 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
         expect(recorded.filter(Boolean)).toHaveLength(1);
       });
 
-      test("silent runs are kept", async () => {
+      test("who was absent is kept", async () => {
         const txId = txIdOf("tx-silent");
         const votes = [0, 1, 2, 3].map((i) => fixture.vote(i, txId, SEVEN));
         await cast(txId, ...votes);
         const nowMs = NOW_MS + DEFAULT_RULES.deadlineMs;
         await castVotes(store, set, epochVersion, { txId, votes: [], nowMs, deadlinePassed: true });
-        expect([...(await store.readSilenceStreaks())]).toEqual([["node-004", 1]]);
         expect((await store.read(txId)).snapshot.record?.absent).toEqual(["node-004"]);
       });
     });

@@ -27,7 +27,7 @@ tallyStoreContract("simulated etcd", async () => {
   const etcd = steadyServer();
   const links = new Map<TallyClient, SimLink>();
   let losing: SimLink | null = null;
-  const writes = new Set(["commit", "recordBan", "strikeBan", "liftBan", "recordReceipts"]);
+  const writes = new Set(["commit", "recordReceipts"]);
   return {
     clusterId: testClusterId("memory"),
     client: async () => {

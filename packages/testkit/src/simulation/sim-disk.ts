@@ -6,6 +6,7 @@ import type { SimProcess } from "./sim-process.ts";
 export class SimDisk {
   readonly votes: VoteJournal = memoryVoteJournal();
   readonly accusations: Accusation[] = [];
+  readonly bans: Accusation[] = [];
   /** While set, nothing can be written. */
   isFull = false;
   /** How long a sync takes at present, in ms. */
@@ -37,15 +38,19 @@ export function simVoteJournal(disk: SimDisk, process: SimProcess): VoteJournal 
 }
 
 /** A process's accusation journal; synchronous, as the port asks. */
-export function simAccusationJournal(disk: SimDisk, process: SimProcess): AccusationJournal {
+export function simAccusationJournal(
+  disk: SimDisk,
+  process: SimProcess,
+  file: "accusations" | "bans",
+): AccusationJournal {
   return {
-    load: async () => [...disk.accusations],
+    load: async () => [...disk[file]],
     append: (accusation) => {
       if (!process.isAlive || disk.isFull) refuse();
-      disk.accusations.push(accusation);
+      disk[file].push(accusation);
     },
     clear: async () => {
-      if (process.isAlive) disk.accusations.splice(0);
+      if (process.isAlive) disk[file].splice(0);
     },
     close: async () => {},
   };

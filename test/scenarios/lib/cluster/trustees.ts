@@ -65,7 +65,6 @@ export function membersOf({ set, directory }: Cluster): TestCluster["nodes"] {
 export const agreeing = ({ set, verify }: Pick<TestCluster, "set" | "verify">): DecideContext => ({
   set,
   bans: new Map(),
-  silenceStreaks: new Map(),
   verify,
 });
 

@@ -32,7 +32,6 @@ export function whyUnproven(roll: Roll, peerId: string, evidence: unknown): stri
     case "INVALID_SIGNATURE":
       return whyNotForged(roll, peerId, fields.envelope);
     case "SILENT_FAILURE":
-    case "LOW_REPUTATION":
       // Observations of the cluster: no signature can bear them out, and no PROOF may rest on them.
       return null;
     default:

@@ -19,8 +19,8 @@ export interface TxFold {
 interface BanFold {
   readonly grade: string;
   readonly reason: string;
-  /** Made up by the intruder. */
-  readonly isForged: boolean;
+  /** The epoch with which it ends: that of a minority vote. */
+  readonly lastEpoch: number;
 }
 
 const MOVES: Readonly<Record<string, readonly string[]>> = {
@@ -65,7 +65,11 @@ export class TallyLaw {
   /** @param isForged the intruder wrote it, and not a process of the cluster */
   published({ revision, changes }: ChangeSet, isForged: boolean): void {
     const touched = new Set<string>();
-    const bannedBefore = new Set(this.bans.keys());
+    const bannedBefore = new Set(
+      [...this.bans].flatMap(([peerId, { lastEpoch }]) =>
+        this.#roll.epochs.has(lastEpoch + 1) ? [] : [peerId],
+      ),
+    );
     for (const change of changes) if (change.kind === "record") this.#record(change);
     for (const change of changes)
       if (change.kind === "vote") {
@@ -77,7 +81,7 @@ export class TallyLaw {
         touched.add(change.txId);
         this.fold(change.txId).counts.set(change.value, change.count);
       } else if (change.kind === "violation") this.#violation(change);
-      else if (change.kind === "ban") this.#ban(change, changes, isForged);
+      else if (change.kind === "ban" && !isForged) this.#ban(change, changes);
     }
     for (const change of changes) if (change.kind === "decision") this.#decision(change);
     for (const change of changes)
@@ -212,28 +216,24 @@ export class TallyLaw {
     this.violations.set(`${txId}/${peerId}/${type}`, { type, peerId });
   }
 
-  #ban(
-    { peerId, ban }: Extract<Change, { kind: "ban" }>,
-    changes: readonly Change[],
-    isForged: boolean,
-  ): void {
-    if (ban === null) {
-      const before = this.bans.get(peerId);
-      this.bans.delete(peerId);
-      // A proof that the product itself found has no way back.
-      if (before?.grade === "PROOF" && !before.isForged)
-        this.#accuse("I4 conflicts end in a proof", `${this.#nameOf(peerId)}'s proven ban ended`);
-      return;
-    }
+  #ban({ peerId, ban }: Extract<Change, { kind: "ban" }>, changes: readonly Change[]): void {
+    if (ban === null)
+      return this.#accuse(
+        "I4 conflicts end in a proof",
+        `${this.#nameOf(peerId)}'s ban was deleted`,
+      );
     const { grade, reason, evidence } = ban;
     const before = this.bans.get(peerId);
-    if (before?.grade === "PROOF" && grade === "OPINION" && !before.isForged)
+    if (before?.grade === "PROOF" && grade === "OPINION")
       this.#accuse("I4 conflicts end in a proof", `${this.#nameOf(peerId)}'s proof was replaced`);
-    this.bans.set(peerId, { grade, reason, isForged });
-    if (isForged) return;
     const is = `${this.#nameOf(peerId)} is banned for ${reason}`;
     const why = whyUnproven(this.#roll, peerId, evidence);
     if (why !== null) this.#accuse("I5 no ban without evidence", `${is}: ${why}`);
+    const dissent =
+      why === null && evidence.type === "MINORITY_VOTE"
+        ? readLeaf(Buffer.from(evidence.vote.leaf, "base64"))
+        : null;
+    this.bans.set(peerId, { grade, reason, lastEpoch: Number(dissent?.epoch ?? Infinity) });
     if (grade === "PROOF" && this.#isHonest(peerId))
       this.#accuse("I6 honest trustees are never proven guilty", is);
     if (grade === "PROOF" && !["DOUBLE_VOTING", "INVALID_SIGNATURE"].includes(reason))
@@ -244,7 +244,7 @@ export class TallyLaw {
         change.violation.peerId === peerId &&
         change.violation.type === reason,
     );
-    if (!named && reason !== "LOW_REPUTATION")
+    if (!named)
       this.#accuse("I5 no ban without evidence", `${is}, and no violation is recorded with it`);
   }
 
