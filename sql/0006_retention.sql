@@ -6,6 +6,9 @@ ALTER TABLE transaction_history
   -- When history first saw it CONFIRMED or ABORTED_BYZANTINE, by this server's clock:
   -- never before it was so, and nobody else's clock can make it older.
   ADD COLUMN settled_at timestamptz,
+  -- When history took its newest record, by the same clock. NULL after it left the tally
+  -- undecided, because too few voted on it.
+  ADD COLUMN recorded_at timestamptz DEFAULT now(),
   -- When the tally was found to hold no votes of it, and nothing but its decision.
   ADD COLUMN votes_purged_at timestamptz,
   ADD COLUMN purged_at timestamptz,
@@ -21,6 +24,8 @@ CREATE INDEX transaction_history_votes_due ON transaction_history (settled_at, t
   WHERE votes_purged_at IS NULL AND settled_at IS NOT NULL;
 CREATE INDEX transaction_history_records_due ON transaction_history (settled_at, tx_id)
   WHERE purged_at IS NULL AND settled_at IS NOT NULL;
+CREATE INDEX transaction_history_waiting ON transaction_history (tx_id)
+  WHERE status = 'COLLECTING' AND recorded_at IS NOT NULL;
 
 CREATE FUNCTION note_settled() RETURNS trigger
   LANGUAGE plpgsql

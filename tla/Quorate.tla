@@ -26,7 +26,7 @@ ConfirmFinalized ==
   /\ UNCHANGED submissionVars
 
 QuorateDone ==
-  /\ \A tx \in TxIds : tally[tx].status \in {"IDLE", "CONFIRMED", "ABORTED_BYZANTINE"}
+  /\ \A tx \in TxIds : IsAtRest(tx)
   /\ UNCHANGED votingVars
   /\ UNCHANGED submissionVars
 

@@ -120,6 +120,11 @@ Minority(S, new, G, W) == IF Convicts THEN Dissent(S, new, G, W) ELSE {}
 Verdict(status, value) == [status |-> status, value |-> value, abort |-> NONE]
 Aborted(reason) == [status |-> "ABORTED_BYZANTINE", value |-> NONE, abort |-> reason]
 
+(* min(t, max(2, N - t + 1)) trustees have voted. Until then the id is lone, and only waits. *)
+HasClock(votes) ==
+  \E voters \in {Cardinality({n \in Trustees : votes[n] # NONE})} :
+    voters >= Threshold \/ (voters >= 2 /\ voters > Cardinality(Trustees) - Threshold)
+
 (* Rule 4: no value can reach t any more, even if all who may still vote agreed. *)
 IsHopeless(S, new, G) ==
   \A v \in Values :
@@ -141,7 +146,7 @@ Judge(S, new, G, W, M, judge) ==
     THEN Aborted("SPLIT_VOTE")
   ELSE IF Cardinality(W) = 1
     THEN Verdict("THRESHOLD_REACHED", CHOOSE v \in W : TRUE)
-  ELSE IF IsHopeless(S, new, G)
+  ELSE IF IsHopeless(S, new, G) /\ (HasClock(G.votes) \/ Flawed("given-up-too-soon"))
     THEN Aborted(IF Cardinality({G.votes[n] : n \in Effective(G)}) > 1
                  THEN "SPLIT_VOTE" ELSE "QUORUM_UNREACHABLE")
   ELSE IF judge
@@ -426,6 +431,7 @@ QuorumWaits(tx) ==
 
 DeadlinePasses(tx) ==
   /\ tally[tx].status # "IDLE"
+  /\ HasClock(tally[tx].votes) \/ Flawed("clock-from-first-vote")
   /\ ~due[tx]
   /\ Timely => ~QuorumWaits(tx)
   /\ due' = [due EXCEPT ![tx] = TRUE]
@@ -465,9 +471,11 @@ VotingSteps ==
   \/ \E tx \in TxIds : DeadlinePasses(tx)
   \/ \E tx \in TxIds : SettleElapses(tx)
 
+IsAtRest(tx) == tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"} \/ ~HasClock(tally[tx].votes)
+
 (* Nothing is left to be done; any other state without a step is a deadlock. *)
 VotingDone ==
-  /\ \A tx \in TxIds : tally[tx].status \in {"IDLE", "CONFIRMED", "ABORTED_BYZANTINE"}
+  /\ \A tx \in TxIds : IsAtRest(tx)
   /\ UNCHANGED votingVars
 
 VotingNext == VotingSteps \/ (\E tx \in TxIds : Confirm(tx)) \/ VotingDone
@@ -562,6 +570,12 @@ NoBanWithoutEvidence ==
                  Cardinality({m \in Trustees : S.votes[m] = v}) >= Threshold
        /\ <<n, "SILENT_FAILURE">> \in S.violations => n \in S.absent
 
+(* Only a proven double vote ends a lone id, and nobody is absent from one. *)
+LoneIdsWait ==
+  \A tx \in TxIds :
+    \/ HasClock(tally[tx].votes)
+    \/ tally[tx].absent = NONE /\ tally[tx].decision \in {NONE, <<"ABORT", "DOUBLE_VOTING">>}
+
 (* I6. *)
 HonestIsNeverProofBanned == \A n \in Honest : bans[n] # "PROOF"
 
@@ -624,9 +638,9 @@ ViolationsStay == [][EvidenceStays]_votingVars
 -----------------------------------------------------------------------------
 (* WHAT MUST HAPPEN IN THE END                                                             *)
 
-(* No transaction stays open: it is submitted or aborted. *)
+(* No transaction whose clock runs stays open: it is submitted or aborted. *)
 EveryTransactionEnds ==
-  \A tx \in TxIds : tally[tx].status # "IDLE" ~> tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"}
+  \A tx \in TxIds : HasClock(tally[tx].votes) ~> tally[tx].status \in {"CONFIRMED", "ABORTED_BYZANTINE"}
 
 (* Somebody voted, or showed two values, against that value. *)
 Dissent(tx) == \E a \in signed[tx], b \in signed[tx] : a[2] # b[2]

@@ -5,13 +5,12 @@ import { LIMITS } from "@quorate/core";
  * must fill every cache many times over, or nothing would be seen of one that has no bound.
  */
 export const TIGHTENED = {
-  voteSeenMax: 600,
   heardVotesMax: 600,
   refusedVotesMax: 300,
   pendingVotesMax: 600,
   viewTransactionsMax: 300,
   authorAllowancesMax: 40,
-  authorFrames: { perSecond: 30, burst: 15 },
+  authorVotes: { perSecond: 1_500, burst: 750 },
   authorLoneTransactionsMax: 150,
 } as const satisfies Partial<Record<keyof typeof LIMITS, unknown>>;
 

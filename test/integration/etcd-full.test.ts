@@ -140,7 +140,8 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
     },
     {
       store,
-      charters: store,
+      charters: { readConfig: () => store.readConfig(), closedAt: () => null },
+      verify: fixture.verify,
       election: store,
       retention,
       audit: {

@@ -143,7 +143,8 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
       },
       {
         store,
-        charters: store,
+        charters: { readConfig: () => store.readConfig(), closedAt: () => null },
+        verify: fixture.verify,
         election: store,
         retention: createRetentionStore(pool),
         audit,

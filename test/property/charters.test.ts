@@ -213,7 +213,7 @@ it("what a stored record says of rules and times changes no decision", () => {
           outcomes,
           status: writes?.status,
           decision: writes?.decision,
-          value: writes?.record?.value,
+          value: (writes?.record ?? stored).value,
           convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
           banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
         };

@@ -6,12 +6,16 @@ const five = (options: Partial<ScenarioOptions> = {}): Scenario =>
   new Scenario({ trustees: 5, threshold: 4, ...options });
 
 describe("[rule 5] at the deadline", () => {
-  it("without t votes: aborts as SILENT_FAILURE and records the absent", () => {
+  it("without t votes: aborts as SILENT_FAILURE and records the absent, once its clock runs", () => {
     const s = new Scenario({ trustees: 5, threshold: 3 });
     s.cast([0, 1], [1, 1]);
     s.deadline();
+    expect(s.outcome()).toBe("COLLECTING");
+    expect(s.snapshot().record).toMatchObject({ deadlineAtMs: null, absent: null });
+    s.cast([2, 2]);
+    s.deadline();
     expect(s.outcome()).toBe("ABORTED_BYZANTINE SILENT_FAILURE");
-    expect(s.absent()).toEqual([2, 3, 4]);
+    expect(s.absent()).toEqual([3, 4]);
     expect(s.fold.decisions.get(s.tx)).toEqual({ kind: "ABORT", reason: "SILENT_FAILURE" });
   });
 

@@ -54,6 +54,7 @@ function expected({ nodes, threshold }: VotingPlan, policy: DissentPolicy) {
   if (silent < nodes.length) {
     if (policy === "strict-abort" && dissent) status = "ABORTED_BYZANTINE";
     else if (winner !== null) status = "THRESHOLD_REACHED";
+    else if (nodes.length - silent < Math.min(2, threshold)) status = "COLLECTING";
     else status = best + silent < threshold ? "ABORTED_BYZANTINE" : "COLLECTING";
   }
   const value = status === "THRESHOLD_REACHED" && winner !== null ? BigInt(winner) : null;

@@ -244,6 +244,8 @@ describe("[rule 4] when no value can reach t any more", () => {
     s.castIn("a", [3, 1], [3, 2]);
     s.castIn("b", [4, 1], [4, 2]);
     s.cast([0, 1]);
+    expect(s.outcome()).toBe("COLLECTING");
+    s.cast([1, 1]);
     expect(s.outcome()).toBe("ABORTED_BYZANTINE QUORUM_UNREACHABLE");
     expect(s.bans()).toHaveLength(2);
   });

@@ -231,7 +231,7 @@ export class TallyDriver {
           ? null
           : {
               step: record.openedAtMs,
-              status: TX_STATUSES[record.deadlineAtMs - record.openedAtMs],
+              status: TX_STATUSES[(record.deadlineAtMs ?? Number.NaN) - record.openedAtMs],
             },
       votes: [...votes]
         .map(([nodeId, { vote }]) => [this.#indexOf(nodeId), Number(vote.value)] as const)

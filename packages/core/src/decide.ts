@@ -1,4 +1,5 @@
 import type { Charter } from "./charter.ts";
+import { hasClock, votersForClock } from "./clock.ts";
 import {
   convictsMinority,
   doubleVotingEvidence,
@@ -130,7 +131,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   // What somebody has opened without a vote is nobody's: silence would end it before anybody could vote.
   if (draft.votes.size === 0) return { outcomes, writes: null, outage: false, more: false };
   onStep?.("count");
-  const opened = snapshot.record ?? openRecord(input, context);
+  const opened = withDeadline(snapshot.record ?? openRecord(input, context), draft, input, set);
   const effective = effectiveVotes(draft);
   const winner = winningValue(snapshot, effective, set.threshold);
   onStep?.("threshold");
@@ -148,7 +149,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
       nowMs: input.nowMs,
       storeTrouble: input.storeTrouble === true,
     },
-    input.deadlinePassed,
+    input.deadlinePassed && hasClock(draft, set, context.verify),
     context,
   );
   draft.violations.push(...silence.violations);
@@ -258,7 +259,7 @@ function openRecord(input: DecideInput, context: DecideContext): TxRecord {
     epoch: set.epoch,
     excluded: set.trustees.filter((t) => bans.has(t.peerId)).map((t) => t.nodeId),
     openedAtMs: input.nowMs,
-    deadlineAtMs: input.nowMs + set.rules.deadlineMs,
+    deadlineAtMs: null,
     value: null,
     unanimous: false,
     thresholdAtMs: null,
@@ -267,6 +268,11 @@ function openRecord(input: DecideInput, context: DecideContext): TxRecord {
     absent: null,
     chain: null,
   };
+}
+
+function withDeadline(record: TxRecord, draft: Draft, input: DecideInput, set: Charter): TxRecord {
+  if (record.deadlineAtMs !== null || draft.votes.size < votersForClock(set)) return record;
+  return { ...record, deadlineAtMs: input.nowMs + set.rules.deadlineMs };
 }
 
 /** The votes that can elect a value: an equivocator's word counts for nothing, whichever came first. */
@@ -386,10 +392,11 @@ function nextState(
     return { state, value: winner.value, abort: null };
   }
   const hopeless = unreachable(draft, effective, context);
-  if (hopeless !== null) return abort(hopeless, "QuorumImpossible");
+  const mayEnd = (): boolean => hasClock(draft, context.set, context.verify);
+  if (hopeless !== null && mayEnd()) return abort(hopeless, "QuorumImpossible");
   // A threshold without t votes behind it: an equivocator's was taken out, or the status was forged.
   if (state === "Threshold") step("ThresholdLost");
-  if (input.deadlinePassed) return abort("SILENT_FAILURE", "DeadlinePassed");
+  if (input.deadlinePassed && mayEnd()) return abort("SILENT_FAILURE", "DeadlinePassed");
   return { state, value: null, abort: null };
 }
 
@@ -445,6 +452,7 @@ function sameRecord(a: TxRecord, b: TxRecord): boolean {
   const list = (x: readonly NodeId[] | null): string => (x === null ? "-" : x.join(","));
   return (
     a.value === b.value &&
+    a.deadlineAtMs === b.deadlineAtMs &&
     a.unanimous === b.unanimous &&
     a.thresholdAtMs === b.thresholdAtMs &&
     a.reason === b.reason &&

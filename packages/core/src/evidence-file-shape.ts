@@ -195,7 +195,7 @@ const record = objectOf<RecordJson>({
   epoch,
   excluded: nodeIds,
   openedAtMs: timeMs,
-  deadlineAtMs: timeMs,
+  deadlineAtMs: nullable(timeMs),
   value: nullable(valueText),
   unanimous: trueOrFalse,
   thresholdAtMs: nullable(timeMs),

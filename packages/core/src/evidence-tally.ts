@@ -136,7 +136,7 @@ export function silenceFinding(
       return err(`there is no vote that ${voter}, who is said to have voted, signed`);
   const own = votes.get(nodeId);
   const late = own === undefined ? "" : `; its vote, signed at ${own.timestamp}, came later`;
-  const deadline = isoTime(record.deadlineAtMs);
+  const deadline = isoTime(evidence.deadlineAtMs);
   return ok({
     nodeId,
     peerId,

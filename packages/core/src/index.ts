@@ -72,6 +72,7 @@ export {
   validVotes,
   votedUnder,
 } from "./claim.ts";
+export { clockVoters, hasClock, votersForClock } from "./clock.ts";
 export {
   type DecideContext,
   type DecideInput,
@@ -262,6 +263,7 @@ export {
   frameBytesOf,
   type OpenedFrame,
   openFrame,
+  readFrame,
   rootSigningBytes,
   type SignedVote,
   signFrame,

@@ -46,8 +46,6 @@ export const LIMITS = {
   /** GossipSub duplicate cache: entries and their life in ms. */
   gossipSeenMax: 10_000,
   gossipSeenTtlMs: 60_000,
-  /** Content-hash duplicate cache of votes: a re-publish under a new sequence number is still the same vote. */
-  voteSeenMax: 100_000,
   /** Verified votes that a node remembers: some seconds of five trustees at full load, until they are signed for, and up to 40 MB. */
   heardVotesMax: 50_000,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
@@ -75,15 +73,19 @@ export const LIMITS = {
   receiptsTtlSeconds: 3_600,
   /** Receipts in one etcd value: about 600 B each, far below a request's 1.5 MiB. */
   receiptsPerWriteMax: 100,
-  /** Frames of one author a node judges: an honest one publishes one in 30 ms, and one a vote when batching is off. */
-  authorFrames: { perSecond: 100, burst: 300 },
+  /** Votes of one author that a node judges: more than etcd records. */
+  authorVotes: { perSecond: 5_000, burst: 15_000 },
+  /** A frame counts as at least so many votes, for its signatures. That allows 100 a second; an honest author publishes 33. */
+  frameCostVotesMin: 50,
+  /** Votes of one author that are verified though they are stale, and again as many beyond its quota: 2 % of a core each. */
+  authorSpareVotes: { perSecond: 250, burst: 1_000 },
   /**
-   * Transactions of one author that too few others have voted on, at once. An honest author that is half a second ahead of
-   * the others at 2,000 transactions a second has half of it; a flood ends at what a node records in a second or two.
+   * Lone ids that one trustee has opened, at once: 4 MB of etcd. An honest one that is half a second ahead of the others at
+   * 2,000 transactions a second has half of it. As many of its votes beyond that wait in memory for other voters.
    */
   authorLoneTransactionsMax: 2_000,
-  /** Frames of one author with votes past their time whose signature is checked all the same: an honest one sends none, and two that differ prove a double vote. */
-  authorStaleFrames: { perSecond: 5, burst: 20 },
+  /** How long a lone id stays in etcd, in ms: as long as a replaced charter counts. */
+  loneTransactionMs: 86_400_000,
   /** Authors whose allowance is kept: all trustees of several epochs. */
   authorAllowancesMax: 1_000,
   /** Peers whose reputation is read at once: every trustee of every epoch that is kept. */

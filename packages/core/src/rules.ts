@@ -15,10 +15,7 @@ export interface Rules {
   readonly policy: DissentPolicy;
   /** How long a reached threshold stays open for dissent, in ms, unless all expected trustees agree at once (R5). */
   readonly settleMs: number;
-  /**
-   * How long a transaction waits after its first vote for t, and for every trustee after so many agree that one of them is
-   * honest, in ms.
-   */
+  /** How long a transaction waits for votes once its clock runs (`hasClock`), in ms. */
   readonly deadlineMs: number;
 }
 

@@ -60,7 +60,7 @@ export function judgeSilence(
         type: "SILENT_FAILURE",
         nodeId: t.nodeId,
         openedAtMs: record.openedAtMs,
-        deadlineAtMs: record.deadlineAtMs,
+        deadlineAtMs: record.deadlineAtMs ?? tx.nowMs,
         voted,
       },
     }),

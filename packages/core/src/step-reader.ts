@@ -90,7 +90,7 @@ const record = objectOf<StepRecord>({
   epoch: wholeNumber,
   excluded: nodes,
   openedAtMs: wholeNumber,
-  deadlineAtMs: wholeNumber,
+  deadlineAtMs: nullable(wholeNumber),
   value: nullable(digits),
   unanimous: trueOrFalse,
   reason: nullable(abortReason),

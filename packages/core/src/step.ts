@@ -66,7 +66,7 @@ export interface StepRecord {
   readonly epoch: number;
   readonly excluded: readonly string[];
   readonly openedAtMs: number;
-  readonly deadlineAtMs: number;
+  readonly deadlineAtMs: number | null;
   readonly value: Digits | null;
   readonly unanimous: boolean;
   readonly reason: AbortReason | null;

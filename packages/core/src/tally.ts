@@ -22,7 +22,8 @@ export interface TxRecord {
   /** Trustees of the epoch that were banned when it opened, and are not waited for while a verified ban says the same. */
   readonly excluded: readonly NodeId[];
   readonly openedAtMs: number;
-  readonly deadlineAtMs: number;
+  /** Null while too few have voted to start the clock. It informs: each process counts by its own clock. */
+  readonly deadlineAtMs: number | null;
   /** The value that reached t; null while none has, and after an abort. */
   readonly value: Value | null;
   /** All expected trustees voted it: submittable without settling. */

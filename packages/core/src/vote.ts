@@ -282,31 +282,38 @@ export interface OpenedFrame {
   readonly signature: Uint8Array;
   readonly root: Uint8Array;
   readonly votes: readonly SignedVote[];
-  /** Hashes of the leaves, in order: they name the votes by content. */
-  readonly leafHashes: readonly Uint8Array[];
 }
 
-/** Opens a frame, hashing each vote once. All its votes must be by one node of one epoch. */
-export function openFrame(frame: VoteFrame): Result<OpenedFrame, VoteError> {
-  const leafHashes = frame.leaves.map(leafHash);
-  const { root, paths } = merkleTree(leafHashes);
-  const { signature } = frame;
-  const size = frame.leaves.length;
-  const votes: SignedVote[] = [];
-  for (const [index, leaf] of frame.leaves.entries()) {
+/** What a frame says, at no cost of hashing. All its votes must be by one node of one epoch. */
+export function readFrame(frame: VoteFrame): Result<readonly Vote[], VoteError> {
+  const votes: Vote[] = [];
+  for (const leaf of frame.leaves) {
     const vote = decodeVote(leaf);
     if (!vote.ok) return vote;
-    votes.push({
-      vote: vote.value,
-      proof: { leaf, index, size, path: paths[index] ?? [], signature },
-    });
+    votes.push(vote.value);
   }
-  const first = votes[0]?.vote;
-  const mixed = votes.some(
-    (s) => s.vote.nodeId !== first?.nodeId || s.vote.charter !== first.charter,
-  );
-  if (mixed) return refuse("MIXED_AUTHORS", "votes of one frame must be by one trustee");
-  return ok({ signature, root, votes, leafHashes });
+  const [first] = votes;
+  const mixed = votes.some((v) => v.nodeId !== first?.nodeId || v.charter !== first.charter);
+  return mixed ? refuse("MIXED_AUTHORS", "votes of one frame must be by one trustee") : ok(votes);
+}
+
+/** Opens a frame, hashing each vote once. @param read what `readFrame` returned for this frame */
+export function openFrame(
+  frame: VoteFrame,
+  read: Result<readonly Vote[], VoteError> = readFrame(frame),
+): Result<OpenedFrame, VoteError> {
+  if (!read.ok) return read;
+  const { signature, leaves } = frame;
+  const { root, paths } = merkleTree(leaves.map(leafHash));
+  const votes = leaves.map((leaf, index) => {
+    const vote = read.value[index];
+    assert(vote !== undefined, "each leaf was read");
+    return {
+      vote,
+      proof: { leaf, index, size: leaves.length, path: paths[index] ?? [], signature },
+    };
+  });
+  return ok({ signature, root, votes });
 }
 
 export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;

@@ -57,6 +57,7 @@ export function TransactionDetail(props: {
             facts={[
               ["Status", <Status code={tx.status} />],
               ["Final", tx.final === true ? "yes" : "not yet"],
+              ["Deadline", deadlineOf(tx)],
               ["Value", tx.value ?? "–"],
               ["Reason", tx.reason ?? "–"],
               ["Epoch", `${tx.epoch ?? "–"}`],
@@ -125,6 +126,11 @@ function OnChain(props: { tx: Transaction; way: Submission | null; explorerUrl: 
       {block === null ? "" : ` in block ${block}`}
     </>
   );
+}
+
+function deadlineOf({ status, deadlineAt }: Transaction): string {
+  const isLone = status === "COLLECTING" && deadlineAt === null;
+  return isLone ? "none yet: it waits for more votes" : clockTime(deadlineAt);
 }
 
 function moment(at: string | null | undefined, what: string): readonly Moment[] {

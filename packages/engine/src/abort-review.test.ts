@@ -138,6 +138,14 @@ test("who votes long before the others, and calls it aborted as they come, ends 
   expect(queued).toEqual(["tx"]);
 });
 
+test("an abort of what one trustee alone voted on is struck, however long it has waited", async () => {
+  await stage.start();
+  await stage.votes("tx", [7, null, null, null, null]);
+  await stage.forge("tx", { status: "ABORTED_BYZANTINE", value: 7 });
+  await stage.world.clock.advance(2 * DEADLINE_MS);
+  expect([await isKept("tx"), await stage.status("tx")]).toEqual([false, "COLLECTING"]);
+});
+
 /** Says that it is aborted and archived, as any trustee's user in etcd can. */
 async function archive(txId: string): Promise<void> {
   const { store } = stage.world;

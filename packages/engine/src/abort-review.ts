@@ -37,13 +37,13 @@ const REASON = "it is aborted in etcd, and the votes or the time that passed bea
 
 /**
  * Looks whether what is aborted in etcd is so by right: anybody who writes there can say it. Somebody must have voted
- * against the value, or t votes must be missing when the charter's deadline has passed since this process first saw the
- * transaction. What is not so by right is struck. That is stored before trustees are asked to sign it, and no such id is ever claimed.
+ * against the value, or t votes must be missing when the charter's deadline has passed since this process saw the
+ * clock start. What is not so by right is struck. That is stored before trustees are asked to sign it, and no such id is ever claimed.
  */
 export class AbortReview implements Running {
   readonly #deps: AbortReviewDependencies;
   readonly #repair: TallyRepair;
-  /** When this process first saw what is open, by the monotonic clock. */
+  /** From when the deadline of what is aborted counts at the earliest, by the monotonic clock. */
   readonly #seenMs = new Map<TxId, number>();
   /** When what is aborted is to be looked at. */
   readonly #dueMs = new Map<TxId, number>();
@@ -85,8 +85,7 @@ export class AbortReview implements Running {
       // Also when it is known: votes go on coming.
       this.#dueMs.set(txId, Math.max(nowMs, this.#struckMs.get(txId) ?? nowMs));
       this.#job.wake();
-    } else if (status === "SUBMITTED" || status === "CONFIRMED") this.#forget(txId);
-    else if (status !== null && !this.#seenMs.has(txId)) this.#seenMs.set(txId, nowMs);
+    } else if (status !== "COLLECTING" && status !== "THRESHOLD_REACHED") this.#forget(txId);
   }
 
   #forget(txId: TxId): void {
@@ -137,10 +136,16 @@ export class AbortReview implements Running {
     }
     const said = await this.#repair.votesSay(read.snapshot, options);
     if (said.backing.kind === "dissent") return true;
-    const seenMs = this.#seenMs.get(txId) ?? nowMs;
+    if (!said.mayEnd) {
+      await this.#strike(read, said, options);
+      this.#seenMs.delete(txId);
+      return false;
+    }
+    const calledMs = seen.calledMs(txId, said.charter);
+    const seenMs = this.#seenMs.get(txId) ?? calledMs ?? nowMs;
     this.#seenMs.set(txId, seenMs);
     const { deadlineMs } = said.charter.rules;
-    const atMs = Math.max(seenMs, seen.calledMs(txId, said.charter) ?? seenMs) + deadlineMs;
+    const atMs = Math.max(seenMs, calledMs ?? seenMs) + deadlineMs;
     // Votes that come after the deadline undo no abort.
     const isBacked =
       said.backing.kind === "backed" &&

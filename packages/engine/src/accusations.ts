@@ -150,6 +150,14 @@ export class Accusations {
       this.conflict(earlier, vote);
   }
 
+  /** The same for a vote that etcd shows: when gossip brings it later, it is a duplicate. */
+  recorded(vote: SignedVote, peerId: PeerId): void {
+    if (this.#refused.size === 0) return;
+    const earlier = this.#refused.get(`${vote.vote.txId}/${peerId}`);
+    if (earlier !== undefined && earlier.vote.value !== vote.vote.value)
+      this.conflict(vote, earlier);
+  }
+
   /** Waits for nothing: what is undone is in the journal. */
   async stop(): Promise<void> {
     this.#stopping.abort(new Error("the node stops"));

@@ -1,9 +1,9 @@
 import {
   concatBytes,
+  emptySnapshot,
   encodeFrame,
   LIMITS,
   onlySet,
-  type TxRecord,
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
@@ -20,10 +20,12 @@ import {
   tamper,
   testCluster,
   txIdOf,
+  vote,
 } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { Admission, type AdmissionReason } from "./admission.ts";
 import { nodeMetrics } from "./catalogue.ts";
+import { LoneTransactions } from "./lone-transactions.ts";
 import type { Refusal } from "./refusal.ts";
 import { TallyView } from "./tally-view.ts";
 
@@ -31,18 +33,9 @@ const cluster = testCluster({ trustees: 5, threshold: 4 });
 // The last two of it are no trustees of the charter, which has the first five of the same keys.
 const wider = { ...testCluster({ trustees: 7, threshold: 5 }), set: cluster.set };
 
-const recordOf = ({ set }: TestCluster): TxRecord => ({
-  epoch: set.epoch,
-  excluded: [],
-  openedAtMs: 0,
-  deadlineAtMs: 1,
-  value: null,
-  unanimous: false,
-  thresholdAtMs: null,
-  reason: null,
-  offenders: [],
-  absent: null,
-  chain: null,
+const framesOf = ({ perSecond, burst }: { perSecond: number; burst: number }) => ({
+  perSecond: perSecond / LIMITS.frameCostVotesMin,
+  burst: burst / LIMITS.frameCostVotesMin,
 });
 
 class Door {
@@ -58,8 +51,23 @@ class Door {
   readonly sets = new Map([[cluster.set.epoch, cluster.set]]);
   authors = new Set(cluster.set.byPeerId.keys());
   readonly #network = new MemoryNetwork({ clock: this.clock });
+  /** Votes that wait to be recorded, by their ids. */
+  readonly pending = new Set<string>();
+  readonly #offer = (taken: VerifiedVote): boolean => {
+    if (this.full) return false;
+    this.offered.push(taken);
+    this.pending.add(taken.vote.txId);
+    return true;
+  };
+  readonly #lone = new LoneTransactions({
+    sets: () => this.sets,
+    view: this.view,
+    pipeline: { offer: this.#offer, isPending: (txId) => this.pending.has(txId) },
+    verify: cluster.verify,
+    clock: this.clock,
+  });
   readonly #admission = new Admission({
-    deadlineMs: () => cluster.set.rules.deadlineMs,
+    lone: this.#lone,
     isAuthor: (peer) => this.authors.has(peer),
     sets: () => this.sets,
     receipts: { refuse: (refusal) => this.receipts.push(refusal) },
@@ -74,11 +82,7 @@ class Door {
     clock: this.clock,
     logger: memoryLogger(),
     metrics: nodeMetrics(this.metrics),
-    offer: (vote) => {
-      if (this.full) return false;
-      this.offered.push(vote);
-      return true;
-    },
+    offer: this.#offer,
     onBadSignature: (entry) => void this.blamed.push(entry),
   });
 
@@ -101,8 +105,14 @@ class Door {
     return encodeFrame(signedFrame(from, by, [{ txId, value, issuedAtMs }]));
   }
 
-  seeView(...txIds: string[]): void {
-    this.#admission.onView(txIds.map(txIdOf));
+  /** etcd holds these votes on an id now; with none the id has left it. */
+  stored(id: string, ...held: readonly VerifiedVote[]): void {
+    const votes = new Map(held.map((one) => [one.vote.nodeId, one]));
+    const status = held.length === 0 ? null : "COLLECTING";
+    const snapshot = { ...emptySnapshot(txIdOf(id)), status, votes } as const;
+    this.view.adopt({ snapshot, version: 1n, revision: 1n });
+    this.pending.delete(id);
+    for (const part of [this.#admission, this.#lone]) part.onView([snapshot.txId]);
   }
 
   refused(reason: AdmissionReason): number {
@@ -142,14 +152,16 @@ describe("what is let in", () => {
     expect(door.blamed).toEqual([]);
   });
 
-  test("the same votes under a new sequence number are recognised by their content", () => {
+  test("a vote that was taken or recorded is a duplicate whenever it was signed, until its id leaves etcd", async () => {
     const door = new Door();
-    const frame = door.frame(0, "a");
-    expect(door.hear(0, frame)).toBe("ACCEPT");
-    expect(door.hear(0, frame)).toBe("IGNORE");
-    expect(door.hear(3, frame)).toBe("IGNORE");
-    expect(door.refused("duplicate")).toBe(2);
-    expect([door.verifications, door.offered.length]).toEqual([1, 1]);
+    expect(door.hear(0, door.frame(0, "a"))).toBe("ACCEPT");
+    door.stored("b", vote(cluster, 0, "b", 7));
+    await door.clock.advance(1);
+    for (const id of ["a", "b"]) expect(door.hear(3, door.frame(0, id))).toBe("IGNORE");
+    expect([door.refused("duplicate"), door.verifications]).toEqual([2, 1]);
+    expect(door.hear(0, door.frame(0, "b", 8))).toBe("ACCEPT");
+    door.stored("a");
+    expect(door.hear(0, door.frame(0, "a"))).toBe("ACCEPT");
   });
 
   test("a frame that is new in part is let in", () => {
@@ -231,7 +243,7 @@ describe("what is refused, and at what cost", () => {
     const door = new Door();
     const old = Array.from({ length: 20 }, (_, i) => door.frame(0, `old${i}`));
     for (const frame of old) door.hear(0, frame, 0);
-    const rounds = Math.ceil((2 * LIMITS.authorFrames.burst) / old.length);
+    const rounds = Math.ceil((2 * framesOf(LIMITS.authorVotes).burst) / old.length);
     for (let i = 0; i < rounds; i++) for (const frame of old) door.hear(0, frame, 5);
     for (let i = 0; i < rounds; i++) for (const frame of old) door.hear(0, frame, 6);
     expect(door.hear(0, door.frame(0, "fresh"), 0)).toBe("ACCEPT");
@@ -239,7 +251,7 @@ describe("what is refused, and at what cost", () => {
 
   test("an author beyond its rate is ignored until time has passed, and no other pays for it", async () => {
     const door = new Door();
-    const { perSecond, burst } = LIMITS.authorFrames;
+    const { perSecond, burst } = framesOf(LIMITS.authorVotes);
     const verdicts = Array.from({ length: burst + 5 }, (_, i) =>
       door.hear(0, door.frame(0, `a${i}`)),
     );
@@ -274,23 +286,39 @@ describe("what is refused, and at what cost", () => {
     expect(openMany(door, 0, max + 400, "a")).toBe(max);
     expect(door.refused("quota")).toBe(2);
     expect(openMany(door, 1, 200, "b")).toBe(200);
-    // It may still vote on what others opened.
-    expect(door.hear(0, door.frame(0, "b5"))).toBe("ACCEPT");
+    // It may still vote on what others opened, in any company.
+    const specs = ["x", "b5"].map((txId) => ({ txId, value: 7, issuedAtMs: door.clock.nowMs() }));
+    expect(door.hear(0, encodeFrame(signedFrame(cluster, 0, specs)))).toBe("ACCEPT");
+    expect(door.offered.slice(max + 200).map((v) => v.vote.txId)).toEqual(["b5"]);
   });
 
-  test("a transaction costs its opener nothing once others vote on it, the tally has decided it or its deadline is over", async () => {
+  test("trustees that are all at their quota still open what enough of them vote on", () => {
     const door = new Door();
-    const max = LIMITS.authorLoneTransactionsMax;
-    openMany(door, 0, max, "a");
+    for (const by of [0, 1]) openMany(door, by, LIMITS.authorLoneTransactionsMax, `a${by}-`);
+    expect([0, 1].map((by) => door.hear(by, door.frame(by, "x")))).toEqual(["IGNORE", "ACCEPT"]);
+    expect(door.offered.filter((v) => v.vote.txId === "x")).toHaveLength(2);
+  });
+
+  test("an id counts for as long as it is lone in etcd, also one that was only found there", async () => {
+    const door = new Door();
+    const own = vote(cluster, 0, "old", 7);
+    const other = vote(cluster, 1, "old", 7);
+    door.stored("old", own, {
+      ...other,
+      proof: { ...other.proof, signature: own.proof.signature },
+    });
+    openMany(door, 0, LIMITS.authorLoneTransactionsMax - 1, "a");
     const isRefused = (txId: string): boolean => door.hear(0, door.frame(0, txId)) === "IGNORE";
+    await door.clock.advance(LIMITS.loneTransactionMs);
     expect(isRefused("x1")).toBe(true);
     door.hear(1, door.frame(1, "a7"));
     expect([isRefused("x1"), isRefused("x2")]).toEqual([false, true]);
-    door.view.noteExisting(txIdOf("a8"), "ABORTED_BYZANTINE", recordOf(cluster));
-    door.seeView("a8");
+    door.stored("old");
     expect([isRefused("x2"), isRefused("x3")]).toEqual([false, true]);
-    await door.clock.advance(cluster.set.rules.deadlineMs);
-    expect(isRefused("x3")).toBe(false);
+    // Refused by the rules: it never came to etcd.
+    door.pending.delete("a8");
+    await door.clock.advance(1_000);
+    expect([isRefused("x3"), isRefused("x4")]).toEqual([false, true]);
   });
 
   test("liars who vote on each other's transactions free none of them: an honest voter must be among so many", () => {
@@ -348,7 +376,7 @@ describe("what is refused, and at what cost", () => {
 
   test("stale votes cost only so many signatures, and then none", () => {
     const door = new Door();
-    const { burst } = LIMITS.authorStaleFrames;
+    const { burst } = framesOf(LIMITS.authorSpareVotes);
     const issuedAtMs = door.clock.nowMs() - LIMITS.clockSkewRejectedMs - 1;
     for (let i = 0; i < burst + 5; i++)
       door.hear(0, encodeFrame(signedFrame(cluster, 0, [{ txId: `s${i}`, value: 7, issuedAtMs }])));

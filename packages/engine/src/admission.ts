@@ -1,21 +1,23 @@
 import {
-  bytesToHex,
   type Charter,
   decodeFrame,
   type EnvelopeJson,
   type Epoch,
   envelopeSigningBytes,
-  isSettled,
   LIMITS,
+  type NodeId,
   type OpenedFrame,
   openFrame,
   type PeerId,
   publicKeyOf,
   type RefusalReason,
+  readFrame,
   type SignedVote,
   type TxId,
   toBase64,
+  unwrap,
   type VerifiedVote,
+  type Vote,
   verifyOpenedFrame,
 } from "@quorate/core";
 import type {
@@ -29,7 +31,7 @@ import type {
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "./catalogue.ts";
-import { LoneTransactions } from "./lone-transactions.ts";
+import type { LoneTransactions } from "./lone-transactions.ts";
 import type { RefusalSink } from "./refusal.ts";
 import type { TallyView } from "./tally-view.ts";
 import { TokenBucket } from "./token-bucket.ts";
@@ -56,16 +58,13 @@ export interface AdmissionDependencies {
   readonly onRefusedVote: (vote: VerifiedVote) => void;
   /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
   readonly onHeard?: ((vote: SignedVote) => void) | undefined;
-  /** How long a transaction stays open at most, in ms. */
-  readonly deadlineMs: () => number;
+  readonly lone: Pick<LoneTransactions, "allows" | "take">;
   readonly spans?: VoteSpans | undefined;
 }
 
 /** A frame that decoded well. */
 interface Heard {
   readonly opened: OpenedFrame;
-  /** Of each vote's content, as `#seen` has it. */
-  readonly keys: readonly string[];
   readonly stale: boolean;
   readonly extension: Uint8Array | undefined;
   /** When it came, for tracing. */
@@ -74,79 +73,75 @@ interface Heard {
 
 /** What an author may still publish. */
 interface Allowance {
-  readonly frames: TokenBucket;
-  /** Frames that can only serve as evidence any more. */
+  readonly votes: TokenBucket;
+  /** Votes in frames that are beyond its quota altogether. */
+  readonly held: TokenBucket;
+  /** Votes that can only serve as evidence any more. */
   readonly stale: TokenBucket;
 }
 
 /**
  * Judges gossip before it is forwarded, cheapest check first: registry, ban, rate, shape,
- * duplicates by content, quota, and the signature last.
+ * duplicates, quota, and hashes and the signature last.
  */
 export class Admission {
   readonly #deps: AdmissionDependencies;
-  /** By content: the network's own message id counts the sequence number in, so a re-publish gets past it. */
-  readonly #seen = new LRUCache<string, true>({ max: LIMITS.voteSeenMax });
+  /** Epoch and value of the votes that were taken: a new time or sequence number makes no new vote. */
+  readonly #seen = new LRUCache<TxId, Map<NodeId, string>>({ max: LIMITS.viewTransactionsMax });
   /** What each peer may still pass on of each author. */
   readonly #passed = new LRUCache<string, TokenBucket>({ max: 10 * LIMITS.authorAllowancesMax });
-  readonly #lone: LoneTransactions;
   readonly #allowances = new LRUCache<PeerId, Allowance>({ max: LIMITS.authorAllowancesMax });
 
   constructor(dependencies: AdmissionDependencies) {
     this.#deps = dependencies;
-    this.#lone = new LoneTransactions({
-      perOpenerMax: LIMITS.authorLoneTransactionsMax,
-      totalMax: LIMITS.viewTransactionsMax,
-      lifeMs: dependencies.deadlineMs,
-    });
   }
 
-  /** Tells that the view moved: transactions that are decided, or well voted on, cost their openers nothing more. */
+  /** Tells that the view moved: an id that has left etcd takes the same votes again. */
   onView(touched: Iterable<TxId>): void {
-    if (this.#lone.size === 0) return;
-    const { view } = this.#deps;
-    for (const txId of touched) {
-      if (!this.#lone.has(txId)) continue;
-      const epoch = view.record(txId)?.epoch;
-      const enough = epoch !== undefined && view.votes(txId).size >= this.#neededVoters(epoch);
-      if (enough || isSettled(view.status(txId))) this.#lone.release(txId);
-    }
+    for (const txId of touched) if (this.#deps.view.status(txId) === null) this.#seen.delete(txId);
   }
 
   /** The verdict that decides whether others get to see the message. */
   validate(message: GossipMessage): GossipVerdict {
-    const { view, isAuthor, clock } = this.#deps;
+    const { view, isAuthor, clock, lone } = this.#deps;
     const { author } = message;
     const heardAtMs = this.#deps.spans?.now() ?? 0;
     // [REJECT] nothing: an unknown author may be a trustee of an epoch this node has not heard of yet.
     if (!isAuthor(author)) return this.#refuse("IGNORE", "author_not_trustee", message);
     if (view.bans.has(author)) return this.#refuse("IGNORE", "author_banned", message);
     const allowance = this.#allowanceOf(author);
+    const nowMs = clock.monotonicMs();
+    const frame = decodeFrame(message.data);
+    const cost = Math.max(LIMITS.frameCostVotesMin, frame.ok ? frame.value.leaves.length : 0);
     // By who brings it too: old messages of the author, replayed by others, must not use up its own allowance.
-    if (!this.#passingOn(message).take(1, clock.monotonicMs()))
+    if (!this.#passingOn(message).take(cost, nowMs))
       return this.#refuse("IGNORE", "rate_limited", message);
     // [REJECT] the frame must decode within its limits.
-    const frame = decodeFrame(message.data);
-    const opened = frame.ok ? openFrame(frame.value) : frame;
-    if (!opened.ok) return this.#refuse("REJECT", "malformed", message);
-    const { votes, leafHashes } = opened.value;
+    const read = frame.ok ? readFrame(frame.value) : frame;
+    if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
+    const votes = read.value;
     const refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason): GossipVerdict =>
       this.#refuse(verdict, reason, message, votes);
-    const keys = leafHashes.map(bytesToHex);
-    if (keys.every((key) => this.#seen.has(key))) return refuse("IGNORE", "duplicate");
+    const news = votes.filter((vote) => !this.#isRepeated(vote));
+    if (news.length === 0) return refuse("IGNORE", "duplicate");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
-    const stale = votes.some((signed) => this.#isStale(signed));
-    if (stale && !allowance.stale.take(1, clock.monotonicMs())) return refuse("IGNORE", "stale");
+    const stale = votes.some((vote) => this.#isStale(vote));
+    if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
+    const isBeyond = !stale && !news.some((vote) => lone.allows(vote));
+    if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
     // What one node finds too much, all find too much: so a flood is not passed on either.
-    if (!stale && !allowance.frames.take(1, clock.monotonicMs()))
-      return refuse("IGNORE", "rate_limited");
-    const fresh = votes.flatMap(({ vote: { txId } }) =>
-      view.status(txId) === null && !view.isArchived(txId) ? [txId] : [],
-    );
-    if (!this.#lone.open(author, fresh, clock.monotonicMs())) return refuse("IGNORE", "quota");
-    const extension = frame.ok ? frame.value.extension : undefined;
-    const heard = { opened: opened.value, keys, stale, extension, heardAtMs };
+    if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
+    const opened = unwrap(openFrame(frame.value, read));
+    const heard = { opened, stale, extension: frame.value.extension, heardAtMs };
     return this.#checkSignature(message, heard, refuse);
+  }
+
+  #isRepeated(vote: Vote): boolean {
+    const { txId, nodeId, value, epoch, charter } = vote;
+    // What is signed for another cluster repeats nothing: it is refused, with a receipt.
+    if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
+    if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
+    return this.#seen.peek(txId)?.get(nodeId) === wordOf(vote);
   }
 
   #checkSignature(
@@ -155,7 +150,7 @@ export class Admission {
     refuse: (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict,
   ): GossipVerdict {
     const { ed25519, view, sets, spans } = this.#deps;
-    const { opened, keys, stale } = heard;
+    const { opened, stale } = heard;
     const checkingAtMs = spans?.now() ?? 0;
     const named = opened.votes[0]?.vote;
     const trustees = named === undefined ? undefined : sets().get(named.epoch);
@@ -180,34 +175,37 @@ export class Admission {
       for (const vote of verified.value) this.#deps.onRefusedVote(vote);
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
     }
-    const accepted = this.#take(verified.value, keys);
+    const reason = this.#take(verified.value);
+    const accepted = reason === null;
     spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
-    return accepted ? "ACCEPT" : refuse("IGNORE", "queue_full");
+    return accepted ? "ACCEPT" : refuse("IGNORE", reason);
   }
 
-  #take(votes: readonly VerifiedVote[], keys: readonly string[]): boolean {
-    let taken = true;
-    for (const [i, vote] of votes.entries()) {
-      this.#deps.metrics.votesReceived.inc({ source: "gossip" });
-      this.#lone.voted(vote.vote.txId, vote.peerId, this.#neededVoters(vote.vote.epoch));
-      taken = this.#deps.offer(vote) && taken;
-      const key = keys[i];
-      if (taken && key !== undefined) this.#seen.set(key, true);
+  /** Takes each vote that can be taken. @returns why the frame is not passed on; null when it is */
+  #take(votes: readonly VerifiedVote[]): "quota" | "queue_full" | null {
+    const { metrics, lone, offer, onRefusedVote } = this.#deps;
+    let held = 0;
+    let isFull = false;
+    for (const verified of votes) {
+      const { txId, nodeId } = verified.vote;
+      metrics.votesReceived.inc({ source: "gossip" });
+      if (!lone.take(verified)) {
+        held++;
+        onRefusedVote(verified);
+      } else if (offer(verified)) {
+        const seen = this.#seen.get(txId) ?? new Map<NodeId, string>();
+        this.#seen.set(txId, seen.set(nodeId, wordOf(verified.vote)));
+      } else isFull = true;
     }
-    return taken;
-  }
-
-  /** More than all who may be lying together (R8): among so many is an honest one. */
-  #neededVoters(epoch: Epoch): number {
-    const set = this.#deps.sets().get(epoch);
-    return set === undefined ? 1 : set.trustees.length - set.threshold + 1;
+    if (isFull) return "queue_full";
+    return held === votes.length ? "quota" : null;
   }
 
   #passingOn({ forwarder, author }: GossipMessage): TokenBucket {
     const key = `${forwarder} ${author}`;
     const known = this.#passed.get(key);
     if (known !== undefined) return known;
-    const bucket = new TokenBucket(LIMITS.authorFrames, this.#deps.clock.monotonicMs());
+    const bucket = new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs());
     this.#passed.set(key, bucket);
     return bucket;
   }
@@ -217,15 +215,16 @@ export class Admission {
     if (known !== undefined) return known;
     const now = this.#deps.clock.monotonicMs();
     const allowance: Allowance = {
-      frames: new TokenBucket(LIMITS.authorFrames, now),
-      stale: new TokenBucket(LIMITS.authorStaleFrames, now),
+      votes: new TokenBucket(LIMITS.authorVotes, now),
+      held: new TokenBucket(LIMITS.authorSpareVotes, now),
+      stale: new TokenBucket(LIMITS.authorSpareVotes, now),
     };
     this.#allowances.set(author, allowance);
     return allowance;
   }
 
-  #isStale(signed: SignedVote): boolean {
-    const skewMs = Math.abs(this.#deps.clock.nowMs() - signed.vote.issuedAtMs);
+  #isStale(vote: Vote): boolean {
+    const skewMs = Math.abs(this.#deps.clock.nowMs() - vote.issuedAtMs);
     return skewMs > LIMITS.clockSkewRejectedMs;
   }
 
@@ -270,17 +269,19 @@ export class Admission {
     verdict: "IGNORE" | "REJECT",
     reason: AdmissionReason,
     { data, author, forwarder }: GossipMessage,
-    votes: readonly SignedVote[] = [],
+    votes: readonly Vote[] = [],
   ): GossipVerdict {
     this.#deps.metrics.votesRejected.inc({ reason });
     if (reason === "duplicate") return verdict;
-    const named = votes[0]?.vote;
+    const [named] = votes;
     const txId = votes.length === 1 ? (named?.txId ?? null) : null;
     const voter = named?.nodeId ?? null;
     this.#deps.receipts.refuse({ reason, bytes: data, txId, voter, author, forwarder });
     return verdict;
   }
 }
+
+const wordOf = ({ epoch, value }: Vote): string => `${epoch} ${value}`;
 
 function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {
   return {

@@ -360,7 +360,8 @@ export class Cosigner {
     if (this.#borneOut.has(txId)) return null;
     const snapshot = this.#seen.complete(stored);
     if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
-    const { backing, charter } = await votesSay(snapshot, this.#deps, options);
+    const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);
+    if (!mayEnd) return `too few trustees have voted on ${txId} to start its clock`;
     // Clocks and streams of trustees and submitter differ: what was late for one of them may not be so for another.
     const withinMs = charter.rules.deadlineMs / 2;
     if (backing.kind === "backed" && this.#seen.wereInTime(txId, charter, withinMs))

@@ -1,5 +1,6 @@
 import { isSettled, type TxId } from "@quorate/core";
 import type { AbortOptions, OpenTransaction, TallyStore, VersionedSnapshot } from "@quorate/ports";
+import { eachAlone } from "./job.ts";
 import type { TallyView } from "./tally-view.ts";
 
 /** A transaction as it is in view, or in the store when the view has it in part or not at all. */
@@ -36,10 +37,10 @@ export async function* transactionPages(
   }
 }
 
-/** Puts into the view what is open in the store, as a start finds it: known, but not in full. */
+/** Puts into the view what is open in the store. What collects votes is read in full: its clock and the quota rest on them. */
 export async function viewOpenTransactions(
   view: TallyView,
-  store: Pick<TallyStore, "listTransactions">,
+  store: Pick<TallyStore, "listTransactions" | "read">,
   options: AbortOptions,
   onPage: (page: readonly OpenTransaction[]) => Promise<void>,
 ): Promise<void> {
@@ -48,4 +49,7 @@ export async function viewOpenTransactions(
     for (const { txId, status, record } of page)
       if (!isSettled(status)) view.noteExisting(txId, status, record);
   }
+  await eachAlone(view.withStatus("COLLECTING"), async (txId) => {
+    view.adopt(await store.read(txId, options));
+  });
 }

@@ -102,18 +102,19 @@ test("a record that somebody wrote with an earlier deadline shortens none", asyn
   expect(commits()).toBe(1);
 });
 
-test("who votes early does not choose who is late", async () => {
+test("who votes early neither ends the id nor chooses who is late", async () => {
   await open({ rules: { deadlineMs: 5_000 } });
   const cast = (from: number, to: number): void => {
     for (let i = from; i < to; i++)
       for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
   };
   cast(0, 1);
-  await world.clock.advance(4_000);
+  await world.clock.advance(14_000);
   cast(1, 4);
   await world.clock.advance(3_000);
   cast(4, 5);
   await world.clock.advance(10_000);
+  expect((await world.snapshot("tx")).status).toBe("THRESHOLD_REACHED");
   expect(world.changes("violation")).toEqual([]);
 });
 
@@ -121,7 +122,8 @@ test("a clock that is a minute off, the opener's or the judge's, ends no deadlin
   for (const offMs of [60_000, -60_000]) {
     await open({ rules: { deadlineMs: 5_000 } });
     world.clock.jump(offMs);
-    for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
+    for (const node of world.nodes)
+      for (const i of [0, 1]) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
     await world.clock.advance(1_000);
     world.clock.jump(-2 * offMs);
     await world.clock.advance(3_000);
@@ -136,7 +138,8 @@ test("a clock that is a minute off, the opener's or the judge's, ends no deadlin
 
 test("when the owner is gone, the next in rank judges", async () => {
   await open({ rules: { deadlineMs: 1_000 } });
-  for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
+  for (const node of world.nodes)
+    for (const i of [0, 1]) node.pipeline.offer(vote(world.cluster, i, "tx", 7));
   await world.clock.advance(500);
   const [owner] = world.byRank("tx");
   owner?.store.crash();
@@ -161,7 +164,7 @@ test("a deadline is judged even when the view has dropped the transaction", asyn
     viewEntriesMax: 2,
   });
   for (const id of ["a", "b", "c", "d"]) {
-    world.nodes[0]?.pipeline.offer(vote(world.cluster, 0, id, 7));
+    for (const i of [0, 1]) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, id, 7));
     await world.clock.advance(50);
   }
   expect(world.nodes[0]?.view.record(tx("a"))).toBeNull();
@@ -210,11 +213,12 @@ test("a transaction that comes back into view without its record keeps its deadl
   const [a, b] = world.nodes;
   if (a === undefined || b === undefined) throw new Error("two nodes");
   for (const id of ["a", "b", "c", "d"]) {
-    for (const node of [a, b]) node.pipeline.offer(vote(world.cluster, 0, id, 7));
+    for (const node of [a, b])
+      for (const i of [0, 1]) node.pipeline.offer(vote(world.cluster, i, id, 7));
     await world.clock.advance(400);
   }
   // Recorded by one of them alone; the other sees the vote, and no record.
-  b.pipeline.offer(vote(world.cluster, 1, "a", 7));
+  b.pipeline.offer(vote(world.cluster, 2, "a", 7));
   await world.clock.advance(200);
   expect(monitors[0]?.openTransactions).toBe(4);
   b.store.crash();
@@ -244,26 +248,25 @@ test("an equivocation recorded by itself, which forbids the claim, ends the tran
   });
 });
 
-test("what a node has not read in full since it started it has decided once more, though silence was judged: the claim may be forbidden", async () => {
-  await open({ rules: { deadlineMs: 1_000 }, running: 1 });
-  for (let i = 0; i < 4; i++) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, "tx", 7));
-  await world.clock.advance(5_000);
-  const { status, record } = await world.snapshot("tx");
-  expect(record?.absent).toHaveLength(1);
-  if (status === null || record === null) throw new Error("the transaction is there");
-  const view = new TallyView();
+test("what a node has in view only in part it reads, and starts the clock if the votes verify", async () => {
+  await open({ rules: { deadlineMs: 60_000 }, running: 1 });
   const [node] = world.nodes;
   if (node === undefined) throw new Error("one node");
-  const monitor = new DeadlineMonitor(
-    { nodeId: nodeAt(world.cluster, 0).nodeId, staggerMs: 250, intervalMs: 200 },
-    { ...node, view, sets: () => world.sets, verify: world.cluster.verify, clock: world.clock },
-  );
-  view.noteExisting(tx("tx"), status, record);
-  monitor.onView([tx("tx")]);
-  expect(monitor.openTransactions).toBe(1);
-  view.adopt(await world.store.read(tx("tx")));
-  monitor.onView([tx("tx")]);
-  expect(monitor.openTransactions).toBe(0);
+  for (const id of ["genuine", "forged"]) {
+    const [own, other] = [vote(world.cluster, 0, id, 7), vote(world.cluster, 1, id, 7)];
+    const { signature } = (id === "forged" ? own : other).proof;
+    node.pipeline.offer(own);
+    node.pipeline.offer({ ...other, proof: { ...other.proof, signature } });
+  }
+  await world.clock.advance(100);
+  const view = new TallyView();
+  const listed = await world.store.listTransactions({ after: null, limit: 9 });
+  for (const { txId, status, record } of listed) view.noteExisting(txId, status, record);
+  const monitor = monitorOf({ ...node, view }, 0);
+  monitor.onView(view.withStatus("COLLECTING"));
+  void monitor.run(stop);
+  await world.clock.advance(1_000);
+  expect([listed.length, monitor.openTransactions]).toEqual([2, 1]);
 });
 
 test("an equivocation recorded before the transaction opens ends it too", async () => {
@@ -310,7 +313,7 @@ test("votes whose authors' equivocations were recorded by themselves back nothin
 
 test("what was judged and stays open is not asked about at every sweep", async () => {
   await open({ running: 1, rules: { deadlineMs: 1_000, policy: "quarantine-and-continue" } });
-  world.nodes[0]?.pipeline.offer(vote(world.cluster, 0, "tx", 7));
+  for (const i of [0, 1]) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, "tx", 7));
   await world.clock.advance(100);
   const node = world.nodes[0];
   if (node === undefined) throw new Error("one node");

@@ -1,15 +1,15 @@
 import {
   type Charter,
-  countVotes,
   type Epoch,
   type HeardVote,
+  hasClock,
   type NodeId,
   type TxId,
   type TxRecord,
   type Verify,
-  votedUnder,
 } from "@quorate/core";
 import type { Clock, Logger, TallyStore } from "@quorate/ports";
+import { eachAlone } from "./job.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 import type { TallyView } from "./tally-view.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
@@ -23,24 +23,22 @@ export interface DeadlineOptions {
 }
 
 interface OpenTransaction {
-  /** Since when this node has seen it open, by its monotonic clock. */
+  /** Since when this node has seen its clock run, by its monotonic clock. */
   readonly sinceMs: number;
   /** When it is to be judged, or judged once more, by the same clock. */
   dueMs: number;
   readonly epoch: Epoch;
-  /** An honest trustee has voted, by genuine signatures: the others are due too. */
-  readonly isCalled: boolean;
 }
 
 /** What was judged and is still open after so long is judged once more, in ms: no state may have every sweep ask again. */
 const REJUDGE_MS = 5_000;
+/** Transactions that are read between two sweeps: deadlines that run must not wait for many. */
+const READS_PER_SWEEP = 64;
 
 /**
- * Has silence judged when a transaction's deadline passes, which for this node is when it has itself seen the transaction
- * open for as long as its charter allows. No record can shorten that, and no wall clock is asked: whoever opened it may have a wrong one, and this node
- * too, and either would have honest trustees called silent before they could vote [spec §14.2, clock skew]. The time begins anew when so many
- * agree that one of them is honest: else a bad trustee could vote early, and so choose who is late. A node that
- * starts counts from its start; the others have counted on. The transaction's owner
+ * Has silence judged when a transaction's deadline passes. The deadline runs from when this node has itself verified
+ * enough votes (`hasClock`), so no trustee can end an id, or choose who is late, by voting early. No record and no wall
+ * clock can shorten it [spec §14.2, clock skew]. A node that starts counts from its start. The transaction's owner
  * does it, the others after it in order of rank; the record's `absent` field,
  * written once under the status guard, makes it happen once.
  */
@@ -59,6 +57,8 @@ export class DeadlineMonitor {
   };
   /** Deadlines of open transactions: kept here, for the view may drop a transaction. */
   readonly #open = new Map<TxId, OpenTransaction>();
+  /** In view only in part: the store must say whether their clocks run. */
+  readonly #unread = new Set<TxId>();
 
   constructor(
     options: DeadlineOptions,
@@ -89,36 +89,32 @@ export class DeadlineMonitor {
   onView(touched: Iterable<TxId>): void {
     const { view } = this.#deps;
     for (const txId of touched) {
-      const record = view.record(txId);
-      const charter = record === null ? undefined : this.#deps.sets().get(record.epoch);
-      if (charter !== undefined && this.#needsJudging(txId)) {
-        const open = this.#open.get(txId);
-        if (open?.isCalled === true) continue;
-        const isCalled = this.#isCalled(txId, charter);
-        if (open === undefined || isCalled)
-          this.#open.set(txId, { ...this.#opened(charter), isCalled });
-      }
       // A transaction that was dropped from view comes back without its record when somebody votes on it: its deadline stands.
-      else if (record !== null || view.status(txId) === null) this.#open.delete(txId);
+      const isOpen =
+        view.record(txId) === null ? view.status(txId) !== null : this.#needsJudging(txId);
+      if (!isOpen) this.#open.delete(txId);
+      else if (!this.#open.has(txId)) this.#startClock(txId);
     }
   }
 
-  /** Whether so many agree that no bad trustee alone, nor as many as may be away, can have begun it. */
-  #isCalled(txId: TxId, charter: Charter): boolean {
-    const { view, verify, heard } = this.#deps;
-    const { threshold: t, trustees } = charter;
-    const some = { ...charter, threshold: Math.min(t, Math.max(2, trustees.length - t + 1)) };
-    const votes = view.votes(txId);
-    return [...countVotes(votes.values())].some(
-      ([value, count]) =>
-        count >= some.threshold &&
-        votedUnder({ txId, votes }, value, [some], verify, heard) !== null,
-    );
+  #startClock(txId: TxId): void {
+    const { view, sets, verify, heard, clock } = this.#deps;
+    const snapshot = view.snapshot(txId)?.snapshot;
+    if (snapshot === undefined) return void this.#unread.add(txId);
+    const charter = snapshot.record === null ? undefined : sets().get(snapshot.record.epoch);
+    if (charter === undefined || !hasClock(snapshot, charter, verify, heard)) return;
+    const sinceMs = clock.monotonicMs();
+    const dueMs = sinceMs + charter.rules.deadlineMs;
+    this.#open.set(txId, { sinceMs, dueMs, epoch: charter.epoch });
   }
 
-  #opened({ rules, epoch }: Charter): Omit<OpenTransaction, "isCalled"> {
-    const sinceMs = this.#deps.clock.monotonicMs();
-    return { sinceMs, dueMs: sinceMs + rules.deadlineMs, epoch };
+  async #readUnread(options: { readonly signal: AbortSignal }): Promise<void> {
+    const { store, view } = this.#deps;
+    await eachAlone([...this.#unread].slice(0, READS_PER_SWEEP), async (txId) => {
+      if ((view.snapshot(txId)?.version ?? 0n) === 0n) view.adopt(await store.read(txId, options));
+      this.#unread.delete(txId);
+      this.onView([txId]);
+    });
   }
 
   async run(options: { readonly signal: AbortSignal }): Promise<void> {
@@ -127,6 +123,7 @@ export class DeadlineMonitor {
       try {
         await clock.sleep(this.#options.intervalMs, options);
         this.#sweep();
+        await this.#readUnread(options);
       } catch (error) {
         if (options.signal.aborted) return;
         logger.warn("deadline sweep failed, it is tried again", { error });

@@ -71,7 +71,8 @@ describe("a leaving trustee", () => {
     expect(done.value()).toBe(true);
   });
 
-  test("is not waited for beyond the deadline", async () => {
+  test("is not waited for beyond the deadline, nor longer for a lone id", async () => {
+    cast(0, "lone");
     for (const index of [0, 1, 2]) cast(index, "tx");
     await world.clock.advance(50);
     const { done } = await leave(3);

@@ -23,8 +23,8 @@ const READS_AT_ONCE = 32;
 
 /**
  * Waits until no transaction of an earlier epoch needs the trustee any more: none of them still collects votes,
- * and each that is decided has its vote or has passed the deadline until which one is expected. Under
- * another epoch no transaction of an earlier one can open, so once this holds it holds for ever.
+ * and each that is decided has its vote or has passed the deadline until which one is expected. Lone ids are
+ * waited for no longer than a deadline takes: one trustee could else hold it up for a day.
  * @param onProgress called with how many are left, at first and whenever that changes
  * @see spec §16.2
  */
@@ -39,11 +39,13 @@ export async function drainTrustee(
   },
   options: AbortOptions = {},
 ): Promise<void> {
-  const { clock, onProgress } = dependencies;
+  const { clock, sets, onProgress } = dependencies;
   let open = await candidates(trustee, dependencies, options);
   let told = -1;
+  const own = [...sets.values()].findLast(({ byPeerId }) => byPeerId.has(trustee.peerId));
+  const loneUntilMs = clock.monotonicMs() + (own?.rules.deadlineMs ?? 0);
   for (;;) {
-    open = await stillOpen(open, trustee, dependencies, options);
+    open = await stillOpen(open, trustee, loneUntilMs, dependencies, options);
     if (open.length !== told) onProgress?.(open.length);
     told = open.length;
     if (open.length === 0) return;
@@ -77,6 +79,7 @@ async function candidates(
 async function stillOpen(
   txIds: readonly TxId[],
   { nodeId }: LeavingTrustee,
+  loneUntilMs: number,
   { store, clock }: { readonly store: Pick<TallyStore, "read">; readonly clock: Clock },
   options: AbortOptions,
 ): Promise<readonly TxId[]> {
@@ -84,8 +87,10 @@ async function stillOpen(
   for (let at = 0; at < txIds.length; at += READS_AT_ONCE) {
     const some = txIds.slice(at, at + READS_AT_ONCE);
     const read = await Promise.all(some.map((txId) => store.read(txId, options)));
-    for (const { snapshot } of read)
+    for (const { snapshot } of read) {
+      if (snapshot.record?.deadlineAtMs === null && clock.monotonicMs() >= loneUntilMs) continue;
       if (needs(snapshot, nodeId, clock.nowMs())) open.push(snapshot.txId);
+    }
   }
   return open;
 }
@@ -98,5 +103,7 @@ function needs({ status, record, votes }: TxSnapshot, nodeId: NodeId, nowMs: num
 function mayNeed(status: TxStatus, record: TxRecord, nowMs: number): boolean {
   if (status === "COLLECTING") return true;
   // A vote that comes before the deadline still counts as taking part, whatever was decided meanwhile.
-  return status !== "ABORTED_BYZANTINE" && record.absent === null && nowMs < record.deadlineAtMs;
+  return (
+    status !== "ABORTED_BYZANTINE" && record.absent === null && nowMs < (record.deadlineAtMs ?? 0)
+  );
 }

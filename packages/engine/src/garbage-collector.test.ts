@@ -91,6 +91,8 @@ class GarbageWorld {
       {
         store: {
           purge: (requests, call) => store.purge(requests, call),
+          read: (txId, call) => store.read(txId, call),
+          drop: (txId, version, call) => store.drop(txId, version, call),
           countTransactions: (call) => store.countTransactions(call),
           storage: async (call) => this.storage?.() ?? (await store.storage(call)),
           compact: async (revision, call) => {
@@ -106,7 +108,8 @@ class GarbageWorld {
           revision: (call) => store.revision(call),
           lineage,
         },
-        charters: store,
+        charters: { readConfig: () => store.readConfig(), closedAt: () => null },
+        verify: this.fixture.verify,
         election: store,
         retention,
         audit: {

@@ -11,13 +11,12 @@ import {
   type PurgeLevel,
   type PurgeOutcome,
   type Random,
-  type RetentionStore,
   type TallyMaintenance,
   type TallyStorage,
   type TallyStore,
 } from "@quorate/ports";
+import { type DropDependencies, dropLone } from "./drop-lone.ts";
 import { type GarbageKind, type GarbageMetrics, garbageMetrics } from "./garbage-metrics.ts";
-import type { TrustedCharters } from "./trusted-charters.ts";
 import { isWorthRewriting } from "./worth-rewriting.ts";
 
 export interface CollectorOptions {
@@ -31,11 +30,9 @@ export interface CollectorOptions {
   readonly pageMax?: number;
 }
 
-export interface CollectorDependencies {
-  readonly store: TallyMaintenance & Pick<TallyStore, "revision" | "lineage">;
-  readonly charters: Pick<TrustedCharters, "readConfig">;
+export interface CollectorDependencies extends DropDependencies {
+  readonly store: TallyMaintenance & Pick<TallyStore, "read" | "revision" | "lineage">;
   readonly election: Election;
-  readonly retention: RetentionStore;
   readonly audit: Pick<AuditLog, "position" | "lineage">;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -72,18 +69,8 @@ export interface GcReport {
 }
 
 /** A report while it is being put together. */
-interface Counts {
-  purgedVotes: number;
-  purgedRecords: number;
-  earlyVotes: number;
-  earlyRecords: number;
-  kept: number;
-  archivedSubmissions: number;
-  retiredVotes: number;
-  compactedRevision: bigint | null;
-  defragmented: boolean;
-  disarmed: number;
-}
+type Counts = { -readonly [Key in Exclude<keyof GcReport, AtEnd>]: GcReport[Key] };
+type AtEnd = "startedAtMs" | "durationMs" | "before" | "after" | "skipped";
 
 const PAGE_MAX = 300;
 /** Rows in one transaction of PostgreSQL, so that nobody waits long for their locks. */
@@ -102,7 +89,7 @@ const TURN_MS = 10_000;
 const NOSPACE = "NOSPACE";
 
 /**
- * Takes away what the retention rules let go, and more when the tally is full. Of the tally only what is settled, in
+ * Takes away what the retention rules let go, and more when the tally is full. Of the tally lone ids, and what is settled, in
  * history, and beyond being submitted again; and never the decisions, by which a used id is known for ever.
  *
  * Every step is idempotent and bounded, and may be cut off anywhere: the next run goes on from what is there. Two at
@@ -167,7 +154,18 @@ export class GarbageCollector {
         await this.#guardedRun(options);
         dueMs = clock.monotonicMs() + intervalMs;
       }
+      await this.#dropLone(options);
       await this.#pause(options);
+    }
+  }
+
+  /** Between collections too: an id under a charter that counts no more can't be paid until it is dropped. */
+  async #dropLone(options: { readonly signal: AbortSignal }): Promise<void> {
+    try {
+      if ((await this.#whyNot(options)) !== null) return;
+      this.#metrics.purged.inc({ kind: "lone" }, await dropLone(this.#deps, options));
+    } catch (error) {
+      if (!options.signal.aborted) this.#deps.logger.warn("lone ids stay for now", { error });
     }
   }
 

@@ -8,6 +8,7 @@ export const GARBAGE_KINDS = [
   "vote_history",
   "early_votes",
   "early_records",
+  "lone",
 ] as const;
 
 export type GarbageKind = (typeof GARBAGE_KINDS)[number];
@@ -47,7 +48,7 @@ export function garbageMetrics(factory: MetricsFactory): GarbageMetrics {
     }),
     purged: factory.counter({
       name: "gc_purged_total",
-      help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), submissions moved to the archive, votes in history.",
+      help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, submissions moved to the archive, votes in history.",
       labels: ["kind"],
       initial: GARBAGE_KINDS.map((kind) => ({ kind })),
     }),

@@ -1,77 +1,181 @@
-import type { PeerId, TxId } from "@quorate/core";
+import {
+  type Charters,
+  clockVoters,
+  type HeardVote,
+  LIMITS,
+  type NodeId,
+  type TxId,
+  type VerifiedVote,
+  type Verify,
+  type Vote,
+  votersForClock,
+} from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import type { TallyView } from "./tally-view.ts";
+import type { VotePipeline } from "./vote-pipeline.ts";
 
-interface Lone {
-  readonly opener: PeerId;
-  readonly voters: Set<PeerId>;
-  readonly sinceMs: number;
+export interface LoneDependencies {
+  readonly sets: () => Charters;
+  readonly view: TallyView;
+  readonly pipeline: Pick<VotePipeline, "offer" | "isPending">;
+  readonly verify: Verify;
+  readonly heard?: HeardVote | undefined;
+  readonly clock: Clock;
 }
 
+/** What counts against one trustee. */
+interface Account {
+  /** The lone ids that it opened, with their voters. */
+  readonly opened: Map<TxId, Set<NodeId>>;
+  /** Those of them that etcd has not shown yet. */
+  readonly unrecorded: Set<TxId>;
+  /** Its votes beyond the quota, oldest first. */
+  readonly held: Map<TxId, VerifiedVote>;
+  reviewedAtMs: number;
+}
+
+/** How often a full account is searched for ids that never reached etcd, in ms. */
+const REVIEW_MS = 1_000;
+
 /**
- * Transactions on which so few have voted that all of them may be lying: one trustee could open any number, each
- * at the price of a vote, and every node would record them and judge their deadlines. So each author may have only so
- * many of them. A transaction leaves the count once an honest trustee must be among its voters, and then costs its opener nothing.
+ * The quota of ids without a clock. Each counts against the trustee that opened it, until its clock runs or it leaves etcd.
+ *
+ * The quota takes no voice. A vote on an open id always passes. A vote beyond the quota is held in memory, and passes when
+ * another trustee opens the id or enough votes are held to start its clock. So trustees that are all at their quota still decide.
  */
 export class LoneTransactions {
-  readonly #perOpenerMax: number;
-  readonly #lifeMs: () => number;
-  readonly #totalMax: number;
-  /** Oldest first. */
-  readonly #lone = new Map<TxId, Lone>();
-  readonly #counts = new Map<PeerId, number>();
+  readonly #deps: LoneDependencies;
+  /** By name; only verified votes make one. */
+  readonly #accounts = new Map<NodeId, Account>();
 
-  /** @param options `lifeMs`: after it a transaction is forgotten, whatever became of it; so is the oldest beyond `totalMax` */
-  constructor(options: {
-    readonly perOpenerMax: number;
-    readonly totalMax: number;
-    readonly lifeMs: () => number;
-  }) {
-    this.#perOpenerMax = options.perOpenerMax;
-    this.#lifeMs = options.lifeMs;
-    this.#totalMax = options.totalMax;
+  constructor(dependencies: LoneDependencies) {
+    this.#deps = dependencies;
   }
 
+  /** Lone ids in etcd. */
   get size(): number {
-    return this.#lone.size;
+    const accounts = [...this.#accounts.values()];
+    return accounts.reduce((sum, { opened, unrecorded }) => sum + opened.size - unrecorded.size, 0);
   }
 
-  has(txId: TxId): boolean {
-    return this.#lone.has(txId);
+  /** Whether a vote is within the quota. It need not be verified, for nothing is counted. */
+  allows(vote: Vote): boolean {
+    const { txId, nodeId } = vote;
+    if (this.#hasRoom(nodeId) || this.#isOpen(txId)) return true;
+    let voters = 1;
+    for (const [other, { held }] of this.#accounts)
+      if (other !== nodeId && held.get(txId)?.vote.charter === vote.charter) voters++;
+    return voters >= this.#needed(vote);
   }
 
-  /** Counts transactions that nobody has voted on before, all of them or none. @returns false when they are too many */
-  open(opener: PeerId, txIds: readonly TxId[], nowMs: number): boolean {
-    this.#prune(nowMs);
-    const fresh = new Set(txIds.filter((txId) => !this.#lone.has(txId)));
-    const count = (this.#counts.get(opener) ?? 0) + fresh.size;
-    if (count > this.#perOpenerMax) return false;
-    for (const txId of fresh) this.#lone.set(txId, { opener, voters: new Set(), sinceMs: nowMs });
-    if (fresh.size > 0) this.#counts.set(opener, count);
+  /** Counts a vote that the caller then has recorded. @returns false when it is beyond the quota, and held instead */
+  take(verified: VerifiedVote): boolean {
+    const { txId, nodeId } = verified.vote;
+    const { opened, unrecorded, held } = this.#accountOf(nodeId);
+    held.delete(txId);
+    if (!this.allows(verified.vote)) {
+      const [oldest] = held.set(txId, verified).keys();
+      if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
+      return false;
+    }
+    if (!this.#isOpen(txId)) {
+      opened.set(txId, new Set());
+      unrecorded.add(txId);
+    }
+    this.#addVoters(txId, [nodeId, ...this.#offerHeld(txId)], this.#needed(verified.vote));
     return true;
   }
 
-  /** @param needed voters among whom an honest one must be */
-  voted(txId: TxId, voter: PeerId, needed: number): void {
-    const lone = this.#lone.get(txId);
-    if (lone === undefined) return;
-    lone.voters.add(voter);
-    if (lone.voters.size >= needed) this.release(txId);
-  }
-
-  /** It is decided, or has the votes it needs. Idempotent. */
-  release(txId: TxId): void {
-    const lone = this.#lone.get(txId);
-    if (lone === undefined) return;
-    this.#lone.delete(txId);
-    const left = (this.#counts.get(lone.opener) ?? 1) - 1;
-    if (left === 0) this.#counts.delete(lone.opener);
-    else this.#counts.set(lone.opener, left);
-  }
-
-  #prune(nowMs: number): void {
-    const lifeMs = this.#lifeMs();
-    for (const [txId, { sinceMs }] of this.#lone) {
-      if (nowMs - sinceMs < lifeMs && this.#lone.size <= this.#totalMax) return;
-      this.release(txId);
+  /** Counts what etcd holds, also what was recorded by other nodes or before the start. */
+  onView(touched: Iterable<TxId>): void {
+    for (const txId of touched) {
+      const status = this.#deps.view.status(txId);
+      if (status !== null) this.#offerHeld(txId);
+      if (status === "COLLECTING") this.#countRecorded(txId);
+      else this.#release(txId);
     }
+  }
+
+  #countRecorded(txId: TxId): void {
+    const { view, sets, verify, heard } = this.#deps;
+    const votes = view.votes(txId);
+    const [some] = votes.values();
+    const epoch = view.record(txId)?.epoch ?? some?.vote.epoch;
+    const charter = epoch === undefined ? undefined : sets().get(epoch);
+    if (charter === undefined) return;
+    const voters = clockVoters({ txId, votes }, charter, verify, heard);
+    const [first] = voters;
+    const opener = this.#openerOf(txId);
+    opener?.unrecorded.delete(txId);
+    if (opener === undefined && first !== undefined && view.snapshot(txId) !== null) {
+      const { opened } = this.#accountOf(first);
+      // A trustee can write to etcd past every quota; memory stays bounded.
+      if (opened.size < 2 * LIMITS.authorLoneTransactionsMax) opened.set(txId, new Set());
+    }
+    this.#addVoters(txId, voters, votersForClock(charter));
+  }
+
+  #addVoters(txId: TxId, more: readonly NodeId[], needed: number): void {
+    const voters = this.#openerOf(txId)?.opened.get(txId);
+    if (voters === undefined) return;
+    for (const voter of more) voters.add(voter);
+    if (voters.size >= needed) this.#release(txId);
+  }
+
+  #release(txId: TxId): void {
+    const opener = this.#openerOf(txId);
+    opener?.opened.delete(txId);
+    opener?.unrecorded.delete(txId);
+  }
+
+  /** @returns whose votes went on to be recorded */
+  #offerHeld(txId: TxId): readonly NodeId[] {
+    const voters: NodeId[] = [];
+    for (const [nodeId, { held }] of this.#accounts) {
+      const vote = held.get(txId);
+      if (vote === undefined || !this.#deps.pipeline.offer(vote)) continue;
+      held.delete(txId);
+      voters.push(nodeId);
+    }
+    return voters;
+  }
+
+  #hasRoom(nodeId: NodeId): boolean {
+    const { clock, pipeline } = this.#deps;
+    const account = this.#accounts.get(nodeId);
+    if (account === undefined || account.opened.size < LIMITS.authorLoneTransactionsMax)
+      return true;
+    if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
+    account.reviewedAtMs = clock.monotonicMs();
+    // A vote that the rules refused, or that etcd had already, changes nothing there: no news of it comes.
+    this.onView([...account.unrecorded].filter((txId) => !pipeline.isPending(txId)));
+    return account.opened.size < LIMITS.authorLoneTransactionsMax;
+  }
+
+  #isOpen(txId: TxId): boolean {
+    const { view, pipeline } = this.#deps;
+    if (view.status(txId) !== null || view.isArchived(txId)) return true;
+    return pipeline.isPending(txId) || this.#openerOf(txId) !== undefined;
+  }
+
+  #needed({ epoch }: Vote): number {
+    const charter = this.#deps.sets().get(epoch);
+    return charter === undefined ? Number.POSITIVE_INFINITY : votersForClock(charter);
+  }
+
+  #openerOf(txId: TxId): Account | undefined {
+    for (const account of this.#accounts.values()) if (account.opened.has(txId)) return account;
+    return undefined;
+  }
+
+  #accountOf(nodeId: NodeId): Account {
+    const account: Account = this.#accounts.get(nodeId) ?? {
+      opened: new Map(),
+      unrecorded: new Set(),
+      held: new Map(),
+      reviewedAtMs: Number.NEGATIVE_INFINITY,
+    };
+    this.#accounts.set(nodeId, account);
+    return account;
   }
 }

@@ -119,6 +119,13 @@ export function recordedMaintenance<Store extends TallyMaintenance>(
   log: StepLog,
 ): Store {
   return overriding<TallyMaintenance>(store, {
+    drop: (txId, version, options) =>
+      recordedCall(
+        log,
+        [{ op: "etcd.purge", txId, level: "all" }],
+        () => store.drop(txId, version, options),
+        (isDropped) => [isDropped ? done : nothing("kept")],
+      ),
     purge: (requests, options) =>
       recordedCall(
         log,

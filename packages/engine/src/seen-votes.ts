@@ -1,19 +1,25 @@
 import {
   type Charter,
+  clockVoters,
   countVotes,
+  hasClock,
   LIMITS,
   type NodeId,
   type SignedVote,
   type TxId,
   type TxSnapshot,
+  type Verify,
+  votersForClock,
 } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import type { Clock, ClusterConfig } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { TallyView } from "./tally-view.ts";
 
 interface Seen {
   /** The first that stood in each trustee's name. */
   readonly votes: Map<NodeId, SignedVote>;
+  /** When each of them came, by the monotonic clock. */
+  readonly cameMs: Map<NodeId, number>;
   /** When there were first so many equal votes, by the monotonic clock: one more with each entry. */
   readonly reachedMs: number[];
   /** The most equal votes that there were while it was open. */
@@ -23,11 +29,13 @@ interface Seen {
 interface SeenVotesDependencies {
   readonly view: Pick<TallyView, "status" | "votes">;
   readonly clock: Clock;
+  readonly config: () => Pick<ClusterConfig, "sets">;
+  readonly verify: Verify;
 }
 
 /**
  * Votes as this process first saw them in the tally, and when: whoever writes to etcd can take them away again, and call the
- * transaction aborted or archived. Signatures are verified by who asks; forged votes only make genuine ones look earlier.
+ * transaction aborted or archived. Forged votes start no clock; they only make a threshold look earlier.
  */
 export class SeenVotes {
   readonly #deps: SeenVotesDependencies;
@@ -41,10 +49,20 @@ export class SeenVotes {
     const { view, clock } = this.#deps;
     for (const txId of touched) {
       const votes = view.votes(txId);
+      if (view.status(txId) === null) this.#forgetLone(txId);
       if (votes.size === 0) continue;
-      const seen: Seen = this.#seen.get(txId) ?? { votes: new Map(), reachedMs: [], whileOpen: 0 };
+      const seen: Seen = this.#seen.get(txId) ?? {
+        votes: new Map(),
+        cameMs: new Map(),
+        reachedMs: [],
+        whileOpen: 0,
+      };
       const before = seen.votes.size;
-      for (const [nodeId, vote] of votes) if (!seen.votes.has(nodeId)) seen.votes.set(nodeId, vote);
+      for (const [nodeId, vote] of votes) {
+        if (seen.votes.has(nodeId)) continue;
+        seen.votes.set(nodeId, vote);
+        seen.cameMs.set(nodeId, clock.monotonicMs());
+      }
       if (seen.votes.size > before) {
         const most = Math.max(...countVotes(seen.votes.values()).values());
         while (seen.reachedMs.length < most) seen.reachedMs.push(clock.monotonicMs());
@@ -52,6 +70,15 @@ export class SeenVotes {
       if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
       this.#seen.set(txId, seen);
     }
+  }
+
+  /** A lone id that has left etcd may open again, under another charter too. */
+  #forgetLone(txId: TxId): void {
+    const { config, verify } = this.#deps;
+    const votes = this.#seen.peek(txId)?.votes;
+    if (votes === undefined) return;
+    const charters = [...config().sets.values()];
+    if (!charters.some((one) => hasClock({ txId, votes }, one, verify))) this.#seen.delete(txId);
   }
 
   /** The transaction with the votes that were there before. */
@@ -74,9 +101,12 @@ export class SeenVotes {
     return seen.whileOpen >= charter.threshold || enoughMs - calledMs < withinMs;
   }
 
-  /** Since when the deadline runs: so many had voted that no bad trustee alone can have begun it. */
-  calledMs(txId: TxId, { threshold: t, trustees }: Charter): number | null {
-    const needed = Math.min(t, Math.max(2, trustees.length - t + 1));
-    return this.#seen.get(txId)?.reachedMs[needed - 1] ?? null;
+  /** Since when the deadline runs; null when this process has not seen the votes come that start it. */
+  calledMs(txId: TxId, charter: Charter): number | null {
+    const seen = this.#seen.get(txId);
+    if (seen === undefined) return null;
+    const voters = clockVoters({ txId, votes: seen.votes }, charter, this.#deps.verify);
+    const last = voters[votersForClock(charter) - 1];
+    return last === undefined ? null : (seen.cameMs.get(last) ?? null);
   }
 }

@@ -109,7 +109,6 @@ export class SubmitterService {
     this.#options = options;
     this.#deps = dependencies;
     this.problems = new Problems(dependencies);
-    this.#seen = new SeenVotes({ view: this.view, clock: dependencies.clock });
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger, ed25519, fault } = dependencies;
     // Evidence is held against the trustees' keys, and who they are is not for etcd to say.
@@ -119,6 +118,7 @@ export class SubmitterService {
     const { problems } = this;
     const shared = { store, audit, clock, logger, problems, metrics: this.#metrics };
     const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
+    this.#seen = new SeenVotes({ view: this.view, clock, verify, config: () => this.#started() });
     this.#probe = new StoreProbe({ store, clock });
     this.#projector = new Projector({ ...shared, verify, fault });
     this.#reputationKeeper = new ReputationKeeper(shared);

@@ -60,7 +60,8 @@ export class TallyRepair {
     const isRight = record?.epoch === charter.epoch && record.value === value && decision === null;
     const lost = this.#lostVotes(snapshot, charter);
     if (isRight && withClaim(snapshot).status === status && lost.length === 0) return false;
-    const right = recordOf(snapshot, charter, value, this.#deps.clock.nowMs());
+    const { seen, clock } = this.#deps;
+    const right = recordOf(seen.complete(snapshot), charter, value, clock.nowMs());
     const writes = { status, record: right, decision: null } as const;
     return this.#write({ snapshot, version, revision }, writes, options, lost);
   }

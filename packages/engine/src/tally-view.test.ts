@@ -358,7 +358,7 @@ describe("single steps", () => {
   test("a read from before a purge does not bring back what was purged", async () => {
     const tally = await new Tally().open();
     const view = new TallyView();
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
+    for (const node of [0, 1]) await tally.do({ kind: "vote", id: "a", node, value: 7 });
     await tally.do({ kind: "deadline", id: "a" });
     const slow = await tally.read("a");
     await tally.do({ kind: "purge", id: "a", level: "all" });

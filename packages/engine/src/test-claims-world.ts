@@ -117,7 +117,12 @@ export class ClaimsStage {
       { fault: ({ operation }) => process.fault(operation) },
     );
     let config = await world.config();
-    const seen = new SeenVotes({ view, clock: world.clock });
+    const seen = new SeenVotes({
+      view,
+      clock: world.clock,
+      verify: world.cluster.verify,
+      config: () => config,
+    });
     const problems = new Problems({ clock: world.clock, logger });
     const common = {
       seen,

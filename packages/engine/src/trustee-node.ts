@@ -46,6 +46,7 @@ import { Cosigner } from "./cosigner.ts";
 import { viewOpenTransactions } from "./current-snapshot.ts";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { HeardVotes } from "./heard-votes.ts";
+import { LoneTransactions } from "./lone-transactions.ts";
 import { type Membership, type Observer, observersOf } from "./membership.ts";
 import { completeJournal } from "./own-votes.ts";
 import { type Check, readinessOf } from "./readiness.ts";
@@ -122,6 +123,7 @@ export class TrusteeNode {
   #pipeline: VotePipeline | null = null;
   #publisher: VotePublisher | null = null;
   #deadlines: DeadlineMonitor | null = null;
+  #lone: LoneTransactions | null = null;
   #streaming = false;
   readonly #announcer: Announcer;
   readonly #authors: Authors;
@@ -214,7 +216,7 @@ export class TrusteeNode {
   }
 
   get openTransactions(): number {
-    return this.#deadlines?.openTransactions ?? 0;
+    return (this.#deadlines?.openTransactions ?? 0) + (this.#lone?.size ?? 0);
   }
 
   /** This node's clock minus the time in the trustee's last vote, in ms; null until one was heard. */
@@ -358,6 +360,10 @@ export class TrusteeNode {
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
       fault,
     });
+    const clocks = { ...common, sets, pipeline, heard: this.#heard.find };
+    const lone = new LoneTransactions(clocks);
+    lone.onView(view.withStatus("COLLECTING"));
+    this.#lone = lone;
     this.#pipeline = pipeline;
     this.#accusations = accusations;
     this.#publisher = new VotePublisher(
@@ -371,14 +377,12 @@ export class TrusteeNode {
         journal: this.#deps.journal,
         record: (vote) => {
           this.#heard.note(vote);
+          if (!lone.take(vote)) return Promise.resolve({ kind: "REFUSED", code: "QUOTA" });
           return pipeline.record(vote);
         },
       },
     );
-    this.#deadlines = new DeadlineMonitor(
-      { nodeId, staggerMs: 250, intervalMs: 200 },
-      { sets, store, view, pipeline, verify: this.#verify, heard: this.#heard.find, clock, logger },
-    );
+    this.#deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, clocks);
     const admission = new Admission({
       isAuthor: (peer) => this.#authors.has(peer),
       sets,
@@ -397,7 +401,7 @@ export class TrusteeNode {
       onBadSignature: (entry) => accusations.badSignature(entry),
       onRefusedVote: (vote) => accusations.refused(vote),
       onHeard: ({ vote }) => this.#board.heard(vote.nodeId, vote.issuedAtMs, clock.nowMs()),
-      deadlineMs: () => set().rules.deadlineMs,
+      lone,
       spans,
     });
     this.#admission = () => admission;
@@ -429,6 +433,7 @@ export class TrusteeNode {
     this.#publisher?.onView(touched);
     this.#admission().onView(touched);
     this.#deadlines?.onView(touched);
+    this.#lone?.onView(touched);
     this.#cosigner.onChanges(set, touched);
     this.#confirmations.onView(touched);
     this.absences.onChanges(set);
@@ -453,6 +458,7 @@ export class TrusteeNode {
       this.#reconfigure(await readChangedConfig(this.#deps, this.#running));
     else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
+    else if (change.kind === "vote") this.#accusations?.recorded(change.vote, change.peerId);
     else if (change.kind === "unreadable")
       logger.error("etcd holds what no node of this version wrote", {
         key: change.key,

@@ -21,6 +21,8 @@ export type RecordOutcome =
         /** Decided long ago: its votes are archived, and the id is never open again. */
         | "ARCHIVED"
         | "QUEUE_FULL"
+        /** It would open one lone id too many. */
+        | "QUOTA"
         | "STOPPED"
         | "JOURNAL_FAILED";
     };

@@ -409,7 +409,7 @@ describe("deadlines", () => {
 
   test("a deadline that several nodes judge at once is recorded once", async () => {
     await open({ pipeline: { staggerMs: 0 } });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "tx", 7));
+    for (const i of [0, 1]) nodeOf(0).pipeline.offer(vote(world.cluster, i, "tx", 7));
     await world.clock.advance(50);
     for (const node of world.nodes) {
       node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
@@ -424,7 +424,7 @@ describe("deadlines", () => {
   test("the deadline of a transaction that the view has dropped is judged all the same", async () => {
     await open({ running: 1, viewEntriesMax: 2 });
     for (const id of ["a", "b", "c", "d"]) {
-      nodeOf(0).pipeline.offer(vote(world.cluster, 0, id, 7));
+      for (const i of [0, 1]) nodeOf(0).pipeline.offer(vote(world.cluster, i, id, 7));
       await world.clock.advance(50);
     }
     expect(nodeOf(0).view.status(tx("a"))).toBeNull();

@@ -109,6 +109,10 @@ export class VotePipeline {
     return this.#failingSinceMs;
   }
 
+  isPending(txId: TxId): boolean {
+    return this.#pending.has(txId);
+  }
+
   setConfig(config: ClusterConfig): void {
     this.#config = config;
   }

@@ -3,14 +3,16 @@ import {
   type Backing,
   backing,
   type Charter,
+  clockVoters,
   countVotes,
   type HeardVote,
+  hasClock,
   type NodeId,
   type TxRecord,
   type TxSnapshot,
   type Verify,
   type ViolationType,
-  votedUnder,
+  votersForClock,
 } from "@quorate/core";
 import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
 import { countsIn } from "./borne-out.ts";
@@ -28,6 +30,8 @@ export interface VotesSayDependencies {
 export interface VotesSay {
   readonly charter: Charter;
   readonly backing: Backing;
+  /** Its clock runs, or a proven double vote ends it by the charter's policy. Nothing else may be aborted. */
+  readonly mayEnd: boolean;
 }
 
 /**
@@ -59,12 +63,15 @@ export async function votesSay(
       )
         addViolation(violations, violation.nodeId, violation.type);
   const counts = [...countVotes(snapshot.votes.values())].toSorted(([, a], [, b]) => b - a);
+  const isTimed = [...config().sets.values()].some((one) => hasClock(snapshot, one, verify));
+  const isProven = [...violations.values()].some((types) => types.has("DOUBLE_VOTING"));
   const said = openCharters(dependencies).flatMap((charter) => {
+    const mayEnd = isTimed || (isProven && charter.rules.policy === "strict-abort");
     const enough = counts.filter(([, count]) => count >= charter.threshold);
     return (enough.length > 0 ? enough : [counts[0] ?? [null]]).map(([value]) => {
       const record = recordOf(snapshot, charter, value, clock.nowMs());
       const own = { ...snapshot, violations, claim: null, record };
-      return { charter, backing: backing(own, charter, verify) };
+      return { charter, backing: backing(own, charter, verify), mayEnd };
     });
   });
   return said.reduce((best, one) => (weightOf(one) > weightOf(best) ? one : best));
@@ -79,9 +86,8 @@ export function isVotedOn(
     heard,
   }: Pick<VotesSayDependencies, "config" | "verify"> & { readonly heard?: HeardVote | undefined },
 ): boolean {
-  const one = [...config().sets.values()].map((charter) => ({ ...charter, threshold: 1 }));
-  const values = countVotes(snapshot.votes.values()).keys();
-  return [...values].some((value) => votedUnder(snapshot, value, one, verify, heard) !== null);
+  const charters = [...config().sets.values()];
+  return charters.some((charter) => clockVoters(snapshot, charter, verify, heard).length > 0);
 }
 
 /** Backed before disputed before unbacked, and then by the number of votes; of equals the newer charter. */
@@ -91,16 +97,18 @@ function weightOf({ backing: said }: VotesSay): number {
 }
 
 export function recordOf(
-  { record }: TxSnapshot,
-  { epoch, rules }: Charter,
+  { record, votes }: TxSnapshot,
+  charter: Charter,
   value: TxRecord["value"],
   nowMs: number,
 ): TxRecord {
+  const { epoch, rules } = charter;
+  const deadlineAtMs = record?.deadlineAtMs ?? nowMs + rules.deadlineMs;
   return {
     epoch,
     excluded: record?.epoch === epoch ? record.excluded : [],
     openedAtMs: record?.openedAtMs ?? nowMs,
-    deadlineAtMs: record?.deadlineAtMs ?? nowMs + rules.deadlineMs,
+    deadlineAtMs: votes.size < votersForClock(charter) ? null : deadlineAtMs,
     value,
     unanimous: false,
     thresholdAtMs: value === null ? null : nowMs,

@@ -61,7 +61,10 @@ const transaction = shape({
   reason: orNull(text("Why it was aborted.")),
   epoch: orNull(whole()),
   openedAt: orNull(time),
-  deadlineAt: orNull(time),
+  deadlineAt: {
+    ...orNull(time),
+    description: "Null while it waits for the votes that start its clock.",
+  },
   unanimous: flag,
   offenders: list(text()),
   absent: orNull(list(text())),

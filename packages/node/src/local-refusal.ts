@@ -38,6 +38,7 @@ const BY_CODE: Readonly<Record<Extract<CastOutcome, { kind: "REFUSED" }>["code"]
     RECORD_FORGED: "record_forged",
     ARCHIVED: "archived",
     QUEUE_FULL: "queue_full",
+    QUOTA: "quota",
     JOURNAL_FAILED: "journal_failed",
     STOPPED: "stopped",
   };

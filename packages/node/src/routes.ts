@@ -201,6 +201,12 @@ function answerOf(outcome: CastOutcome | null, txId: TxId, context: RouteContext
       );
     case "QUEUE_FULL":
       return refuse(503, "QUEUE_FULL", "too many votes wait to be recorded; try again later");
+    case "QUOTA":
+      return refuse(
+        503,
+        "QUOTA",
+        `this trustee has opened ${LIMITS.authorLoneTransactionsMax} ids that still wait for other trustees; its vote on ${txId} is signed, and counts once others vote on it: retry later with the same value`,
+      );
     case "JOURNAL_FAILED":
       return refuse(503, "JOURNAL_FAILED", "the vote journal can't be written; nothing was signed");
     case "STOPPED":

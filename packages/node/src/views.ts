@@ -54,7 +54,8 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): objec
     reason: isAborted ? (record?.reason ?? null) : null,
     epoch: record?.epoch ?? (null as Epoch | null),
     openedAt: record === null ? null : isoTime(record.openedAtMs),
-    deadlineAt: record === null ? null : isoTime(record.deadlineAtMs),
+    deadlineAt:
+      record === null || record.deadlineAtMs === null ? null : isoTime(record.deadlineAtMs),
     unanimous: record?.unanimous ?? false,
     offenders: record?.offenders ?? [],
     absent: record?.absent ?? null,

@@ -63,7 +63,7 @@ export type {
 } from "./metrics.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./outcome-journal.ts";
 export type { Random } from "./random.ts";
-export type { PurgeablePage, RetentionStore } from "./retention.ts";
+export type { Overdue, PurgeablePage, RetentionStore } from "./retention.ts";
 export { parseHttpUrl, splitCredentials } from "./servers/http-url.ts";
 export {
   type PostgresAddress,

@@ -8,6 +8,12 @@ export interface PurgeablePage {
   readonly next: string | null;
 }
 
+/** A transaction that collects votes is overdue when history took its record longer ago, or its epoch is an earlier one. */
+export interface Overdue {
+  readonly waitingForMs: number;
+  readonly beforeEpoch: number;
+}
+
 /**
  * What history knows of when things may go, and what of its own it lets go. All calls are idempotent and work on
  * bounded numbers of rows, each in one database transaction. I/O failures reject with StoreError.
@@ -33,6 +39,13 @@ export interface RetentionStore {
   ): Promise<PurgeablePage>;
   /** Notes that the tally holds these no more at this level. "all" implies "votes". */
   notePurged(txIds: readonly TxId[], level: PurgeLevel, options?: AbortOptions): Promise<void>;
+  /** Overdue transactions that `noteDropped` was not told of since they last opened, in the order of ids. */
+  overdue(
+    query: Overdue & { readonly after: TxId | null; readonly limit: number },
+    options?: AbortOptions,
+  ): Promise<readonly TxId[]>;
+  /** Notes that the tally holds these no more. One that has opened again meanwhile is not overdue, and stays as it is. */
+  noteDropped(txIds: readonly TxId[], due: Overdue, options?: AbortOptions): Promise<void>;
   /** Moves submissions that were confirmed longer ago than this from the active ones to the archive, oldest first. @returns how many */
   archiveSubmissions(
     query: { readonly confirmedForMs: number; readonly limit: number },

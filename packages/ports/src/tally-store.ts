@@ -363,6 +363,11 @@ export interface TallyMaintenance {
     requests: readonly PurgeRequest[],
     options?: AbortOptions,
   ): Promise<readonly PurgeOutcome[]>;
+  /**
+   * Removes an undecided transaction with its votes in one step, and leaves no decision: the id may open again. Its violations stay.
+   * @returns false when it is not of this version any more, or is decided or claimed
+   */
+  drop(txId: TxId, version: bigint, options?: AbortOptions): Promise<boolean>;
   /** Transactions that have a status. Linear in their number. */
   countTransactions(options?: AbortOptions): Promise<number>;
   /** Of the members that answer; rejects when none does. */

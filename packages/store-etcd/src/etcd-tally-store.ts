@@ -65,7 +65,7 @@ import {
 } from "./maintenance.ts";
 import { keyBytes } from "./ops.ts";
 import { approveOnce, proposeOnce, readProposalList } from "./proposals.ts";
-import { purgeAll } from "./purge.ts";
+import { dropOne, purgeAll } from "./purge.ts";
 import { ReceiptShelf } from "./receipts.ts";
 import type { Reading } from "./snapshot.ts";
 import { storeErrorOf } from "./store-error.ts";
@@ -339,6 +339,11 @@ class EtcdStore implements EtcdTallyStore {
   ): Promise<readonly StandaloneViolation["violation"][]> {
     this.#assertRunning();
     return await readViolationsOf(this.#hosts, this.#reading, txId, options);
+  }
+
+  async drop(txId: TxId, version: bigint, options: AbortOptions = {}): Promise<boolean> {
+    this.#assertRunning();
+    return await dropOne(this.#hosts, this.#reading, { txId, version }, options);
   }
 
   async purge(

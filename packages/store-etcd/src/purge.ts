@@ -53,6 +53,25 @@ export async function purgeAll(
   return outcomes;
 }
 
+/** See `TallyMaintenance.drop`. */
+export async function dropOne(
+  hosts: Calls,
+  { keys }: Reading,
+  { txId, version }: { readonly txId: TxId; readonly version: bigint },
+  options: CallOptions,
+): Promise<boolean> {
+  const status = keys.status(txId);
+  const compare = [
+    unchanged(status, version),
+    absent(keys.decision(txId)),
+    absent(keys.claim(txId)),
+  ];
+  const votes = [removeRange(keys.votesOf(txId)), removeRange(keys.voteCountsOf(txId))];
+  const request = { compare, success: [...votes, remove(status), remove(keys.record(txId))] };
+  const done = await hosts.once("purge", (client, call) => client.kv.txn(request, call), options);
+  return done.succeeded;
+}
+
 async function purgeSome(
   hosts: Calls,
   reading: Reading,

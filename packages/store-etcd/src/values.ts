@@ -127,7 +127,8 @@ export function readRecord(text: string): Read<TxRecord> {
   if (!value.ok) return err(value.error.message);
   if (excluded === undefined || offenders === undefined || absent === undefined)
     return err("record names no valid nodes");
-  if (!isTime(openedAtMs) || !isTime(deadlineAtMs)) return err("record has no times");
+  if (!isTime(openedAtMs) || (deadlineAtMs !== null && !isTime(deadlineAtMs)))
+    return err("record has no times");
   if (thresholdAtMs !== null && !isTime(thresholdAtMs)) return err("record has no threshold time");
   if (typeof unanimous !== "boolean") return err("record does not say whether it is unanimous");
   if (reason === undefined) return err("record has an unknown reason");

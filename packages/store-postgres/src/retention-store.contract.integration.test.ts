@@ -93,7 +93,7 @@ async function makeWorld() {
       const by = `interval '${ms} milliseconds'`;
       await pool.query(`
         BEGIN; SET LOCAL session_replication_role = replica;
-        UPDATE transaction_history SET settled_at = settled_at - ${by};
+        UPDATE transaction_history SET settled_at = settled_at - ${by}, recorded_at = recorded_at - ${by};
         UPDATE submission SET confirmed_at = confirmed_at - ${by};
         UPDATE vote_history SET received_at = received_at - ${by};
         COMMIT`);

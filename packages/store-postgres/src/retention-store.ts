@@ -2,7 +2,7 @@ import type { RetentionStore } from "@quorate/ports";
 import type { Pool } from "pg";
 
 import { archiveSubmissions, countSubmissions, retireVotes } from "./retention/archive.ts";
-import { notePurged, readPurgeable } from "./retention/purgeable.ts";
+import { noteDropped, notePurged, readOverdue, readPurgeable } from "./retention/purgeable.ts";
 import { withSession } from "./session.ts";
 
 /**
@@ -16,6 +16,10 @@ export function createRetentionStore(pool: Pool): RetentionStore {
       withSession(pool, options, (session) => readPurgeable(session, query)),
     notePurged: (txIds, level, options = {}) =>
       withSession(pool, options, (session) => notePurged(session, txIds, level)),
+    overdue: (query, options = {}) =>
+      withSession(pool, options, (session) => readOverdue(session, query)),
+    noteDropped: (txIds, due, options = {}) =>
+      withSession(pool, options, (session) => noteDropped(session, txIds, due)),
     archiveSubmissions: (query, options = {}) =>
       withSession(pool, options, (session) => archiveSubmissions(session, query)),
     retireVotes: (query, options = {}) =>

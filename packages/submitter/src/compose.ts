@@ -145,6 +145,7 @@ export async function composeSubmitter(
     },
   );
   const audit = createAuditLog(pool);
+  const ed25519 = createEd25519();
   const collector = new GarbageCollector(
     {
       retention: settings.retention,
@@ -157,6 +158,7 @@ export async function composeSubmitter(
       charters,
       election: store,
       retention: createRetentionStore(pool),
+      verify: (key, message, signature) => ed25519.verify(key, message, signature),
       audit,
       clock,
       logger,
@@ -187,7 +189,7 @@ export async function composeSubmitter(
       election: store,
       audit,
       collector,
-      ed25519: createEd25519(),
+      ed25519,
       clock,
       logger,
       metrics,

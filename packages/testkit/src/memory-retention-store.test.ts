@@ -8,7 +8,8 @@ retentionContract("memory", async () => {
     store,
     other: store,
     transaction: async (txId, status) => {
-      if (status !== "SUBMITTED") store.settle(txId, status, ++nowMs);
+      if (status === "COLLECTING") store.open(txId, 1, ++nowMs);
+      else if (status !== "SUBMITTED") store.settle(txId, status, ++nowMs);
     },
     submission: async (txId, stage) => {
       store.submit({ txId, confirmedAtMs: stage === "confirmed" ? ++nowMs : null });

@@ -2,6 +2,7 @@ import type { TxId } from "@quorate/core";
 import type {
   AbortOptions,
   Clock,
+  Overdue,
   PurgeablePage,
   PurgeLevel,
   RetentionStore,
@@ -21,6 +22,7 @@ export interface MemorySubmissionRow {
 
 /** What history is told of, and what it holds: for tests, which play the projector and the submitter. */
 export interface MemoryRetentionStore extends RetentionStore {
+  open(txId: TxId, epoch: number, atMs: number): void;
   settle(txId: TxId, status: Settled["status"], atMs: number): void;
   submit(row: MemorySubmissionRow): void;
   recordVote(txId: TxId, atMs: number): void;
@@ -51,6 +53,7 @@ export function createMemoryRetentionStore(
 class Memory implements MemoryRetentionStore {
   readonly #options: MemoryRetentionStoreOptions;
   readonly #settled = new Map<TxId, Settled>();
+  readonly #waiting = new Map<TxId, { readonly epoch: number; readonly atMs: number }>();
   readonly #active = new Map<TxId, number | null>();
   readonly #archived = new Set<TxId>();
   #votes: { readonly txId: TxId; readonly atMs: number }[] = [];
@@ -76,7 +79,12 @@ class Memory implements MemoryRetentionStore {
     return [...this.#archivedVotes];
   }
 
+  open(txId: TxId, epoch: number, atMs: number): void {
+    this.#waiting.set(txId, { epoch, atMs });
+  }
+
   settle(txId: TxId, status: Settled["status"], atMs: number): void {
+    this.#waiting.delete(txId);
     if (!this.#settled.has(txId))
       this.#settled.set(txId, { status, settledAtMs: atMs, purged: null });
   }
@@ -123,6 +131,29 @@ class Memory implements MemoryRetentionStore {
         if (row !== undefined && row.purged !== "all") row.purged = level;
       }
     });
+  }
+
+  overdue(
+    query: Parameters<RetentionStore["overdue"]>[0],
+    options: AbortOptions = {},
+  ): Promise<readonly TxId[]> {
+    return this.#call("overdue", options, () => {
+      const rest = this.#overdue(query).filter((txId) => txId > (query.after ?? ""));
+      return rest.sort().slice(0, query.limit);
+    });
+  }
+
+  noteDropped(txIds: readonly TxId[], due: Overdue, options: AbortOptions = {}): Promise<void> {
+    return this.#call("noteDropped", options, () => {
+      for (const txId of this.#overdue(due)) if (txIds.includes(txId)) this.#waiting.delete(txId);
+    });
+  }
+
+  #overdue({ waitingForMs, beforeEpoch }: Overdue): readonly TxId[] {
+    const beforeMs = this.#options.clock.nowMs() - waitingForMs;
+    return [...this.#waiting].flatMap(([txId, { epoch, atMs }]) =>
+      atMs < beforeMs || epoch < beforeEpoch ? [txId] : [],
+    );
   }
 
   archiveSubmissions(

@@ -1,4 +1,4 @@
-import { decisionOf } from "@quorate/core";
+import { decisionOf, type TxId } from "@quorate/core";
 import type { Change, PurgeOutcome, PurgeRequest } from "@quorate/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
@@ -42,4 +42,16 @@ function purgeOne(
     if (tx.claim !== null) changes.push({ kind: "claim", txId, value: null });
   }
   return "purged";
+}
+
+export function dropOne(shared: SharedTally, txId: TxId, version: bigint): boolean {
+  const tx = shared.transactions.get(txId);
+  if (tx?.version !== version || tx.decision !== null || tx.claim !== null) return false;
+  shared.transactions.delete(txId);
+  for (const [key, violation] of tx.violations) shared.strayViolations.set(key, violation);
+  shared.publish([
+    { kind: "archived", txId },
+    { kind: "status", txId, status: null, created: false },
+  ]);
+  return true;
 }

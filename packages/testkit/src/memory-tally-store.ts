@@ -38,7 +38,7 @@ import {
 } from "@quorate/ports";
 import { pageOfViolations, recordViolation, restoreBan } from "./memory-tally-bans.ts";
 import { commitAll, snapshotOf, type TallyGuard, violationsOf } from "./memory-tally-commits.ts";
-import { purgeAll } from "./memory-tally-purge.ts";
+import { dropOne, purgeAll } from "./memory-tally-purge.ts";
 import { newestReceipts, recordReceipts } from "./memory-tally-receipts.ts";
 import type { OpenViolation, SharedTally } from "./memory-tally-shared.ts";
 import {
@@ -290,6 +290,10 @@ export class MemoryTallyStore
     options: AbortOptions = {},
   ): Promise<readonly PurgeOutcome[]> {
     return this.#call("purge", options, () => purgeAll(this.#shared, requests));
+  }
+
+  drop(txId: TxId, version: bigint, options: AbortOptions = {}): Promise<boolean> {
+    return this.#call("purge", options, () => dropOne(this.#shared, txId, version));
   }
 
   countTransactions(options: AbortOptions = {}): Promise<number> {

@@ -1,33 +1,30 @@
 import { alone } from "../lib/attack/alone.ts";
 
-const DEADLINE_MS = 4_000;
-const STREAK = 3;
+const DEADLINE_MS = 5_000;
+const IDS = ["honest-early", "honest-forged"] as const;
 
 export const scenario = alone({
   name: "alone-clock",
   summary:
-    "a trustee votes long before ids are due, so that their deadline passes between the honest votes, three times: nobody honest is banned for having been silent",
+    "a trustee votes on ids more than a deadline before they are due, and writes a vote in another's name beside its own: no clock starts, and the ids are paid when the others vote",
   protocol: { deadlineMs: DEADLINE_MS },
   without: [
     {
-      rule: "the deadline runs anew when so many agree that one of them is honest",
-      module: "engine/src/deadline-monitor.ts",
-      text: "if (open === undefined || isCalled)",
-      instead: "if (open === undefined)",
+      rule: "an id has no clock until the votes of enough trustees verify",
+      module: "core/src/clock.ts",
+      text: "return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;",
+      instead: "return true;",
     },
   ],
-  act: async (stage) => {
+  act: async (stage, intruder) => {
+    const [early, forged] = IDS;
     const evil = await stage.join();
-    const [last, ...others] = stage.honest;
-    if (last === undefined) throw new Error("there are honest trustees");
-    for (let i = 0; i < STREAK; i++) {
-      const txId = `${stage.target}-${i}`;
-      await evil.peer.publish([stage.message(evil.key, "7", txId)]);
-      await stage.recorded(txId, evil.key.name);
-      await stage.rest(DEADLINE_MS - 1_000);
-      await stage.vote(txId, others);
-      await stage.rest(2_500);
-      await stage.vote(txId, [last]);
-    }
+    await evil.peer.publish([stage.message(evil.key, "7", early)]);
+    await stage.recorded(early, evil.key.name);
+    // Its own and trustee-4's.
+    await intruder.pretend(intruder.votes(forged, 7n).slice(-2), "THRESHOLD_REACHED");
+    await stage.rest(DEADLINE_MS + 2_500);
+    await Promise.all([stage.vote(early), stage.vote(forged, stage.honest.slice(0, 3))]);
+    for (const txId of IDS) await stage.reached(txId);
   },
 });

@@ -12,13 +12,12 @@ export const scenario = alone({
     {
       rule: "each node counts the deadline by its own clock and the charter, whatever the record says",
       module: "engine/src/deadline-monitor.ts",
-      text: "if (open?.isCalled === true) continue;",
-      instead: `
-        const { clock } = this.#deps;
-        const dueMs = clock.monotonicMs() + record.deadlineAtMs - clock.nowMs();
-        this.#open.set(txId, { ...this.#opened(charter), dueMs, isCalled: true });
-        continue;
-      `,
+      text: "else if (!this.#open.has(txId)) this.#startClock(txId);",
+      instead: `else {
+        this.#startClock(txId);
+        const [open, { clock }] = [this.#open.get(txId), this.#deps];
+        if (open) open.dueMs = clock.monotonicMs() + view.record(txId).deadlineAtMs - clock.nowMs();
+      }`,
     },
   ],
   act: async (stage, intruder) => {

@@ -8,7 +8,7 @@ const LOOK_MS = 400;
 const PATIENCE_MS = 5_000;
 
 /** Refusals after which the same request may be made again. */
-const PASSING: ReadonlySet<string> = new Set(["QUEUE_FULL", "STOPPED", "JOURNAL_FAILED"]);
+const PASSING: ReadonlySet<string> = new Set(["QUEUE_FULL", "QUOTA", "STOPPED", "JOURNAL_FAILED"]);
 
 /**
  * An operator who wants a vote cast, asks the trustee's own node, and asks again while it gets no answer, for example

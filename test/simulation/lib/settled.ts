@@ -10,7 +10,12 @@ export function unsettled(world: World): readonly string[] {
   for (const client of clients)
     if (client.outcome === null) open.push(`${client.text} is unanswered`);
   for (const [txId, { status, isTampered }] of witness.tally.transactions)
-    if (!isTampered && status !== "CONFIRMED" && status !== "ABORTED_BYZANTINE")
+    if (
+      !isTampered &&
+      status !== "CONFIRMED" &&
+      status !== "ABORTED_BYZANTINE" &&
+      !witness.tally.isLone(txId)
+    )
       open.push(`${txId} is ${status ?? "without a status"}`);
   for (const { node, name } of nodes)
     for (const peerId of node?.view.bans.keys() ?? [])

@@ -128,6 +128,11 @@ function chainOf(
   let last = 0n;
   for (const [i, commit] of known.entries()) {
     const version = BigInt(commit.step.version);
+    // A lone id has left etcd undecided, and opens again: only its last life is checked.
+    if (purged && version === 0n && chain.every(({ step }) => step.status === "COLLECTING")) {
+      chain.length = 0;
+      last = 0n;
+    }
     for (const between of lostBetween(last, known.slice(i), lost)) {
       chain.push(between);
       last = between.revision;

@@ -108,7 +108,7 @@ class TraceBuilder {
   /** Since when the present threshold stands, and by whose clock. */
   #threshold: { readonly run: Run; readonly at: number } | null = null;
   #unanimous = false;
-  #opened: { readonly run: Run; readonly at: number } | null = null;
+  #clockStart: { readonly run: Run; readonly at: number } | null = null;
 
   constructor(set: CharterSight, history: EtcdHistory, txId: string) {
     this.#set = set;
@@ -225,7 +225,9 @@ class TraceBuilder {
     }
     for (const nodeId of doubles) this.#sign(call, this.#name(nodeId), OTHER_VALUE);
     const judged = step.record !== null && step.record.absent !== null && !this.#absentKnown;
-    this.#opened ??= { run: call.run, at: call.beganAt };
+    const { threshold: t, trustees } = this.#set;
+    if (this.#voted.size + step.votes.length >= Math.min(t, Math.max(2, trustees.length - t + 1)))
+      this.#clockStart ??= { run: call.run, at: call.beganAt };
     const due = judged || step.record?.reason === "SILENT_FAILURE";
     if (due && !this.#due && this.#deadlineIsOver(call)) {
       this.#push(call, { do: "due" });
@@ -318,10 +320,10 @@ class TraceBuilder {
     }
   }
 
-  /** Whether the judging node can have seen the transaction open for as long as the charter allows. */
+  /** Whether the judging node can have seen the transaction's clock run for as long as the charter allows. */
   #deadlineIsOver(judging: Call): boolean {
-    if (this.#opened === null) return true;
-    const { run, at } = this.#opened;
+    if (this.#clockStart === null) return false;
+    const { run, at } = this.#clockStart;
     const { boot } = judging.run.start;
     if (run !== judging.run && (boot === null || boot !== run.start.boot)) return true;
     return judging.beganAt - at >= this.#set.rules.deadlineMs * 1_000;

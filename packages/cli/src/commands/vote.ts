@@ -7,7 +7,7 @@ import type { CommandContext } from "../context.ts";
 import { CliError, EXIT, usageErrors } from "../failure.ts";
 import { httpUrl, wholeNumber } from "../options.ts";
 import { receiptLine } from "../render/receipts.ts";
-import { paintStatus, renderTransaction } from "../render/transaction.ts";
+import { isLone, paintStatus, renderTransaction } from "../render/transaction.ts";
 import { jsonDocument, type Terminal } from "../terminal.ts";
 
 interface VoteOptions {
@@ -81,12 +81,16 @@ async function vote(
   terminal.note(line);
   const end = await follow(client, txId, {
     timeoutMs: options.timeout * 1_000,
-    onStatus: (tx_) => terminal.note(`${tx_.txId} is ${paintStatus(tx_.status, style)}`),
+    onStatus: (tx_) =>
+      terminal.note(`${tx_.txId} is ${paintStatus(tx_.status, style)}${loneNote(tx_)}`),
   });
   if (options.json === true) terminal.data(jsonDocument({ ...receipt, transaction: end }));
   else terminal.data(renderTransaction(end, terminal.dataStyle));
   return end.status === "CONFIRMED" ? EXIT.ok : EXIT.failed;
 }
+
+const loneNote = (tx: TransactionView): string =>
+  isLone(tx) ? "; it waits for more votes and has no deadline yet" : "";
 
 /** The arguments as ids, or all that is wrong with them, before any node is asked. */
 export function checkVote(
@@ -111,11 +115,12 @@ export async function follow(
 ): Promise<TransactionView> {
   const deadlineMs = performance.now() + options.timeoutMs;
   let seen: TxStatus | null = null;
+  let note = "";
   for (;;) {
     const leftMs = deadlineMs - performance.now();
     if (leftMs <= 0)
       throw new CliError(
-        `${txId} has not ended after ${options.timeoutMs / 1_000} s: it is ${seen ?? "unknown"} at ${client.url}`,
+        `${txId} has not ended after ${options.timeoutMs / 1_000} s: it is ${seen ?? "unknown"} at ${client.url}${note}`,
       );
     const other = TX_STATUSES.filter((status) => status !== seen);
     const tx = await client.transaction(txId, {
@@ -123,6 +128,7 @@ export async function follow(
       timeoutMs: Math.min(leftMs, LONG_POLL_MS),
       signal: options.signal,
     });
+    note = tx === null ? "" : loneNote(tx);
     if (tx === null || tx.status === seen) continue;
     seen = tx.status;
     options.onStatus(tx);

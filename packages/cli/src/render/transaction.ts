@@ -12,6 +12,10 @@ export function paintStatus(status: TxStatus | null, style: Style): string {
   return status === "ABORTED_BYZANTINE" ? style.bad(status) : style.warn(status);
 }
 
+/** Too few trustees have voted to start its clock. */
+export const isLone = (tx: TransactionView): boolean =>
+  tx.status === "COLLECTING" && tx.deadlineAt === null;
+
 /** A transaction for a person. @param submitter who brings it to the chain; null when that is done */
 export function renderTransaction(
   tx: TransactionView,
@@ -26,7 +30,7 @@ export function renderTransaction(
     ["reason", tx.reason],
     ["epoch", tx.epoch === null ? null : String(tx.epoch)],
     ["opened", tx.openedAt],
-    ["deadline", tx.deadlineAt],
+    ["deadline", isLone(tx) ? "none yet: it waits for more votes" : tx.deadlineAt],
     ["unanimous", tx.unanimous ? "yes" : "no"],
     ["absent", lists === null ? null : lists === "" ? "nobody" : lists],
     ["submitter", submitter === null ? null : paintHealth(submitter, style)],

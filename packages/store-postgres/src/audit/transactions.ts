@@ -26,7 +26,7 @@ const UPSERT_TRANSACTIONS = `
   ON CONFLICT (tx_id) DO UPDATE SET
     status = excluded.status, reason = excluded.reason, value = excluded.value,
     epoch = excluded.epoch, opened_at = excluded.opened_at, record = excluded.record,
-    revision = excluded.revision,
+    revision = excluded.revision, recorded_at = now(),
     decided_revision = COALESCE(t.decided_revision, excluded.decided_revision)
     WHERE excluded.revision > t.revision
       AND (t.revision > $10 OR ${MAY_FOLLOW.replaceAll("n.", "excluded.")})`;

@@ -1,5 +1,5 @@
 import type { TxId } from "@quorate/core";
-import type { PurgeablePage, PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { Overdue, PurgeablePage, PurgeLevel, RetentionStore } from "@quorate/ports";
 import { StoreError } from "@quorate/ports";
 
 import { textOf, txIdOf } from "../row.ts";
@@ -74,4 +74,32 @@ export async function notePurged(
   if (txIds.length === 0) return;
   // In the order of ids: the projector locks them in that order too.
   await queries.query("noting what is purged", NOTE_PURGED, [[...txIds].sort(), level === "all"]);
+}
+
+const IS_OVERDUE = `status = 'COLLECTING' AND recorded_at IS NOT NULL
+  AND (recorded_at < now() - make_interval(secs => $1) OR epoch < $2)`;
+
+/** See `RetentionStore.overdue`. */
+export async function readOverdue(
+  queries: Queries,
+  { waitingForMs, beforeEpoch, after, limit }: Parameters<RetentionStore["overdue"]>[0],
+): Promise<readonly TxId[]> {
+  const rows = await queries.query(
+    "listing what waits for votes",
+    `SELECT tx_id FROM transaction_history WHERE ${IS_OVERDUE} AND tx_id > $3 ORDER BY tx_id LIMIT $4`,
+    [waitingForMs / 1_000, beforeEpoch, after ?? "", limit],
+  );
+  return rows.map((row) => txIdOf(row, "tx_id"));
+}
+
+export async function noteDropped(
+  queries: Queries,
+  txIds: readonly TxId[],
+  { waitingForMs, beforeEpoch }: Overdue,
+): Promise<void> {
+  await queries.query(
+    "noting what is dropped",
+    `UPDATE transaction_history SET recorded_at = NULL WHERE ${IS_OVERDUE} AND tx_id = ANY ($3::text[])`,
+    [waitingForMs / 1_000, beforeEpoch, txIds],
+  );
 }

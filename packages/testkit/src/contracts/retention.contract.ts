@@ -9,7 +9,10 @@ export interface RetentionWorld {
   /** Another client of the same. */
   readonly other: RetentionStore;
   /** The projector sees a transaction in this status. */
-  transaction(txId: TxId, status: "SUBMITTED" | "CONFIRMED" | "ABORTED_BYZANTINE"): Promise<void>;
+  transaction(
+    txId: TxId,
+    status: "COLLECTING" | "SUBMITTED" | "CONFIRMED" | "ABORTED_BYZANTINE",
+  ): Promise<void>;
   submission(txId: TxId, stage: "queued" | "finalized" | "confirmed"): Promise<void>;
   /** The projector sees a vote. */
   vote(txId: TxId): Promise<void>;
@@ -54,6 +57,23 @@ export function retentionContract(name: string, makeWorld: () => Promise<Retenti
         expect(await listed(level)).toEqual([a, b, c]);
         expect(await listed(level, HOUR_MS)).toEqual([]);
       }
+    });
+
+    test("what collects votes is overdue by age or epoch until it is dropped, and young when it opens again", async () => {
+      const [a, b, c] = [txIdOf("a"), txIdOf("b"), txIdOf("c")];
+      const due = { waitingForMs: HOUR_MS, beforeEpoch: 1, after: null, limit: 9 };
+      for (const txId of [a, b, c]) await world.transaction(txId, "COLLECTING");
+      await world.transaction(c, "ABORTED_BYZANTINE");
+      expect(await world.store.overdue(due)).toEqual([]);
+      expect(await world.store.overdue({ ...due, beforeEpoch: 2, after: a })).toEqual([b]);
+      await world.age(2 * HOUR_MS);
+      expect(await world.store.overdue(due)).toEqual([a, b]);
+      await world.transaction(b, "COLLECTING");
+      await world.store.noteDropped([a, b], due);
+      expect(await world.store.overdue(due)).toEqual([]);
+      await world.transaction(a, "COLLECTING");
+      await world.age(2 * HOUR_MS);
+      expect(await world.store.overdue(due)).toEqual([a, b]);
     });
 
     test("how old something is, the store's own clock says, and no caller's", async () => {

@@ -3,6 +3,7 @@ import {
   decide,
   decideClaim,
   decideConfirm,
+  emptySnapshot,
   isArchived,
   type TxId,
   type TxWrites,
@@ -92,6 +93,18 @@ export function tallyPurgeContract(name: string, makeWorld: () => Promise<TallyW
       const through = throughRevision ?? (await store.revision());
       return (await store.purge([{ txId, level, throughRevision: through }]))[0];
     };
+
+    test("a dropped id leaves nothing and opens again; what changed or is decided is not dropped", async () => {
+      const txId = txIdOf("lone");
+      await cast(txId, fixture.vote(0, txId, SEVEN));
+      const { version } = await store.read(txId);
+      expect(await store.drop(txId, version)).toBe(true);
+      expect((await store.read(txId)).snapshot).toEqual(emptySnapshot(txId));
+      await cast(txId, fixture.vote(0, txId, SEVEN));
+      expect(await store.drop(txId, version)).toBe(false);
+      await abort(txId);
+      expect(await store.drop(txId, (await store.read(txId)).version)).toBe(false);
+    });
 
     test("of a confirmed transaction the votes go first, and its status, record and decision stay", async () => {
       const txId = txIdOf("tx-votes");

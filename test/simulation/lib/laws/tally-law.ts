@@ -101,6 +101,14 @@ export class TallyLaw {
     tx.epoch = record.epoch;
   }
 
+  /** Too few have voted to start its clock. */
+  isLone(txId: string): boolean {
+    const tx = this.fold(txId);
+    const t = this.#thresholdOf(tx);
+    const trustees = this.#roll.epochs.get(tx.epoch)?.nodeIds.size ?? 0;
+    return tx.votes.size < Math.min(t, Math.max(2, trustees - t + 1));
+  }
+
   #thresholdOf({ epoch }: TxFold): number {
     return this.#roll.epochs.get(epoch)?.threshold ?? Number.POSITIVE_INFINITY;
   }
@@ -159,6 +167,8 @@ export class TallyLaw {
       );
     if (decision.kind === "ABORT") {
       tx.decision = { kind: "ABORT" };
+      if (this.isLone(txId) && !tx.isTampered && decision.reason !== "DOUBLE_VOTING")
+        this.#accuse("the state machine", `${txId} is aborted before its clock runs`);
       if (tx.status === "SUBMITTED" || tx.status === "CONFIRMED")
         this.#accuse("I3 no submission after an abort", `${txId} is aborted after its submission`);
       return;
