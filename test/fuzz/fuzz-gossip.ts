@@ -33,6 +33,7 @@ export class FuzzGossip implements Gossip {
   setAuthors(authors: readonly PeerId[]): void {
     this.authors = new Set(authors);
   }
+  setAddresses(): void {}
   onRefused(listener: GossipRefusalListener): void {
     this.refused = listener;
   }

@@ -99,7 +99,7 @@ export class Source {
   }
 
   #case(target: FuzzCase["target"], now: Situation, author: Who, bytes: Uint8Array): FuzzCase {
-    const forwarder = this.#below(3) === 0 ? this.#outsider() : honest(1 + this.#below(HONEST - 1));
+    const forwarder = honest(1 + this.#below(HONEST - 1));
     const who = ({ kind, epoch, index }: Who): Who => ({ kind, epoch, index });
     const { epoch, nowMs: atMs } = now;
     return { target, author: who(author), forwarder: who(forwarder), epoch, atMs, bytes };

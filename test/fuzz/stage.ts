@@ -111,11 +111,7 @@ export class Stage {
       isBanned: (peer) => this.#gossip.banned.has(peer),
       isShut: (peer) => this.#gossip.banned.has(peer),
       isAuthor: (peer) => this.#gossip.authors.has(peer),
-      allowsRpc: () => true,
-      allows: () => true,
-      hasRoom: () => true,
       onRefused: (refusal) => this.#gossip.refused(refusal),
-      onOffence: () => {},
       onDuplicate: () => {},
     });
   }

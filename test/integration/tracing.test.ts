@@ -239,10 +239,8 @@ test("what the ratio leaves out has no spans anywhere", async () => {
 async function publishAsTrustee3(frames: readonly [string, Uint8Array][]): Promise<void> {
   const home = join(directory, "cluster");
   const seedHex = await readFile(join(home, "trustee-3", "node.key"), "utf8");
-  const first = JSON.parse(await readFile(join(home, "trustee-1", "node.json"), "utf8"));
   const self = cluster.set.trustees.find((t) => t.nodeId === "trustee-3");
-  const peer = cluster.set.trustees.find((t) => t.nodeId === "trustee-1");
-  if (self === undefined || peer === undefined) throw new Error("no trustee 3");
+  if (self === undefined) throw new Error("no trustee 3");
   const seed = hexToBytes(seedHex.trim());
   const signer = createVoteSigner(seed);
   const gossip = createGossip(
@@ -250,10 +248,11 @@ async function publishAsTrustee3(frames: readonly [string, Uint8Array][]): Promi
       clusterId: CLUSTER_ID,
       privateKeySeed: seed,
       listen: ["/ip4/127.0.0.1/tcp/0"],
-      bootstrap: [`${first.network.listen[0]}/p2p/${peer.peerId}`],
     },
     { clock: systemClock(), logger: memoryLogger() },
   );
+  gossip.setAuthors(cluster.nodes.map(({ peerId }) => peerId));
+  for (const { peerId, address } of cluster.nodes) gossip.setAddresses(peerId, [address]);
   gossip.setValidator(() => "ACCEPT");
   await gossip.start();
   try {

@@ -125,23 +125,16 @@ async function decide(
   return last;
 }
 
-test("a node with one bootstrap address is seen within 30 s, and has no say until it is admitted", async () => {
+test("a new node has no connection and no say until it is admitted", async () => {
   await votes("old", [1]);
   fifth = await cluster.addNode(FIFTH);
-  const { peerId } = fifth.trustee;
-  const seen = await statusUntil(
-    3,
-    (s) => s.observers.some((o) => o.peerId === peerId),
-    "trustee-5 to be seen by trustee-3",
-  );
-  expect(seen.observers).toMatchObject([{ nodeId: "trustee-5", peerId, draining: false }]);
-  // Found by the one it was told of: the others' connections are enough for a threshold.
   const own = await statusUntil(
     5,
-    (s) => s.checks.every((c) => c.ok || c.name === "membership"),
-    "trustee-5 to have everything but membership",
+    (s) => s.checks.every((c) => c.ok || c.name === "membership" || c.name === "peers"),
+    "trustee-5 to have everything but membership and peers",
   );
   expect(own.ready).toBe(false);
+  expect(own.checks.find((c) => c.name === "peers")?.detail).toMatch(/^0 other/);
   expect(own.checks.find((c) => c.name === "membership")?.detail).toContain("quorate trustee add");
   await expect(node(5).vote("early", "7")).rejects.toMatchObject({ code: "NOT_A_TRUSTEE" });
   expect(await node(2).transaction("early")).toBeNull();
@@ -155,8 +148,7 @@ test("once admitted it votes and its vote counts", async () => {
   expect(added.stdout).toMatch(/^changes +\+trustee-5, threshold 3 of 4 → 3 of 5$/m);
   expect(added.stdout).toContain("in force since block");
   await fifth.start();
-  const status = await statusUntil(2, (s) => s.epoch === 2, "trustee-2 to know of epoch 2");
-  expect(status.observers).toEqual([]);
+  await statusUntil(2, (s) => s.epoch === 2, "trustee-2 to know of epoch 2");
   await votes("new", [5, 1, 2]);
   expect(await end("new")).toBe("CONFIRMED in epoch 2 by 125");
 });
@@ -177,8 +169,7 @@ test("a removed trustee is waited for, its vote counts on what was open and on n
   await votes("new", [3, 4]);
   await votes("in-flight", [2, 5]);
   await decide(["remove", "trustee-1"], [2, 3, 4]);
-  const seen = await statusUntil(4, (s) => s.epoch === 3, "trustee-4 to know of epoch 3");
-  expect(seen.observers).toMatchObject([{ nodeId: "trustee-1", draining: true }]);
+  await statusUntil(4, (s) => s.epoch === 3, "trustee-4 to know of epoch 3");
   await statusUntil(1, (s) => s.epoch === 3, "trustee-1 to know of epoch 3");
   await expect(node(1).vote("after", "7")).rejects.toMatchObject({
     code: "NOT_A_TRUSTEE",
@@ -209,4 +200,14 @@ test("the others go on without it, and every value reaches the chain once", asyn
   expect(Object.fromEntries(values)).toEqual(Object.fromEntries(all.map((id) => [id, [7n]])));
   expect(unexpected).toBe(0);
   expect((await node(2).status()).trustees.filter((t) => t.banned)).toEqual([]);
+});
+
+test("nodes that all come back at other addresses find each other", async () => {
+  const nodes = cluster.nodes.slice(1);
+  await Promise.all([...nodes, fifth].map((one) => one.stop()));
+  // A node is ready only when it is connected with the two others.
+  const env = { QUORATE_NETWORK_LISTEN: "/ip4/127.0.0.1/tcp/0" };
+  await Promise.all(nodes.map((one) => one.start({ env })));
+  const { checks } = await node(2).status();
+  expect(checks.find((c) => c.name === "peers")?.detail).toMatch(/^2 other/);
 });

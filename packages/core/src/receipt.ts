@@ -22,7 +22,6 @@ export const REFUSAL_REASONS = [
   "oversized",
   "malformed_envelope",
   "rate_limited",
-  "no_room",
   // Refused by what the message says.
   "malformed",
   "stale",
@@ -52,7 +51,6 @@ const AUTHOR_CLAIMED: ReadonlySet<RefusalReason> = new Set([
   "oversized",
   "malformed_envelope",
   "rate_limited",
-  "no_room",
 ]);
 
 /** Whether a message refused for this reason has an author that was authenticated: what is dropped before only claims one. */

@@ -31,7 +31,6 @@ export interface NodeStatus {
   readonly ready: boolean;
   readonly checks: readonly Check[];
   readonly trustees: readonly Trustee[];
-  readonly observers: readonly { readonly nodeId: string; readonly version: string }[];
   readonly openTransactions: number;
   readonly pendingVotes: number;
 }

@@ -1,30 +1,32 @@
-import type { Epoch, PeerId } from "@quorate/core";
-import type { ClusterConfig, Gossip } from "@quorate/ports";
+import type { Charter, Epoch, PeerId } from "@quorate/core";
+import type { Gossip, Presence } from "@quorate/ports";
 
-/** Who may publish votes: the trustees in force, and those of transactions that opened before them and are not decided yet. */
+/** Who may connect and publish votes: the trustees in force, and those of transactions that opened before them and are not decided yet. */
 export class Authors {
-  readonly #gossip: Pick<Gossip, "setAuthors">;
-  readonly #onChange: ((peers: readonly PeerId[]) => void) | undefined;
+  readonly #gossip: Gossip;
   #peers: ReadonlySet<PeerId> = new Set();
 
-  /** @param onChange called with all of them, the trustees in force first */
-  constructor(gossip: Pick<Gossip, "setAuthors">, onChange?: (peers: readonly PeerId[]) => void) {
+  constructor(gossip: Gossip) {
     this.#gossip = gossip;
-    this.#onChange = onChange;
+  }
+
+  /** Tells gossip where one of them is. Addresses outlive a presence, for any trustee can delete that. */
+  locate(presence: Presence | undefined): void {
+    if (presence !== undefined) this.#gossip.setAddresses(presence.peerId, presence.addresses);
   }
 
   has(peer: PeerId): boolean {
     return this.#peers.has(peer);
   }
 
-  refresh({ set, sets }: ClusterConfig, openEpochs: Iterable<Epoch>): void {
-    const peers = new Set(set.byPeerId.keys());
-    for (const epoch of openEpochs)
-      for (const peer of sets.get(epoch)?.byPeerId.keys() ?? []) peers.add(peer);
+  /** @param counting charters that count. An open transaction is only a claim in etcd, and brings no older one back. */
+  refresh(set: Charter, counting: readonly Charter[], openEpochs: Iterable<Epoch>): void {
+    const open = new Set(openEpochs);
+    const charters = [set, ...counting.filter(({ epoch }) => open.has(epoch))];
+    const peers = new Set(charters.flatMap(({ byPeerId }) => [...byPeerId.keys()]));
     if (peers.size === this.#peers.size && [...peers].every((peer) => this.#peers.has(peer)))
       return;
     this.#peers = peers;
     this.#gossip.setAuthors([...peers]);
-    this.#onChange?.([...peers]);
   }
 }

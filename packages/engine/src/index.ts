@@ -22,7 +22,6 @@ export {
   type GcReport,
 } from "./garbage-collector.ts";
 export { type GarbageMetrics, garbageMetrics } from "./garbage-metrics.ts";
-export type { Observer } from "./membership.ts";
 export { Problems } from "./problems.ts";
 export { Projector, type ProjectorDependencies } from "./projector.ts";
 export type { Check } from "./readiness.ts";

@@ -1,8 +1,7 @@
-import { addTrustee, type Charter, type Epoch, removeTrustee, unwrap } from "@quorate/core";
-import type { Presence } from "@quorate/ports";
+import { type Charter, type Epoch, removeTrustee, unwrap } from "@quorate/core";
 import { nodeAt, testCluster } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { describeMembership, type Membership, observersOf } from "./membership.ts";
+import { describeMembership, type Membership } from "./membership.ts";
 
 const cluster = testCluster({ trustees: 4, threshold: 3 });
 const stranger = nodeAt(testCluster({ trustees: 5, threshold: 3 }), 4);
@@ -13,47 +12,6 @@ function membership(sets: readonly Charter[], open: readonly Epoch[] = []): Memb
   const set = sets.at(-1) ?? first;
   return { set, sets: new Map(sets.map((s) => [s.epoch, s])), openEpochs: new Set(open) };
 }
-
-const presenceOf = ({ nodeId, peerId }: Pick<Presence, "nodeId" | "peerId">): Presence => ({
-  nodeId,
-  peerId,
-  addresses: ["/ip4/127.0.0.1/tcp/1"],
-  apiUrl: null,
-  version: "1",
-  startedAtMs: 5,
-});
-
-describe("observers", () => {
-  const live = [stranger, ...cluster.nodes].map(presenceOf);
-
-  test("are the live nodes that have no say", () => {
-    expect(observersOf(live, membership([first]))).toEqual([
-      {
-        nodeId: stranger.nodeId,
-        peerId: stranger.peerId,
-        addresses: ["/ip4/127.0.0.1/tcp/1"],
-        version: "1",
-        startedAtMs: 5,
-        draining: false,
-      },
-    ]);
-    const admitted = unwrap(addTrustee(first, stranger.trustee, { validUntilSeconds: 1 }));
-    expect(observersOf(live, membership([first, admitted]))).toEqual([]);
-  });
-
-  test("that were removed drain while a transaction of their epoch is open", () => {
-    const draining = (open: readonly Epoch[]): readonly [string, boolean][] =>
-      observersOf(live, membership([first, second], open)).map((o) => [o.nodeId, o.draining]);
-    expect(draining([first.epoch, second.epoch])).toEqual([
-      ["node-004", true],
-      ["node-005", false],
-    ]);
-    expect(draining([second.epoch])).toEqual([
-      ["node-004", false],
-      ["node-005", false],
-    ]);
-  });
-});
 
 describe("what a node says of its membership", () => {
   const gone = nodeAt(cluster, 3);

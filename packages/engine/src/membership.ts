@@ -1,16 +1,4 @@
 import type { Charter, Epoch, NodeId, PeerId } from "@quorate/core";
-import type { Presence } from "@quorate/ports";
-
-/** A live node that has no say at present: not admitted yet, or removed. */
-export interface Observer {
-  readonly nodeId: NodeId;
-  readonly peerId: PeerId;
-  readonly addresses: readonly string[];
-  readonly version: string;
-  readonly startedAtMs: number;
-  /** It was a trustee, and transactions of its epoch are still open: it must run on. */
-  readonly draining: boolean;
-}
 
 /** What a node knows of the trustees of all epochs. */
 export interface Membership {
@@ -18,28 +6,6 @@ export interface Membership {
   readonly sets: ReadonlyMap<Epoch, Charter>;
   /** Epochs of transactions that are not over. */
   readonly openEpochs: ReadonlySet<Epoch>;
-}
-
-/**
- * Live nodes that are not trustees, by name. Being on the network gives no vote: this is how an operator sees
- * whom to admit, and who may be stopped.
- * @see spec §16.1
- */
-export function observersOf(
-  presence: Iterable<Presence>,
-  membership: Membership,
-): readonly Observer[] {
-  return [...presence]
-    .filter(({ peerId }) => !membership.set.byPeerId.has(peerId))
-    .map(({ nodeId, peerId, addresses, version, startedAtMs }) => ({
-      nodeId,
-      peerId,
-      addresses,
-      version,
-      startedAtMs,
-      draining: isDraining(peerId, membership),
-    }))
-    .sort((a, b) => (a.nodeId < b.nodeId ? -1 : a.nodeId > b.nodeId ? 1 : 0));
 }
 
 /** Whether transactions are open in which a peer that is no trustee now still has a say. */

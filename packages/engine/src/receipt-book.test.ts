@@ -30,8 +30,7 @@ import type { Refusal } from "./refusal.ts";
 const cluster = testCluster({ trustees: 9, threshold: 6 });
 const node = nodeAt(cluster, 0);
 const peers: readonly PeerId[] = cluster.nodes.map((n) => n.peerId);
-/** Names that cost nothing. */
-const strangers: readonly PeerId[] = testCluster({
+const forwarders: readonly PeerId[] = testCluster({
   trustees: 60,
   threshold: 40,
   seed: 2,
@@ -167,44 +166,20 @@ describe("a refusal", () => {
     times(25, () => book.refuse(refusal({ reason: "rate_limited" })));
     expect(book.refuse(refusal({ reason: "rate_limited" }))).toBeNull();
     expect(book.refuse(refusal({ reason: "stale" }))).not.toBeNull();
-    expect(book.refuse(refusal({ reason: "stale", author: forwarder }))).not.toBeNull();
+    expect(book.refuse(refusal({ reason: "stale", author: forwarder }))).toBeNull();
     expect(book.refuse(refusal({ reason: "rate_limited", forwarder: self }))).not.toBeNull();
   });
 
-  it("by one of a thousand strangers costs no more signatures than by a hundred", async () => {
-    let signed = 0;
-    const { book, clock, shelf } = world({
-      publicKey: node.signer.publicKey,
-      sign: (message) => {
-        signed++;
-        return node.signer.sign(message);
-      },
-    });
-    const { burst } = RECEIPT_BOUNDS.ownOfStrangers;
-    const perStranger = 1_000;
-    for (const stranger of strangers)
-      for (const reason of ["author_not_trustee", "malformed_envelope"] as const)
-        times(perStranger, () => book.refuse(refusal({ reason, forwarder: stranger })));
-    expect(signed).toBe(burst);
-    // A trustee's refusal is not crowded out.
-    expect(book.refuse(refusal())).not.toBeNull();
-    await clock.advance(2 * RECEIPT_BOUNDS.windowMs);
-    const { strangers: named } = RECEIPT_BOUNDS.namedPerWindow;
-    expect(signed).toBe(burst + 1 + named + 2);
-    expect(shelf.messages).toBe(strangers.length * 2 * perStranger + 1);
-    const rest = shelf.receipts.filter((r) => r.forwarder === null);
-    expect(rest.map((r) => r.reason).toSorted()).toEqual([
-      "author_not_trustee",
-      "malformed_envelope",
-    ]);
-    // The next window has names again.
-    for (const stranger of strangers)
-      book.refuse(refusal({ reason: "no_room", forwarder: stranger }));
-    const before = shelf.receipts.length;
-    await clock.advance(2 * RECEIPT_BOUNDS.windowMs);
-    expect(shelf.receipts.slice(before).filter((r) => r.forwarder !== null).length).toBeGreaterThan(
-      named,
-    );
+  it("of many peers is counted under a bounded number of names, and none is lost", async () => {
+    const { book, clock, shelf } = world();
+    const { ownPerPeer, namedPerWindow, windowMs } = RECEIPT_BOUNDS;
+    const reasons = REFUSAL_REASONS.slice(0, 10);
+    for (const { peerId } of cluster.nodes)
+      for (const reason of reasons)
+        times(30, () => book.refuse(refusal({ reason, author: peerId, forwarder: peerId })));
+    await clock.advance(2 * windowMs);
+    expect(shelf.messages).toBe(9 * reasons.length * 30);
+    expect(shelf.receipts).toHaveLength(9 * ownPerPeer.burst + namedPerWindow + reasons.length);
   });
 
   it("to a local caller who names no author uses up the node's own budget", () => {
@@ -231,9 +206,9 @@ describe("an aggregated receipt", () => {
       author,
       forwarder: null,
     });
-    times(20, () => book.refuse(refusal({ reason: "no_room" })));
-    book.refuse(refusal({ reason: "no_room", author: self }));
-    book.refuse(refusal({ reason: "no_room" }));
+    times(20, () => book.refuse(refusal({ reason: "oversized" })));
+    book.refuse(refusal({ reason: "oversized", author: self }));
+    book.refuse(refusal({ reason: "oversized" }));
     await clock.advance(RECEIPT_BOUNDS.windowMs);
     expect(shelf.receipts.at(-1)).toMatchObject({ count: 2, author: null, forwarder });
   });
@@ -361,7 +336,7 @@ describe("the counts of all receipts", () => {
             txId: random.below(2) === 0 ? null : txIdOf(`tx-${random.below(5)}`),
             voter: null,
             author: peers[random.below(peers.length + 1)] ?? null,
-            forwarder: strangers[random.below(strangers.length)] ?? null,
+            forwarder: forwarders[random.below(forwarders.length)] ?? null,
             count,
           });
           if (receipt !== null) handed.push(receipt);

@@ -77,7 +77,7 @@ export class ReceiptBook implements RefusalSink {
     // Nothing else that the object may hold belongs into a receipt.
     this.#options = { clusterId, nodeId, peerId };
     this.#deps = dependencies;
-    this.#budget = new ReceiptBudget(options.peerId, clock.monotonicMs());
+    this.#budget = new ReceiptBudget(options.peerId);
     this.#runStartedAtMs = Math.floor(clock.nowMs());
     this.#windowEndsMs = clock.monotonicMs() + RECEIPT_BOUNDS.windowMs;
     this.#metrics = receiptMetrics(metrics, () => this.#unwritten.length);

@@ -37,8 +37,6 @@ const BY_NETWORK: Readonly<Record<GossipRefusal["reason"], RefusalReason>> = {
   author_banned: "author_banned",
   malformed_envelope: "malformed_envelope",
   oversized: "oversized",
-  rate_limited: "rate_limited",
-  no_room: "no_room",
 };
 
 export function refusalByRules(vote: VerifiedVote, code: RefusedByRules): Refusal {

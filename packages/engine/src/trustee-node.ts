@@ -3,7 +3,6 @@ import {
   type ClusterId,
   type Epoch,
   type NodeId,
-  type PeerId,
   type Recover,
   type TxId,
   type TxSnapshot,
@@ -47,7 +46,7 @@ import { viewOpenTransactions } from "./current-snapshot.ts";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { LoneTransactions } from "./lone-transactions.ts";
-import { type Membership, type Observer, observersOf } from "./membership.ts";
+import type { Membership } from "./membership.ts";
 import { completeJournal } from "./own-votes.ts";
 import { type Check, readinessOf } from "./readiness.ts";
 import { ReceiptBook } from "./receipt-book.ts";
@@ -94,8 +93,6 @@ export interface TrusteeNodeDependencies {
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
-  /** Called with everybody whose votes matter, at the start and whenever that changes: whom to stay connected with. */
-  readonly onAuthors?: ((peers: readonly PeerId[]) => void) | undefined;
   readonly fault?: FaultPoint | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
@@ -144,8 +141,8 @@ export class TrusteeNode {
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
     this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
-    this.#authors = new Authors(dependencies.gossip, dependencies.onAuthors);
     const { store, gossip, signer, clock, logger } = this.#deps;
+    this.#authors = new Authors(dependencies.gossip);
     const { nodeId } = options;
     this.#probe = new StoreProbe({ store, clock });
     this.#announcer = new Announcer(
@@ -208,11 +205,6 @@ export class TrusteeNode {
   /** The charter in force; only after `start`. */
   get set(): Charter {
     return this.config.set;
-  }
-
-  /** Live nodes that are not trustees; only after `start`. */
-  get observers(): readonly Observer[] {
-    return observersOf(this.view.presence.values(), this.#membership(this.config));
   }
 
   get openTransactions(): number {
@@ -459,6 +451,8 @@ export class TrusteeNode {
     else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
     else if (change.kind === "vote") this.#accusations?.recorded(change.vote, change.peerId);
+    else if (change.kind === "presence")
+      this.#authors.locate(this.view.presence.get(change.peerId));
     else if (change.kind === "unreadable")
       logger.error("etcd holds what no node of this version wrote", {
         key: change.key,
@@ -467,7 +461,9 @@ export class TrusteeNode {
   }
 
   #refreshAuthors(): void {
-    this.#authors.refresh(this.config, this.#deadlines?.openEpochs() ?? []);
+    const counting = this.#deps.charters.counting();
+    this.#authors.refresh(this.set, counting, this.#deadlines?.openEpochs() ?? []);
+    for (const presence of this.view.presence.values()) this.#authors.locate(presence);
   }
 
   async #keepAuthors(): Promise<void> {

@@ -86,7 +86,6 @@ describe("a planned cluster", () => {
     const made = unwrap(planCluster(request(3, 2), containerAddresses));
     const node = nodeSchema.parse(JSON.parse(contentOf(made, "trustee-2/node.json")));
     expect(node.network.announce).toEqual(["/dns4/trustee-2/tcp/4001"]);
-    expect(node.network.bootstrap[0]).toMatch(/^\/dns4\/trustee-1\/tcp\/4001\/p2p\/12D3KooW/);
   });
 
   it("gives each trustee the keys that the charter names", () => {
@@ -191,7 +190,6 @@ describe("a node that is to join", () => {
     planJoin({
       nodeId: unwrap(parseNodeId("trustee-5")),
       place,
-      bootstrap: ["/ip4/127.0.0.1/tcp/4001"],
       addresses: {
         listen: "/ip4/0.0.0.0/tcp/4005",
         reachable: "/dns4/five.example/tcp/4005",
@@ -209,7 +207,6 @@ describe("a node that is to join", () => {
     expect(config.network).toEqual({
       listen: ["/ip4/0.0.0.0/tcp/4005"],
       announce: ["/dns4/five.example/tcp/4005"],
-      bootstrap: ["/ip4/127.0.0.1/tcp/4001"],
     });
   });
 

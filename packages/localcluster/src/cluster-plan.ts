@@ -66,9 +66,6 @@ export interface ClusterPlan {
   readonly files: readonly PlannedFile[];
 }
 
-/** A node's peers to join by: three, so that one that is down keeps nobody out. */
-const BOOTSTRAP_PEERS_MAX = 3;
-
 /** The ids of a new cluster's nodes. */
 export function nodeIdsOf(trustees: number): readonly NodeId[] {
   return Array.from({ length: trustees }, (_, i) => unwrap(parseNodeId(`trustee-${i + 1}`)));
@@ -106,9 +103,6 @@ export function planCluster(
     chain: { ...chain, contractAddress: recorderAddressOf(charter) },
   };
   const plan = addresses(trustees.map(({ nodeId }) => nodeId));
-  const bootstrap = plan.nodes
-    .slice(0, BOOTSTRAP_PEERS_MAX)
-    .map(({ reachable }, i) => `${reachable}/p2p/${trustees[i]?.peerId}`);
   const submitter = makeEvmKey();
   const readers = trustees.map(({ nodeId }) => ({
     nodeId,
@@ -124,7 +118,7 @@ export function planCluster(
       ...members.value.flatMap(({ trustee: { nodeId }, files }, i) => {
         const own = plan.nodes[i];
         if (own === undefined) throw new Error(`${nodeId} has no address`);
-        const config = nodeConfig(nodeId, { place, bootstrap, addresses: own });
+        const config = nodeConfig(nodeId, { place, addresses: own });
         return [
           configFile("node.json", { ...config, submitter: submitterOf(plan, own), log }),
           ...files,
@@ -164,8 +158,6 @@ function membersOf({
 export interface JoinRequest {
   readonly nodeId: NodeId;
   readonly place: ClusterPlace;
-  /** One address of a node that runs, with its peer id; more are safer and not needed. */
-  readonly bootstrap: readonly string[];
   readonly addresses: NodeAddresses;
 }
 
@@ -179,10 +171,7 @@ export function planJoin({ nodeId, ...told }: JoinRequest): Member {
   return { trustee, files: [configFile("node.json", nodeConfig(nodeId, told)), ...files] };
 }
 
-function nodeConfig(
-  nodeId: NodeId,
-  { place, bootstrap, addresses }: Omit<JoinRequest, "nodeId">,
-): object {
+function nodeConfig(nodeId: NodeId, { place, addresses }: Omit<JoinRequest, "nodeId">): object {
   const { listen, reachable, api } = addresses;
   return {
     ...place,
@@ -192,7 +181,6 @@ function nodeConfig(
     network: {
       listen: [listen],
       ...(reachable === listen ? {} : { announce: [reachable] }),
-      bootstrap,
     },
     api,
   };

@@ -130,8 +130,8 @@ export interface LocalCluster {
   readonly recorder: Deployment;
   readonly submitterAddress: EvmAddress;
   /**
-   * Starts one more node, with keys of its own and a single bootstrap address. It is on the network
-   * and no trustee: it is ready only once a charter has it. `start` waits for that, `stop` of the cluster ends it too.
+   * Starts one more node, with keys of its own. It is
+   * no trustee: it is ready only once a charter has it. `start` waits for that, `stop` of the cluster ends it too.
    */
   addNode(nodeId: NodeId, options?: AbortOptions): Promise<AddedNode>;
   /** The submitter, then the nodes together. Idempotent. The servers stay. */
@@ -203,7 +203,6 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     await Promise.all(submitters.map((app) => app.stop(options)));
     await Promise.all([...byNumber, ...added].map((node) => node.stop(options)));
   };
-  const bootstrap = byNumber[0]?.address ?? "";
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
     const wanted = parameters.withSubmitter === false ? expected : [...expected, ...submitters];
@@ -223,11 +222,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     recorder,
     submitterAddress: plan.submitterAddress,
     addNode: async (nodeId, options) => {
-      const node = await launchJoiner(
-        parameters,
-        { nodeId, place: plan.place, bootstrap: [bootstrap] },
-        options,
-      );
+      const node = await launchJoiner(parameters, { nodeId, place: plan.place }, options);
       added.push(node);
       return node;
     },

@@ -16,7 +16,7 @@ export interface PeerOptions {
   readonly epoch: number;
   readonly nodeId: string;
   readonly seedHex: string;
-  readonly bootstrap: readonly string[];
+  readonly trustees: readonly Pick<LocalCluster["nodes"][number], "peerId" | "address">[];
 }
 
 /** Every further line. */
@@ -129,9 +129,6 @@ async function optionsFor(cluster: LocalCluster, nodeId: NodeId): Promise<PeerOp
     throw new LocalClusterError("PEER_FAILED", `${nodeId} is not in ${cluster.clusterId}`);
   if (node.running)
     throw new LocalClusterError("PEER_FAILED", `${nodeId} runs; two peers can't share a key`);
-  const config: { network: { bootstrap: readonly string[] } } = JSON.parse(
-    await readFile(node.configFile, "utf8"),
-  );
   const seedHex = (await readFile(join(dirname(node.configFile), "node.key"), "utf8")).trim();
   return {
     clusterId: cluster.clusterId,
@@ -139,6 +136,6 @@ async function optionsFor(cluster: LocalCluster, nodeId: NodeId): Promise<PeerOp
     epoch: cluster.set.epoch,
     nodeId,
     seedHex,
-    bootstrap: config.network.bootstrap,
+    trustees: cluster.nodes.map(({ peerId, address }) => ({ peerId, address })),
   };
 }

@@ -50,10 +50,11 @@ const gossip = createGossip(
     clusterId,
     privateKeySeed: seed,
     listen: ["/ip4/127.0.0.1/tcp/0"],
-    bootstrap: options.bootstrap,
   },
   { clock, logger: createLogger({ level: "warn", pretty: false, destination: "stderr" }) },
 );
+gossip.setAuthors(options.trustees.map(({ peerId }) => peerId));
+for (const { peerId, address } of options.trustees) gossip.setAddresses(peerId, [address]);
 gossip.setValidator(() => "ACCEPT");
 await gossip.start();
 

@@ -79,16 +79,6 @@ export interface NodeStatus {
     /** Nor this one: the asked node's clock minus the time in the trustee's last vote, in ms. */
     readonly clockOffsetMs?: number | null;
   }[];
-  /** Live nodes that have no say: not admitted yet, or removed. */
-  readonly observers: readonly {
-    readonly nodeId: string;
-    readonly peerId: string;
-    readonly addresses: readonly string[];
-    readonly version: string;
-    readonly since: string;
-    /** A removed trustee that is still needed by transactions of its epoch. */
-    readonly draining: boolean;
-  }[];
   readonly openTransactions: number;
   readonly pendingVotes: number;
 }

@@ -1,80 +1,44 @@
-import { multiaddr } from "@multiformats/multiaddr";
 import { SimClock } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { FrontDoor, hostOf } from "./front-door.ts";
+import { parseAddresses } from "./dial.ts";
+import { FrontDoor } from "./front-door.ts";
+import { peerIdFromSeed } from "./identity.ts";
 import { GOSSIP_LIMITS } from "./options.ts";
+import { seedOf } from "./test-kit.ts";
 
-const address = (host: string, port = 4001) => multiaddr(`/ip4/${host}/tcp/${port}`);
+const trustee = peerIdFromSeed(seedOf(1));
 
-function door(limits: Partial<typeof GOSSIP_LIMITS> = {}) {
+it("a thousand hosts have one share of handshakes, and a trustee's host has its own while it counts", async () => {
   const clock = new SimClock();
-  return { clock, door: new FrontDoor({ ...GOSSIP_LIMITS, ...limits }, { clock }) };
-}
-
-it("a host holds at most half of the handshakes, and gets a place back when one is over, however it ended", () => {
-  const { door: d } = door();
-  const tried = Array.from({ length: 80 }, () => ({}));
-  const inside = tried.filter((connection) => d.admit(connection, address("10.0.0.1")));
-  expect(inside).toHaveLength(GOSSIP_LIMITS.inboundPendingMax / 2);
-  expect(d.admit({}, address("10.0.0.2"))).toBe(true);
-  const [first] = inside;
-  if (first === undefined) throw new Error("one was admitted");
-  d.settle(first);
-  d.settle(first);
-  expect(d.admit({}, address("10.0.0.1"))).toBe(true);
-  expect(d.admit({}, address("10.0.0.1"))).toBe(false);
-});
-
-it("a trustee's host is let in although strangers from a thousand hosts hold all other places", () => {
-  const { door: d } = door();
-  d.welcome(address("10.9.9.9"));
-  for (let i = 0; i < 1_000; i++) d.admit({}, address(`10.1.${i >> 8}.${i & 255}`));
-  expect(d.pendingCount).toBe(GOSSIP_LIMITS.inboundPendingMax);
-  expect(d.admit({}, address("10.2.0.1"))).toBe(false);
-  expect(d.admit({}, address("10.9.9.9", 50_000))).toBe(true);
-});
-
-it("strangers from however many hosts try so many handshakes a second, a trustee's host is not counted", async () => {
-  const { clock, door: d } = door();
-  let admitted = 0;
-  const hammer = (host: number): void => {
-    const connection = {};
-    if (!d.admit(connection, address(`10.1.${host >> 8}.${host & 255}`))) return;
-    admitted++;
-    d.settle(connection);
-  };
-  for (let i = 0; i < 1_000; i++) hammer(i);
-  expect(admitted).toBe(2 * GOSSIP_LIMITS.inboundStrangersPerSecondMax);
+  let counts = true;
+  const door = new FrontDoor(() => counts, clock);
+  const hosts = Array.from({ length: 1_000 }, (_, i) => `10.1.${i >> 8}.${i & 255}`);
+  const begun = () => hosts.filter((host) => door.knock(host) !== null).length;
+  expect(begun()).toBe(201);
   await clock.advance(1_000);
-  for (let i = 0; i < 1_000; i++) hammer(i);
-  expect(admitted).toBe(3 * GOSSIP_LIMITS.inboundStrangersPerSecondMax);
-  d.welcome(address("10.9.9.9"));
-  expect(d.admit({}, address("10.9.9.9"))).toBe(true);
+  expect(begun()).toBe(20);
+  door.expect(trustee, "10.9.9.9");
+  expect(door.knock("10.9.9.9")).not.toBeNull();
+  counts = false;
+  expect(door.knock("10.9.9.9")).toBeNull();
 });
 
-it("a host that became known during a handshake upsets no count", () => {
-  const { door: d } = door({ inboundPendingMax: 2 });
-  const first = {};
-  d.admit(first, address("10.0.0.1"));
-  d.welcome(address("10.0.0.1"));
-  d.settle(first);
-  expect(d.pendingCount).toBe(0);
-  // One from each, for a host has half.
-  expect(d.admit({}, address("10.0.0.2"))).toBe(true);
-  expect(d.admit({}, address("10.0.0.3"))).toBe(true);
-  expect(d.admit({}, address("10.0.0.4"))).toBe(false);
+it("handshakes read a bounded number of bytes, each and together", () => {
+  const door = new FrontDoor(() => true, new SimClock());
+  const [first, ...rest] = Array.from({ length: 200 }, () => door.knock("10.0.0.1"));
+  expect([first?.(GOSSIP_LIMITS.handshakeBytesMax), first?.(1)]).toEqual([true, false]);
+  expect(rest.filter((allows) => allows?.(4_000))).toHaveLength(12);
 });
 
-it.each([
-  ["/ip4/10.0.0.1/tcp/4001", "10.0.0.1"],
-  ["/ip6/2001:db8:1:2::1/tcp/4001", "2001:db8:1:2"],
-  ["/ip6/2001:db8:1:2:ffff:1:2:3/tcp/4001", "2001:db8:1:2"],
-  ["/ip6/::1/tcp/4001", "0:0:0:0"],
-  ["/ip6/::ffff:102:304/tcp/4001", "mapped 102:304"],
-  [
-    "/ip4/10.0.0.1/tcp/1/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA/p2p-circuit",
-    "relayed",
-  ],
-])("the host of %s is %s", (text, host) => {
-  expect(hostOf(multiaddr(text))).toBe(host);
+it("of claimed addresses only the first few that are plain TCP are dialled", () => {
+  const good = Array.from({ length: 20 }, (_, i) => `/dns4/host-${i}/tcp/4001`);
+  const bad = [
+    "",
+    "/unix/run",
+    "/dnsaddr/a",
+    `/dns/${"a".repeat(300)}/tcp/1`,
+    "/ip4/1.2.3.4/udp/1",
+  ];
+  const claimed = [...bad, ...good.map((address) => `${address}/p2p/${trustee}`)];
+  expect(parseAddresses(claimed)).toEqual(good.slice(0, GOSSIP_LIMITS.addressesMax));
 });

@@ -7,6 +7,7 @@ export interface GossipMetrics {
   refused(reason: GossipRefusalReason): void;
   published(): void;
   duplicate(): void;
+  paused(ms: number): void;
 }
 
 const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
@@ -14,8 +15,6 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
   "author_banned",
   "malformed_envelope",
   "oversized",
-  "rate_limited",
-  "no_room",
 ];
 
 /** Nothing counted: no factory was given. */
@@ -24,6 +23,7 @@ export const NO_GOSSIP_METRICS: GossipMetrics = {
   refused: () => {},
   published: () => {},
   duplicate: () => {},
+  paused: () => {},
 };
 
 /**
@@ -35,8 +35,6 @@ export function createGossipMetrics(
   gauges: {
     readonly connections: () => number;
     readonly meshPeers: () => number;
-    readonly strangers: () => number;
-    readonly muted: () => number;
   },
 ): GossipMetrics {
   const messages = factory.counter({
@@ -71,20 +69,16 @@ export function createGossipMetrics(
     help: "Peers in the mesh of the vote topic.",
     collect: gauges.meshPeers,
   });
-  factory.gauge({
-    name: "gossip_stranger_connections",
-    help: "Open connections with peers that are neither trustees nor named by the operator.",
-    collect: gauges.strangers,
-  });
-  factory.gauge({
-    name: "gossip_muted_peers",
-    help: "Peers that flooded this node and are kept out of it for a while.",
-    collect: gauges.muted,
+  const paused = factory.counter({
+    name: "gossip_paused_seconds_total",
+    help: "Time for which gossip streams were not read, because a trustee sent more than its share.",
+    initial: [{}],
   });
   return {
     received: (verdict) => messages.inc({ direction: "in", verdict }),
     refused: (reason) => refused.inc({ reason }),
     published: () => messages.inc({ direction: "out", verdict: "ACCEPT" }),
     duplicate: () => duplicates.inc({}),
+    paused: (ms) => paused.inc({}, ms / 1_000),
   };
 }

@@ -1,6 +1,6 @@
 import { createPublicKey, verify } from "node:crypto";
 import { createConnection } from "node:net";
-import { concatBytes, hash, LIMITS, type PeerId, parsePeerId, unwrap } from "@quorate/core";
+import { concatBytes, hash, LIMITS, parsePeerId, unwrap } from "@quorate/core";
 import type { GossipEnvelope } from "@quorate/ports";
 import { afterEach, describe, expect, it } from "vitest";
 import { GossipError } from "./errors.ts";
@@ -54,7 +54,7 @@ function verifies(envelope: GossipEnvelope): boolean {
 async function pair() {
   const a = testNode(1);
   await a.gossip.start();
-  const b = testNode(2, { bootstrap: [addressOf(a.gossip)] });
+  const b = testNode(2, { dials: [a.gossip] });
   await b.gossip.start();
   await Promise.all([a, b].map((node) => node.gossip.waitForPeers(1, { signal: deadline() })));
   return { a, b };
@@ -111,9 +111,9 @@ describe("envelope", () => {
 async function chain() {
   const b = testNode(2);
   await b.gossip.start();
-  const bootstrap = [addressOf(b.gossip)];
-  const a = testNode(1, { listen: [], bootstrap });
-  const c = testNode(3, { listen: [], bootstrap });
+  const dials = [b.gossip];
+  const a = testNode(1, { listen: [], dials });
+  const c = testNode(3, { listen: [], dials });
   await Promise.all([a.gossip.start(), c.gossip.start()]);
   await b.gossip.waitForPeers(2, { signal: deadline() });
   await a.gossip.waitForPeers(1, { signal: deadline() });
@@ -123,38 +123,6 @@ async function chain() {
 }
 
 describe("validation", () => {
-  it.each(["REJECT", "IGNORE"] as const)(
-    "comes before forwarding: what the middle node answers with %s reaches nobody else",
-    async (verdict) => {
-      const [a, b, c] = await chain();
-      b.gossip.setValidator((message) => {
-        b.received.add(message);
-        return Buffer.from(message.data).toString() === "bad" ? verdict : "ACCEPT";
-      });
-      await a.gossip.publish(bytes("bad"));
-      await b.received.next("bad");
-      await a.gossip.publish(bytes("good"));
-      await c.received.next("good");
-      expect(c.received.has("bad")).toBe(false);
-    },
-  );
-
-  it("holds a message back until an asynchronous verdict is there", async () => {
-    const [a, b, c] = await chain();
-    const verdict = Promise.withResolvers<"ACCEPT">();
-    b.gossip.setValidator((message) => {
-      b.received.add(message);
-      return Buffer.from(message.data).toString() === "slow" ? verdict.promise : "ACCEPT";
-    });
-    await a.gossip.publish(bytes("slow"));
-    await b.received.next("slow");
-    await a.gossip.publish(bytes("after"));
-    await c.received.next("after");
-    expect(c.received.has("slow")).toBe(false);
-    verdict.resolve("ACCEPT");
-    await c.received.next("slow");
-  });
-
   it("ignores a message whose validator throws, and says so in the log", async () => {
     const [a, b, c] = await chain();
     b.gossip.setValidator((message) => {
@@ -257,75 +225,11 @@ describe("lifecycle", () => {
     await stopped;
   });
 
-  it("refuses an address that is no multiaddr and a bootstrap address without a peer id", () => {
+  it("refuses an address that is no multiaddr", () => {
     const make = (options: object) => () => testNode(1, options);
     expect(make({ listen: ["localhost:4001"] })).toThrow(GossipError);
-    expect(make({ bootstrap: ["nonsense"] })).toThrow(GossipError);
-    expect(make({ bootstrap: ["/ip4/127.0.0.1/tcp/4001"] })).toThrow("/p2p/");
-  });
-
-  it("leaves itself out of a bootstrap list that all nodes share", async () => {
-    const self = peerIdFromSeed(seedOf(1));
-    const a = testNode(1, { bootstrap: [`/ip4/127.0.0.1/tcp/1/p2p/${self}`] });
-    await a.gossip.start();
-    expect(a.lines.filter((line) => line.level === "debug")).toEqual([]);
   });
 });
-
-describe("ban", () => {
-  it("closes the connection, and neither side gets through again until it is lifted", async () => {
-    const { a, b } = await pair();
-    const peer = b.gossip.localPeerId;
-    a.gossip.ban(peer);
-    a.gossip.ban(peer);
-    expect(a.gossip.status().subscribers).toEqual([]);
-    await eventually("a hangs up", () => a.gossip.status().connections.length === 0);
-    await eventually("b sees it", () => b.gossip.status().connections.length === 0);
-    // b's supervisor goes on dialling; a, told to keep b, would dial it too.
-    a.gossip.setPersistentPeers([peer]);
-    const before = b.lines.length;
-    await eventually("b was refused again", () => refused(b, before));
-    expect(a.gossip.status().connections).toEqual([]);
-    expect(a.lines.filter((line) => line.message === "peer connected")).toHaveLength(1);
-    a.gossip.unban(peer);
-    a.gossip.unban(peer);
-    await a.gossip.waitForPeers(1, { signal: deadline() });
-    await b.gossip.waitForPeers(1, { signal: deadline() });
-    await b.gossip.publish(bytes("back again"));
-    await a.received.next("back again");
-  });
-
-  it("drops what the banned peer published although a third peer delivers it", async () => {
-    const [a, b, c] = await chain();
-    c.gossip.ban(a.gossip.localPeerId);
-    await a.gossip.publish(bytes("from the banned"));
-    await b.received.next("from the banned");
-    await b.gossip.publish(bytes("from the honest"));
-    await c.received.next("from the honest");
-    expect(c.received.has("from the banned")).toBe(false);
-    // The forwarder is not blamed.
-    expect(c.gossip.status().subscribers).toEqual([b.gossip.localPeerId]);
-  });
-
-  it("given at construction is in force for the first connection", async () => {
-    const banned: PeerId = peerIdFromSeed(seedOf(2));
-    const a = testNode(1, { initialBans: [banned] });
-    await a.gossip.start();
-    const b = testNode(2, { bootstrap: [addressOf(a.gossip)] });
-    await b.gossip.start();
-    await eventually("b was refused", () => refused(b));
-    expect(a.lines.some((line) => line.message === "peer connected")).toBe(false);
-  });
-});
-
-function refused(node: ReturnType<typeof testNode>, since = 0): boolean {
-  // The dialler's handshake may be done before the other side, which refuses, hangs up.
-  return node.lines
-    .slice(since)
-    .some(({ message }) =>
-      ["peer not reached, dialling again later", "peer disconnected"].includes(message),
-    );
-}
 
 describe("metrics", () => {
   it("count what is published, and what is received by verdict", async () => {
@@ -351,11 +255,12 @@ describe("metrics", () => {
         clusterId: CLUSTER,
         privateKeySeed: seedOf(2),
         listen: ["/ip4/127.0.0.1/tcp/0"],
-        bootstrap: [addressOf(a.gossip)],
       },
       { logger: recordingLogger(), clock: realClock, metrics },
     );
     try {
+      b.setAuthors([a.gossip.localPeerId, b.localPeerId]);
+      b.setAddresses(a.gossip.localPeerId, [addressOf(a.gossip)]);
       await b.start();
       b.setValidator((message) => (message.data[0] === 1 ? "ACCEPT" : "REJECT"));
       await a.gossip.waitForPeers(1, { signal: deadline() });
@@ -369,15 +274,14 @@ describe("metrics", () => {
       );
       expect(counts.get("gossipsub_messages_total in ACCEPT")).toBe(1);
       expect(counts.get("gossipsub_messages_total out ACCEPT")).toBe(1);
-      b.setAuthors([b.localPeerId]);
-      await a.gossip.publish(Uint8Array.of(1));
-      await eventually(
-        "the refused one counted",
-        () => counts.get("gossip_refused_total unknown_author") === 1,
+      b.ban(peerIdFromSeed(seedOf(3)));
+      const banned = testNode(3, { dials: [a.gossip] });
+      await banned.gossip.start();
+      await banned.gossip.waitForPeers(1, { signal: deadline() });
+      await banned.gossip.publish(Uint8Array.of(1));
+      await eventually("the refused one counted", () =>
+        counts.has("gossip_refused_total author_banned"),
       );
-      expect(counts.get("gossipsub_messages_total in IGNORE")).toBe(1);
-      expect(gauges.get("gossip_stranger_connections")?.()).toBe(0);
-      expect(gauges.get("gossip_muted_peers")?.()).toBe(0);
       expect(gauges.get("gossip_connections")?.()).toBeGreaterThan(0);
       expect(gauges.get("gossip_mesh_peers")?.()).toBe(1);
     } finally {

@@ -1,10 +1,11 @@
 import type { GossipsubMessage } from "@chainsafe/libp2p-gossipsub";
 import type { Connection, PeerId as Libp2pPeerId } from "@libp2p/interface";
-import { LIMITS, type PeerId, parsePeerId } from "@quorate/core";
+import { LIMITS, type PeerId } from "@quorate/core";
 import type {
   AbortOptions,
   Clock,
   Gossip,
+  GossipMessage,
   GossipRefusal,
   GossipRefusalListener,
   GossipStatus,
@@ -14,47 +15,30 @@ import type {
   MetricsFactory,
   Random,
 } from "@quorate/ports";
-import { BoundedDatastore } from "./bounded-datastore.ts";
 import { Changes } from "./changes.ts";
-import { Conduct } from "./conduct.ts";
-import { ConnectionShares } from "./connection-shares.ts";
-import { DeafPeers } from "./deaf-peers.ts";
+import { dialPeer, findAddresses, parseAddresses } from "./dial.ts";
 import { messageOf } from "./envelope.ts";
 import { GossipError } from "./errors.ts";
-import { FairTurns } from "./fair-turns.ts";
-import { ForwarderLimits } from "./forwarder-limits.ts";
 import { FrontDoor } from "./front-door.ts";
-import { type GossipMemory, measureMemory } from "./gossip-memory.ts";
 import { createGossipMetrics, type GossipMetrics, NO_GOSSIP_METRICS } from "./gossip-metrics.ts";
-import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
-import { Judge } from "./judge.ts";
-import { KeptPeers } from "./kept-peers.ts";
+import { peerIdFromSeed, privateKeyFromSeed, toPeerId } from "./identity.ts";
 import { createNode, type Node } from "./libp2p-node.ts";
+import { cutPeer, gossipStatusOf, isConnected, subscribersOf } from "./node-queries.ts";
 import {
-  closestPeers,
-  cutPeer,
-  dialPeer,
-  gossipStatusOf,
-  isConnected,
-  subscribersOf,
-} from "./node-queries.ts";
-import {
-  type BootstrapPeer,
+  COST_MS,
   checkAddresses,
   dhtProtocol,
   GOSSIP_LIMITS,
-  type GossipLimits,
   type GossipOptions,
-  parseBootstrap,
+  SHARES,
   voteTopic,
 } from "./options.ts";
-import { PeerFinder } from "./peer-finder.ts";
-import { PeerRoster } from "./peer-roster.ts";
 import { Redialer } from "./redialer.ts";
 import type { GuardRules } from "./router-guard.ts";
-import { trimRouterMemory } from "./router-memory.ts";
+import { RpcReader } from "./rpc-reader.ts";
 import { systemRandom } from "./system-random.ts";
 import { toValidatorResult } from "./verdict.ts";
+import { WorkBudget } from "./work-budget.ts";
 
 export interface GossipDeps {
   readonly logger: Logger;
@@ -78,25 +62,19 @@ export function createGossip(options: GossipOptions, deps: GossipDeps): Libp2pGo
 export class Libp2pGossip implements Gossip {
   readonly localPeerId: PeerId;
   readonly #options: GossipOptions;
-  readonly #limits: GossipLimits;
-  readonly #bootstrap: readonly BootstrapPeer[];
   readonly #topic: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
   readonly #metrics: GossipMetrics;
-  readonly #judge: Judge;
-  readonly #turns: FairTurns;
   readonly #redialer: Redialer;
-  readonly #finder: PeerFinder;
-  readonly #deaf: DeafPeers;
-  readonly #conduct: Conduct;
-  readonly #roster: PeerRoster;
-  readonly #forwarders: ForwarderLimits;
   readonly #door: FrontDoor;
-  readonly #shares: ConnectionShares;
-  readonly #peerData: BoundedDatastore;
-  readonly #kept: KeptPeers;
+  readonly #reader: RpcReader;
+  readonly #forwarded: WorkBudget;
   readonly #changes = new Changes();
+  readonly #banned = new Set<PeerId>();
+  readonly #addresses = new Map<PeerId, readonly string[]>();
+  #authors: ReadonlySet<PeerId> = new Set();
+  #validator: GossipValidator = () => "IGNORE";
   #refusedListener: GossipRefusalListener = () => {};
   #node: Node | null = null;
   #starting: Promise<void> | null = null;
@@ -107,81 +85,26 @@ export class Libp2pGossip implements Gossip {
     checkAddresses("listen", options.listen);
     checkAddresses("announce", options.announce ?? []);
     this.#options = options;
-    this.#limits = { ...GOSSIP_LIMITS, ...options.limits };
-    this.#bootstrap = parseBootstrap(options.bootstrap, this.localPeerId);
     this.#topic = voteTopic(options.clusterId);
     this.#clock = deps.clock;
     this.#logger = deps.logger;
-    this.#conduct = new Conduct(this.#limits, { ...deps, onMute: (peer) => this.#cut(peer) });
-    this.#roster = new PeerRoster(
-      {
-        banned: options.initialBans ?? [],
-        named: [this.localPeerId, ...this.#bootstrap.map(({ peerId }) => peerId)],
-      },
-      { conduct: this.#conduct },
-    );
-    this.#forwarders = new ForwarderLimits(this.#limits, {
-      ...deps,
-      conduct: this.#conduct,
-      roster: this.#roster,
-    });
-    this.#door = new FrontDoor(this.#limits, deps);
-    this.#shares = new ConnectionShares(this.#limits, {
-      roster: this.#roster,
-      connections: () => this.#node?.getConnections() ?? [],
-    });
-    this.#peerData = new BoundedDatastore({
-      entriesMax: this.#limits.peersRememberedMax,
-      isPinned: (key) => this.#roster.isStoreKeyOfKnown(key),
-    });
+    this.#door = new FrontDoor((peer) => this.#admits(peer), deps.clock);
+    this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics.paused(ms));
+    this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =
       deps.metrics === undefined
         ? NO_GOSSIP_METRICS
         : createGossipMetrics(deps.metrics, {
             connections: () => this.#node?.getConnections().length ?? 0,
             meshPeers: () => this.#node?.services.router.mesh.get(this.#topic)?.size ?? 0,
-            strangers: () => this.#shares.strangers,
-            muted: () => this.#conduct.mutedCount,
           });
-    this.#kept = new KeptPeers(this.localPeerId, { logger: deps.logger, node: () => this.#node });
-    this.#turns = new FairTurns(deps.clock);
-    this.#judge = new Judge(
-      { validatingMax: this.#limits.validatingMax, timeoutMs: this.#limits.validationTimeoutMs },
-      deps,
-    );
-    const peers = {
-      isConnected: (peer: PeerId) => isConnected(this.#node, peer),
-      isBanned: (peer: PeerId) => this.#roster.isShut(peer),
-    };
-    this.#redialer = new Redialer(
-      { firstMs: this.#limits.redialFirstMs, maxMs: this.#limits.redialMaxMs },
-      {
-        ...peers,
-        clock: deps.clock,
-        logger: deps.logger,
-        random: deps.random ?? systemRandom,
-        dial: (peer, addresses) => dialPeer(this.#node, peer, addresses),
-      },
-    );
-    this.#finder = new PeerFinder(
-      {
-        firstMs: this.#limits.walkFirstMs,
-        maxMs: this.#limits.walkMaxMs,
-        peersMax: this.#limits.discoveredPeersMax,
-      },
-      {
-        ...peers,
-        clock: deps.clock,
-        logger: deps.logger,
-        closestPeers: (key, signal) => closestPeers(this.#node, key, signal),
-        dial: (peer) => dialPeer(this.#node, peer, []),
-        isKnown: (peer) => this.#roster.isKnown(peer),
-        hasPlace: (peer) => this.#shares.hasPlace(peer),
-        connectedCount: () => this.#node?.getPeers().length ?? 0,
-      },
-    );
-    this.#deaf = new DeafPeers(deps);
-    this.#retarget();
+    this.#redialer = new Redialer(GOSSIP_LIMITS.redial, {
+      clock: deps.clock,
+      logger: deps.logger,
+      random: deps.random ?? systemRandom,
+      isConnected: (peer) => isConnected(this.#node, peer),
+      dial: (peer, failures) => this.#dial(peer, failures),
+    });
   }
 
   /** @see Gossip.start @throws when a listen address cannot be had. */
@@ -199,15 +122,19 @@ export class Libp2pGossip implements Gossip {
   }
 
   setValidator(validator: GossipValidator): void {
-    this.#judge.setValidator(validator);
+    this.#validator = validator;
   }
 
-  // Before it is called there is nobody to tell from others, and everybody is known.
   setAuthors(authors: readonly PeerId[]): void {
-    this.#roster.setAuthors(authors);
-    this.#peerData.repin();
-    this.#cutExcess();
-    this.#finder.onChange();
+    this.#authors = new Set(authors);
+    this.#refreshPeers();
+  }
+
+  setAddresses(peer: PeerId, claimed: readonly string[]): void {
+    const addresses = parseAddresses(claimed);
+    if (!this.#authors.has(peer) || addresses.join() === this.#addresses.get(peer)?.join()) return;
+    this.#addresses.set(peer, addresses);
+    this.#redialer.nudge(peer);
   }
 
   /** The refusal's data is the network's own memory: a listener that keeps it copies it. @see Gossip.onRefused */
@@ -242,51 +169,17 @@ export class Libp2pGossip implements Gossip {
 
   // [spec §3.3]
   ban(peer: PeerId): void {
-    if (!this.#roster.ban(peer)) return;
-    const node = this.#node;
-    if (node === null) return;
-    this.#cut(peer);
-    const id = toLibp2pPeerId(peer);
-    this.#inBackground("banned peer not forgotten", async () => {
-      await node.services.dht.routingTable.remove(id);
-      await node.peerStore.delete(id);
-    });
+    this.#banned.add(peer);
+    this.#refreshPeers();
   }
 
   unban(peer: PeerId): void {
-    if (!this.#roster.unban(peer)) return;
-    this.#redialer.nudge(peer);
-    this.#finder.onChange();
-  }
-
-  /**
-   * Names the peers (the trustees) to stay connected with, whatever happens; replaces the
-   * ones named before. Their addresses come from the DHT.
-   */
-  setPersistentPeers(peers: readonly PeerId[]): void {
-    this.#kept.replace(peers);
-    this.#roster.setPersistent(this.#kept.peers);
-    this.#peerData.repin();
-    this.#retarget();
+    this.#banned.delete(peer);
+    this.#refreshPeers();
   }
 
   status(): GossipStatus {
     return gossipStatusOf(this.#node, this.#listeners());
-  }
-
-  /**
-   * Entries in everything that grows with the peers met; each has its bound, however many
-   * ids a swarm goes through.
-   */
-  memory(): GossipMemory {
-    return measureMemory({
-      node: this.#node,
-      peerData: this.#peerData,
-      forwarders: this.#forwarders,
-      conduct: this.#conduct,
-      door: this.#door,
-      shares: this.#shares,
-    });
   }
 
   /** @throws GossipError STOPPED when stopped meanwhile. @see Gossip.waitForPeers */
@@ -303,26 +196,16 @@ export class Libp2pGossip implements Gossip {
       privateKey: privateKeyFromSeed(this.#options.privateKeySeed),
       listen: this.#options.listen,
       announce: this.#options.announce ?? [],
-      bootstrap: this.#bootstrap,
       dhtProtocol: dhtProtocol(this.#options.clusterId),
-      limits: this.#limits,
-      datastore: this.#peerData,
-      gater: {
-        isShut: (peer) => this.#roster.isShut(peer),
-        isKnown: (peer) => this.#roster.isKnown(peer),
-        hasPlace: (peer) => this.#shares.hasPlace(peer),
-        door: this.#door,
-      },
-      isBannedText: (peer) => this.#roster.isBannedText(peer),
+      gater: this.#door.gater(),
+      budget: new WorkBudget(SHARES.services, this.#clock),
       rules: this.#rules(),
     });
     this.#listen(node);
     this.#node = node;
     await node.start();
     node.services.router.subscribe(this.#topic);
-    this.#kept.tagAll();
     this.#redialer.start();
-    this.#finder.start();
     this.#logger.info("gossip started", {
       peerId: this.localPeerId,
       listening: node.getMultiaddrs().map(String),
@@ -334,21 +217,15 @@ export class Libp2pGossip implements Gossip {
   }
 
   #rules(): GuardRules {
-    const roster = this.#roster;
-    const limits = this.#forwarders;
     return {
       topic: this.#topic,
       self: this.localPeerId,
-      isBanned: (peer) => roster.isBanned(peer),
-      isShut: (peer) => roster.isShut(peer),
-      isAuthor: (peer) => roster.isAuthor(peer),
-      authorOf: (from) => roster.authorOf(from),
-      allowsRpc: (forwarder, bytes) => limits.allowsRpc(forwarder, bytes),
-      allows: (forwarder, author, bytes, isCopy) => limits.allows(forwarder, author, bytes, isCopy),
-      turn: () => this.#turns.take(),
-      hasRoom: (forwarder) => this.#judge.hasRoom(forwarder),
+      isBanned: (peer) => this.#banned.has(peer),
+      isShut: (peer) => !this.#admits(peer),
+      isAuthor: (peer) => this.#authors.has(peer),
+      read: (peer, stream) => this.#reader.read(peer, stream),
+      charge: (peer, workMs) => this.#reader.budget.charge(peer, workMs),
       onRefused: (refusal) => this.#onRefused(refusal),
-      onOffence: (forwarder, offence) => this.#conduct.blame(forwarder, offence),
       onDuplicate: () => this.#metrics.duplicate(),
     };
   }
@@ -357,14 +234,13 @@ export class Libp2pGossip implements Gossip {
     // A start under way must finish first, or it would open a port after the stop.
     await this.#starting?.catch(() => {});
     this.#redialer.stop();
-    await this.#finder.stop();
     this.#changes.notify();
     const node = this.#node;
     if (node === null) return;
     const late = new AbortController();
     const closed = Promise.resolve(node.stop()).then(() => true);
     const timeout = this.#clock
-      .sleep(this.#limits.stopTimeoutMs, { signal: late.signal })
+      .sleep(GOSSIP_LIMITS.stopTimeoutMs, { signal: late.signal })
       .then(() => false);
     // Whichever loses must not be an unhandled rejection.
     timeout.catch(() => {});
@@ -385,16 +261,17 @@ export class Libp2pGossip implements Gossip {
     const { router } = node.services;
     node.addEventListener("peer:connect", ({ detail }) => this.#onPeer(detail, "connect"));
     node.addEventListener("peer:disconnect", ({ detail }) => this.#onPeer(detail, "disconnect"));
-    node.addEventListener("peer:discovery", ({ detail }) => {
-      const peer = toPeerId(detail.id);
-      if (peer !== null && peer !== this.localPeerId) this.#finder.consider(peer);
-    });
-    node.addEventListener("connection:open", ({ detail }) => this.#onConnection(detail));
+    // It is among the node's connections only after this event.
+    node.addEventListener("connection:open", ({ detail }) =>
+      queueMicrotask(() => this.#onConnection(node, detail)),
+    );
     router.addEventListener("subscription-change", () => this.#changes.notify());
     router.addEventListener("gossipsub:heartbeat", () => {
       this.#changes.notify();
-      this.#tidy(node);
-      this.#deaf.check(node.getConnections(), (peer) => router.streamsOutbound.has(peer));
+      // GossipSub opens its stream once. When a slow reader overflows it, that peer would hear no more.
+      for (const connection of node.getConnections().toReversed())
+        if (!router.streamsOutbound.has(connection.remotePeer.toString()))
+          router.onPeerConnected(connection.remotePeer, connection);
     });
     router.addEventListener("gossipsub:message", ({ detail }) => this.#onMessage(node, detail));
   }
@@ -402,27 +279,10 @@ export class Libp2pGossip implements Gossip {
   #onPeer(id: Libp2pPeerId, event: "connect" | "disconnect"): void {
     const peer = toPeerId(id);
     if (peer === null) return;
-    if (event === "connect") {
-      this.#redialer.onConnect(peer);
-      this.#kept.onConnect(peer);
-    } else this.#redialer.onDisconnect(peer);
-    this.#finder.onChange();
+    if (event === "connect") this.#redialer.onConnect(peer);
+    else this.#redialer.onDisconnect(peer);
     this.#logger.debug(event === "connect" ? "peer connected" : "peer disconnected", {
       peerId: peer,
-    });
-  }
-
-  /** Once per heartbeat. */
-  #tidy(node: Node): void {
-    // What slipped in between two handshakes that finished together.
-    this.#cutExcess();
-    for (const peer of this.#conduct.sweep()) this.#redialer.nudge(peer);
-    trimRouterMemory(node.services.router, {
-      peersMax: this.#limits.peersRememberedMax,
-      isKnown: (text) => {
-        const peer = parsePeerId(text);
-        return peer.ok && this.#roster.isKnown(peer.value);
-      },
     });
   }
 
@@ -433,7 +293,6 @@ export class Libp2pGossip implements Gossip {
         : "IGNORE",
     );
     this.#metrics.refused(refusal.reason);
-    this.#forwarders.hold(refusal);
     this.#refusedListener(refusal);
   }
 
@@ -450,51 +309,63 @@ export class Libp2pGossip implements Gossip {
     const message = messageOf(received);
     const { author, forwarder, data } = message;
     // A ban may have come while the signature was being verified.
-    if (this.#roster.isBanned(author) || this.#roster.isShut(forwarder)) return report("IGNORE");
-    this.#judge.judge(message, (verdict) => {
-      if (verdict === "REJECT" && author === forwarder) this.#conduct.blame(author, "rejected");
-      // What the validator took it has taken; it is only not passed on.
-      const held = verdict === "ACCEPT" && !this.#forwarders.forwards(author, data.length);
-      report(held ? "IGNORE" : verdict);
-    });
-  }
-
-  #onConnection(connection: Connection): void {
-    const peer = toPeerId(connection.remotePeer);
-    if (peer !== null) {
-      if (this.#roster.isKnown(peer)) this.#door.welcome(connection.remoteAddr);
-      if (connection.direction === "inbound") this.#conduct.excuse(peer, "reconnecting");
+    if (this.#banned.has(author) || !this.#admits(forwarder)) return report("IGNORE");
+    const verdict = this.#validate(message);
+    if (verdict !== "ACCEPT") {
+      if (author === forwarder) this.#reader.budget.charge(author, COST_MS.unwanted);
+      return report(verdict);
     }
-    // It is among the node's connections only after this event.
-    queueMicrotask(() => this.#cutExcess());
+    // Beyond the share it is taken, and only not passed on. Its author reaches everybody itself.
+    const workMs = COST_MS.message + data.length * COST_MS.dataByte;
+    report(this.#forwarded.take(author, workMs) ? "ACCEPT" : "IGNORE");
   }
 
-  /** Closes what has no place; a handshake that passed the gater just before a ban ends here. */
-  #cutExcess(): void {
-    for (const connection of this.#shares.excess())
+  #validate(message: GossipMessage): GossipVerdict {
+    try {
+      return this.#validator(message);
+    } catch (error) {
+      this.#logger.error("gossip validator threw", { error });
+      return "IGNORE";
+    }
+  }
+
+  #admits(peer: PeerId): boolean {
+    return this.#authors.has(peer) && !this.#banned.has(peer);
+  }
+
+  /** Keeps a peer's newest connections, and none when it was banned during the handshake. */
+  #onConnection(node: Node, { remotePeer }: Connection): void {
+    const peer = toPeerId(remotePeer);
+    const kept = peer !== null && this.#admits(peer) ? GOSSIP_LIMITS.connectionsPerPeerMax : 0;
+    for (const connection of node.getConnections(remotePeer).toReversed().slice(kept))
       connection.abort(new Error("no place for this connection"));
   }
 
-  /** Out of the mesh and disconnected, at once. */
-  #cut(peer: PeerId): void {
-    if (this.#node === null) return;
-    cutPeer(this.#node, peer);
+  /** Dials the peers that count, and disconnects all others. */
+  #refreshPeers(): void {
+    const self = this.localPeerId;
+    const others = [...this.#authors].filter((peer) => peer !== self && this.#admits(peer));
+    // A newcomer would be refused. It begins to dial when its charter counts.
+    this.#redialer.setTargets(new Set(this.#admits(self) ? others : []));
+    const node = this.#node;
+    if (node === null) return;
+    for (const peer of node.getPeers().map(toPeerId))
+      if (peer !== null && !this.#admits(peer)) cutPeer(node, peer);
     this.#changes.notify();
   }
 
+  async #dial(peer: PeerId, failures: number): Promise<void> {
+    const node = this.#node;
+    if (node === null) return;
+    try {
+      await dialPeer(node, peer, this.#addresses.get(peer) ?? [], this.#door);
+    } catch (error) {
+      if (failures < GOSSIP_LIMITS.failuresBeforeDht || node.getPeers().length === 0) throw error;
+      await dialPeer(node, peer, await findAddresses(node, peer));
+    }
+  }
+
   #listeners(): Parameters<typeof gossipStatusOf>[1] {
-    return { topic: this.#topic, isShut: (peer) => this.#roster.isShut(peer) };
-  }
-
-  #retarget(): void {
-    const targets = new Map<PeerId, string[]>();
-    for (const peer of this.#kept.peers) targets.set(peer, []);
-    for (const { peerId, address } of this.#bootstrap)
-      targets.set(peerId, [...(targets.get(peerId) ?? []), address]);
-    this.#redialer.setTargets(targets);
-  }
-
-  #inBackground(failure: string, work: () => Promise<unknown>): void {
-    work().catch((error: unknown) => this.#logger.warn(failure, { error }));
+    return { topic: this.#topic, isShut: (peer) => !this.#admits(peer) };
   }
 }

@@ -1,8 +1,5 @@
-import { randomBytes } from "node:crypto";
-import { multiaddr } from "@multiformats/multiaddr";
 import type { PeerId } from "@quorate/core";
 import type { GossipStatus } from "@quorate/ports";
-import { GossipError } from "./errors.ts";
 import { toLibp2pPeerId, toPeerId } from "./identity.ts";
 import type { Node } from "./libp2p-node.ts";
 
@@ -49,35 +46,6 @@ export function gossipStatusOf(node: Node | null, listeners: Listeners): GossipS
 export function isConnected(node: Node | null, peer: PeerId): boolean {
   const connections = node?.getConnections(toLibp2pPeerId(peer)) ?? [];
   return connections.some((connection) => connection.status === "open");
-}
-
-/** @param addresses tried first; else the DHT knows. @throws GossipError NOT_RUNNING, and whatever keeps libp2p from it */
-export async function dialPeer(
-  node: Node | null,
-  peer: PeerId,
-  addresses: readonly string[],
-): Promise<void> {
-  if (node === null) throw new GossipError("NOT_RUNNING", "gossip is not running");
-  if (addresses.length > 0)
-    await node.dial(addresses.map((address) => multiaddr(address))).catch(async () => {
-      // The peer may have moved: then the DHT knows where to.
-      await node.dial(toLibp2pPeerId(peer));
-    });
-  else await node.dial(toLibp2pPeerId(peer));
-}
-
-/** Peers near our own key, or near a random one, but for ourselves. */
-export async function* closestPeers(
-  node: Node | null,
-  key: "self" | "random",
-  signal: AbortSignal,
-): AsyncIterable<PeerId> {
-  if (node === null) return;
-  const bytes = key === "self" ? node.peerId.toMultihash().bytes : randomBytes(32);
-  for await (const { id } of node.peerRouting.getClosestPeers(bytes, { signal })) {
-    const peer = toPeerId(id);
-    if (peer !== null && !id.equals(node.peerId)) yield peer;
-  }
 }
 
 /** Out of the mesh and disconnected, at once. */

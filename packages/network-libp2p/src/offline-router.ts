@@ -2,14 +2,9 @@ import { gossipsub } from "@chainsafe/libp2p-gossipsub";
 import { assert, type PeerId } from "@quorate/core";
 import type { GossipMessage } from "@quorate/ports";
 import { messageOf } from "./envelope.ts";
-import {
-  peerIdFromCanonicalMultihash,
-  peerIdFromSeed,
-  privateKeyFromSeed,
-  toLibp2pPeerId,
-} from "./identity.ts";
+import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "./identity.ts";
 import { quietLogger } from "./quiet-logger.ts";
-import { type GuardRules, hardenRouter, type RawRpc } from "./router-guard.ts";
+import { type GuardRules, hardenRouter } from "./router-guard.ts";
 import { routerOptions } from "./router-options.ts";
 
 /**
@@ -27,7 +22,7 @@ export interface OfflineRouter {
 /** @param seed of the node's own key, 32 bytes. */
 export function offlineRouter(
   seed: Uint8Array,
-  rules: Omit<GuardRules, "authorOf" | "self" | "turn">,
+  rules: Omit<GuardRules, "self" | "read" | "charge">,
 ): OfflineRouter {
   const self = peerIdFromSeed(seed);
   // It is never started, so it asks nothing of the parts that would reach other peers.
@@ -36,15 +31,8 @@ export function offlineRouter(
     peerId: toLibp2pPeerId(self),
     logger: quietLogger,
   });
-  // What is against the authors is the guard's business: no score is kept of peers that are not connected.
-  const options = routerOptions(rules.topic, () => false);
-  const all = {
-    ...rules,
-    self,
-    authorOf: peerIdFromCanonicalMultihash,
-    // Nobody else waits here.
-    turn: async (): Promise<void> => {},
-  };
+  const options = routerOptions(rules.topic);
+  const all = { ...rules, self, async *read() {}, charge: () => {} };
   const router = hardenRouter(gossipsub(options)(components), all);
   const peers: unknown = router.peers;
   const subscriptions: unknown = Reflect.get(router, "subscriptions");
@@ -63,12 +51,10 @@ export function offlineRouter(
       // Only a connected peer is heard.
       peers.set(forwarder, {});
       heard = [];
-      async function* stream(): AsyncIterable<RawRpc> {
-        yield { byteLength: rpc.length, subarray: () => rpc };
+      async function* stream(): AsyncIterable<Uint8Array> {
+        yield rpc;
       }
-      const pipe: unknown = Reflect.get(router, "pipePeerReadStream");
-      assert(typeof pipe === "function", "gossipsub reads streams of RPCs");
-      await pipe.call(router, toLibp2pPeerId(forwarder), stream());
+      await router.pipePeerReadStream(toLibp2pPeerId(forwarder), stream());
       const [failure] = failures.splice(0);
       if (failure !== undefined) throw failure;
       return heard;

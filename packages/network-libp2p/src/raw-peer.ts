@@ -1,7 +1,6 @@
 import { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
-import { circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import { identify } from "@libp2p/identify";
 import type { Connection, Libp2p, PrivateKey, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
@@ -23,6 +22,8 @@ const running = new Set<RawPeer>();
 export class RawPeer {
   static readonly topic = TOPIC;
   readonly peerId: PeerId;
+  /** Gossip streams that others have opened to it. */
+  readonly inbound: Stream[] = [];
   readonly #key: PrivateKey;
   readonly #node: Libp2p;
   /** The connection over which another peer took this one for a gossip peer. */
@@ -35,17 +36,10 @@ export class RawPeer {
     this.#node = node;
   }
 
-  /** @param options.from the local address that it dials from, such as 127.0.0.2. */
-  static async start(
-    seed: Uint8Array,
-    options: { readonly from?: string; readonly listen?: readonly string[] } = {},
-  ): Promise<RawPeer> {
-    // Passed on to the socket as it is.
-    const dialOpts = { noDelay: true, localAddress: options.from };
+  static async start(seed: Uint8Array): Promise<RawPeer> {
     const node = await createLibp2p({
       privateKey: privateKeyFromSeed(seed),
-      addresses: { listen: [...(options.listen ?? [])] },
-      transports: [tcp({ dialOpts }), circuitRelayTransport()],
+      transports: [tcp()],
       connectionEncrypters: [noise()],
       streamMuxers: [yamux()],
       // A test's own peer dials as it is told, however often.
@@ -57,6 +51,7 @@ export class RawPeer {
     const peer = new RawPeer(seed, node);
     await node.handle(PROTOCOL, (stream, connection) => {
       stream.addEventListener("message", () => {});
+      peer.inbound.push(stream);
       peer.#heard.resolve(connection);
     });
     running.add(peer);
@@ -71,11 +66,6 @@ export class RawPeer {
   /** Connects and waits until the other side takes it for a gossip peer. */
   async join(address: string, timeoutMs?: number): Promise<void> {
     await this.dial(address);
-    await this.joined(timeoutMs);
-  }
-
-  /** Waits until another peer has taken this one for a gossip peer. */
-  async joined(timeoutMs?: number): Promise<void> {
     const signal = deadline(timeoutMs);
     signal.addEventListener("abort", () =>
       this.#heard.reject(new Error("never taken for a gossip peer")),
@@ -84,26 +74,9 @@ export class RawPeer {
     this.#stream = await connection.newStream(PROTOCOL);
   }
 
-  /** Where it listens. */
-  get address(): string {
-    return String(this.#node.getMultiaddrs()[0]);
-  }
-
   /** Connections still open. */
   get connections(): number {
     return this.#node.getConnections().filter(({ status }) => status === "open").length;
-  }
-
-  /** Opens so many more gossip streams; says how many the other side kept. */
-  async openStreams(count: number): Promise<number> {
-    const [connection] = this.#node.getConnections();
-    if (connection === undefined) throw new Error("not connected");
-    const opened = await Promise.allSettled(
-      Array.from({ length: count }, () =>
-        connection.newStream(PROTOCOL, { maxOutboundStreams: count + 1 }),
-      ),
-    );
-    return opened.filter(({ status }) => status === "fulfilled").length;
   }
 
   /** A message signed by this peer, with these fields instead of the proper ones. */

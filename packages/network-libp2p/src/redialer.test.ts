@@ -46,7 +46,7 @@ const peer = peerIdFromSeed(seedOf(1));
 function setUp(dial: () => Promise<unknown> = () => Promise.reject(new Error("down"))) {
   const clock = new ManualClock();
   const dialled: PeerId[] = [];
-  const state = { connected: false, banned: false };
+  const state = { connected: false };
   const redialer = new Redialer(
     { firstMs: 100, maxMs: 1_000 },
     {
@@ -59,10 +59,9 @@ function setUp(dial: () => Promise<unknown> = () => Promise.reject(new Error("do
         return dial();
       },
       isConnected: () => state.connected,
-      isBanned: () => state.banned,
     },
   );
-  redialer.setTargets(new Map([[peer, []]]));
+  redialer.setTargets(new Set([peer]));
   redialer.start();
   return { clock, dialled, state, redialer };
 }
@@ -100,16 +99,11 @@ describe("re-dialling", () => {
     expect(waits.at(-1)).toBe(1_000);
   });
 
-  it("leaves a banned peer alone until it is nudged", async () => {
-    const { clock, dialled, redialer, state } = setUp();
-    state.banned = true;
-    expect(await clock.next()).toBe(0);
-    expect(dialled).toEqual([]);
-    expect(await clock.next()).toBeNull();
-    state.banned = false;
+  it("dials at once when it is nudged", async () => {
+    const { clock, redialer } = setUp();
+    for (let i = 0; i < 5; i++) await clock.next();
     redialer.nudge(peer);
-    expect(await clock.next()).toBe(0);
-    expect(dialled).toEqual([peer]);
+    expect([await clock.next(), await clock.next()]).toEqual([0, 200]);
   });
 
   it("ends when stopped, and for a peer that is no longer wanted", async () => {
@@ -117,7 +111,7 @@ describe("re-dialling", () => {
     one.redialer.stop();
     expect(await one.clock.next()).toBeNull();
     const two = setUp();
-    two.redialer.setTargets(new Map());
+    two.redialer.setTargets(new Set());
     expect(await two.clock.next()).toBeNull();
   });
 });

@@ -5,16 +5,16 @@ export interface RedialerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Dials by these addresses, or by whatever is known of the peer when there are none. */
-  readonly dial: (peer: PeerId, addresses: readonly string[]) => Promise<unknown>;
+  /** @param failures how often in a row it has failed */
+  readonly dial: (peer: PeerId, failures: number) => Promise<unknown>;
   readonly isConnected: (peer: PeerId) => boolean;
-  readonly isBanned: (peer: PeerId) => boolean;
 }
 
 interface Target {
   readonly peer: PeerId;
-  readonly addresses: readonly string[];
   failures: number;
+  /** One dial at a time, however often its addresses change. */
+  isDialling: boolean;
   connectedAtMs: number | null;
   cancel: (() => void) | null;
 }
@@ -23,9 +23,7 @@ interface Target {
 const SETTLED_MS = 10_000;
 
 /**
- * Keeps dialling the peers that matter (trustees and bootstrap) whenever they are not
- * connected, for ever. libp2p gives up after a few retries and then forgets that a peer
- * was to be kept: after a bootstrap node's restart nobody ever came back.
+ * Dials trustees whenever they are not connected, for ever. libp2p gives up after a few retries.
  */
 export class Redialer {
   readonly #deps: RedialerDeps;
@@ -41,20 +39,19 @@ export class Redialer {
   }
 
   /** Replaces the peers to keep. Those that stay keep their backoff. */
-  setTargets(targets: ReadonlyMap<PeerId, readonly string[]>): void {
+  setTargets(targets: ReadonlySet<PeerId>): void {
     for (const [peer, target] of this.#targets) {
       if (targets.has(peer)) continue;
       target.cancel?.();
       this.#targets.delete(peer);
     }
-    for (const [peer, addresses] of targets) {
-      const old = this.#targets.get(peer);
-      old?.cancel?.();
+    for (const peer of targets) {
+      if (this.#targets.has(peer)) continue;
       const target: Target = {
         peer,
-        addresses,
-        failures: old?.failures ?? 0,
-        connectedAtMs: old?.connectedAtMs ?? null,
+        failures: 0,
+        isDialling: false,
+        connectedAtMs: null,
         cancel: null,
       };
       this.#targets.set(peer, target);
@@ -95,7 +92,7 @@ export class Redialer {
     this.#schedule(target, this.#pauseMs(target.failures));
   }
 
-  /** Dials a peer soon again, as after a lifted ban. */
+  /** Dials a peer soon again, as when it has moved. */
   nudge(peer: PeerId): void {
     const target = this.#targets.get(peer);
     if (target === undefined || !this.#running) return;
@@ -112,10 +109,11 @@ export class Redialer {
   }
 
   async #attempt(target: Target): Promise<void> {
-    const { dial, isBanned, isConnected, logger } = this.#deps;
-    if (!this.#isCurrent(target) || isConnected(target.peer) || isBanned(target.peer)) return;
+    const { dial, isConnected, logger } = this.#deps;
+    if (!this.#isCurrent(target) || isConnected(target.peer) || target.isDialling) return;
+    target.isDialling = true;
     try {
-      await dial(target.peer, target.addresses);
+      await dial(target.peer, target.failures);
     } catch (error) {
       if (!this.#isCurrent(target)) return;
       target.failures++;
@@ -128,6 +126,8 @@ export class Redialer {
       });
       this.#schedule(target, pauseMs);
       return;
+    } finally {
+      target.isDialling = false;
     }
     // The connection may be gone again before anyone told us of it.
     if (this.#isCurrent(target) && !isConnected(target.peer) && target.cancel === null)

@@ -1,9 +1,7 @@
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
-import type { ConnectionGater, PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 import { describe, expect, it } from "vitest";
-import { banGater } from "./ban-gater.ts";
 import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import {
   peerIdFromCanonicalMultihash,
@@ -11,7 +9,8 @@ import {
   toLibp2pPeerId,
   toPeerId,
 } from "./identity.ts";
-import { hardenRouter, type RawRpc } from "./router-guard.ts";
+import { COST_MS } from "./options.ts";
+import { hardenRouter } from "./router-guard.ts";
 import { fastMessageId } from "./router-options.ts";
 import { seedOf } from "./test-kit.ts";
 
@@ -31,68 +30,45 @@ const good: RPC.Message = {
 
 interface Rules {
   readonly banned?: PeerId[];
-  readonly muted?: PeerId[];
   readonly authors?: PeerId[];
   readonly gone?: PeerId[];
-  readonly room?: boolean;
-  readonly allows?: (isCopy: boolean) => boolean;
-  readonly allowsRpc?: () => boolean;
 }
 
 /** Stands where GossipSub's class does: records what the guard lets through to it. */
 function guarded(rules: Rules = {}) {
   const passed: RPC[] = [];
   const refused: GossipRefusal[] = [];
-  const offences: string[] = [];
+  const charged: number[] = [];
   const punished: string[] = [];
-  const decoded: Uint8Array[] = [];
   const inner = {
     mesh: new Map(),
     peers: { has: (peer: string) => !(rules.gone ?? []).some((one) => one === peer) },
-    topics: new Map(),
-    backoff: new Map(),
     streamsOutbound: new Map(),
     score: {
-      peerStats: new Map(),
-      scoreCache: new Map(),
-      removeIP: () => {},
       rejectInvalidMessage: (peer: string) => punished.push(peer),
     },
     handleReceivedRpc: async (_from: unknown, rpc: RPC) => {
       passed.push(rpc);
     },
     reportMessageValidationResult: () => {},
-    decodeRpc: (bytes: Uint8Array) => {
-      if (bytes[0] === 0xff) throw new Error("no RPC");
-      decoded.push(bytes);
-    },
-    // As GossipSub reads: what can't be decoded is passed over.
-    async pipePeerReadStream(_from: unknown, rpcs: AsyncIterable<RawRpc>) {
-      for await (const rpc of rpcs) {
-        try {
-          this.decodeRpc(rpc.subarray());
-        } catch {}
-      }
-    },
+    onPeerConnected: () => {},
+    createInboundStream: () => {},
+    createOutboundStream: () => {},
+    pipePeerReadStream: () => {},
     seenCache: {},
     fastMsgIdCache: { put: (_id: string, _value: string) => false },
     publishedMessageIds: {},
   };
-  const shut = [...(rules.banned ?? []), ...(rules.muted ?? [])];
   const fake = Object.assign(Object.create(null), inner);
   const router = hardenRouter(fake, {
     topic: TOPIC,
     self,
     isBanned: (peer) => rules.banned?.includes(peer) ?? false,
-    isShut: (peer) => shut.includes(peer),
+    isShut: (peer) => rules.banned?.includes(peer) ?? false,
     isAuthor: (peer) => rules.authors?.includes(peer) ?? true,
-    authorOf: peerIdFromCanonicalMultihash,
-    allowsRpc: rules.allowsRpc ?? (() => true),
-    allows: (_forwarder, _author, _bytes, isCopy) => rules.allows?.(isCopy) ?? true,
-    turn: async () => {},
-    hasRoom: () => rules.room ?? true,
+    async *read() {},
+    charge: (_peer, workMs) => charged.push(workMs),
     onRefused: (refusal) => refused.push(refusal),
-    onOffence: (peer, offence) => offences.push(`${peer} ${offence}`),
     onDuplicate: () => {},
   });
   const receive = async (message: RPC.Message, from = forwarder) => {
@@ -108,18 +84,10 @@ function guarded(rules: Rules = {}) {
       rpcs: passed.length,
     };
   };
-  /** Bytes as they come from a peer's stream. */
-  const read = async (chunks: readonly Uint8Array[], from = forwarder) => {
-    async function* stream(): AsyncIterable<RawRpc> {
-      for (const bytes of chunks) yield { byteLength: bytes.length, subarray: () => bytes };
-    }
-    await fake.pipePeerReadStream(toLibp2pPeerId(from), stream());
-    return { decoded, offences };
-  };
   /** As GossipSub does with a message whose signature it verified. */
   const verified = (message: RPC.Message) =>
     fake.fastMsgIdCache.put(fastMessageId(message), "its id");
-  return { receive, read, verified, router, offences, shut };
+  return { receive, verified, router, charged };
 }
 
 describe("the guard before the signature check", () => {
@@ -180,8 +148,6 @@ describe("the guard before the signature check", () => {
   it.each<[string, Rules, RPC.Message, string[]]>([
     ["a banned author's", { banned: [author] }, good, ["author_banned"]],
     ["an unknown author's", { authors: [self] }, good, ["unknown_author"]],
-    ["any beyond the allowance", { allows: () => false }, good, ["rate_limited"]],
-    ["any when there is no room", { room: false }, good, ["no_room"]],
     ["our own come back", {}, { ...good, from: fromOf(self) }, []],
     ["our own though we are no author", { authors: [author] }, { ...good, from: fromOf(self) }, []],
   ])("drops %s and lowers nobody's score", async (_name, rules, message, expected) => {
@@ -193,41 +159,25 @@ describe("the guard before the signature check", () => {
       expect([refusal.claimedAuthor, refusal.forwarder]).toEqual([author, forwarder]);
   });
 
-  it("asks for a copy's allowance as for a copy's, and needs no room for it", async () => {
-    const asked: boolean[] = [];
-    const { receive, verified } = guarded({
-      room: false,
-      allows: (isCopy) => asked.push(isCopy) > 0,
-    });
-    expect((await receive(good)).reasons).toEqual(["no_room"]);
+  it("charges for a new message and not for its copy, and for each id of a control message", async () => {
+    const { receive, verified, router, charged } = guarded();
+    await receive(good);
     verified(good);
-    expect((await receive(good)).passed).toEqual([good]);
-    expect(asked).toEqual([false, true]);
-  });
-
-  it("hears nothing from a muted forwarder, nor from one whose connection is gone", async () => {
-    expect((await guarded({ muted: [forwarder] }).receive(good)).rpcs).toBe(0);
-    expect((await guarded({ gone: [forwarder] }).receive(good)).rpcs).toBe(0);
-  });
-
-  it("tells of an invalid signature that GossipSub found, and of what can't be decoded, by who sent it", async () => {
-    const { router, read, offences } = guarded();
-    router.score.rejectInvalidMessage(forwarder, TOPIC);
-    expect(offences).toEqual([`${forwarder} invalid_signature`]);
-    const { decoded } = await read([Uint8Array.of(1), Uint8Array.of(0xff), Uint8Array.of(2)]);
-    expect(decoded).toEqual([Uint8Array.of(1), Uint8Array.of(2)]);
-    expect(offences.slice(1)).toEqual([`${forwarder} unreadable`]);
-  });
-
-  it("does not decode what is beyond a peer's allowance of RPCs, and reads no further once it is shut out", async () => {
-    let calls = 0;
-    const allowing = guarded({ allowsRpc: () => ++calls !== 2 });
-    const chunks = [1, 2, 3].map((n) => Uint8Array.of(n));
-    expect((await allowing.read(chunks)).decoded).toEqual([Uint8Array.of(1), Uint8Array.of(3)]);
-    const shutting: ReturnType<typeof guarded> = guarded({
-      allowsRpc: () => shutting.shut.push(forwarder) > 0,
+    await receive(good);
+    const ids = () => [{ messageIDs: Array.from({ length: 500 }, () => Uint8Array.of(1)) }];
+    const control = { ihave: ids(), iwant: ids(), graft: [], prune: [], idontwant: ids() };
+    await router.handleReceivedRpc(toLibp2pPeerId(forwarder), {
+      subscriptions: [],
+      messages: [],
+      control,
     });
-    expect((await shutting.read(chunks)).decoded).toEqual([Uint8Array.of(1)]);
+    expect(charged).toEqual(
+      [COST_MS.message, 0, 1_500 * COST_MS.controlId].map((ms) => expect.closeTo(ms)),
+    );
+  });
+
+  it("hears nothing from a forwarder whose connection is gone", async () => {
+    expect((await guarded({ gone: [forwarder] }).receive(good)).rpcs).toBe(0);
   });
 
   it("lets no peer have itself remembered as pruned for longer than ten minutes", async () => {
@@ -254,22 +204,9 @@ describe("the guard before the signature check", () => {
   });
 
   it("refuses to run on a gossipsub that is built otherwise", () => {
-    const rules = {
-      topic: TOPIC,
-      self,
-      isBanned: () => false,
-      isShut: () => false,
-      isAuthor: () => true,
-      authorOf: () => null,
-      allowsRpc: () => true,
-      allows: () => true,
-      turn: async () => {},
-      hasRoom: () => true,
-      onRefused: () => {},
-      onOffence: () => {},
-      onDuplicate: () => {},
-    };
-    expect(() => hardenRouter(Object.create(null), rules)).toThrow("not the one known");
+    expect(() => hardenRouter(Object.create(null), Object.create(null))).toThrow(
+      "not the one known",
+    );
   });
 });
 
@@ -302,66 +239,5 @@ describe("duplicate cache", () => {
     expect(cache.get("c")).toBe("1");
     expect(cache.get("a")).toBeUndefined();
     expect(hits).toBe(1);
-  });
-});
-
-describe("ban gater", () => {
-  const bad = toLibp2pPeerId(author);
-  const other = toLibp2pPeerId(forwarder);
-  const settled: object[] = [];
-  const open = {
-    isShut: (peer: PeerId) => peer === author,
-    isKnown: () => true,
-    hasPlace: () => true,
-    door: { admit: () => true, settle: (connection: object) => settled.push(connection) },
-  };
-  const connection = {};
-  const ask = (
-    gater: ConnectionGater,
-    hook: keyof ConnectionGater,
-    peer: Libp2pPeerId,
-  ): unknown => {
-    const deny: unknown = gater[hook];
-    if (typeof deny !== "function") throw new Error(`${hook} is missing`);
-    return deny(peer, connection);
-  };
-
-  it("denies a shut-out peer at every hook that names a peer, and nobody else", () => {
-    const gater = banGater(open);
-    const hooks = [
-      "denyDialPeer",
-      "denyOutboundConnection",
-      "denyInboundEncryptedConnection",
-      "denyOutboundEncryptedConnection",
-      "denyInboundUpgradedConnection",
-      "denyOutboundUpgradedConnection",
-      "denyInboundRelayReservation",
-    ] as const;
-    for (const hook of hooks) {
-      expect(ask(gater, hook, bad), hook).toBe(true);
-      expect(ask(gater, hook, other), hook).toBe(false);
-    }
-    for (const [one, two] of [
-      [bad, other],
-      [other, bad],
-    ] as const) {
-      expect(gater.denyInboundRelayedConnection?.(one, two)).toBe(true);
-      expect(gater.denyOutboundRelayedConnection?.(one, two)).toBe(true);
-    }
-    expect(gater.denyInboundRelayedConnection?.(other, other)).toBe(false);
-    // Refused or not, a handshake that got so far is over.
-    expect(settled).toEqual([connection, connection]);
-  });
-
-  it("refuses whoever finds no place as soon as its peer id is known, and before it is dialled", () => {
-    const gater = banGater({ ...open, hasPlace: () => false });
-    expect(ask(gater, "denyInboundEncryptedConnection", other)).toBe(true);
-    expect(ask(gater, "denyDialPeer", other)).toBe(true);
-  });
-
-  it("reserves no place on the relay for a stranger", () => {
-    const gater = banGater({ ...open, isKnown: () => false });
-    expect(ask(gater, "denyInboundRelayReservation", other)).toBe(true);
-    expect(ask(gater, "denyInboundEncryptedConnection", other)).toBe(false);
   });
 });

@@ -10,16 +10,14 @@ export const IWANT_IDS_MAX = 48;
  * One RPC, in bytes. An answer to an IWANT carries all its messages in one RPC, and a
  * peer whose RPC is too long is dropped, so the two bounds belong together.
  */
-const RPC_BYTES_MAX = (IWANT_IDS_MAX + 16) * LIMITS.voteFrameBytesMax;
-/** Bytes waiting to be sent to one peer: a slow reader is cut off (and re-dialled) beyond it. */
+export const RPC_BYTES_MAX = (IWANT_IDS_MAX + 16) * LIMITS.voteFrameBytesMax;
+/** Bytes waiting to be sent to one peer: beyond it they are dropped, and the next heartbeat opens a new stream. */
 const OUTBOUND_BUFFER_BYTES_MAX = RPC_BYTES_MAX;
 
 /** Below this a peer's gossip is not answered; below the next nothing is sent to it; below the last nothing is heard from it. */
 const SCORE_GOSSIP = -50;
 const SCORE_PUBLISH = -100;
 const SCORE_GRAYLIST = -200;
-/** A banned peer's score, far below every threshold and beyond any good it may have earned. */
-const SCORE_BANNED = -1_000_000;
 
 const SECOND_MS = 1_000;
 
@@ -34,10 +32,7 @@ export function fastMessageId(message: RPC.Message): string {
  * GossipSub's settings, all of them that matter.
  * @see spec §5.3 Configuration
  */
-export function routerOptions(
-  topic: string,
-  isBanned: (peerId: string) => boolean,
-): Partial<GossipsubOpts> {
+export function routerOptions(topic: string): Partial<GossipsubOpts> {
   return {
     // Every message is signed by its author and refused otherwise: the signature is what
     // an INVALID_SIGNATURE verdict is proved with.
@@ -52,8 +47,7 @@ export function routerOptions(
     Dscore: 4,
     Dout: 2,
     heartbeatInterval: SECOND_MS,
-    // How many heartbeats a message is kept for IWANT and told of in IHAVE. Five seconds
-    // is also what the validator has (`validationTimeoutMs` is below it).
+    // How many heartbeats a message is kept for IWANT and told of in IHAVE.
     mcacheLength: 5,
     mcacheGossip: 3,
     gossipFactor: 0.25,
@@ -73,7 +67,7 @@ export function routerOptions(
     floodPublish: true,
     // Encodes a message once for all peers.
     batchPublish: true,
-    // Peers are found by the DHT; a peer list from whoever prunes us is an eclipse vector.
+    // Peers are found in etcd; a peer list from whoever prunes us is an eclipse vector.
     doPX: false,
     directPeers: [],
     // Nobody in a cluster speaks floodsub, which has neither scores nor a mesh.
@@ -102,18 +96,14 @@ export function routerOptions(
       maxControlMessages: 4,
       maxPeerInfos: 0,
     },
-    maxInboundDataLength: RPC_BYTES_MAX,
     maxOutboundBufferSize: OUTBOUND_BUFFER_BYTES_MAX,
     // One stream each way per connection; a second is the overlap of a re-opened one.
     maxInboundStreams: 2,
     maxOutboundStreams: 2,
-    // Votes flow over a relay as well; that is what relays are here for.
-    runOnLimitedConnection: true,
     // IDONTWANT saves a copy of a large frame; below this the notice costs as much.
     idontwantMinDataSize: 1_024,
     idontwantMaxMessages: 512,
-    // Mesh peers are not to be closed when connections run short.
-    tagMeshPeers: true,
+    tagMeshPeers: false,
     scoreThresholds: {
       gossipThreshold: SCORE_GOSSIP,
       publishThreshold: SCORE_PUBLISH,
@@ -124,17 +114,13 @@ export function routerOptions(
     },
     scoreParams: {
       topicScoreCap: 50,
-      appSpecificScore: (peerId) => (isBanned(peerId) ? SCORE_BANNED : 0),
-      appSpecificWeight: 1,
       // Many nodes of a cluster share an address (one host, one NAT). With a weight the
       // mesh was empty at 14 nodes on one machine, and floodPublish hid it.
       IPColocationFactorWeight: 0,
       IPColocationFactorThreshold: 10,
       IPColocationFactorWhitelist: new Set<string>(),
-      // Broken IWANT promises and early GRAFTs. A loaded honest node breaks a few.
-      behaviourPenaltyWeight: -1,
-      behaviourPenaltyThreshold: 6,
-      behaviourPenaltyDecay: 0.9,
+      // Off: an overloaded honest trustee breaks IWANT promises too, and must still be heard.
+      behaviourPenaltyWeight: 0,
       decayInterval: SECOND_MS,
       decayToZero: 0.01,
       // Long enough that reconnecting does not wash a score clean.

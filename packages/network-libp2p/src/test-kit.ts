@@ -1,6 +1,7 @@
 import { setMaxListeners } from "node:events";
-import { type ClusterId, parseClusterId, unwrap } from "@quorate/core";
+import { type ClusterId, type PeerId, parseClusterId, unwrap } from "@quorate/core";
 import type { Clock, GossipMessage, GossipVerdict, Logger } from "@quorate/ports";
+import { peerIdFromSeed } from "./identity.ts";
 import { createGossip, type Libp2pGossip } from "./libp2p-gossip.ts";
 import type { GossipOptions } from "./options.ts";
 
@@ -56,12 +57,10 @@ export function seedOf(number: number): Uint8Array {
   return new Uint8Array(32).fill(number);
 }
 
-/** A seed for one of very many peers. */
-export function seedOfSwarm(number: number): Uint8Array {
-  const seed = new Uint8Array(32).fill(255);
-  new DataView(seed.buffer).setUint32(0, number);
-  return seed;
-}
+/** The trustees of every test node: the peers numbered 1 to 12. */
+export const TRUSTEES: readonly PeerId[] = Array.from({ length: 12 }, (_, i) =>
+  peerIdFromSeed(seedOf(i + 1)),
+);
 
 export function addressOf(gossip: Libp2pGossip): string {
   const [address] = gossip.status().listening;
@@ -110,8 +109,15 @@ const running = new Set<Libp2pGossip>();
 /** A node on a free port of the loopback, which accepts all messages; stopped by `stopAll`. */
 export function testNode(
   number: number,
-  options: Partial<GossipOptions> = {},
-  verdict: (message: GossipMessage) => GossipVerdict | Promise<GossipVerdict> = () => "ACCEPT",
+  {
+    dials = [],
+    clock = realClock,
+    ...options
+  }: Partial<GossipOptions> & {
+    readonly dials?: readonly Libp2pGossip[];
+    readonly clock?: Clock;
+  } = {},
+  verdict: (message: GossipMessage) => GossipVerdict = () => "ACCEPT",
 ): TestNode {
   const lines: LoggedLine[] = [];
   const received = new Received();
@@ -120,11 +126,12 @@ export function testNode(
       clusterId: CLUSTER,
       privateKeySeed: seedOf(number),
       listen: ["/ip4/127.0.0.1/tcp/0"],
-      bootstrap: [],
       ...options,
     },
-    { logger: recordingLogger(lines), clock: realClock },
+    { logger: recordingLogger(lines), clock },
   );
+  gossip.setAuthors(TRUSTEES);
+  for (const other of dials) gossip.setAddresses(other.localPeerId, other.status().listening);
   gossip.setValidator((message) => {
     received.add(message);
     return verdict(message);

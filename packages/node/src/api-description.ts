@@ -198,16 +198,6 @@ const NODE_ROUTES: Readonly<Record<string, RouteDescription>> = {
             lastVoteAt: orNull(time),
           }),
         ),
-        observers: list(
-          shape({
-            nodeId: text(),
-            peerId: text(),
-            addresses: list(text()),
-            version: text(),
-            since: time,
-            draining: flag,
-          }),
-        ),
         openTransactions: whole(),
         pendingVotes: whole(),
       }),

@@ -159,9 +159,6 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
       logger,
       metrics,
       onFatal: (error) => fatal.resolve(error),
-      // Trustees find each other by presence and DHT, but only those with a say are held on to.
-      // The ones in force come first; of an old set's there may be more than a node can hold on to.
-      onAuthors: (peers) => gossip.setPersistentPeers(peers.slice(0, LIMITS.trusteesMax)),
       fault: faultPointFrom(process.env),
       tracer: tracing.tracer,
     },

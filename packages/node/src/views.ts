@@ -18,14 +18,7 @@ export const PARTICIPATION_WINDOW = 100;
 export interface StatusContext {
   readonly node: Pick<
     TrusteeNode,
-    | "checks"
-    | "set"
-    | "view"
-    | "observers"
-    | "openTransactions"
-    | "pendingVotes"
-    | "clockOffsetMs"
-    | "absences"
+    "checks" | "set" | "view" | "openTransactions" | "pendingVotes" | "clockOffsetMs" | "absences"
   >;
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -150,10 +143,6 @@ export function statusJson({ node, clusterId, nodeId, peerId, version }: StatusC
         lastVoteAt: own === undefined ? null : isoTime(own.lastVoteMs),
       };
     }),
-    observers: node.observers.map(({ startedAtMs, ...observer }) => ({
-      ...observer,
-      since: isoTime(startedAtMs),
-    })),
     openTransactions: node.openTransactions,
     pendingVotes: node.pendingVotes,
   };

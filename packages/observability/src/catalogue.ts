@@ -43,8 +43,7 @@ const SOURCES: readonly Source[] = [
   {
     subject: "Gossip",
     apps: ["node"],
-    declare: (f) =>
-      createGossipMetrics(f, { connections: none, meshPeers: none, strangers: none, muted: none }),
+    declare: (f) => createGossipMetrics(f, { connections: none, meshPeers: none }),
   },
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },

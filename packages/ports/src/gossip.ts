@@ -33,8 +33,8 @@ export interface GossipMessage {
   readonly envelope: GossipEnvelope;
 }
 
-/** Judges a message before it is forwarded. Must be bounded in time; a throw counts as IGNORE and is logged. */
-export type GossipValidator = (message: GossipMessage) => GossipVerdict | Promise<GossipVerdict>;
+/** Judges a message before it is forwarded. A throw counts as IGNORE and is logged. */
+export type GossipValidator = (message: GossipMessage) => GossipVerdict;
 
 /** Why a message was dropped before the validator saw it; closed, for it is a metric label. */
 export type GossipRefusalReason =
@@ -43,11 +43,7 @@ export type GossipRefusalReason =
   | "author_banned"
   /** No envelope that a member of this network can have made: wrong topic, sizes, author's form. */
   | "malformed_envelope"
-  | "oversized"
-  /** More than this forwarder may pass on of this author, or at all. */
-  | "rate_limited"
-  /** The validator has all it can hold. */
-  | "no_room";
+  | "oversized";
 
 export interface GossipRefusal {
   readonly reason: GossipRefusalReason;
@@ -84,12 +80,12 @@ export interface Gossip extends Lifecycle {
   /** Replaces the validator. Until one is set every message is ignored. */
   setValidator(validator: GossipValidator): void;
   /**
-   * Names everybody whose messages matter (trustees); replaces the ones named before.
-   * Messages by others are dropped before their signature is checked, and a copy under
-   * another name never shadows the original. Until it is called every author is known.
-   * Peers that are not among them may listen and forward, within a share of the connections.
+   * Names the trustees that count, before `start` and at each change. Connections with all other
+   * peers are closed and refused. Their messages are dropped before any signature is checked.
    */
   setAuthors(authors: readonly PeerId[]): void;
+  /** Says where to dial one of the authors from now on. Addresses are claims: unusable ones are skipped. */
+  setAddresses(peer: PeerId, addresses: readonly string[]): void;
   /** Replaces the listener for what is dropped before the validator. */
   onRefused(listener: GossipRefusalListener): void;
   /**
@@ -98,8 +94,8 @@ export interface Gossip extends Lifecycle {
    */
   publish(data: Uint8Array, options?: AbortOptions): Promise<{ readonly recipients: number }>;
   /**
-   * Shuts a peer out: connections closed, later ones refused by the gater, gossip
-   * blacklist, out of the DHT. In force when the call returns, closing goes on behind it. Idempotent.
+   * Shuts a peer out: connections closed, later ones refused and its messages
+   * dropped. In force when the call returns, closing goes on behind it. Idempotent.
    */
   ban(peer: PeerId): void;
   /** Lets a peer in again. Idempotent. */

@@ -213,14 +213,9 @@ export const nodeSchema = z.strictObject({
   }),
   network: z.strictObject({
     listen: z.array(multiaddr).min(1).meta({ flag: "listen", help: "multiaddrs to listen on" }),
-    announce: z
-      .array(multiaddr)
-      .default([])
-      .meta({ help: "multiaddrs to announce instead of those" }),
-    bootstrap: z
-      .array(multiaddr)
-      .default([])
-      .meta({ flag: "bootstrap", help: "multiaddrs of peers to begin with" }),
+    announce: z.array(multiaddr).default([]).meta({
+      help: "multiaddrs that other trustees dial instead of those: behind NAT, in a container",
+    }),
   }),
   pipeline: z
     .strictObject({

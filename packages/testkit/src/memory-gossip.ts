@@ -104,7 +104,7 @@ export class MemoryNetwork {
     this.noteChange();
   }
 
-  /** Peers with which this one has a connection: both are up, and neither has banned the other. */
+  /** Peers with which this one has a connection: both are up, and each admits the other. */
   neighbours(of: MemoryGossip): readonly MemoryGossip[] {
     const linked = this.#options.linked ?? ((): boolean => true);
     if (this.#peers.get(of.localPeerId) !== of) return [];
@@ -112,8 +112,8 @@ export class MemoryNetwork {
       (p) =>
         p !== of &&
         linked(of.localPeerId, p.localPeerId) &&
-        !p.banned.has(of.localPeerId) &&
-        !of.banned.has(p.localPeerId),
+        p.admits(of.localPeerId) &&
+        of.admits(p.localPeerId),
     );
   }
 
@@ -222,6 +222,15 @@ export class MemoryGossip implements Gossip {
 
   setAuthors(authors: readonly PeerId[]): void {
     this.#authors = new Set(authors);
+    this.#network.noteChange();
+  }
+
+  /** Peers in memory reach each other without addresses. */
+  setAddresses(_peer: PeerId, _addresses: readonly string[]): void {}
+
+  /** A peer that never names authors, as a test's attacker, admits everybody. */
+  admits(peer: PeerId): boolean {
+    return !this.banned.has(peer) && (this.#authors?.has(peer) ?? true);
   }
 
   onRefused(listener: GossipRefusalListener): void {
@@ -294,7 +303,7 @@ export class MemoryGossip implements Gossip {
   /** What the network does at a delivery; a validator that throws ignores the message. */
   async receive(message: GossipMessage): Promise<GossipVerdict> {
     try {
-      return await this.#validator(message);
+      return this.#validator(message);
     } catch {
       return "IGNORE";
     }

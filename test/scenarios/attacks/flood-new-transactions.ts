@@ -13,7 +13,6 @@ export const scenario = attack({
     const evil = await stage.join();
     await honestShareUnder(stage, evil, {
       kind: "new-transactions",
-      changesKeys: false,
       perSecond: FRAMES_PER_SECOND,
     });
     await stage.turnedAway(1, "quota");

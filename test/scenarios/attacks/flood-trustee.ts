@@ -7,7 +7,7 @@ export const scenario = attack({
   measures: true,
   act: async (stage) => {
     const evil = await stage.join();
-    await honestShareUnder(stage, evil, { kind: "stale-votes", changesKeys: false });
+    await honestShareUnder(stage, evil, { kind: "stale-votes" });
     await stage.turnedAway(1, "stale", "rate_limited", "gossip IGNORE");
     await stage.round();
   },

@@ -4,7 +4,7 @@ import { attack } from "../lib/attack/attack.ts";
 export const scenario = attack({
   name: "malformed-rpc",
   summary:
-    "a stranger writes bytes on its gossip streams that are no RPC, noise, a length of 2^40, an empty message: its own streams break and nobody else's; no crash, no ban",
+    "a trustee writes bytes on its gossip streams that are no RPC, noise, a length of 2^40, an empty message: its own streams break and nobody else's; no crash, no ban",
   act: async (stage) => {
     await stage.round();
     const junk = [
@@ -13,8 +13,8 @@ export const scenario = attack({
       Uint8Array.of(2, 0x12, 0x00),
       new Uint8Array(1_000).fill(0xff),
     ];
-    for (const [i, bytes] of junk.entries()) {
-      const { peer } = await stage.join(`stranger-${i}`);
+    for (const bytes of junk) {
+      const { peer } = await stage.join();
       const { sent } = await peer.sendRaw(bytes);
       stage.expect(sent === 4, `the junk reached ${sent} nodes only`);
     }

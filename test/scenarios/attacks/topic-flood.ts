@@ -11,7 +11,7 @@ const GROWTH_BYTES_MAX = 16 * 1_024 * 1_024;
 export const scenario = attack({
   name: "topic-flood",
   summary:
-    "a trustee subscribes to 20,000 topics, and a stranger to as many in one RPC and publishes on others: only the cluster's topic exists, nothing is kept, nobody is banned",
+    "a trustee subscribes to 20,000 topics, then to as many in one RPC, and publishes on others: only the cluster's topic exists, nothing is kept, nobody is banned",
   act: async (stage) => {
     await stage.round();
     const evil = await stage.join();
@@ -24,13 +24,12 @@ export const scenario = attack({
     stage.expect(sent === 4, `the subscriptions reached ${sent} nodes only`);
     await stage.allJudged(evil);
     await stage.memoryGrewAtMost(before, GROWTH_BYTES_MAX);
-    const stranger = await stage.join("stranger");
     const elsewhere = topics.slice(0, 100).map((topic) => ({
-      ...stage.envelop(stranger.key, new Uint8Array(40)),
+      ...stage.envelop(evil.key, new Uint8Array(40)),
       topic,
     }));
-    await stranger.peer.publish(elsewhere);
-    await stranger.peer.send([subscribeRpc(topics)]);
+    await evil.peer.publish(elsewhere);
+    await evil.peer.send([subscribeRpc(topics)]);
     await stage.round();
   },
 });

@@ -57,7 +57,6 @@ describe("trustee create", () => {
     expect(frida.network).toEqual({
       listen: ["/ip4/0.0.0.0/tcp/4007"],
       announce: ["/dns4/frida.example/tcp/4007"],
-      bootstrap: anna.network.bootstrap,
     });
     expect(made.stderr).toContain(
       `compare the cluster's charter with another trustee: ${anna.charter}`,

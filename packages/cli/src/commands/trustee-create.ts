@@ -34,7 +34,6 @@ export async function createTrusteeAction(
       : planJoin({
           nodeId,
           place: placeOf(joined, rpc),
-          bootstrap: joined.network.bootstrap,
           addresses: {
             listen: `/ip4/0.0.0.0/tcp/${port}`,
             reachable: address,

@@ -35,14 +35,14 @@ export function addTrusteeCommands(program: Command, context: CommandContext): v
   };
 
   configured(trustee.command("list"))
-    .description("the trustees in force, what they tolerate, and who else is on the network")
+    .description("the trustees in force, what they tolerate, and who is online")
     .option("--epochs", "also what each charter has changed")
     .addHelpText(
       "after",
       `
 Examples:
   quorate trustee list
-  quorate trustee list --config trustee-1/node.json --json | jq -r '.observers[].peerId'`,
+  quorate trustee list --config trustee-1/node.json --json | jq -r '.trustees[].peerId'`,
     )
     .action(
       done(async (options: ListOptions) => {

@@ -46,7 +46,7 @@ describe("shell completion", () => {
           );
     }
     // An app's own flags, which commander does not know here.
-    expect(text).toContain("bootstrap");
+    expect(text).toContain("listen");
   });
 
   it.each(SHELLS.filter(hasShell))("is a script that %s can read", async (shell) => {
@@ -65,7 +65,7 @@ describe("shell completion", () => {
     expect(await completed("cluster", "create", "--policy", "q")).toEqual([
       "quarantine-and-continue",
     ]);
-    expect(await completed("node", "--boot")).toEqual(["--bootstrap"]);
+    expect(await completed("node", "--list")).toEqual(["--listen"]);
     expect(await completed("submitter", "doctor", "--j")).toEqual(["--json"]);
   });
 

@@ -49,26 +49,16 @@ describe("the peers check", () => {
   const peer = (name: string, reachable: boolean) => ({ name, reachable, addresses: [name] });
 
   it("names the nodes that are not reached, and what to change", () => {
-    const said = (live: readonly boolean[], bootstrap: readonly boolean[]) => {
+    const said = (live: readonly boolean[]) => {
       const { level, detail, advice } = checkPeers(
         live.map((reachable, i) => peer(`trustee-${i + 2}`, reachable)),
-        bootstrap.map((reachable, i) => peer(`address-${i}`, reachable)),
       );
       return `${level}: ${detail} → ${advice}`;
     };
-    expect(said([true, true], [true, false])).toMatch(/^ok: .* → null$/);
-    expect(said([true, false], [true])).toMatch(
-      /^warn: not reached: trustee-3 .*network\.announce/,
-    );
-    expect(said([false, false], [true])).toMatch(
-      /^fail: none of 2 live nodes .* → let .*\(firewall/,
-    );
-    // All of its bootstrap addresses lead nowhere: it would not come back after a restart.
-    expect(said([true], [false, false])).toMatch(
-      /^warn: .* of network\.bootstrap not: address-0, address-1 → name addresses in network\.bootstrap/,
-    );
-    expect(said([], [false])).toMatch(/^warn: no other node is up.* → start the others/);
-    expect(said([], [])).toMatch(/^warn: .*network\.bootstrap is empty → name two or three nodes/);
+    expect(said([true, true])).toMatch(/^ok: .* → null$/);
+    expect(said([true, false])).toMatch(/^warn: not reached: trustee-3 .*network\.announce/);
+    expect(said([false, false])).toMatch(/^fail: none of 2 live nodes .* → let .*\(firewall/);
+    expect(said([])).toMatch(/^warn: no other node is up.* → start the others/);
   });
 });
 

@@ -199,7 +199,7 @@ export async function diagnoseNode(
     await membership(world, settings.nodeId, peerId, common),
     ...(twin === null ? [] : [twin]),
     common.clock,
-    await peers(settings, common.presence, peerId),
+    await peers(common.presence, peerId),
     common.versions,
   ]);
 }
@@ -255,15 +255,11 @@ async function membership(
 }
 
 async function peers(
-  { network }: NodeSettings,
   presence: Probe<readonly Presence[]>,
   self: PeerId | null,
 ): Promise<DoctorCheck> {
   const others = presence.ok ? presence.value.filter(({ peerId }) => peerId !== self) : [];
-  const bootstrap = network.bootstrap.filter((address) => dialTarget(address)?.peerId !== self);
-  const [live, first] = await Promise.all([
-    Promise.all(others.map(({ nodeId, addresses }) => reach(nodeId, addresses))),
-    Promise.all(bootstrap.map((address) => reach(address, [address]))),
-  ]);
-  return checkPeers(live, first);
+  return checkPeers(
+    await Promise.all(others.map(({ nodeId, addresses }) => reach(nodeId, addresses))),
+  );
 }

@@ -15,14 +15,12 @@ export interface PeerReach {
 }
 
 const DIAL_TIMEOUT_MS = 3_000;
-const MULTIADDR = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/([^/]+))?$/;
+const MULTIADDR = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/;
 
-/** Where a TCP multiaddr leads, or null when it is none, as a relayed one. */
-export function dialTarget(
-  multiaddr: string,
-): (DialTarget & { readonly peerId: string | null }) | null {
-  const [, host, port, peerId = null] = MULTIADDR.exec(multiaddr) ?? [];
-  return host === undefined ? null : { host, port: Number(port), peerId };
+/** Where a TCP multiaddr leads, or null when it is none. */
+export function dialTarget(multiaddr: string): DialTarget | null {
+  const [, host, port] = MULTIADDR.exec(multiaddr) ?? [];
+  return host === undefined ? null : { host, port: Number(port) };
 }
 
 /** Whether something takes a TCP connection there. Nothing is said to it. */
@@ -46,14 +44,8 @@ export async function reach(name: string, addresses: readonly string[]): Promise
   return { name, reachable: answers.includes(true), addresses };
 }
 
-/**
- * @param live nodes that are up, as etcd knows
- * @param bootstrap the addresses of the configuration
- */
-export function checkPeers(
-  live: readonly PeerReach[],
-  bootstrap: readonly PeerReach[],
-): DoctorCheck {
+/** @param live nodes that are up, as etcd knows */
+export function checkPeers(live: readonly PeerReach[]): DoctorCheck {
   const open =
     "let this machine dial the others' network ports (firewall, DNS), and see network.announce of theirs";
   const away = live.filter(({ reachable }) => !reachable);
@@ -66,35 +58,11 @@ export function checkPeers(
       open,
     );
   if (away.length > 0) return check("peers", "warn", `not reached: ${names}`, open);
-  const shut = bootstrap.filter(({ reachable }) => !reachable).map(({ name }) => name);
-  if (live.length > 0)
-    return shut.length === 0
-      ? check("peers", "ok", `${live.length} live nodes reached`)
-      : check(
-          "peers",
-          shut.length === bootstrap.length ? "warn" : "ok",
-          `${live.length} live nodes reached; of network.bootstrap not: ${shut.join(", ")}`,
-          shut.length === bootstrap.length
-            ? "name addresses in network.bootstrap that lead to running nodes"
-            : null,
-        );
-  if (bootstrap.length === 0)
-    return check(
-      "peers",
-      "warn",
-      "no other node is up, and network.bootstrap is empty",
-      "name two or three nodes in network.bootstrap",
-    );
-  return shut.length < bootstrap.length
-    ? check(
-        "peers",
-        "ok",
-        `${bootstrap.length - shut.length} of ${bootstrap.length} bootstrap addresses answer`,
-      )
-    : check(
-        "peers",
-        "warn",
-        "no other node is up, as far as etcd and network.bootstrap tell",
-        "start the others; a node alone waits for them",
-      );
+  if (live.length > 0) return check("peers", "ok", `${live.length} live nodes reached`);
+  return check(
+    "peers",
+    "warn",
+    "no other node is up, as far as etcd tells",
+    "start the others; a node alone waits for them",
+  );
 }

@@ -1,7 +1,6 @@
 import {
   type Charter,
   faultBounds,
-  isoTime,
   type NodeId,
   type PeerId,
   quorumOf,
@@ -49,15 +48,6 @@ export function renderMembers(
     style.dim,
   );
   const parts = [head, trustees];
-  const others = presence.filter(({ peerId }) => !set.byPeerId.has(peerId));
-  if (others.length > 0)
-    parts.push(
-      table(
-        ["NO TRUSTEE", "SINCE", "PEER"],
-        others.map((p) => [p.nodeId, isoTime(p.startedAtMs), p.peerId]),
-        style.dim,
-      ),
-    );
   if (epochs === true)
     parts.push(
       table(
@@ -91,15 +81,6 @@ export function membersJson(
       banReason: bans.get(peerId)?.reason ?? null,
       version: online.get(peerId)?.version ?? null,
     })),
-    observers: presence
-      .filter(({ peerId }) => !set.byPeerId.has(peerId))
-      .map(({ nodeId, peerId, addresses, version, startedAtMs }) => ({
-        nodeId,
-        peerId,
-        addresses,
-        version,
-        since: isoTime(startedAtMs),
-      })),
     ...(epochs === true ? { epochs: historyOf(config) } : {}),
   };
 }

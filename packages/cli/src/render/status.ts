@@ -54,20 +54,8 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     ]),
     style.dim,
   );
-  const observers = table(
-    ["NO TRUSTEE", "STATE", "VERSION", "SINCE", "PEER"],
-    status.observers.map((o) => [
-      o.nodeId,
-      o.draining ? style.warn("draining") : "observes",
-      o.version,
-      o.since,
-      o.peerId,
-    ]),
-    style.dim,
-  );
   const warnings = status.faultBounds.warnings.map((w) => style.warn(`warning: ${w}`));
   const absences = absenceLines(status).join("\n");
   if (absences !== "") warnings.unshift(style.warn(absences));
-  const lists = status.observers.length === 0 ? [trustees] : [trustees, observers];
-  return [head, checks, ...lists, ...warnings].join("\n\n");
+  return [head, checks, trustees, ...warnings].join("\n\n");
 }

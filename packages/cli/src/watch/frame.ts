@@ -70,16 +70,12 @@ function trusteeLines({ node }: WatchSnapshot, style: Style): readonly string[] 
   if ("problem" in node) return [];
   const stateOf = (t: NodeStatus["trustees"][number]): string =>
     paintTrustee({ ...t, banReason: t.banReason && plain(t.banReason) }, style);
-  const { trustees, observers } = node.value;
-  const rows = [
-    ...trustees.map((t) => [plain(t.nodeId), stateOf(t), plain(t.version ?? "-"), plain(t.peerId)]),
-    ...observers.map((o) => [
-      plain(o.nodeId),
-      o.draining ? style.warn("draining") : "observes",
-      plain(o.version),
-      plain(o.peerId),
-    ]),
-  ];
+  const rows = node.value.trustees.map((t) => [
+    plain(t.nodeId),
+    stateOf(t),
+    plain(t.version ?? "-"),
+    plain(t.peerId),
+  ]);
   return [
     ...table(["TRUSTEE", "STATE", "VERSION", "PEER"], rows, style.dim).split("\n"),
     ...absenceLines(node.value).map((line) => style.warn(plain(line))),

@@ -35,7 +35,6 @@ const STATUS = {
     trustee("trustee-2", { online: false }),
     trustee("trustee-3", { banned: true, banReason: "DOUBLE_VOTING" }),
   ],
-  observers: [],
   openTransactions: 4,
   pendingVotes: 5,
 } as unknown as NodeStatus;

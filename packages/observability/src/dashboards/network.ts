@@ -49,16 +49,13 @@ export const network: DashboardSpec = {
         {
           kind: "time",
           title: "Open connections",
-          queries: [
-            { expr: "gossip_connections", legend: "{{instance}}" },
-            { expr: "gossip_stranger_connections", legend: "{{instance}} strangers" },
-          ],
+          queries: [{ expr: "gossip_connections", legend: "{{instance}}" }],
         },
         {
           kind: "time",
-          title: "Muted peers",
-          note: "Kept out for a while because they flooded.",
-          queries: [{ expr: "gossip_muted_peers", legend: "{{instance}}" }],
+          title: "Paused streams",
+          note: "Not read at present, because a trustee sends more than its share.",
+          queries: [{ expr: "rate(gossip_paused_seconds_total[1m])", legend: "{{instance}}" }],
         },
       ],
     },

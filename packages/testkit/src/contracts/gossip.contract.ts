@@ -1,12 +1,11 @@
 import { createPublicKey, verify } from "node:crypto";
-import { envelopeSigningBytes, LIMITS, type PeerId, peerIdOf, utf8 } from "@quorate/core";
+import { envelopeSigningBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type {
   Gossip,
   GossipMessage,
   GossipRefusal,
   GossipStatus,
   GossipValidator,
-  GossipVerdict,
 } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 
@@ -19,16 +18,8 @@ export interface GossipWorld {
   node(): Gossip;
   /** Three linked nodes, a – b – c: what a and c say to each other goes through b. */
   line(): Promise<readonly [Gossip, Gossip, Gossip]>;
-  /** A peer of nobody's acquaintance, linked with this running node alone. */
-  outsider(victim: Gossip): Promise<GossipOutsider>;
   /** Stops all nodes. */
   close(): Promise<void>;
-}
-
-export interface GossipOutsider {
-  readonly peerId: PeerId;
-  /** Publishes a message's data and sequence number under the outsider's own name, well signed. */
-  copy(message: GossipMessage): Promise<void>;
 }
 
 const DEADLINE_MS = 20_000;
@@ -195,11 +186,10 @@ function deliveryLaws(current: () => GossipWorld): void {
     expect(b.texts).toEqual(["to the first"]);
   });
 
-  test("a validator that throws or rejects is asked about the next message all the same", async () => {
+  test("a validator that throws is asked about the next message all the same", async () => {
     const [a, b] = await pair(current());
     b.judge(() => {
-      if (b.heard.length === 1) throw new Error("no verdict");
-      return Promise.reject(new Error("no verdict"));
+      throw new Error("no verdict");
     });
     for (const text of ["one", "two", "three"]) {
       await a.say(text);
@@ -246,19 +236,6 @@ function forwardingLaws(current: () => GossipWorld): void {
     expect(c.texts).toEqual(["good"]);
   });
 
-  test("a message waits for its verdict before it is forwarded, and holds up no other", async () => {
-    const verdict = Promise.withResolvers<GossipVerdict>();
-    const [a, , c] = await line((message) =>
-      textOf(message) === "slow" ? verdict.promise : "ACCEPT",
-    );
-    await a.say("slow");
-    await a.say("fast");
-    await c.hears("fast");
-    expect(c.texts).toEqual(["fast"]);
-    verdict.resolve("ACCEPT");
-    await c.hears("slow");
-  });
-
   test("a banned author is not heard through a third node either, which is not blamed", async () => {
     const [a, b, c] = await line(() => "ACCEPT");
     c.gossip.ban(a.gossip.localPeerId);
@@ -288,31 +265,19 @@ function authorLaws(current: () => GossipWorld): void {
     return [new Listener(a), new Listener(b), new Listener(c)];
   }
 
-  test("a copy under an outsider's name that comes first does not keep the original from being delivered", async () => {
-    const [a, b, c] = await line();
-    c.gossip.setAuthors([a, b].map(({ gossip }) => gossip.localPeerId));
-    const refusals = refusalsOf(c);
-    const outsider = await current().outsider(c.gossip);
-    const verdict = Promise.withResolvers<GossipVerdict>();
-    b.judge(() => verdict.promise);
-    await a.say("original");
-    // The middle has it and holds it back until the copy has reached the far end.
-    await outsider.copy(await b.hears("original"));
-    await until("the copy was refused", () => refusals.length === 1);
-    expect(refusals).toEqual([
-      {
-        reason: "unknown_author",
-        claimedAuthor: outsider.peerId,
-        forwarder: outsider.peerId,
-        data: utf8("original"),
-      },
-    ]);
-    verdict.resolve("ACCEPT");
-    expect((await c.hears("original")).author).toBe(a.gossip.localPeerId);
-    expect(c.texts).toEqual(["original"]);
+  test("a peer is disconnected when it stops counting, and gets in when it counts", async () => {
+    const [a, b] = await pair(current());
+    a.gossip.setAuthors([a.gossip.localPeerId]);
+    expect(a.gossip.status().connections).toEqual([]);
+    await until("the other sees it", () => b.gossip.status().subscribers.length === 0);
+    expect([await a.say("unheard"), await b.say("unheard")]).toEqual([0, 0]);
+    a.gossip.setAuthors([a.gossip.localPeerId, b.gossip.localPeerId]);
+    await b.gossip.waitForPeers(1, { signal: deadline() });
+    await b.say("admitted");
+    await a.hears("admitted");
   });
 
-  test("until authors are named everybody is one; then only they are heard, and the last named count", async () => {
+  test("only authors are heard through a third node, and the last named count", async () => {
     const [a, b, c] = await line();
     const refusals = refusalsOf(c);
     await a.say("before");
@@ -328,21 +293,14 @@ function authorLaws(current: () => GossipWorld): void {
         data: utf8("while unknown"),
       },
     ]);
-    c.gossip.setAuthors([a.gossip.localPeerId]);
+    c.gossip.setAuthors([a.gossip.localPeerId, b.gossip.localPeerId]);
     await a.say("when named");
     await c.hears("when named");
-    await b.say("no longer named");
-    await until("the other was refused", () => refusals.length === 2);
     expect(c.texts).toEqual(["before", "when named"]);
   });
 
-  test("a stranger gets what is published, and its listener is told what a ban keeps out", async () => {
+  test("the listener is told what a ban keeps out", async () => {
     const [a, b, c] = await line();
-    c.gossip.setAuthors([a, b].map(({ gossip }) => gossip.localPeerId));
-    b.gossip.setAuthors([a, b].map(({ gossip }) => gossip.localPeerId));
-    // c itself is none of the authors, and hears them all the same.
-    await a.say("for everybody");
-    await c.hears("for everybody");
     const refusals = refusalsOf(c);
     c.gossip.ban(a.gossip.localPeerId);
     await a.say("from the banned");

@@ -1,7 +1,4 @@
-import { randomBytes } from "node:crypto";
 import { createInterface } from "node:readline";
-import { peerIdFromString } from "@libp2p/peer-id";
-import { multiaddr } from "@multiformats/multiaddr";
 import { hexToBytes } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import type {
@@ -10,8 +7,8 @@ import type {
   AttackerReply,
   AttackerRequest,
 } from "./attacker-protocol.ts";
-import { arm, fire, unknownAuthors } from "./flood.ts";
-import { pause, RawPeer } from "./raw-peer.ts";
+import { arm, fire, siege } from "./flood.ts";
+import { RawPeer } from "./raw-peer.ts";
 import { framed, toJson } from "./wire.ts";
 
 /**
@@ -20,11 +17,7 @@ import { framed, toJson } from "./wire.ts";
  */
 
 const peers = new Map<string, RawPeer>();
-const swarm: RawPeer[] = [];
 const armed = new Map<string, readonly Uint8Array[]>();
-/** Identities that the swarm opens at once: more would only wait for each other. */
-const SWARM_PARALLEL = 10;
-const SWARM_CONNECT_MS = 2_000;
 
 function peerOf(name: string): RawPeer {
   const peer = peers.get(name);
@@ -38,8 +31,8 @@ async function perform(command: AttackerCommand): Promise<AttackerAnswers[keyof 
   switch (command.do) {
     case "open": {
       await peers.get(command.peer)?.close();
-      const { listen, relay } = command;
-      const peer = await RawPeer.open({ seed: hexToBytes(command.seedHex), listen, relay });
+      const { listen } = command;
+      const peer = await RawPeer.open({ seed: hexToBytes(command.seedHex), listen });
       peers.set(command.peer, peer);
       return { peerId: peer.node.peerId.toString(), addresses: peer.addresses };
     }
@@ -66,22 +59,13 @@ async function perform(command: AttackerCommand): Promise<AttackerAnswers[keyof 
       return { armed: command.count };
     }
     case "fire":
-      return fire(
-        peerOf(command.peer),
-        armed.get(command.peer) ?? [],
-        command,
-        (peer) => void swarm.push(peer),
-      );
-    case "authors":
-      return unknownAuthors(peerOf(command.peer), command.topic, command.count);
-    case "swarm":
-      return runSwarm(command);
+      return fire(peerOf(command.peer), armed.get(command.peer) ?? [], command);
+    case "siege":
+      return siege(command);
     case "heard":
       return { messages: peerOf(command.peer).heard.map(toJson) };
     case "links":
       return { admitted: peerOf(command.peer).admitted };
-    case "relay-return":
-      return relayReturn(command);
     case "close": {
       const peer = peerOf(command.peer);
       peers.delete(command.peer);
@@ -90,50 +74,6 @@ async function perform(command: AttackerCommand): Promise<AttackerAnswers[keyof 
     }
     default:
       return command satisfies never;
-  }
-}
-
-async function runSwarm(
-  command: Extract<AttackerCommand, { do: "swarm" }>,
-): Promise<AttackerAnswers["swarm"]> {
-  let connected = 0;
-  let refused = 0;
-  let next = 0;
-  const worker = async (): Promise<void> => {
-    while (next < command.count) {
-      next++;
-      const peer = await RawPeer.open({ seed: randomBytes(32), listen: [], relay: false });
-      swarm.push(peer);
-      for (const address of command.addresses) {
-        const { admitted } = await peer.connect(address, [command.topic], SWARM_CONNECT_MS);
-        if (admitted) connected++;
-        else refused++;
-      }
-    }
-  };
-  await Promise.all(Array.from({ length: SWARM_PARALLEL }, worker));
-  const stillConnected = swarm.reduce((sum, peer) => sum + peer.admitted.length, 0);
-  return { connected, refused, stillConnected };
-}
-
-/** A peer dials a target through a relay of ours that pretends the target had asked for it. */
-async function relayReturn(
-  command: Extract<AttackerCommand, { do: "relay-return" }>,
-): Promise<AttackerAnswers["relay-return"]> {
-  const relay = peerOf(command.relay);
-  const peer = peerOf(command.peer);
-  relay.reserveFor(peerIdFromString(command.target));
-  const address = multiaddr(`${command.relayAddress}/p2p-circuit/p2p/${command.target}`);
-  try {
-    const signal = AbortSignal.timeout(command.timeoutMs);
-    const connection = await peer.node.dial(address, { signal });
-    // A refusal after the handshake closes it again at once.
-    await pause(300);
-    const connected = connection.status === "open";
-    return { connected, detail: connected ? "connected over the relay" : "closed again" };
-  } catch (error) {
-    const detail = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    return { connected: false, detail };
   }
 }
 

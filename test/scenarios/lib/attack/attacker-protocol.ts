@@ -7,8 +7,6 @@ export type AttackerCommand =
       readonly peer: string;
       readonly seedHex: string;
       readonly listen: readonly string[];
-      /** Also offers itself as a relay, to everybody and without limits, and dials over others'. */
-      readonly relay: boolean;
     }
   | {
       readonly do: "connect";
@@ -46,43 +44,28 @@ export type AttackerCommand =
       readonly perSecond: number;
       readonly addresses: readonly string[];
       readonly topic: string;
-      /** Under which key to come back; null means another one each time. */
-      readonly rejoinSeedHex: string | null;
+      /** Under which key to come back. */
+      readonly rejoinSeedHex: string;
     }
+  /** Each identity offers one node made-up message ids as fast as it takes them, and dials again whenever it is out. */
   | {
-      readonly do: "swarm";
-      /** Identities, each with a connection of its own to each address. */
-      readonly count: number;
-      readonly addresses: readonly string[];
+      readonly do: "siege";
+      readonly seedsHex: readonly string[];
+      readonly address: string;
       readonly topic: string;
-    }
-  | {
-      readonly do: "authors";
-      readonly peer: string;
-      readonly count: number;
-      readonly topic: string;
+      readonly seconds: number;
     }
   | { readonly do: "heard"; readonly peer: string }
   | { readonly do: "links"; readonly peer: string }
-  | {
-      readonly do: "relay-return";
-      /** The relay: one of our own. */
-      readonly relay: string;
-      readonly relayAddress: string;
-      /** Who comes over it. */
-      readonly peer: string;
-      readonly target: string;
-      readonly timeoutMs: number;
-    }
   | { readonly do: "close"; readonly peer: string };
 
 /** What a flood is made of; each message is new, so that nothing but its author gives it away. */
 export interface FloodJunk {
   /**
-   * Random bytes; or well-signed votes: one a message whose time is long past, refused late and held against nobody, or as
+   * Well-signed votes: one a message whose time is long past, refused late and held against nobody, or as
    * many as go into a message, each opening a transaction.
    */
-  readonly kind: "noise" | "stale-votes" | "new-transactions";
+  readonly kind: "stale-votes" | "new-transactions";
   readonly charter: string;
   readonly epoch: number;
   readonly nodeId: string;
@@ -111,15 +94,13 @@ export interface AttackerAnswers {
     readonly rejoined: number;
     readonly seconds: number;
   };
-  readonly swarm: {
-    readonly connected: number;
+  readonly siege: {
+    readonly admitted: number;
     readonly refused: number;
-    readonly stillConnected: number;
+    readonly sentBytes: number;
   };
-  readonly authors: { readonly sent: number };
   readonly heard: { readonly messages: readonly WireMessageJson[] };
   readonly links: { readonly admitted: readonly string[] };
-  readonly "relay-return": { readonly connected: boolean; readonly detail: string };
   readonly close: { readonly closed: true };
 }
 

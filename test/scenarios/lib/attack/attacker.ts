@@ -90,15 +90,13 @@ export class EvilPeer {
       readonly name: string;
       readonly seed: Uint8Array;
       readonly listen?: readonly string[];
-      readonly relay?: boolean;
     },
   ): Promise<EvilPeer> {
-    const { name, seed, listen = [], relay = false } = options;
+    const { name, seed, listen = [] } = options;
     const opened = await attacker.call("open", {
       peer: name,
       seedHex: bytesToHex(seed),
       listen,
-      relay,
     });
     return new EvilPeer(name, opened, attacker);
   }

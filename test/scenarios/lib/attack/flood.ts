@@ -1,4 +1,3 @@
-import { randomBytes } from "node:crypto";
 import {
   encodeFrame,
   hexToBytes,
@@ -11,10 +10,9 @@ import {
   signFrame,
   unwrap,
 } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
 import type { AttackerAnswers, AttackerCommand, FloodJunk } from "./attacker-protocol.ts";
 import { pause, RawPeer } from "./raw-peer.ts";
-import { envelop, framed, messagesRpc, type Signer } from "./wire.ts";
+import { envelop, framed, ihaveRpc, messagesRpc, type Signer } from "./wire.ts";
 
 /** Messages in one RPC: a flood need not pay for small writes. */
 const PER_RPC = 16;
@@ -22,8 +20,11 @@ const TICK_MS = 10;
 /** A target that does not read is not waited for, and no more is queued for it: 8 MiB. */
 const BACKLOG_BYTES_MAX = 8 * 1_024 * 1_024;
 const REJOIN_MS = 1_000;
+/** More than a node may hold, and little enough for the machine when a node does hold it. */
+const SIEGE_BYTES_MAX = 700 * 1_024 * 1_024;
+const SIEGE_BACKLOG_BYTES = 2 * 1_024 * 1_024;
+const SIEGE_CONNECT_MS = 5_000;
 const STALE_MS = 3_600_000;
-const NOISE_BYTES = 200;
 
 /** The RPCs of a flood: each message new and well enveloped. */
 export function arm(
@@ -43,7 +44,6 @@ export async function fire(
   first: RawPeer,
   rpcs: readonly Uint8Array[],
   request: Omit<Extract<AttackerCommand, { do: "fire" }>, "do">,
-  onOpened: (peer: RawPeer) => void,
 ): Promise<AttackerAnswers["fire"]> {
   const startedMs = performance.now();
   let peer = first;
@@ -60,7 +60,7 @@ export async function fire(
       else refused += PER_RPC;
     }
     if (peer.admitted.length === 0 && rejoining === null)
-      rejoining = rejoin(request, onOpened)
+      rejoining = rejoin(request)
         .then((fresh) => {
           peer = fresh;
           rejoined++;
@@ -77,18 +77,15 @@ export async function fire(
 
 async function rejoin(
   request: Omit<Extract<AttackerCommand, { do: "fire" }>, "do">,
-  onOpened: (peer: RawPeer) => void,
 ): Promise<RawPeer> {
   const { rejoinSeedHex: hex, addresses, topic } = request;
-  const seed = hex === null ? randomBytes(32) : hexToBytes(hex);
-  const peer = await RawPeer.open({ seed, listen: [], relay: false });
-  onOpened(peer);
+  const seed = hexToBytes(hex);
+  const peer = await RawPeer.open({ seed, listen: [] });
   await Promise.all(addresses.map((address) => peer.connect(address, [topic], REJOIN_MS)));
   return peer;
 }
 
 function junkMaker(junk: FloodJunk, signer: Signer): () => Uint8Array {
-  if (junk.kind === "noise") return () => randomBytes(NOISE_BYTES);
   const charter = unwrap(parseBytes32(junk.charter));
   const epoch = unwrap(parseEpoch(junk.epoch));
   const nodeId = unwrap(parseNodeId(junk.nodeId));
@@ -108,19 +105,29 @@ function junkMaker(junk: FloodJunk, signer: Signer): () => Uint8Array {
   };
 }
 
-/** Thousands of authors whom nobody knows, each message well signed by a key of its own. */
-export async function unknownAuthors(
-  peer: RawPeer,
-  topic: string,
-  count: number,
-): Promise<{ readonly sent: number }> {
-  let sent = 0;
-  for (let i = 0; i < count; i += PER_RPC) {
-    const messages = Array.from({ length: Math.min(PER_RPC, count - i) }, () =>
-      envelop(createVoteSigner(randomBytes(32)), topic, randomBytes(NOISE_BYTES)),
-    );
-    if (peer.write([], framed(messagesRpc(messages))) > 0) sent += messages.length;
-    await pause(1);
-  }
-  return { sent };
+/** @see AttackerCommand */
+export async function siege({
+  seedsHex,
+  address,
+  topic,
+  seconds,
+}: Extract<AttackerCommand, { do: "siege" }>): Promise<AttackerAnswers["siege"]> {
+  const rpc = framed(ihaveRpc(topic));
+  const untilMs = performance.now() + seconds * 1_000;
+  const total = { admitted: 0, refused: 0, sentBytes: 0 };
+  const besiege = async (seedHex: string): Promise<void> => {
+    const peer = await RawPeer.open({ seed: hexToBytes(seedHex), listen: [] });
+    while (performance.now() < untilMs && total.sentBytes < SIEGE_BYTES_MAX) {
+      if (peer.admitted.length === 0) {
+        const { admitted } = await peer.connect(address, [topic], SIEGE_CONNECT_MS);
+        total[admitted ? "admitted" : "refused"]++;
+      }
+      while (peer.backlog([]) < SIEGE_BACKLOG_BYTES && peer.write([], rpc) > 0)
+        total.sentBytes += rpc.length;
+      await pause(TICK_MS);
+    }
+    await peer.close();
+  };
+  await Promise.all(seedsHex.map(besiege));
+  return total;
 }

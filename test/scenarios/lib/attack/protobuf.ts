@@ -1,4 +1,4 @@
-/** As much of protobuf as GossipSub's RPC and the relay's messages need, by hand: an attacker must be able to get it wrong. */
+/** As much of protobuf as GossipSub's RPC needs, by hand: an attacker must be able to get it wrong. */
 
 /** A varint. @param value a whole number from 0 up */
 export function varint(value: number): Uint8Array {

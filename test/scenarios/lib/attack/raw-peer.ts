@@ -1,9 +1,7 @@
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
-import { circuitRelayServer, circuitRelayTransport } from "@libp2p/circuit-relay-v2";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
-import { identify } from "@libp2p/identify";
-import type { Connection, PeerId, Stream } from "@libp2p/interface";
+import type { Connection, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createVoteSigner } from "@quorate/crypto-sodium";
@@ -41,31 +39,22 @@ export class RawPeer {
   static async open(options: {
     readonly seed: Uint8Array;
     readonly listen: readonly string[];
-    readonly relay: boolean;
   }): Promise<RawPeer> {
     const { publicKey } = createVoteSigner(options.seed);
-    const services = options.relay
-      ? {
-          identify: identify(),
-          relay: circuitRelayServer({ reservations: { applyDefaultLimit: false } }),
-        }
-      : {};
     const node: Libp2p = await createLibp2p({
       privateKey: privateKeyFromRaw(Buffer.concat([options.seed, publicKey])),
       addresses: { listen: [...options.listen] },
-      transports: options.relay ? [tcp(), circuitRelayTransport()] : [tcp()],
+      transports: [tcp()],
       connectionEncrypters: [noise()],
       streamMuxers: [yamux({ streamOptions: { maxWriteBufferLength: WRITE_BUFFER_BYTES } })],
       // Loopback is where the targets are; the default gater refuses it.
       connectionGater: { denyDialMultiaddr: () => false },
       connectionMonitor: { enabled: false },
       connectionManager: { reconnectRetries: 0, maxParallelDials: 50 },
-      services: { ...services },
       start: false,
     });
     const peer = new RawPeer(node);
     await node.handle(MESHSUB, (stream, connection) => peer.#listen(stream, connection), {
-      runOnLimitedConnection: true,
       maxInboundStreams: 8,
     });
     await node.start();
@@ -112,7 +101,7 @@ export class RawPeer {
     topics: readonly string[],
     signal: AbortSignal,
   ): Promise<void> {
-    const stream = await connection.newStream(MESHSUB, { signal, runOnLimitedConnection: true });
+    const stream = await connection.newStream(MESHSUB, { signal });
     stream.maxWriteBufferLength = WRITE_BUFFER_BYTES;
     this.#links.set(peerId, { connection, stream, reader: new RpcReader() });
     if (topics.length > 0) stream.send(framed(subscribeRpc(topics)));
@@ -152,20 +141,6 @@ export class RawPeer {
       0,
       ...targets.map((peerId) => this.#links.get(peerId)?.stream.writeBufferLength ?? 0),
     );
-  }
-
-  /** Gives a peer a reservation that it never asked for, so that we relay to it. */
-  reserveFor(peer: PeerId): void {
-    const relay: unknown = Reflect.get(this.node.services, "relay");
-    const store: unknown =
-      typeof relay === "object" && relay !== null ? Reflect.get(relay, "reservationStore") : null;
-    if (typeof store !== "object" || store === null || !("reserve" in store))
-      throw new Error("this peer is no relay");
-    const connection = this.node.getConnections(peer)[0];
-    if (connection === undefined) throw new Error("the relay is not connected with its target");
-    const reserve: unknown = store.reserve;
-    if (typeof reserve !== "function") throw new Error("this relay is built differently");
-    reserve.call(store, peer, connection.remoteAddr);
   }
 
   async close(): Promise<void> {

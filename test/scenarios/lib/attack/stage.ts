@@ -6,14 +6,7 @@ import { metricOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";
 import { type Attacker, EvilPeer, startAttacker } from "./attacker.ts";
-import {
-  frameBytes,
-  type Identity,
-  stolenIdentity,
-  strangerIdentity,
-  type VoteFields,
-  voteOf,
-} from "./identity.ts";
+import { frameBytes, type Identity, stolenIdentity, type VoteFields, voteOf } from "./identity.ts";
 import { readRefusals } from "./refusals.ts";
 import { envelop, type WireMessage } from "./wire.ts";
 
@@ -63,9 +56,9 @@ export class Stage extends Scene {
     return stolenIdentity(this.cluster, nodeId);
   }
 
-  /** Brings a trustee's key, or one that nobody knows, on the network, let in by every honest node. */
-  async join(name = this.evil[0] ?? "stranger"): Promise<Joined> {
-    const key = name.startsWith("trustee") ? await this.key(name) : strangerIdentity(name);
+  /** Brings a trustee's key on the network, let in by every honest node. */
+  async join(name = this.evil[0] ?? ""): Promise<Joined> {
+    const key = await this.key(name);
     const peer = await this.open(name, key);
     const outcomes = await peer.connect(this.addresses, [this.topic], TIMEOUT_MS);
     const out = outcomes.filter(({ admitted }) => !admitted);
@@ -77,7 +70,7 @@ export class Stage extends Scene {
   open(
     name: string,
     { seed }: Identity,
-    options: { readonly listen?: readonly string[]; readonly relay?: boolean } = {},
+    options: { readonly listen?: readonly string[] } = {},
   ): Promise<EvilPeer> {
     return EvilPeer.open(this.attacker, { name, seed, ...options });
   }

@@ -21,13 +21,11 @@ export async function honestShareUnder(
   { key, peer }: Joined,
   flood: {
     readonly kind: FloodJunk["kind"];
-    /** Whether it comes back under another key each time that it is cut off. */
-    readonly changesKeys: boolean;
     /** Messages a second. */
     readonly perSecond?: number;
   },
 ): Promise<void> {
-  const { kind, changesKeys, perSecond = FLOOD.perSecond } = flood;
+  const { kind, perSecond = FLOOD.perSecond } = flood;
   const { topic, epoch, addresses, figures, charter } = stage;
   const junk = { kind, epoch, charter, nodeId: key.name };
   const count = perSecond * FLOOD.seconds;
@@ -39,7 +37,7 @@ export async function honestShareUnder(
       `this machine decides only ${rounded(without)} of ${HONEST_PER_SECOND} transactions a second without any flood`,
     );
   figures["event loop held up while calm, ms"] = await stage.worstLagMs();
-  const rejoinSeedHex = changesKeys ? null : bytesToHex(key.seed);
+  const rejoinSeedHex = bytesToHex(key.seed);
   const flooding = peer.fire({ perSecond, addresses, topic, rejoinSeedHex });
   stage.struck();
   const under = await offer(stage, "flood", FLOOD.seconds);

@@ -59,6 +59,13 @@ export function subscribeRpc(topics: readonly string[]): Uint8Array {
   );
 }
 
+/** One RPC of 60 kB that offers as many ids as a node decodes, each of one byte. */
+export function ihaveRpc(topic: string): Uint8Array {
+  const ids = Array.from({ length: 5_000 }, (_, i) => bytesField(2, Uint8Array.of(i)));
+  const ihave = bytesField(1, Buffer.concat([textField(1, topic), ...ids]));
+  return bytesField(3, Buffer.concat([ihave, ihave, ihave, ihave]));
+}
+
 /** An RPC behind its length, as a stream carries it. */
 export function framed(rpc: Uint8Array): Uint8Array {
   return Buffer.concat([varint(rpc.length), rpc]);

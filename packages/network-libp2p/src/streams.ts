@@ -1,0 +1,77 @@
+import { type MessageStream, type Stream, StreamMessageEvent } from "@libp2p/interface";
+
+/**
+ * Reads a stream with backpressure: it is paused while a chunk waits, so the sender gets no new
+ * window. libp2p's own iterator never pauses, and queues without a bound.
+ */
+export async function* chunksOf(stream: Stream): AsyncIterable<Uint8Array> {
+  const queue: Uint8Array[] = [];
+  let wake = (): void => {};
+  let isResuming = false;
+  stream.addEventListener("message", ({ data }) => {
+    queue.push(data.subarray());
+    // yamux forgets a pause that comes during `resume`. The next chunk pauses it then.
+    if (!isResuming && stream.readStatus === "readable") stream.pause();
+    wake();
+  });
+  stream.addEventListener("close", () => wake());
+  stream.addEventListener("remoteCloseWrite", () => wake());
+  for (;;) {
+    const chunk = queue.shift();
+    if (chunk !== undefined) yield chunk;
+    else if (stream.readStatus === "paused") {
+      isResuming = true;
+      stream.resume();
+      isResuming = false;
+    } else if (stream.remoteWriteStatus === "closed") return;
+    else
+      await new Promise<void>((resolve) => {
+        wake = resolve;
+      });
+  }
+}
+
+/**
+ * Splits chunks into frames, each behind its length as a varint. A frame is copied into one buffer:
+ * a list of its chunks would take a hundred times its size when they are single bytes.
+ * @throws RangeError for a frame above `bytesMax`
+ */
+export async function* framesOf(
+  chunks: AsyncIterable<Uint8Array>,
+  bytesMax: number,
+): AsyncIterable<Uint8Array> {
+  let frame: Uint8Array | null = null;
+  let [length, scale, filled] = [0, 1, 0];
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length; ) {
+      if (frame === null) {
+        const byte = chunk[at++] ?? 0;
+        length += (byte & 127) * scale;
+        if (Math.max(length, scale) > bytesMax) throw new RangeError("the frame is too long");
+        scale *= 128;
+        if (byte > 127) continue;
+        frame = new Uint8Array(length);
+      }
+      const part = chunk.subarray(at, at + length - filled);
+      frame.set(part, filled);
+      at += part.length;
+      filled += part.length;
+      if (filled < length) continue;
+      yield frame;
+      [frame, length, scale, filled] = [null, 0, 1, 0];
+    }
+}
+
+/**
+ * Asks before each chunk that libp2p's own code reads from a stream, and aborts the stream at a no.
+ * A listener can't do that: it would take away what is buffered for the next reader.
+ */
+export function meter(stream: MessageStream, allows: (bytes: number) => boolean): void {
+  const dispatch = stream.dispatchEvent.bind(stream);
+  stream.dispatchEvent = (event) => {
+    if (!(event instanceof StreamMessageEvent) || allows(event.data.byteLength))
+      return dispatch(event);
+    stream.abort(new Error("the peer sends too much"));
+    return false;
+  };
+}
