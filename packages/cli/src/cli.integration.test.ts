@@ -149,6 +149,9 @@ describe("quorate dev", () => {
     expect(second.stderr).toContain("runs in");
 
     const [one, two, three] = summary.nodes.map((node: { url: string }) => node.url);
+    expect(summary.pageUrl).toContain(`${one}/#token=qrt_read_`);
+    const elsewhere = await quorate("vote", "tx-1", "42", "--node", summary.submitter.url);
+    expect(elsewhere.stderr).toMatch(/TOKEN_MISSING.*Use --token-file/);
     expect((await quorate("vote", "tx-1", "42", "--node", one)).code).toBe(0);
     expect((await quorate("vote", "tx-1", "42", "--node", three)).code).toBe(0);
     const vote = await quorate("vote", "tx-1", "42", "--node", two, "--wait", "--json");

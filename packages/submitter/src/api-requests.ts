@@ -11,8 +11,6 @@ import {
 const LIMIT_DEFAULT = 100;
 /** Submissions of one answer at most: half a kilobyte each. */
 const LIMIT_MAX = 500;
-/** Longer than any `next` this API gives out. */
-const AFTER_CHARS_MAX = 200;
 
 export interface PageRequest {
   readonly states?: readonly SubmissionState[];
@@ -22,18 +20,10 @@ export interface PageRequest {
 
 /** Reads `?state=A,B&after=…&limit=…`; says what is wrong with it. */
 export function readPage(query: unknown): Result<PageRequest, string> {
-  const given = typeof query === "object" && query !== null ? query : {};
-  const text = (name: string): string | null | undefined => {
-    if (!Object.hasOwn(given, name)) return undefined;
-    const value: unknown = Reflect.get(given, name);
-    return typeof value === "string" ? value : null;
-  };
-  const [state, after, limit] = [text("state"), text("after"), text("limit")];
-  if (state === null || after === null || limit === null)
-    return err("state, after and limit may each be given once");
+  const { state, after, limit } = query as Record<string, string | undefined>;
   const states = state === undefined ? undefined : statesOf(state);
   if (states === null) return err(`state must be one or more of ${STATES.join(", ")}`);
-  if (after !== undefined && (after === "" || after.length > AFTER_CHARS_MAX))
+  if (after !== undefined && !/^[0-9]{1,18}$/.test(after))
     return err("after must be the next of the page before");
   const count = limit === undefined ? LIMIT_DEFAULT : Number(limit);
   if (!/^[0-9]{1,3}$/.test(limit ?? "100") || count < 1 || count > LIMIT_MAX)

@@ -168,6 +168,7 @@ describe("GET /v1/submissions", () => {
     "limit=501",
     "limit=1e2",
     "after=",
+    "after=x",
     "state=QUEUED&state=ASSIGNED",
     `after=${"x".repeat(201)}`,
   ])("refuses ?%s and says why", async (query) => {

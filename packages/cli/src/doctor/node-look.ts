@@ -18,7 +18,7 @@ import { checkContract } from "./contract.ts";
 import { checkCluster, checkEtcdMembers, clustersIn } from "./etcd-look.ts";
 import { checkJournal, checkSecretFile, readSeedFile } from "./key-file.ts";
 import { checkMembership, checkTwin, checkVersions } from "./membership.ts";
-import { isQuorateAt } from "./own-api.ts";
+import { checkTokens, isQuorateAt } from "./own-api.ts";
 import { checkPeers, dialTarget, reach } from "./peers.ts";
 import { checkPorts, type Listen, listenProblem } from "./ports.ts";
 
@@ -192,6 +192,7 @@ export async function diagnoseNode(
     evmKeyFile,
     ...(seed.ok ? [] : keyFile.level === "ok" ? [check("key", "fail", seed.problem)] : []),
     ...journals,
+    checkTokens(settings.api.tokensFile),
     checkPorts(listens, runsHere),
     common.etcd,
     common.cluster,

@@ -50,6 +50,7 @@ beforeAll(async () => {
       }),
     ),
   };
+  await writeFile(join(directory, "tokens.json"), "[]", { mode: 0o600 });
   await writeFile(
     join(directory, "submitter.json"),
     JSON.stringify({

@@ -12,7 +12,7 @@ import {
 import { checkContract } from "./contract.ts";
 import { checkSecretFile } from "./key-file.ts";
 import { type CommonLook, lookAtCommon } from "./node-look.ts";
-import { isQuorateAt } from "./own-api.ts";
+import { checkTokens, isQuorateAt } from "./own-api.ts";
 import { checkPorts, type Listen, listenProblem } from "./ports.ts";
 import { checkProjector, lookAtProjector } from "./projector.ts";
 import type { SubmitterWorld } from "./submitter-world.ts";
@@ -39,6 +39,7 @@ export async function diagnoseSubmitter(
   return diagnosisOf([
     check("config", "ok", `submitter of ${settings.clusterId} (${origin})`),
     ...secrets,
+    checkTokens(settings.api.tokensFile),
     ports,
     ...own.checks.flatMap((one) =>
       one.name === "etcd" ? [look.etcd, look.cluster, contract] : [one],

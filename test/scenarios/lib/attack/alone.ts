@@ -99,6 +99,7 @@ export async function playAlone(
   for (const { name } of stage.cluster.deaths)
     stage.expect(stage.evil.includes(name), `${name} ended by itself`);
   const before = stage.problems.length;
+  stage.problems.push(...stage.harms);
   judgeMemory(stage, peakMemory());
   await judge(stage);
   const { problems, notRun, figures, recovery } = stage;

@@ -32,6 +32,8 @@ export class Stage extends Scene {
   /** Under which votes are signed. */
   epoch: number = this.cluster.set.epoch;
   charter: string = this.cluster.set.fingerprint;
+  /** Damage that only shows while an attack lasts. It counts like a finding of the judge. */
+  readonly harms: string[] = [];
   #attacker: Attacker | null = null;
   #publishedAtMs: number | null = null;
   #round = 0;
