@@ -1,7 +1,7 @@
 import type { Charter } from "./charter.ts";
 import { type HeardVote, validVotes } from "./claim.ts";
 import type { NodeId } from "./ids.ts";
-import type { TxSnapshot } from "./tally.ts";
+import type { TxRecord, TxSnapshot } from "./tally.ts";
 import type { Verify } from "./vote.ts";
 
 type Votes = Pick<TxSnapshot, "txId" | "votes">;
@@ -31,4 +31,10 @@ export function clockVoters(
 export function hasClock(tx: Votes, charter: Charter, verify: Verify, heard?: HeardVote): boolean {
   const needed = votersForClock(charter);
   return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;
+}
+
+/** Notes in the record, for people, when the deadline ends. */
+export function withDeadline(record: TxRecord, tx: Votes, set: Charter, nowMs: number): TxRecord {
+  if (record.deadlineAtMs !== null || tx.votes.size < votersForClock(set)) return record;
+  return { ...record, deadlineAtMs: nowMs + set.rules.deadlineMs };
 }

@@ -1,5 +1,5 @@
 import type { Charter } from "./charter.ts";
-import { hasClock, votersForClock } from "./clock.ts";
+import { hasClock, withDeadline } from "./clock.ts";
 import {
   convictsMinority,
   doubleVotingEvidence,
@@ -110,6 +110,7 @@ interface Draft {
 export function decide(stored: TxSnapshot, input: DecideInput, context: DecideContext): Decision {
   const snapshot = withClaim(stored);
   const { set, onStep } = context;
+  const { nowMs } = input;
   assert(
     snapshot.record === null || snapshot.record.epoch === set.epoch,
     "the set is the transaction's",
@@ -131,7 +132,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   // What somebody has opened without a vote is nobody's: silence would end it before anybody could vote.
   if (draft.votes.size === 0) return { outcomes, writes: null, outage: false, more: false };
   onStep?.("count");
-  const opened = withDeadline(snapshot.record ?? openRecord(input, context), draft, input, set);
+  const opened = withDeadline(snapshot.record ?? openRecord(input, context), draft, set, nowMs);
   const effective = effectiveVotes(draft);
   const winner = winningValue(snapshot, effective, set.threshold);
   onStep?.("threshold");
@@ -146,7 +147,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
       record: opened,
       state: verdict.state,
       votes: draft.votes,
-      nowMs: input.nowMs,
+      nowMs,
       storeTrouble: input.storeTrouble === true,
     },
     input.deadlinePassed && hasClock(draft, set, context.verify),
@@ -268,11 +269,6 @@ function openRecord(input: DecideInput, context: DecideContext): TxRecord {
     absent: null,
     chain: null,
   };
-}
-
-function withDeadline(record: TxRecord, draft: Draft, input: DecideInput, set: Charter): TxRecord {
-  if (record.deadlineAtMs !== null || draft.votes.size < votersForClock(set)) return record;
-  return { ...record, deadlineAtMs: input.nowMs + set.rules.deadlineMs };
 }
 
 /** The votes that can elect a value: an equivocator's word counts for nothing, whichever came first. */

@@ -428,10 +428,13 @@ describe("aborts", () => {
     expect(await tally.ask(aborts("a"))).toEqual([0]);
   });
 
-  test("are not signed of ids that nobody voted on", async () => {
+  test("are not signed of ids that nobody voted on, or one trustee alone", async () => {
     const { journal } = await start(0);
-    await tally.forgeAbort("made-up");
-    expect(await tally.ask(aborts("made-up"))).toEqual([]);
+    await tally.vote("lone", votesBy([4], "lone"));
+    for (const id of ["made-up", "lone"]) {
+      await tally.forgeAbort(id);
+      expect(await tally.ask(aborts(id))).toEqual([]);
+    }
     await tally.split("genuine");
     expect(await tally.ask(aborts("genuine"))).toEqual([0]);
     expect([...journal.kept.keys()]).toEqual([tx("genuine")]);

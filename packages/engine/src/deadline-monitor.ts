@@ -22,6 +22,18 @@ export interface DeadlineOptions {
   readonly intervalMs: number;
 }
 
+export interface DeadlineDependencies {
+  readonly sets: () => ReadonlyMap<Epoch, Charter>;
+  readonly store: TallyStore;
+  readonly view: TallyView;
+  readonly pipeline: VotePipeline;
+  readonly verify: Verify;
+  /** Votes that this node has verified before. */
+  readonly heard?: HeardVote | undefined;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
 interface OpenTransaction {
   /** Since when this node has seen its clock run, by its monotonic clock. */
   readonly sinceMs: number;
@@ -44,35 +56,13 @@ const READS_PER_SWEEP = 64;
  */
 export class DeadlineMonitor {
   readonly #options: DeadlineOptions;
-  readonly #deps: {
-    readonly sets: () => ReadonlyMap<Epoch, Charter>;
-    readonly store: TallyStore;
-    readonly view: TallyView;
-    readonly pipeline: VotePipeline;
-    readonly verify: Verify;
-    /** Votes that this node has verified before. */
-    readonly heard?: HeardVote | undefined;
-    readonly clock: Clock;
-    readonly logger: Logger;
-  };
+  readonly #deps: DeadlineDependencies;
   /** Deadlines of open transactions: kept here, for the view may drop a transaction. */
   readonly #open = new Map<TxId, OpenTransaction>();
   /** In view only in part: the store must say whether their clocks run. */
   readonly #unread = new Set<TxId>();
 
-  constructor(
-    options: DeadlineOptions,
-    dependencies: {
-      readonly sets: () => ReadonlyMap<Epoch, Charter>;
-      readonly store: TallyStore;
-      readonly view: TallyView;
-      readonly pipeline: VotePipeline;
-      readonly verify: Verify;
-      readonly heard?: HeardVote | undefined;
-      readonly clock: Clock;
-      readonly logger: Logger;
-    },
-  ) {
+  constructor(options: DeadlineOptions, dependencies: DeadlineDependencies) {
     this.#options = options;
     this.#deps = dependencies;
   }
@@ -81,9 +71,11 @@ export class DeadlineMonitor {
     return this.#open.size;
   }
 
-  /** Epochs of the transactions that are open: their trustees still have a say. */
+  /** Epochs of the transactions that are open, lone ones too: their trustees still have a say. */
   openEpochs(): ReadonlySet<Epoch> {
-    return new Set([...this.#open.values()].map(({ epoch }) => epoch));
+    const { view } = this.#deps;
+    const collecting = view.withStatus("COLLECTING").flatMap((txId) => view.record(txId) ?? []);
+    return new Set([...this.#open.values(), ...collecting].map(({ epoch }) => epoch));
   }
 
   onView(touched: Iterable<TxId>): void {

@@ -2,7 +2,7 @@ import { LIMITS } from "@quorate/core";
 import { attack } from "../lib/attack/attack.ts";
 import { honestShareUnder } from "../lib/attack/throughput.ts";
 
-/** Just below what the rate limits let through. */
+/** It fills its quota in a quarter of a second. */
 const FRAMES_PER_SECOND = 32;
 
 export const scenario = attack({

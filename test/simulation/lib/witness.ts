@@ -121,7 +121,7 @@ export class Witness {
       `gossip ${world.nameOf(message.author)} via ${world.nameOf(from)} to ${world.nameOf(to)}: ${verdict}, ${message.data.length} B`,
     );
     if (processName === null) return;
-    this.receipts.judged(processName, message.data, verdict);
+    this.receipts.judged(processName, message.data, verdict, this.tally);
     if (verdict === "ACCEPT") this.conflicts.accepted(processName, message.data);
     else if (verdict === "REJECT")
       this.conflicts.rejected(processName, message.author, message.data);

@@ -47,6 +47,7 @@ export const BREAKS: Readonly<Record<string, string>> = {
   "Voting-forged--named-is-blamed": "NoBanWithoutEvidence",
   "Voting-forged--opinion-over-proof": "ProofStays",
   "Voting-forged--voter-ban-not-guarded": "BansAreLinearizable",
+  "Voting-late--clock-from-first-vote": "LoneIdsWait",
   "Voting-late--settle-restarts": "EveryTransactionEnds",
   "Voting-quarantine--equivocator-counts": "ClaimsHaveQuorum",
   "Voting-quarantine--judged-once-only": "no deadlock",

@@ -163,6 +163,9 @@ function judgeDecisions(truth: Truth, found: Found, spoken: Spoken, broken: Brok
         broken("claims are written once", `${txId} is CONFIRMED and decided ${decision}`);
     }
     if (status === "ABORTED_BYZANTINE") {
+      const isAlone = truth.threshold > 1 && byTx.get(txId)?.length === 1;
+      if (isAlone && decision !== "ABORT:DOUBLE_VOTING")
+        broken("no transaction is aborted without reason", `${txId} has one vote, and ${decision}`);
       if (decision?.startsWith("SUBMIT") === true)
         broken("claims are written once", `${txId} is aborted and decided ${decision}`);
       if (wanted !== undefined && !truth.mustAbort.has(txId))

@@ -1,7 +1,8 @@
 import type { Receipt } from "@quorate/core";
 import type { GossipVerdict } from "@quorate/ports";
 import type { Accuse } from "./law.ts";
-import { readFrame } from "./wire-reader.ts";
+import type { TallyLaw } from "./tally-law.ts";
+import { type ReadVote, readFrame, readLeaf } from "./wire-reader.ts";
 
 interface Run {
   readonly seen: Set<string>;
@@ -16,15 +17,15 @@ export class ReceiptLaw {
   readonly #runs = new Map<string, Run>();
 
   /** One verdict of an honest trustee's process. */
-  judged(processName: string, data: Uint8Array, verdict: GossipVerdict): void {
+  judged(processName: string, data: Uint8Array, verdict: GossipVerdict, tally: TallyLaw): void {
     const run = this.#run(processName);
-    const leaves = readFrame(data)?.leaves.map((leaf) => Buffer.from(leaf).toString("latin1"));
+    const votes = readFrame(data)?.leaves.map(readLeaf) ?? [null];
+    const keyOf = (v: ReadVote): string => `${v.charter} ${v.txId} ${v.nodeId} ${v.value}`;
+    const isRepeated = (v: ReadVote): boolean =>
+      run.seen.has(keyOf(v)) || tally.transactions.get(v.txId)?.votes.get(v.nodeId) === v.value;
     if (verdict === "ACCEPT") {
-      for (const leaf of leaves ?? []) run.seen.add(leaf);
-      return;
-    }
-    const isRepetition = leaves !== undefined && leaves.every((leaf) => run.seen.has(leaf));
-    if (!isRepetition) run.refused++;
+      for (const vote of votes) if (vote !== null) run.seen.add(keyOf(vote));
+    } else if (!votes.every((vote) => vote !== null && isRepeated(vote))) run.refused++;
   }
 
   /** @param processOf names the process of a node's that began at this time of its own clock */
