@@ -30,7 +30,8 @@ x-quorate: &quorate
 x-environment: &environment
   # Names are looked up in these threads, four by default: a few that nobody answers would block all others.
   UV_THREADPOOL_SIZE: "16"
-  QUORATE_CONFIG: /etc/quorate/config.json
+  QUORATE_CHARTERS_FILE: /data/charters.json
+  QUORATE_API_TOKENS_FILE: /run/secrets/own/tokens.json
   QUORATE_API_HOST: 0.0.0.0
   QUORATE_API_PORT: "8080"
   QUORATE_NODE: http://127.0.0.1:8080
@@ -45,18 +46,68 @@ x-healthcheck: &healthcheck
   retries: 3
   start_period: 60s
 
+# For a server that calls out on one network and listens on the other: Linux would answer for each address on both.
+x-apart: &apart
+  - net.ipv4.conf.all.arp_ignore=1
+  - net.ipv4.conf.all.arp_announce=2
+  - net.ipv4.conf.all.rp_filter=1
+
+x-trustee: &trustee
+  <<: *quorate
+  command: ["node"]
+  environment:
+    <<: *environment
+    QUORATE_CONFIG: /run/secrets/own/node.json
+    QUORATE_TOKEN_FILE: /run/secrets/own/vote.token
+    QUORATE_SUBMITTER_URL: http://submitter:8080
+    QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/own/submitter.token
+    QUORATE_JOURNAL_FILE: /data/votes.journal
+    QUORATE_OUTCOMES_FILE: /data/outcomes.journal
+    QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
+  networks: [default, inner]
+  healthcheck: *healthcheck
+  depends_on:
+    cluster-init: { condition: service_completed_successfully }
+
 x-etcd: &etcd
   # 3.5.28 or later: older ones let every user past its role (CVE-2026-33343).
   image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.28}
+  user: "${QUORATE_UID:-1000}:${QUORATE_GID:-1000}"
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
   stop_grace_period: 30s
   mem_limit: 2g
+  # No auto-compaction: the submitter compacts, behind what is in history.
+  command:
+    - etcd
+    - --data-dir=/data/etcd
+    - --listen-client-urls=https://0.0.0.0:2379
+    - --client-cert-auth
+    - --trusted-ca-file=/run/secrets/own/server-ca.pem
+    - --cert-file=/run/secrets/own/server.pem
+    - --key-file=/run/secrets/own/server.key
+    # The gateway would pass requests on under the member's own certificate.
+    - --enable-grpc-gateway=false
+    # etcd checks no user on this port, so its authority signs for members only.
+    - --listen-peer-urls=https://0.0.0.0:2380
+    - --peer-client-cert-auth
+    - --peer-trusted-ca-file=/run/secrets/own/peer-ca.pem
+    - --peer-cert-file=/run/secrets/own/peer.pem
+    - --peer-key-file=/run/secrets/own/peer.key
+    - --listen-metrics-urls=http://0.0.0.0:2381
+    - --initial-cluster=etcd-1=https://etcd-1:2380,etcd-2=https://etcd-2:2380,etcd-3=https://etcd-3:2380
+    - --initial-cluster-token=${ETCD_TOKEN:-quorate}
+    - --initial-cluster-state=new
+    - --quota-backend-bytes=${ETCD_QUOTA_BYTES:-2147483648}
+    - --heartbeat-interval=${ETCD_HEARTBEAT_MS:-100}
+    - --election-timeout=${ETCD_ELECTION_MS:-1000}
+  depends_on:
+    volume-owner: { condition: service_completed_successfully }
   healthcheck:
     # The image has no shell; etcdctl is in it. `health` would need a user.
-    test: ["CMD", "etcdctl", "endpoint", "status"]
+    test: ["CMD", "etcdctl", "--cacert=/run/secrets/own/server-ca.pem", "--cert=/run/secrets/own/server.pem", "--key=/run/secrets/own/server.key", "endpoint", "status"]
     interval: ${HEALTH_INTERVAL:-10s}
     timeout: 10s
     retries: 3
@@ -65,67 +116,37 @@ x-etcd: &etcd
 services:
   etcd-1:
     <<: *etcd
-    # No auto-compaction: the submitter compacts, behind what is in history.
-    command:
-      - etcd
-      - --name=etcd-1
-      - --data-dir=/var/lib/etcd
-      - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://etcd-1:2379
-      - --listen-peer-urls=http://0.0.0.0:2380
-      - --initial-advertise-peer-urls=http://etcd-1:2380
-      - --initial-cluster=etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
-      - --initial-cluster-token=${ETCD_TOKEN:-quorate}
-      - --initial-cluster-state=new
-      - --quota-backend-bytes=${ETCD_QUOTA_BYTES:-2147483648}
-      - --heartbeat-interval=${ETCD_HEARTBEAT_MS:-100}
-      - --election-timeout=${ETCD_ELECTION_MS:-1000}
-    volumes: ["etcd-1:/var/lib/etcd"]
+    environment:
+      ETCD_NAME: etcd-1
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd-1:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-1:2380
+      ETCDCTL_ENDPOINTS: https://etcd-1:2379
+    volumes: ["etcd-1:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/etcd-members/etcd-1:/run/secrets/own:ro"]
   etcd-2:
     <<: *etcd
-    # No auto-compaction: the submitter compacts, behind what is in history.
-    command:
-      - etcd
-      - --name=etcd-2
-      - --data-dir=/var/lib/etcd
-      - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://etcd-2:2379
-      - --listen-peer-urls=http://0.0.0.0:2380
-      - --initial-advertise-peer-urls=http://etcd-2:2380
-      - --initial-cluster=etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
-      - --initial-cluster-token=${ETCD_TOKEN:-quorate}
-      - --initial-cluster-state=new
-      - --quota-backend-bytes=${ETCD_QUOTA_BYTES:-2147483648}
-      - --heartbeat-interval=${ETCD_HEARTBEAT_MS:-100}
-      - --election-timeout=${ETCD_ELECTION_MS:-1000}
-    volumes: ["etcd-2:/var/lib/etcd"]
+    environment:
+      ETCD_NAME: etcd-2
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd-2:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-2:2380
+      ETCDCTL_ENDPOINTS: https://etcd-2:2379
+    volumes: ["etcd-2:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/etcd-members/etcd-2:/run/secrets/own:ro"]
   etcd-3:
     <<: *etcd
-    # No auto-compaction: the submitter compacts, behind what is in history.
-    command:
-      - etcd
-      - --name=etcd-3
-      - --data-dir=/var/lib/etcd
-      - --listen-client-urls=http://0.0.0.0:2379
-      - --advertise-client-urls=http://etcd-3:2379
-      - --listen-peer-urls=http://0.0.0.0:2380
-      - --initial-advertise-peer-urls=http://etcd-3:2380
-      - --initial-cluster=etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
-      - --initial-cluster-token=${ETCD_TOKEN:-quorate}
-      - --initial-cluster-state=new
-      - --quota-backend-bytes=${ETCD_QUOTA_BYTES:-2147483648}
-      - --heartbeat-interval=${ETCD_HEARTBEAT_MS:-100}
-      - --election-timeout=${ETCD_ELECTION_MS:-1000}
-    volumes: ["etcd-3:/var/lib/etcd"]
+    environment:
+      ETCD_NAME: etcd-3
+      ETCD_ADVERTISE_CLIENT_URLS: https://etcd-3:2379
+      ETCD_INITIAL_ADVERTISE_PEER_URLS: https://etcd-3:2380
+      ETCDCTL_ENDPOINTS: https://etcd-3:2379
+    volumes: ["etcd-3:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/etcd-members/etcd-3:/run/secrets/own:ro"]
 
-  # A new volume is root's, and PostgreSQL archives as its own user.
-  archive-owner:
+  # A new volume is root's, and neither PostgreSQL nor etcd runs as root.
+  volume-owner:
     image: ${POSTGRES_IMAGE:-postgres:17-bookworm}
     user: root
     network_mode: none
     restart: on-failure
-    entrypoint: ["chown", "postgres:postgres", "/archive"]
-    volumes: ["postgres-archive:/archive"]
+    entrypoint: ["sh", "-c", "chown postgres:postgres /archive && chown -R ${QUORATE_UID:-1000}:${QUORATE_GID:-1000} /etcd"]
+    volumes: ["postgres-archive:/archive", "etcd-1:/etcd/1", "etcd-2:/etcd/2", "etcd-3:/etcd/3"]
     mem_limit: 64m
   postgres:
     image: ${POSTGRES_IMAGE:-postgres:17-bookworm}
@@ -134,7 +155,7 @@ services:
     mem_limit: 4g
     shm_size: 256m
     depends_on:
-      archive-owner: { condition: service_completed_successfully }
+      volume-owner: { condition: service_completed_successfully }
     environment:
       POSTGRES_USER: quorate
       POSTGRES_DB: quorate
@@ -160,7 +181,19 @@ services:
     <<: *quorate
     restart: on-failure
     command: ["cluster", "secure-etcd", "/cluster"]
-    volumes: ["${QUORATE_CLUSTER_DIR:-./cluster}:/cluster"]
+    volumes:
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/charter.json:/cluster/charter.json:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.json:/cluster/submitter/submitter.json:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd-ca.pem:/cluster/submitter/etcd-ca.pem:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.pem:/cluster/submitter/etcd.pem:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.key:/cluster/submitter/etcd.key:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.password:/cluster/submitter/etcd.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/etcd-root.password:/cluster/etcd-root.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/etcd.password:/cluster/trustee-1/etcd.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/etcd.password:/cluster/trustee-2/etcd.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/etcd.password:/cluster/trustee-3/etcd.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/etcd.password:/cluster/trustee-4/etcd.password:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/etcd.password:/cluster/trustee-5/etcd.password:ro
     healthcheck: { disable: true }
     depends_on:
       etcd-1: { condition: service_healthy }
@@ -171,156 +204,52 @@ services:
     <<: *quorate
     restart: on-failure
     command: ["cluster", "init", "/cluster"]
-    volumes: ["${QUORATE_CLUSTER_DIR:-./cluster}:/cluster:ro"]
+    volumes:
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/charter.json:/cluster/charter.json:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.json:/cluster/submitter/submitter.json:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd-ca.pem:/cluster/submitter/etcd-ca.pem:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.pem:/cluster/submitter/etcd.pem:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.key:/cluster/submitter/etcd.key:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.password:/cluster/submitter/etcd.password:ro
     healthcheck: { disable: true }
     depends_on:
       etcd-users: { condition: service_completed_successfully }
 
   trustee-1:
-    <<: *quorate
-    command: ["node"]
-    environment:
-      <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/trustee-1-key
-      QUORATE_EVM_KEY_FILE: /run/secrets/trustee-1-evm-key
-      QUORATE_ETCD_USER_NAME: trustee-1
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/trustee-1-etcd-password
-      QUORATE_API_TOKENS_FILE: /run/secrets/trustee-1-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/trustee-1-vote-token
-      QUORATE_SUBMITTER_URL: http://submitter:8080
-      QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/trustee-1-submitter-token
-      QUORATE_CHARTERS_FILE: /data/charters.json
-      QUORATE_JOURNAL_FILE: /data/votes.journal
-      QUORATE_OUTCOMES_FILE: /data/outcomes.journal
-      QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-    secrets: [trustee-1-key, trustee-1-evm-key, trustee-1-etcd-password, trustee-1-tokens, trustee-1-vote-token, trustee-1-submitter-token]
-    ports: ["127.0.0.1:${TRUSTEE_1_PORT:-7701}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/node.json:/etc/quorate/config.json:ro
-      - trustee-1:/data
-    healthcheck: *healthcheck
-    depends_on:
-      cluster-init: { condition: service_completed_successfully }
+    <<: *trustee
+    ports: ["127.0.0.1:${TRUSTEE_1_PORT:-7701}:8080", "127.0.0.1:${GOSSIP_1_PORT:-7601}:4001"]
+    volumes: ["trustee-1:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1:/run/secrets/own:ro"]
   trustee-2:
-    <<: *quorate
-    command: ["node"]
-    environment:
-      <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/trustee-2-key
-      QUORATE_EVM_KEY_FILE: /run/secrets/trustee-2-evm-key
-      QUORATE_ETCD_USER_NAME: trustee-2
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/trustee-2-etcd-password
-      QUORATE_API_TOKENS_FILE: /run/secrets/trustee-2-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/trustee-2-vote-token
-      QUORATE_SUBMITTER_URL: http://submitter:8080
-      QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/trustee-2-submitter-token
-      QUORATE_CHARTERS_FILE: /data/charters.json
-      QUORATE_JOURNAL_FILE: /data/votes.journal
-      QUORATE_OUTCOMES_FILE: /data/outcomes.journal
-      QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-    secrets: [trustee-2-key, trustee-2-evm-key, trustee-2-etcd-password, trustee-2-tokens, trustee-2-vote-token, trustee-2-submitter-token]
-    ports: ["127.0.0.1:${TRUSTEE_2_PORT:-7702}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/node.json:/etc/quorate/config.json:ro
-      - trustee-2:/data
-    healthcheck: *healthcheck
-    depends_on:
-      cluster-init: { condition: service_completed_successfully }
+    <<: *trustee
+    ports: ["127.0.0.1:${TRUSTEE_2_PORT:-7702}:8080", "127.0.0.1:${GOSSIP_2_PORT:-7602}:4001"]
+    volumes: ["trustee-2:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2:/run/secrets/own:ro"]
   trustee-3:
-    <<: *quorate
-    command: ["node"]
-    environment:
-      <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/trustee-3-key
-      QUORATE_EVM_KEY_FILE: /run/secrets/trustee-3-evm-key
-      QUORATE_ETCD_USER_NAME: trustee-3
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/trustee-3-etcd-password
-      QUORATE_API_TOKENS_FILE: /run/secrets/trustee-3-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/trustee-3-vote-token
-      QUORATE_SUBMITTER_URL: http://submitter:8080
-      QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/trustee-3-submitter-token
-      QUORATE_CHARTERS_FILE: /data/charters.json
-      QUORATE_JOURNAL_FILE: /data/votes.journal
-      QUORATE_OUTCOMES_FILE: /data/outcomes.journal
-      QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-    secrets: [trustee-3-key, trustee-3-evm-key, trustee-3-etcd-password, trustee-3-tokens, trustee-3-vote-token, trustee-3-submitter-token]
-    ports: ["127.0.0.1:${TRUSTEE_3_PORT:-7703}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/node.json:/etc/quorate/config.json:ro
-      - trustee-3:/data
-    healthcheck: *healthcheck
-    depends_on:
-      cluster-init: { condition: service_completed_successfully }
+    <<: *trustee
+    ports: ["127.0.0.1:${TRUSTEE_3_PORT:-7703}:8080", "127.0.0.1:${GOSSIP_3_PORT:-7603}:4001"]
+    volumes: ["trustee-3:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3:/run/secrets/own:ro"]
   trustee-4:
-    <<: *quorate
-    command: ["node"]
-    environment:
-      <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/trustee-4-key
-      QUORATE_EVM_KEY_FILE: /run/secrets/trustee-4-evm-key
-      QUORATE_ETCD_USER_NAME: trustee-4
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/trustee-4-etcd-password
-      QUORATE_API_TOKENS_FILE: /run/secrets/trustee-4-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/trustee-4-vote-token
-      QUORATE_SUBMITTER_URL: http://submitter:8080
-      QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/trustee-4-submitter-token
-      QUORATE_CHARTERS_FILE: /data/charters.json
-      QUORATE_JOURNAL_FILE: /data/votes.journal
-      QUORATE_OUTCOMES_FILE: /data/outcomes.journal
-      QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-    secrets: [trustee-4-key, trustee-4-evm-key, trustee-4-etcd-password, trustee-4-tokens, trustee-4-vote-token, trustee-4-submitter-token]
-    ports: ["127.0.0.1:${TRUSTEE_4_PORT:-7704}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/node.json:/etc/quorate/config.json:ro
-      - trustee-4:/data
-    healthcheck: *healthcheck
-    depends_on:
-      cluster-init: { condition: service_completed_successfully }
+    <<: *trustee
+    ports: ["127.0.0.1:${TRUSTEE_4_PORT:-7704}:8080", "127.0.0.1:${GOSSIP_4_PORT:-7604}:4001"]
+    volumes: ["trustee-4:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4:/run/secrets/own:ro"]
   trustee-5:
-    <<: *quorate
-    command: ["node"]
-    environment:
-      <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/trustee-5-key
-      QUORATE_EVM_KEY_FILE: /run/secrets/trustee-5-evm-key
-      QUORATE_ETCD_USER_NAME: trustee-5
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/trustee-5-etcd-password
-      QUORATE_API_TOKENS_FILE: /run/secrets/trustee-5-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/trustee-5-vote-token
-      QUORATE_SUBMITTER_URL: http://submitter:8080
-      QUORATE_SUBMITTER_TOKEN_FILE: /run/secrets/trustee-5-submitter-token
-      QUORATE_CHARTERS_FILE: /data/charters.json
-      QUORATE_JOURNAL_FILE: /data/votes.journal
-      QUORATE_OUTCOMES_FILE: /data/outcomes.journal
-      QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-    secrets: [trustee-5-key, trustee-5-evm-key, trustee-5-etcd-password, trustee-5-tokens, trustee-5-vote-token, trustee-5-submitter-token]
-    ports: ["127.0.0.1:${TRUSTEE_5_PORT:-7705}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/node.json:/etc/quorate/config.json:ro
-      - trustee-5:/data
-    healthcheck: *healthcheck
-    depends_on:
-      cluster-init: { condition: service_completed_successfully }
+    <<: *trustee
+    ports: ["127.0.0.1:${TRUSTEE_5_PORT:-7705}:8080", "127.0.0.1:${GOSSIP_5_PORT:-7605}:4001"]
+    volumes: ["trustee-5:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5:/run/secrets/own:ro"]
 
   submitter:
     <<: *quorate
     command: ["submitter"]
     environment:
       <<: *environment
-      QUORATE_KEY_FILE: /run/secrets/submitter-key
-      QUORATE_ETCD_USER_NAME: submitter
-      QUORATE_ETCD_PASSWORD_FILE: /run/secrets/submitter-etcd-password
-      QUORATE_CHARTERS_FILE: /data/charters.json
+      QUORATE_CONFIG: /run/secrets/own/submitter.json
       QUORATE_SUBMITTER: http://127.0.0.1:8080
-      QUORATE_API_TOKENS_FILE: /run/secrets/submitter-tokens
-      QUORATE_TOKEN_FILE: /run/secrets/operator-token
+      QUORATE_TOKEN_FILE: /run/secrets/own/operate.token
       QUORATE_ETCD_QUOTA_BYTES: ${ETCD_QUOTA_BYTES:-2147483648}
       PGPASSFILE: /run/secrets/pgpass
-    secrets: [submitter-key, submitter-etcd-password, submitter-tokens, operator-token, pgpass]
+    secrets: [pgpass]
+    networks: [default, inner]
     ports: ["127.0.0.1:${SUBMITTER_PORT:-7600}:8080"]
-    volumes:
-      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.json:/etc/quorate/config.json:ro
-      - submitter:/data
+    volumes: ["submitter:/data", "${QUORATE_CLUSTER_DIR:-./cluster}/submitter:/run/secrets/own:ro"]
     healthcheck: *healthcheck
     depends_on:
       cluster-init: { condition: service_completed_successfully }
@@ -340,6 +269,7 @@ services:
     stop_grace_period: 30s
     mem_limit: 512m
     command: ["--host", "0.0.0.0", "--chain-id", "31337", "--block-time", "1", "--state", "/state/anvil.json", "--state-interval", "30"]
+    networks: [inner]
     volumes: ["anvil:/state"]
     # What it asks is in the image.
     healthcheck:
@@ -354,11 +284,32 @@ services:
     command: ["local-chain"]
     environment:
       SUBMITTER_ADDRESS: ${QUORATE_SUBMITTER_ADDRESS:-}
-    volumes: ["${QUORATE_CLUSTER_DIR:-./cluster}:/cluster"]
+    networks: [inner]
+    volumes:
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/charter.json:/cluster/charter.json:ro
+      - ${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.json:/cluster/submitter/submitter.json:ro
     healthcheck: { disable: true }
     depends_on:
       anvil: { condition: service_healthy }
 
+  # The only way to the pages of the four services below. It asks for a password.
+  gate:
+    <<: *quorate
+    image: ${NGINX_IMAGE:-nginx:1.28.0-bookworm}
+    mem_limit: 64m
+    entrypoint: ["nginx", "-e", "stderr", "-c", "/etc/gate.conf"]
+    stop_signal: SIGTERM
+    secrets: [monitoring-users]
+    networks: [default, inner]
+    ports:
+      - 127.0.0.1:${GRAFANA_PORT:-3000}:3000
+      - 127.0.0.1:${PROMETHEUS_PORT:-9090}:9090
+      - 127.0.0.1:${ALERTMANAGER_PORT:-9093}:9093
+      - 127.0.0.1:${JAEGER_PORT:-16686}:16686
+    volumes: ["./deploy/gate.conf:/etc/gate.conf:ro"]
+    healthcheck:
+      <<: *healthcheck
+      test: ["CMD", "bash", "-c", ": </dev/tcp/127.0.0.1/9090"]
   prometheus:
     image: ${PROMETHEUS_IMAGE:-prom/prometheus:v2.55.1}
     read_only: true
@@ -371,10 +322,12 @@ services:
       - --config.file=/etc/prometheus/prometheus.yml
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=30d
-    ports: ["127.0.0.1:${PROMETHEUS_PORT:-9090}:9090"]
+      - --web.listen-address=prometheus.inner:9090
+    networks: { default: {}, inner: { aliases: [prometheus.inner] } }
+    sysctls: *apart
     volumes: ["./deploy/prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
     healthcheck:
-      test: ["CMD", "promtool", "query", "instant", "http://127.0.0.1:9090", "vector(1)"]
+      test: ["CMD", "promtool", "query", "instant", "http://prometheus.inner:9090", "vector(1)"]
       interval: ${HEALTH_INTERVAL:-30s}
       timeout: 10s
       retries: 3
@@ -387,11 +340,17 @@ services:
     restart: unless-stopped
     stop_grace_period: 30s
     mem_limit: 256m
-    command: ["--config.file=/etc/alertmanager/alertmanager.yml", "--storage.path=/alertmanager"]
-    ports: ["127.0.0.1:${ALERTMANAGER_PORT:-9093}:9093"]
+    command:
+      - --config.file=/etc/alertmanager/alertmanager.yml
+      - --storage.path=/alertmanager
+      - --web.listen-address=alertmanager.inner:9093
+      # No port for other Alertmanagers, which could silence alerts.
+      - --cluster.listen-address=
+    networks: { default: {}, inner: { aliases: [alertmanager.inner] } }
+    sysctls: *apart
     volumes: ["./deploy/alertmanager:/etc/alertmanager:ro", "alertmanager:/alertmanager"]
     healthcheck:
-      test: ["CMD", "amtool", "--alertmanager.url=http://127.0.0.1:9093", "config", "show"]
+      test: ["CMD", "amtool", "--alertmanager.url=http://alertmanager.inner:9093", "config", "show"]
       interval: ${HEALTH_INTERVAL:-30s}
       timeout: 10s
       retries: 3
@@ -402,11 +361,11 @@ services:
     stop_grace_period: 30s
     mem_limit: 512m
     environment:
-      GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana-password
+      GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/monitoring-password
       GF_ANALYTICS_REPORTING_ENABLED: "false"
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
-    secrets: [grafana-password]
-    ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]
+    secrets: [monitoring-password]
+    networks: [inner]
     volumes:
       - ./deploy/grafana/provisioning:/etc/grafana/provisioning:ro
       - ./deploy/grafana/dashboards:/var/lib/grafana/dashboards:ro
@@ -426,7 +385,13 @@ services:
     mem_limit: 1g
     # No health check: its image has nothing to ask with. Bounded: what is older is forgotten.
     command: ["--memory.max-traces=20000"]
-    ports: ["127.0.0.1:${JAEGER_PORT:-16686}:16686"]
+    networks: [inner]
+
+networks:
+  # For servers that ask for no password. The machine has no address in this network, so only containers reach them.
+  inner:
+    internal: true
+    driver_opts: { com.docker.network.bridge.inhibit_ipv4: "true" }
 
 volumes:
   etcd-1: {}
@@ -446,40 +411,7 @@ volumes:
   grafana: {}
 
 secrets:
-  trustee-1-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/node.key" }
-  trustee-1-evm-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/evm.key" }
-  trustee-1-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/etcd.password" }
-  trustee-1-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/tokens.json" }
-  trustee-1-vote-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/vote.token" }
-  trustee-1-submitter-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-1/submitter.token" }
-  trustee-2-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/node.key" }
-  trustee-2-evm-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/evm.key" }
-  trustee-2-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/etcd.password" }
-  trustee-2-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/tokens.json" }
-  trustee-2-vote-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/vote.token" }
-  trustee-2-submitter-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-2/submitter.token" }
-  trustee-3-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/node.key" }
-  trustee-3-evm-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/evm.key" }
-  trustee-3-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/etcd.password" }
-  trustee-3-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/tokens.json" }
-  trustee-3-vote-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/vote.token" }
-  trustee-3-submitter-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-3/submitter.token" }
-  trustee-4-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/node.key" }
-  trustee-4-evm-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/evm.key" }
-  trustee-4-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/etcd.password" }
-  trustee-4-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/tokens.json" }
-  trustee-4-vote-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/vote.token" }
-  trustee-4-submitter-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-4/submitter.token" }
-  trustee-5-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/node.key" }
-  trustee-5-evm-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/evm.key" }
-  trustee-5-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/etcd.password" }
-  trustee-5-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/tokens.json" }
-  trustee-5-vote-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/vote.token" }
-  trustee-5-submitter-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/trustee-5/submitter.token" }
-  submitter-key: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/submitter.key" }
-  submitter-etcd-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/etcd.password" }
-  submitter-tokens: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/tokens.json" }
-  operator-token: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/submitter/operate.token" }
   postgres-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/postgres-password" }
   pgpass: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/pgpass" }
-  grafana-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/grafana-password" }
+  monitoring-password: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/monitoring-password" }
+  monitoring-users: { file: "${QUORATE_CLUSTER_DIR:-./cluster}/secrets/monitoring-users" }

@@ -12,7 +12,7 @@ rule_files:
 alerting:
   alertmanagers:
     - static_configs:
-        - targets: [alertmanager:9093]
+        - targets: [alertmanager.inner:9093]
 
 scrape_configs:
   - job_name: quorate-node
@@ -26,4 +26,4 @@ scrape_configs:
       - files: [targets/etcd.yml]
   - job_name: prometheus
     static_configs:
-      - targets: [localhost:9090]
+      - targets: [prometheus.inner:9090]

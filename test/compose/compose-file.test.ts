@@ -16,6 +16,7 @@ interface Service {
   readonly stop_grace_period?: string;
   readonly command?: readonly string[];
   readonly entrypoint?: readonly string[];
+  readonly networks?: unknown;
   readonly ports?: readonly string[];
   readonly secrets?: readonly string[];
   readonly volumes?: readonly string[];
@@ -96,11 +97,23 @@ describe("docker-compose.yml", () => {
     expect([...used].toSorted()).toEqual(Object.keys(file.secrets).toSorted());
   });
 
-  it("gives each trustee its own secrets and volume, and no other's", () => {
-    for (const name of TRUSTEES) {
-      const { secrets = [], volumes = [] } = file.services[name]!;
-      for (const secret of secrets) expect(secret.startsWith(`${name}-`), secret).toBe(true);
-      for (const volume of volumes) expect(volume, name).toContain(name);
+  it("gives each server its own directory and volume, and no other's", () => {
+    for (const name of [...TRUSTEES, "submitter", "etcd-1", "etcd-2", "etcd-3"])
+      for (const volume of file.services[name]!.volumes!) expect(volume).toContain(`${name}:/`);
+    for (const name of TRUSTEES) expect(file.services[name]?.secrets).toBeUndefined();
+  });
+
+  it("shows no other container a signing key or an authority's key", () => {
+    for (const [name, { volumes = [] }] of services)
+      for (const volume of volumes.filter((one) => one.includes("QUORATE_CLUSTER_DIR")))
+        if (!volume.includes(`/${name}:/`))
+          expect(volume, name).toMatch(/(\.json|\.pem|\.password|\/etcd\.key):\/.*:ro$/);
+  });
+
+  it("keeps Grafana and Jaeger, which have no stand-in, where the port scan finds no way to Anvil", () => {
+    for (const name of ["anvil", "grafana", "jaeger"]) {
+      expect(file.services[name]?.networks, name).toEqual(["inner"]);
+      expect(file.services[name]?.ports, name).toBeUndefined();
     }
   });
 

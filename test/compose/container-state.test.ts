@@ -25,7 +25,7 @@ const INSPECT = [
     Id: "77b1",
     RestartCount: 0,
     State: { Status: "exited", ExitCode: 0, OOMKilled: false },
-    Config: { User: "root", Labels: { "com.docker.compose.service": "archive-owner" } },
+    Config: { User: "root", Labels: { "com.docker.compose.service": "volume-owner" } },
     HostConfig: { ReadonlyRootfs: false, CapDrop: null, Memory: 67_108_864, SecurityOpt: null },
   },
 ];
@@ -49,6 +49,10 @@ describe("what the engine says of containers", () => {
       memoryLimitBytes: 536_870_912,
       securityOptions: ["no-new-privileges:true"],
       hasInit: true,
+      pid: 0,
+      addresses: [],
+      bridges: [],
+      published: {},
     });
     expect(owner).toMatchObject({ health: null, capabilitiesDropped: [], hasInit: false });
   });

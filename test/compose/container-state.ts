@@ -15,10 +15,17 @@ export interface ContainerState {
   readonly memoryLimitBytes: number;
   readonly securityOptions: readonly string[];
   readonly hasInit: boolean;
+  readonly pid: number;
+  /** Its own, one in each of its networks. */
+  readonly addresses: readonly string[];
+  /** This machine's devices for those networks. */
+  readonly bridges: readonly string[];
+  /** This machine's ports, by the container's: `8080/tcp`. */
+  readonly published: Readonly<Record<string, readonly number[]>>;
 }
 
 /** Services that do one thing and end. */
-export const ONE_SHOT = ["archive-owner", "etcd-users", "cluster-init", "anvil-setup"] as const;
+export const ONE_SHOT = ["volume-owner", "etcd-users", "cluster-init", "anvil-setup"] as const;
 
 export function isOneShot(service: string): boolean {
   return ONE_SHOT.some((name) => name === service);
@@ -35,6 +42,7 @@ export function parseInspect(text: string): readonly ContainerState[] {
     const state = fields(container["State"]);
     const config = fields(container["Config"]);
     const host = fields(container["HostConfig"]);
+    const network = fields(container["NetworkSettings"]);
     const health = fields(state["Health"])["Status"];
     const service = fields(config["Labels"])["com.docker.compose.service"];
     if (typeof service !== "string") throw new Error("a container is of no compose service");
@@ -52,6 +60,15 @@ export function parseInspect(text: string): readonly ContainerState[] {
       memoryLimitBytes: Number(host["Memory"] ?? 0),
       securityOptions: texts(host["SecurityOpt"]),
       hasInit: host["Init"] === true,
+      pid: Number(state["Pid"] ?? 0),
+      addresses: each(network["Networks"], "IPAddress"),
+      bridges: each(network["Networks"], "NetworkID").map((id) => `br-${id.slice(0, 12)}`),
+      published: Object.fromEntries(
+        Object.entries(fields(network["Ports"])).map(([port, to]) => [
+          port,
+          each(to, "HostPort").map(Number),
+        ]),
+      ),
     };
   });
 }
@@ -70,6 +87,10 @@ export function isWell(state: ContainerState): boolean {
 
 function fields(value: unknown): Fields {
   return typeof value === "object" && value !== null ? (value as Fields) : {};
+}
+
+function each(items: unknown, name: string): readonly string[] {
+  return Object.values(fields(items)).map((item) => text_(fields(item)[name]));
 }
 
 function text_(value: unknown): string {

@@ -32,7 +32,14 @@ export interface EngineRequest {
   readonly signal: AbortSignal;
 }
 
-const PACKAGES = ["docker.io", "docker-compose", "debootstrap", "iptables", "ca-certificates"];
+const PACKAGES = [
+  "docker.io",
+  "docker-compose",
+  "debootstrap",
+  "iptables",
+  "ca-certificates",
+  "curl",
+];
 const INSTALL_MS = 300_000;
 const START_MS = 60_000;
 /** The first client that needs a plug-in of its own for what the Dockerfile uses. */

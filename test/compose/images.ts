@@ -31,7 +31,7 @@ export interface BuiltImages {
 const SUITE = "bookworm";
 /** What a machine without a registry has no image for, and Debian no package. */
 const WITHOUT_STANDIN = ["grafana", "jaeger"] as const;
-const SERVERS = ["etcd", "postgres", "prometheus", "alertmanager"] as const;
+const SERVERS = ["etcd", "postgres", "prometheus", "alertmanager", "nginx"] as const;
 const BUILD_MS = 600_000;
 
 /** Builds our images, and stand-ins for the others unless those are to be pulled. */

@@ -199,7 +199,12 @@ async function freePorts(signal: AbortSignal): Promise<{
     submitter: await freePort({ signal }),
     prometheus: await freePort({ signal }),
   };
-  const others = ["ALERTMANAGER_PORT", "GRAFANA_PORT", "JAEGER_PORT"];
+  const others = [
+    "ALERTMANAGER_PORT",
+    "GRAFANA_PORT",
+    "JAEGER_PORT",
+    ...TRUSTEES.map((_, i) => `GOSSIP_${i + 1}_PORT`),
+  ];
   const variables: Record<string, string> = {
     HEALTH_INTERVAL: "5s",
     // Three members, five nodes and a build's caches on one busy machine: no leader shall be lost for that.

@@ -7,6 +7,7 @@ import { waitUntil } from "@quorate/devkit";
 import { createNodeClient, type TransactionView } from "@quorate/localcluster/client";
 import { decodeFunctionResult, encodeFunctionData, type Hex, isHex } from "viem";
 import { describeState, isOneShot } from "./container-state.ts";
+import { scanPorts } from "./port-scan.ts";
 import type { Stack } from "./stack.ts";
 
 /** What the steps are given. */
@@ -29,7 +30,7 @@ export interface Step {
 }
 
 export const TRUSTEES = ["trustee-1", "trustee-2", "trustee-3", "trustee-4", "trustee-5"] as const;
-const CLOSED = [...TRUSTEES, "submitter", "anvil"] as const;
+const CLOSED = [...TRUSTEES, "submitter", "anvil", "gate"] as const;
 const SERVERS_CLOSED = ["etcd-1", "etcd-2", "etcd-3", "prometheus", "alertmanager"] as const;
 /** docker-compose.yml's `stop_grace_period`. */
 const GRACE_MS = 30_000;
@@ -102,6 +103,10 @@ export const STEPS: readonly Step[] = [
   {
     name: "five votes through the command line become one value on the chain",
     run: (scene) => decide(scene, { txId: "compose-1", value: "42", voters: TRUSTEES }),
+  },
+  {
+    name: "from outside, only gossip, health, metrics and the static page answer a stranger",
+    run: async ({ stack, clusterDirectory }) => scanPorts(await stack.states(), clusterDirectory),
   },
   {
     name: "Prometheus scrapes every target",
@@ -284,18 +289,20 @@ async function comesBack({ stack, ports, signal, clusterDirectory }: Scene, inde
 }
 
 async function untilTargets(
-  { ports, signal }: Scene,
+  { ports, signal, clusterDirectory }: Scene,
   condition: (targets: {
     readonly up: readonly string[];
     readonly down: readonly string[];
   }) => boolean,
 ): Promise<void> {
   let seen = "";
+  const password = await readFile(join(clusterDirectory, "secrets", "monitoring-password"), "utf8");
+  const login = btoa(`admin:${password.trim()}`);
   const url = `http://127.0.0.1:${ports.prometheus}/api/v1/query?query=up`;
   try {
     await waitUntil(
       async () => {
-        const body = await bodyOf(url).catch(() => ({}));
+        const body = await bodyOf(url, login, "Basic").catch(() => ({}));
         const data: unknown = Reflect.get(body, "data");
         const result: unknown = Reflect.get((data ?? {}) as object, "result");
         const series = (Array.isArray(result) ? result : []) as readonly {
@@ -326,14 +333,14 @@ async function statusOf(url: string, token?: string): Promise<number> {
   }
 }
 
-async function bodyOf(url: string, token?: string): Promise<object> {
-  const response = await fetch(url, request(token));
+async function bodyOf(url: string, token: string, scheme?: string): Promise<object> {
+  const response = await fetch(url, request(token, scheme));
   const body: unknown = await response.json();
   assert(response.ok && typeof body === "object" && body !== null, `${url}: ${response.status}`);
   return body;
 }
 
-function request(token: string | undefined): RequestInit {
-  const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
+function request(token: string | undefined, scheme = "Bearer"): RequestInit {
+  const headers = token === undefined ? {} : { authorization: `${scheme} ${token}` };
   return { headers, signal: AbortSignal.timeout(10_000) };
 }

@@ -126,7 +126,7 @@ export function openStack(request: StackRequest): Stack {
       const services = Object.keys(whole.services).filter((name) => !leftOut.includes(name));
       // No container asks anybody beyond this machine: a name that nobody here has is answered at once.
       const alone = services
-        .filter((service) => service !== "archive-owner")
+        .filter((service) => service !== "volume-owner")
         .map((service) => [service, { dns: ["127.0.0.1"] }]);
       await writeFile(override, JSON.stringify({ services: Object.fromEntries(alone) }));
       await mustCompose(["up", "-d", ...services], UP_MS);

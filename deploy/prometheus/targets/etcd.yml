@@ -1,2 +1,2 @@
-# The members' client or metrics ports.
-- targets: [etcd-1:2379, etcd-2:2379, etcd-3:2379]
+# The members' ports of --listen-metrics-urls, which ask for no certificate.
+- targets: [etcd-1:2381, etcd-2:2381, etcd-3:2381]

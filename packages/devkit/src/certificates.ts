@@ -1,44 +1,110 @@
-import { writeFile } from "node:fs/promises";
-import { join } from "node:path";
-
-import { runProgram } from "./run-program.ts";
+import { createPrivateKey, KeyObject, webcrypto } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { isIP } from "node:net";
+import { basename, dirname, join, resolve } from "node:path";
 
 export interface Certificate {
   readonly certFile: string;
   readonly keyFile: string;
 }
 
-/** An authority that lives as long as a test, and signs what a server or a client shows. */
-export interface TestAuthority {
-  readonly caFile: string;
-  /** @param names as in a certificate: `IP:127.0.0.1`, `DNS:localhost` */
-  issue(
-    name: string,
-    options: { readonly names: readonly string[]; readonly expired?: boolean },
-  ): Promise<Certificate>;
+export interface CertificateRequest {
+  /** Host names or IP addresses. Without any, the certificate is a client's and no server can use it. */
+  readonly hosts: readonly string[];
+  /** How long it is valid from now. Default: 730. */
+  readonly days?: number;
 }
 
-const NEW_KEY = "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes".split(" ");
+/** A private certificate authority. It reads its key only to issue. */
+export interface Authority {
+  readonly caFile: string;
+  /**
+   * Writes `PATH.pem` and a new `PATH.key`. The certificate has no common name, since etcd would take that for a user.
+   * @param path absolute, or relative to the authority's directory
+   */
+  issue(path: string, request: CertificateRequest): Promise<Certificate>;
+}
 
-/** Makes an authority by the openssl of this machine. Its files go into the directory. */
-export async function createAuthority(directory: string): Promise<TestAuthority> {
-  const at = (name: string): string => join(directory, name);
-  const [caFile, caKey] = [at("ca.pem"), at("ca.key")];
-  const own = ["-subj", "/CN=Test authority", "-days", "2", "-keyout", caKey, "-out", caFile];
-  await runProgram("openssl", ["req", "-x509", ...NEW_KEY, ...own]);
+const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
+const AUTHORITY_DAYS = 7_300;
+const DAY_MS = 86_400_000;
+
+/** The authority of `ca.pem` and `ca.key` in a directory. Makes one when there is no `ca.pem`. */
+export async function openAuthority(directory: string): Promise<Authority> {
+  // Loaded here: few commands need the library, and it needs this polyfill first.
+  await import("reflect-metadata");
+  const x509 = await import("@peculiar/x509");
+  const caFile = join(directory, "ca.pem");
+  if (!existsSync(caFile)) {
+    const keys = await newKeys();
+    const made = await x509.X509CertificateGenerator.createSelfSigned({
+      name: [{ O: ["Quorate authority"] }, { OU: [basename(directory)] }],
+      keys,
+      ...validFor(AUTHORITY_DAYS),
+      extensions: [
+        new x509.BasicConstraintsExtension(true, 0, true),
+        new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+        await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
+      ],
+    });
+    await writePair(join(directory, "ca"), made.toString("pem"), keys);
+  }
+  const issuer = new x509.X509Certificate(await readFile(caFile, "utf8"));
   return {
     caFile,
-    issue: async (name, { names, expired = false }) => {
-      const [certFile, keyFile] = [at(`${name}.pem`), at(`${name}.key`)];
-      const [request, extensions] = [at(`${name}.csr`), at(`${name}.ext`)];
-      await writeFile(extensions, `subjectAltName=${names.join(",")}\n`);
-      const asked = ["-subj", `/CN=${name}`, "-keyout", keyFile, "-out", request];
-      await runProgram("openssl", ["req", ...NEW_KEY, ...asked]);
-      const by = ["-CA", caFile, "-CAkey", caKey, "-CAcreateserial", "-extfile", extensions];
-      const days = expired ? "-1" : "2";
-      const made = ["-in", request, ...by, "-days", days, "-out", certFile];
-      await runProgram("openssl", ["x509", "-req", ...made]);
-      return { certFile, keyFile };
+    issue: async (path, { hosts, days = 730 }) => {
+      const target = resolve(directory, path);
+      const keys = await newKeys();
+      const { clientAuth, serverAuth } = x509.ExtendedKeyUsage;
+      const names = hosts.map((value) => ({ type: isIP(value) ? "ip" : "dns", value }) as const);
+      const made = await x509.X509CertificateGenerator.create({
+        subject: [{ O: ["Quorate"] }, { OU: [basename(dirname(target))] }],
+        issuer: issuer.subjectName,
+        publicKey: keys.publicKey,
+        signingKey: await readKey(join(directory, "ca.key")),
+        ...validFor(days),
+        extensions: [
+          new x509.BasicConstraintsExtension(false, undefined, true),
+          new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+          await x509.AuthorityKeyIdentifierExtension.create(issuer.publicKey),
+          ...(names.length === 0
+            ? [new x509.ExtendedKeyUsageExtension([clientAuth])]
+            : [
+                new x509.ExtendedKeyUsageExtension([clientAuth, serverAuth]),
+                new x509.SubjectAlternativeNameExtension(names),
+              ]),
+        ],
+      });
+      return await writePair(target, made.toString("pem"), keys);
     },
   };
+}
+
+const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
+  webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+
+const readKey = async (file: string): Promise<webcrypto.CryptoKey> =>
+  createPrivateKey(await readFile(file)).toCryptoKey(ALGORITHM, false, ["sign"]);
+
+/** It begins in the past, for machines whose clocks are behind. */
+const validFor = (days: number) => ({
+  notBefore: new Date(Date.now() - 2 * DAY_MS),
+  notAfter: new Date(Date.now() + days * DAY_MS),
+  signingAlgorithm: ALGORITHM,
+});
+
+async function writePair(
+  path: string,
+  pem: string,
+  { privateKey }: webcrypto.CryptoKeyPair,
+): Promise<Certificate> {
+  const [certFile, keyFile] = [`${path}.pem`, `${path}.key`];
+  await mkdir(dirname(path), { recursive: true });
+  // A crash must not leave the old certificate beside the new key.
+  await rm(certFile, { force: true });
+  const key = KeyObject.from(privateKey).export({ type: "pkcs8", format: "pem" });
+  await writeFile(keyFile, key, { mode: 0o600 });
+  await writeFile(certFile, `${pem}\n`);
+  return { certFile, keyFile };
 }

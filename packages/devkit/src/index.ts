@@ -1,4 +1,4 @@
-export { type Certificate, createAuthority, type TestAuthority } from "./certificates.ts";
+export { type Certificate, openAuthority, type Authority } from "./certificates.ts";
 export { stopAll } from "./child-registry.ts";
 export { DevkitError, type DevkitErrorCode } from "./errors.ts";
 export type { EtcdMember } from "./etcd-member.ts";

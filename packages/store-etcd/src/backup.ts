@@ -7,6 +7,7 @@ import {
   type ServerSecurity,
   StoreError,
 } from "@quorate/ports";
+import type { ICallable } from "etcd3";
 import { EtcdHosts } from "./etcd-hosts.ts";
 import { keyBytes } from "./ops.ts";
 import { storeErrorOf } from "./store-error.ts";
@@ -29,8 +30,8 @@ export interface EtcdSnapshot {
 }
 
 /**
- * A snapshot of all that one member holds, of every cluster in it. With etcd's own authentication on, only its root
- * may; such an etcd is backed up with `etcdctl snapshot save`.
+ * A snapshot of all that one member holds, of every cluster in it. With etcd's own authentication on, it takes the
+ * role `root`, which the submitter's user has.
  * @throws StoreError UNAVAILABLE, TIMEOUT, REFUSED; also while the content is read.
  */
 export async function withEtcdSnapshot<T>(
@@ -69,7 +70,11 @@ async function* chunks(
   { clock, timeoutMs, signal }: EtcdSnapshotParameters & { readonly clock: Clock },
 ): AsyncGenerator<Uint8Array, void, void> {
   signal?.throwIfAborted();
-  const stream: unknown = await hosts.stream().client.maintenance.snapshot();
+  // etcd3's own `snapshot()` passes the user's token in the place of the request, so etcd never sees it.
+  const pool: ICallable<unknown> = hosts.stream().client.maintenance["client"];
+  const stream: unknown = await pool.withConnection("Maintenance", ({ client, metadata }) =>
+    Reflect.apply(Reflect.get(client, "snapshot"), client, [{}, metadata]),
+  );
   assert(stream instanceof Readable, "a grpc server stream is a Node stream");
   const silent = new StoreError("TIMEOUT", `etcd sent nothing for ${timeoutMs} ms`, {
     retryable: true,

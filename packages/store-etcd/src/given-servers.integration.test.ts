@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { parseValue, unwrap } from "@quorate/core";
 import {
   type Certificate,
-  createAuthority,
+  openAuthority,
   type EtcdCluster,
   startEtcd,
-  type TestAuthority,
+  type Authority,
   waitUntil,
 } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
@@ -22,7 +22,7 @@ const CLUSTER = testClusterId("given");
 const USER = { name: "quorate", password: "s3cret" };
 
 let directory: string;
-let authority: TestAuthority;
+let authority: Authority;
 let shown: Certificate;
 let etcd: EtcdCluster;
 let plainUrl: string;
@@ -31,9 +31,9 @@ let ca: ServerSecurity;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-etcd-given-"));
-  authority = await createAuthority(directory);
+  authority = await openAuthority(directory);
   shown = { certFile: join(directory, "shown.pem"), keyFile: join(directory, "shown.key") };
-  await show("good", ["IP:127.0.0.1"]);
+  await show("good", ["127.0.0.1"]);
   const tls = { ...shown, clientCaFile: authority.caFile };
   etcd = await startEtcd({ dataDir: join(directory, "etcd"), members: 1, tls });
   plainUrl = etcd.members[0]?.clientUrl ?? "";
@@ -47,7 +47,7 @@ afterAll(async () => {
 
 /** Has the member show another certificate from now on. */
 async function show(name: string, names: readonly string[], expired = false): Promise<void> {
-  const made = await authority.issue(name, { names, expired });
+  const made = await authority.issue(name, { hosts: names, days: expired ? -1 : 1 });
   await copyFile(made.certFile, shown.certFile);
   await copyFile(made.keyFile, shown.keyFile);
 }
@@ -120,16 +120,16 @@ test("a candidate that begins while etcd is away leads once it is back", async (
 
 describe("TLS", () => {
   test.each([
-    ["by an unknown authority", ["IP:127.0.0.1"], false, {}, "set etcd.caFile"],
-    ["for another host", ["DNS:elsewhere.example"], false, null, "for another host name"],
-    ["that has expired", ["IP:127.0.0.1"], true, null, "its certificate has expired"],
-    ["when it wants ours", ["IP:127.0.0.1"], false, null, "see etcd.certFile and etcd.keyFile"],
+    ["by an unknown authority", ["127.0.0.1"], false, {}, "set etcd.caFile"],
+    ["for another host", ["elsewhere.example"], false, null, "for another host name"],
+    ["that has expired", ["127.0.0.1"], true, null, "its certificate has expired"],
+    ["when it wants ours", ["127.0.0.1"], false, null, "see etcd.certFile and etcd.keyFile"],
   ] as const)(
     "a certificate %s is named as such",
     async (_what, names, expired, security, sentence) => {
       await show("other", names, expired);
       const error = await refusal(tlsUrl, security ?? ca);
-      await show("good", ["IP:127.0.0.1"]);
+      await show("good", ["127.0.0.1"]);
       expect(error).toMatchObject({ retryable: false });
       expect(error.message).toContain(sentence);
     },
@@ -147,7 +147,7 @@ describe("users", () => {
   let own: ServerSecurity;
 
   beforeAll(async () => {
-    const { certFile, keyFile } = await authority.issue("client", { names: ["DNS:client"] });
+    const { certFile, keyFile } = await authority.issue("client", { hosts: [] });
     own = {
       ...ca,
       certificateChain: await readFile(certFile),

@@ -10,13 +10,12 @@ RUN mkdir -p /etc/postgresql-common \
  && chmod 755 /usr/sbin/policy-rc.d \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      etcd-server etcd-client postgresql prometheus prometheus-alertmanager \
+      etcd-server etcd-client postgresql prometheus prometheus-alertmanager nginx-light \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin
 
 FROM servers AS etcd
-WORKDIR /var/lib/etcd
-# The package's user owns the directory, and without capabilities root could not write there.
-RUN chown root:root /var/lib/etcd
+
+FROM servers AS nginx
 
 FROM servers AS postgres
 COPY postgres-entrypoint.sh /usr/local/bin/

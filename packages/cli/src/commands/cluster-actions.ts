@@ -190,8 +190,9 @@ function checkCreate(options: CreateRequest, cards: readonly Card[] | null) {
 function nextSteps({ out }: CreateRequest): string {
   const steps = [
     `${COMMAND} cluster deploy-contract ${out} --pay-with YOUR.key`,
-    `${COMMAND} cluster init ${out}`,
+    `${COMMAND} cluster secure-etcd ${out} --certificates           then start etcd with them`,
     `${COMMAND} cluster secure-etcd ${out}`,
+    `${COMMAND} cluster init ${out}`,
     `hand each trustee its own directory of ${out}: its files go beside the keys`,
     `${COMMAND} node --config node.json                             each trustee`,
     `${COMMAND} submitter --config ${join(out, "submitter", "submitter.json")}`,

@@ -43,9 +43,11 @@ export async function openClusterDirectory(directory: string): Promise<ClusterDi
 export async function updateConfig(
   file: string,
   section: "chain" | "etcd",
-  change: Readonly<Record<string, string | number>>,
+  change: Readonly<Record<string, unknown>>,
 ): Promise<void> {
   const config: Record<string, unknown> = JSON.parse(await readFile(file, "utf8"));
   const updated = { ...config, [section]: { ...Object(config[section]), ...change } };
+  // A configuration that says so already may be mounted read-only.
+  if (JSON.stringify(updated) === JSON.stringify(config)) return;
   await replaceFile(file, `${JSON.stringify(updated, null, 2)}\n`);
 }

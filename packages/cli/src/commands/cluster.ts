@@ -42,18 +42,20 @@ export function addClusterCommands(program: Command, context: CommandContext): v
     );
   cluster
     .command("secure-etcd")
-    .description("give each process an etcd user of its own, and close etcd to all others")
+    .description("give each process a certificate and a user, and close etcd to all others")
     .argument("<dir>", "as made by `cluster create`")
+    .option("--certificates", "only make or renew the certificates, which etcd needs to start")
     .option("--also <names...>", "trustees that came later", [])
     .option("--json", "print one JSON document")
     .addHelpText(
       "after",
       `
 Examples:
+  quorate cluster secure-etcd my-cluster --certificates
   quorate cluster secure-etcd my-cluster
   quorate cluster secure-etcd my-cluster --also frida
 
-Passwords go into files beside each configuration. May be given again.`,
+Certificates and passwords go into files beside each configuration. May be given again.`,
     )
     .action(
       done(async (directory: string, options: SecureOptions) =>
@@ -104,7 +106,7 @@ Examples:
   quorate cluster create cards/*.json --threshold 4 --out my-cluster
   quorate cluster create --compose --threshold 4 --out cluster
   quorate cluster create cards/*.json --threshold 5 --out prod --name prod \\
-    --etcd http://etcd-1:2379,http://etcd-2:2379,http://etcd-3:2379 \\
+    --etcd https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379 \\
     --postgres postgres://quorate@db/quorate --rpc https://one.example,https://another.example`,
     )
     .action(

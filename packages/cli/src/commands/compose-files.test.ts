@@ -60,7 +60,7 @@ describe("cluster create --compose", () => {
     });
     expect(node).toMatchObject({
       ok: true,
-      value: { etcd: { hosts: expect.arrayContaining(["http://etcd-3:2379"]) } },
+      value: { etcd: { hosts: expect.arrayContaining(["https://etcd-3:2379"]) } },
     });
     const submitter = loadSettings({
       env: {},
@@ -77,7 +77,14 @@ describe("cluster create --compose", () => {
   });
 
   it("closes keys to all others, and the directory where a password must be open", () => {
-    for (const path of ["trustee-1/node.key", "submitter/submitter.key", "secrets/pgpass"])
+    for (const path of [
+      "trustee-1/node.key",
+      "submitter/submitter.key",
+      "secrets/pgpass",
+      "trustee-1/etcd.key",
+      "etcd-members/etcd-1/peer.key",
+      "etcd-authorities/peer/ca.key",
+    ])
       expect(modeOf(path), path).toBe("600");
     expect(modeOf("secrets")).toBe("700");
   });
@@ -92,7 +99,7 @@ describe("cluster create --compose", () => {
       before,
     );
     expect(file("secrets/pgpass")).toContain(file("secrets/postgres-password").trim());
-    expect(readdirSync(join(out, "secrets")).length).toBe(3);
+    expect(readdirSync(join(out, "secrets")).length).toBe(4);
   });
 
   it("lets the operator in at the submitter, each trustee's program at its own node, and each node at the submitter", () => {

@@ -1,13 +1,20 @@
-import { randomBytes } from "node:crypto";
+import { createHash, randomBytes } from "node:crypto";
 import { chmod, chown, mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
 import type { EvmAddress } from "@quorate/core";
 import { nodeIdsOf } from "@quorate/localcluster";
+import { openClusterDirectory } from "./cluster-directory.ts";
+import {
+  nameUsers,
+  PASSWORD_FILE,
+  ROOT_PASSWORD_FILE,
+  writeCertificates,
+} from "./etcd-credentials.ts";
 
 /** Where docker-compose.yml has everything; what a cluster made for it is told instead of this machine's own. */
 export const COMPOSE_ADDRESSES = {
-  etcd: ["http://etcd-1:2379", "http://etcd-2:2379", "http://etcd-3:2379"],
+  etcd: ["https://etcd-1:2379", "https://etcd-2:2379", "https://etcd-3:2379"],
   // Its password comes by PGPASSFILE.
   postgres: "postgres://quorate@postgres:5432/quorate",
   rpc: ["http://anvil:8545"],
@@ -32,15 +39,20 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   await mkdir(secrets, { recursive: true, mode: 0o700 });
   const password = await existing(join(secrets, "postgres-password"));
   const postgres = password ?? randomBytes(24).toString("hex");
+  const monitoring =
+    (await existing(join(secrets, "monitoring-password"))) ?? randomBytes(16).toString("hex");
   const address = await submitterAddress(directory);
   const wanted = [
     { path: "secrets/postgres-password", content: postgres, mode: 0o644 },
     { path: "secrets/pgpass", content: `postgres:5432:*:quorate:${postgres}`, mode: 0o600 },
+    { path: "secrets/monitoring-password", content: monitoring, mode: 0o644 },
     {
-      path: "secrets/grafana-password",
-      content: randomBytes(12).toString("hex"),
-      mode: 0o644,
+      path: "secrets/monitoring-users",
+      // nginx hashes at each request. A fast hash is enough for 128 random bits.
+      content: `admin:{SHA}${createHash("sha1").update(monitoring).digest("base64")}`,
+      mode: 0o600,
     },
+    { path: ROOT_PASSWORD_FILE, content: randomBytes(24).toString("hex"), mode: 0o600 },
     {
       path: "compose.env",
       content: [
@@ -52,7 +64,7 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
       mode: 0o644,
     },
     ...[...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"].map((name) => ({
-      path: `${name}/etcd.password`,
+      path: `${name}/${PASSWORD_FILE}`,
       content: randomBytes(24).toString("hex"),
       mode: 0o600,
     })),
@@ -60,6 +72,9 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   const written: string[] = [];
   for (const { path, content, mode } of wanted)
     if (await writeNew(join(directory, path), `${content}\n`, mode)) written.push(path);
+  const cluster = await openClusterDirectory(directory);
+  written.push(...(await writeCertificates(directory, cluster)));
+  await nameUsers(cluster);
   if (process.getuid?.() === 0) await giveTo(directory, uid, gid);
   return written;
 }

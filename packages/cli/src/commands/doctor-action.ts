@@ -10,6 +10,7 @@ import {
 } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
 import { kindOf } from "../cluster-access.ts";
+import { checkCertificates } from "../doctor/certificates.ts";
 import { check, type Diagnosis, diagnosisOf } from "../doctor/check.ts";
 import { diagnoseNode } from "../doctor/node-look.ts";
 import { type Given, lookAtServers } from "../doctor/servers-look.ts";
@@ -67,11 +68,12 @@ async function forNode(
   const { clusterId, etcd } = settings;
   const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
   try {
-    return await withTally(settings, clock, (tally) => {
+    const { checks } = await withTally(settings, clock, (tally) => {
       const askMember = memberAsker(settings, clock);
       const world = { clusterId, etcdHosts: etcd.hosts, askMember, tally, chain, clock, version };
       return diagnoseNode(world, settings, originOf(nodeSchema, file, set));
     });
+    return diagnosisOf([...checks, ...(await checkCertificates(etcd, clock.nowMs()))]);
   } finally {
     await chain.stop();
   }
@@ -86,9 +88,10 @@ async function forSubmitter(
   const loaded = loadSettings({ schema: submitterSchema, file, env: process.env, set });
   if (!loaded.ok)
     return await misconfigured(loaded.error, { file, set, env: process.env }, clock, "submitter");
-  return await withSubmitterWorld(loaded.value, clock, (world) =>
+  const { checks } = await withSubmitterWorld(loaded.value, clock, (world) =>
     diagnoseSubmitter(world, loaded.value, originOf(submitterSchema, file, set), version),
   );
+  return diagnosisOf([...checks, ...(await checkCertificates(loaded.value.etcd, clock.nowMs()))]);
 }
 
 /** Where the settings came from: a variable that somebody forgot wins over the file. */

@@ -1,20 +1,29 @@
-import { randomBytes } from "node:crypto";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { parseNodeId } from "@quorate/core";
 import { securityOf } from "@quorate/settings";
 import { secureEtcd } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
-import { EXIT } from "../failure.ts";
+import { EXIT, usageError } from "../failure.ts";
 import { jsonDocument, type Terminal } from "../terminal.ts";
-import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
+import { openClusterDirectory } from "./cluster-directory.ts";
+import {
+  AUTHORITIES,
+  MEMBERS,
+  nameUsers,
+  PASSWORD_FILE,
+  passwordIn,
+  ROOT_PASSWORD_FILE,
+  writeCertificates,
+} from "./etcd-credentials.ts";
 
 export interface SecureOptions {
   /** Trustees that came after the first charter. */
   readonly also: readonly string[];
+  /** Write certificates and ask no etcd: it needs them to start. */
+  readonly certificates?: true;
   readonly json?: true;
 }
-
-const PASSWORD_FILE = "etcd.password";
 
 /**
  * Gives each process a user of etcd and closes etcd to all others. Passwords lie beside the configurations, which name them.
@@ -22,10 +31,26 @@ const PASSWORD_FILE = "etcd.password";
  */
 export async function secureEtcdAction(
   directory: string,
-  { also, json }: SecureOptions,
+  { also, certificates, json }: SecureOptions,
   terminal: Terminal,
 ): Promise<number> {
-  const { charter, settings, configs } = await openClusterDirectory(directory);
+  const cluster = await openClusterDirectory(directory);
+  const { charter, settings, configs } = cluster;
+  for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also])
+    if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
+      throw usageError(`${name} can't be a trustee's user of etcd: take another name`);
+  const authorities = join(directory, AUTHORITIES);
+  const isIssuer = certificates === true || existsSync(authorities);
+  const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
+  if (certificates === true) {
+    terminal.data(
+      json === true ? jsonDocument({ issued }) : `issued: ${issued.join(", ") || "none"}`,
+    );
+    terminal.note(
+      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operators/SERVERS.md). Then give this command without --certificates.`,
+    );
+    return EXIT.ok;
+  }
   const names = [...configs.keys(), ...also];
   const users = await Promise.all(
     names.map(async (name) => ({
@@ -39,7 +64,7 @@ export async function secureEtcdAction(
     {
       hosts: etcd.hosts,
       clusterId: charter.clusterId,
-      rootPassword: await passwordIn(join(directory, "etcd-root.password")),
+      rootPassword: await passwordIn(join(directory, ROOT_PASSWORD_FILE)),
       users,
       security: securityOf(etcd),
     },
@@ -48,9 +73,8 @@ export async function secureEtcdAction(
       logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
     },
   );
-  for (const [name, file] of configs)
-    await updateConfig(file, "etcd", { userName: name, passwordFile: PASSWORD_FILE });
-  if (json === true) terminal.data(jsonDocument({ users: names, rolesHold }));
+  await nameUsers(cluster);
+  if (json === true) terminal.data(jsonDocument({ users: names, issued, rolesHold }));
   else terminal.data(`etcd asks for a user now: ${names.join(", ")}`);
   if (!rolesHold)
     terminal.note(
@@ -58,18 +82,16 @@ export async function secureEtcdAction(
         "warning: this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.4.42, 3.5.28, 3.6.9 or later",
       ),
     );
+  if (etcd.certFile === undefined)
+    terminal.note(terminal.style.warn("warning: etcd asks for no certificate: see --certificates"));
+  else if (!isIssuer && also.length > 0)
+    terminal.note(
+      terminal.style.warn(`warning: no certificate was issued, since ${authorities} is not there`),
+    );
+  if (issued.length > 0) terminal.note(`issued: ${issued.join(", ")}`);
+  const offline = [join(directory, ROOT_PASSWORD_FILE), ...(isIssuer ? [authorities] : [])];
   terminal.note(
-    `Each process needs its ${PASSWORD_FILE} beside its configuration. Keep ${join(directory, "etcd-root.password")} offline.`,
+    `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
   );
   return EXIT.ok;
-}
-
-/** Makes one where there is none. */
-export async function passwordIn(file: string): Promise<string> {
-  const present = await readFile(file, "utf8").catch(() => null);
-  if (present !== null) return present.trim();
-  const password = randomBytes(24).toString("hex");
-  await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, `${password}\n`, { flag: "wx", mode: 0o600 });
-  return password;
 }

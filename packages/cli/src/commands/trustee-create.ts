@@ -5,6 +5,7 @@ import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@
 import { COMMAND } from "../command-name.ts";
 import { CliError, EXIT, usageError } from "../failure.ts";
 import { jsonDocument, type Terminal } from "../terminal.ts";
+import { CERTIFICATE_FILES, PASSWORD_FILE } from "./etcd-credentials.ts";
 
 export interface CreateTrusteeOptions {
   readonly out: string;
@@ -33,7 +34,7 @@ export async function createTrusteeAction(
       ? makeMember(nodeId, address)
       : planJoin({
           nodeId,
-          place: placeOf(joined, rpc),
+          place: { ...placeOf(joined, rpc), etcd: etcdLike(joined, nodeId) },
           addresses: {
             listen: `/ip4/0.0.0.0/tcp/${port}`,
             reachable: address,
@@ -69,7 +70,9 @@ export async function createTrusteeAction(
           `${COMMAND} node --config ${join(out, "node.json")}`,
         ];
   if (joined?.etcd.userName !== undefined)
-    steps.unshift(`get a user of etcd for ${nodeId}, and set etcd.userName and etcd.passwordFile`);
+    steps.unshift(
+      `put your etcd* files into ${out}; etcd's operator makes them: ${COMMAND} cluster secure-etcd DIR --also ${nodeId}`,
+    );
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
   return EXIT.ok;
@@ -85,6 +88,17 @@ function settingsLike(file: string): NodeSettings {
   const loaded = loadSettings({ schema: nodeSchema, file, env: {} });
   if (loaded.ok) return loaded.value;
   throw new CliError(`${file} is no node's configuration: ${describeProblems(loaded.error)}`);
+}
+
+/** The same kinds of credentials as the other node has, in the files that `secure-etcd` makes. */
+function etcdLike({ etcd }: NodeSettings, userName: NodeId): ClusterPlace["etcd"] {
+  const { caFile, ...own } = CERTIFICATE_FILES;
+  return {
+    hosts: etcd.hosts,
+    ...(etcd.caFile === undefined ? {} : { caFile }),
+    ...(etcd.certFile === undefined ? {} : own),
+    ...(etcd.userName === undefined ? {} : { userName, passwordFile: PASSWORD_FILE }),
+  };
 }
 
 /** What all processes of a cluster are told alike, as it is written in their files. */

@@ -4,7 +4,7 @@ import { type AddressInfo, createServer, type Server, type Socket } from "node:n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
-import { createAuthority } from "@quorate/devkit";
+import { openAuthority } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { doctorAction } from "../commands/doctor-action.ts";
 import { recordingTerminal } from "../test-terminal.ts";
@@ -27,8 +27,8 @@ async function listen(server: Server): Promise<string> {
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-situations-"));
-  const authority = await createAuthority(directory);
-  const { certFile, keyFile } = await authority.issue("server", { names: ["IP:127.0.0.1"] });
+  const authority = await openAuthority(directory);
+  const { certFile, keyFile } = await authority.issue("server", { hosts: ["127.0.0.1"] });
   const own = { cert: await readFile(certFile), key: await readFile(keyFile) };
   places = {
     TLS: await listen(createTlsServer(own)),

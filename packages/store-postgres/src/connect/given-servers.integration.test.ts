@@ -4,10 +4,10 @@ import { join } from "node:path";
 
 import {
   type Certificate,
-  createAuthority,
+  openAuthority,
   type PostgresServer,
   startPostgres,
-  type TestAuthority,
+  type Authority,
 } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
 import { Client, type Pool } from "pg";
@@ -157,12 +157,12 @@ describe("a server that can't do the work is refused in one sentence", () => {
 
 describe("TLS", () => {
   let directory: string;
-  let authority: TestAuthority;
+  let authority: Authority;
   let ca: ServerSecurity;
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), "quorate-postgres-tls-"));
-    authority = await createAuthority(directory);
+    authority = await openAuthority(directory);
     ca = { rootCertificate: await readFile(authority.caFile) };
     return () => rm(directory, { recursive: true });
   });
@@ -185,7 +185,7 @@ describe("TLS", () => {
   }
 
   const issue = (name: string, names: readonly string[], expired = false) =>
-    authority.issue(name, { names, expired });
+    authority.issue(name, { hosts: names, days: expired ? -1 : 1 });
 
   test("a server without it says so", async () => {
     const error = await refusal(`${server.url}?sslmode=verify-full`);
@@ -194,7 +194,7 @@ describe("TLS", () => {
   });
 
   test("by an own authority works; without it the error says what to set", async () => {
-    await show(await issue("good", ["IP:127.0.0.1"]));
+    await show(await issue("good", ["127.0.0.1"]));
     await works(server.url, ca);
     await works(`${server.url}?sslmode=require`);
     const error = await refusal(`${server.url}?sslmode=verify-full`);
@@ -207,7 +207,7 @@ describe("TLS", () => {
     const before = await readFile(hba, "utf8");
     await writeFile(hba, "hostssl all all 127.0.0.1/32 scram-sha-256 clientcert=verify-ca\n");
     await admin.query("SELECT pg_reload_conf()");
-    const own = await issue("client", ["DNS:client"]);
+    const own = await issue("client", []);
     const certificateChain = await readFile(own.certFile);
     const privateKey = await readFile(own.keyFile);
     try {
@@ -221,8 +221,8 @@ describe("TLS", () => {
   });
 
   test.each([
-    ["for another host", ["DNS:elsewhere.example"], false, "for another host name"],
-    ["that has expired", ["IP:127.0.0.1"], true, "its certificate has expired"],
+    ["for another host", ["elsewhere.example"], false, "for another host name"],
+    ["that has expired", ["127.0.0.1"], true, "its certificate has expired"],
   ] as const)("a certificate %s is named as such", async (_what, names, expired, sentence) => {
     await show(await issue("wrong", names, expired));
     const error = await refusal(server.url, ca);
