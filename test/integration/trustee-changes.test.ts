@@ -8,6 +8,7 @@ import {
   type AddedNode,
   type LocalCluster,
   type LocalServers,
+  readReadiness,
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
@@ -128,6 +129,8 @@ async function decide(
 test("a new node has no connection and no say until it is admitted", async () => {
   await votes("old", [1]);
   fifth = await cluster.addNode(FIFTH);
+  const hasStarted = async () => (await readReadiness(fifth.url)).reasons.includes("membership");
+  await waitUntil(hasStarted, { timeoutMs: JOIN_MS_MAX, what: "trustee-5 to start", pollMs: 100 });
   const own = await statusUntil(
     5,
     (s) => s.checks.every((c) => c.ok || c.name === "membership" || c.name === "peers"),

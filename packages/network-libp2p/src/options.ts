@@ -41,7 +41,8 @@ export const COST_MS = {
   stream: 1,
   /** Forty bytes are a query of the DHT. */
   serviceByte: 0.002,
-  rpc: 0.03,
+  chunk: 0.01,
+  rpc: 0.02,
   /** Any byte may be part of a tiny field, also of one that the decoder throws away. */
   byte: 0.000_1,
   /** A byte of a message's data is only copied and hashed. */

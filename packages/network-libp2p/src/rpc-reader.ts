@@ -32,21 +32,33 @@ export class RpcReader {
     this.budget.charge(peer, COST_MS.stream);
     let turnAtMs = this.#clock.monotonicMs();
     try {
-      for await (const rpc of framesOf(chunksOf(stream), RPC_BYTES_MAX)) {
+      for await (const rpc of framesOf(this.#chunks(peer, stream), RPC_BYTES_MAX)) {
         if (this.#clock.monotonicMs() - turnAtMs > BUSY_MS_MAX) {
           await setImmediate();
           turnAtMs = this.#clock.monotonicMs();
         }
-        while (!this.budget.take(peer, COST_MS.rpc + rpc.length * COST_MS.byte)) {
-          if (stream.status !== "open") return;
-          this.#onWait(WAIT_MS);
-          await this.#clock.sleep(WAIT_MS);
-        }
+        await this.#pay(peer, stream, COST_MS.rpc);
         yield rpc;
       }
       await stream.close();
     } catch (cause) {
       stream.abort(new Error("the gossip stream is unreadable", { cause }));
+    }
+  }
+
+  /** Bytes are charged as they come, for an RPC need never be completed. */
+  async *#chunks(peer: PeerId, stream: Stream): AsyncIterable<Uint8Array> {
+    for await (const chunk of chunksOf(stream)) {
+      await this.#pay(peer, stream, COST_MS.chunk + chunk.length * COST_MS.byte);
+      yield chunk;
+    }
+  }
+
+  async #pay(peer: PeerId, stream: Stream, workMs: number): Promise<void> {
+    while (!this.budget.take(peer, workMs)) {
+      if (stream.status !== "open") throw new Error("the stream has ended");
+      this.#onWait(WAIT_MS);
+      await this.#clock.sleep(WAIT_MS);
     }
   }
 }

@@ -38,7 +38,7 @@ export function checkMembership(facts: {
   return check(
     "membership",
     "warn",
-    `${nodeId} is no trustee: it may listen and has no vote`,
+    `${nodeId} is no trustee: it has no connections and no vote`,
     "hand its card.json to a trustee, who proposes it: quorate trustee add card.json",
   );
 }
