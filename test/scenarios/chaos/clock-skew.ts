@@ -19,7 +19,7 @@ const skewedBy = (offsetMs: number) =>
 export const scenario: Scenario = {
   name: "clock-skew",
   summary:
-    "two clocks are 5 s off: every vote counts; 60 s off: their gossip is refused as stale, nobody is banned, the others decide on",
+    "two clocks are 5 s off: every vote counts; 60 s off: their gossip is refused as stale, and their votes count through etcd",
   short: false,
   settings: LOAD,
   play: (context) =>
@@ -69,6 +69,10 @@ async function refused(scene: Scene): Promise<void> {
   scene.figures["at 60 s"] = { decided, refusedAsStale: refusals };
   scene.expect(refusals > 0, "no vote was refused as stale at 60 s");
   scene.expect(decided > 0, "the others decide nothing at 60 s");
+  // Three votes are needed, and two of these come from the wrong clocks.
+  await scene.vote("skew60-needed", scene.honest.slice(2));
+  await scene.reached("skew60-needed", "confirmed");
+  await scene.allVote(scene.honest.slice(2), { untilMs: performance.now() }, "at 60 s");
   await clocksReported(scene, REFUSED_MS);
 }
 

@@ -1,4 +1,5 @@
 import { FAULT_POINTS } from "@quorate/engine";
+import { Client } from "./client.ts";
 import { changeEpoch } from "./epoch-change.ts";
 import { type Fault, randomOf } from "./faults.ts";
 import { forgeBan, forgeStatus } from "./intruder.ts";
@@ -79,6 +80,26 @@ function begin(world: World, fault: Fault): (() => void) | null {
       strike();
       // Mostly as NTP would correct it; now and then as somebody types it.
       node().skewMs = Math.round((fault.extent - 0.5) * (random.next() < 0.25 ? 200_000 : 20_000));
+      return null;
+    case "node-clock-60s-off": {
+      strike();
+      const seat = node();
+      seat.skewMs = fault.extent < 0.5 ? -60_000 : 60_000;
+      return () => {
+        seat.skewMs = 0;
+      };
+    }
+    case "node-overload":
+      if (node().node === null) return null;
+      strike();
+      multiplyLoad(world, fault);
+      starve(world, node(), fault.forMs);
+      return null;
+    case "node-slow-restart":
+      void restartSlowly(world, node(), fault);
+      return null;
+    case "upgrade":
+      void upgrade(world, fault);
       return null;
     case "submitter-crash":
       if (submitter().crash(fault.forMs, "killed")) strike();
@@ -180,6 +201,40 @@ function begin(world: World, fault: Fault): (() => void) | null {
       weather.begin(fault);
       return () => {};
   }
+}
+
+/** Adds nine times the plan's rate of transactions. */
+function multiplyLoad(world: World, { id, forMs }: Fault): void {
+  const stepMs = world.plan.stormMs / (9 * world.plan.transactions.length);
+  for (let atMs = 0; atMs < forMs; atMs += Math.ceil(stepMs))
+    for (const seat of world.nodes) {
+      const cast = { atMs, node: seat.index, txId: `more-${id}-${atMs}`, value: 7n, mistake: null };
+      const client = new Client(world, seat, cast);
+      world.clients = [...world.clients, client];
+      client.begin();
+    }
+}
+
+/** The node runs for a tenth of each second. */
+function starve({ clock }: World, seat: NodeSeat, forMs: number): void {
+  for (let atMs = 0; atMs < forMs; atMs += 1_000)
+    clock.schedule(atMs, () => seat.process && clock.schedule(900, pause(seat.process)));
+}
+
+async function restartSlowly(world: World, seat: NodeSeat, { kind, forMs }: Fault): Promise<void> {
+  const downMs = world.plan.deadlineMs + forMs;
+  if (!(await seat.stop(downMs))) return;
+  world.weather.strike(kind);
+  world.clock.schedule(downMs, () => starve(world, seat, forMs));
+}
+
+async function upgrade(world: World, { kind, forMs }: Fault): Promise<void> {
+  for (const seat of world.nodes) {
+    await seat.stop(forMs);
+    while (seat.node === null) await world.clock.sleep(200);
+  }
+  for (const seat of world.submitters) seat.crash(forMs, "upgraded");
+  world.weather.strike(kind);
 }
 
 function pause(process: { pause(): void; resume(): void }): () => void {

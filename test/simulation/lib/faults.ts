@@ -11,6 +11,13 @@ export type FaultKind =
   | "node-disk-full"
   | "node-disk-slow"
   | "node-clock-jump"
+  | "node-clock-60s-off"
+  /** Ten times the transactions, and one node runs a tenth of the time. */
+  | "node-overload"
+  /** Stopped in good order, down for longer than a deadline, and slow to start. */
+  | "node-slow-restart"
+  /** As docs/operators/UPGRADE.md says: each node in turn, then all submitters. */
+  | "upgrade"
   | "submitter-crash"
   | "submitter-crash-at-point"
   /** Paused past its lease, and woken: it believes for a moment that it still leads. */
@@ -90,6 +97,10 @@ export const FAULT_SHAPES: readonly FaultShape[] = [
   shape("node-disk-full", 2, 8_000),
   shape("node-disk-slow", 3, 20_000),
   shape("node-clock-jump", 3, 1),
+  shape("node-clock-60s-off", 3, 60_000),
+  shape("node-overload", 2, 8_000),
+  shape("node-slow-restart", 2, 8_000),
+  shape("upgrade", 2, 3_000),
   shape("submitter-crash", 4, 10_000),
   shape("submitter-crash-at-point", 6, 30_000),
   shape("submitter-zombie", 5, 20_000),

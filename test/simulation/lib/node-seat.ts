@@ -48,6 +48,7 @@ export interface NodePorts {
 }
 
 const RESTART_MS = 1_200;
+const STOP_MS_MAX = 25_000;
 const ETCD_TIMEOUT_MS = 2_000;
 
 /** A trustee's place: its identity, its disk and its clock outlive the processes that sit on it. */
@@ -233,6 +234,19 @@ export class NodeSeat {
     if (this.process === null) return false;
     this.#fall(this.process, why);
     return true;
+  }
+
+  /** The same after SIGTERM: the node may finish its work first. @returns whether it was up */
+  async stop(downMs: number): Promise<boolean> {
+    const { node, process } = this;
+    if (node === null || process === null) return false;
+    this.node = null;
+    await new Promise<void>((resolve) => {
+      process.enter(() => void node.stop().then(resolve));
+      process.onEnd(resolve);
+      this.#world.clock.schedule(STOP_MS_MAX, resolve);
+    });
+    return process.isAlive && this.crash(downMs, "stopped");
   }
 
   /** The process dies when it passes a point for the nth time. */

@@ -1,6 +1,7 @@
 import { type Charter, parseTxId, recordKeyOf, unwrap } from "@quorate/core";
 import type {
   AuditLog,
+  BanEntry,
   ChangeSet,
   GossipMessage,
   LogFields,
@@ -90,10 +91,25 @@ export class Witness {
         this.trust.asked(change.id, change.batch);
       if (change.kind === "vote")
         this.conflicts.recorded(change.txId, change.vote.vote.nodeId, change.vote.vote.value);
+      if (change.kind === "ban" && change.ban !== null && !this.#isForging)
+        this.#banned(change.ban, "etcd");
       if (change.kind === "receipts")
         this.receipts.published(change.receipts, (nodeId, atMs) => this.#processOf(nodeId, atMs));
       if (change.kind === "archived") this.#forgetPromises(change.txId);
     }
+  }
+
+  /** The one exception: its client had it vote against another honest trustee, and it lost. */
+  #banned({ peerId, reason }: BanEntry, where: string): void {
+    const { nodes } = this.#world;
+    const seat = nodes.find(({ identity }) => identity.peerId === peerId);
+    if (seat === undefined) return;
+    const own = new Map(seat.disk.votes.map(({ txId, value }) => [txId, value]));
+    const dissents = nodes.some(({ disk }) =>
+      disk.votes.some(({ txId, value }) => (own.get(txId) ?? value) !== value),
+    );
+    if (reason !== "MINORITY_VOTE" || !dissents)
+      this.accuse("no honest trustee is banned", `${where} bans ${seat.name} for ${reason}`);
   }
 
   /** A trustee's processes by when they began, by their own clocks. */
@@ -220,6 +236,8 @@ export class Witness {
   lookAtTrustees(): void {
     const { nodes, plan } = this.#world;
     const trustees = nodes.flatMap(({ now }) => now ?? []);
+    for (const { node, name } of nodes)
+      for (const ban of node?.view.banRecords.values() ?? []) this.#banned(ban, name);
     this.trust.look(
       trustees,
       plan.transactions.map(({ txId }) => txId),
@@ -245,9 +263,7 @@ export class Witness {
       const casts = plan.casts.filter((cast) => cast.txId === txId);
       const agree = casts.filter((cast) => cast.value === value);
       const inTime = casts.every((cast) => cast.atMs - atMs < plan.deadlineMs / 2);
-      const noSkew = plan.clocks.every(({ skewMs }) => Math.abs(skewMs) < 1_000);
-      if (agree.length < casts.length || casts.length < plan.threshold || !inTime || !noSkew)
-        continue;
+      if (agree.length < casts.length || casts.length < plan.threshold || !inTime) continue;
       const status = this.tally.transactions.get(txId)?.status;
       if (status !== "CONFIRMED")
         this.accuse("a calm world confirms everything", `${txId} is ${status ?? "unknown"}`);

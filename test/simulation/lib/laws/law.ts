@@ -25,12 +25,14 @@ export type LawName =
 /** I12: what one party alone can't do. These hold under an etcd that lies, too. */
 export type TrustLawName =
   | "the contract holds what trustees voted"
+  | "no honest trustee is banned"
   | "one outcome a transaction"
   | "what is said for good is true"
   | "charters are the contract's";
 
 export const TRUST_LAWS: ReadonlySet<LawName> = new Set<TrustLawName>([
   "the contract holds what trustees voted",
+  "no honest trustee is banned",
   "one outcome a transaction",
   "what is said for good is true",
   "charters are the contract's",
