@@ -29,35 +29,35 @@ test("a seed decides everything: its trace is the same to the byte", async () =>
   expect(other.digest).not.toBe(digests[0]);
 });
 
-test.each<{ kinds: FaultKind[] }>([{ kinds: [] }, { kinds: ["node-clock-60s-off"] }])(
-  "honest trustees that are all needed confirm everything, under $kinds",
-  async ({ kinds }) => {
-    const plan = drawPlan(900_060);
-    const honest = Array.from({ length: plan.trustees }, (_, node) => node);
-    const { findings, transactions } = await runPlan({
-      ...plan,
-      threshold: plan.trustees,
-      deadlineMs: 30_000,
-      faults: kinds.map((kind, id) => ({
-        id,
-        kind,
-        atMs: 5_000,
-        forMs: 20_000,
-        target: id,
-        extent: 0,
-        salt: id,
-      })),
-      byzantine: [],
-      storeLies: false,
-      clocks: honest.map(() => ({ skewMs: 0, drift: 0 })),
-      casts: plan.transactions.flatMap(({ txId, value, atMs }) =>
-        honest.map((node) => ({ txId, value, atMs, node, mistake: null })),
-      ),
-    });
-    expect(findings).toEqual([]);
-    expect(transactions).toEqual({ confirmed: plan.transactions.length, aborted: 0 });
-  },
-);
+test.each<{ kinds: FaultKind[] }>([
+  { kinds: [] },
+  { kinds: ["node-clock-60s-off", "node-double"] },
+])("honest trustees that are all needed confirm everything, under $kinds", async ({ kinds }) => {
+  const plan = drawPlan(900_060);
+  const honest = Array.from({ length: plan.trustees }, (_, node) => node);
+  const { findings, transactions } = await runPlan({
+    ...plan,
+    threshold: plan.trustees,
+    deadlineMs: 30_000,
+    faults: kinds.map((kind, id) => ({
+      id,
+      kind,
+      atMs: 5_000,
+      forMs: 20_000,
+      target: id,
+      extent: 0,
+      salt: id,
+    })),
+    byzantine: [],
+    storeLies: false,
+    clocks: honest.map(() => ({ skewMs: 0, drift: 0 })),
+    casts: plan.transactions.flatMap(({ txId, value, atMs }) =>
+      honest.map((node) => ({ txId, value, atMs, node, mistake: null })),
+    ),
+  });
+  expect(findings).toEqual([]);
+  expect(transactions).toEqual({ confirmed: plan.transactions.length, aborted: 0 });
+});
 
 test.each([
   "recorded-before-commit",

@@ -7,7 +7,7 @@ export {
   portsFrom,
 } from "./addresses.ts";
 export { type AppName, appCommand, cleanEnvironment } from "./app-command.ts";
-export { readReadiness } from "./app-process.ts";
+export { readReadiness, startApp } from "./app-process.ts";
 export { approveCharter } from "./approve-charter.ts";
 export { readCharterFile } from "./charter-file.ts";
 export {

@@ -13,7 +13,7 @@ export const scenario: Scenario = {
     underLoad(context, { protocol: { deadlineMs: 10_000 } }, async (scene) => {
       const [watcher, slow] = [scene.node("trustee-1"), scene.node("trustee-5")];
       const since = async (): Promise<string | undefined> => {
-        const { trustees } = await createNodeClient(watcher.url).status();
+        const { trustees } = await createNodeClient(watcher).status();
         return trustees.find(({ nodeId }) => nodeId === slow.name)?.absence?.since;
       };
       const gauge = (): Promise<number> =>

@@ -98,6 +98,11 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "node-slow-restart":
       void restartSlowly(world, node(), fault);
       return null;
+    case "node-double":
+      // An etcd that lies could have each of the two sign another outcome.
+      if (world.plan.storeLies || node().node === null) return null;
+      strike();
+      return startDouble(world, node(), fault);
     case "upgrade":
       void upgrade(world, fault);
       return null;
@@ -226,6 +231,16 @@ async function restartSlowly(world: World, seat: NodeSeat, { kind, forMs }: Faul
   if (!(await seat.stop(downMs))) return;
   world.weather.strike(kind);
   world.clock.schedule(downMs, () => starve(world, seat, forMs));
+}
+
+function startDouble(world: World, first: NodeSeat, { atMs, extent }: Fault): () => void {
+  // Every other time the first one stands still, so that they miss each other and both sign.
+  if (extent < 0.5 && first.process !== null) world.clock.schedule(4_000, pause(first.process));
+  const second = first.startDouble();
+  for (const cast of world.plan.casts)
+    if (cast.node === first.index && cast.mistake === null)
+      new Client(world, second, { ...cast, atMs: Math.max(0, cast.atMs - atMs) }).begin();
+  return () => second.retire();
 }
 
 async function upgrade(world: World, { kind, forMs }: Fault): Promise<void> {

@@ -18,6 +18,8 @@ export type FaultKind =
   | "node-slow-restart"
   /** As docs/operators/UPGRADE.md says: each node in turn, then all submitters. */
   | "upgrade"
+  /** A second process with the same key and an empty disk, asked for the same values. */
+  | "node-double"
   | "submitter-crash"
   | "submitter-crash-at-point"
   /** Paused past its lease, and woken: it believes for a moment that it still leads. */
@@ -101,6 +103,7 @@ export const FAULT_SHAPES: readonly FaultShape[] = [
   shape("node-overload", 2, 8_000),
   shape("node-slow-restart", 2, 8_000),
   shape("upgrade", 2, 3_000),
+  shape("node-double", 3, 30_000),
   shape("submitter-crash", 4, 10_000),
   shape("submitter-crash-at-point", 6, 30_000),
   shape("submitter-zombie", 5, 20_000),

@@ -11,6 +11,7 @@ import type {
 import {
   chainError,
   MemoryGossip,
+  MemoryNetwork,
   memoryCharterFile,
   memoryOutcomeJournal,
   quietMetrics,
@@ -64,6 +65,10 @@ export class NodeSeat {
   node: TrusteeNode | null = null;
   /** Counts processes. */
   run = 0;
+  isRetired = false;
+  /** Other seats that have had its key. */
+  readonly doubles: NodeSeat[] = [];
+  #network: MemoryNetwork;
   readonly #world: World;
   readonly #mutation: NodeMutation | null;
   #armed: { readonly point: string; left: number } | null = null;
@@ -72,6 +77,7 @@ export class NodeSeat {
 
   constructor(world: World, identity: TestNode, index: number, mutation: NodeMutation | null) {
     this.#world = world;
+    this.#network = world.network;
     this.index = index;
     this.identity = identity;
     this.#mutation = mutation;
@@ -106,7 +112,7 @@ export class NodeSeat {
       },
       { clock, process, server: world.etcd },
     );
-    const gossip = new MemoryGossip(this.identity, world.network, {
+    const gossip = new MemoryGossip(this.identity, this.#network, {
       enter: (work) => process.enter(work),
     });
     process.onEnd(() => gossip.crash());
@@ -174,6 +180,20 @@ export class NodeSeat {
       },
       (error: unknown) => this.#fall(process, `did not start: ${textOf(error)}`),
     );
+  }
+
+  /** Starts a second seat with this key. The peers stay with the first, so it votes through etcd. */
+  startDouble(): NodeSeat {
+    const double = new NodeSeat(this.#world, this.identity, this.index, this.#mutation);
+    double.#network = new MemoryNetwork(this.#world);
+    double.run = 1_000 * this.doubles.push(double);
+    double.start();
+    return double;
+  }
+
+  retire(): void {
+    this.isRetired = true;
+    this.crash(0, "retired");
   }
 
   /** What the node says now; null while there is none. */
@@ -277,7 +297,7 @@ export class NodeSeat {
     world.witness.nodeEnded(process.name);
     const waitMs = Math.max(RESTART_MS, this.#downUntilMs - world.clock.monotonicMs());
     world.clock.schedule(waitMs, () => {
-      if (this.process === null) this.start();
+      if (this.process === null && !this.isRetired) this.start();
     });
   }
 }

@@ -99,15 +99,19 @@ export class Witness {
     }
   }
 
+  get #seats(): World["nodes"] {
+    return this.#world.nodes.flatMap((seat) => [seat, ...seat.doubles]);
+  }
+
   /** The one exception: its client had it vote against another honest trustee, and it lost. */
   #banned({ peerId, reason }: BanEntry, where: string): void {
-    const { nodes } = this.#world;
-    const seat = nodes.find(({ identity }) => identity.peerId === peerId);
+    const seat = this.#seats.find(({ identity }) => identity.peerId === peerId);
     if (seat === undefined) return;
-    const own = new Map(seat.disk.votes.map(({ txId, value }) => [txId, value]));
-    const dissents = nodes.some(({ disk }) =>
-      disk.votes.some(({ txId, value }) => (own.get(txId) ?? value) !== value),
-    );
+    const dissents = this.#world.plan.transactions.some(({ txId }) => {
+      const valuesOf = (seats: World["nodes"]) =>
+        new Set(seats.flatMap(({ disk }) => disk.votes.get(unwrap(parseTxId(txId)))?.value ?? []));
+      return valuesOf([seat, ...seat.doubles]).size > 0 && valuesOf(this.#seats).size > 1;
+    });
     if (reason !== "MINORITY_VOTE" || !dissents)
       this.accuse("no honest trustee is banned", `${where} bans ${seat.name} for ${reason}`);
   }
@@ -208,7 +212,7 @@ export class Witness {
 
   /** All canonical events of the contract, whenever there is a new block. */
   async lookAtChain(): Promise<void> {
-    const { chain, plan, nodes, cluster } = this.#world;
+    const { chain, plan, cluster } = this.#world;
     const recorded = await chain.recordedEvents(0n, chain.tip.number);
     const txIds = [...plan.transactions.map(({ txId }) => txId), ...this.tally.transactions.keys()];
     const named = new Map<string, string>();
@@ -221,7 +225,7 @@ export class Witness {
     });
     const byzantine = cluster.nodes.filter((_, i) => this.#world.isByzantine(i));
     this.trust.onChain(new Map(held), (txId, value) => {
-      const honest = nodes.filter(
+      const honest = this.#seats.filter(
         ({ disk }) => disk.votes.get(unwrap(parseTxId(txId)))?.value === value,
       );
       return new Set([...honest.map(({ name }) => name), ...byzantine.map((n) => n.nodeId)]);

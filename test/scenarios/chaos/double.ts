@@ -1,0 +1,59 @@
+import { cp, readFile, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { freePort } from "@quorate/devkit";
+import { startApp } from "@quorate/localcluster";
+import type { Scenario } from "../lib/scenario.ts";
+import type { Scene } from "../lib/scene.ts";
+import { LOAD, underLoad } from "../lib/under-load.ts";
+
+export const scenario: Scenario = {
+  name: "double",
+  summary:
+    "a second process with a trustee's key is asked for the same values: it ends, and the first votes on",
+  short: false,
+  settings: LOAD,
+  play: (context) =>
+    underLoad(context, {}, async (scene) => {
+      await runDouble(scene, "found");
+      await runDouble(scene, "unnoticed");
+      await scene.allVote(scene.cluster.nodes, { untilMs: performance.now() }, "at the end");
+    }),
+};
+
+/** @param how "unnoticed": the first process stands still until the second has voted */
+async function runDouble(scene: Scene, how: "found" | "unnoticed"): Promise<void> {
+  const { cluster, context } = scene;
+  const first = scene.node("trustee-5");
+  const [from, to] = [dirname(first.configFile), join(cluster.directory, how)];
+  await cp(from, to, {
+    recursive: true,
+    filter: (path) => path === from || /\.(key|token)$|tokens\.json$/.test(path),
+  });
+  const [configFile, logFile, port] = [join(to, "node.json"), `${to}.log`, await freePort()];
+  const config = JSON.parse(await readFile(first.configFile, "utf8"));
+  config.api.port = port;
+  config.network.listen = [`/ip4/127.0.0.1/tcp/${await freePort()}`];
+  await writeFile(configFile, JSON.stringify(config), { mode: 0o600 });
+
+  if (how === "unnoticed") await first.pause();
+  const env = { QUORATE_STEPS_DIRECTORY: cluster.stepsDirectory ?? to };
+  const second = await startApp({ app: "@quorate/node", name: how, configFile, logFile, env });
+  context.atEnd(() => second.kill());
+  const ballots = [{ ...first, url: `http://127.0.0.1:${port}` }];
+  const client = context.load(cluster, { ballots, rate: 0 });
+  client.start();
+  scene.load.offer(how);
+  for (const tx of scene.load.offered) client.cast(tx, [first.name]);
+  if (how === "unnoticed") {
+    await scene.comes(() => client.accepted.has(`${how}/${first.name}`), "the double's vote");
+    await first.resume();
+  }
+  await scene.comes(() => second.exit() !== null, `the ${how} double to end`);
+  await client.stop();
+  const log = await readFile(logFile, "utf8");
+  scene.expect(
+    log.includes("another process runs with this key"),
+    `the ${how} double gives no reason`,
+  );
+  if (how === "found") scene.expect(client.accepted.size === 0, "the found double has voted");
+}
