@@ -11,6 +11,7 @@ export const scenario: Scenario = {
   play: (context) =>
     underLoad(context, { protocol: { deadlineMs: DEADLINE_MS } }, async (scene) => {
       const slow = scene.node("trustee-5");
+      scene.late.add(slow.name);
       const { rate } = { ...LOAD, ...context.settings };
       for (let second = 0; second < (1.5 * DEADLINE_MS) / 1_000; second++) {
         for (let i = 0; i < 9 * rate; i++) scene.load.offer(`more-${second}-${i}`);

@@ -18,6 +18,7 @@ export const scenario: Scenario = {
       };
       const gauge = (): Promise<number> =>
         metricOf(watcher, "trustee_absent_since_timestamp_seconds", { node: slow.name });
+      scene.late.add(slow.name).add(watcher.name);
       await slow.stop();
       await scene.comes(async () => (await gauge()) > 0, "the absence");
       const first = await since();

@@ -10,6 +10,7 @@ export const scenario: Scenario = {
   play: (context) =>
     underLoad(context, { protocol: { deadlineMs: 10_000 } }, async (scene) => {
       const { nodes, submitters } = scene.cluster;
+      for (const { name } of nodes) scene.late.add(name);
       for (const group of [...nodes.map((node) => [node]), submitters]) {
         await Promise.all(group.map((app) => app.stop()));
         await Promise.all(group.map((app) => app.start()));

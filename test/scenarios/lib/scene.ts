@@ -40,6 +40,8 @@ export class Scene {
   readonly figures: Record<string, unknown> = {};
   /** Of the evil trustees, those that must be banned at the end. */
   readonly guilty = new Set<string>();
+  /** Honest trustees that are made to miss deadlines. That may be recorded, and must not ban them. */
+  readonly late = new Set<string>();
   readonly mustAbort = new Set<string>();
   readonly #meant: LocalApp[] = [];
 
@@ -242,7 +244,7 @@ export class Scene {
     }
     const { guilty, mustAbort } = this;
     const report = await context.check(cluster, {
-      suspects: new Set(this.evil),
+      suspects: new Set([...this.evil, ...this.late]),
       guilty,
       mustAbort,
       values: new Map(offered.map(({ txId, value }) => [txId, value])),
