@@ -39,7 +39,7 @@ async function open(
     clusterId: unwrap(parseClusterId(name)),
     trustees: TRUSTEES,
     threshold: THRESHOLD,
-    // On a slow machine a killed node is away for longer than the usual 30 s, and would be banned for silence.
+    // On a slow machine a killed node is away for longer than the usual 30 s, and would be recorded as silent.
     rules: { deadlineMs: 300_000 },
     onDeath: (app, exit) => onDeath?.(app.name, exit),
   });

@@ -25,13 +25,10 @@ describe("[rule 6] votes that may not count", () => {
 
   it("of a trustee under an OPINION ban still prove its equivocation, and make the ban a PROOF", () => {
     const s = five();
-    // Its vote in "tx" is recorded, then it is banned for its silence elsewhere.
+    // Its vote in "tx" is recorded, then it is banned for its dissent elsewhere.
     s.cast([4, 1]);
-    for (const txId of ["a", "b", "c"]) {
-      s.castIn(txId, [0, 1], [1, 1], [2, 1], [3, 1]);
-      s.deadline(txId);
-    }
-    expect(s.bans()).toEqual(["4 SILENT_FAILURE OPINION"]);
+    s.castIn("a", [0, 1], [1, 1], [2, 1], [3, 1], [4, 2]);
+    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
     expect(outcomesOf(s.cast([4, 2]))).toEqual(["EQUIVOCATION"]);
     expect(s.bans()).toEqual(["4 DOUBLE_VOTING PROOF"]);
     expect(s.evidenceHolds()).toBe(true);

@@ -222,7 +222,13 @@ async function statementsOf(
     epoch === stage.epoch && threshold === THRESHOLD,
     `${name} goes by charter ${epoch} with threshold ${threshold}`,
   );
-  for (const { nodeId, grade, reason } of (await client.bans()).bans)
+  const { bans } = await client.bans();
+  for (const guilty of stage.guilty)
+    stage.expect(
+      bans.some(({ nodeId }) => nodeId === guilty),
+      `${name} does not ban the guilty ${guilty}`,
+    );
+  for (const { nodeId, grade, reason } of bans)
     stage.expect(
       nodeId !== null && stage.evil.includes(nodeId),
       `${name} bans the honest ${nodeId} for ${reason} (${grade})`,
