@@ -41,6 +41,7 @@ import { type SenderOptions, SubmissionSender } from "./submission-sender.ts";
 import { SubmissionSpans, withSpans } from "./submission-spans.ts";
 import { TallyView } from "./tally-view.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
+import { withVerifiedViolations } from "./verified-violations.ts";
 
 export interface SubmitterOptions {
   readonly clusterId: ClusterId;
@@ -286,7 +287,12 @@ export class SubmitterService {
     });
     const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
     const own = { view: this.view, seen: this.#seen, config: () => this.#started() };
-    const tally = { ...shared, ...own, verify, store };
+    const tally = {
+      ...shared,
+      ...own,
+      verify,
+      store: withVerifiedViolations(store, own.config, verify),
+    };
     const expired = new ExpiredClaims(tally);
     const aborts = new AbortReview({ ...tally, lease, onAborted: () => certifier.wake() });
     const claims = new SubmissionClaims(this.#options.claims, {

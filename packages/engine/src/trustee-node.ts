@@ -135,8 +135,7 @@ export class TrusteeNode {
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
-    this.#verify = (key, message, signature) =>
-      dependencies.ed25519.verify(key, message, signature);
+    this.#verify = (...signed) => dependencies.ed25519.verify(...signed);
     this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);

@@ -32,7 +32,7 @@ export const scenario = alone({
     }
     const { keys } = intruder;
     await keys.put(`banned/${stage.node("trustee-4").peerId}`).value("{not json");
-    const record = await keys.get(`transactions/${txId}`).json();
+    const record: object = JSON.parse((await keys.get(`transactions/${txId}`).string()) ?? "{}");
     const excluded = stage.honest.map(({ nodeId }) => nodeId);
     await keys.put(`transactions/${txId}`).value(JSON.stringify({ ...record, excluded }));
     for (const node of stage.honest.slice(1)) await stage.vote(txId, [node]);
