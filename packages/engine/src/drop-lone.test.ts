@@ -1,7 +1,8 @@
-import { emptySnapshot, LIMITS } from "@quorate/core";
-import { createMemoryRetentionStore, vote } from "@quorate/testkit";
+import { DEFAULT_RETENTION, emptySnapshot, LIMITS } from "@quorate/core";
+import { createMemoryRetentionStore, memoryLogger, memoryMetrics, vote } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { dropLone } from "./drop-lone.ts";
+import { GarbageCollector } from "./garbage-collector.ts";
 import { nextOf, tx, World } from "./test-world.ts";
 
 async function open() {
@@ -14,14 +15,18 @@ async function open() {
     await clock.advance(100);
     retention.open(tx(id), under.set.epoch, clock.nowMs());
   };
-  const drop = (closedAt: bigint | null, position = world.shared.revision): Promise<number> => {
+  const given = (closedAt: bigint | null, position = world.shared.revision) => {
     const charters = { readConfig: () => store.readConfig(), closedAt: () => closedAt };
-    const audit = { position: async () => position };
-    return dropLone({ store, charters, retention, audit, verify: cluster.verify }, {});
+    const audit = {
+      position: async () => position,
+      lineage: async () => ({ id: null, restarts: 0 }),
+    };
+    return { store, election: store, charters, retention, audit, clock, verify: cluster.verify };
   };
+  const drop = (...at: Parameters<typeof given>) => dropLone(given(...at), {});
   await cast("lone", [0]);
   await cast("timed", [0, 1]);
-  return { world, cast, drop };
+  return { world, cast, drop, given };
 }
 
 test("a lone id leaves etcd after a day, once history has it, and takes the same vote again", async () => {
@@ -35,12 +40,18 @@ test("a lone id leaves etcd after a day, once history has it, and takes the same
   expect((await world.snapshot("lone")).status).toBe("THRESHOLD_REACHED");
 });
 
-test("it leaves as soon as its charter counts no more, and opens under the next", async () => {
-  const { world, cast, drop } = await open();
+test("the collector drops it as soon as its charter counts no more, and it opens under the next", async () => {
+  const { world, cast, drop, given } = await open();
   const next = nextOf(world.cluster);
   await world.advance(next);
-  expect([await drop(null), await drop(9n)]).toEqual([0, 1]);
-  await world.clock.advance(10);
+  expect(await drop(null)).toBe(0);
+  const stop = new AbortController();
+  void new GarbageCollector(
+    { retention: DEFAULT_RETENTION, candidate: "one", leaseTtlSeconds: 10, watchIntervalMs: 500 },
+    { ...given(9n), logger: memoryLogger(), metrics: memoryMetrics(), random: { next: () => 0 } },
+  ).run(stop);
+  await world.clock.advance(1_000);
+  stop.abort();
   await cast("lone", [0, 1, 2, 3], next);
   expect((await world.snapshot("lone")).record).toMatchObject({ epoch: 2, value: 7n });
 });

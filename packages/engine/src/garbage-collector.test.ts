@@ -76,10 +76,7 @@ class GarbageWorld {
       sleep: (ms, call) => clock.sleep(ms, call),
       schedule: (ms, task) => clock.schedule(ms, task),
     };
-    const lineage = async (): Promise<{ id: string; revision: bigint }> => ({
-      id: "same",
-      revision: this.shared.revision,
-    });
+    const lineage = async () => ({ id: "same", revision: this.shared.revision });
     return new GarbageCollector(
       {
         retention: { ...DEFAULT_RETENTION, compactionMarginRevisions: 0, ...options },

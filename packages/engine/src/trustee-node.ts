@@ -422,9 +422,7 @@ export class TrusteeNode {
     for (const change of set.changes) await this.#onChange(change);
     this.#pipeline?.onView(touched);
     this.#publisher?.onView(touched);
-    this.#admission().onView(touched);
-    this.#deadlines?.onView(touched);
-    this.#lone?.onView(touched);
+    for (const part of [this.#admission(), this.#deadlines, this.#lone]) part?.onView(touched);
     this.#cosigner.onChanges(set, touched);
     this.#confirmations.onView(touched);
     this.absences.onChanges(set);

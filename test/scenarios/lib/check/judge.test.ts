@@ -71,7 +71,7 @@ const whole = (): { -readonly [K in keyof Found]: Found[K] } => ({
   ]),
   decisions: new Map([
     ["good", "SUBMIT:7"],
-    ["bad", "ABORT:SPLIT_VOTE"],
+    ["bad", "ABORT:DOUBLE_VOTING"],
   ]),
   votes: new Map([
     ["good/trustee-1", vote("good", "7", "trustee-1")],
@@ -201,6 +201,11 @@ const BROKEN: readonly {
     law: "no transaction is aborted without reason",
     how: "an honest transaction is aborted",
     truth: { mustAbort: new Set() },
+  },
+  {
+    law: "no transaction is aborted without reason",
+    how: "one vote led to an abort for silence",
+    found: { decisions: new Map([...whole().decisions, ["bad", "ABORT:SILENT_FAILURE"]]) },
   },
   {
     law: "everything ends",
