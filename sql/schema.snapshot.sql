@@ -213,6 +213,7 @@ COLUMN transaction_history.record jsonb NOT NULL
 COLUMN transaction_history.revision bigint NOT NULL
 COLUMN transaction_history.decided_revision bigint
 COLUMN transaction_history.settled_at timestamp with time zone
+COLUMN transaction_history.recorded_at timestamp with time zone DEFAULT now()
 COLUMN transaction_history.votes_purged_at timestamp with time zone
 COLUMN transaction_history.purged_at timestamp with time zone
 COLUMN vote_history.tx_id text NOT NULL
@@ -386,6 +387,7 @@ CREATE UNIQUE INDEX transaction_history_pkey ON quorate.transaction_history USIN
 CREATE INDEX transaction_history_records_due ON quorate.transaction_history USING btree (settled_at, tx_id) WHERE ((purged_at IS NULL) AND (settled_at IS NOT NULL))
 CREATE INDEX transaction_history_status ON quorate.transaction_history USING btree (status)
 CREATE INDEX transaction_history_votes_due ON quorate.transaction_history USING btree (settled_at, tx_id) WHERE ((votes_purged_at IS NULL) AND (settled_at IS NOT NULL))
+CREATE INDEX transaction_history_waiting ON quorate.transaction_history USING btree (tx_id) WHERE ((status = 'COLLECTING'::text) AND (recorded_at IS NOT NULL))
 CREATE INDEX vote_history_peer_id ON quorate.vote_history USING btree (peer_id)
 CREATE UNIQUE INDEX vote_history_pkey ON quorate.vote_history USING btree (tx_id, node_id)
 CREATE INDEX vote_history_received_at ON quorate.vote_history USING btree (received_at)
