@@ -205,7 +205,12 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       return {
         ...ports,
         charters: (real) =>
-          replacing(real, { readConfig, follow: readConfig, counting: () => counting }),
+          replacing(real, {
+            readConfig,
+            follow: readConfig,
+            run: async () => {},
+            counting: () => counting,
+          }),
       };
     },
   },

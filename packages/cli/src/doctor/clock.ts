@@ -46,7 +46,7 @@ export function checkClock(readings: readonly ClockReading[]): DoctorCheck {
       "clock",
       "fail",
       said,
-      `set this machine's clock (chronyd or systemd-timesyncd): votes more than ${LIMITS.clockSkewRejectedMs / 1_000} s off are refused`,
+      `set this machine's clock (chronyd or systemd-timesyncd): gossip more than ${LIMITS.clockSkewRejectedMs / 1_000} s off is refused`,
     );
   if (off > LIMITS.clockSkewToleratedMs)
     return check("clock", "warn", said, "set this machine's clock (chronyd or systemd-timesyncd)");
