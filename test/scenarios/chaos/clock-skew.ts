@@ -72,7 +72,8 @@ async function refused(scene: Scene): Promise<void> {
   // Three votes are needed, and two of these come from the wrong clocks.
   await scene.vote("skew60-needed", scene.honest.slice(2));
   await scene.reached("skew60-needed", "confirmed");
-  await scene.allVote(scene.honest.slice(2), { untilMs: performance.now() }, "at 60 s");
+  await scene.vote("skew60-needed");
+  await scene.allVote(scene.honest, { untilMs: performance.now() }, "at 60 s");
   await clocksReported(scene, REFUSED_MS);
 }
 
