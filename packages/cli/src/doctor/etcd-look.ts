@@ -93,14 +93,11 @@ export function checkCluster(facts: {
     );
   if (!set.uninitialised || others?.includes(clusterId) === true)
     return check("cluster", "fail", set.problem, "see what is stored below /quorate/ in etcd");
-  const held =
-    others === null || others.length === 0
-      ? "it holds no cluster yet"
-      : `it holds ${others.join(", ")}`;
+  const held = others === null ? "" : `; it holds ${others.join(", ") || "no cluster yet"}`;
   return check(
     "cluster",
     "fail",
-    `etcd holds no cluster called ${clusterId}; ${held}`,
+    `etcd holds no cluster called ${clusterId}${held}`,
     others === null || others.length === 0
       ? "write its first charter once: quorate cluster init DIR, as made by `cluster create`"
       : "see clusterId in the configuration, and whether etcd.hosts leads to the right etcd",
