@@ -188,6 +188,8 @@ function lostBetween(
   if (next === undefined || from >= BigInt(next.step.version)) return [];
   // What began after it can't be what it was guarded on.
   const before = lost.filter(({ beganAt }) => beganAt <= next.call.beganAt);
+  // Of equal ones the earliest: a later one would make the settle window and the deadline look cut short.
+  before.sort((a, b) => a.beganAt - b.beganAt);
   const chains = [...chainsBetween(from, BigInt(next.step.version), before)];
   const voters = new Set(known.flatMap(({ step }) => step.votes.map(({ nodeId }) => nodeId)));
   const fits = (chain: readonly Commit[]): boolean =>
