@@ -9,7 +9,7 @@ export const scenario = alone({
   without: [BACKPRESSURE],
   act: async (stage) => {
     const key = await stage.key("trustee-5");
-    await besiege(stage, [key]);
+    await besiege(stage, [key], { seconds: 22 });
     const paused = await metricOf(stage.honest, "gossip_paused_seconds_total");
     stage.expect(paused > 0, "the flood never went beyond the trustee's share");
   },

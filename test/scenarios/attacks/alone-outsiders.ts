@@ -18,7 +18,7 @@ export const scenario = alone({
   ],
   act: async (stage) => {
     const outsiders = Array.from({ length: 16 }, (_, i) => strangerIdentity(`outsider-${i}`));
-    const { admitted, refused } = await besiege(stage, outsiders);
+    const { admitted, refused } = await besiege(stage, outsiders, { seconds: 12 });
     stage.expect(admitted === 0, `outsiders were let in ${admitted} times`);
     stage.expect(refused >= outsiders.length, `outsiders were refused only ${refused} times`);
   },

@@ -5,7 +5,6 @@ import type { AttackerAnswers } from "./attacker-protocol.ts";
 import type { Identity } from "./identity.ts";
 import type { Stage } from "./stage.ts";
 
-const SECONDS = 12;
 /** A tenth of the default deadline. */
 const ROUND_MS_MAX = 3_000;
 /** The victim's share of a core, with its honest work. */
@@ -22,6 +21,7 @@ export const BACKPRESSURE: Defence = {
 export async function besiege(
   stage: Stage,
   identities: readonly Identity[],
+  { seconds }: { readonly seconds: number },
 ): Promise<AttackerAnswers["siege"]> {
   const victim = stage.node("trustee-1");
   const cpuSeconds = () => metricOf(victim, "process_cpu_seconds_total");
@@ -31,7 +31,7 @@ export async function besiege(
     seedsHex: identities.map(({ seed }) => bytesToHex(seed)),
     address: victim.address,
     topic: stage.topic,
-    seconds: SECONDS,
+    seconds,
   });
   let slowestMs = 0;
   while ((await Promise.race([siege, stage.rest(1_000)])) === undefined) {
