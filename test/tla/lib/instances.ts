@@ -50,7 +50,7 @@ export const BREAKS: Readonly<Record<string, string>> = {
   "Voting-late--clock-from-first-vote": "LoneIdsWait",
   "Voting-late--settle-restarts": "EveryTransactionEnds",
   "Voting-quarantine--equivocator-counts": "ClaimsHaveQuorum",
-  "Voting-quarantine--judged-once-only": "no deadlock",
+  "Voting-quarantine--judged-once-only": "EveryTransactionEnds",
   "Voting-slow--guard-dropped": "CountsAreVotes",
   "Voting-strict--abort-after-claim": "DecisionsStay",
   "Voting-strict--count-before-store": "CountsAreVotes",
