@@ -15,7 +15,7 @@ beforeEach(async () => {
 });
 afterEach(async () => {
   // Whatever a failed test left running.
-  await quorate("dev", "down", "--dir", join(scratch, "dev"));
+  await quorate("dev", "down", "--dir", join(scratch, ".quorate", "dev"));
   await rm(scratch, { recursive: true, force: true });
 });
 
@@ -28,7 +28,7 @@ interface Ended {
 function quorate(...argv: string[]): Promise<Ended> {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, ["--conditions=@quorate/source", MAIN, ...argv], {
-      env: { ...process.env, QUORATE_CLUSTER_DIR: join(scratch, "dev", "cluster") },
+      cwd: scratch,
       stdio: ["ignore", "pipe", "pipe"],
     });
     const text = { stdout: "", stderr: "" };
@@ -134,7 +134,7 @@ describe("quorate node", () => {
 
 describe("quorate dev", () => {
   it("up --detach, vote, status and down: a cluster comes, works and leaves nothing behind", async () => {
-    const dir = join(scratch, "dev");
+    const dir = join(scratch, ".quorate", "dev");
     const up = await quorate(
       ...`dev up --detach --json --trustees 3 --threshold 2 --dir ${dir}`.split(" "),
     );
@@ -197,7 +197,7 @@ describe("quorate dev", () => {
   });
 
   it("a lost supervisor's children are gone with it, and a number given to another is left alone", async () => {
-    const dir = join(scratch, "dev");
+    const dir = join(scratch, ".quorate", "dev");
     const up = await quorate(
       ...`dev up --detach --trustees 1 --threshold 1 --dir ${dir}`.split(" "),
     );

@@ -24,19 +24,19 @@ export function ownTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
 
 /** Tokens in whole clusters' directories: QUORATE_CLUSTER_DIR, the working directory, then the one of `dev up`. */
 export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
-  return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", join(DEV_DIRECTORY_DEFAULT, "cluster")]
-    .flat()
-    .flatMap((directory) => {
-      const names = attempt(() => readdirSync(directory)) ?? [];
-      if (!names.includes("charter.json")) return [];
-      return (
-        names
-          .map((name) => join(directory, name, `${kind}.json`))
-          // Such a process runs in a container, and its port is another one here.
-          .filter((file) => !ANY_ADDRESS.has(readConfig(file)?.api?.host ?? ""))
-          .flatMap((file) => tokensOf(kind, file, {}))
-      );
-    });
+  const runs = attempt(() => readdirSync(DEV_DIRECTORY_DEFAULT)) ?? [];
+  const dev = runs.map((run) => join(DEV_DIRECTORY_DEFAULT, run, "cluster"));
+  return [env["QUORATE_CLUSTER_DIR"] ?? [], ".", dev].flat().flatMap((directory) => {
+    const names = attempt(() => readdirSync(directory)) ?? [];
+    if (!names.includes("charter.json")) return [];
+    return (
+      names
+        .map((name) => join(directory, name, `${kind}.json`))
+        // Such a process runs in a container, and its port is another one here.
+        .filter((file) => !ANY_ADDRESS.has(readConfig(file)?.api?.host ?? ""))
+        .flatMap((file) => tokensOf(kind, file, {}))
+    );
+  });
 }
 
 /** The few settings that matter here. To load the whole schema would slow every command. */

@@ -1,4 +1,4 @@
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { COMMAND } from "../command-name.ts";
 import { DEV_DIRECTORY_DEFAULT } from "../options.ts";
 import { fields } from "../render/table.ts";
@@ -25,7 +25,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     ]),
     "",
     style.bold("Try:"),
-    ...(summary.directory === resolve(DEV_DIRECTORY_DEFAULT)
+    ...(dirname(summary.directory) === resolve(DEV_DIRECTORY_DEFAULT)
       ? []
       : [`  export QUORATE_CLUSTER_DIR='${join(summary.directory, "cluster")}'`]),
     `  for node in ${urls}; do ${COMMAND} vote tx-1 42 --node $node; done`,

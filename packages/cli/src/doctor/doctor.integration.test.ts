@@ -105,7 +105,14 @@ describe("quorate doctor, on real parts", () => {
     expect(found.failed).toEqual(["etcd"]);
     expect(found.text("etcd")).toContain("127.0.0.1:9");
     expect(found.text("config")).toContain("node.json, --set etcd.hosts)");
-    expect(found.warned).toEqual(["cluster", "contract", "membership", "clock", "versions"]);
+    expect(found.warned).toEqual([
+      "cluster",
+      "contract",
+      "membership",
+      "clock",
+      "peers",
+      "versions",
+    ]);
   });
 
   it("names what keeps it out of a server that answers, and what to set", async () => {
