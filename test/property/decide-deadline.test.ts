@@ -37,6 +37,12 @@ describe("[rule 5] at the deadline", () => {
     expect(s.violations()).toHaveLength(1);
   });
 
+  it("writes nothing when the last vote was recorded first", () => {
+    const s = five();
+    s.cast([0, 1], [1, 1], [2, 1], [3, 1], [4, 1]);
+    expect(s.deadline().writes).toBeNull();
+  });
+
   it("takes votes that come in the same commit into account", () => {
     const s = five();
     s.cast([0, 1], [1, 1], [2, 1]);

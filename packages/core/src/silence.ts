@@ -42,6 +42,10 @@ export function judgeSilence(
     return { absent: record.absent, ...none };
 
   const expected = context.set.trustees.filter((t) => !context.bans.has(t.peerId));
+  // The last vote was recorded while this judgement waited: there is nothing left to write.
+  const isAgreed = record.unanimous && snapshot.violations.size === 0;
+  if (isAgreed && expected.every((t) => snapshot.votes.has(t.nodeId)))
+    return { absent: null, ...none };
   const missing = expected.filter((t) => !tx.votes.has(t.nodeId));
   const absent = missing.map((t) => t.nodeId);
   const outage = expected.length - missing.length < context.set.threshold;
