@@ -51,7 +51,7 @@ const stale = (nodes: readonly LocalNode[]): Promise<number> =>
 async function tolerated(scene: Scene): Promise<void> {
   await slowTransactions(scene, "skew5");
   const sinceMs = performance.now();
-  await scene.watch(4_000);
+  await scene.rest(4_000);
   const untilMs = performance.now() - 1_000;
   scene.expect(scene.countBetween("decided", sinceMs, untilMs) > 0, "nothing is decided at 5 s");
   await scene.allVote(scene.honest, { untilMs }, "at 5 s");
