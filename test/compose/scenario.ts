@@ -237,7 +237,19 @@ async function decide(scene: Scene, { txId, value, voters }: Vote): Promise<stri
   assert.equal(transaction.votes.length, voters.length);
   const recorded = await recordOnChain(scene, txId);
   assert.equal(recorded.value, BigInt(value), "what the contract holds");
-  assert.equal(String(recorded.blockNumber), transaction.chain?.blockNumber);
+  // A node reads CONFIRMED from the contract. The submitter may write the block to etcd a moment later.
+  const token = await readFile(join(scene.clusterDirectory, "trustee-1", "read.token"), "utf8");
+  const node = createNodeClient({
+    url: `http://127.0.0.1:${scene.ports.trustees[0]}`,
+    token: token.trim(),
+  });
+  const block = String(recorded.blockNumber);
+  await waitUntil(async () => (await node.transaction(txId))?.chain?.blockNumber === block, {
+    timeoutMs: WAIT_MS,
+    what: `${txId} to name block ${block}`,
+    pollMs: 250,
+    signal: scene.signal,
+  });
   return `${txId} = ${value} by ${voters.length} votes, in block ${recorded.blockNumber}`;
 }
 
