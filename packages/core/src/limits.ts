@@ -84,6 +84,8 @@ export const LIMITS = {
    * 2,000 transactions a second has half of it. As many of its votes beyond that wait in memory for other voters.
    */
   authorLoneTransactionsMax: 2_000,
+  /** Lone ids that a node opens in etcd for another trustee: each costs every process about half a millisecond. */
+  authorLoneOpenings: { perSecond: 50, burst: 50 },
   /** How long a lone id stays in etcd, in ms: as long as a replaced charter counts. */
   loneTransactionMs: 86_400_000,
   /** Authors whose allowance is kept: all trustees of several epochs. */

@@ -12,6 +12,7 @@ import {
 } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { TallyView } from "./tally-view.ts";
+import { TokenBucket } from "./token-bucket.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
 
 export interface LoneDependencies {
@@ -31,11 +32,18 @@ interface Account {
   readonly unrecorded: Set<TxId>;
   /** Its votes beyond the quota, oldest first. */
   readonly held: Map<TxId, VerifiedVote>;
+  /** Its votes within the quota that wait for their turn to open an id in etcd, oldest first. */
+  readonly deferred: Map<TxId, VerifiedVote>;
+  readonly pace: TokenBucket;
+  /** Whether a timer will pass deferred votes on. */
+  isDraining: boolean;
   reviewedAtMs: number;
 }
 
 /** How often a full account is searched for ids that never reached etcd, in ms. */
 const REVIEW_MS = 1_000;
+/** How often deferred votes are passed on, in ms. Those of one time share a commit. */
+const DRAIN_MS = 1_000;
 
 /**
  * The quota of ids without a clock. Each counts against the trustee that opened it, until its clock runs or it leaves etcd.
@@ -71,7 +79,8 @@ export class LoneTransactions {
   /** Counts a vote that the caller then has recorded. @returns false when it is beyond the quota, and held instead */
   take(verified: VerifiedVote): boolean {
     const { txId, nodeId } = verified.vote;
-    const { opened, unrecorded, held } = this.#accountOf(nodeId);
+    const { opened, unrecorded, held, deferred } = this.#accountOf(nodeId);
+    if (deferred.get(txId)?.vote.value === verified.vote.value) return true;
     held.delete(txId);
     if (!this.allows(verified.vote)) {
       const [oldest] = held.set(txId, verified).keys();
@@ -84,6 +93,34 @@ export class LoneTransactions {
     }
     this.#addVoters(txId, [nodeId, ...this.#offerHeld(txId)], this.#needed(verified.vote));
     return true;
+  }
+
+  /**
+   * Has another trustee's vote recorded, after `take`. Lone ids are opened at a pace: a whole quota at once would hold up
+   * all other votes for seconds. The second vote on an id ends the wait.
+   * @returns false when the queue is full
+   */
+  offer(verified: VerifiedVote): boolean {
+    const { pipeline, clock } = this.#deps;
+    const { txId, nodeId } = verified.vote;
+    const account = this.#accountOf(nodeId);
+    const opens = account.unrecorded.has(txId) && !pipeline.isPending(txId);
+    if (!opens || account.pace.take(1, clock.monotonicMs())) return pipeline.offer(verified);
+    account.deferred.set(txId, verified);
+    if (!account.isDraining) this.#drain(account);
+    return true;
+  }
+
+  #drain(account: Account): void {
+    const { pipeline, clock } = this.#deps;
+    for (const [txId, vote] of account.deferred) {
+      if (!account.pace.take(1, clock.monotonicMs())) break;
+      account.deferred.delete(txId);
+      // A full queue loses nothing: the voter's own node holds the vote too.
+      pipeline.offer(vote);
+    }
+    account.isDraining = account.deferred.size > 0;
+    if (account.isDraining) clock.schedule(DRAIN_MS, () => this.#drain(account));
   }
 
   /** Counts what etcd holds, also what was recorded by other nodes or before the start. */
@@ -131,10 +168,11 @@ export class LoneTransactions {
   /** @returns whose votes went on to be recorded */
   #offerHeld(txId: TxId): readonly NodeId[] {
     const voters: NodeId[] = [];
-    for (const [nodeId, { held }] of this.#accounts) {
-      const vote = held.get(txId);
+    for (const [nodeId, { held, deferred }] of this.#accounts) {
+      const vote = held.get(txId) ?? deferred.get(txId);
       if (vote === undefined || !this.#deps.pipeline.offer(vote)) continue;
       held.delete(txId);
+      deferred.delete(txId);
       voters.push(nodeId);
     }
     return voters;
@@ -148,7 +186,8 @@ export class LoneTransactions {
     if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
     account.reviewedAtMs = clock.monotonicMs();
     // A vote that the rules refused, or that etcd had already, changes nothing there: no news of it comes.
-    this.onView([...account.unrecorded].filter((txId) => !pipeline.isPending(txId)));
+    const isOver = (txId: TxId) => !pipeline.isPending(txId) && !account.deferred.has(txId);
+    this.onView([...account.unrecorded].filter(isOver));
     return account.opened.size < LIMITS.authorLoneTransactionsMax;
   }
 
@@ -173,6 +212,9 @@ export class LoneTransactions {
       opened: new Map(),
       unrecorded: new Set(),
       held: new Map(),
+      deferred: new Map(),
+      pace: new TokenBucket(LIMITS.authorLoneOpenings, this.#deps.clock.monotonicMs()),
+      isDraining: false,
       reviewedAtMs: Number.NEGATIVE_INFINITY,
     };
     this.#accounts.set(nodeId, account);

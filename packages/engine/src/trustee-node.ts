@@ -387,7 +387,7 @@ export class TrusteeNode {
         accusations.taken(vote);
         this.absences.noteVote(vote.vote.nodeId);
         this.#heard.note(vote);
-        return pipeline.offer(vote);
+        return lone.offer(vote);
       },
       onBadSignature: (entry) => accusations.badSignature(entry),
       onRefusedVote: (vote) => accusations.refused(vote),
@@ -490,10 +490,5 @@ export class TrusteeNode {
       if (name === "watch" || name === "presence") this.#deps.onFatal(error);
     });
     this.#background.push(watched);
-    // A finished task is of no more interest; the list must not grow with every violation.
-    void watched.then(() => {
-      const at = this.#background.indexOf(watched);
-      if (at >= 0) void this.#background.splice(at, 1);
-    });
   }
 }

@@ -26,8 +26,9 @@ export const scenario = alone({
     const stored = async (): Promise<number> =>
       (await stage.under("transaction_status/made-up-")).size;
     for (let from = 0; from < QUOTA; from += PER_FRAME) await stage.strike(evil, [message(from)]);
-    await stage.recorded(`made-up-${QUOTA - 1}`, evil.key.name);
-    await stage.comes(async () => (await stored()) >= QUOTA, "the quota to be full");
+    await stage.comes(async () => (await stored()) >= QUOTA, "the quota to be full", {
+      timeoutMs: (2_000 * QUOTA) / LIMITS.authorLoneOpenings.perSecond,
+    });
     const restarted = stage.node("trustee-1");
     await evil.peer.close();
     await restarted.stop();
