@@ -90,12 +90,15 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     name: "dissent-forgotten",
     wrong: "looks for a minority only in votes that come after the threshold",
     node: (ports) =>
-      writing(ports, ({ version, writes }) => {
-        const isMinority = writes.violations.some(({ type }) => type === "MINORITY_VOTE");
-        if (!isMinority || writes.decision?.kind !== "ABORT") return { version, writes };
-        const forgotten = { violations: [], bans: [], decision: null };
-        return { version, writes: { ...writes, ...forgotten, status: "THRESHOLD_REACHED" } };
-      }),
+      writing(
+        { ...ports, store: replacing(ports.store, { restoreBan: async () => false }) },
+        ({ version, writes }) => {
+          const isMinority = writes.violations.some(({ type }) => type === "MINORITY_VOTE");
+          if (!isMinority || writes.decision?.kind !== "ABORT") return { version, writes };
+          const forgotten = { violations: [], bans: [], decision: null };
+          return { version, writes: { ...writes, ...forgotten, status: "THRESHOLD_REACHED" } };
+        },
+      ),
   },
   {
     name: "second-vote-ignored",
@@ -127,7 +130,10 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     wrong: "drops a message with a bad signature and accuses nobody",
     node: (ports) => ({
       ...ports,
-      store: replacing(ports.store, { recordViolation: async () => false }),
+      store: replacing(ports.store, {
+        recordViolation: async () => false,
+        restoreBan: async () => false,
+      }),
     }),
   },
   {
