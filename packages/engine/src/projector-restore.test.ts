@@ -71,7 +71,7 @@ async function makeHistory(prefix: string): Promise<void> {
     node?.pipeline.offer(vote(world.cluster, i, `${prefix}-good`, 7));
     await world.clock.advance(20);
   }
-  node?.pipeline.offer(vote(world.cluster, 0, `${prefix}-silent`, 7));
+  for (const i of [0, 1]) node?.pipeline.offer(vote(world.cluster, i, `${prefix}-silent`, 7));
   await world.clock.advance(20);
   node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), 0);
   await world.clock.advance(20);
@@ -153,12 +153,12 @@ test("of a restored etcd whose beginning is compacted away the present state is 
   const { projector } = start(audit);
   await world.clock.advance(1);
   const clean = rowsOf(audit);
-  expect(clean["votes"]).toHaveLength(6);
+  expect(clean["votes"]).toHaveLength(7);
   expect(clean["transactions"]).toEqual(["a-good=THRESHOLD_REACHED", "a-silent=ABORTED_BYZANTINE"]);
   expect(projector.position).toBe(world.shared.revision);
   await makeHistory("b");
   await world.clock.advance(1);
-  expect(rowsOf(audit)["votes"]).toHaveLength(12);
+  expect(rowsOf(audit)["votes"]).toHaveLength(14);
 });
 
 test("a first projector that comes after a compaction records the present state, and goes on", async () => {
@@ -168,11 +168,11 @@ test("a first projector that comes after a compaction records the present state,
   const audit = createMemoryAuditLog();
   const { projector } = start(audit);
   await world.clock.advance(1);
-  expect(rowsOf(audit)["votes"]).toHaveLength(6);
+  expect(rowsOf(audit)["votes"]).toHaveLength(7);
   expect(projector.position).toBe(world.shared.revision);
   expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts: 0 });
   await makeHistory("b");
-  expect(rowsOf(audit)["votes"]).toHaveLength(12);
+  expect(rowsOf(audit)["votes"]).toHaveLength(14);
 });
 
 test("the present state whose last reply was lost is adopted, though etcd has moved on since", async () => {
@@ -192,7 +192,7 @@ test("the present state whose last reply was lost is adopted, though etcd has mo
   await makeHistory("b");
   await world.clock.advance(60_000);
   expect(projector.position).toBe(world.shared.revision);
-  expect(rowsOf(audit)["votes"]).toHaveLength(12);
+  expect(rowsOf(audit)["votes"]).toHaveLength(14);
 });
 
 test("when etcd is compacted beyond the position, that is told, and history begins again with the present state", async () => {
@@ -207,7 +207,7 @@ test("when etcd is compacted beyond the position, that is told, and history begi
   const metrics = memoryMetrics();
   const { projector } = start(audit, { logger, metrics });
   await world.clock.advance(1);
-  expect(rowsOf(audit)["votes"]).toHaveLength(12);
+  expect(rowsOf(audit)["votes"]).toHaveLength(14);
   expect(await audit.contradictions(1)).toEqual([]);
   expect(await audit.lineage()).toEqual({ id: world.shared.lineage, restarts: 1 });
   expect(metrics.value("history_restarts_total")).toBe(1);
@@ -217,5 +217,5 @@ test("when etcd is compacted beyond the position, that is told, and history begi
   ]);
   await makeHistory("c");
   expect(projector.position).toBe(world.shared.revision);
-  expect(rowsOf(audit)["votes"]).toHaveLength(18);
+  expect(rowsOf(audit)["votes"]).toHaveLength(21);
 });

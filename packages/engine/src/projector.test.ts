@@ -103,7 +103,7 @@ async function makeHistory(prefix: string): Promise<void> {
     node?.pipeline.offer(vote(world.cluster, i, `${prefix}-good`, 7));
     await world.clock.advance(20);
   }
-  node?.pipeline.offer(vote(world.cluster, 0, `${prefix}-silent`, 7));
+  for (const i of [0, 1]) node?.pipeline.offer(vote(world.cluster, i, `${prefix}-silent`, 7));
   await world.clock.advance(20);
   node?.pipeline.judgeDeadline(tx(`${prefix}-silent`), 0);
   await world.clock.advance(20);
@@ -128,7 +128,7 @@ test("history is projected row by row, with the position it reaches", async () =
   const { projector } = start(audit);
   await world.clock.advance(1);
   const rows = rowsOf(audit);
-  expect(rows["votes"]).toHaveLength(6);
+  expect(rows["votes"]).toHaveLength(7);
   // Nobody had claimed it yet, so the equivocation aborts what had reached the threshold.
   expect(rows["transactions"]).toEqual(["a-good=ABORTED_BYZANTINE", "a-silent=ABORTED_BYZANTINE"]);
   expect(rows["violations"]).toContain("a-good/DOUBLE_VOTING");
@@ -173,7 +173,7 @@ test("a projector that starts again goes on where the last one ended", async () 
   if (before !== null) world.shared.compact(before);
   start(audit);
   await world.clock.advance(1);
-  expect(rowsOf(audit)["votes"]).toHaveLength(12);
+  expect(rowsOf(audit)["votes"]).toHaveLength(14);
   expect(await audit.position()).toBe(world.shared.revision);
 });
 
@@ -194,7 +194,7 @@ test("while the database is away nothing is lost, and the watch is held back", a
   expect(await audit.position()).toBeNull();
   away = false;
   await world.clock.advance(10_000);
-  expect(rowsOf(audit)["votes"]).toHaveLength(6);
+  expect(rowsOf(audit)["votes"]).toHaveLength(7);
   expect(await audit.position()).toBe(world.shared.revision);
 });
 
@@ -207,7 +207,7 @@ test("a second projector is refused as stale and ends, having recorded nothing t
   await world.clock.advance(100);
   const errors = [await Promise.race([one.ended, two.ended])].map(String);
   expect(errors).toEqual([expect.stringContaining("another projector moved the position")]);
-  expect(rowsOf(audit)["votes"]).toHaveLength(6);
+  expect(rowsOf(audit)["votes"]).toHaveLength(7);
 });
 
 test("bans with their evidence and receipts come into history as they were, and a forged ban does not", async () => {
