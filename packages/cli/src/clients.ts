@@ -45,7 +45,8 @@ export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): Api
   const own = ownTokens(kind, env);
   const url = urlFrom(flag, env, own[0]?.url);
   const found = [...own, ...clusterTokens(kind, env)].find((one) => isSameUrl(one.url, url));
-  return { url, token: fitting(found?.file) };
+  const beside = fitting(found?.file);
+  return { url, token: roleOfToken(beside ?? "") === found?.role ? beside : undefined };
 }
 
 function isSameUrl(one: string, other: string): boolean {

@@ -9,6 +9,8 @@ export type ApiKind = "node" | "submitter";
 export interface FoundToken {
   readonly url: string;
   readonly file: string;
+  /** The role that the token must have: a configuration that another trustee sent can name any file. */
+  readonly role: string;
 }
 
 const ANY_ADDRESS = new Set(["0.0.0.0", "::"]);
@@ -54,12 +56,12 @@ function readConfig(file: string): Config | null {
 function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundToken[] {
   const config = readConfig(configFile);
   if (config === null) return [];
-  const found = (url: unknown, name: unknown): readonly FoundToken[] => {
+  const found = (url: unknown, name: unknown, role = "read"): readonly FoundToken[] => {
     if (typeof url !== "string" || typeof name !== "string" || !URL.canParse(url)) return [];
     const file = resolve(dirname(configFile), name);
     const [owner, author] = [file, configFile].map((path) => attempt(() => statSync(path).uid));
     // A configuration that another user has put there must not say where our token goes.
-    return owner !== null && (author === owner || author === 0) ? [{ url, file }] : [];
+    return owner !== null && (author === owner || author === 0) ? [{ url, file, role }] : [];
   };
   const isNode = (env["QUORATE_NODE_ID"] ?? config.nodeId) !== undefined;
   if (isNode && kind === "submitter")
@@ -72,7 +74,7 @@ function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundTo
   const host = ANY_ADDRESS.has(listens) ? "127.0.0.1" : listens;
   const port = env["QUORATE_API_PORT"] ?? config.api?.port;
   const url = `http://${/:/.test(host) ? `[${host}]` : host}:${port}`;
-  return [isNode ? "vote" : "operate", "read"].flatMap((role) => found(url, `${role}.token`));
+  return [isNode ? "vote" : "operate", "read"].flatMap((role) => found(url, `${role}.token`, role));
 }
 
 /** A place that is missing or closed holds no token for this user. */

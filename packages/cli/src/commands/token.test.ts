@@ -102,4 +102,7 @@ it("a token that is found goes only to the API that it was made for", async () =
   expect(sent("submitter", undefined, variable)).toBeUndefined();
   expect(sent("submitter", other, { ...config, ...cluster })).toBeUndefined();
   expect(sent("node", ben, cluster)).toBeUndefined();
+  const submitter = { url: other, tokenFile: "ours/submitter/operate.token" };
+  writeFileSync(at("node.json"), JSON.stringify({ nodeId: "x", submitter }));
+  expect(sent("submitter", other, { QUORATE_CONFIG: at("node.json") })).toBeUndefined();
 });
