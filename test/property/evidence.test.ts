@@ -223,6 +223,7 @@ describe("framing", () => {
     const [a, b, c] = minority.majority;
     expect(refused({ ...minority, majority: [a, b] })).toContain("only 2 of 3");
     expect(refused({ ...minority, majority: [a, b, b] })).toContain("only 2 of 3");
+    expect(refused({ ...minority, majority: [a, b, c, c] })).toContain("more than the 3");
     expect(refused({ ...minority, majority: [] })).toContain("only 0 of 3");
     expect(refused({ ...minority, majority: [a, b, json(2, "tx", 3)] })).toContain("differ");
     expect(refused({ ...minority, majority: [a, b, json(2, "tx2", 1)] })).toContain(

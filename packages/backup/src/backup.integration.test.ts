@@ -39,7 +39,6 @@ import {
 } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
-
 import { createFile } from "./files.ts";
 import { makeBackup } from "./make-backup.ts";
 import { MANIFEST_FILE, type Manifest, manifestText } from "./manifest.ts";

@@ -33,7 +33,7 @@ export function hasClock(tx: Votes, charter: Charter, verify: Verify, heard?: He
   return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;
 }
 
-/** Notes in the record, for people, when the deadline ends. */
+/** Notes in the record when the deadline ends. Pages and commands read that; no outcome depends on it. */
 export function withDeadline(record: TxRecord, tx: Votes, set: Charter, nowMs: number): TxRecord {
   if (record.deadlineAtMs !== null || tx.votes.size < votersForClock(set)) return record;
   return { ...record, deadlineAtMs: nowMs + set.rules.deadlineMs };

@@ -111,9 +111,14 @@ function asciiOf(bytes: Uint8Array): string | null {
 }
 
 const BASE64 = textLike(/^[A-Za-z0-9+/]*={0,2}$/, "base64");
+const base64Of = (bytesMax: number): Reader<string> =>
+  textLike(
+    new RegExp(`^[A-Za-z0-9+/]{0,${Math.ceil((4 * bytesMax) / 3)}}={0,2}$`),
+    `base64 of at most ${bytesMax} bytes`,
+  );
 const DIGITS = textLike(/^(?:0|[1-9][0-9]{0,18})$/, "a number in decimal digits");
 const HEX_32 = textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits");
-// Sentences, names of topics: bounded by the file's own size.
+// Sentences: bounded by the file's own size.
 const PRINTABLE = textLike(/^[ -~]*$/, "printable text");
 
 const nodeId = parsedBy(parseNodeId);
@@ -167,11 +172,11 @@ const EVIDENCE: { readonly [T in ViolationType]: Reader<Of<T>> } = {
   INVALID_SIGNATURE: objectOf<Of<"INVALID_SIGNATURE">>({
     type: wordOf(["INVALID_SIGNATURE"]),
     envelope: objectOf({
-      from: BASE64,
-      data: BASE64,
-      seqno: BASE64,
-      topic: PRINTABLE,
-      signature: BASE64,
+      from: base64Of(64),
+      data: base64Of(LIMITS.voteFrameBytesMax),
+      seqno: base64Of(8),
+      topic: textLike(/^[ -~]{0,200}$/, "a topic"),
+      signature: base64Of(64),
     }),
   }),
   SILENT_FAILURE: objectOf<Of<"SILENT_FAILURE">>({
@@ -183,7 +188,7 @@ const EVIDENCE: { readonly [T in ViolationType]: Reader<Of<T>> } = {
   }),
 };
 
-/** Evidence with exactly the fields of its type. */
+/** Evidence with exactly the fields of its type, each bounded. Whatever comes from a store or a file is read by this first. */
 export const evidenceOf: Reader<Evidence> = (input, at) => {
   const type = VIOLATION_TYPES.find(
     (t) => typeof input === "object" && input !== null && "type" in input && input.type === t,

@@ -170,6 +170,8 @@ function verifyMinority(
     return err(`the threshold of epoch ${set.epoch} is ${set.threshold}`);
   if (!convictsMinority(set))
     return err(`${set.threshold} of ${set.trustees.length} trustees are no majority`);
+  if (evidence.majority.length > set.threshold)
+    return err(`the majority has more than the ${set.threshold} votes that prove it`);
   const voters = new Set<NodeId>();
   let value: bigint | null = null;
   for (const majorityVote of evidence.majority) {

@@ -1,6 +1,6 @@
 /**
  * Every bound of the protocol in one place, each with the reason for its number.
- * A bound that is not here is a bug: nothing in Quorate may grow without one.
+ * Gossip, receipts and the HTTP server keep their own bounds beside their code.
  */
 export const LIMITS = {
   /** Longest transaction id, in characters. It becomes part of etcd keys and URLs; 128 keeps both short. */
@@ -15,8 +15,6 @@ export const LIMITS = {
   trusteesMax: 100,
   /** One canonical vote, in bytes: 7 length-prefixed fields at their longest are 276. */
   voteLeafBytesMax: 512,
-  /** One vote with its proof, in bytes (leaf, signature, 8 siblings): what is stored and carried as evidence. */
-  voteProofBytesMax: 4_096,
   /** Votes under one signature: 8 levels of Merkle path, and a frame that still fits `voteFrameBytesMax`. */
   votesPerFrameMax: 256,
   /** One gossip frame, in bytes: 256 votes of ordinary length, and less than a yamux window. */

@@ -10,8 +10,8 @@ import {
 import type { StandaloneViolation } from "@quorate/ports";
 import { nodeAt, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { isBorneOut } from "./borne-out.ts";
-import { tx } from "./test-world.ts";
+import { countsIn, isBorneOut } from "./borne-out.ts";
+import { nextOf, tx } from "./test-world.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 3 });
 const sets = onlySet(cluster.set);
@@ -72,4 +72,14 @@ test("without good signatures, or of an epoch nobody knows, it is backed by noth
   const forged = violation("DOUBLE_VOTING", { type: "DOUBLE_VOTING", first, second });
   expect(holds(forged)).toBe(false);
   expect([double, silent].map((claim) => holds(claim, new Map()))).toEqual([false, false]);
+});
+
+test("the offence of a key that was removed does not count in later transactions", () => {
+  const { set } = nextOf(cluster, { trustees: cluster.set.trustees.toSpliced(1, 1) });
+  const signed = [cluster.set, set].map((charter) => ({ charter, signatures: [] }));
+  const config = { set, sets: new Map([...sets, ...onlySet(set)]), signed, epochVersion: 1n };
+  const counts = signed.map(({ charter }) =>
+    countsIn(charter.epoch, double, config, cluster.verify),
+  );
+  expect(counts).toEqual([true, false]);
 });

@@ -25,8 +25,8 @@ export function isBorneOut(
   const { evidence, type, grade, peerId, nodeId, txId } = violation;
   if (evidence.type !== type || grade !== gradeOf(type)) return false;
   // The name stands beside the evidence, unsigned: an offender could put another trustee's there.
-  const isNamed = [...sets.values()].some((set) => set.byPeerId.get(peerId)?.nodeId === nodeId);
-  if (nodeId !== null && !isNamed) return false;
+  const names = [...sets.values()].flatMap((set) => set.byPeerId.get(peerId)?.nodeId ?? []);
+  if (nodeId === null ? names.length === 0 : !names.includes(nodeId)) return false;
   if (evidence.type === "SILENT_FAILURE") return evidence.nodeId === nodeId;
   const found = verifyEvidence(evidence, sets, verify);
   return found.ok && found.value.peerId === peerId && found.value.txId === txId;
@@ -45,10 +45,9 @@ export function countsIn(
   verify: Verify,
 ): boolean {
   const set = config.sets.get(epoch ?? config.set.epoch) ?? config.set;
-  const isAnother = set.trustees.some(
-    ({ nodeId, peerId }) => nodeId === violation.nodeId && peerId !== violation.peerId,
-  );
-  return !isAnother && isBorneOut(violation, everyCharter(config), verify);
+  const { nodeId, peerId } = violation;
+  const isMember = nodeId === null || set.byNodeId.get(nodeId)?.peerId === peerId;
+  return isMember && isBorneOut(violation, everyCharter(config), verify);
 }
 
 /** The violation that a ban's own evidence proves of its peer; null when it proves none (I5, I6). */

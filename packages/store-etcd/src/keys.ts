@@ -158,7 +158,7 @@ export type ParsedKey =
   | { readonly kind: "unreadable"; readonly problem: string };
 
 /** The violation that a word names, or null. */
-export function violationTypeOf(word: unknown): ViolationType | null {
+function violationTypeOf(word: unknown): ViolationType | null {
   return VIOLATION_TYPES.find((type) => type === word) ?? null;
 }
 

@@ -3,9 +3,10 @@ import {
   BAN_REASONS,
   type Batch,
   certificateToJson,
-  type Evidence,
   type EvidenceGrade,
   err,
+  evidenceOf,
+  LIMITS,
   type FinalDecision,
   isoTime,
   type NodeId,
@@ -31,7 +32,6 @@ import {
   voteFromJson,
 } from "@quorate/core";
 import type { Presence, StandaloneViolation } from "@quorate/ports";
-import { violationTypeOf } from "./keys.ts";
 
 /** A value that etcd holds, read back; or what is wrong with it. Reading never throws: anybody may have written it. */
 export type Read<T> = Result<T, string>;
@@ -49,8 +49,12 @@ export function parseObject(text: string): Read<Fields> {
   }
 }
 
+/** Beyond the bound there are no dates, and to print one would throw. */
 const isTime = (value: unknown): value is number =>
-  typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
+  typeof value === "number" &&
+  Number.isSafeInteger(value) &&
+  value >= 0 &&
+  value <= LIMITS.issuedAtMsMax;
 
 export function readStatus(text: string): Read<TxStatus> {
   const status = TX_STATUSES.find((word) => word === text);
@@ -243,7 +247,7 @@ export function readViolation(
   if (!object.ok) return object;
   const common = readAccusation(object.value, object.value["detected_at"]);
   if (!common.ok) return common;
-  const evidence = readEvidence(object.value["evidence"]);
+  const evidence = evidenceOf(object.value["evidence"], "evidence");
   if (!evidence.ok) return evidence;
   const { nodeId, grade, atMs } = common.value;
   const { txId, peerId, type } = key;
@@ -273,7 +277,7 @@ export function readBan(text: string, peerId: PeerId): Read<OpenBan> {
   if (typeof encoded !== "string") return err("ban has no evidence");
   const inner = parseObject(Buffer.from(encoded, "base64").toString("utf8"));
   if (!inner.ok) return inner;
-  const evidence = readEvidence(inner.value);
+  const evidence = evidenceOf(inner.value, "evidence");
   if (!evidence.ok) return evidence;
   const { nodeId, grade, atMs } = common.value;
   return ok({ peerId, nodeId, reason, grade, bannedAtMs: atMs, evidence: evidence.value });
@@ -298,45 +302,6 @@ function readAccusation(
   if (!isTime(atMs)) return err("not an ISO 8601 time");
   return ok({ nodeId: node.value, grade, atMs });
 }
-
-/** Checks the outline, so that reading on cannot crash; whoever relies on evidence verifies it with `verifyEvidence`. */
-function readEvidence(input: unknown): Read<Evidence> {
-  if (!isFields(input)) return err("evidence is not an object");
-  const type = violationTypeOf(input["type"]);
-  if (type === null) return err("unknown type of evidence");
-  if (!EVIDENCE_OUTLINE[type](input)) return err("evidence has not the fields of its type");
-  if (!isShallow(input, EVIDENCE_DEPTH_MAX)) return err("evidence is nested too deeply");
-  return ok(input as unknown as Evidence);
-}
-
-/** Real evidence is nested four deep. Thousands of levels parse, and then break whoever writes them again. */
-const EVIDENCE_DEPTH_MAX = 8;
-
-function isShallow(value: unknown, levels: number): boolean {
-  if (typeof value !== "object" || value === null) return true;
-  return levels > 0 && Object.values(value).every((inner) => isShallow(inner, levels - 1));
-}
-
-const isFields = (input: unknown): input is Fields => typeof input === "object" && input !== null;
-const isText = (input: unknown): boolean => typeof input === "string";
-
-const EVIDENCE_OUTLINE: Readonly<Record<Evidence["type"], (f: Fields) => boolean>> = {
-  DOUBLE_VOTING: (f) => isFields(f["first"]) && isFields(f["second"]),
-  MINORITY_VOTE: (f) =>
-    isFields(f["vote"]) &&
-    typeof f["threshold"] === "number" &&
-    Array.isArray(f["majority"]) &&
-    f["majority"].every(isFields),
-  INVALID_SIGNATURE: ({ envelope }) =>
-    isFields(envelope) &&
-    ["from", "data", "seqno", "topic", "signature"].every((key) => isText(envelope[key])),
-  SILENT_FAILURE: (f) =>
-    isText(f["nodeId"]) &&
-    isTime(f["openedAtMs"]) &&
-    isTime(f["deadlineAtMs"]) &&
-    Array.isArray(f["voted"]) &&
-    f["voted"].every(isText),
-};
 
 export function writePresence(presence: Presence): string {
   return JSON.stringify({

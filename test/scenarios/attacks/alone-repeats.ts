@@ -7,7 +7,7 @@ const FRAMES = 30;
 export const scenario = alone({
   name: "alone-repeats",
   summary:
-    "a trustee signs a full frame of its recorded votes again and again, each time with a new time: no node hashes or verifies one of them",
+    "a trustee signs a full frame of its recorded votes again and again, each time with a new time: each frame is dropped as a duplicate",
   without: [
     {
       rule: "a vote that repeats id, voter and value is a duplicate before any hashing",

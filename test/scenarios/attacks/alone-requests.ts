@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { request } from "node:http";
 import { connect, type Socket } from "node:net";
+import { LIMITS } from "@quorate/core";
 import type { LocalApp } from "@quorate/localcluster";
 import { type ApiAccess, createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { alone } from "../lib/attack/alone.ts";
@@ -48,7 +49,9 @@ export const scenario = alone({
         for (const [path, body] of requests) {
           const status = await statusOf({ url: app.url, token }, path, body);
           // A connection that is closed with its body unread may be reset.
-          if (status === 0 ? body === undefined : status < statusMin || status > statusMax)
+          const mayReset =
+            body !== undefined && (token === undefined || body.length > LIMITS.httpBodyBytesMax);
+          if (status === 0 ? !mayReset : status < statusMin || status > statusMax)
             stage.harms.push(`${app.name} answers ${status} to ${path}`);
         }
       };

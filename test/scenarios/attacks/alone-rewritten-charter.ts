@@ -40,10 +40,10 @@ export const scenario = alone({
     await intruder.keys.put("config/epochs/1").value(JSON.stringify(rewritten));
     const type = "INVALID_SIGNATURE";
     const envelope = {
-      topic,
       from: toBase64(from),
       data: toBase64(data),
       seqno: toBase64(seqno),
+      topic,
       signature: toBase64(signature),
     };
     const who = { peerId, nodeId, grade: "PROOF", evidence: { type, envelope } } as const;

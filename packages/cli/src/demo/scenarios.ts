@@ -151,7 +151,7 @@ export const SCENARIOS: readonly Scenario[] = [
       await castAll(stage, FOUR.slice(0, 2), "1");
       await stage.publishTampered(LAST, "1");
       await stage.banned(LAST);
-      stage.say("the transaction goes on without it: else any outsider could kill any transaction");
+      stage.say("the transaction goes on without it: else one forger could end any transaction");
       await castAll(stage, FOUR.slice(2), "1");
     },
   },

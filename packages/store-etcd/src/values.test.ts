@@ -1,0 +1,23 @@
+import { doubleVotingEvidence, onlySet, verifyEvidence } from "@quorate/core";
+import { testCluster, vote } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { readViolation, writeViolation } from "./values.ts";
+
+const cluster = testCluster({ trustees: 5, threshold: 4 });
+const [first, second] = [vote(cluster, 1, "tx", 7), vote(cluster, 1, "tx", 8)];
+const key = { txId: first.vote.txId, peerId: first.peerId, type: "DOUBLE_VOTING" } as const;
+const evidence = doubleVotingEvidence(first, second);
+const text = writeViolation({ ...key, nodeId: null, grade: "PROOF", evidence, detectedAtMs: 5 });
+
+test("whatever stands in a field of stored evidence, what is read of it is small and can be judged", () => {
+  expect(readViolation(text, key)).toMatchObject({ value: { evidence } });
+  for (const [, field] of text.matchAll(/"(\w+)":/g))
+    for (const odd of [{ toString: 0 }, "A".repeat(100_000), null, [], -1, 0.5, 2 ** 53]) {
+      const spoilt: unknown = JSON.parse(text, (name, value) => (name === field ? odd : value));
+      const read = readViolation(JSON.stringify(spoilt), key);
+      if (!read.ok) continue;
+      expect(writeViolation(read.value).length).toBeLessThan(2 * text.length);
+      const judge = () => verifyEvidence(read.value.evidence, onlySet(cluster.set), cluster.verify);
+      expect(judge).not.toThrow();
+    }
+});
