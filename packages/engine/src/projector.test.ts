@@ -157,7 +157,7 @@ test("each change is recorded once, over failed appends and lost replies", async
   start(clean);
   await world.clock.advance(1);
   expect(audit.records()).toEqual(clean.records());
-  expect(clean.records().votes).toHaveLength(24);
+  expect(clean.records().votes).toHaveLength(28);
 });
 
 test("a projector that starts again goes on where the last one ended", async () => {
