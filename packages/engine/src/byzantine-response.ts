@@ -106,7 +106,14 @@ export class ByzantineResponse {
     const { view, config, verify, logger, metrics } = this.#deps;
     if (change.kind === "violation") {
       const epoch = view.record(change.violation.txId)?.epoch;
-      return countsIn(epoch, change.violation, config(), verify) ? change : null;
+      if (!countsIn(epoch, change.violation, config(), verify)) return null;
+      // An offender may record its own violation, and leave out the ban.
+      const { txId: _, type: reason, detectedAtMs: bannedAtMs, ...who } = change.violation;
+      if (reason !== "SILENT_FAILURE" && outweighs(who.grade, view.bans.get(who.peerId))) {
+        this.#take({ ...who, reason, bannedAtMs });
+        this.#job.wake();
+      }
+      return change;
     }
     if (change.kind === "ban" || change.kind === "unreadable") this.#job.wake();
     if (change.kind !== "ban") return change;

@@ -10,6 +10,7 @@ import {
 } from "@quorate/core";
 import type { Clock, Logger, TallyStore } from "@quorate/ports";
 import { eachAlone } from "./job.ts";
+import type { Muted } from "./muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 import type { TallyView } from "./tally-view.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
@@ -26,6 +27,7 @@ export interface DeadlineDependencies {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly store: TallyStore;
   readonly view: TallyView;
+  readonly muted?: Muted | undefined;
   readonly pipeline: VotePipeline;
   readonly verify: Verify;
   /** Votes that this node has verified before. */
@@ -90,11 +92,12 @@ export class DeadlineMonitor {
   }
 
   #startClock(txId: TxId): void {
-    const { view, sets, verify, heard, clock } = this.#deps;
+    const { view, sets, verify, heard, clock, muted } = this.#deps;
     const snapshot = view.snapshot(txId)?.snapshot;
     if (snapshot === undefined) return void this.#unread.add(txId);
     const charter = snapshot.record === null ? undefined : sets().get(snapshot.record.epoch);
-    if (charter === undefined || !hasClock(snapshot, charter, verify, heard)) return;
+    if (charter === undefined) return;
+    if (!hasClock(muted?.sift(snapshot, charter) ?? snapshot, charter, verify, heard)) return;
     const sinceMs = clock.monotonicMs();
     const dueMs = sinceMs + charter.rules.deadlineMs;
     this.#open.set(txId, { sinceMs, dueMs, epoch: charter.epoch });
@@ -171,15 +174,19 @@ export class DeadlineMonitor {
     return set.trustees.some(({ nodeId, peerId }) => !view.bans.has(peerId) && !votes.has(nodeId));
   }
 
-  /** Whether equivocations that were recorded by themselves keep the submitter from claiming it: only a decision ends it then. */
-  #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold }: Charter): boolean {
+  /** Whether a banned trustee's dissent, or equivocations that were recorded by themselves, may keep the submitter from claiming it: only a decision ends it then. */
+  #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, trustees }: Charter): boolean {
     const { view } = this.#deps;
     const guilty = new Set(
       [...view.violations(txId)].flatMap(([node, types]) =>
         types.has("DOUBLE_VOTING") ? [node] : [],
       ),
     );
-    if (guilty.size === 0) return false;
+    const isDisputed = trustees.some(
+      ({ nodeId, peerId }) =>
+        view.bans.has(peerId) && (view.votes(txId).get(nodeId)?.vote.value ?? value) !== value,
+    );
+    if (guilty.size === 0 && !isDisputed) return false;
     if (rules.policy === "strict-abort") return true;
     const backing = [...view.votes(txId).values()].filter(
       ({ vote }) => vote.value === value && !guilty.has(vote.nodeId),

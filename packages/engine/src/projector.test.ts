@@ -228,6 +228,19 @@ test("bans with their evidence and receipts come into history as they were, and 
   expect(audit.records().receipts.map(({ receipt }) => receipt)).toEqual(receipts);
 });
 
+test("a ban under a charter that is adopted only later comes into history then", async () => {
+  world = await World.open({ running: 1 });
+  const audit = createMemoryAuditLog();
+  start(audit);
+  const next = nextOf(world.cluster);
+  await world.store.recordViolation(minorityOffence(next, 1));
+  await world.clock.advance(10_001);
+  expect(audit.records().bans).toEqual([]);
+  await world.advance(next);
+  await world.clock.advance(1);
+  expect(audit.records().bans).toMatchObject([{ epoch: 2 }]);
+});
+
 test("a violation that its evidence backs lowers a score, and one that somebody made up does not", async () => {
   world = await World.open({ running: 1 });
   const logger = memoryLogger();

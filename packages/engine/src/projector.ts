@@ -1,4 +1,4 @@
-import type { Charters, Verify } from "@quorate/core";
+import { type Charters, LIMITS, type PeerId, type Verify } from "@quorate/core";
 import {
   type AbortOptions,
   type AuditBatch,
@@ -12,6 +12,7 @@ import {
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
 import { everyCharter, isBorneOut, violationBehind } from "./borne-out.ts";
 import type { SubmitterMetrics } from "./catalogue.ts";
 import { rowsOf } from "./history-rows.ts";
@@ -37,6 +38,8 @@ const TASK = "projecting history";
 const WAITING_MAX = 1_000;
 /** Rows in one PostgreSQL transaction. */
 const ROWS_MAX = 2_000;
+/** The least time until bans that did not verify are judged again, in ms. */
+const REJUDGE_MS = 10_000;
 
 /**
  * Folds etcd's history into PostgreSQL: each revision once, in order, the position
@@ -55,6 +58,9 @@ export class Projector {
   #position: bigint | null = null;
   /** As last read; violations of an epoch that is not in it yet are judged by a fresh one. */
   #sets: Charters = new Map();
+  /** This process may not have adopted their charter yet. They go with a later batch: bans fold in any order. */
+  readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
+  #rejudgeAtMs = 0;
 
   constructor(dependencies: ProjectorDependencies) {
     this.#deps = dependencies;
@@ -220,9 +226,18 @@ export class Projector {
       sets.push(set);
       size += set.changes.length;
     }
-    const rows = await this.#rowsOf(sets, options);
     const revision = sets.at(-1)?.revision ?? 0n;
+    const rows = await this.#rowsOf([...sets, { revision, changes: this.#dueBans() }], options);
     return { batch: { revision, rows }, taken: sets.length };
+  }
+
+  #dueBans(): readonly Change[] {
+    const nowMs = this.#deps.clock.monotonicMs();
+    if (nowMs < this.#rejudgeAtMs) return [];
+    this.#rejudgeAtMs = nowMs + REJUDGE_MS;
+    const bans = [...this.#unproven.values()];
+    this.#unproven.clear();
+    return bans;
   }
 
   async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
@@ -249,6 +264,8 @@ export class Projector {
       this.#sets = await this.#retrying(() => this.#readSets(options), options);
       unproven = judge();
     }
+    for (const change of unproven)
+      if (change.kind === "ban") this.#unproven.set(change.peerId, change);
     for (const { violation } of unproven.filter((change) => change.kind === "violation"))
       logger.error("a violation in etcd is not borne out by its evidence, it lowers no score", {
         txId: violation.txId,

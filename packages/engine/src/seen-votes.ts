@@ -13,6 +13,7 @@ import {
 } from "@quorate/core";
 import type { Clock, ClusterConfig } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { Muted } from "./muted.ts";
 import type { TallyView } from "./tally-view.ts";
 
 interface Seen {
@@ -28,6 +29,7 @@ interface Seen {
 
 interface SeenVotesDependencies {
   readonly view: Pick<TallyView, "status" | "votes">;
+  readonly muted?: Muted | undefined;
   readonly clock: Clock;
   readonly config: () => Pick<ClusterConfig, "sets">;
   readonly verify: Verify;
@@ -105,7 +107,9 @@ export class SeenVotes {
   calledMs(txId: TxId, charter: Charter): number | null {
     const seen = this.#seen.get(txId);
     if (seen === undefined) return null;
-    const voters = clockVoters({ txId, votes: seen.votes }, charter, this.#deps.verify);
+    const muted = this.#deps.muted?.on(txId, charter);
+    const votes = new Map([...seen.votes].filter(([name]) => muted?.has(name) !== true));
+    const voters = clockVoters({ txId, votes }, charter, this.#deps.verify);
     const last = voters[votersForClock(charter) - 1];
     return last === undefined ? null : (seen.cameMs.get(last) ?? null);
   }

@@ -34,6 +34,7 @@ import type { SubmitterMetrics } from "./catalogue.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "./current-snapshot.ts";
 import { Job } from "./job.ts";
+import type { Muted } from "./muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import type { Problems } from "./problems.ts";
 import type { SeenVotes } from "./seen-votes.ts";
@@ -56,6 +57,7 @@ export interface ClaimsDependencies {
   readonly store: TallyStore;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly view: TallyView;
+  readonly muted: Muted;
   readonly seen: SeenVotes;
   readonly submissions: SubmissionStore;
   readonly lease: SenderLease;
@@ -302,16 +304,13 @@ export class SubmissionClaims {
     seen: VersionedSnapshot,
     options: { readonly signal: AbortSignal },
   ): Promise<{ readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal }> {
-    const { store, view, verify } = this.#deps;
+    const { store, view, verify, muted } = this.#deps;
     const decide = (
       base: VersionedSnapshot,
     ): { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal } => {
       const charter = this.#charterOf(base.snapshot);
-      const expired = { kind: "expired" } as const;
-      return {
-        base,
-        claim: charter === null ? expired : decideClaim(base.snapshot, charter, verify),
-      };
+      if (charter === null) return { base, claim: { kind: "expired" } };
+      return { base, claim: decideClaim(muted.sift(base.snapshot, charter), charter, verify) };
     };
     const first = decide(seen);
     if (first.claim.kind === "claim" || first.claim.kind === "not-ready") return first;

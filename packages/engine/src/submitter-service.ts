@@ -1,4 +1,4 @@
-import type { ClusterId, Recover, Verify } from "@quorate/core";
+import type { ClusterId, Recover, TxId, Verify } from "@quorate/core";
 import type {
   AbortOptions,
   AuditLog,
@@ -29,6 +29,7 @@ import { ExpiredClaims } from "./expired-claims.ts";
 import { Finality } from "./finality.ts";
 import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
 import { Job, runTogether, untilDone } from "./job.ts";
+import { Muted } from "./muted.ts";
 import { overriding } from "./port-overrides.ts";
 import { NEEDS, Problems } from "./problems.ts";
 import { Projector } from "./projector.ts";
@@ -101,6 +102,7 @@ export class SubmitterService {
   #aborts: AbortReview | null = null;
   #certifier: Certifier | null = null;
   readonly #seen: SeenVotes;
+  readonly #muted: Muted;
   #leading = false;
   #projecting = false;
   /** What stands against this process's work. */
@@ -119,7 +121,9 @@ export class SubmitterService {
     const { problems } = this;
     const shared = { store, audit, clock, logger, problems, metrics: this.#metrics };
     const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
-    this.#seen = new SeenVotes({ view: this.view, clock, verify, config: () => this.#started() });
+    const own = { view: this.view, clock, verify, config: () => this.#started() };
+    this.#muted = new Muted(own);
+    this.#seen = new SeenVotes({ ...own, muted: this.#muted });
     this.#probe = new StoreProbe({ store, clock });
     this.#projector = new Projector({ ...shared, verify, fault });
     this.#reputationKeeper = new ReputationKeeper(shared);
@@ -207,10 +211,15 @@ export class SubmitterService {
   }
 
   async #loadOpen(options: AbortOptions): Promise<void> {
+    const { bans } = await this.#deps.store.readBans(options);
+    const unpaid: TxId[] = [];
     for await (const page of transactionPages(this.#deps.store, options))
-      for (const { txId, status, record } of page)
-        if (status !== "ABORTED_BYZANTINE" && status !== "CONFIRMED")
-          this.view.noteExisting(txId, status, record);
+      for (const { txId, status, record } of page) {
+        if (status === "CONFIRMED") continue;
+        unpaid.push(txId);
+        if (status !== "ABORTED_BYZANTINE") this.view.noteExisting(txId, status, record);
+      }
+    this.#muted.load(bans, unpaid);
   }
 
   async #onChanges(set: ChangeSet): Promise<void> {
@@ -218,6 +227,7 @@ export class SubmitterService {
     for (const change of set.changes)
       if (change.kind === "config")
         this.#config = await readChangedConfig(this.#deps, this.#running);
+    this.#muted.onChanges(set);
     this.#seen.onView(touched);
     this.#claims?.onView(touched);
     this.#aborts?.onView(touched);
@@ -290,6 +300,7 @@ export class SubmitterService {
     const tally = {
       ...shared,
       ...own,
+      muted: this.#muted,
       verify,
       store: withVerifiedViolations(store, own.config, verify),
     };

@@ -25,6 +25,7 @@ import { expect } from "vitest";
 import { AbortReview } from "./abort-review.ts";
 import { submitterMetrics } from "./catalogue.ts";
 import { ExpiredClaims } from "./expired-claims.ts";
+import { Muted } from "./muted.ts";
 import { Problems } from "./problems.ts";
 import { SeenVotes } from "./seen-votes.ts";
 import { SubmissionClaims } from "./submission-claims.ts";
@@ -117,7 +118,9 @@ export class ClaimsStage {
       { fault: ({ operation }) => process.fault(operation) },
     );
     let config = await world.config();
+    const muted = new Muted({ view, verify: world.cluster.verify, config: () => config });
     const seen = new SeenVotes({
+      muted,
       view,
       clock: world.clock,
       verify: world.cluster.verify,
@@ -126,6 +129,7 @@ export class ClaimsStage {
     const problems = new Problems({ clock: world.clock, logger });
     const common = {
       seen,
+      muted,
       verify: world.cluster.verify,
       store,
       view,
@@ -172,11 +176,13 @@ export class ClaimsStage {
     const revision = await store.revision();
     const open = await store.listTransactions({ after: null, limit: 100 });
     for (const { txId, status, record } of open) view.noteExisting(txId, status, record);
+    muted.load((await store.readBans()).bans);
     claims.onListed(open);
     aborts.onListed(open);
     const onChanges = async (set: ChangeSet): Promise<void> => {
       if (set.changes.some((change) => change.kind === "config")) config = await store.readConfig();
       const touched = view.apply(set);
+      muted.onChanges(set);
       seen.onView(touched);
       claims.onView(touched);
       aborts.onView(touched);

@@ -32,6 +32,7 @@ import {
 } from "@quorate/testkit";
 import { Accusations } from "./accusations.ts";
 import { nodeMetrics } from "./catalogue.ts";
+import { Muted } from "./muted.ts";
 import type { RefusedByRules } from "./refusal.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 import { TallyView } from "./tally-view.ts";
@@ -58,6 +59,7 @@ export interface WorldNode {
   readonly name: string;
   readonly store: MemoryTallyStore;
   readonly view: TallyView;
+  readonly muted: Muted;
   readonly pipeline: VotePipeline;
   readonly metrics: MemoryMetrics;
   readonly logger: MemoryLogger;
@@ -184,8 +186,10 @@ export class World {
     const { tracer } = this.#options;
     const spans =
       tracer === undefined ? undefined : new VoteSpans({ tracer, clock: this.clock, nodeId });
+    let config = await this.config();
+    const muted = new Muted({ view, config: () => config, verify: this.cluster.verify });
     const pipeline = new VotePipeline(
-      await this.config(),
+      config,
       {
         nodeId,
         windowMs: 4,
@@ -202,6 +206,7 @@ export class World {
         metrics: nodeMetrics(metrics),
         verify: this.cluster.verify,
         spans,
+        muted,
         onBan,
         onConflict: (first, second) => accusations.conflict(first, second),
         onRefused: (refused, code) => {
@@ -226,6 +231,7 @@ export class World {
       name: nodeId,
       store,
       view,
+      muted,
       pipeline,
       metrics,
       logger,
@@ -243,10 +249,11 @@ export class World {
     const onChanges = async (set: ChangeSet): Promise<void> => {
       const touched = view.apply(set);
       if (set.changes.some((change) => change.kind === "config")) {
-        const config = await store.readConfig();
+        config = await store.readConfig();
         this.sets = config.sets;
         pipeline.setConfig(config);
       }
+      muted.onChanges(set);
       pipeline.onView(touched);
     };
     void store.watch(0n, onChanges, { signal });

@@ -47,6 +47,7 @@ import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { HeardVotes } from "./heard-votes.ts";
 import { LoneTransactions } from "./lone-transactions.ts";
 import type { Membership } from "./membership.ts";
+import { Muted } from "./muted.ts";
 import { completeJournal } from "./own-votes.ts";
 import { type Check, readinessOf } from "./readiness.ts";
 import { ReceiptBook } from "./receipt-book.ts";
@@ -127,6 +128,7 @@ export class TrusteeNode {
   readonly #heard = new HeardVotes();
   readonly #cosigner: Cosigner;
   readonly #confirmations: Confirmations;
+  readonly #muted: Muted;
   readonly #response: ByzantineResponse;
   #accusations: Accusations | null = null;
   /** Every refusal of this node, signed (I9). */
@@ -148,31 +150,28 @@ export class TrusteeNode {
       { ...options, peerId: gossip.localPeerId, startedAtMs: Math.floor(clock.nowMs()) },
       { store, signer, verify: this.#verify, clock },
     );
+    const own = { view: this.view, config: () => this.config, verify: this.#verify };
+    this.#muted = new Muted(own);
     this.#response = new ByzantineResponse({
       ...this.#deps,
-      view: this.view,
+      ...own,
       committed: this.committed,
       metrics: this.#metrics,
-      config: () => this.config,
-      verify: this.#verify,
     });
     const { chain, charters, certifier, outcomes, recover } = dependencies;
-    const common = { store, view: this.view, chain, verify: this.#verify, clock, logger };
+    const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
     this.#cosigner = new Cosigner(options.chain, {
       ...common,
-      config: () => this.config,
       charters,
       signer: certifier,
       heard: this.#heard.find,
       journal: outcomes,
       recover,
-      metrics: this.#metrics,
     });
     this.#confirmations = new Confirmations(options.chain, {
       ...common,
       charters: () => this.config.sets,
-      metrics: this.#metrics,
       isAborted: (txId) => this.#cosigner.isAborted(txId),
       onConfirmed: (txIds, block) => {
         this.#cosigner.recorded([...txIds], block);
@@ -235,6 +234,7 @@ export class TrusteeNode {
       for (const tx of page) this.absences.noteStored(tx);
       return completeJournal(this.#options.nodeId, page, own, options);
     });
+    this.#muted.load(new Map([...bans, ...this.view.banRecords]));
     this.#build(this.#config);
     await this.#deps.outcomes.open(options);
     this.#refreshAuthors();
@@ -331,7 +331,7 @@ export class TrusteeNode {
     const verify = this.#verify;
     // Left out altogether where nothing is traced: then not even a call is made.
     const spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
-    const common = { store, view, clock, logger, metrics, verify, spans };
+    const common = { store, view, clock, logger, metrics, verify, spans, muted: this.#muted };
     const pipeline = new VotePipeline(
       config,
       { nodeId, ...this.#options.pipeline },
@@ -419,6 +419,7 @@ export class TrusteeNode {
     const set = this.#response.sift(all);
     this.#board.note(set, this.view);
     const touched = this.view.apply(set);
+    this.#muted.onChanges(all);
     for (const change of set.changes) await this.#onChange(change);
     this.#pipeline?.onView(touched);
     this.#publisher?.onView(touched);

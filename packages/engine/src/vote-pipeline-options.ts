@@ -1,6 +1,7 @@
 import type { Ban, NodeId, SignedVote, VerifiedVote, Verify } from "@quorate/core";
 import type { Clock, FaultPoint, Logger, TallyStore } from "@quorate/ports";
 import type { NodeMetrics } from "./catalogue.ts";
+import type { Muted } from "./muted.ts";
 import type { RefusedByRules } from "./refusal.ts";
 import type { TallyView } from "./tally-view.ts";
 import type { VoteSpans } from "./vote-spans.ts";
@@ -48,6 +49,7 @@ export interface PipelineOptions {
 export interface PipelineDependencies {
   readonly store: TallyStore;
   readonly view: TallyView;
+  readonly muted?: Muted | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: NodeMetrics;

@@ -2,12 +2,14 @@ import {
   type Charter,
   type Decision,
   decide,
+  isSettled,
   LIMITS,
   type NodeId,
   type TxId,
   type TxRecord,
   type TxWrites,
   type VerifiedVote,
+  withClaim,
 } from "@quorate/core";
 import {
   type ClusterConfig,
@@ -407,8 +409,8 @@ export class VotePipeline {
     votes: readonly PendingVote[],
     spanned: VoteTurn | null,
   ): Decision {
-    const { clock, view, verify } = this.#deps;
-    const { record } = base.snapshot;
+    const { clock, view, verify, muted } = this.#deps;
+    const { record, status } = withClaim(base.snapshot);
     const set = this.#setOf(record);
     if (set === undefined)
       return {
@@ -419,10 +421,13 @@ export class VotePipeline {
       };
     const storeTrouble = tx.deadlinePassed && this.#troubleAtMs >= tx.openSinceMs;
     const nowMs = clock.nowMs();
+    const coming = votes.map((p) => p.vote);
+    // Unclaimed at its deadline: a submitter that started later may hear who is muted here. If not, it strikes the abort.
+    const hearsAll = isSettled(status) || (tx.deadlinePassed && status === "THRESHOLD_REACHED");
     return decide(
-      base.snapshot,
+      hearsAll || muted === undefined ? base.snapshot : muted.sift(base.snapshot, set, coming),
       {
-        votes: votes.map((p) => p.vote),
+        votes: coming,
         nowMs,
         deadlinePassed: tx.deadlinePassed,
         storeTrouble,

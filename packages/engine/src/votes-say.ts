@@ -16,6 +16,7 @@ import {
 } from "@quorate/core";
 import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
 import { countsIn } from "./borne-out.ts";
+import type { Muted } from "./muted.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
 export interface VotesSayDependencies {
@@ -24,6 +25,8 @@ export interface VotesSayDependencies {
   readonly charters: Pick<TrustedCharters, "closedAt">;
   readonly verify: Verify;
   readonly clock: Clock;
+  /** Not for a cosigner: it must be able to sign every abort that a submitter has kept, whenever that one started. */
+  readonly muted?: Muted | undefined;
 }
 
 /** What genuine votes say of a transaction, and under which charter. */
@@ -53,7 +56,7 @@ export async function votesSay(
   dependencies: VotesSayDependencies,
   options: AbortOptions,
 ): Promise<VotesSay> {
-  const { store, config, verify, clock } = dependencies;
+  const { store, config, verify, clock, muted } = dependencies;
   const violations = new Map<NodeId, Set<ViolationType>>();
   if (snapshot.violations.size > 0)
     for (const violation of await store.readViolations(snapshot.txId, options))
@@ -62,15 +65,18 @@ export async function votesSay(
         countsIn(snapshot.record?.epoch, violation, config(), verify)
       )
         addViolation(violations, violation.nodeId, violation.type);
-  const counts = [...countVotes(snapshot.votes.values())].toSorted(([, a], [, b]) => b - a);
-  const isTimed = [...config().sets.values()].some((one) => hasClock(snapshot, one, verify));
-  const isProven = [...violations.values()].some((types) => types.has("DOUBLE_VOTING"));
+  const proven = { ...snapshot, violations };
+  const under = (charter: Charter): TxSnapshot => muted?.sift(proven, charter) ?? proven;
+  const isTimed = [...config().sets.values()].some((one) => hasClock(under(one), one, verify));
   const said = openCharters(dependencies).flatMap((charter) => {
+    const heard = under(charter);
+    const counts = [...countVotes(heard.votes.values())].toSorted(([, a], [, b]) => b - a);
+    const isProven = [...heard.violations.values()].some((types) => types.has("DOUBLE_VOTING"));
     const mayEnd = isTimed || (isProven && charter.rules.policy === "strict-abort");
     const enough = counts.filter(([, count]) => count >= charter.threshold);
     return (enough.length > 0 ? enough : [counts[0] ?? [null]]).map(([value]) => {
       const record = recordOf(snapshot, charter, value, clock.nowMs());
-      const own = { ...snapshot, violations, claim: null, record };
+      const own = { ...heard, claim: null, record };
       return { charter, backing: backing(own, charter, verify), mayEnd };
     });
   });

@@ -1,0 +1,142 @@
+import { decide, doubleVotingEvidence, emptySnapshot, type TxWrites } from "@quorate/core";
+import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { DeadlineMonitor } from "./deadline-monitor.ts";
+import { ClaimsStage } from "./test-claims-world.ts";
+import { tx } from "./test-world.ts";
+
+const DEADLINE_MS = 30_000;
+const EVIL = 4;
+
+let stage: ClaimsStage;
+let stop: AbortController;
+
+beforeEach(async () => {
+  stage = await ClaimsStage.open();
+  stop = new AbortController();
+  const { nodes, cluster, clock, store, sets } = stage.world;
+  const node = nodes[0] ?? expect.fail("one node runs");
+  const options = { nodeId: nodeAt(cluster, 0).nodeId, staggerMs: 250, intervalMs: 200 };
+  const monitor = new DeadlineMonitor(options, {
+    ...node,
+    sets: () => sets,
+    verify: cluster.verify,
+    clock,
+  });
+  void store.watch(0n, () => monitor.onView(node.view.recent(10)), { signal: stop.signal });
+  void monitor.run(stop);
+});
+
+afterEach(() => {
+  stop.abort(new Error("the test is over"));
+  return stage.close();
+});
+
+const pass = (ms: number) => stage.world.clock.advance(ms);
+const isKept = async (txId: string): Promise<boolean> =>
+  (await stage.submissions.abortedAmong([tx(txId)])).has(tx(txId));
+
+/** Opens an id past the nodes with the offender's own votes. Two values come with their violation and ban. */
+async function write(txId: string, ...values: number[]): Promise<void> {
+  const { cluster, store } = stage.world;
+  const votes = values.map((value) => vote(cluster, EVIL, txId, value));
+  const writesOf = (count: number): TxWrites => {
+    const input = { votes: votes.slice(0, count), nowMs: 0, deadlinePassed: false };
+    const { writes } = decide(emptySnapshot(tx(txId)), input, { ...cluster, bans: new Map() });
+    return writes ?? expect.fail("a vote opens it");
+  };
+  const { violations, bans } = writesOf(2);
+  const writes = { ...writesOf(1), violations, bans };
+  const commit = { version: 0n, writes, bansSeen: await store.revision() };
+  const [outcome] = await store.commit([commit], (await store.readConfig()).epochVersion);
+  expect(outcome?.kind).toBe("committed");
+  await pass(1_000);
+}
+
+async function ban(): Promise<void> {
+  await stage.world.store.recordViolation(minorityOffence(stage.world.cluster, EVIL));
+  await pass(100);
+}
+
+test("dissent aborts what was open at the ban, and nothing that came after", async () => {
+  const { queued } = await stage.start();
+  await write("before", 8);
+  await ban();
+  await write("after", 8);
+  for (const id of ["before", "after"]) await stage.votes(id, [7, 7, 7, 7]);
+  expect(await stage.status("after")).toBe("THRESHOLD_REACHED");
+  await pass(1_000);
+  expect([await isKept("before"), queued]).toEqual([true, ["after"]]);
+});
+
+test("a double vote under a minority ban aborts once", async () => {
+  const { queued } = await stage.start();
+  await ban();
+  for (const id of ["first", "next"]) await write(id, 7, 8);
+  for (const id of ["first", "next"]) await stage.votes(id, [7, 7, 7, 7]);
+  await pass(1_000);
+  expect([await isKept("first"), queued]).toEqual([true, ["next"]]);
+});
+
+test("a ban that is written anew, with evidence of a later id, has not moved", async () => {
+  const { queued } = await stage.start();
+  const { cluster, store } = stage.world;
+  await write("first", 7, 8);
+  await write("next", 8);
+  const [one, other] = [vote(cluster, EVIL, "next", 8), vote(cluster, EVIL, "next", 9)];
+  const [evidence, type] = [doubleVotingEvidence(one, other), "DOUBLE_VOTING"] as const;
+  const who = { peerId: one.peerId, nodeId: one.vote.nodeId, grade: "PROOF", evidence } as const;
+  const violation = { ...who, txId: tx("next"), type, detectedAtMs: 0 };
+  const version = (await store.readBans()).versions.get(one.peerId) ?? 0n;
+  const entry = { violation, ban: { ...who, reason: type, bannedAtMs: 0 } };
+  expect(await store.restoreBan(entry, version)).toBe(true);
+  await stage.votes("next", [7, 7, 7, 7]);
+  await pass(1_000);
+  expect(queued).toEqual(["next"]);
+});
+
+test("an abort that only its dissent bears out is struck", async () => {
+  await ban();
+  const { queued } = await stage.start();
+  await write("tx", 8);
+  await stage.votes("tx", [7, 7, 7, 7]);
+  await stage.forge("tx", { status: "ABORTED_BYZANTINE", value: 7 });
+  await pass(2_000);
+  expect(queued).toEqual(["tx"]);
+});
+
+test("its vote starts no clock, on a node or in the submitter", async () => {
+  await ban();
+  const { queued } = await stage.start();
+  await write("tx", 7);
+  await stage.votes("tx", [7]);
+  await pass(2 * DEADLINE_MS);
+  await stage.votes("tx", [null, 7]);
+  await pass(6_000);
+  expect(await stage.status("tx")).toBe("COLLECTING");
+  await stage.forge("tx", { status: "ABORTED_BYZANTINE", value: 7 });
+  await pass(1_000);
+  await stage.votes("tx", [null, null, 7, 7]);
+  await pass(2_000);
+  expect(queued).toEqual(["tx"]);
+});
+
+test("its vote for a result counts", async () => {
+  await ban();
+  const { queued } = await stage.start();
+  await write("tx", 7);
+  await stage.votes("tx", [7, 7, 7]);
+  await pass(1_000);
+  expect(queued).toEqual(["tx"]);
+});
+
+test("what a submitter that started later holds to be disputed ends at the deadline", async () => {
+  await ban();
+  await write("tx", 8);
+  await stage.votes("tx", [7, 7, 7, 7]);
+  await stage.start();
+  await pass(1_000);
+  expect(await stage.status("tx")).toBe("THRESHOLD_REACHED");
+  await pass(2 * DEADLINE_MS);
+  expect(await isKept("tx")).toBe(true);
+});
