@@ -78,13 +78,21 @@ describe("[spec §14.1, 2] Byzantine detection: Vote(node, v₁) ∧ Vote(node, 
             await world.settle();
             const bans = await world.bans();
             const { set, verify } = world.cluster;
+            // I4. A ban for a minority vote can disconnect a liar before its second value arrives.
+            const heardTwice = lies
+              .map((_, at) => HONEST + at)
+              .filter((liar) => {
+                const own = world.heard.filter(({ author }) => world.indexOf(author) === liar);
+                return new Set(own.map(({ data }) => data.join())).size > 1;
+              });
             for (const at of lies.keys()) {
               const liar = HONEST + at;
               const ban = bans.get(liar);
-              expect(ban, `the ban of ${liar}`).toMatchObject({
-                grade: "PROOF",
-                reason: "DOUBLE_VOTING",
-              });
+              expect(ban, `the ban of ${liar}`).toMatchObject(
+                heardTwice.includes(liar)
+                  ? { grade: "PROOF", reason: "DOUBLE_VOTING" }
+                  : { grade: "OPINION", reason: "MINORITY_VOTE" },
+              );
               expect(world.isShutOut(liar), `${liar} is shut out`).toBe(true);
               const found =
                 ban === undefined ? null : verifyEvidence(ban.evidence, onlySet(set), verify);
@@ -97,7 +105,7 @@ describe("[spec §14.1, 2] Byzantine detection: Vote(node, v₁) ∧ Vote(node, 
             const proven = [...bans]
               .filter(([, { grade }]) => grade === "PROOF")
               .map(([node]) => node);
-            expect(proven.sort((a, b) => a - b)).toEqual(lies.map((_, at) => HONEST + at));
+            expect(proven.sort((a, b) => a - b)).toEqual(heardTwice);
           } finally {
             await world.close();
           }

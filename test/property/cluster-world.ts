@@ -7,7 +7,14 @@ import {
   type VoteFrame,
 } from "@quorate/core";
 import { type CastOutcome, TrustedCharters, TrusteeNode } from "@quorate/engine";
-import type { BanEntry, ChangeSet, CharterProposals, TallyStore } from "@quorate/ports";
+import type {
+  BanEntry,
+  ChangeSet,
+  CharterProposals,
+  GossipMessage,
+  GossipValidator,
+  TallyStore,
+} from "@quorate/ports";
 import {
   MemoryChain,
   MemoryGossip,
@@ -72,6 +79,8 @@ export class ClusterWorld {
   readonly honest: number;
   /** Whom a node shut out while the tally had no ban of it: an effect before its commit (I11). */
   readonly shutOutEarly: PeerId[] = [];
+  /** Messages that an honest node was given to judge. None comes from a trustee that it has banned. */
+  readonly heard: GossipMessage[] = [];
   readonly #ended = new AbortController();
 
   private constructor({ trustees, threshold, byzantine = 0, rules, seed = 0 }: ClusterOptions) {
@@ -128,11 +137,17 @@ export class ClusterWorld {
   #add(index: number, { seed = 0, faulty = false }: ClusterOptions): void {
     const { clock, shared } = this;
     const self = nodeAt(this.cluster, index);
-    const { shutOutEarly } = this;
+    const { shutOutEarly, heard } = this;
     class WatchedGossip extends MemoryGossip {
       override ban(peer: PeerId): void {
         if (!shared.bans.has(peer)) shutOutEarly.push(peer);
         super.ban(peer);
+      }
+      override setValidator(validator: GossipValidator): void {
+        super.setValidator((message) => {
+          heard.push(message);
+          return validator(message);
+        });
       }
     }
     const gossip = new WatchedGossip(self, this.network);
