@@ -110,7 +110,6 @@ function asciiOf(bytes: Uint8Array): string | null {
   return pieces.join("");
 }
 
-const BASE64 = textLike(/^[A-Za-z0-9+/]*={0,2}$/, "base64");
 const base64Of = (bytesMax: number): Reader<string> =>
   textLike(
     new RegExp(`^[A-Za-z0-9+/]{0,${Math.ceil((4 * bytesMax) / 3)}}={0,2}$`),
