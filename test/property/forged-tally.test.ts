@@ -98,7 +98,8 @@ describe("a vote that somebody forged in the store", () => {
 
   it.each(KINDS)("does not make the trustee's own vote a second one: %s", (kind) => {
     const decision = commit(cluster, snapshotOf(cluster, [], [[0, kind]]), 0);
-    expect(outcomesOf(decision)).toEqual(["REFUSED RECORD_FORGED"]);
+    expect(outcomesOf(decision)).toEqual(["RECORDED"]);
+    expect(decision.writes?.counts.get(valueOf(LIE))).toBe(0);
     expect(decision.writes?.violations ?? []).toEqual([]);
   });
 

@@ -11,6 +11,7 @@ import { LIMITS } from "./limits.ts";
 import { assert, unwrap } from "./result.ts";
 import { isArchived } from "./retention.ts";
 import { judgeSilence } from "./silence.ts";
+import { isGenuine, isSameVote } from "./stored-votes.ts";
 import {
   type AbortReason,
   type Ban,
@@ -22,7 +23,7 @@ import {
   withClaim,
 } from "./tally.ts";
 import { type EvidenceGrade, gradeOf, outweighs, type ViolationType } from "./violation.ts";
-import { type SignedVote, type VerifiedVote, type Verify, verifyVote } from "./vote.ts";
+import type { SignedVote, VerifiedVote, Verify } from "./vote.ts";
 import {
   isSettled,
   stateOf,
@@ -47,11 +48,6 @@ export interface DecideContext {
   readonly set: Charter;
   /** Only bans whose evidence the caller has verified. */
   readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
-  /**
-   * Checks signatures. What is stored may have been put there by a forger, so a stored vote
-   * is verified before anybody is accused by it; otherwise it is not worth the time, for nothing
-   * reaches the chain before the submitter has verified it.
-   */
   readonly verify: Verify;
   /** Told as each step ends, in this order; it must not throw, and changes nothing. For tracing, which has a clock. */
   readonly onStep?: ((step: DecideStep) => void) | undefined;
@@ -74,9 +70,7 @@ export type VoteOutcome =
         | "WRONG_EPOCH"
         | "UNKNOWN_TRUSTEE"
         /** The transaction was decided long ago and its votes are archived: nothing about it changes any more. */
-        | "ARCHIVED"
-        /** In the place of this trustee's vote the tally holds what the trustee did not sign. */
-        | "RECORD_FORGED";
+        | "ARCHIVED";
     };
 
 export interface Decision {
@@ -122,13 +116,12 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   }
   const draft: Draft = {
     txId: snapshot.txId,
-    // Only a forger can have put a vote under another name into the store; it counts for nothing.
-    votes: new Map([...snapshot.votes].filter(([nodeId]) => set.byNodeId.has(nodeId))),
+    votes: standingVotes(snapshot, input, context),
     newVotes: [],
     violations: [],
     guilty: new Map([...snapshot.violations].map(([node, types]) => [node, new Set(types)])),
   };
-  const outcomes = input.votes.map((vote) => takeVote(vote, snapshot, draft, input, context));
+  const outcomes = input.votes.map((vote) => takeVote(vote, draft, input, context));
   // What somebody has opened without a vote is nobody's: silence would end it before anybody could vote.
   if (draft.votes.size === 0) return { outcomes, writes: null, outage: false, more: false };
   onStep?.("count");
@@ -171,7 +164,7 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
   const writes: TxWrites = {
     txId: snapshot.txId,
     newVotes: draft.newVotes,
-    counts: changedCounts(draft),
+    counts: changedCounts(snapshot, draft),
     status,
     record: recordChanged ? record : null,
     decision:
@@ -179,26 +172,23 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
     violations: draft.violations,
     bans: bansFor(draft.violations, context),
   };
-  checkWrites(snapshot, writes, draft);
+  checkWrites(snapshot, writes, draft, context);
   return { outcomes, writes, outage, more };
 }
 
 function takeVote(
   vote: VerifiedVote,
-  snapshot: TxSnapshot,
   draft: Draft,
   input: DecideInput,
   context: DecideContext,
 ): VoteOutcome {
   const { set, bans } = context;
   const { nodeId, value } = vote.vote;
-  assert(vote.vote.txId === snapshot.txId, "a vote is judged in its own transaction");
+  assert(vote.vote.txId === draft.txId, "a vote is judged in its own transaction");
   const member = set.byNodeId.get(nodeId);
   const recorded = draft.votes.get(nodeId);
   // A name may have got another key with another epoch: then these are two signers.
   if (recorded !== undefined && member?.peerId === vote.peerId && recorded.vote.value !== value) {
-    // What a forger has put into the store accuses nobody.
-    if (!isGenuine(recorded, draft, context)) return { kind: "REFUSED", code: "RECORD_FORGED" };
     // [spec §3.1 Type 1] Whatever the epochs, for an honest node signs one value a transaction; and also
     // against a trustee that is banned already: an OPINION ban becomes a PROOF.
     accuse(draft, vote, "DOUBLE_VOTING", doubleVotingEvidence(recorded, vote), input.nowMs);
@@ -214,21 +204,27 @@ function takeVote(
   return { kind: "RECORDED" };
 }
 
-/** Whether the trustee whose vote this is in the tally signed it, for this transaction. */
-function isGenuine(
-  stored: SignedVote,
-  draft: Draft,
+/**
+ * The stored votes that count. The place of any other is empty, and its trustee's vote overwrites it.
+ * Signatures are verified only where a forgery could accuse, abort or keep a vote out. While all agree it is not
+ * worth the time: nothing reaches the chain before the submitter has verified it.
+ */
+function standingVotes(
+  { txId, status, votes }: TxSnapshot,
+  input: DecideInput,
   { set, verify }: DecideContext,
-): stored is VerifiedVote {
-  const { txId, nodeId, value } = stored.vote;
-  if (draft.votes.get(nodeId) !== stored) return false;
-  if (draft.newVotes.some((v) => v === stored)) return true;
-  const read = verifyVote(stored, set, verify);
-  if (!read.ok) return false;
-  const { vote } = read.value;
-  return (
-    vote.txId === draft.txId && vote.txId === txId && vote.nodeId === nodeId && vote.value === value
-  );
+): Map<NodeId, SignedVote> {
+  const isInDoubt =
+    countVotes([...votes.values(), ...input.votes]).size > 1 ||
+    input.votes.some((one) => !isSameVote(votes.get(one.vote.nodeId) ?? one, one)) ||
+    (input.deadlinePassed && status === "COLLECTING");
+  const stands = ([nodeId, stored]: [NodeId, SignedVote]): boolean =>
+    set.byNodeId.has(nodeId) &&
+    stored.vote.nodeId === nodeId &&
+    stored.vote.txId === txId &&
+    stored.vote.charter === set.fingerprint &&
+    (!isInDoubt || isGenuine(stored, set, verify));
+  return new Map([...votes].filter(stands));
 }
 
 function accuse(
@@ -317,10 +313,7 @@ function judgeMinority(
     (v) => draft.guilty.get(v.vote.nodeId)?.has("MINORITY_VOTE") !== true,
   );
   if (unjudged.length === 0) return false;
-  // Signatures are checked only now that somebody is to be accused by them.
-  const majority = effective.filter(
-    (v) => v.vote.value === winner.value && isGenuine(v, draft, context),
-  );
+  const majority = effective.filter((v) => v.vote.value === winner.value);
   // After the submission an equivocation may have taken a vote out of the majority: then there is no proof of it any more.
   if (majority.length < set.threshold) return false;
   const room = Math.max(1, Math.floor(LIMITS.evidenceVotesPerCommitMax / (2 * set.threshold)));
@@ -328,7 +321,6 @@ function judgeMinority(
   for (const dissent of unjudged) {
     const trustee = set.byNodeId.get(dissent.vote.nodeId);
     assert(trustee !== undefined, "recorded votes are by trustees");
-    if (!isGenuine(dissent, draft, context)) continue;
     if (accused === room) return true;
     accused++;
     const evidence = minorityEvidence(dissent, majority, set);
@@ -378,7 +370,7 @@ function nextState(
     const isDisputed =
       winner.kind === "one" &&
       !convictsMinority(context.set) &&
-      effective.some((v) => v.vote.value !== winner.value && isGenuine(v, draft, context));
+      effective.some((v) => v.vote.value !== winner.value);
     if (crimes.has("MINORITY_VOTE") || isDisputed)
       return abort("MINORITY_VOTE", "ByzantineDetected");
   }
@@ -457,10 +449,13 @@ function sameRecord(a: TxRecord, b: TxRecord): boolean {
   );
 }
 
-function changedCounts(draft: Draft): ReadonlyMap<Value, number> {
+function changedCounts(snapshot: TxSnapshot, draft: Draft): ReadonlyMap<Value, number> {
   const all = countVotes(draft.votes.values());
   const touched = new Set(draft.newVotes.map((v) => v.vote.value));
-  return new Map([...all].filter(([value]) => touched.has(value)));
+  const counts = new Map([...all].filter(([value]) => touched.has(value)));
+  for (const { vote } of draft.newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
+    counts.set(vote.value, all.get(vote.value) ?? 0);
+  return counts;
 }
 
 /** Who is out after this commit, one ban a peer, for the strongest reason. */
@@ -483,9 +478,14 @@ function bansFor(violations: readonly Violation[], { bans }: DecideContext): rea
 }
 
 /** What a commit must never break, whatever the rules above say. */
-function checkWrites(snapshot: TxSnapshot, writes: TxWrites, draft: Draft): void {
-  for (const vote of writes.newVotes)
-    assert(!snapshot.votes.has(vote.vote.nodeId), "a recorded vote is never overwritten");
+function checkWrites(
+  snapshot: TxSnapshot,
+  writes: TxWrites,
+  draft: Draft,
+  { set, verify }: DecideContext,
+): void {
+  for (const old of writes.newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
+    assert(!isGenuine(old, set, verify), "a genuine vote is never overwritten");
   for (const [value, count] of writes.counts) {
     const votes = [...draft.votes.values()].filter((v) => v.vote.value === value).length;
     assert(count === votes, "a counter is the number of distinct votes");

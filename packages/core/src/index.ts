@@ -73,6 +73,7 @@ export {
   votedUnder,
 } from "./claim.ts";
 export { clockVoters, hasClock, votersForClock } from "./clock.ts";
+export { isGenuine, isSameVote } from "./stored-votes.ts";
 export {
   type DecideContext,
   type DecideInput,

@@ -34,7 +34,6 @@ export const REFUSAL_REASONS = [
   "queue_full",
   // Refused by the rules, against what is recorded.
   "equivocation",
-  "record_forged",
   "archived",
   // Refused to a local caller.
   "already_voted",

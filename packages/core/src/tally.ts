@@ -43,7 +43,7 @@ export interface TxSnapshot {
   readonly txId: TxId;
   readonly status: TxStatus | null;
   readonly record: TxRecord | null;
-  /** At most one vote a trustee, for ever: vote keys are written once. */
+  /** At most one vote a trustee. Not verified; one that is genuine under the record's charter is never overwritten. */
   readonly votes: ReadonlyMap<NodeId, SignedVote>;
   /** Violations recorded in this transaction. */
   readonly violations: ReadonlyMap<NodeId, ReadonlySet<ViolationType>>;

@@ -27,7 +27,6 @@ const BY_RULES: Readonly<Record<RefusedByRules, RefusalReason>> = {
   BANNED: "trustee_banned",
   WRONG_EPOCH: "wrong_epoch",
   UNKNOWN_TRUSTEE: "unknown_trustee",
-  RECORD_FORGED: "record_forged",
   ARCHIVED: "archived",
   EQUIVOCATION: "equivocation",
 };

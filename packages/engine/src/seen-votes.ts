@@ -3,6 +3,8 @@ import {
   clockVoters,
   countVotes,
   hasClock,
+  isGenuine,
+  isSameVote,
   LIMITS,
   type NodeId,
   type SignedVote,
@@ -17,7 +19,7 @@ import type { Muted } from "./muted.ts";
 import type { TallyView } from "./tally-view.ts";
 
 interface Seen {
-  /** The first that stood in each trustee's name. */
+  /** The first that stood in each trustee's name, until a better one came. */
   readonly votes: Map<NodeId, SignedVote>;
   /** When each of them came, by the monotonic clock. */
   readonly cameMs: Map<NodeId, number>;
@@ -59,19 +61,34 @@ export class SeenVotes {
         reachedMs: [],
         whileOpen: 0,
       };
-      const before = seen.votes.size;
+      let hasNews = false;
       for (const [nodeId, vote] of votes) {
-        if (seen.votes.has(nodeId)) continue;
+        if (!this.#isBetter(vote, seen.votes.get(nodeId))) continue;
+        hasNews = true;
+        // They are kept in the order in which they came.
+        seen.votes.delete(nodeId);
         seen.votes.set(nodeId, vote);
         seen.cameMs.set(nodeId, clock.monotonicMs());
       }
-      if (seen.votes.size > before) {
+      if (hasNews) {
         const most = Math.max(...countVotes(seen.votes.values()).values());
         while (seen.reachedMs.length < most) seen.reachedMs.push(clock.monotonicMs());
       }
       if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
       this.#seen.set(txId, seen);
     }
+  }
+
+  /** A genuine vote takes the place of a forged one, and of one under an older charter. */
+  #isBetter(vote: SignedVote, before: SignedVote | undefined): boolean {
+    if (before === undefined) return true;
+    if (isSameVote(vote, before) || !this.#isGenuine(vote)) return false;
+    return before.vote.epoch < vote.vote.epoch || !this.#isGenuine(before);
+  }
+
+  #isGenuine(stored: SignedVote): boolean {
+    const charter = this.#deps.config().sets.get(stored.vote.epoch);
+    return charter !== undefined && isGenuine(stored, charter, this.#deps.verify);
   }
 
   /** A lone id that has left etcd may open again, under another charter too. */
@@ -86,9 +103,11 @@ export class SeenVotes {
   /** The transaction with the votes that were there before. */
   complete(snapshot: TxSnapshot): TxSnapshot {
     const seen = this.#seen.get(snapshot.txId);
-    return seen === undefined
-      ? snapshot
-      : { ...snapshot, votes: new Map([...snapshot.votes, ...seen.votes]) };
+    if (seen === undefined) return snapshot;
+    const votes = new Map(seen.votes);
+    for (const [nodeId, vote] of snapshot.votes)
+      if (this.#isBetter(vote, votes.get(nodeId))) votes.set(nodeId, vote);
+    return { ...snapshot, votes };
   }
 
   /**

@@ -211,7 +211,7 @@ export class World {
         onConflict: (first, second) => accusations.conflict(first, second),
         onRefused: (refused, code) => {
           refusals.push({ vote: refused, code });
-          if (code !== "EQUIVOCATION" && code !== "RECORD_FORGED") accusations.refused(refused);
+          if (code !== "EQUIVOCATION") accusations.refused(refused);
         },
       },
     );

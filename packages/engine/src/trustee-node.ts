@@ -481,7 +481,7 @@ export class TrusteeNode {
 
   #onRefusedByRules(vote: VerifiedVote, code: RefusedByRules): void {
     this.receipts.refuse(refusalByRules(vote, code));
-    if (code !== "EQUIVOCATION" && code !== "RECORD_FORGED") this.#accusations?.refused(vote);
+    if (code !== "EQUIVOCATION") this.#accusations?.refused(vote);
   }
 
   #run(name: string, task: Promise<unknown>): void {

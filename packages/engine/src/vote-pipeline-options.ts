@@ -18,7 +18,6 @@ export type RecordOutcome =
         | "BANNED"
         | "WRONG_EPOCH"
         | "UNKNOWN_TRUSTEE"
-        | "RECORD_FORGED"
         /** Decided long ago: its votes are archived, and the id is never open again. */
         | "ARCHIVED"
         | "QUEUE_FULL"

@@ -2,6 +2,7 @@ import {
   type Charter,
   type Decision,
   decide,
+  isSameVote,
   isSettled,
   LIMITS,
   type NodeId,
@@ -131,7 +132,7 @@ export class VotePipeline {
 
   #take(vote: VerifiedVote, waiter: ((outcome: RecordOutcome) => void) | null): boolean {
     const { txId, nodeId, value } = vote.vote;
-    if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) {
+    if (this.#isRecorded(vote, waiter !== null)) {
       waiter?.({ kind: "RECORDED" });
       return true;
     }
@@ -167,6 +168,16 @@ export class VotePipeline {
       this.#arm(sinceMs);
     }
     return true;
+  }
+
+  /**
+   * A vote that somebody waits for must stand there with its own proof, or be decided on: what stands there may be forged.
+   * For the others the value is enough, so that repetitions cost nothing; their voters' nodes wait for them.
+   */
+  #isRecorded(vote: VerifiedVote, isAwaited: boolean): boolean {
+    const { txId, nodeId, value } = vote.vote;
+    const stored = this.#deps.view.votes(txId).get(nodeId);
+    return stored?.vote.value === value && (!isAwaited || isSameVote(stored, vote));
   }
 
   #lookForConflict(vote: VerifiedVote): void {
@@ -349,7 +360,8 @@ export class VotePipeline {
         spanned?.ended("nothing_to_write");
         this.#finish(entry);
       } else {
-        commits.push({ version: base.version, writes: decision.writes, bansSeen: view.revision });
+        const seen = { bansSeen: view.revision, votesSeen: base.revision };
+        commits.push({ version: base.version, writes: decision.writes, ...seen });
         sent.push(entry);
       }
     }
@@ -525,10 +537,8 @@ export class VotePipeline {
   }
 
   #dropRecorded(tx: PendingTx): void {
-    const recorded = this.#deps.view.votes(tx.txId);
     for (const pending of tx.votes.slice()) {
-      const { nodeId, value } = pending.vote.vote;
-      if (recorded.get(nodeId)?.vote.value !== value) continue;
+      if (!this.#isRecorded(pending.vote, pending.waiters.length > 0)) continue;
       if (tx.rank > 0) this.#othersMs.add(this.#deps.clock.monotonicMs() - pending.sinceMs);
       this.#settle(tx, pending, { kind: "RECORDED" });
     }

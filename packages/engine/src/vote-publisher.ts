@@ -6,6 +6,7 @@ import {
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   isArchived,
+  isSameVote,
   LIMITS,
   type NodeId,
   signFrame,
@@ -16,6 +17,7 @@ import {
   verifyFrame,
 } from "@quorate/core";
 import type { Clock, Gossip } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "./catalogue.ts";
 import { MovingAverage } from "./moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
@@ -87,6 +89,8 @@ export class VotePublisher {
   readonly #deps: PublisherDependencies;
   /** Votes whose fate is not known yet. All others are in the journal alone. */
   readonly #underWay = new Map<TxId, UnderWay>();
+  /** Own votes on transactions that still collect: what etcd shows is compared with them, which spares a verification. */
+  readonly #signed = new LRUCache<TxId, VerifiedVote>({ max: LIMITS.authorLoneTransactionsMax });
   #waiting: Waiting[] = [];
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
@@ -111,6 +115,7 @@ export class VotePublisher {
     if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
     if (view.isArchived(txId)) return { kind: "REFUSED", code: "ARCHIVED" };
     let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
+    let epoch = view.record(txId)?.epoch;
     let earlier = this.#underWay.get(txId) ?? journal.get(txId);
     // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
     const mayBeOld = earlier !== undefined || journal.hasGaps;
@@ -123,11 +128,13 @@ export class VotePublisher {
       if (read !== undefined && isArchived(read.snapshot))
         return { kind: "REFUSED", code: "ARCHIVED" };
       recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
+      epoch = read?.snapshot.record?.epoch;
       earlier = this.#underWay.get(txId) ?? journal.get(txId);
     }
     const bound = (earlier ?? recorded)?.value ?? value;
     if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
-    if (recorded?.value === value) return { kind: "RECORDED" };
+    if (recorded?.value === value && recorded.epoch === (epoch ?? this.#deps.set().epoch))
+      return { kind: "RECORDED" };
     return this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value);
   }
 
@@ -136,12 +143,23 @@ export class VotePublisher {
     const { view, journal } = this.#deps;
     if (this.#stopped) return;
     for (const txId of touched) {
-      if (view.status(txId) !== "COLLECTING" || this.#underWay.has(txId)) continue;
-      if (view.votes(txId).has(this.#options.nodeId)) continue;
+      const isCollecting = view.status(txId) === "COLLECTING";
+      if (!isCollecting) this.#signed.delete(txId);
+      if (!isCollecting || this.#underWay.has(txId) || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
       if (earlier !== undefined && earlier.epoch === view.record(txId)?.epoch)
         void this.#enqueue(txId, earlier.value, this.#setFor(txId));
     }
+  }
+
+  /** Whether the vote in this trustee's place is its own, under the transaction's charter. */
+  #stands(txId: TxId): boolean {
+    const { view } = this.#deps;
+    const stored = view.votes(txId).get(this.#options.nodeId);
+    if (stored === undefined || stored.vote.epoch !== view.record(txId)?.epoch) return false;
+    const signed = this.#signed.get(txId);
+    if (signed !== undefined && isSameVote(stored, signed)) return true;
+    return ownVote(stored, this.#deps) !== undefined;
   }
 
   #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<RecordOutcome> {
@@ -296,6 +314,7 @@ export class VotePublisher {
     const sent = spans?.published(frame, verified.value, checkingAtMs) ?? frame;
     for (const [i, vote] of verified.value.entries()) {
       const resolve = waiting[i]?.resolve;
+      this.#signed.set(vote.vote.txId, vote);
       void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
     }
     gossip.publish(encodeFrame(sent)).catch((error: unknown) => {

@@ -35,7 +35,6 @@ const BY_CODE: Readonly<Record<Extract<CastOutcome, { kind: "REFUSED" }>["code"]
     BANNED: "trustee_banned",
     WRONG_EPOCH: "wrong_epoch",
     UNKNOWN_TRUSTEE: "unknown_trustee",
-    RECORD_FORGED: "record_forged",
     ARCHIVED: "archived",
     QUEUE_FULL: "queue_full",
     QUOTA: "quota",

@@ -187,12 +187,6 @@ function answerOf(outcome: CastOutcome | null, txId: TxId, context: RouteContext
       return refuse(409, "WRONG_EPOCH", `${txId} belongs to another epoch`);
     case "UNKNOWN_TRUSTEE":
       return refuse(403, "NOT_A_TRUSTEE", whyNoSay(txId, context));
-    case "RECORD_FORGED":
-      return refuse(
-        409,
-        "RECORD_FORGED",
-        `etcd holds a vote for ${txId} in this trustee's name that its key did not sign`,
-      );
     case "ARCHIVED":
       return refuse(
         410,

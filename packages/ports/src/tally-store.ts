@@ -39,6 +39,8 @@ export interface TxCommit {
   readonly writes: TxWrites;
   /** The revision up to which the writer has judged the ban keys; default 0. Only a newer key of `guardedPeers` voids the commit. */
   readonly bansSeen?: bigint;
+  /** The revision of the snapshot; default 0. A key in the place of a new vote is overwritten, unless it is newer: that voids the commit. */
+  readonly votesSeen?: bigint;
   /** Takes away the claim and the decision that stand there, which no votes bear out. Only the submitter's user may. */
   readonly strikes?: boolean;
 }

@@ -46,14 +46,14 @@ interface Put {
 /** @param index the commit's place in the caller's list. */
 export function planCommit(
   keys: Keys,
-  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   index: number,
 ): PlannedCommit {
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
   const failure = snapshotOps(keys, txId, unbanned);
-  const compare = guards(keys, { version, writes, strikes, bansSeen }, unbanned);
+  const compare = guards(keys, { version, writes, strikes, bansSeen, votesSeen }, unbanned);
   const success = puts.map(({ key, value }) => put(key, value));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
@@ -89,7 +89,7 @@ export function planCommit(
 /** What must still be true. All are judged against the state before the whole outer Txn. */
 function guards(
   keys: Keys,
-  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   unbanned: readonly PeerId[],
 ): ICompare[] {
   const { txId } = writes;
@@ -101,12 +101,13 @@ function guards(
   // Whatever somebody has made of the status: a claimed transaction is never aborted.
   if (!strikes && needsNoClaim(writes)) compare.push(absent(keys.claim(txId)));
   if (compare.length + writes.newVotes.length < LIMITS.etcdTxnOpsMax / 2) {
-    for (const { vote } of writes.newVotes) compare.push(absent(keys.vote(txId, vote.nodeId)));
+    for (const { vote } of writes.newVotes)
+      compare.push(notAfter(keys.vote(txId, vote.nodeId), votesSeen));
   } else if (writes.newVotes.length > 0) {
-    // Too many for a compare each. That no vote is younger than the status the
+    // Too many for a compare each. That no vote is younger than the snapshot the
     // decision rests on says the same: it has seen every vote there is.
     const votes = keys.votesOf(txId);
-    compare.push(unchangedSince(votes, version));
+    compare.push(unchangedSince(votes, votesSeen > version ? votesSeen : version));
   }
   return compare;
 }

@@ -58,7 +58,7 @@ export function commitAll(
 function guardsHold(
   shared: SharedTally,
   forgets: ReadonlySet<TallyGuard> | undefined,
-  { version, writes, strikes = false, bansSeen = 0n }: TxCommit,
+  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   epochVersion: bigint,
 ): boolean {
   const tx = shared.transactions.get(writes.txId);
@@ -68,7 +68,12 @@ function guardsHold(
     ["decision", strikes || tx !== undefined || !shared.tombstones.has(writes.txId)],
     ["decision", strikes || writes.decision === null || (tx?.decision ?? null) === null],
     ["claim", strikes || !needsNoClaim(writes) || (tx?.claim ?? null) === null],
-    ["vote", writes.newVotes.every(({ vote }) => tx?.votes.has(vote.nodeId) !== true)],
+    [
+      "vote",
+      writes.newVotes.every(
+        ({ vote }) => tx?.votes.has(vote.nodeId) !== true || tx.version <= votesSeen,
+      ),
+    ],
     [
       "ban",
       guardedPeers(writes).every((peerId) => (shared.bans.get(peerId)?.version ?? 0n) <= bansSeen),

@@ -23,10 +23,7 @@ import { nodeEd25519 } from "./node-ed25519.ts";
 export function applyWrites(snapshot: TxSnapshot, writes: TxWrites): TxSnapshot {
   assert(writes.txId === snapshot.txId, "a commit belongs to its own transaction");
   const votes = new Map(snapshot.votes);
-  for (const { vote, proof } of writes.newVotes) {
-    assert(!votes.has(vote.nodeId), "vote keys are written once");
-    votes.set(vote.nodeId, { vote, proof });
-  }
+  for (const { vote, proof } of writes.newVotes) votes.set(vote.nodeId, { vote, proof });
   const violations = new Map(
     [...snapshot.violations].map(([node, types]) => [node, new Set(types)]),
   );
