@@ -187,6 +187,7 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
       set: () => cluster.set,
       sets: () => onlySet(cluster.set),
       signer: nodeAt(cluster, 0).signer,
+      charters: { closedAt: () => null },
       verify: cluster.verify,
       gossip: new MemoryGossip(nodeAt(cluster, 0), new MemoryNetwork({ clock })),
       view: node.view,

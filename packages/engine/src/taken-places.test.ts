@@ -2,7 +2,7 @@ import { statusWrites, type VerifiedVote, validVotes } from "@quorate/core";
 import { vote } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { ClaimsStage } from "./test-claims-world.ts";
-import { peek, tx } from "./test-world.ts";
+import { nextOf, peek, tx } from "./test-world.ts";
 import { recordOf } from "./votes-say.ts";
 
 let stage: ClaimsStage;
@@ -54,4 +54,26 @@ test.each([7, 9])("forged votes for %i keep no vote out, and bear out no abort",
   await stage.forge("a", { status: "ABORTED_BYZANTINE", value: 7 });
   await stage.world.clock.advance(60_000);
   expect(queued).toEqual(["a"]);
+});
+
+test("an id that names a closed charter opens anew, over a vote from then", async () => {
+  const { world } = stage;
+  const second = nextOf(world.cluster);
+  await world.advance(second);
+  await world.advance(nextOf(second));
+  await plant([vote(world.cluster, 0, "a", 7)]);
+  await expectHeard(nextOf(second));
+});
+
+test("an id that names an unknown charter opens anew, but not by a node that is behind", async () => {
+  const { world } = stage;
+  const { pipeline } = world.nodes[0] ?? expect.fail("one node runs");
+  const next = nextOf(world.cluster);
+  await plant([forged(0, 7, next)], next.set);
+  pipeline.setConfig({ ...(await world.config()), isBehind: true });
+  const outcome = peek(pipeline.record(vote(world.cluster, 0, "a", 7)));
+  await world.clock.advance(20);
+  expect(outcome.value()).toEqual({ kind: "REFUSED", code: "WRONG_EPOCH" });
+  pipeline.setConfig(await world.config());
+  await expectHeard();
 });

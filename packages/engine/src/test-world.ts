@@ -205,6 +205,7 @@ export class World {
         logger,
         metrics: nodeMetrics(metrics),
         verify: this.cluster.verify,
+        charters: { closedAt: () => null },
         spans,
         muted,
         onBan,

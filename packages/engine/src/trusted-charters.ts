@@ -210,11 +210,15 @@ export class TrustedCharters {
     return this.#job.run(options);
   }
 
-  #configOf({ epochVersion }: ClusterConfig): ClusterConfig {
+  #configOf({ epochVersion, signed }: ClusterConfig): ClusterConfig {
+    const { chain, recover } = this.#deps;
+    const set = this.#current();
+    const next = signed.find(({ charter }) => charter.epoch === set.epoch + 1);
     this.#epochVersion = epochVersion;
     const newest = this.#known.slice(-LIMITS.epochsKept).map(({ charter }) => charter);
     return {
-      set: this.#current(),
+      set,
+      isBehind: next !== undefined && checkSuccessor(set, next, chain.domain, recover).ok,
       epochVersion,
       sets: new Map(newest.map((charter) => [charter.epoch, charter])),
       signed: this.#known,

@@ -322,16 +322,17 @@ export class TrusteeNode {
   }
 
   #build(config: ClusterConfig): void {
-    const { store, clock, logger, gossip, signer, ed25519, fault, tracer } = this.#deps;
+    const { store, clock, logger, gossip, signer, ed25519, fault, tracer, charters } = this.#deps;
     const { nodeId } = this.#options;
     const metrics = this.#metrics;
     const set = (): Charter => this.config.set;
     const sets = (): ReadonlyMap<Epoch, Charter> => this.config.sets;
     const { view } = this;
     const verify = this.#verify;
+    const muted = this.#muted;
     // Left out altogether where nothing is traced: then not even a call is made.
     const spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
-    const common = { store, view, clock, logger, metrics, verify, spans, muted: this.#muted };
+    const common = { store, view, clock, logger, metrics, verify, spans, muted, charters };
     const pipeline = new VotePipeline(
       config,
       { nodeId, ...this.#options.pipeline },

@@ -1,6 +1,7 @@
-import type { Ban, NodeId, SignedVote, VerifiedVote, Verify } from "@quorate/core";
+import type { Ban, NodeId, SignedVote, VerifiedVote } from "@quorate/core";
 import type { Clock, FaultPoint, Logger, TallyStore } from "@quorate/ports";
 import type { NodeMetrics } from "./catalogue.ts";
+import type { CharterForDependencies } from "./charter-for.ts";
 import type { Muted } from "./muted.ts";
 import type { RefusedByRules } from "./refusal.ts";
 import type { TallyView } from "./tally-view.ts";
@@ -45,14 +46,13 @@ export interface PipelineOptions {
   readonly batchesInFlightMax: number;
 }
 
-export interface PipelineDependencies {
+export interface PipelineDependencies extends CharterForDependencies {
   readonly store: TallyStore;
   readonly view: TallyView;
   readonly muted?: Muted | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: NodeMetrics;
-  readonly verify: Verify;
   /** Called for each ban right after the commit that holds it. */
   readonly onBan: (ban: Ban, committedAtMs: number) => void;
   /** Called for a vote whose trustee voted otherwise, as far as is known here; before anything is committed. */

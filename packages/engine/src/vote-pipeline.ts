@@ -7,7 +7,7 @@ import {
   LIMITS,
   type NodeId,
   type TxId,
-  type TxRecord,
+  type TxSnapshot,
   type TxWrites,
   type VerifiedVote,
   withClaim,
@@ -19,6 +19,7 @@ import {
   type TxCommit,
   type VersionedSnapshot,
 } from "@quorate/ports";
+import { charterFor } from "./charter-for.ts";
 import { DueQueue } from "./due-queue.ts";
 import { MovingAverage } from "./moving-average.ts";
 import { rendezvousRank } from "./rendezvous.ts";
@@ -175,7 +176,8 @@ export class VotePipeline {
    * For the others the value is enough, so that repetitions cost nothing; their voters' nodes wait for them.
    */
   #isRecorded(vote: VerifiedVote, isAwaited: boolean): boolean {
-    const { txId, nodeId, value } = vote.vote;
+    const { txId, nodeId, value, epoch } = vote.vote;
+    if (isAwaited && (this.#deps.view.record(txId)?.epoch ?? epoch) !== epoch) return false;
     const stored = this.#deps.view.votes(txId).get(nodeId);
     return stored?.vote.value === value && (!isAwaited || isSameVote(stored, vote));
   }
@@ -199,7 +201,7 @@ export class VotePipeline {
 
   #hasAllVotes(tx: PendingTx): boolean {
     const { view } = this.#deps;
-    const set = this.#setOf(view.record(tx.txId));
+    const set = this.#config.sets.get((view.record(tx.txId) ?? this.#config.set).epoch);
     const missing = (set?.trustees.length ?? 0) - view.votes(tx.txId).size;
     return tx.votes.length >= missing;
   }
@@ -423,7 +425,7 @@ export class VotePipeline {
   ): Decision {
     const { clock, view, verify, muted } = this.#deps;
     const { record, status } = withClaim(base.snapshot);
-    const set = this.#setOf(record);
+    const set = this.#setOf(base.snapshot);
     if (set === undefined)
       return {
         outcomes: votes.map(() => ({ kind: "REFUSED", code: "WRONG_EPOCH" }) as const),
@@ -436,8 +438,12 @@ export class VotePipeline {
     const coming = votes.map((p) => p.vote);
     // Unclaimed at its deadline: a submitter that started later may hear who is muted here. If not, it strikes the abort.
     const hearsAll = isSettled(status) || (tx.deadlinePassed && status === "THRESHOLD_REACHED");
+    const reopens = record !== null && record.epoch !== set.epoch;
+    const snapshot: TxSnapshot = reopens
+      ? { ...base.snapshot, status: "COLLECTING", record: null }
+      : base.snapshot;
     return decide(
-      hearsAll || muted === undefined ? base.snapshot : muted.sift(base.snapshot, set, coming),
+      hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, coming),
       {
         votes: coming,
         nowMs,
@@ -453,9 +459,12 @@ export class VotePipeline {
     );
   }
 
-  /** A transaction keeps the charter under which it opened. */
-  #setOf(record: TxRecord | null): Charter | undefined {
-    return record === null ? this.#config.set : this.#config.sets.get(record.epoch);
+  /** What is decided is never reopened, nor what others have opened under a charter that this node has yet to adopt. */
+  #setOf(snapshot: TxSnapshot): Charter | undefined {
+    const { set, sets, isBehind = false } = this.#config;
+    const { epoch } = snapshot.record ?? set;
+    const stays = isSettled(withClaim(snapshot).status) || (isBehind && epoch > set.epoch);
+    return stays ? sets.get(epoch) : charterFor(snapshot, this.#config, this.#deps);
   }
 
   #effects(writes: TxWrites, base: VersionedSnapshot): void {

@@ -32,6 +32,7 @@ import { TallyView } from "./tally-view.ts";
 import { nextOf, peek, World } from "./test-world.ts";
 import type { RecordOutcome } from "./vote-pipeline-options.ts";
 import { VotePublisher } from "./vote-publisher.ts";
+import { recordOf } from "./votes-say.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
 
@@ -91,6 +92,7 @@ async function desk({
       set: () => charters.at(-1) ?? cluster.set,
       sets: () => new Map(charters.map((charter) => [charter.epoch, charter])),
       signer: nodeAt(cluster, key).signer,
+      charters: { closedAt: () => null },
       verify: cluster.verify,
       gossip,
       view: world.view,
@@ -417,4 +419,31 @@ test("a journal is completed by own signatures alone, and its votes are cast aga
   publisher.onView(page.map(({ txId }) => txId));
   await clock.advance(10);
   expect(heard).toEqual([[["old", 7n]]]);
+});
+
+test("nothing is signed under a closed charter that only a record names", async () => {
+  const second = nextOf(cluster);
+  const charters = [cluster.set, second.set, nextOf(second).set];
+  const { publisher, view, clock, recorded } = await desk({ charters });
+  const txId = txIdOf("a");
+  view.noteExisting(txId, "COLLECTING", recordOf(emptySnapshot(txId), cluster.set, null, 0));
+  void cast(publisher, "a");
+  await clock.advance(10);
+  expect(recorded.map((one) => one.vote.epoch)).toEqual([3]);
+});
+
+test("a vote is cast again when a forged one has taken its place, and only then", async () => {
+  const { publisher, view, clock, recorded } = await desk();
+  const txId = txIdOf("a");
+  view.noteExisting(txId, "COLLECTING", recordOf(emptySnapshot(txId), cluster.set, null, 0));
+  void cast(publisher, "a");
+  await clock.advance(10);
+  const own = recorded[0] ?? expect.fail("it has voted");
+  const forged = { ...own, proof: { ...own.proof, signature: new Uint8Array(64) } };
+  for (const [i, stored] of [own, forged].entries()) {
+    const changes = [{ kind: "vote", txId, vote: stored, peerId: own.peerId }] as const;
+    publisher.onView(view.apply({ revision: BigInt(i + 1), changes }));
+    await clock.advance(10);
+    expect(recorded).toHaveLength(i + 1);
+  }
 });

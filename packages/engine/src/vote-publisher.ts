@@ -11,6 +11,7 @@ import {
   type NodeId,
   signFrame,
   type TxId,
+  type TxSnapshot,
   type Value,
   type VerifiedVote,
   type Vote,
@@ -19,6 +20,7 @@ import {
 import type { Clock, Gossip } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "./catalogue.ts";
+import { type CharterForDependencies, charterFor } from "./charter-for.ts";
 import { MovingAverage } from "./moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "./tally-view.ts";
@@ -38,7 +40,7 @@ export interface PublisherOptions {
   readonly frameVotesMax: number;
 }
 
-export interface PublisherDependencies extends OwnVoteDependencies {
+export interface PublisherDependencies extends OwnVoteDependencies, CharterForDependencies {
   /** The set in force. */
   readonly set: () => Charter;
   readonly gossip: Gossip;
@@ -111,11 +113,11 @@ export class VotePublisher {
   async cast(txId: TxId, value: Value): Promise<CastOutcome> {
     const { view, journal, store } = this.#deps;
     const { nodeId } = this.#options;
-    if (!this.#isMember(this.#setFor(txId))) return { kind: "NOT_A_TRUSTEE" };
+    let set = this.#setFor(txId);
+    if (!this.#isMember(set)) return { kind: "NOT_A_TRUSTEE" };
     if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
     if (view.isArchived(txId)) return { kind: "REFUSED", code: "ARCHIVED" };
     let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
-    let epoch = view.record(txId)?.epoch;
     let earlier = this.#underWay.get(txId) ?? journal.get(txId);
     // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
     const mayBeOld = earlier !== undefined || journal.hasGaps;
@@ -128,13 +130,12 @@ export class VotePublisher {
       if (read !== undefined && isArchived(read.snapshot))
         return { kind: "REFUSED", code: "ARCHIVED" };
       recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
-      epoch = read?.snapshot.record?.epoch;
+      set = this.#setFor(txId, read?.snapshot);
       earlier = this.#underWay.get(txId) ?? journal.get(txId);
     }
     const bound = (earlier ?? recorded)?.value ?? value;
     if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
-    if (recorded?.value === value && recorded.epoch === (epoch ?? this.#deps.set().epoch))
-      return { kind: "RECORDED" };
+    if (recorded?.value === value && recorded.epoch === set.epoch) return { kind: "RECORDED" };
     return this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value);
   }
 
@@ -147,8 +148,9 @@ export class VotePublisher {
       if (!isCollecting) this.#signed.delete(txId);
       if (!isCollecting || this.#underWay.has(txId) || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
-      if (earlier !== undefined && earlier.epoch === view.record(txId)?.epoch)
-        void this.#enqueue(txId, earlier.value, this.#setFor(txId));
+      if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
+      const set = this.#setFor(txId);
+      if (set.epoch === earlier.epoch) void this.#enqueue(txId, earlier.value, set);
     }
   }
 
@@ -173,11 +175,10 @@ export class VotePublisher {
     return outcome;
   }
 
-  /** A transaction keeps the charter under which it opened; a new one opens under the one in force. */
-  #setFor(txId: TxId): Charter {
+  #setFor(txId: TxId, read?: TxSnapshot): Charter {
     const { view, set, sets } = this.#deps;
-    const epoch = view.record(txId)?.epoch;
-    return (epoch === undefined ? undefined : sets().get(epoch)) ?? set();
+    const tx = read ?? { txId, record: view.record(txId), votes: view.votes(txId) };
+    return charterFor(tx, { set: set(), sets: sets() }, this.#deps);
   }
 
   /** The name alone is not enough: what another key signs in its name verifies nowhere. */

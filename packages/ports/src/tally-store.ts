@@ -129,6 +129,8 @@ export interface ChangeSet {
  * fingerprint, the signatures and the contract, and only what it returns may be gone by.
  */
 export interface ClusterConfig {
+  /** The store holds a successor of `set` that enough trustees have signed: others may go by it already. */
+  readonly isBehind?: boolean;
   /** The charter in force: transactions open under it. */
   readonly set: Charter;
   /** Modification revision of the epoch key: the guard of every vote commit. 0 while there is no such key. */

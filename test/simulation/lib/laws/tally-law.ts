@@ -96,7 +96,12 @@ export class TallyLaw {
 
   #record({ txId, record }: Extract<Change, { kind: "record" }>): void {
     const tx = this.fold(txId);
-    if (tx.status !== null && tx.epoch !== record.epoch && !tx.isTampered)
+    const moves = tx.status !== null && tx.epoch !== record.epoch;
+    // A lone id whose charter counts no more opens anew.
+    if (moves && this.isLone(txId) && record.epoch > tx.epoch + 1) {
+      tx.votes.clear();
+      tx.counts.clear();
+    } else if (moves && !tx.isTampered)
       this.#accuse("the state machine", `${txId} moved from epoch ${tx.epoch} to ${record.epoch}`);
     tx.epoch = record.epoch;
   }
@@ -145,7 +150,7 @@ export class TallyLaw {
     const own = new Map<bigint, number>();
     for (const value of votes.values()) own.set(value, (own.get(value) ?? 0) + 1);
     for (const value of new Set([...own.keys(), ...counts.keys()]))
-      if (own.get(value) !== counts.get(value))
+      if ((own.get(value) ?? 0) !== (counts.get(value) ?? 0))
         this.#accuse(
           "I7 counts are votes",
           `${txId} at ${revision}: value ${value} has ${own.get(value) ?? 0} votes and counts ${counts.get(value) ?? 0}`,
