@@ -10,18 +10,13 @@ export const token = {
 };
 
 /** Moves the token of a link out of the address bar. A browser sends the part after `#` to no server. */
-function takeLinkedToken(): boolean {
+export function takeLinkedToken(): boolean {
   const linked = /^#token=([\w-]+)$/.exec(location.hash)?.[1];
   if (linked === undefined) return false;
   token.set(linked);
   history.replaceState(null, "", location.pathname);
   return true;
 }
-
-takeLinkedToken();
-addEventListener("hashchange", () => {
-  if (takeLinkedToken()) location.reload();
-});
 
 export class ApiError extends Error {
   readonly code: string;

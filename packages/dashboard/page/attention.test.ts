@@ -43,3 +43,13 @@ test("while PostgreSQL is away the page names it, and makes no count of 0", () =
   expect(onTheWay(STATUS.counts)).toBeNull();
   expect(onTheWay({ QUEUED: 1, CERTIFIED: 2, FINALIZED: 9 })).toBe(3);
 });
+
+test("an absent trustee does not count for the threshold, though its node is online", () => {
+  const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Ask it." };
+  const trustees = [{}, {}, {}, { banned: true }, { absence }].map((t) => ({ online: true, ...t }));
+  const state: unknown = { status: { threshold: 4, totalNodes: 5, trustees }, submitter: null };
+  expect(conditionsOf(state as State)[0]).toMatchObject({
+    tone: "bad",
+    text: "only 3 vote, 4 are needed: nothing is decided",
+  });
+});

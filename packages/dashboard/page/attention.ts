@@ -21,24 +21,29 @@ export function isClockOff(offsetMs: number | null | undefined): boolean {
   return Math.abs(offsetMs ?? 0) > CLOCK_OFFSET_MS;
 }
 
+/** An absent trustee's node may be online, and still it gives no vote. */
+export function isVoting(trustee: NonNullable<State["status"]>["trustees"][number]): boolean {
+  return trustee.online && !trustee.banned && !trustee.absence;
+}
+
 /** What holds now; alerts also ask for how long, and know more. The worst first. */
 export function conditionsOf({ status, submitter }: State): readonly Condition[] {
   const conditions: Condition[] = [];
   const add = (alert: string, tone: Condition["tone"], text: string): void =>
     void conditions.push({ alert, tone, text });
   if (status !== null) {
-    const fit = status.trustees.filter((t) => t.online && !t.banned).length;
+    const fit = status.trustees.filter(isVoting).length;
     if (fit < status.threshold)
       add(
         "QuorumLost",
         "bad",
-        `${fit} trustees can vote and ${status.threshold} are needed: nothing is decided`,
+        `only ${fit} vote, ${status.threshold} are needed: nothing is decided`,
       );
     else if (fit === status.threshold && status.totalNodes > status.threshold)
       add(
         "QuorumAtRisk",
         "warn",
-        `${fit} trustees can vote and ${status.threshold} are needed: none may fail`,
+        `${fit} trustees vote and ${status.threshold} are needed: none may fail`,
       );
     for (const { nodeId, absence } of status.trustees)
       if (absence)

@@ -1,7 +1,7 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { type ApiError, token } from "./api.ts";
-import { conditionsOf } from "./attention.ts";
+import { type ApiError, takeLinkedToken, token } from "./api.ts";
+import { conditionsOf, isVoting } from "./attention.ts";
 import { Chart } from "./chart.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
 import { Badge, Dialog, Section, Tile } from "./parts.tsx";
@@ -248,7 +248,7 @@ function Attention({ state }: { state: State }) {
 function Tiles({ state }: { state: State }) {
   const { status, submitter, bans } = state;
   if (status === null) return null;
-  const fit = status.trustees.filter((t) => t.online && !t.banned).length;
+  const fit = status.trustees.filter(isVoting).length;
   const spare = fit - status.threshold;
   const counts = submitter?.status?.counts ?? null;
   const quarantined = counts?.["QUARANTINED"] ?? 0;
@@ -256,7 +256,7 @@ function Tiles({ state }: { state: State }) {
   return (
     <dl class="tiles">
       <Tile
-        label="Trustees that can vote"
+        label="Trustees that vote"
         value={`${fit} of ${status.totalNodes}`}
         note={spare < 0 ? `${-spare} too few for a decision` : `${status.threshold} needed, ${spare} to spare`}
         tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"}
@@ -323,5 +323,9 @@ function useTheme(): readonly [string, () => void] {
   return [theme, next];
 }
 
+takeLinkedToken();
+addEventListener("hashchange", () => {
+  if (takeLinkedToken()) location.reload();
+});
 const root = document.getElementById("page");
 if (root !== null) render(<Page />, root);

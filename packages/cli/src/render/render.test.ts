@@ -127,5 +127,9 @@ describe("a node's status", () => {
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);
     expect(shown).toContain("warning: two could win");
+    expect(shown).not.toContain("are needed");
+    expect(renderStatus({ ...status, threshold: 2 }, submitter, PLAIN)).toContain(
+      "only 1 vote, 2 are needed",
+    );
   });
 });

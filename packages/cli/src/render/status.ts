@@ -57,5 +57,10 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
   const warnings = status.faultBounds.warnings.map((w) => style.warn(`warning: ${w}`));
   const absences = absenceLines(status).join("\n");
   if (absences !== "") warnings.unshift(style.warn(absences));
+  const voting = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
+  if (voting < status.threshold)
+    warnings.unshift(
+      style.bad(`only ${voting} vote, ${status.threshold} are needed: nothing is decided`),
+    );
   return [head, checks, trustees, ...warnings].join("\n\n");
 }
