@@ -1,3 +1,4 @@
+import { createSecureContext } from "node:tls";
 import type { ServerSecurity } from "@quorate/ports";
 import { readSecret, readSettingFile, SettingFileError } from "./setting-file.ts";
 
@@ -17,14 +18,21 @@ export function securityOf(server: ServerAccess): ServerSecurity {
     if (text.includes("-----BEGIN CERTIFICATE-----")) return Buffer.from(text);
     throw new SettingFileError(`${what} ${path} holds no certificate in PEM`);
   };
+  const pair = (certPath: string, keyPath: string): ServerSecurity => {
+    const cert = Buffer.from(certificate(certPath, "certificate file"));
+    const key = Buffer.from(readSecret(keyPath, "certificate's key file"));
+    try {
+      createSecureContext({ cert, key });
+    } catch (cause) {
+      // A damaged file is another fault, which the client reports.
+      if (String(cause).includes("key values mismatch"))
+        throw new SettingFileError(`${keyPath} is not the key of ${certPath}`, { cause });
+    }
+    return { certificateChain: cert, privateKey: key };
+  };
   return {
     ...(caFile === undefined ? {} : { rootCertificate: certificate(caFile, "CA file") }),
-    ...(certFile === undefined || keyFile === undefined
-      ? {}
-      : {
-          certificateChain: certificate(certFile, "certificate file"),
-          privateKey: Buffer.from(readSecret(keyFile, "certificate's key file")),
-        }),
+    ...(certFile === undefined || keyFile === undefined ? {} : pair(certFile, keyFile)),
     ...(userName === undefined || passwordFile === undefined
       ? {}
       : { user: { name: userName, password: readSecret(passwordFile, "password file") } }),

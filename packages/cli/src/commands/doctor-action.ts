@@ -5,6 +5,7 @@ import {
   loadSettings,
   nodeSchema,
   type Problem,
+  SettingFileError,
   settingsOf,
   submitterSchema,
 } from "@quorate/settings";
@@ -45,10 +46,12 @@ export async function doctorAction(
     throw usageError("give the configuration to check: --config FILE");
   const { clock = systemClock(), version = VERSION } = parts;
   const kind = parts.kind ?? (await kindOf(file));
-  const diagnosis =
-    kind === "node"
-      ? await forNode(file, set, clock, version)
-      : await forSubmitter(file, set, clock, version);
+  const diagnose = kind === "node" ? forNode : forSubmitter;
+  const diagnosis = await diagnose(file, set, clock, version).catch(async (error: unknown) => {
+    if (!(error instanceof SettingFileError)) throw error;
+    const { checks } = await misconfigured([], { file, set, env: process.env }, clock, kind);
+    return diagnosisOf([check("config", "fail", error.message), ...checks]);
+  });
   terminal.data(
     json === true ? jsonDocument(diagnosis) : renderDiagnosis(diagnosis, terminal.dataStyle),
   );

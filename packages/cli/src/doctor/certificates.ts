@@ -1,19 +1,22 @@
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:tls";
-import type { ServerSecurity } from "@quorate/ports";
+import { hostOf } from "@quorate/core";
+import { type ServerSecurity, tlsProblemOf } from "@quorate/ports";
 import { type NodeSettings, securityOf } from "@quorate/settings";
-import { check, type DoctorCheck, probe } from "./check.ts";
+import { check, type DoctorCheck, notChecked, probe } from "./check.ts";
 
 /** Time enough to hand a new certificate to every trustee. */
 const RENEWAL_MS = 90 * 86_400_000;
 const TIMEOUT_MS = 3_000;
+const VERDICT_MS = 1_000;
+const NAME = "etcd certificates";
 
 /** Whether the doctor warns of its end, and `secure-etcd` renews it. */
 export const isDue = ({ validToDate }: X509Certificate, nowMs: number): boolean =>
   validToDate.getTime() - nowMs < RENEWAL_MS;
 
-/** Which certificate ends first: this process's own, or that of a member of etcd. No check without certificates. */
+/** Why a handshake with etcd fails, or else which certificate ends first. No check without certificates. */
 export async function checkCertificates(
   etcd: NodeSettings["etcd"],
   nowMs: number,
@@ -27,16 +30,31 @@ export async function checkCertificates(
       probe((signal) => shownAt(new URL(url), security, signal), TIMEOUT_MS),
     ),
   ]);
-  // The check "etcd" reports a member that can't be asked.
+  const members = looks.slice(1);
+  const refusals = members.flatMap((look, i) => {
+    const cause = look.ok ? null : causeOf(look.problem);
+    return cause === null ? [] : `${hostOf(etcd.hosts[i] ?? "")}: ${cause}`;
+  });
+  const isReached = members.some(({ ok }) => ok);
   const [first] = looks
     .flatMap((look) => (look.ok ? [look.value] : []))
     .toSorted((a, b) => Number(a.certificate.validToDate) - Number(b.certificate.validToDate));
-  if (first === undefined) return [];
+  const hasEnded = first !== undefined && first.certificate.validToDate.getTime() < nowMs;
+  if (refusals.length > 0 && !hasEnded)
+    return [check(NAME, isReached ? "warn" : "fail", refusals.join("; "))];
+  if (first === undefined || !(isReached || isDue(first.certificate, nowMs)))
+    return [notChecked(NAME, "etcd can't be asked")];
   const end = first.certificate.validToDate;
   const detail = `that of ${first.of} ends first, on ${end.toISOString().slice(0, 10)}`;
-  if (!isDue(first.certificate, nowMs)) return [check("etcd certificates", "ok", detail)];
+  if (!isDue(first.certificate, nowMs)) return [check(NAME, "ok", detail)];
   const advice = "renew it: quorate cluster secure-etcd DIR --certificates, or your own authority";
-  return [check("etcd certificates", end.getTime() < nowMs ? "fail" : "warn", detail, advice)];
+  return [check(NAME, hasEnded ? "fail" : "warn", detail, advice)];
+}
+
+/** Null where TLS is not to blame: the check "etcd" reports such a member. */
+function causeOf(problem: string): string | null {
+  const tls = tlsProblemOf(problem, "etcd");
+  return tls?.isCertain === true ? tls.sentence : null;
 }
 
 async function shownAt(url: URL, security: ServerSecurity, signal: AbortSignal) {
@@ -48,7 +66,13 @@ async function shownAt(url: URL, security: ServerSecurity, signal: AbortSignal) 
   const socket = connect({ host, port: Number(url.port || 443), ca, cert, key });
   try {
     await once(socket, "secureConnect", { signal });
-    return { of: url.host, certificate: new X509Certificate(socket.getPeerCertificate().raw) };
+    const certificate = new X509Certificate(socket.getPeerCertificate().raw);
+    // In TLS 1.3 the server judges our certificate after that: it sends an alert, a session or nothing.
+    const waited = AbortSignal.timeout(VERDICT_MS);
+    await once(socket.resume(), "session", { signal: waited }).catch((error: unknown) => {
+      if (!waited.aborted) throw error;
+    });
+    return { of: url.host, certificate };
   } finally {
     socket.destroy();
   }
