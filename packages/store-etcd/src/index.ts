@@ -13,3 +13,4 @@ export {
   type SecureEtcdParameters,
   secureEtcd,
 } from "./secure-etcd.ts";
+export { isWrongPassword } from "./store-error.ts";

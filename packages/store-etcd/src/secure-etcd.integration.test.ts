@@ -134,7 +134,7 @@ test.each<[EtcdUser["role"], EtcdUser, readonly string[], readonly string[]]>([
 
 test("it says whether this etcd holds users to their roles in nested Txns too", async () => {
   const claim = nested({ success: [put(KEYS.claim(TX), "7")] });
-  expect(await secure()).toEqual({ rolesHold: !(await mayDo(NODE, claim)) });
+  expect((await secure()).rolesHold).toBe(!(await mayDo(NODE, claim)));
 });
 
 test("made again it gives new passwords and other roles", async () => {

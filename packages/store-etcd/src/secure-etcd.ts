@@ -32,7 +32,11 @@ export interface SecureEtcdParameters extends AbortOptions {
   readonly clusterId: ClusterId;
   /** Of etcd's user `root`, who is made when there is none. */
   readonly rootPassword: string;
+  /** Awaited before an etcd that is still open takes `rootPassword`. */
+  readonly keepRootPassword?: () => Promise<unknown>;
   readonly users: readonly EtcdUser[];
+  /** Users to delete, whom no later call makes again. A name that neither etcd nor `users` has is passed over. */
+  readonly revoke?: readonly string[];
   /** Certificates; a user in it is not used. */
   readonly security?: ServerSecurity | undefined;
   /** Of one call. Default: 5,000. */
@@ -45,6 +49,10 @@ export interface SecuredEtcd {
    * 3.4.42, 3.5.28 and 3.6.9). Each trustee can then write claims and batches too.
    */
   readonly rolesHold: boolean;
+  /** By this call or an earlier one. */
+  readonly revoked: readonly string[];
+  /** Users that etcd has beside root and those asked for. They are left as they are. */
+  readonly others: readonly string[];
 }
 
 const ROOT = "root";
@@ -74,25 +82,42 @@ export async function secureEtcd(
     return task(ask).finally(() => etcd.close());
   };
   const root = { name: ROOT, password: rootPassword };
-  const prepare = async (ask: Ask): Promise<void> => {
+  const prepare = async (ask: Ask) => {
     await giveUser(ask, root, ROOT);
+    const found = await revokeUsers(ask, parameters);
     for (const role of ["node", "operator"] as const)
       await giveRole(ask, roleName(clusterId, role), permissionsOf(keys, role));
-    for (const user of users)
+    for (const user of users.filter(({ name }) => !found.revoked.includes(name)))
       await giveUser(ask, user, user.role === "submitter" ? ROOT : roleName(clusterId, user.role));
+    return found;
   };
-  try {
-    await withUser(root, prepare);
-  } catch (error) {
+  const { revoked, others } = await withUser(root, prepare).catch(async (error: unknown) => {
     if (!isWithoutUsers(error)) throw error;
-    await withUser(undefined, async (ask) => {
-      await prepare(ask);
+    await parameters.keepRootPassword?.();
+    return await withUser(undefined, async (ask) => {
+      const found = await prepare(ask);
       await ask((client) => client.auth.authEnable());
+      return found;
     });
-  }
-  const limited = users.find(({ role }) => role !== "submitter");
+  });
+  const limited = users.find(({ name, role }) => role !== "submitter" && !revoked.includes(name));
   const rolesHold = limited === undefined || (await withUser(limited, (ask) => areHeld(ask, keys)));
-  return { rolesHold };
+  return { rolesHold, revoked, others };
+}
+
+/** An empty role keeps each revoked name: only root can delete it, and every copy of the cluster's directory sees it. */
+async function revokeUsers(ask: Ask, { clusterId, users, revoke = [] }: SecureEtcdParameters) {
+  const mark = `quorate-${clusterId}-revoked:`;
+  const { users: present } = await ask((client, options) => client.auth.userList(options));
+  const named = users.map(({ name }) => name);
+  for (const name of revoke)
+    if ([...present, ...named].includes(name)) await giveRole(ask, `${mark}${name}`, []);
+  const { roles } = await ask((client, options) => client.auth.roleList(options));
+  const revoked = roles.flatMap((role) => (role.startsWith(mark) ? role.slice(mark.length) : []));
+  for (const name of revoked.filter((one) => present.includes(one)))
+    await ask((client, options) => client.auth.userDelete({ name }, options));
+  const handled = new Set([ROOT, ...named, ...revoked]);
+  return { revoked, others: present.filter((name) => !handled.has(name)) };
 }
 
 type Ask = <T>(

@@ -134,6 +134,11 @@ export function isWithoutUsers(error: unknown): boolean {
   );
 }
 
+/** Whether etcd does not know the user with this password. */
+export function isWrongPassword(error: unknown): boolean {
+  return error instanceof StoreError && error.cause instanceof EtcdAuthenticationFailedError;
+}
+
 /** Whether the reply was larger than this client takes. What was asked for may have taken effect. */
 export function isTooLarge(error: unknown): boolean {
   return (

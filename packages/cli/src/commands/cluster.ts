@@ -46,6 +46,7 @@ export function addClusterCommands(program: Command, context: CommandContext): v
     .argument("<dir>", "as made by `cluster create`")
     .option("--certificates", "only make or renew the certificates, which etcd needs to start")
     .option("--also <names...>", "trustees that came later", [])
+    .option("--revoke <names...>", "delete these users; no later run makes them again", [])
     .option("--json", "print one JSON document")
     .addHelpText(
       "after",
@@ -54,6 +55,7 @@ Examples:
   quorate cluster secure-etcd my-cluster --certificates
   quorate cluster secure-etcd my-cluster
   quorate cluster secure-etcd my-cluster --also frida
+  quorate cluster secure-etcd my-cluster --revoke ben
 
 Certificates and passwords go into files beside each configuration. May be given again.`,
     )

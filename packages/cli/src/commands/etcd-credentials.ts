@@ -68,11 +68,12 @@ export async function nameUsers({ configs }: ClusterDirectory): Promise<void> {
       await updateConfig(file, "etcd", { userName, passwordFile: PASSWORD_FILE });
 }
 
+export const newPassword = (): string => randomBytes(24).toString("hex");
+
 /** Makes one where there is none. */
-export async function passwordIn(file: string): Promise<string> {
+export async function passwordIn(file: string, password: string = newPassword()): Promise<string> {
   const present = await readFile(file, "utf8").catch(() => null);
   if (present !== null) return present.trim();
-  const password = randomBytes(24).toString("hex");
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, `${password}\n`, { flag: "wx", mode: 0o600 });
   return password;

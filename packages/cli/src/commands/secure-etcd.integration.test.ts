@@ -8,7 +8,7 @@ import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { checkCertificates } from "../doctor/certificates.ts";
-import { SILENT } from "../doctor/tally.ts";
+import { memberAsker, SILENT } from "../doctor/tally.ts";
 import { run } from "../program.ts";
 import { recordingTerminal } from "../test-terminal.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
@@ -68,6 +68,42 @@ it("a trustee that comes later needs only the files of --also, and can't be root
   expect(said).toMatch(/^cluster +ok/m);
   expect(said).toMatch(/^etcd certificates +ok/m);
   expect(await secure("--also", "root")).toContain("take another name");
+});
+
+it("a revoked user stays out, whatever its files and later runs say", async () => {
+  expect(await secure()).toContain("left as they are: frida (");
+  expect(await secure("--revoke", "anna", "frida", "fryda")).toContain("no user fryda to revoke");
+  expect(await secure("--also", "frida")).toMatch(/now: submitter\n+revoked: anna, frida\n/);
+  const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
+  const { clusterId } = (await openClusterDirectory(at())).charter;
+  const ask = memberAsker({ etcd: anna, clusterId }, systemClock());
+  await expect(ask(anna.hosts[0] ?? "")).rejects.toThrow("does not know this user");
+  expect(await secure("--revoke", "submitter")).toContain("take another name");
+  expect(await secure("--revoke", "anna", "--certificates")).toContain("must ask etcd");
+});
+
+it("a root password that is offline is asked for, and no other is written", async () => {
+  const [file, offline] = [at("etcd-root.password"), join(scratch, "root.password")];
+  await rename(file, offline);
+  expect(await secure()).toContain("put the file back");
+  await expect(readFile(file)).rejects.toThrow("ENOENT");
+  await rename(offline, file);
+});
+
+it("the doctor says why a handshake fails", async () => {
+  const own = await access();
+  const peer = at("etcd-members/127.0.0.1/peer");
+  for (const [change, cause] of [
+    [{ hosts: own.hosts.map((url) => url.replace("127.0.0.1", "localhost")) }, "another host name"],
+    [{ caFile: `${peer}-ca.pem` }, "authority that is not known"],
+    [{ certFile: `${peer}.pem`, keyFile: `${peer}.key` }, "wants another certificate"],
+  ] as const)
+    expect(await checkCertificates({ ...own, ...change }, Date.now())).toMatchObject([
+      { level: "fail", detail: expect.stringContaining(cause) },
+    ]);
+  const doctor = (set: string) => quorate("doctor", "--config", at("anna/node.json"), "--set", set);
+  expect(await doctor(`etcd.keyFile=${peer}.key`)).toMatch(/^etcd +fail .*not the key/m);
+  expect(await doctor("etcd.caFile=away.pem")).toMatch(/^etcd +fail .*away.pem does not exist/m);
 });
 
 it.each([

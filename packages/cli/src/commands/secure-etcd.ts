@@ -2,15 +2,16 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseNodeId } from "@quorate/core";
 import { securityOf } from "@quorate/settings";
-import { secureEtcd } from "@quorate/store-etcd";
+import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
-import { EXIT, usageError } from "../failure.ts";
+import { CliError, EXIT, usageError } from "../failure.ts";
 import { jsonDocument, type Terminal } from "../terminal.ts";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {
   AUTHORITIES,
   MEMBERS,
   nameUsers,
+  newPassword,
   PASSWORD_FILE,
   passwordIn,
   ROOT_PASSWORD_FILE,
@@ -20,6 +21,8 @@ import {
 export interface SecureOptions {
   /** Trustees that came after the first charter. */
   readonly also: readonly string[];
+  /** Trustees that lose their user, also for all later runs. */
+  readonly revoke: readonly string[];
   /** Write certificates and ask no etcd: it needs them to start. */
   readonly certificates?: true;
   readonly json?: true;
@@ -31,14 +34,16 @@ export interface SecureOptions {
  */
 export async function secureEtcdAction(
   directory: string,
-  { also, certificates, json }: SecureOptions,
+  { also, revoke, certificates, json }: SecureOptions,
   terminal: Terminal,
 ): Promise<number> {
   const cluster = await openClusterDirectory(directory);
   const { charter, settings, configs } = cluster;
-  for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also])
+  for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
     if (!parseNodeId(name).ok || ["root", "submitter", AUTHORITIES, MEMBERS].includes(name))
       throw usageError(`${name} can't be a trustee's user of etcd: take another name`);
+  if (certificates === true && revoke.length > 0)
+    throw usageError("--revoke must ask etcd: leave --certificates out");
   const authorities = join(directory, AUTHORITIES);
   const isIssuer = certificates === true || existsSync(authorities);
   const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
@@ -60,22 +65,36 @@ export async function secureEtcdAction(
     })),
   );
   const { etcd } = settings;
-  const { rolesHold } = await secureEtcd(
+  const rootFile = join(directory, ROOT_PASSWORD_FILE);
+  const rootPassword = existsSync(rootFile) ? await passwordIn(rootFile) : newPassword();
+  const { rolesHold, revoked, others } = await secureEtcd(
     {
       hosts: etcd.hosts,
       clusterId: charter.clusterId,
-      rootPassword: await passwordIn(join(directory, ROOT_PASSWORD_FILE)),
+      rootPassword,
+      keepRootPassword: () => passwordIn(rootFile, rootPassword),
       users,
+      revoke,
       security: securityOf(etcd),
     },
     {
       clock: systemClock(),
       logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
     },
-  );
+  ).catch((error: unknown) => {
+    if (!isWrongPassword(error)) throw error;
+    throw new CliError(`etcd has a root password, and it is not in ${rootFile}: put the file back`);
+  });
   await nameUsers(cluster);
-  if (json === true) terminal.data(jsonDocument({ users: names, issued, rolesHold }));
-  else terminal.data(`etcd asks for a user now: ${names.join(", ")}`);
+  const given = names.filter((name) => !revoked.includes(name));
+  if (json === true)
+    terminal.data(jsonDocument({ users: given, revoked, others, issued, rolesHold }));
+  else terminal.data(`etcd asks for a user now: ${given.join(", ")}`);
+  if (revoked.length > 0) terminal.note(`revoked: ${revoked.join(", ")}`);
+  if (others.length > 0)
+    terminal.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
+  const unknown = revoke.filter((name) => !revoked.includes(name));
+  if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
   if (!rolesHold)
     terminal.note(
       terminal.style.warn(
@@ -89,7 +108,7 @@ export async function secureEtcdAction(
       terminal.style.warn(`warning: no certificate was issued, since ${authorities} is not there`),
     );
   if (issued.length > 0) terminal.note(`issued: ${issued.join(", ")}`);
-  const offline = [join(directory, ROOT_PASSWORD_FILE), ...(isIssuer ? [authorities] : [])];
+  const offline = [rootFile, ...(isIssuer ? [authorities] : [])];
   terminal.note(
     `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
   );
