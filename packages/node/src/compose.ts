@@ -58,6 +58,7 @@ export interface NodeApp extends Lifecycle {
 /** Puts a node together. Nothing is opened before `start`. @throws SettingFileError, KeyError */
 export function composeNode(settings: NodeSettings, version: string): NodeApp {
   const { clusterId, nodeId, log, api, chain: chainSettings } = settings;
+  const submitter = linkOf(settings);
   const clock = systemClock();
   const base = { clusterId, nodeId };
   const logger = createLogger({ level: log.level, pretty: log.pretty, base });
@@ -207,7 +208,7 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
   server.addRoutes((app) => {
     addRoutes(app, routes);
     addSubmitterRoutes(app, {
-      submitter: linkOf(settings),
+      submitter,
       nowMs: () => clock.monotonicMs(),
     });
     addEventRoute(app, feed);

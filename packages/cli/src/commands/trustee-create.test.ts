@@ -1,8 +1,10 @@
 import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { composeNode } from "@quorate/node";
 import { nodeSchema } from "@quorate/settings";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { checkSubmitterToken } from "../doctor/own-api.ts";
 import { run } from "../program.ts";
 import { recordingTerminal } from "../test-terminal.ts";
 
@@ -98,6 +100,8 @@ describe("trustee create", () => {
   it.each([
     [["Anna Two"], "node id must be"],
     [["anna", "--address", "anna.example:4001"], "like /dns4/node.example/tcp/4001"],
+    [["anna", "--address", "/ip4/0.0.0.0/tcp/4001"], "what the others dial"],
+    [["anna", "--address", "/ip6/::/tcp/4001"], "what the others dial"],
     [["anna", "--like", "node.json"], "--address is missing"],
     [["anna", "--rpc", "https://one.example"], "--rpc goes with --like"],
   ])("refuses %j before any key is made", async (argv, said) => {
@@ -109,6 +113,18 @@ describe("trustee create", () => {
 });
 
 describe("cluster create", () => {
+  it("makes a submitter.token that the node and the doctor miss by its name", async () => {
+    await create("anna");
+    await quorate("cluster", "create", at("anna", "card.json"), "-t", "1", "--out", at("ours"));
+    const made = nodeSchema.parse(JSON.parse(await readFile(at("ours/anna/node.json"), "utf8")));
+    const submitter = { ...made.submitter, tokenFile: at("ours/anna/submitter.token") };
+    expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "ok" }]);
+    await rm(submitter.tokenFile);
+    const detail = `token file ${submitter.tokenFile} does not exist`;
+    expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "fail", detail }]);
+    expect(() => composeNode({ ...made, submitter }, "0")).toThrow(detail);
+  });
+
   it("refuses a card twice, and one that was changed, and says whose it is", async () => {
     await create("anna");
     await create("ben");

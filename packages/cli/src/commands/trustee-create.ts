@@ -79,6 +79,8 @@ export async function createTrusteeAction(
 }
 
 function portOf(address: string): string {
+  if (/^\/\w+\/[0.:]+\//.test(address))
+    throw usageError("--address is what the others dial: give this machine's name or IP address");
   const port = /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/(\d+)$/.exec(address)?.[1];
   if (port !== undefined) return port;
   throw usageError("--address must be like /dns4/node.example/tcp/4001, without a peer id");

@@ -1,6 +1,7 @@
-import { constants, type Stats } from "node:fs";
+import { constants, createReadStream, type Stats } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { hexToBytes, isExposed } from "@quorate/core";
 import { check, type DoctorCheck, type Probe } from "./check.ts";
 
@@ -61,6 +62,21 @@ export async function checkJournal(name: string, path: string): Promise<DoctorCh
   if (closed === null) return check(name, "ok", `${path} will be made`);
   const why = closed === "ENOENT" ? "does not exist" : `can't be written (${closed})`;
   return check(name, "fail", `${folder} ${why}`, advice);
+}
+
+const SQLITE_HEADER = "SQLite format 3\0";
+
+/** Reads the header only, since a running node holds the database's lock. SQLite takes an empty file as a new one. */
+export async function checkVoteJournal(path: string): Promise<DoctorCheck> {
+  const place = await checkJournal("vote journal", path);
+  const start = createReadStream(path, { end: SQLITE_HEADER.length - 1 });
+  const isUsable = await buffer(start).then(
+    (header) => ["", SQLITE_HEADER].includes(header.toString()),
+    (error: unknown) => codeOf(error) === "ENOENT",
+  );
+  if (isUsable || place.level !== "ok") return place;
+  const advice = "see journalFile, or move it and its -wal file aside: etcd completes a new one";
+  return check(place.name, "fail", `${path} is no SQLite database`, advice);
 }
 
 function codeOf(error: unknown): string {

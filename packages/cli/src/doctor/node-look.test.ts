@@ -1,12 +1,13 @@
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { describe, expect, it } from "vitest";
 import { probe } from "./check.ts";
 import { checkClock } from "./clock.ts";
-import { checkJournal } from "./key-file.ts";
+import { checkVoteJournal } from "./key-file.ts";
 import { apiFrom } from "./node-look.ts";
 import { checkPeers } from "./peers.ts";
 
@@ -65,12 +66,18 @@ describe("the peers check", () => {
 describe("files of a node", () => {
   it("says of a journal whether it can be kept, and where its directory is missing", async () => {
     const scratch = mkdtempSync(join(tmpdir(), "quorate-files-"));
-    const journal = (path: string) => checkJournal("vote journal", join(scratch, path));
+    const journal = (path: string) => checkVoteJournal(join(scratch, path));
     expect((await journal("votes.journal")).detail).toContain("will be made");
     expect(await journal("away/votes.journal")).toMatchObject({
       level: "fail",
       detail: expect.stringContaining("away does not exist"),
     });
+    const held = new DatabaseSync(join(scratch, "held"));
+    held.exec("PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; CREATE TABLE t (a)");
+    expect((await journal("held")).level).toBe("ok");
+    held.close();
+    writeFileSync(join(scratch, "text"), "some text");
+    expect((await journal("text")).detail).toContain("is no SQLite database");
     rmSync(scratch, { recursive: true });
   });
 

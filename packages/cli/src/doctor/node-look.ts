@@ -16,9 +16,9 @@ import {
 import { checkClock, readClock } from "./clock.ts";
 import { checkContract } from "./contract.ts";
 import { checkCluster, checkEtcdMembers, clustersIn } from "./etcd-look.ts";
-import { checkJournal, checkSecretFile, readSeedFile } from "./key-file.ts";
+import { checkJournal, checkSecretFile, checkVoteJournal, readSeedFile } from "./key-file.ts";
 import { checkMembership, checkTwin, checkVersions } from "./membership.ts";
-import { checkTokens, isQuorateAt } from "./own-api.ts";
+import { checkSubmitterToken, checkTokens, isQuorateAt } from "./own-api.ts";
 import { checkPeers, dialTarget, reach } from "./peers.ts";
 import { checkPorts, type Listen, listenProblem } from "./ports.ts";
 
@@ -174,7 +174,7 @@ export async function diagnoseNode(
     checkSecretFile("key file", keyPath),
     checkSecretFile("EVM key file", settings.evmKeyFile),
     readSeedFile(keyPath),
-    checkJournal("vote journal", settings.journalFile),
+    checkVoteJournal(settings.journalFile),
     checkJournal("outcome journal", settings.outcomesFile),
     checkJournal("accusation journal", settings.accusationsFile),
   ]);
@@ -193,6 +193,7 @@ export async function diagnoseNode(
     ...(seed.ok ? [] : keyFile.level === "ok" ? [check("key", "fail", seed.problem)] : []),
     ...journals,
     checkTokens(settings.api.tokensFile),
+    ...(await checkSubmitterToken(settings.submitter)),
     checkPorts(listens, runsHere),
     common.etcd,
     common.cluster,
