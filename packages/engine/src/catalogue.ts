@@ -249,7 +249,7 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
     }),
     peerReputation: factory.gauge({
       name: "peer_reputation",
-      help: "Score of each trustee, from 1 (spotless) to 0 (banned). Only the leading projector's process has it.",
+      help: "Score of each trustee, from 1 (spotless) to 0. It bans nobody. Only the leading projector's process has it.",
       labels: ["node"],
     }),
   };

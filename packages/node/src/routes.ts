@@ -182,7 +182,11 @@ function answerOf(outcome: CastOutcome | null, txId: TxId, context: RouteContext
     return refuse(403, "NOT_A_TRUSTEE", whyNoSay(txId, context));
   switch (outcome.code) {
     case "BANNED":
-      return refuse(403, "BANNED", "this trustee is banned");
+      return refuse(
+        403,
+        "BANNED",
+        "this trustee is banned: see `quorate bans`. A ban for a minority vote ends with `quorate ban lift`",
+      );
     case "WRONG_EPOCH":
       return refuse(409, "WRONG_EPOCH", `${txId} belongs to another epoch`);
     case "UNKNOWN_TRUSTEE":

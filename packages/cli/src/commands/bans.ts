@@ -67,6 +67,8 @@ async function listBans(options: BansOptions, terminal: Terminal): Promise<numbe
   const list = await client.bans();
   if (options.json === true) terminal.data(jsonDocument(list));
   else terminal.data(renderBans(list, terminal.dataStyle));
+  if (options.json !== true && list.bans.some(({ grade }) => grade === "OPINION"))
+    terminal.note("The trustees can end a ban for a minority vote: quorate ban lift TRUSTEE");
   return EXIT.ok;
 }
 

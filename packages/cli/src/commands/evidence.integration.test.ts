@@ -181,7 +181,7 @@ it("a ban for a minority vote ends with the same charter, which the banned trust
     await createNodeClient(node(number)).vote("tx-m", number === 3 ? "8" : "7");
   expect(await untilBanned("trustee-3")).toMatchObject({ reason: "MINORITY_VOTE" });
   const proposed = await quorate("ban", "lift", "trustee-3", ...as(3));
-  expect(proposed.stdout, proposed.stderr).toMatch(/unbans +trustee-3\n/);
+  expect(proposed.stdout, proposed.stderr).toMatch(/changes +only bans\nunbans +trustee-3\n/);
   const hash = /0x[0-9a-f]{64}/.exec(proposed.stdout)?.[0] ?? "";
   for (const number of [1, 2])
     expect(await quorate("approve", hash, ...as(number))).toMatchObject({ code: 0 });

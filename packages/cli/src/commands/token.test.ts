@@ -57,7 +57,9 @@ it("what --token-file names is sent with each request, and refused when others c
   const seen: (string | undefined)[] = [];
   const server = createServer((request, response) => {
     seen.push(request.headers.authorization);
-    response.end(JSON.stringify({ bans: [] }));
+    response.end(
+      JSON.stringify({ bans: [{ bannedAt: "", reason: "", peerId: "", grade: "OPINION" }] }),
+    );
   });
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   const { port } = server.address() as AddressInfo;
@@ -65,7 +67,9 @@ it("what --token-file names is sent with each request, and refused when others c
   writeFileSync(file, "qrt_read_secret\n", { mode: 0o600 });
   const argv = ["bans", "--node", `http://127.0.0.1:${port}`, "--token-file", file];
   try {
-    expect(await run(argv, recordingTerminal())).toBe(0);
+    const listed = recordingTerminal();
+    expect(await run(argv, listed)).toBe(0);
+    expect(listed.stderr()).toContain("quorate ban lift");
     expect(seen).toEqual(["Bearer qrt_read_secret"]);
     chmodSync(file, 0o644);
     const terminal = recordingTerminal();

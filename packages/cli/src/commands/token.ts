@@ -41,7 +41,7 @@ is read again when it changes.
 
 Examples:
   quorate token create --name grafana --role read --file tokens.json
-  quorate token create --name ada --role operate --json | jq -r .token > ~/.quorate-token`,
+  quorate token create --name ada --role operate --file tokens.json --json | jq -r .token > ~/.quorate-token`,
     )
     .action(
       done(async ({ name, role: as, file, json }: TokenOptions) => {

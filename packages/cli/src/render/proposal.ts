@@ -15,7 +15,7 @@ export function describeProposal(
   return fields([
     ["proposal", next.fingerprint],
     ["epoch", `${current.epoch} → ${next.epoch}`],
-    ["changes", changesOf(current, next).join(", ") || "nothing"],
+    ["changes", changesOf(current, next).join(", ") || (back.length > 0 ? "only bans" : "nothing")],
     ...next.trustees.flatMap((trustee) => keysOf(trustee, current.byNodeId.get(trustee.nodeId))),
     ["unbans", back.map(({ nodeId }) => nodeId).join(", ") || null],
     ["tolerates", boundsText(next)],
