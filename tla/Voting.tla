@@ -111,11 +111,11 @@ Against(S, new, G, winner) ==
   ELSE {n \in Effective(G) \ Criminals(S, "MINORITY_VOTE") :
           /\ G.votes[n] # winner
           /\ ~Flawed("dissent-first-missed") \/ \E b \in new : b[1] = n}
-Dissent(S, new, G, W) ==
+Dissenters(S, new, G, W) ==
   IF Cardinality(W) = 1 THEN Against(S, new, G, CHOOSE v \in W : TRUE) ELSE {}
 (* Where t is at most half of N, t votes are no majority: dissent convicts nobody. *)
 Convicts == 2 * Threshold > Cardinality(Trustees)
-Minority(S, new, G, W) == IF Convicts THEN Dissent(S, new, G, W) ELSE {}
+Minority(S, new, G, W) == IF Convicts THEN Dissenters(S, new, G, W) ELSE {}
 
 Verdict(status, value) == [status |-> status, value |-> value, abort |-> NONE]
 Aborted(reason) == [status |-> "ABORTED_BYZANTINE", value |-> NONE, abort |-> reason]
@@ -138,7 +138,7 @@ Judge(S, new, G, W, M, judge) ==
     THEN Verdict(S.status, S.value)
   ELSE IF Policy = "strict-abort" /\ G.equivocators # {}
     THEN Aborted("DOUBLE_VOTING")
-  ELSE IF Policy = "strict-abort" /\ ((IF Convicts THEN M ELSE Dissent(S, new, G, W)) # {} \/ Criminals(S, "MINORITY_VOTE") # {})
+  ELSE IF Policy = "strict-abort" /\ ((IF Convicts THEN M ELSE Dissenters(S, new, G, W)) # {} \/ Criminals(S, "MINORITY_VOTE") # {})
     THEN Aborted("MINORITY_VOTE")
   ELSE IF S.status = "SUBMITTED"
     THEN Verdict(S.status, S.value)

@@ -40,6 +40,10 @@ export function loadModule(
     );
   };
   load(name);
+  // TLC refuses this. The checker would silently take one of the two.
+  const defined: readonly string[] = bodies.join("\n").match(/^\w+(?=(?:\([^)\n]*\))? ==)/gm) ?? [];
+  const twice = defined.find((one, i) => defined.indexOf(one) < i);
+  if (twice !== undefined) throw new Error(`${name} defines ${twice} twice`);
   const head = [`---- MODULE ${name} ----`, `EXTENDS ${[...standard].join(", ")}`];
   head.push(`VARIABLES ${variables.join(", ")}`);
   if (left.length > 0) head.push(`CONSTANTS ${left.join(", ")}`);
