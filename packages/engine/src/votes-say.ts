@@ -16,6 +16,7 @@ import {
 } from "@quorate/core";
 import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
 import { countsIn } from "./borne-out.ts";
+import { charterFor } from "./charter-for.ts";
 import type { Muted } from "./muted.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
@@ -58,12 +59,10 @@ export async function votesSay(
 ): Promise<VotesSay> {
   const { store, config, verify, clock, muted } = dependencies;
   const violations = new Map<NodeId, Set<ViolationType>>();
+  const { epoch } = charterFor(snapshot, config(), dependencies);
   if (snapshot.violations.size > 0)
     for (const violation of await store.readViolations(snapshot.txId, options))
-      if (
-        violation.nodeId !== null &&
-        countsIn(snapshot.record?.epoch, violation, config(), verify)
-      )
+      if (violation.nodeId !== null && countsIn(epoch, violation, config(), verify))
         addViolation(violations, violation.nodeId, violation.type);
   const proven = { ...snapshot, violations };
   const under = (charter: Charter): TxSnapshot => muted?.sift(proven, charter) ?? proven;
