@@ -47,12 +47,17 @@ export class TransactionList {
       const created = await this.#openedAt(after, options);
       place = created === null ? null : { txId: after, created };
     }
-    for (;;) {
-      const { rows, revision } = await this.#rows(place?.created ?? 0n, limit, options);
+    for (let since = place?.created ?? 0n; ; ) {
+      const { rows, revision, cut } = await this.#rows(since, limit, options);
       const from = place;
       const page = rows.filter((row) => from === null || isAfter(row, from)).slice(0, limit);
       const last = page.at(-1);
-      if (last === undefined) return [];
+      if (last === undefined) {
+        if (cut === null) return [];
+        // Junk keys filled the reply. No commit of ours creates so many in one revision.
+        since = cut > since ? cut : since + 1n;
+        continue;
+      }
       const listed = await this.#withRecords(page, revision, options);
       // A page of forgeries only must not look like the end.
       if (listed.length > 0) {
@@ -60,6 +65,7 @@ export class TransactionList {
         return listed;
       }
       place = last;
+      since = last.created;
     }
   }
 
@@ -80,7 +86,11 @@ export class TransactionList {
     from: bigint,
     limit: number,
     options: CallOptions,
-  ): Promise<{ readonly rows: readonly Row[]; readonly revision: string }> {
+  ): Promise<{
+    readonly rows: readonly Row[];
+    readonly revision: string;
+    readonly cut: bigint | null;
+  }> {
     const { keys, logger } = this.#reading;
     // etcd sorts by creation but leaves open how equals lie: enough of them are fetched to sort them here.
     const fetched = limit + 2 * SIBLINGS_MAX;
@@ -110,11 +120,11 @@ export class TransactionList {
         });
     }
     rows.sort((a, b) => (isAfter(a, b) ? 1 : -1));
-    if (kvs.length < fetched) return { rows, revision };
+    if (kvs.length < fetched) return { rows, revision, cut: null };
     // The youngest group may be cut: it waits for the next page.
-    const cut = rows.at(-1)?.created;
+    const cut = BigInt(kvs.at(-1)?.create_revision ?? 0);
     const whole = rows.filter((row) => row.created !== cut);
-    return { rows: whole, revision };
+    return { rows: whole, revision, cut };
   }
 
   async #withRecords(

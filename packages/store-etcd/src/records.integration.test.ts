@@ -197,6 +197,16 @@ describe("what nobody can read", () => {
     expect(junk.filter(([key]) => !warnedOf(key))).toEqual([]);
   });
 
+  test("statuses are passed over, also more than one reply holds", async () => {
+    const junk = Array.from({ length: 300 }, (_, i) => `${keys.statuses}x/${i}`);
+    await Promise.all(junk.map((key) => raw.put(key).value("").exec()));
+    const txId = txIdOf("tx");
+    const { epochVersion } = await store.readConfig();
+    const votes = [fixture.vote(0, txId, SEVEN)];
+    await castVotes(store, fixture.charter, epochVersion, { txId, votes });
+    expect(await store.listTransactions({ after: null, limit: 1 })).toMatchObject([{ txId }]);
+  });
+
   test("violations are passed over, also at the end of a page", async () => {
     const evidence = {
       type: "SILENT_FAILURE",
