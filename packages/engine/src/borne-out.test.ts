@@ -1,6 +1,7 @@
 import {
   doubleVotingEvidence,
   type Evidence,
+  emptySnapshot,
   gradeOf,
   onlySet,
   type VerifiedVote,
@@ -8,10 +9,11 @@ import {
   voteToJson,
 } from "@quorate/core";
 import type { StandaloneViolation } from "@quorate/ports";
-import { nodeAt, testCluster, vote } from "@quorate/testkit";
+import { nodeAt, SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { countsIn, isBorneOut } from "./borne-out.ts";
 import { nextOf, tx } from "./test-world.ts";
+import { recordOf, votesSay } from "./votes-say.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 3 });
 const sets = onlySet(cluster.set);
@@ -74,7 +76,7 @@ test("without good signatures, or of an epoch nobody knows, it is backed by noth
   expect([double, silent].map((claim) => holds(claim, new Map()))).toEqual([false, false]);
 });
 
-test("the offence of a key that was removed does not count in later transactions", () => {
+test("the offence of a key that was removed does not count in later transactions, whatever their record says", async () => {
   const { set } = nextOf(cluster, { trustees: cluster.set.trustees.toSpliced(1, 1) });
   const signed = [cluster.set, set].map((charter) => ({ charter, signatures: [] }));
   const config = { set, sets: new Map([...sets, ...onlySet(set)]), signed, epochVersion: 1n };
@@ -82,4 +84,18 @@ test("the offence of a key that was removed does not count in later transactions
     countsIn(charter.epoch, double, config, cluster.verify),
   );
   expect(counts).toEqual([true, false]);
+  const empty = emptySnapshot(double.txId);
+  const violations = new Map([[nodeAt(cluster, 1).nodeId, new Set([double.type])]]);
+  const said = await votesSay(
+    { ...empty, violations, record: recordOf(empty, cluster.set, null, 0) },
+    {
+      store: { readViolations: async () => [double] },
+      config: () => config,
+      charters: { closedAt: () => 1n },
+      verify: cluster.verify,
+      clock: new SimClock(),
+    },
+    {},
+  );
+  expect(said.mayEnd).toBe(false);
 });

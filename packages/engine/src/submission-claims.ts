@@ -213,6 +213,7 @@ export class SubmissionClaims {
         if (claim.kind === "unbacked" || claim.kind === "dissent")
           spans?.locked(base.snapshot, now, claim.kind);
         this.#refuse(txId, claim);
+        if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#look(txId);
         await this.#redress(base, claim, options);
       }
     }

@@ -16,7 +16,6 @@ import {
 } from "@quorate/core";
 import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
 import { countsIn } from "./borne-out.ts";
-import { charterFor } from "./charter-for.ts";
 import type { Muted } from "./muted.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
@@ -58,15 +57,20 @@ export async function votesSay(
   options: AbortOptions,
 ): Promise<VotesSay> {
   const { store, config, verify, clock, muted } = dependencies;
-  const violations = new Map<NodeId, Set<ViolationType>>();
-  const { epoch } = charterFor(snapshot, config(), dependencies);
-  if (snapshot.violations.size > 0)
-    for (const violation of await store.readViolations(snapshot.txId, options))
-      if (violation.nodeId !== null && countsIn(epoch, violation, config(), verify))
+  const stored =
+    snapshot.violations.size > 0 ? await store.readViolations(snapshot.txId, options) : [];
+  // Not by the record's epoch: a forger could name one in which a removed key counts.
+  const under = (charter: Charter): TxSnapshot => {
+    const violations = new Map<NodeId, Set<ViolationType>>();
+    for (const violation of stored)
+      if (violation.nodeId !== null && countsIn(charter.epoch, violation, config(), verify))
         addViolation(violations, violation.nodeId, violation.type);
-  const proven = { ...snapshot, violations };
-  const under = (charter: Charter): TxSnapshot => muted?.sift(proven, charter) ?? proven;
-  const isTimed = [...config().sets.values()].some((one) => hasClock(under(one), one, verify));
+    const proven = { ...snapshot, violations };
+    return muted?.sift(proven, charter) ?? proven;
+  };
+  const isTimed = [...config().sets.values()].some(
+    (one) => hasClock(snapshot, one, verify) && hasClock(under(one), one, verify),
+  );
   const said = openCharters(dependencies).flatMap((charter) => {
     const heard = under(charter);
     const counts = [...countVotes(heard.votes.values())].toSorted(([, a], [, b]) => b - a);
