@@ -75,11 +75,14 @@ async function makeHistory(round: number): Promise<void> {
     throw new Error("none");
   const txId = `tx-${round}`;
   const detectedAtMs = NOW_MS + round * 1_000;
+  const votes = [0, 1, 2, 3, 5 + 3 * round].map((i) => vote(cluster, i, `good-${round}`, 7));
+  const { epochVersion } = await store.readConfig();
+  await castVotes(store, cluster.set, epochVersion, { txId: txIdOf(`good-${round}`), votes });
   await recordDoubleVote(proven, 4 + 3 * round, txId, detectedAtMs);
   await recordSilence(silent, txId, detectedAtMs);
   const { peerId } = refuser;
   await store.recordReceipts([0, 1, 2].map((n) => receipt(refuser, round * 3 + n, peerId)));
-  await confirmOne(`good-${round}`, [0, 1, 2, 3, 5 + 3 * round]);
+  await confirmOne(`good-${round}`);
 }
 
 async function recordDoubleVote(
@@ -136,12 +139,10 @@ function receipt({ nodeId, signer }: TestNode, sequence: number, peerId: PeerId)
   );
 }
 
-/** The one that was let in again votes too, and so makes up for a hundredth of its penalty. */
-async function confirmOne(txId: string, voters: readonly number[]): Promise<void> {
+/** The silent one has voted on it too, and so makes up for a hundredth of its penalty. */
+async function confirmOne(txId: string): Promise<void> {
   const { set, verify } = cluster;
   const { epochVersion } = await store.readConfig();
-  const votes = voters.map((i) => vote(cluster, i, txId, 7));
-  await castVotes(store, set, epochVersion, { txId: txIdOf(txId), votes });
   const reached = await store.read(txIdOf(txId));
   const claim = decideClaim(reached.snapshot, set, verify);
   if (claim.kind !== "claim") throw new Error(`no claim: ${claim.kind}`);

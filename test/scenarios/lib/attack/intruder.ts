@@ -115,11 +115,12 @@ export class Intruder {
 
   async #write(txId: TxId, step: (snapshot: TxSnapshot) => TxWrites | null): Promise<void> {
     for (let tries = 0; tries < COMMITS_MAX; tries++) {
-      const { snapshot, version } = await this.store.read(txId);
+      const { snapshot, version, revision } = await this.store.read(txId);
       const writes = step(snapshot);
       if (writes === null) throw new Error(`${txId} is ${snapshot.status}: nothing follows`);
       const { epochVersion } = await this.store.readConfig();
-      const [outcome] = await this.store.commit([{ version, writes }], epochVersion);
+      const commit = { version, writes, bansSeen: revision, votesSeen: revision };
+      const [outcome] = await this.store.commit([commit], epochVersion);
       if (outcome?.kind === "committed") return;
     }
     throw new Error(`${txId} can't be written`);
