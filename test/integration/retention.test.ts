@@ -176,6 +176,8 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
   await untilProjected();
 
   expect(await collectAfter(2)).toMatchObject({ purgedVotes: 1, purgedRecords: 0, kept: 0 });
+  // That one may have compacted everything, if the projector was quick.
+  await store.recordReceipts([fixture.receipt(0, 1)]);
   await untilProjected();
   const last = await collectAfter(91);
   expect(last).toMatchObject({
