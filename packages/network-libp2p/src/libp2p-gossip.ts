@@ -312,7 +312,8 @@ export class Libp2pGossip implements Gossip {
     if (this.#banned.has(author) || !this.#admits(forwarder)) return report("IGNORE");
     const verdict = this.#validate(message);
     if (verdict !== "ACCEPT") {
-      if (author === forwarder) this.#reader.budget.charge(author, COST_MS.unwanted);
+      const wasteMs = Math.max(COST_MS.unwanted, data.length * COST_MS.unwantedByte);
+      if (author === forwarder) this.#reader.budget.charge(author, wasteMs);
       return report(verdict);
     }
     // Beyond the share it is taken, and only not passed on. Its author reaches everybody itself.

@@ -16,6 +16,11 @@ export const scenario = attack({
       perSecond: FRAMES_PER_SECOND,
     });
     await stage.turnedAway(1, "quota");
+    const { authorLoneTransactionsMax: quota, authorLoneOpenings: pace } = LIMITS;
+    const isFull = async () => (await stage.under("transaction_status/new-")).size >= quota;
+    await stage.comes(isFull, "the quota to be full", {
+      timeoutMs: (2_000 * quota) / pace.perSecond,
+    });
     await stage.round();
   },
 });
