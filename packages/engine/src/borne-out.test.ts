@@ -86,16 +86,18 @@ test("the offence of a key that was removed does not count in later transactions
   expect(counts).toEqual([true, false]);
   const empty = emptySnapshot(double.txId);
   const violations = new Map([[nodeAt(cluster, 1).nodeId, new Set([double.type])]]);
-  const said = await votesSay(
-    { ...empty, violations, record: recordOf(empty, cluster.set, null, 0) },
-    {
-      store: { readViolations: async () => [double] },
-      config: () => config,
-      charters: { closedAt: () => 1n },
-      verify: cluster.verify,
-      clock: new SimClock(),
-    },
-    {},
-  );
-  expect(said.mayEnd).toBe(false);
+  const said = (closedAt: bigint | null) =>
+    votesSay(
+      { ...empty, violations, record: recordOf(empty, cluster.set, null, 0) },
+      {
+        store: { readViolations: async () => [double] },
+        config: () => config,
+        charters: { closedAt: () => closedAt },
+        verify: cluster.verify,
+        clock: new SimClock(),
+      },
+      {},
+    );
+  expect(await said(1n)).toMatchObject({ mayEnd: false });
+  expect(await said(null)).toMatchObject({ mayEnd: true, charter: cluster.set });
 });

@@ -99,10 +99,10 @@ export function isVotedOn(
   return charters.some((charter) => clockVoters(snapshot, charter, verify, heard).length > 0);
 }
 
-/** Backed before disputed before unbacked, and then by the number of votes; of equals the newer charter. */
-function weightOf({ backing: said }: VotesSay): number {
+/** Backed before disputed before unbacked, and then by the number of votes; of equals one that may end, then the newer charter. */
+function weightOf({ backing: said, mayEnd }: VotesSay): number {
   if (said.kind === "backed") return Number.POSITIVE_INFINITY;
-  return said.kind === "dissent" ? Number.MAX_VALUE : said.validVotes;
+  return said.kind === "dissent" ? Number.MAX_VALUE : said.validVotes + (mayEnd ? 0.5 : 0);
 }
 
 export function recordOf(
