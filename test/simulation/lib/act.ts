@@ -174,6 +174,7 @@ function begin(world: World, fault: Fault): (() => void) | null {
       // Every other one is undone by a reorg, and the nonce is free again.
       if (random.next() < 0.5)
         world.clock.schedule(world.plan.blockMs * (0.5 + random.next()), () => {
+          if (chain.tip.number < 2n) return;
           world.trace.note("the foreign transaction is undone");
           chain.reorg(Math.min(FINAL_DEPTH - 1, Number(chain.tip.number) - 1), { toPool: false });
         });

@@ -12,10 +12,10 @@ export async function changeEpoch(world: World, random: SeededRandom): Promise<v
   const next = nextCharter(world, set, random);
   // The change before is not in etcd yet.
   if (next === null || (await chain.charterAt(next.epoch, "latest")) !== null) return;
-  // Two changes within a day end what is open under the first charter: people wait for it.
+  // Two changes within a day end what is open or unpaid under the first charter: people wait for it.
   const open = [...witness.tally.transactions.values()].some(
     ({ epoch, status }) =>
-      epoch < set.epoch && (status === "COLLECTING" || status === "THRESHOLD_REACHED"),
+      epoch < set.epoch && ["COLLECTING", "THRESHOLD_REACHED", "SUBMITTED"].includes(status ?? ""),
   );
   if (open) return;
   const { charter, signatures } = signedCharter(cluster, next, chain.domain);
