@@ -128,6 +128,10 @@ export class AbortReview implements Running {
       this.#dueMs.delete(txId);
       return false;
     }
+    if (this.#repair.isAhead(read.snapshot)) {
+      this.#dueMs.set(txId, nowMs + STRUCK_MS);
+      return false;
+    }
     const isVoted = isVotedOn(seen.complete(read.snapshot), this.#deps);
     if (!isVoted && this.#listed.has(txId)) {
       logger.warn("a transaction is aborted in etcd, and no vote is left that shows why", { txId });

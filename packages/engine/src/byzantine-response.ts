@@ -173,6 +173,8 @@ export class ByzantineResponse {
     for (const [peer, ban] of view.banRecords) {
       const entry = this.#proven(ban);
       if (entry === null) continue;
+      // The next charter ends this ban, and a proof under that charter may stand in its place.
+      if (ban.grade === "OPINION" && config().isBehind === true && bans.has(peer)) continue;
       if (!outweighs(ban.grade, stored.get(peer)?.grade)) {
         const violations = await store.readViolations(entry.violation.txId, options);
         if (violations.some((v) => v.peerId === peer && v.type === ban.reason)) continue;

@@ -411,6 +411,7 @@ export class SubmissionClaims {
     // Votes are purged only of what is settled: a claim without votes that is not confirmed was forged.
     if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return;
     if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return;
+    if (this.#repair.isAhead(snapshot)) throw new Error(`${txId} waits for the next charter`);
     this.#refuse(txId, { kind: "unbacked", validVotes: 0, needed: 0 });
     await this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
   }

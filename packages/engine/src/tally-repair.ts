@@ -45,6 +45,12 @@ export class TallyRepair {
     return votesSay(this.#deps.seen.complete(snapshot), this.#deps, options);
   }
 
+  /** Whether it is under a charter that this process has yet to adopt. Its votes would look forged. */
+  isAhead({ record }: TxSnapshot): boolean {
+    const { set, isBehind = false } = this.#deps.config();
+    return isBehind && record !== null && record.epoch > set.epoch;
+  }
+
   /**
    * Writes what the votes say, and those of them that were taken away. The settle window, the deadline and dissent then go their usual way.
    * @returns false when it stands there already, or somebody else was first
