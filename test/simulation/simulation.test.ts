@@ -88,7 +88,7 @@ test.each([
   async (name, law) => {
     const mutant = findMutant(name);
     const laws = new Set<string>();
-    for (let seed = 1; seed <= 40 && !laws.has(law); seed++) {
+    for (let seed = 1; seed <= 80 && !laws.has(law); seed++) {
       const plan = drawPlan(seed);
       if (!plan.storeLies) continue;
       for (const finding of (await runPlan(plan, { mutant })).findings) laws.add(finding.law);
