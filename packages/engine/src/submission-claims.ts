@@ -93,6 +93,8 @@ type Refusal =
 
 /** How soon a transaction that can't be claimed now is looked at again, in ms. */
 const AGAIN_MS = 60_000;
+/** How soon a claim under a charter that is not adopted yet is looked at again, in ms. */
+const AHEAD_MS = 5_000;
 /** So many ended transactions are looked up in the database in one go. */
 const ENDED_AT_ONCE = 1_000;
 
@@ -114,6 +116,8 @@ export class SubmissionClaims {
   readonly #due = new Map<TxId, Settling>();
   /** SUBMITTED by an earlier run or another process: to be verified and queued. */
   readonly #recover = new Set<TxId>();
+  /** To be recovered later, and when, by the monotonic clock. */
+  readonly #ahead = new Map<TxId, number>();
   /** Ended, as etcd says, and not by this process: what the database has never heard of was ended by nobody. */
   readonly #ended = new Set<TxId>();
   readonly #queued = new Set<TxId>();
@@ -189,11 +193,12 @@ export class SubmissionClaims {
     await this.#claimOnce(options);
   }
 
-  /** Null when none waits for its settle window. */
+  /** Null when none waits. */
   #untilDueMs(): number | null {
-    if (this.#due.size === 0) return null;
+    if (this.#due.size + this.#ahead.size === 0) return null;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#due.values()) nextMs = Math.min(nextMs, dueMs);
+    for (const dueMs of this.#ahead.values()) nextMs = Math.min(nextMs, dueMs);
     return Math.max(0, nextMs - this.#deps.clock.monotonicMs());
   }
 
@@ -370,7 +375,12 @@ export class SubmissionClaims {
    * anything. Dissent after the claim changes nothing (R5), but t votes under one charter must stand behind the value.
    */
   async #recoverOnce(options: { readonly signal: AbortSignal }): Promise<void> {
-    const { spans, store, view } = this.#deps;
+    const { spans, store, view, clock } = this.#deps;
+    for (const [txId, dueMs] of this.#ahead) {
+      if (dueMs > clock.monotonicMs()) continue;
+      this.#ahead.delete(txId);
+      this.#recover.add(txId);
+    }
     while (this.#recover.size > 0) {
       const some = firstOf(this.#recover, this.#options.batchMax);
       const rows: Claimed[] = [];
@@ -411,7 +421,10 @@ export class SubmissionClaims {
     // Votes are purged only of what is settled: a claim without votes that is not confirmed was forged.
     if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return;
     if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return;
-    if (this.#repair.isAhead(snapshot)) throw new Error(`${txId} waits for the next charter`);
+    if (this.#repair.isAhead(snapshot)) {
+      this.#ahead.set(txId, this.#deps.clock.monotonicMs() + AHEAD_MS);
+      return;
+    }
     this.#refuse(txId, { kind: "unbacked", validVotes: 0, needed: 0 });
     await this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
   }

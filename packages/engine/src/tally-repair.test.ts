@@ -176,3 +176,27 @@ test("what was claimed and not queued is queued though no endpoint tells which c
   await world.clock.advance(5_000);
   expect(queued).toEqual(["a"]);
 });
+
+test("a claim under a charter that is not adopted yet waits, and holds up no other", async () => {
+  const { cluster, clock } = stage.world;
+  stage.isBehind = true;
+  const { queued } = await stage.start();
+  await stage.forge("ahead", { status: "SUBMITTED", value: 7, under: nextOf(cluster).set });
+  await stage.votes("tx", [7, 7, 7, 7, 7]);
+  await clock.advance(20_000);
+  expect([queued, await stage.status("ahead")]).toEqual([["tx"], "SUBMITTED"]);
+  stage.isBehind = false;
+  await clock.advance(20_000);
+  expect(await stage.status("ahead")).toBe("COLLECTING");
+});
+
+test.each(["THRESHOLD_REACHED", "ABORTED_BYZANTINE"] as const)(
+  "a vote that is forged over is put back: %s",
+  async (status) => {
+    const { queued } = await stage.start();
+    await stage.votes("tx", [7, 7, 7, 7]);
+    await stage.forge("tx", { status, value: 7 }, stage.copied("other", "tx", 7).slice(0, 1));
+    await stage.world.clock.advance(5_000);
+    expect(queued).toEqual(["tx"]);
+  },
+);

@@ -1,6 +1,7 @@
 import {
   type Charter,
   countVotes,
+  isGenuine,
   statusWrites,
   type TxSnapshot,
   type TxStatus,
@@ -52,7 +53,7 @@ export class TallyRepair {
   }
 
   /**
-   * Writes what the votes say, and those of them that were taken away. The settle window, the deadline and dissent then go their usual way.
+   * Writes what the votes say, and those of them that were taken away or forged over. The settle window, the deadline and dissent then go their usual way.
    * @returns false when it stands there already, or somebody else was first
    */
   async putRight(
@@ -75,9 +76,11 @@ export class TallyRepair {
   #lostVotes(snapshot: TxSnapshot, charter: Charter): readonly VerifiedVote[] {
     const { seen, verify } = this.#deps;
     return [...seen.complete(snapshot).votes].flatMap(([nodeId, vote]) => {
-      if (snapshot.votes.has(nodeId)) return [];
+      const stored = snapshot.votes.get(nodeId);
+      if (stored !== undefined && isGenuine(stored, charter, verify)) return [];
       const read = verifyVote(vote, charter, verify);
-      const isOwn = read.ok && read.value.vote.nodeId === nodeId;
+      const isOwn =
+        read.ok && read.value.vote.nodeId === nodeId && read.value.vote.txId === snapshot.txId;
       return isOwn ? [read.value] : [];
     });
   }
@@ -105,14 +108,17 @@ export class TallyRepair {
     newVotes: readonly VerifiedVote[] = [],
   ): Promise<boolean> {
     const { store, view, config } = this.#deps;
-    const counts = countVotes([...snapshot.votes.values(), ...newVotes]);
+    const votes = new Map(snapshot.votes);
+    const counts = new Map([...votes.values()].map(({ vote }) => [vote.value, 0]));
+    for (const one of newVotes) votes.set(one.vote.nodeId, one);
+    for (const [value, count] of countVotes(votes.values())) counts.set(value, count);
     const writes = {
       ...statusWrites(snapshot.txId, status, { record, decision }),
       newVotes,
       counts: newVotes.length === 0 ? new Map() : counts,
     };
     // These votes were recorded before: no ban key holds them back.
-    const commits = [{ version, writes, bansSeen: revision, strikes: true }];
+    const commits = [{ version, writes, bansSeen: revision, votesSeen: revision, strikes: true }];
     const [outcome] = await store.commit(commits, config().epochVersion, options);
     if (outcome?.kind === "conflict") view.adopt(outcome.fresh);
     return outcome?.kind === "committed";

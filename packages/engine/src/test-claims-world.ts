@@ -60,6 +60,8 @@ export class ClaimsStage {
   readonly lease: SenderLease;
   /** Which of the newest two charters a submitter knows to count. */
   counting: (newest: readonly Charter[]) => readonly Charter[] = (newest) => newest;
+  /** Whether etcd holds a charter that the submitters have yet to adopt. */
+  isBehind = false;
   readonly #faults: ClaimsFaults;
   readonly #stops: AbortController[] = [];
 
@@ -140,7 +142,7 @@ export class ClaimsStage {
       logger,
       metrics: submitterMetrics(metrics),
       problems,
-      config: () => config,
+      config: () => ({ ...config, isBehind: this.isBehind }),
       charters: {
         counting: () => this.counting([...config.sets.values()].slice(-2).reverse()),
         closedAt: (epoch: number) => (epoch < config.set.epoch - 1 ? 1n : null),
@@ -217,12 +219,12 @@ export class ClaimsStage {
   /** Writes a state that no rule produced, as somebody with write access to the store could. */
   async forge(
     txId: string,
-    to: { readonly status: TxStatus; readonly value: number },
+    to: { readonly status: TxStatus; readonly value: number; readonly under?: Charter },
     stolen: readonly VerifiedVote[] = [],
   ): Promise<void> {
     const { world } = this;
     const record: TxRecord = {
-      epoch: world.cluster.set.epoch,
+      epoch: (to.under ?? world.cluster.set).epoch,
       excluded: [],
       openedAtMs: world.clock.nowMs(),
       deadlineAtMs: world.clock.nowMs() + 30_000,
@@ -234,11 +236,12 @@ export class ClaimsStage {
       absent: null,
       chain: null,
     };
-    const { version } = await world.store.read(tx(txId));
+    const { version, revision } = await world.store.read(tx(txId));
     const [outcome] = await world.store.commit(
       [
         {
           version,
+          votesSeen: revision,
           writes: {
             txId: tx(txId),
             newVotes: stolen,
