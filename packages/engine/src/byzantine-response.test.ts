@@ -201,3 +201,14 @@ test("a ban is in force when the call returns, and a node does not disconnect it
   expect([...node.view.bans.values()]).toEqual(["PROOF", "PROOF"]);
   expect(node.metrics.observations("ban_enforcement_seconds")).toEqual([0, 0]);
 });
+
+test("a violation bans also where its transaction's charter does not know the offender", async () => {
+  const node = await started();
+  await node.adopt(nextOf(cluster, { trustees: cluster.set.trustees.toSpliced(1, 1) }));
+  const { violation } = entryOf(banOf(1, double));
+  const { changes } = node.response.sift({
+    revision: 9n,
+    changes: [{ kind: "violation", violation }],
+  });
+  expect([changes, [...node.shutOut]]).toEqual([[], [violation.peerId]]);
+});

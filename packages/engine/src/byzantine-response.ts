@@ -105,15 +105,12 @@ export class ByzantineResponse {
   #sifted(change: Change): Change | null {
     const { view, config, verify, logger, metrics } = this.#deps;
     if (change.kind === "violation") {
-      const epoch = view.record(change.violation.txId)?.epoch;
-      if (!countsIn(epoch, change.violation, config(), verify)) return null;
       // An offender may record its own violation, and leave out the ban.
       const { txId: _, type: reason, detectedAtMs: bannedAtMs, ...who } = change.violation;
-      if (reason !== "SILENT_FAILURE" && outweighs(who.grade, view.bans.get(who.peerId))) {
-        this.#take({ ...who, reason, bannedAtMs });
-        this.#job.wake();
-      }
-      return change;
+      const isNews = reason !== "SILENT_FAILURE" && outweighs(who.grade, view.bans.get(who.peerId));
+      if (isNews && this.#take({ ...who, reason, bannedAtMs })) this.#job.wake();
+      const epoch = view.record(change.violation.txId)?.epoch;
+      return countsIn(epoch, change.violation, config(), verify) ? change : null;
     }
     if (change.kind === "ban" || change.kind === "unreadable") this.#job.wake();
     if (change.kind !== "ban") return change;

@@ -3,7 +3,7 @@ import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { ClaimsStage } from "./test-claims-world.ts";
-import { tx } from "./test-world.ts";
+import { nextOf, tx } from "./test-world.ts";
 
 const DEADLINE_MS = 30_000;
 const EVIL = 4;
@@ -139,4 +139,17 @@ test("what a submitter that started later holds to be disputed ends at the deadl
   expect(await stage.status("tx")).toBe("THRESHOLD_REACHED");
   await pass(2 * DEADLINE_MS);
   expect(await isKept("tx")).toBe(true);
+});
+
+test("the charter that removes it does not revive its dissent", async () => {
+  const { queued } = await stage.start();
+  const { world } = stage;
+  await ban();
+  await write("tx", 8);
+  await world.advance(
+    nextOf(world.cluster, { trustees: world.cluster.set.trustees.slice(0, EVIL) }),
+  );
+  await stage.votes("tx", [7, 7, 7, 7]);
+  await pass(2_000);
+  expect(queued).toEqual(["tx"]);
 });

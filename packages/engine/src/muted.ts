@@ -64,7 +64,8 @@ export class Muted {
     const muted = new Map<NodeId, EvidenceGrade>();
     for (const { ban, before } of this.#bans.values()) {
       const config = this.#deps.config();
-      if (before.has(txId) || this.#inherited.has(txId) || hasEnded(ban, config)) continue;
+      const isBack = hasEnded(ban, config) && config.set.byPeerId.has(ban.peerId);
+      if (before.has(txId) || this.#inherited.has(txId) || isBack) continue;
       for (const signed of config.signed) {
         const name = signed.charter.byPeerId.get(ban.peerId)?.nodeId;
         if (name === undefined || muted.get(name) === "PROOF") continue;
