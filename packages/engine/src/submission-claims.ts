@@ -37,6 +37,7 @@ import { Job } from "./job.ts";
 import type { Muted } from "./muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import type { Problems } from "./problems.ts";
+import { reportRefusedRow } from "./refused-row.ts";
 import type { SeenVotes } from "./seen-votes.ts";
 import type { SubmissionSpans } from "./submission-spans.ts";
 import { isTaken, TallyRepair } from "./tally-repair.ts";
@@ -434,7 +435,7 @@ export class SubmissionClaims {
     options: { readonly signal: AbortSignal },
   ): Promise<void> {
     if (claimed.length === 0) return;
-    const { submissions, lease, clusterId, logger, metrics } = this.#deps;
+    const { submissions, lease, clusterId } = this.#deps;
     const rows: NewSubmission[] = claimed.map(({ txId, value, revision, epoch }) => ({
       txId,
       key: recordKeyOf(clusterId, txId),
@@ -449,26 +450,7 @@ export class SubmissionClaims {
       if (row === undefined) continue;
       this.#recover.delete(row.txId);
       this.#queued.add(row.txId);
-      if (outcome.kind === "conflict") {
-        metrics.claims.inc({ outcome: "conflict" });
-        logger.error("the same transaction id was submitted before with another value", {
-          txId: row.txId,
-          storedValue: outcome.storedValue.toString(),
-          value: row.value.toString(),
-        });
-      }
-      if (outcome.kind === "aborted")
-        logger.error("a transaction is claimed in etcd that was aborted for good; it is refused", {
-          txId: row.txId,
-        });
-      if (outcome.kind === "archived") {
-        metrics.claims.inc({ outcome: "archived" });
-        logger.error("this transaction id was submitted long ago and is archived; it is refused", {
-          txId: row.txId,
-          storedValue: outcome.storedValue.toString(),
-          value: row.value.toString(),
-        });
-      }
+      reportRefusedRow(row, outcome, this.#deps);
       const done =
         outcome.kind === "archived"
           ? outcome.storedValue === row.value
