@@ -72,6 +72,12 @@ export function hasEnded(ban: BanEntry, { set }: Pick<ClusterConfig, "set">): bo
   return (epochOfBan(ban) ?? set.epoch) < set.epoch;
 }
 
+/** Whether a charter after the ban's own has kept its trustee. That is final: a later removal does not bring the ban back. */
+export function isLifted(ban: BanEntry, { signed }: Pick<ClusterConfig, "signed">): boolean {
+  const epoch = epochOfBan(ban) ?? Number.POSITIVE_INFINITY;
+  return signed.some(({ charter }) => charter.epoch > epoch && charter.byPeerId.has(ban.peerId));
+}
+
 /** Those of the store's bans that count. @param config with verified charters only */
 export function bansInForce(
   claimed: ReadonlyMap<PeerId, BanEntry>,

@@ -8,8 +8,8 @@ export interface CharterForDependencies {
 }
 
 /**
- * The charter under which an id is voted on: the one that its record names, while that counts or the id has a clock under it.
- * Else the one in force, for any trustee can write a record.
+ * The charter under which an id is voted on. Any trustee can write a record, so votes go first: a clock under the
+ * charter that the record names, or else under the one in force. Without a clock the named one holds while it counts.
  */
 export function charterFor(
   tx: Pick<TxSnapshot, "txId" | "record" | "votes">,
@@ -18,6 +18,7 @@ export function charterFor(
 ): Charter {
   const named = tx.record === null ? undefined : sets.get(tx.record.epoch);
   if (named === undefined || named.epoch === set.epoch) return set;
+  if (hasClock(tx, named, verify)) return named;
   const counts = named.epoch === set.epoch - 1 && charters.closedAt(named.epoch) === null;
-  return counts || hasClock(tx, named, verify) ? named : set;
+  return counts && !hasClock(tx, set, verify) ? named : set;
 }

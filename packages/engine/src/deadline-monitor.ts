@@ -95,9 +95,13 @@ export class DeadlineMonitor {
     const { view, sets, verify, heard, clock, muted } = this.#deps;
     const snapshot = view.snapshot(txId)?.snapshot;
     if (snapshot === undefined) return void this.#unread.add(txId);
-    const charter = snapshot.record === null ? undefined : sets().get(snapshot.record.epoch);
+    if (snapshot.record === null) return;
+    // The record may be forged. Votes name their charter themselves.
+    const named = Array.from(snapshot.votes.values(), ({ vote }) => vote.epoch);
+    const charter = [...new Set([snapshot.record.epoch, ...named])]
+      .flatMap((epoch) => sets().get(epoch) ?? [])
+      .find((one) => hasClock(muted?.sift(snapshot, one) ?? snapshot, one, verify, heard));
     if (charter === undefined) return;
-    if (!hasClock(muted?.sift(snapshot, charter) ?? snapshot, charter, verify, heard)) return;
     const sinceMs = clock.monotonicMs();
     const dueMs = sinceMs + charter.rules.deadlineMs;
     this.#open.set(txId, { sinceMs, dueMs, epoch: charter.epoch });
@@ -158,11 +162,11 @@ export class DeadlineMonitor {
     if (view.isArchived(txId)) return false;
     // Nothing is decided before somebody has voted.
     if (view.snapshot(txId)?.snapshot.votes.size === 0) return false;
+    // Also when silence was judged before and the threshold was lost since: nothing else would end it.
+    if (status === "COLLECTING") return true;
     const set = this.#deps.sets().get(record.epoch);
     // So old an epoch's set is gone, and with it who was expected.
     if (set === undefined) return false;
-    // Also when silence was judged before and the threshold was lost since: nothing else would end it.
-    if (status === "COLLECTING") return true;
     // Not read in full since this node started: an equivocation that was recorded by itself is not known here yet.
     if (
       status === "THRESHOLD_REACHED" &&
@@ -174,7 +178,7 @@ export class DeadlineMonitor {
     return set.trustees.some(({ nodeId, peerId }) => !view.bans.has(peerId) && !votes.has(nodeId));
   }
 
-  /** Whether a banned trustee's dissent, or equivocations that were recorded by themselves, may keep the submitter from claiming it: only a decision ends it then. */
+  /** Whether dissent or equivocations that were written past the rules may keep the submitter from claiming it: only a decision ends it then. */
   #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, trustees }: Charter): boolean {
     const { view } = this.#deps;
     const guilty = new Set(
@@ -183,8 +187,7 @@ export class DeadlineMonitor {
       ),
     );
     const isDisputed = trustees.some(
-      ({ nodeId, peerId }) =>
-        view.bans.has(peerId) && (view.votes(txId).get(nodeId)?.vote.value ?? value) !== value,
+      ({ nodeId }) => (view.votes(txId).get(nodeId)?.vote.value ?? value) !== value,
     );
     if (guilty.size === 0 && !isDisputed) return false;
     if (rules.policy === "strict-abort") return true;

@@ -1,5 +1,5 @@
 import { decide, doubleVotingEvidence, emptySnapshot, type TxWrites } from "@quorate/core";
-import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
+import { minorityOffence, nodeAt, type TestCluster, vote } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { ClaimsStage } from "./test-claims-world.ts";
@@ -14,16 +14,18 @@ let stop: AbortController;
 beforeEach(async () => {
   stage = await ClaimsStage.open();
   stop = new AbortController();
-  const { nodes, cluster, clock, store, sets } = stage.world;
+  const { nodes, cluster, clock, store } = stage.world;
   const node = nodes[0] ?? expect.fail("one node runs");
   const options = { nodeId: nodeAt(cluster, 0).nodeId, staggerMs: 250, intervalMs: 200 };
   const monitor = new DeadlineMonitor(options, {
     ...node,
-    sets: () => sets,
+    sets: () => stage.world.sets,
     verify: cluster.verify,
     clock,
   });
-  void store.watch(0n, () => monitor.onView(node.view.recent(10)), { signal: stop.signal });
+  // After the node's own watch has moved its view.
+  const onChanges = (): void => void clock.schedule(1, () => monitor.onView(node.view.recent(10)));
+  void store.watch(0n, onChanges, { signal: stop.signal });
   void monitor.run(stop);
 });
 
@@ -130,26 +132,82 @@ test("its vote for a result counts", async () => {
   expect(queued).toEqual(["tx"]);
 });
 
-test("what a submitter that started later holds to be disputed ends at the deadline", async () => {
-  await ban();
-  await write("tx", 8);
-  await stage.votes("tx", [7, 7, 7, 7]);
-  await stage.start();
-  await pass(1_000);
-  expect(await stage.status("tx")).toBe("THRESHOLD_REACHED");
-  await pass(2 * DEADLINE_MS);
-  expect(await isKept("tx")).toBe(true);
-});
+/** Puts the next charter in force, which ends the ban on the node too. */
+async function advance(next: TestCluster): Promise<void> {
+  await stage.world.advance(next);
+  stage.world.nodes[0]?.view.setBan(nodeAt(stage.world.cluster, EVIL).peerId, null);
+}
+
+const remove = (from = stage.world.cluster): Promise<void> =>
+  advance(nextOf(from, { trustees: from.set.trustees.slice(0, EVIL) }));
+
+test.each([false, true])(
+  "what a submitter that started later holds to be disputed ends at the deadline (removed: %s)",
+  async (isRemoved) => {
+    await ban();
+    await write("tx", 8);
+    if (isRemoved) await remove();
+    await stage.votes("tx", [7, 7, 7, 7]);
+    await stage.start();
+    await pass(1_000);
+    expect(await stage.status("tx")).toBe("THRESHOLD_REACHED");
+    await pass(2 * DEADLINE_MS);
+    expect(await isKept("tx")).toBe(true);
+  },
+);
 
 test("the charter that removes it does not revive its dissent", async () => {
   const { queued } = await stage.start();
-  const { world } = stage;
   await ban();
   await write("tx", 8);
-  await world.advance(
-    nextOf(world.cluster, { trustees: world.cluster.set.trustees.slice(0, EVIL) }),
-  );
+  await remove();
   await stage.votes("tx", [7, 7, 7, 7]);
   await pass(2_000);
   expect(queued).toEqual(["tx"]);
 });
+
+test("nor does a start after its removal", async () => {
+  await ban();
+  await remove();
+  const { queued } = await stage.start();
+  await write("tx", 8);
+  await stage.votes("tx", [7, 7, 7, 7]);
+  await pass(2_000);
+  expect(queued).toEqual(["tx"]);
+});
+
+test("a lifted ban stays lifted when its trustee leaves later", async () => {
+  const { queued } = await stage.start();
+  await ban();
+  const second = nextOf(stage.world.cluster);
+  await advance(second);
+  await stage.votes("tx", [null, null, null, null, 8], second);
+  await remove(second);
+  await stage.votes("tx", [7, 7, 7, 7], second);
+  await pass(2_000);
+  expect([await isKept("tx"), queued]).toEqual([true, []]);
+});
+
+test.each([
+  ["THRESHOLD_REACHED", 1],
+  ["THRESHOLD_REACHED", 2],
+  ["THRESHOLD_REACHED", 4],
+  ["COLLECTING", 1],
+  ["COLLECTING", 2],
+  ["COLLECTING", 4],
+] as const)(
+  "votes under charter 3 are paid though the record says %s under %i",
+  async (status, epoch) => {
+    const first = stage.world.cluster;
+    const second = nextOf(first);
+    const third = nextOf(second);
+    for (const next of [second, third]) await advance(next);
+    const { queued } = await stage.start();
+    const under = { 1: first, 2: second, 4: nextOf(third) }[epoch].set;
+    // With all votes, so that none is left to open it again.
+    const votes = third.set.trustees.map((_, i) => vote(third, i, "tx", 7));
+    await stage.forge("tx", { status, value: 7, under }, votes);
+    await pass(2 * DEADLINE_MS);
+    expect(queued).toEqual(["tx"]);
+  },
+);

@@ -13,7 +13,7 @@ import {
 } from "@quorate/core";
 import type { BanEntry, ChangeSet, ClusterConfig } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import { everyCharter, hasEnded, violationBehind } from "./borne-out.ts";
+import { everyCharter, isLifted, violationBehind } from "./borne-out.ts";
 import type { TallyView } from "./tally-view.ts";
 
 interface MutedDependencies {
@@ -64,8 +64,7 @@ export class Muted {
     const muted = new Map<NodeId, EvidenceGrade>();
     for (const { ban, before } of this.#bans.values()) {
       const config = this.#deps.config();
-      const isBack = hasEnded(ban, config) && config.set.byPeerId.has(ban.peerId);
-      if (before.has(txId) || this.#inherited.has(txId) || isBack) continue;
+      if (before.has(txId) || this.#inherited.has(txId) || isLifted(ban, config)) continue;
       for (const signed of config.signed) {
         const name = signed.charter.byPeerId.get(ban.peerId)?.nodeId;
         if (name === undefined || muted.get(name) === "PROOF") continue;
@@ -116,10 +115,10 @@ export class Muted {
     const { view, config, verify } = this.#deps;
     const key = `${ban.peerId}/${ban.grade}`;
     const known = this.#bans.get(key);
-    if (known !== undefined && !hasEnded(known.ban, config())) return;
+    if (known !== undefined && !isLifted(known.ban, config())) return;
     const offence = violationBehind(ban, everyCharter(config()), verify);
     if (offence === null) this.#unproven.set(ban.peerId, ban);
-    else if (!hasEnded(ban, config()))
+    else if (!isLifted(ban, config()))
       this.#bans.set(key, { ban, before: new Set(view.recent(view.size)).add(offence.txId) });
   }
 }

@@ -73,8 +73,8 @@ export interface ClaimsDependencies {
 
 /** A decided transaction that is open for dissent. */
 interface Settling {
-  /** When its charter's settle window ends, by the monotonic clock. */
-  readonly untilMs: number;
+  /** When its charter's settle window ends, by the monotonic clock. Null after a refusal: news begin another. */
+  readonly untilMs: number | null;
   /** When it is looked at: at once when everybody seems to have voted. */
   dueMs: number;
 }
@@ -94,8 +94,8 @@ type Refusal =
 
 /** How soon a transaction that can't be claimed now is looked at again, in ms. */
 const AGAIN_MS = 60_000;
-/** How soon a claim under a charter that is not adopted yet is looked at again, in ms. */
-const AHEAD_MS = 5_000;
+/** How soon a claim that could be neither queued nor removed is looked at again, in ms. */
+const RETRY_MS = 5_000;
 /** So many ended transactions are looked up in the database in one go. */
 const ENDED_AT_ONCE = 1_000;
 
@@ -118,7 +118,7 @@ export class SubmissionClaims {
   /** SUBMITTED by an earlier run or another process: to be verified and queued. */
   readonly #recover = new Set<TxId>();
   /** To be recovered later, and when, by the monotonic clock. */
-  readonly #ahead = new Map<TxId, number>();
+  readonly #postponed = new Map<TxId, number>();
   /** Ended, as etcd says, and not by this process: what the database has never heard of was ended by nobody. */
   readonly #ended = new Set<TxId>();
   readonly #queued = new Set<TxId>();
@@ -196,10 +196,10 @@ export class SubmissionClaims {
 
   /** Null when none waits. */
   #untilDueMs(): number | null {
-    if (this.#due.size + this.#ahead.size === 0) return null;
+    if (this.#due.size + this.#postponed.size === 0) return null;
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { dueMs } of this.#due.values()) nextMs = Math.min(nextMs, dueMs);
-    for (const dueMs of this.#ahead.values()) nextMs = Math.min(nextMs, dueMs);
+    for (const dueMs of this.#postponed.values()) nextMs = Math.min(nextMs, dueMs);
     return Math.max(0, nextMs - this.#deps.clock.monotonicMs());
   }
 
@@ -287,16 +287,16 @@ export class SubmissionClaims {
     const named = config().sets.get(snapshot.record?.epoch ?? config().set.epoch);
     // Under the charter that it names nobody can be paid any more, and under no other are there votes.
     const isOver = named !== undefined && charters.closedAt(named.epoch) !== null;
-    if (isOver && said.backing.kind === "unbacked" && said.backing.validVotes === 0) {
-      this.#due.delete(snapshot.txId);
+    const isMisfiled = said.charter.epoch !== named?.epoch && !this.#repair.isAhead(snapshot);
+    if (isOver && said.backing.kind === "unbacked" && said.backing.validVotes === 0)
       await this.#repair.expire(base, named, options);
-    } else if (kind === "unbacked") await this.#repair.putRight(base, said, options);
+    else if (kind === "unbacked" || isMisfiled) await this.#repair.putRight(base, said, options);
   }
 
   /** Whether nobody can vote against it any more: the window has passed, or all trustees have voted for it. */
   #isSettled(snapshot: TxSnapshot, now: number): boolean {
     const settling = this.#due.get(snapshot.txId);
-    if (settling === undefined || settling.untilMs <= now) return true;
+    if (settling === undefined || settling.untilMs === null || settling.untilMs <= now) return true;
     const charter = this.#charterOf(snapshot);
     const value = snapshot.record?.value ?? null;
     if (charter === null || value === null) return true;
@@ -351,9 +351,9 @@ export class SubmissionClaims {
   }
 
   #refuse(txId: TxId, claim: Refusal): void {
-    const nowMs = this.#deps.clock.monotonicMs();
-    // Until this process has read the contract it does not know that the charter before still counts.
-    if (claim.kind === "expired") this.#due.set(txId, { untilMs: nowMs, dueMs: nowMs + AGAIN_MS });
+    // These stay due: a repair may fail, and the charter before may turn out to count.
+    if (claim.kind === "expired" || claim.kind === "unbacked")
+      this.#due.set(txId, { untilMs: null, dueMs: this.#deps.clock.monotonicMs() + AGAIN_MS });
     else this.#due.delete(txId);
     if (claim.kind === "not-ready") return;
     const { metrics, logger } = this.#deps;
@@ -377,9 +377,9 @@ export class SubmissionClaims {
    */
   async #recoverOnce(options: { readonly signal: AbortSignal }): Promise<void> {
     const { spans, store, view, clock } = this.#deps;
-    for (const [txId, dueMs] of this.#ahead) {
+    for (const [txId, dueMs] of this.#postponed) {
       if (dueMs > clock.monotonicMs()) continue;
-      this.#ahead.delete(txId);
+      this.#postponed.delete(txId);
       this.#recover.add(txId);
     }
     while (this.#recover.size > 0) {
@@ -393,8 +393,12 @@ export class SubmissionClaims {
           const fresh = await store.read(txId, options);
           view.adopt(fresh);
           claimed = this.#claimedIn(fresh);
-          if (claimed === null) await this.#strike(fresh, options);
-          if (claimed === null) this.#recover.delete(txId);
+          if (claimed === null) {
+            // Postponed first: a repair that fails must not stand before all other claims.
+            this.#recover.delete(txId);
+            this.#postponed.set(txId, clock.monotonicMs() + RETRY_MS);
+            if (await this.#removeForged(fresh, options)) this.#postponed.delete(txId);
+          }
         }
         if (claimed !== null) rows.push(claimed);
       }
@@ -411,23 +415,20 @@ export class SubmissionClaims {
     return charter && { txId, value: claim, revision: version, epoch: charter.epoch };
   }
 
-  /** Takes back what says that it is claimed, confirmed or decided, and that neither votes nor the database bear out. */
-  async #strike(
+  /** Removes a claim or decision that neither votes nor the database back. @returns false when it is to be tried again */
+  async #removeForged(
     fresh: VersionedSnapshot,
     options: { readonly signal: AbortSignal },
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { snapshot } = fresh;
     const { txId, claim, status } = snapshot;
-    if (!isTaken(snapshot)) return;
+    if (!isTaken(snapshot)) return true;
     // Votes are purged only of what is settled: a claim without votes that is not confirmed was forged.
-    if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return;
-    if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return;
-    if (this.#repair.isAhead(snapshot)) {
-      this.#ahead.set(txId, this.#deps.clock.monotonicMs() + AHEAD_MS);
-      return;
-    }
+    if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return true;
+    if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return true;
+    if (this.#repair.isAhead(snapshot)) return false;
     this.#refuse(txId, { kind: "unbacked", validVotes: 0, needed: 0 });
-    await this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
+    return this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
   }
 
   async #queue(

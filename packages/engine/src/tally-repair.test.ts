@@ -1,4 +1,5 @@
 import { decideClaim, type TxWrites } from "@quorate/core";
+import type { ChangeSet } from "@quorate/ports";
 import { valueOf, vote } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { ClaimsStage } from "./test-claims-world.ts";
@@ -200,3 +201,49 @@ test.each(["THRESHOLD_REACHED", "ABORTED_BYZANTINE"] as const)(
     expect(queued).toEqual(["tx"]);
   },
 );
+
+test("a repair that fails is tried again", async () => {
+  const submitter = await stage.start();
+  await stage.votes("tx", [7, 7, 7, 7]);
+  submitter.fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
+  const forged = stage.copied("other", "tx", 7).slice(0, 1);
+  await stage.forge("tx", { status: "THRESHOLD_REACHED", value: 7 }, forged);
+  await stage.world.clock.advance(5_000);
+  expect(submitter.queued).toEqual([]);
+  submitter.fault = () => null;
+  await stage.world.clock.advance(65_000);
+  expect(submitter.queued).toEqual(["tx"]);
+});
+
+test("a repair that keeps failing holds up no other claim", async () => {
+  const submitter = await stage.start();
+  stage.storeFault = (operation) => {
+    if (operation === "knownAmong") throw new Error("only the repair asks this");
+  };
+  await stage.forge("junk", { status: "SUBMITTED", value: 7 });
+  await stage.votes("tx", [7, 7, 7, 7]);
+  await stage.world.clock.advance(20_000);
+  expect([submitter.queued, await stage.status("junk")]).toEqual([["tx"], "SUBMITTED"]);
+  stage.storeFault = () => {};
+  await stage.world.clock.advance(20_000);
+  expect(await stage.status("junk")).toBe("COLLECTING");
+});
+
+test("a repair writes only the counters that it changes, or junk would make it too large", async () => {
+  const { store, clock } = stage.world;
+  const { queued, signal } = await stage.start();
+  await stage.votes("tx", [7, 7, 7, 7]);
+  const junk = vote(stage.world.cluster, 4, "other", 9);
+  const stolen = [
+    ...stage.copied("other", "tx", 8).slice(0, 1),
+    { ...junk, vote: { ...junk.vote, txId: tx("tx") } },
+  ];
+  await stage.forge("tx", { status: "THRESHOLD_REACHED", value: 7 }, stolen);
+  const counts = new Map<bigint, number>();
+  const onChanges = ({ changes }: ChangeSet): void => {
+    for (const one of changes) if (one.kind === "count") counts.set(one.value, one.count);
+  };
+  void store.watch(await store.revision(), onChanges, { signal });
+  await clock.advance(5_000);
+  expect([queued, Object.fromEntries(counts)]).toEqual([["tx"], { 7: 4, 8: 0 }]);
+});

@@ -109,13 +109,14 @@ export class TallyRepair {
   ): Promise<boolean> {
     const { store, view, config } = this.#deps;
     const votes = new Map(snapshot.votes);
-    const counts = new Map([...votes.values()].map(({ vote }) => [vote.value, 0]));
+    // Only the counters that change: a forger chooses how many others there are.
+    const touched = newVotes.flatMap((one) => [one, votes.get(one.vote.nodeId) ?? one]);
     for (const one of newVotes) votes.set(one.vote.nodeId, one);
-    for (const [value, count] of countVotes(votes.values())) counts.set(value, count);
+    const all = countVotes(votes.values());
     const writes = {
       ...statusWrites(snapshot.txId, status, { record, decision }),
       newVotes,
-      counts: newVotes.length === 0 ? new Map() : counts,
+      counts: new Map(touched.map(({ vote }) => [vote.value, all.get(vote.value) ?? 0])),
     };
     // These votes were recorded before: no ban key holds them back.
     const commits = [{ version, writes, bansSeen: revision, votesSeen: revision, strikes: true }];

@@ -197,10 +197,14 @@ export class ClaimsStage {
   }
 
   /** Has trustees vote, one after the other, recorded by the one node that runs. */
-  async votes(txId: string, values: readonly (number | null)[]): Promise<void> {
+  async votes(
+    txId: string,
+    values: readonly (number | null)[],
+    under = this.world.cluster,
+  ): Promise<void> {
     const { world } = this;
     for (const [i, value] of values.entries())
-      if (value !== null) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, txId, value));
+      if (value !== null) world.nodes[0]?.pipeline.offer(vote(under, i, txId, value));
     await world.clock.advance(20);
   }
 
