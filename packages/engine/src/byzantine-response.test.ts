@@ -5,6 +5,7 @@ import {
   LIMITS,
   onlySet,
   type PeerId,
+  statusWrites,
 } from "@quorate/core";
 import type { BanEntry, StandaloneViolation } from "@quorate/ports";
 import {
@@ -139,7 +140,7 @@ async function started(bans = memoryAccusationJournal()) {
     response.onCharter();
     await clock.advance(2_000);
   };
-  return { clock, shared, store, bans, view, metrics, shutOut, response, write, adopt };
+  return { raw, clock, shared, store, bans, view, metrics, shutOut, response, write, adopt };
 }
 
 test("a forged ban and its violation count for nothing, by watch or by read", async () => {
@@ -211,4 +212,18 @@ test("a violation bans also where its transaction's charter does not know the of
     changes: [{ kind: "violation", violation }],
   });
   expect([changes, [...node.shutOut]]).toEqual([[], [violation.peerId]]);
+});
+
+test("a violation without its ban bans once its charter is known", async () => {
+  const node = await started();
+  const next = nextOf(cluster);
+  const evidence = doubleVotingEvidence(vote(next, 2, "tx", 7), vote(next, 2, "tx", 8));
+  const { violation } = entryOf(banOf(2, evidence));
+  const opened = statusWrites(violation.txId, "COLLECTING", { record: null, decision: null });
+  const writes = { ...opened, violations: [{ ...violation, nodeId: nodeAt(cluster, 2).nodeId }] };
+  await node.raw.commit([{ version: 0n, writes }], (await node.raw.readConfig()).epochVersion);
+  await node.clock.advance(2_000);
+  expect(node.shutOut.size).toBe(0);
+  await node.adopt(next);
+  expect([[...node.shutOut], node.shared.bans.size]).toEqual([[violation.peerId], 1]);
 });

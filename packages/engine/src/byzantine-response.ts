@@ -1,4 +1,4 @@
-import { outweighs, type PeerId, type Verify } from "@quorate/core";
+import { outweighs, type PeerId, type TxId, type Verify } from "@quorate/core";
 import type {
   AbortOptions,
   AccusationJournal,
@@ -12,6 +12,7 @@ import type {
   StandaloneViolation,
   TallyStore,
 } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
 import { bansInForce, countsIn, everyCharter, hasEnded, violationBehind } from "./borne-out.ts";
 import type { NodeMetrics } from "./catalogue.ts";
 import type { CommittedFeed } from "./committed-feed.ts";
@@ -38,6 +39,8 @@ export interface ResponseDependencies {
 const COMPARE_MS = 60_000;
 /** The least time between two comparisons, in ms: each write of a forger asks for one. */
 const PAUSE_MS = 500;
+/** Each of them costs a read when the next charter comes. */
+const UNPROVEN_MAX = 1_000;
 
 /**
  * Who is banned on this node. A ban begins when its evidence verifies against this node's charters, and is kept on its disk.
@@ -51,6 +54,8 @@ export class ByzantineResponse {
   readonly #job: Job;
   /** What the journal held at the start. Its charter may be known only later, when the file of charters was lost. */
   #saved: readonly BanEntry[] = [];
+  /** Transactions with a violation that did not verify, and the epoch then. It may be signed under a later charter. */
+  readonly #unproven = new LRUCache<TxId, number>({ max: UNPROVEN_MAX });
 
   constructor(dependencies: ResponseDependencies) {
     this.#deps = dependencies;
@@ -105,10 +110,7 @@ export class ByzantineResponse {
   #sifted(change: Change): Change | null {
     const { view, config, verify, logger, metrics } = this.#deps;
     if (change.kind === "violation") {
-      // An offender may record its own violation, and leave out the ban.
-      const { txId: _, type: reason, detectedAtMs: bannedAtMs, ...who } = change.violation;
-      const isNews = reason !== "SILENT_FAILURE" && outweighs(who.grade, view.bans.get(who.peerId));
-      if (isNews && this.#take({ ...who, reason, bannedAtMs })) this.#job.wake();
+      this.#banFor(change.violation);
       const epoch = view.record(change.violation.txId)?.epoch;
       return countsIn(epoch, change.violation, config(), verify) ? change : null;
     }
@@ -123,6 +125,15 @@ export class ByzantineResponse {
     }
     const ban = view.banRecords.get(change.peerId);
     return ban === undefined ? null : { ...change, ban };
+  }
+
+  /** An offender may record its own violation, and leave out the ban. */
+  #banFor(violation: StandaloneViolation["violation"]): void {
+    const { view, config } = this.#deps;
+    const { txId, type: reason, detectedAtMs: bannedAtMs, ...who } = violation;
+    if (reason === "SILENT_FAILURE" || !outweighs(who.grade, view.bans.get(who.peerId))) return;
+    if (this.#take({ ...who, reason, bannedAtMs })) this.#job.wake();
+    else this.#unproven.set(txId, config().set.epoch);
   }
 
   /** Idempotent. @returns whether its evidence verifies */
@@ -179,6 +190,11 @@ export class ByzantineResponse {
       if (!(await store.restoreBan(entry, versions.get(peer) ?? 0n, options))) continue;
       metrics.banTampering.inc({});
       logger.error("a ban or its violation was missing in etcd, and is written back", { peer });
+    }
+    for (const [txId, epoch] of Array.from(this.#unproven.entries())) {
+      if (epoch === config().set.epoch) continue;
+      for (const violation of await store.readViolations(txId, options)) this.#banFor(violation);
+      this.#unproven.delete(txId);
     }
     await clock.sleep(PAUSE_MS, options);
   }
