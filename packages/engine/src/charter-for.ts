@@ -8,17 +8,21 @@ export interface CharterForDependencies {
 }
 
 /**
- * The charter under which an id is voted on. Any trustee can write a record, so votes go first: a clock under the
- * charter that the record names, or else under the one in force. Without a clock the named one holds while it counts.
+ * The charter under which an id is voted on. Any trustee can write a record, so votes go first: the charter under which
+ * the id has a clock. Without a clock it is the record's while that counts, and else the one in force.
  */
 export function charterFor(
   tx: Pick<TxSnapshot, "txId" | "record" | "votes">,
   { set, sets }: Pick<ClusterConfig, "set" | "sets">,
   { charters, verify }: CharterForDependencies,
 ): Charter {
-  const named = tx.record === null ? undefined : sets.get(tx.record.epoch);
-  if (named === undefined || named.epoch === set.epoch) return set;
-  if (hasClock(tx, named, verify)) return named;
-  const counts = named.epoch === set.epoch - 1 && charters.closedAt(named.epoch) === null;
-  return counts && !hasClock(tx, set, verify) ? named : set;
+  if (tx.record === null) return set;
+  const counts = ({ epoch }: Charter): boolean =>
+    epoch === set.epoch || (epoch === set.epoch - 1 && charters.closedAt(epoch) === null);
+  const named = sets.get(tx.record.epoch) ?? set;
+  const usual = counts(named) ? named : set;
+  // The hot path verifies nothing.
+  if ([...tx.votes.values()].every(({ vote }) => vote.epoch === usual.epoch)) return usual;
+  const candidates = [named, set, ...[...sets.values()].filter(counts)];
+  return [...new Set(candidates)].find((one) => hasClock(tx, one, verify)) ?? usual;
 }

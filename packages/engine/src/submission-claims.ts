@@ -37,7 +37,7 @@ import { Job } from "./job.ts";
 import type { Muted } from "./muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import type { Problems } from "./problems.ts";
-import { reportRefusedRow } from "./refused-row.ts";
+import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
 import type { SeenVotes } from "./seen-votes.ts";
 import type { SubmissionSpans } from "./submission-spans.ts";
 import { isTaken, TallyRepair } from "./tally-repair.ts";
@@ -87,11 +87,6 @@ interface Claimed {
   readonly epoch: Epoch;
 }
 
-type Refusal =
-  | Exclude<ClaimDecision, { readonly kind: "claim" }>
-  /** It was decided under a charter that counts no more: trustees would not sign it. */
-  | { readonly kind: "expired" };
-
 /** How soon a transaction that can't be claimed now is looked at again, in ms. */
 const AGAIN_MS = 60_000;
 /** How soon a claim that could be neither queued nor removed is looked at again, in ms. */
@@ -125,6 +120,8 @@ export class SubmissionClaims {
   /** Not in view, which is bounded: to be read. */
   readonly #unknown = new Set<TxId>();
   readonly #job: Job;
+  /** Of the repairs in this round. They are thrown at its end, so that they hold up no claim. */
+  #failures: unknown[] = [];
 
   constructor(options: ClaimsOptions, dependencies: ClaimsDependencies) {
     this.#options = options;
@@ -188,10 +185,12 @@ export class SubmissionClaims {
   async #claimAll(options: { readonly signal: AbortSignal }): Promise<void> {
     // A moment for more of them to meet in one commit.
     await this.#deps.clock.sleep(this.#options.windowMs, options);
+    this.#failures = [];
     await this.#readUnknown(options);
     await this.#reviewEnded(options);
     await this.#recoverOnce(options);
     await this.#claimOnce(options);
+    if (this.#failures.length > 0) throw this.#failures[0];
   }
 
   /** Null when none waits. */
@@ -220,7 +219,7 @@ export class SubmissionClaims {
           spans?.locked(base.snapshot, now, claim.kind);
         this.#refuse(txId, claim);
         if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#look(txId);
-        await this.#redress(base, claim, options);
+        await this.#redress(base, claim, options).catch((error) => this.#failures.push(error));
       }
     }
     const commits: TxCommit[] = turns.map(({ base, writes }) => ({
@@ -287,10 +286,11 @@ export class SubmissionClaims {
     const named = config().sets.get(snapshot.record?.epoch ?? config().set.epoch);
     // Under the charter that it names nobody can be paid any more, and under no other are there votes.
     const isOver = named !== undefined && charters.closedAt(named.epoch) !== null;
-    const isMisfiled = said.charter.epoch !== named?.epoch && !this.#repair.isAhead(snapshot);
-    if (isOver && said.backing.kind === "unbacked" && said.backing.validVotes === 0)
-      await this.#repair.expire(base, named, options);
-    else if (kind === "unbacked" || isMisfiled) await this.#repair.putRight(base, said, options);
+    const hasVotes = said.backing.kind !== "unbacked" || said.backing.validVotes > 0;
+    const isMisfiled = hasVotes && said.charter.epoch !== named?.epoch;
+    if (isOver && !hasVotes) await this.#repair.expire(base, named, options);
+    else if (kind === "unbacked" || (isMisfiled && !this.#repair.isAhead(snapshot)))
+      await this.#repair.putRight(base, said, options);
   }
 
   /** Whether nobody can vote against it any more: the window has passed, or all trustees have voted for it. */
@@ -355,20 +355,7 @@ export class SubmissionClaims {
     if (claim.kind === "expired" || claim.kind === "unbacked")
       this.#due.set(txId, { untilMs: null, dueMs: this.#deps.clock.monotonicMs() + AGAIN_MS });
     else this.#due.delete(txId);
-    if (claim.kind === "not-ready") return;
-    const { metrics, logger } = this.#deps;
-    metrics.claims.inc({ outcome: claim.kind });
-    if (claim.kind === "unbacked")
-      logger.error("a status in etcd is not backed by votes; it is not submitted", {
-        txId,
-        ...claim,
-      });
-    else if (claim.kind === "expired")
-      logger.error(
-        "a transaction was decided under a charter that counts no more; it is not submitted",
-        { txId },
-      );
-    else logger.warn("a decided value is disputed; it is not submitted", { txId });
+    reportRefusedClaim(txId, claim, this.#deps);
   }
 
   /**
@@ -394,10 +381,11 @@ export class SubmissionClaims {
           view.adopt(fresh);
           claimed = this.#claimedIn(fresh);
           if (claimed === null) {
-            // Postponed first: a repair that fails must not stand before all other claims.
             this.#recover.delete(txId);
-            this.#postponed.set(txId, clock.monotonicMs() + RETRY_MS);
-            if (await this.#removeForged(fresh, options)) this.#postponed.delete(txId);
+            const isDone = await this.#removeForged(fresh, options).catch(
+              (error) => void this.#failures.push(error),
+            );
+            if (isDone !== true) this.#postponed.set(txId, clock.monotonicMs() + RETRY_MS);
           }
         }
         if (claimed !== null) rows.push(claimed);
@@ -427,7 +415,7 @@ export class SubmissionClaims {
     if (claim !== null && status === "CONFIRMED" && isArchived(snapshot)) return true;
     if ((await this.#deps.submissions.knownAmong([txId], options)).has(txId)) return true;
     if (this.#repair.isAhead(snapshot)) return false;
-    this.#refuse(txId, { kind: "unbacked", validVotes: 0, needed: 0 });
+    reportRefusedClaim(txId, { kind: "unbacked", validVotes: 0, needed: 0 }, this.#deps);
     return this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
   }
 

@@ -215,18 +215,18 @@ test("a repair that fails is tried again", async () => {
   expect(submitter.queued).toEqual(["tx"]);
 });
 
-test("a repair that keeps failing holds up no other claim", async () => {
+test("repairs that keep failing hold up no other claim", async () => {
   const submitter = await stage.start();
   stage.storeFault = (operation) => {
     if (operation === "knownAmong") throw new Error("only the repair asks this");
   };
-  await stage.forge("junk", { status: "SUBMITTED", value: 7 });
+  for (let i = 0; i < 20; i++) await stage.forge(`junk-${i}`, { status: "SUBMITTED", value: 7 });
   await stage.votes("tx", [7, 7, 7, 7]);
-  await stage.world.clock.advance(20_000);
-  expect([submitter.queued, await stage.status("junk")]).toEqual([["tx"], "SUBMITTED"]);
+  await stage.world.clock.advance(10_000);
+  expect([submitter.queued, await stage.status("junk-0")]).toEqual([["tx"], "SUBMITTED"]);
   stage.storeFault = () => {};
   await stage.world.clock.advance(20_000);
-  expect(await stage.status("junk")).toBe("COLLECTING");
+  expect(await stage.status("junk-0")).toBe("COLLECTING");
 });
 
 test("a repair writes only the counters that it changes, or junk would make it too large", async () => {
@@ -246,4 +246,29 @@ test("a repair writes only the counters that it changes, or junk would make it t
   void store.watch(await store.revision(), onChanges, { signal });
   await clock.advance(5_000);
   expect([queued, Object.fromEntries(counts)]).toEqual([["tx"], { 7: 4, 8: 0 }]);
+});
+
+test("an old decided id is not moved to a charter under which nobody voted on it", async () => {
+  const { world } = stage;
+  await stage.votes("tx", [7, 7, 7, 7]);
+  const second = nextOf(world.cluster);
+  for (const next of [second, nextOf(second)]) await world.advance(next);
+  stage.knowsClosed = false;
+  await stage.start();
+  await world.clock.advance(5_000);
+  expect(await stage.status("tx")).toBe("THRESHOLD_REACHED");
+  stage.knowsClosed = true;
+  await world.clock.advance(65_000);
+  expect(await stage.status("tx")).toBe("ABORTED_BYZANTINE");
+});
+
+test("an id with a clock under the charter before stays there, whatever its record says", async () => {
+  const { queued } = await stage.start();
+  await stage.votes("tx", [7, 7]);
+  const next = nextOf(stage.world.cluster);
+  await stage.world.advance(next);
+  await stage.forge("tx", { status: "COLLECTING", value: 7, under: next.set });
+  await stage.votes("tx", [null, null, 7, 7]);
+  await stage.world.clock.advance(5_000);
+  expect(queued).toEqual(["tx"]);
 });

@@ -62,6 +62,8 @@ export class ClaimsStage {
   counting: (newest: readonly Charter[]) => readonly Charter[] = (newest) => newest;
   /** Whether etcd holds a charter that the submitters have yet to adopt. */
   isBehind = false;
+  /** Whether the submitters have read in the contract that old charters are closed. */
+  knowsClosed = true;
   readonly #faults: ClaimsFaults;
   readonly #stops: AbortController[] = [];
 
@@ -145,7 +147,7 @@ export class ClaimsStage {
       config: () => ({ ...config, isBehind: this.isBehind }),
       charters: {
         counting: () => this.counting([...config.sets.values()].slice(-2).reverse()),
-        closedAt: (epoch: number) => (epoch < config.set.epoch - 1 ? 1n : null),
+        closedAt: (epoch: number) => (this.knowsClosed && epoch < config.set.epoch - 1 ? 1n : null),
       },
     };
     const aborts = new AbortReview({
