@@ -34,7 +34,7 @@ export { RECEIPT_BOUNDS } from "./receipt-budget.ts";
 export { type ReceiptMetrics, receiptMetrics } from "./receipt-metrics.ts";
 export { withStepLog } from "./recorded-ports.ts";
 export { recordedMaintenance, recordedTally } from "./recorded-tally.ts";
-export type { Refusal } from "./refusal.ts";
+export type { RecordOutcome, Refusal } from "./refusal.ts";
 export { rendezvousRank } from "./rendezvous.ts";
 export { ReputationKeeper, type ReputationKeeperDependencies } from "./reputation-keeper.ts";
 export {
@@ -65,7 +65,6 @@ export { VotePipeline } from "./vote-pipeline.ts";
 export type {
   PipelineDependencies,
   PipelineOptions,
-  RecordOutcome,
 } from "./vote-pipeline-options.ts";
 export { type CastOutcome, type PublisherOptions, VotePublisher } from "./vote-publisher.ts";
 export { VoteSpans, type VoteSpansDependencies } from "./vote-spans.ts";

@@ -18,6 +18,27 @@ export interface RefusalSink {
   refuse(refusal: Refusal): unknown;
 }
 
+/** How a vote ended for whoever handed it in. */
+export type RecordOutcome =
+  /** It is in etcd, written by this node or another. */
+  | { readonly kind: "RECORDED" }
+  /** The trustee's other value stands; both signatures are recorded as evidence. */
+  | { readonly kind: "EQUIVOCATION" }
+  | {
+      readonly kind: "REFUSED";
+      readonly code:
+        | "BANNED"
+        | "WRONG_EPOCH"
+        | "UNKNOWN_TRUSTEE"
+        /** Decided long ago: its votes are archived, and the id is never open again. */
+        | "ARCHIVED"
+        | "QUEUE_FULL"
+        /** It would open one lone id too many. */
+        | "QUOTA"
+        | "STOPPED"
+        | "JOURNAL_FAILED";
+    };
+
 /** Why the rules refuse a vote, in their own words. */
 export type RefusedByRules =
   | Extract<VoteOutcome, { kind: "REFUSED" }>["code"]

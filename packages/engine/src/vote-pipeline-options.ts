@@ -7,27 +7,6 @@ import type { RefusedByRules } from "./refusal.ts";
 import type { TallyView } from "./tally-view.ts";
 import type { VoteSpans } from "./vote-spans.ts";
 
-/** How a vote ended for whoever handed it in. */
-export type RecordOutcome =
-  /** It is in etcd, written by this node or another. */
-  | { readonly kind: "RECORDED" }
-  /** The trustee's other value stands; both signatures are recorded as evidence. */
-  | { readonly kind: "EQUIVOCATION" }
-  | {
-      readonly kind: "REFUSED";
-      readonly code:
-        | "BANNED"
-        | "WRONG_EPOCH"
-        | "UNKNOWN_TRUSTEE"
-        /** Decided long ago: its votes are archived, and the id is never open again. */
-        | "ARCHIVED"
-        | "QUEUE_FULL"
-        /** It would open one lone id too many. */
-        | "QUOTA"
-        | "STOPPED"
-        | "JOURNAL_FAILED";
-    };
-
 export interface PipelineOptions {
   readonly nodeId: NodeId;
   /**

@@ -22,12 +22,9 @@ import {
 import { charterFor } from "./charter-for.ts";
 import { DueQueue } from "./due-queue.ts";
 import { MovingAverage } from "./moving-average.ts";
+import type { RecordOutcome } from "./refusal.ts";
 import { rendezvousRank } from "./rendezvous.ts";
-import type {
-  PipelineDependencies,
-  PipelineOptions,
-  RecordOutcome,
-} from "./vote-pipeline-options.ts";
+import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
 import type { VoteTurn } from "./vote-turn.ts";
 
 interface PendingVote {

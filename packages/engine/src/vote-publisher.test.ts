@@ -30,7 +30,7 @@ import { nodeMetrics } from "./catalogue.ts";
 import { completeJournal } from "./own-votes.ts";
 import { TallyView } from "./tally-view.ts";
 import { nextOf, peek, World } from "./test-world.ts";
-import type { RecordOutcome } from "./vote-pipeline-options.ts";
+import type { RecordOutcome } from "./refusal.ts";
 import { VotePublisher } from "./vote-publisher.ts";
 import { recordOf } from "./votes-say.ts";
 

@@ -24,7 +24,7 @@ import { type CharterForDependencies, charterFor } from "./charter-for.ts";
 import { MovingAverage } from "./moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "./tally-view.ts";
-import type { RecordOutcome } from "./vote-pipeline-options.ts";
+import type { RecordOutcome } from "./refusal.ts";
 import type { VoteSpans } from "./vote-spans.ts";
 
 export interface PublisherOptions {
