@@ -7,7 +7,7 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/ports";
-import type { TipMemory } from "./fees.ts";
+import type { TipMemory } from "./tip-memory.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "./json-rpc.ts";
 import { readQuantity } from "./rpc-shapes.ts";
 import { parseRpcUrl } from "./rpc-url.ts";

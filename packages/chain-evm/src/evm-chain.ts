@@ -37,7 +37,8 @@ import {
 import { createEndpointPool, type EndpointTrouble, summarize, type Work } from "./endpoint-pool.ts";
 import { reportEndpoints } from "./endpoint-reports.ts";
 import { EventStep, scanRecordedEvents } from "./event-scan.ts";
-import { createMarketReader, type FeePolicy, feesFor, TipMemory } from "./fees.ts";
+import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
+import { TipMemory } from "./tip-memory.ts";
 import {
   checkFitsBlock,
   estimateAmong,

@@ -1,7 +1,8 @@
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
 
-import { feesFor, readMarket, TipMemory } from "./fees.ts";
+import { feesFor, readMarket } from "./fees.ts";
+import { TipMemory } from "./tip-memory.ts";
 import { type RpcCall, RpcFailure } from "./json-rpc.ts";
 import { block, chainOf, closeEndpoints, failure, type Script, serve } from "./scripted-chain.ts";
 import { rawTransaction, systemClock } from "./test-world.ts";

@@ -11,7 +11,8 @@ import { getContractAddress, keccak256 } from "viem";
 
 import { canonicalReceipt, estimateGas, transactionCountAt } from "./chain-reads.ts";
 import { createEndpointPool, type EndpointPool } from "./endpoint-pool.ts";
-import { type FeePolicy, feesFor, readMarket, TipMemory } from "./fees.ts";
+import { type FeePolicy, feesFor, readMarket } from "./fees.ts";
+import { TipMemory } from "./tip-memory.ts";
 import { addressHex, toEvmAddress } from "./hex.ts";
 import { toAccount } from "./local-signer.ts";
 

@@ -16,6 +16,7 @@ import {
   type AbortReason,
   type Ban,
   countVotes,
+  sameRecord,
   type TxRecord,
   type TxSnapshot,
   type TxWrites,
@@ -434,19 +435,6 @@ function nextRecord(
     offenders,
     absent,
   };
-}
-
-function sameRecord(a: TxRecord, b: TxRecord): boolean {
-  const list = (x: readonly NodeId[] | null): string => (x === null ? "-" : x.join(","));
-  return (
-    a.value === b.value &&
-    a.deadlineAtMs === b.deadlineAtMs &&
-    a.unanimous === b.unanimous &&
-    a.thresholdAtMs === b.thresholdAtMs &&
-    a.reason === b.reason &&
-    list(a.offenders) === list(b.offenders) &&
-    list(a.absent) === list(b.absent)
-  );
 }
 
 function changedCounts(snapshot: TxSnapshot, draft: Draft): ReadonlyMap<Value, number> {

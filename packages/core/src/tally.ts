@@ -163,3 +163,17 @@ export function countVotes(votes: Iterable<Pick<SignedVote, "vote">>): Map<Value
   for (const { vote } of votes) counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
   return counts;
 }
+
+/** Whether two records agree in all that a decision can change. */
+export function sameRecord(a: TxRecord, b: TxRecord): boolean {
+  const list = (x: readonly NodeId[] | null): string => (x === null ? "-" : x.join(","));
+  return (
+    a.value === b.value &&
+    a.deadlineAtMs === b.deadlineAtMs &&
+    a.unanimous === b.unanimous &&
+    a.thresholdAtMs === b.thresholdAtMs &&
+    a.reason === b.reason &&
+    list(a.offenders) === list(b.offenders) &&
+    list(a.absent) === list(b.absent)
+  );
+}

@@ -1,4 +1,4 @@
-import type { Problem } from "./load-settings.ts";
+import type { Problem } from "./problem.ts";
 import { bareText } from "./shell.ts";
 
 const PREFIX = "QUORATE_";

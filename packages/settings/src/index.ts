@@ -6,8 +6,8 @@ export {
   describeProblems,
   type LoadRequest,
   loadSettings,
-  type Problem,
 } from "./load-settings.ts";
+export type { Problem } from "./problem.ts";
 export { replaceFile } from "./replace-file.ts";
 export { runApp } from "./run-app.ts";
 export {

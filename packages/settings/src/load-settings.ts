@@ -4,16 +4,8 @@ import { err, ok, type Result } from "@quorate/core";
 import type { z } from "zod";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
+import type { Problem } from "./problem.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
-
-/** What is wrong with a setting. Nothing in it repeats what was given: that may be a secret, there or by mistake. */
-export interface Problem {
-  /** Which setting, as a path. */
-  readonly path: string;
-  /** Where it came from: a file's path, an environment variable, a flag, or nothing at all. */
-  readonly source: string;
-  readonly message: string;
-}
 
 export interface LoadRequest<Schema extends z.ZodType> {
   readonly schema: Schema;

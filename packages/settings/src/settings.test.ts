@@ -5,7 +5,8 @@ import type { Result } from "@quorate/core";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { readCommandLine } from "./app-command.ts";
 import { envNameOf } from "./environment.ts";
-import { describeProblems, loadSettings, type Problem } from "./load-settings.ts";
+import { describeProblems, loadSettings } from "./load-settings.ts";
+import type { Problem } from "./problem.ts";
 import { type NodeSettings, nodeSchema, postgresSchema, submitterSchema } from "./schemas.ts";
 import { settingsOf } from "./settings-of.ts";
 
