@@ -1,11 +1,11 @@
 -- Optional: separate database roles, for whoever runs psql as the owner of the
 -- schema. Nothing depends on it; what is append-only is kept so by triggers, also
--- from the owner. Run it after each migration:
+-- from the owner. Run it after the first start and after a restore:
 --
 --   psql "$URL" -v schema=quorate_main -v submitter=quorate_submitter \
 --     -v projector=quorate_projector -v reader=quorate_reader -f grants.sql
 --
--- The three roles must exist. Not a migration: its name has no number.
+-- The three roles must exist.
 
 GRANT USAGE ON SCHEMA :"schema" TO :"submitter", :"projector", :"reader";
 GRANT SELECT ON ALL TABLES IN SCHEMA :"schema" TO :"submitter", :"projector", :"reader";
@@ -31,4 +31,6 @@ GRANT INSERT ON vote_history_archive TO :"submitter";
 GRANT UPDATE (recorded_at, votes_purged_at, purged_at) ON transaction_history TO :"submitter";
 
 -- Backups are made with the submitter's configuration: its role says that there is one.
+-- pg_dump reads the sequences too.
+GRANT SELECT ON ALL SEQUENCES IN SCHEMA :"schema" TO :"submitter";
 GRANT INSERT ON backup_made TO :"submitter";

@@ -20,7 +20,10 @@ export function postgresIsPresent() {
   return directories.some(hasServer);
 }
 
-/** Unpacks Debian's PostgreSQL, and the libraries that this system lacks, into the project's cache. */
+/**
+ * Unpacks Debian's PostgreSQL into the project's cache, with what it needs and this system lacks:
+ * libraries, and the client programs that backups use.
+ */
 export async function fetchPostgres() {
   if (process.env.QUORATE_PG_BIN) {
     throw new SetupError(

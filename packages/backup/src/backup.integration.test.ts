@@ -17,6 +17,7 @@ import {
   type EtcdCluster,
   locateEtcd,
   type PostgresServer,
+  postgresClientEnvironment,
   startEtcd,
   startPostgres,
 } from "@quorate/devkit";
@@ -52,6 +53,7 @@ const clock = {
   sleep: (ms: number) => sleep(ms),
   schedule: (ms: number, task: () => void) => clearTimeout.bind(null, setTimeout(task, ms)),
 };
+const env = await postgresClientEnvironment();
 const logger = memoryLogger();
 const cluster = testCluster({ trustees: 4, threshold: 3, clusterId: "backups" });
 const { clusterId } = cluster.set;
@@ -76,6 +78,7 @@ const backupParameters = (into: string) => ({
   etcdHosts: etcd.endpoints,
   postgresUrl: postgres.url,
   schema,
+  env,
   tool: "test",
 });
 
@@ -90,8 +93,8 @@ async function freshBackup(): Promise<string> {
 async function backUpAndReplace(into: string) {
   const from = join(directory, into);
   await makeBackup({ ...backupParameters(from), schema: into }, { clock, logger });
-  const parameters = { directory: from, url: postgres.url, schema: into, replace: true };
-  return restorePostgres(parameters, { clock, logger });
+  const parameters = { directory: from, env, url: postgres.url, schema: into, replace: true };
+  return restorePostgres(parameters, { clock });
 }
 
 /** Two submissions, one of them signed; a vote and what it awaits, in etcd and in history. */
@@ -208,11 +211,11 @@ test("a backup is whole, tells what is in it, and reads back as good", async () 
 test("a restore holds every row as it was, and every sender frozen", async () => {
   const into = "quorate_restored";
   const report = await restorePostgres(
-    { directory: good, url: postgres.url, schema: into, clusterId },
-    { clock, logger },
+    { directory: good, env, url: postgres.url, schema: into, clusterId },
+    { clock },
   );
   const reason = `restored from the backup of ${manifest.createdAt}`;
-  expect(report).toMatchObject({ schema: into, senders: 1, keptAs: null, migrated: [], reason });
+  expect(report).toMatchObject({ schema: into, senders: 1, keptAs: null, reason });
   const restored = createPool({ url: postgres.url, schema: into, logger });
   try {
     const frozen = await createSubmissionStore(restored).senderState(sender);
@@ -220,8 +223,8 @@ test("a restore holds every row as it was, and every sender frozen", async () =>
     expect(frozen).toMatchObject({ historyChecked: false, historyDiffers: false });
     const before = await contentOf(pool);
     const after = await contentOf(restored);
-    // When a migration ran, who is frozen, that history is to be folded again, and the backup itself.
-    const own = ["schema_migration", "sender", "projector_position", "operator_log", "backup_made"];
+    // Who is frozen, that history is to be folded again, and the backup itself.
+    const own = ["sender", "projector_position", "operator_log", "backup_made"];
     for (const content of [before, after])
       for (const table of own) delete (content as Record<string, unknown>)[table];
     expect(after).toEqual(before);
@@ -241,11 +244,11 @@ test("a restore holds every row as it was, and every sender frozen", async () =>
 test("a schema that holds something is refused, or kept under another name", async () => {
   const into = "quorate_taken";
   await migrate({ url: postgres.url, schema: into, logger });
-  const parameters = { directory: good, url: postgres.url, schema: into };
-  await expect(restorePostgres(parameters, { clock, logger })).rejects.toMatchObject({
+  const parameters = { directory: good, env, url: postgres.url, schema: into };
+  await expect(restorePostgres(parameters, { clock })).rejects.toMatchObject({
     code: "REFUSED",
   });
-  const report = await restorePostgres({ ...parameters, replace: true }, { clock, logger });
+  const report = await restorePostgres({ ...parameters, replace: true }, { clock });
   expect(report.keptAs).toMatch(/^quorate_taken_old_\d{14}$/);
   expect(await schemas()).toEqual(expect.arrayContaining([into, report.keptAs]));
 });
@@ -280,48 +283,22 @@ test("what a person froze is not thawed by a restore", async () => {
   await old.end();
 });
 
-test("a backup of an older schema is restored and brought up to date", async () => {
-  const into = "quorate_older";
-  await migrate({ url: postgres.url, schema: into, count: 4, logger });
-  const old = createPool({ url: postgres.url, schema: into, logger });
-  await old.query(
-    `INSERT INTO sender (chain_id, address, epoch, next_nonce) VALUES (1, '\\x${"ab".repeat(20)}', 3, 9)`,
-  );
-  await old.end();
-  const report = await backUpAndReplace(into);
-  expect(report.migrated[0]).toBe("0005_exactly_once");
-  expect(report.senders).toBe(1);
-  const restored = createPool({ url: postgres.url, schema: into, logger });
-  const state = await createSubmissionStore(restored).senderState({ ...sender, chainId: 1 });
-  await restored.end();
-  expect(state).toMatchObject({ leaderEpoch: 1_000_003n, nextNonce: 9n, historyChecked: false });
-  expect(state?.frozen?.reason).toContain("restored from the backup of");
-});
-
 const SPOILED: readonly [what: string, spoil: (at: string) => Promise<unknown>, problem: string][] =
   [
     [
       "a flipped byte",
       async (at) => {
-        const handle = await open(join(at, "postgres/attempt.gz"), "r+");
+        const handle = await open(join(at, "postgres.dump"), "r+");
         const byte = Buffer.alloc(1);
         await handle.read(byte, 0, 1, 30);
         byte[0] = (byte[0] ?? 0) ^ 1;
         await handle.write(byte, 0, 1, 30);
         await handle.close();
       },
-      "postgres/attempt.gz: its SHA-256",
+      "postgres.dump: its SHA-256",
     ],
-    [
-      "a missing table",
-      (at) => rm(join(at, "postgres/submission.gz")),
-      "submission.gz: it is missing",
-    ],
-    [
-      "a file too much",
-      (at) => writeFile(join(at, "postgres/extra.gz"), ""),
-      "not in the manifest",
-    ],
+    ["a missing dump", (at) => rm(join(at, "postgres.dump")), "postgres.dump: it is missing"],
+    ["a file too much", (at) => writeFile(join(at, "extra"), ""), "not in the manifest"],
     [
       "a snapshot that was cut",
       (at) => truncate(join(at, "etcd.snapshot"), 4_096),
@@ -363,9 +340,9 @@ const SPOILED: readonly [what: string, spoil: (at: string) => Promise<unknown>, 
       'its format is "quorate/backup/v9"',
     ],
     [
-      "bytes behind a table",
-      (at) => appendFile(join(at, "postgres/slot.gz"), "x"),
-      "slot.gz: it has",
+      "bytes behind the dump",
+      (at) => appendFile(join(at, "postgres.dump"), "x"),
+      "postgres.dump: it has",
     ],
   ];
 
@@ -377,12 +354,12 @@ test("every kind of damage is named, all of it at once, and nothing of it is res
     const { problems } = await verifyBackup(at);
     expect(problems.join("\n"), what).toContain(problem);
     const restoring = restorePostgres(
-      { directory: at, url: postgres.url, schema: "quorate_never" },
-      { clock, logger },
+      { directory: at, env, url: postgres.url, schema: "quorate_never" },
+      { clock },
     );
     await expect(restoring, what).rejects.toMatchObject({ code: "NOT_GOOD" });
   }
-  await rm(join(both, "postgres/submission.gz"));
+  await rm(join(both, "postgres.dump"));
   await truncate(join(both, "etcd.snapshot"), 10);
   expect((await verifyBackup(both)).problems).toHaveLength(2);
   expect(await schemas()).not.toContain("quorate_never");
@@ -391,7 +368,7 @@ test("every kind of damage is named, all of it at once, and nothing of it is res
 test("a backup of another cluster is refused, and one of a cluster that etcd does not hold is not made", async () => {
   const other = unwrap(parseClusterId("another")) as ClusterId;
   await expect(
-    restorePostgres({ directory: good, url: postgres.url, clusterId: other }, { clock, logger }),
+    restorePostgres({ directory: good, env, url: postgres.url, clusterId: other }, { clock }),
   ).rejects.toMatchObject({ code: "WRONG_CLUSTER" });
   const into = join(directory, "of-another");
   await expect(
@@ -401,7 +378,7 @@ test("a backup of another cluster is refused, and one of a cluster that etcd doe
 });
 
 test("a disk that is full leaves nothing that looks like a backup", async () => {
-  for (const full of ["attempt.gz", "etcd.snapshot", MANIFEST_FILE]) {
+  for (const full of ["postgres.dump", "etcd.snapshot", MANIFEST_FILE]) {
     const into = join(directory, "full");
     const making = makeBackup(backupParameters(into), {
       clock,
@@ -426,18 +403,19 @@ test("a failed restore leaves the database as it was", async () => {
   const at = await freshBackup();
   const { manifest: known } = await verifyBackup(at);
   if (known === null) throw new Error("it has a manifest");
-  const tables = known.postgres.tables.filter(({ name }) => name !== "discard_receipts");
+  const tables = known.postgres.tables.map((table) =>
+    table.name === "attempt" ? { ...table, rows: 2 } : table,
+  );
   const text = manifestText({ ...known, postgres: { ...known.postgres, tables } });
   await writeFile(join(at, MANIFEST_FILE), text);
-  await rm(join(at, "postgres/discard_receipts.gz"));
   expect((await verifyBackup(at)).problems).toEqual([]);
   const before = await contentOf(pool);
   const there = await schemas();
   const restoring = restorePostgres(
-    { directory: at, url: postgres.url, replace: true },
-    { clock, logger },
+    { directory: at, env, url: postgres.url, replace: true },
+    { clock },
   );
-  await expect(restoring).rejects.toThrow("discard_receipts is missing");
+  await expect(restoring).rejects.toThrow("attempt does not have the 2 rows");
   expect(await contentOf(pool)).toEqual(before);
   expect(await schemas()).toEqual(there);
 });

@@ -1,6 +1,5 @@
 import { createHash, type Hash } from "node:crypto";
 import { open } from "node:fs/promises";
-import { type Duplex, pipeline, type Readable } from "node:stream";
 
 /** Where a file of a backup is written. */
 export interface FileSink {
@@ -13,11 +12,6 @@ export interface FileSink {
 /** Makes a new file that only its owner may read: a backup tells who voted what. */
 export async function createFile(path: string): Promise<FileSink> {
   return await open(path, "wx", 0o600);
-}
-
-/** A source through a compressor or its reverse. Whoever reads gets the errors of both, and ends both by reading no more. */
-export function through(source: Readable, transform: Duplex): Readable {
-  return pipeline(source, transform, () => {});
 }
 
 export function sha256Hex(data: string | Uint8Array): string {

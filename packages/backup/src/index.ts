@@ -5,7 +5,7 @@ export {
   type MakeBackupParameters,
   makeBackup,
 } from "./make-backup.ts";
-export { BACKUP_FORMAT, type FileEntry, type Manifest, type TableEntry } from "./manifest.ts";
+export { BACKUP_FORMAT, type FileEntry, type Manifest } from "./manifest.ts";
 export {
   type EtcdMemberAddress,
   type EtcdRestorePlan,

@@ -1,21 +1,19 @@
 import { mkdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { Readable } from "node:stream";
-import { createGzip } from "node:zlib";
 
 import { type ClusterId, hostOf } from "@quorate/core";
 import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
 import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
-import { type PostgresDump, recordBackup, withPostgresDump } from "@quorate/store-postgres";
+import { dumpPostgres, recordBackup } from "@quorate/store-postgres";
 import { BackupError } from "./errors.ts";
-import { createFile, type FileSink, syncDirectory, through, writeFileFrom } from "./files.ts";
+import { createFile, type FileSink, syncDirectory, writeFileFrom } from "./files.ts";
 import {
   BACKUP_FORMAT,
   ETCD_FILE,
   MANIFEST_FILE,
   type Manifest,
   manifestText,
-  type TableEntry,
+  POSTGRES_FILE,
 } from "./manifest.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
@@ -28,6 +26,8 @@ export interface MakeBackupParameters extends AbortOptions {
   readonly postgresUrl: string;
   readonly postgresSecurity?: ServerSecurity | undefined;
   readonly schema: string;
+  /** The environment of pg_dump. Its PATH finds the program. */
+  readonly env: NodeJS.ProcessEnv;
   /** The release, for the manifest. */
   readonly tool: string;
   /** One etcd call, and how long a server may say nothing, in ms. Default 10000. */
@@ -77,7 +77,6 @@ export async function makeBackup(
   const startedMs = dependencies.clock.monotonicMs();
   let manifest: Manifest;
   try {
-    await mkdir(join(partial, "postgres"), { mode: 0o700 });
     manifest = await writeAll(partial, parameters, dependencies);
     await rename(partial, directory);
     await syncDirectory(dirname(directory));
@@ -99,8 +98,7 @@ async function record(
 ): Promise<void> {
   const { postgresUrl: url, postgresSecurity: security, schema } = made;
   const { tool, directory, takenAgoMs, onUnrecorded } = made;
-  const files = [manifest.etcd, ...manifest.postgres.tables];
-  const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
+  const bytes = manifest.etcd.bytes + manifest.postgres.bytes;
   try {
     await recordBackup({ url, security, schema }, { takenAgoMs, tool, directory, bytes });
   } catch (error) {
@@ -113,20 +111,15 @@ async function writeAll(
   parameters: MakeBackupParameters,
   dependencies: MakeBackupDependencies,
 ): Promise<Manifest> {
-  const { clusterId, tool, signal, onProgress, schema, postgresUrl: url } = parameters;
+  const { clusterId, tool, signal, onProgress, schema, env, postgresUrl: url } = parameters;
   const security = parameters.postgresSecurity;
   const create = dependencies.createFile ?? createFile;
   const createdAt = new Date(dependencies.clock.nowMs()).toISOString();
-  const postgres = await withPostgresDump({ url, security, schema, signal }, async (dump) => {
-    const { migrations, sequences, senders, serverVersion, projectorPosition } = dump;
-    const tables: TableEntry[] = [];
-    for (const table of dump.tables) {
-      tables.push(await writeTable(partial, dump, table, create));
-      const { name, rows, bytes } = tables.at(-1) ?? { name: "", rows: 0, bytes: 0 };
-      onProgress?.(`PostgreSQL ${name}: ${rows} rows, ${bytes} bytes`);
-    }
-    return { schema, serverVersion, migrations, sequences, senders, projectorPosition, tables };
-  });
+  const postgres = await dumpPostgres({ url, security, schema, env, signal }, async (archive) => ({
+    file: POSTGRES_FILE,
+    ...(await writeFileFrom(create, join(partial, POSTGRES_FILE), archive)),
+  }));
+  onProgress?.(`PostgreSQL: ${postgres.tables.length} tables, ${postgres.bytes} bytes`);
   const etcd = await writeEtcd(partial, parameters, dependencies);
   onProgress?.(`etcd: revision ${etcd.revisionAtLeast} or later, ${etcd.bytes} bytes`);
   const manifest: Manifest = {
@@ -138,7 +131,6 @@ async function writeAll(
     postgres,
   };
   await writeFileFrom(create, join(partial, MANIFEST_FILE), textChunks(manifestText(manifest)));
-  await syncDirectory(join(partial, "postgres"));
   await syncDirectory(partial);
   const { problems } = await verifyBackup(partial, { signal });
   if (problems.length > 0)
@@ -147,32 +139,6 @@ async function writeAll(
       retryable: true,
     });
   return manifest;
-}
-
-async function writeTable(
-  partial: string,
-  dump: PostgresDump,
-  table: PostgresDump["tables"][number],
-  create: (path: string) => Promise<FileSink>,
-): Promise<TableEntry> {
-  const file = `postgres/${table.name}.gz`;
-  let rows = 0;
-  async function* counted(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    for await (const chunk of source) {
-      rows += linesIn(chunk);
-      yield chunk;
-    }
-  }
-  const gzip = through(Readable.from(counted(dump.rows(table))), createGzip());
-  const written = await writeFileFrom(create, join(partial, file), gzip);
-  return { ...table, file, rows, ...written };
-}
-
-/** In the text form of COPY a line feed ends a row, and occurs nowhere else. */
-export function linesIn(chunk: Uint8Array): number {
-  let lines = 0;
-  for (let at = chunk.indexOf(10); at !== -1; at = chunk.indexOf(10, at + 1)) lines++;
-  return lines;
 }
 
 /** From the first member that gives one. */

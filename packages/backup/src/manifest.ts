@@ -6,21 +6,16 @@ import { sha256Hex } from "./files.ts";
 export const BACKUP_FORMAT = "quorate/backup/v1";
 export const MANIFEST_FILE = "manifest.json";
 export const ETCD_FILE = "etcd.snapshot";
+export const POSTGRES_FILE = "postgres.dump";
 /** Holds all of a manifest many times over; a file beyond it is none of ours. */
 export const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 
 export interface FileEntry {
-  /** Below the backup's directory, with "/". */
+  /** In the backup's directory. */
   readonly file: string;
   readonly bytes: number;
   /** Of the file as it lies there, in hex. */
   readonly sha256: string;
-}
-
-export interface TableEntry extends FileEntry {
-  readonly name: string;
-  readonly columns: readonly string[];
-  readonly rows: number;
 }
 
 /** What a backup is, and what it must consist of. */
@@ -35,10 +30,7 @@ export interface Manifest {
     readonly lineage: string;
     readonly revisionAtLeast: string;
   };
-  readonly postgres: Pick<
-    DumpFacts,
-    "schema" | "serverVersion" | "migrations" | "sequences" | "senders" | "projectorPosition"
-  > & { readonly tables: readonly TableEntry[] };
+  readonly postgres: FileEntry & DumpFacts;
 }
 
 /** The manifest as it is written: with a digest over everything else in it. */
@@ -66,35 +58,28 @@ export function parseManifest(text: string): Result<Manifest, string> {
   const clusterId = parseClusterId(rest["clusterId"]);
   if (!clusterId.ok) return err(`its cluster id: ${clusterId.error.message}`);
   const { etcd, postgres } = rest;
-  if (!isObject(etcd) || !isEntry(etcd) || !isObject(postgres))
+  if (!isEntry(etcd, ETCD_FILE) || !isEntry(postgres, POSTGRES_FILE))
     return err("a part of it is missing");
-  const { tables, migrations, sequences, senders } = postgres;
-  if (!isList(tables, isTable) || !isList(migrations, isText))
-    return err("its list of tables or migrations is not readable");
-  if (!isList(sequences, isObject) || !isList(senders, isObject))
-    return err("its list of sequences or senders is not readable");
+  if (!isList(postgres["tables"], isTable) || !isList(postgres["senders"], isObject))
+    return err("its list of tables or senders is not readable");
   // The digest says that this program wrote the rest of it.
   return ok(rest as unknown as Manifest);
 }
 
 const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
-const isText = (value: unknown): value is string => typeof value === "string";
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 
 function isList(value: unknown, isItem: (item: unknown) => boolean): boolean {
   return Array.isArray(value) && value.every((item) => isItem(item));
 }
 
-// A path that leads out of the directory would make a restore read what nobody checked.
-const FILE = /^(?:postgres\/)?[a-z0-9_]+\.(?:gz|snapshot)$/;
-
-function isEntry({ file, bytes, sha256 }: Record<string, unknown>): boolean {
-  return isText(file) && FILE.test(file) && isCount(bytes) && /^[0-9a-f]{64}$/.test(String(sha256));
+// Another file name would make a restore read what was not verified.
+function isEntry(value: unknown, file: string): value is Record<string, unknown> {
+  if (!isObject(value) || value["file"] !== file) return false;
+  return isCount(value["bytes"]) && /^[0-9a-f]{64}$/.test(String(value["sha256"]));
 }
 
 function isTable(value: unknown): boolean {
-  if (!isObject(value) || !isEntry(value)) return false;
-  const { name, columns, rows } = value;
-  return isText(name) && isList(columns, isText) && isCount(rows);
+  return isObject(value) && typeof value["name"] === "string" && isCount(value["rows"]);
 }

@@ -3,7 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
-import { type EtcdCluster, type PostgresServer, startEtcd, startPostgres } from "@quorate/devkit";
+import {
+  type EtcdCluster,
+  type PostgresServer,
+  postgresClientEnvironment,
+  startEtcd,
+  startPostgres,
+} from "@quorate/devkit";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createPool, lastBackupSeconds, migrate, schemaOf } from "@quorate/store-postgres";
 import { memoryLogger, testCluster } from "@quorate/testkit";
@@ -22,6 +28,7 @@ const clock = {
     return () => clearTimeout(timer);
   },
 };
+const env = await postgresClientEnvironment();
 const logger = memoryLogger();
 const cluster = testCluster({ trustees: 4, threshold: 3, clusterId: "recorded" });
 const { clusterId } = cluster.set;
@@ -37,6 +44,7 @@ const backupParameters = (into: string) => ({
   etcdHosts: etcd.endpoints,
   postgresUrl: postgres.url,
   schema,
+  env,
   tool: "test",
 });
 
@@ -89,14 +97,17 @@ test("a backup that stands is recorded, once, with the server's own time; one th
 });
 
 test("a backup that PostgreSQL can't keep the record of is whole, and says so", async () => {
-  const older = "quorate_unrecorded";
-  await migrate({ url: postgres.url, schema: older, count: 8, logger });
+  await pool.query(`CREATE ROLE reader LOGIN PASSWORD 'reader';
+    GRANT USAGE ON SCHEMA ${schema} TO reader;
+    GRANT SELECT ON ALL TABLES IN SCHEMA ${schema} TO reader;
+    GRANT SELECT ON ALL SEQUENCES IN SCHEMA ${schema} TO reader`);
+  const postgresSecurity = { user: { name: "reader", password: "reader" } };
   const into = join(directory, "unrecorded");
   const heard: unknown[] = [];
   await makeBackup(
-    { ...backupParameters(into), schema: older, onUnrecorded: (error) => heard.push(error) },
+    { ...backupParameters(into), postgresSecurity, onUnrecorded: (error) => heard.push(error) },
     { clock, logger },
   );
   expect((await verifyBackup(into)).problems).toEqual([]);
-  expect(heard).toMatchObject([{ code: "SCHEMA" }]);
+  expect(heard).toMatchObject([{ code: "REFUSED" }]);
 });

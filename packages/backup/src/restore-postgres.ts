@@ -1,12 +1,9 @@
-import { createReadStream } from "node:fs";
-import { join } from "node:path";
-import { createGunzip } from "node:zlib";
+import { resolve } from "node:path";
 
 import { type ClusterId, RESTORED_REASON } from "@quorate/core";
-import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
-import { type LoadReport, loadPostgres, schemaOf } from "@quorate/store-postgres";
+import type { AbortOptions, Clock, ServerSecurity } from "@quorate/ports";
+import { loadPostgres, schemaOf } from "@quorate/store-postgres";
 import { BackupError } from "./errors.ts";
-import { through } from "./files.ts";
 import type { Manifest } from "./manifest.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
@@ -14,6 +11,8 @@ export interface RestorePostgresParameters extends AbortOptions {
   readonly directory: string;
   readonly url: string;
   readonly security?: ServerSecurity | undefined;
+  /** The environment of pg_restore and psql. Its PATH finds them. */
+  readonly env: NodeJS.ProcessEnv;
   /** Default: the schema of the backup's cluster. */
   readonly schema?: string | undefined;
   /** The cluster that is meant; a backup of another one is refused. */
@@ -22,8 +21,12 @@ export interface RestorePostgresParameters extends AbortOptions {
   readonly replace?: boolean;
 }
 
-export interface RestoreReport extends LoadReport {
+export interface RestoreReport {
   readonly schema: string;
+  readonly rows: number;
+  readonly senders: number;
+  /** The schema that was there before, under its new name. */
+  readonly keptAs: string | null;
   /** Why no sender takes a nonce until history was held against the chain. */
   readonly reason: string;
 }
@@ -54,31 +57,26 @@ export async function goodBackup(
  */
 export async function restorePostgres(
   parameters: RestorePostgresParameters,
-  { clock, logger }: { readonly clock: Clock; readonly logger: Logger },
+  { clock }: { readonly clock: Clock },
 ): Promise<RestoreReport> {
-  const { directory, url, security, signal } = parameters;
+  const { directory, url, security, env, signal } = parameters;
   const manifest = await goodBackup(directory, parameters.clusterId, { signal });
   const { postgres, clusterId, createdAt } = manifest;
   const schema = parameters.schema ?? schemaOf(clusterId);
   const reason = `${RESTORED_REASON}the backup of ${createdAt}`;
-  const report = await loadPostgres({
+  const keptAs = await loadPostgres({
     url,
     security,
     schema,
-    migrations: postgres.migrations,
-    tables: postgres.tables,
-    sequences: postgres.sequences,
-    senders: postgres.senders,
-    rows: ({ name }) => {
-      const file = postgres.tables.find((table) => table.name === name)?.file ?? name;
-      return through(createReadStream(join(directory, file)), createGunzip());
-    },
+    env,
+    archive: resolve(directory, postgres.file),
+    facts: postgres,
     reason,
     keepAs: parameters.replace === true ? asideName(schema, clock.nowMs()) : null,
-    logger,
     signal,
   });
-  return { ...report, schema, reason };
+  const rows = postgres.tables.reduce((sum, table) => sum + table.rows, 0);
+  return { schema, rows, senders: postgres.senders.length, keptAs, reason };
 }
 
 /** PostgreSQL cuts names at 63 bytes in silence. */

@@ -1,13 +1,18 @@
 import { createHash } from "node:crypto";
-import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
-import { gzipSync } from "node:zlib";
 
 import { parseClusterId, unwrap } from "@quorate/core";
 import { expect, test } from "vitest";
 
-import { BACKUP_FORMAT, ETCD_FILE, MANIFEST_FILE, manifestText } from "./manifest.ts";
+import {
+  BACKUP_FORMAT,
+  ETCD_FILE,
+  MANIFEST_FILE,
+  manifestText,
+  POSTGRES_FILE,
+} from "./manifest.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
 const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes).digest();
@@ -15,12 +20,11 @@ const sha256 = (bytes: Uint8Array): Buffer => createHash("sha256").update(bytes)
 test("a backup is as good by every way to write its path", async () => {
   const directory = await mkdtemp(join(tmpdir(), "quorate-verify-"));
   try {
-    await mkdir(join(directory, "postgres"));
     const pages = Buffer.alloc(512, 1);
     const snapshot = Buffer.concat([pages, sha256(pages)]);
-    const table = gzipSync("a\tb\n");
+    const dump = Buffer.from("PGDMP");
     await writeFile(join(directory, ETCD_FILE), snapshot);
-    await writeFile(join(directory, "postgres/t.gz"), table);
+    await writeFile(join(directory, POSTGRES_FILE), dump);
     const entry = (file: string, bytes: Uint8Array) => ({
       file,
       bytes: bytes.length,
@@ -35,11 +39,12 @@ test("a backup is as good by every way to write its path", async () => {
       postgres: {
         schema: "quorate_paths",
         serverVersion: "15",
-        migrations: [],
-        sequences: [],
+        schemaVersion: 1,
+        pgDumpMajor: 15,
         senders: [],
         projectorPosition: null,
-        tables: [{ name: "t", columns: ["a"], rows: 1, ...entry("postgres/t.gz", table) }],
+        tables: [],
+        ...entry(POSTGRES_FILE, dump),
       },
     });
     await writeFile(join(directory, MANIFEST_FILE), manifest);

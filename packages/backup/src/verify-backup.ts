@@ -1,12 +1,9 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { open, readdir, stat } from "node:fs/promises";
-import { join, relative, resolve } from "node:path";
-import { createGunzip } from "node:zlib";
+import { join, resolve } from "node:path";
 
 import type { AbortOptions } from "@quorate/ports";
-import { through } from "./files.ts";
-import { linesIn } from "./make-backup.ts";
 import {
   type FileEntry,
   MANIFEST_BYTES_MAX,
@@ -38,7 +35,7 @@ export async function verifyBackup(
   const manifest = read;
   const problems: string[] = [];
   const { etcd, postgres } = manifest;
-  for (const entry of [etcd, ...postgres.tables]) {
+  for (const entry of [etcd, postgres]) {
     signal?.throwIfAborted();
     const problem = await fileProblem(directory, entry);
     if (problem !== null) problems.push(`${entry.file}: ${problem}`);
@@ -47,16 +44,8 @@ export async function verifyBackup(
       if (found !== null) problems.push(`${entry.file}: ${found}`);
     }
   }
-  for (const table of postgres.tables) {
-    if (problems.some((problem) => problem.startsWith(`${table.file}:`))) continue;
-    const rows = await countRows(join(directory, table.file));
-    if (rows !== table.rows)
-      problems.push(
-        `${table.file}: it has ${rows ?? "no readable"} rows, the manifest says ${table.rows}`,
-      );
-  }
-  const named = new Set([MANIFEST_FILE, etcd.file, ...postgres.tables.map(({ file }) => file)]);
-  for (const file of await filesIn(directory))
+  const named = new Set([MANIFEST_FILE, etcd.file, postgres.file]);
+  for (const file of await readdir(directory))
     if (!named.has(file)) problems.push(`${file}: it is not in the manifest`);
   return { manifest, problems };
 }
@@ -110,25 +99,4 @@ async function snapshotProblem(path: string, bytes: number): Promise<string | nu
   } finally {
     await handle.close();
   }
-}
-
-async function countRows(path: string): Promise<number | null> {
-  let rows = 0;
-  try {
-    for await (const chunk of through(createReadStream(path), createGunzip())) {
-      const part: Uint8Array = chunk;
-      rows += linesIn(part);
-    }
-    return rows;
-  } catch {
-    return null;
-  }
-}
-
-async function filesIn(directory: string): Promise<readonly string[]> {
-  const entries = await readdir(directory, { withFileTypes: true, recursive: true });
-  return entries
-    .filter((entry) => !entry.isDirectory())
-    .map((entry) => relative(directory, join(entry.parentPath, entry.name)))
-    .sort();
 }

@@ -5,7 +5,12 @@ export type { EtcdMember } from "./etcd-member.ts";
 export { freePort } from "./free-port.ts";
 export { locateAnvil } from "./locate-anvil.ts";
 export { type EtcdBinaries, locateEtcd } from "./locate-etcd.ts";
-export { locatePostgres, locatePsql, type PostgresBinaries } from "./locate-postgres.ts";
+export {
+  locatePostgres,
+  locatePsql,
+  type PostgresBinaries,
+  postgresClientEnvironment,
+} from "./locate-postgres.ts";
 export { type ServerVersions, serverVersions } from "./server-versions.ts";
 export {
   type LoggedProcess,

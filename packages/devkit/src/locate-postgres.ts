@@ -53,13 +53,32 @@ export async function locatePostgres({
  * that were unpacked beside them.
  */
 export async function postgresEnvironment(binDir: string): Promise<NodeJS.ProcessEnv> {
+  return environmentWithout("PG", await librariesOf(binDir));
+}
+
+/**
+ * An environment whose PATH finds pg_dump, pg_restore and psql, when this machine has them. They
+ * are searched where `locatePostgres` searches.
+ */
+export async function postgresClientEnvironment(): Promise<NodeJS.ProcessEnv> {
+  const { QUORATE_PG_BIN = "", PATH = "" } = process.env;
+  const installed = [...(await binDirs("/")), ...(await binDirs(join(CACHE_DIR, "postgres")))];
+  const pgDump = await findOnPath("pg_dump", [QUORATE_PG_BIN, PATH, ...installed].join(delimiter));
+  if (pgDump === null) return process.env;
+  const binDir = dirname(pgDump);
+  return { ...process.env, ...(await librariesOf(binDir)), PATH: `${binDir}${delimiter}${PATH}` };
+}
+
+async function librariesOf(binDir: string): Promise<NodeJS.ProcessEnv> {
   const home = join(binDir, "..", "..", "..");
   const isUnpacked = home !== "/usr/lib" && home.endsWith(join("usr", "lib"));
-  if (!isUnpacked) return environmentWithout("PG");
-  const libraries = (await readdir(home))
-    .filter((name) => name.includes("-linux-"))
-    .map((name) => join(home, name));
-  return environmentWithout("PG", { LD_LIBRARY_PATH: libraries.join(delimiter) });
+  if (!isUnpacked) return {};
+  const libraries: string[] = [];
+  // Debian 12 has some of them, such as psql's readline, in /lib.
+  for (const parent of [home, join(home, "..", "..", "lib")])
+    for (const name of await readdir(parent).catch(() => []))
+      if (name.includes("-linux-")) libraries.push(join(parent, name));
+  return { LD_LIBRARY_PATH: libraries.join(delimiter) };
 }
 
 /** The psql client on PATH or of a system installation, or null. */

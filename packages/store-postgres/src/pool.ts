@@ -4,7 +4,7 @@ import { Client, type ClientBase, Pool, type PoolClient, TypeOverrides, types } 
 import { checkServer } from "./connect/check-server.ts";
 import { refuseSharedSessions } from "./connect/pooler-check.ts";
 import { connectionPlan, type Host, type PostgresServer } from "./connect/server.ts";
-import { applySettings } from "./connect/session-settings.ts";
+import { settingsStatement } from "./connect/session-settings.ts";
 import { checkSchemaName, DEFAULT_SCHEMA } from "./schema-name.ts";
 import { toStoreError } from "./store-error.ts";
 
@@ -69,7 +69,7 @@ export function createPool(options: PoolOptions): Pool {
     // Once a pool: the second connection that it takes is not free.
     hasOwnSessions ??= refuseSharedSessions(client, pid, openAnother);
     await hasOwnSessions;
-    await applySettings(client, schema, limits);
+    await client.query(settingsStatement(schema, limits));
   };
   // The pool waits for it, though its types say that it returns nothing.
   const hooks = { onConnect: prepare };

@@ -1,46 +1,50 @@
 import type { AbortOptions } from "@quorate/ports";
 import type { Pool } from "pg";
-import { knownMigrations } from "./migration-files.ts";
-import { textOf } from "./row.ts";
-import { withSession } from "./session.ts";
+import { booleanOf, numberOf, textOf } from "./row.ts";
+import { type Queries, withSession } from "./session.ts";
 
-/** Which migrations a schema has had, against those that this release has. */
-export interface SchemaState {
-  /** In the order in which they ran; empty when the schema is missing or was never migrated. */
-  readonly applied: readonly string[];
-  /** Known to this release, and not applied. */
-  readonly missing: readonly string[];
-  /** Applied, and unknown to this release: a newer one was here. */
-  readonly unknown: readonly string[];
-  /** Whether this user may create the schema, or in it where it is there. */
-  readonly mayMigrate: boolean;
-}
+/** The version of `sql/schema.sql`. A release works with this one only. */
+export const SCHEMA_VERSION = 1;
+
+export type SchemaState =
+  | { readonly kind: "current" }
+  /** `mayCreate`: whether this user may create the schema, or tables in it where it exists. */
+  | { readonly kind: "missing"; readonly exists: boolean; readonly mayCreate: boolean }
+  | { readonly kind: "other"; readonly problem: string };
+
+// The search path is the schema's name.
+const FACTS = `
+  SELECT name, to_regclass('schema_version') IS NOT NULL AS has_version,
+    to_regnamespace(name) IS NOT NULL AS there,
+    CASE WHEN to_regnamespace(name) IS NULL
+      THEN has_database_privilege(current_database(), 'CREATE')
+      ELSE has_schema_privilege(name, 'CREATE') END AS may_create
+  FROM current_setting('search_path') AS name`;
 
 /**
- * Looks at a schema and changes nothing.
+ * Reads whether the pool's schema has the tables of this release. Changes nothing.
  * @throws StoreError UNAVAILABLE, TIMEOUT, REFUSED
  */
-export async function schemaState(pool: Pool, options: AbortOptions = {}): Promise<SchemaState> {
-  const known = await knownMigrations();
-  const doing = "reading which migrations were applied";
-  return await withSession(pool, options, async (session) => {
-    const [facts = {}] = await session.query(doing, FACTS);
-    const rows = facts["ran"] === true ? await session.query(doing, NAMES) : [];
-    const applied = rows.map((row) => textOf(row, "name"));
-    return {
-      applied,
-      missing: known.filter((name) => !applied.includes(name)),
-      unknown: applied.filter((name) => !known.includes(name)),
-      mayMigrate: facts["may_migrate"] === true,
-    };
-  });
+export function schemaState(pool: Pool, options: AbortOptions = {}): Promise<SchemaState> {
+  return withSession(pool, options, readSchemaState);
 }
 
-// The search path is the schema's name. Where the table or the schema is not there nothing ever ran.
-const FACTS = `
-  SELECT to_regclass('schema_migration') IS NOT NULL AS ran,
-    CASE WHEN to_regnamespace(current_setting('search_path')) IS NULL
-      THEN has_database_privilege(current_database(), 'CREATE')
-      ELSE has_schema_privilege(current_setting('search_path'), 'CREATE') END AS may_migrate`;
+export async function readSchemaState(queries: Queries): Promise<SchemaState> {
+  const doing = "reading the schema's version";
+  const [facts = {}] = await queries.query(doing, FACTS);
+  if (!booleanOf(facts, "has_version"))
+    return {
+      kind: "missing",
+      exists: booleanOf(facts, "there"),
+      mayCreate: booleanOf(facts, "may_create"),
+    };
+  const [row = {}] = await queries.query(doing, "SELECT version FROM schema_version");
+  const problem = versionProblem(`schema ${textOf(facts, "name")}`, numberOf(row, "version"));
+  return problem === null ? { kind: "current" } : { kind: "other", problem };
+}
 
-const NAMES = "SELECT name FROM schema_migration ORDER BY run_on, id";
+/** Why this release refuses a schema or a backup of that version; null when it does not. */
+export function versionProblem(subject: string, version: number): string | null {
+  if (version === SCHEMA_VERSION) return null;
+  return `${subject} has schema version ${version}, and this release needs ${SCHEMA_VERSION}: use the release that made it`;
+}

@@ -30,7 +30,7 @@ const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   ["25P04", TIMEOUT],
   ["55P03", TIMEOUT],
   ["57014", TIMEOUT],
-  // The schema was not migrated, or is of another version.
+  // The schema was not created, or is of another version.
   ["3D", SCHEMA],
   ["3F", SCHEMA],
   ["42", SCHEMA],

@@ -13,8 +13,8 @@ import {
   verifyBackup,
 } from "@quorate/backup";
 import { type ClusterId, parseClusterId } from "@quorate/core";
-import { locateEtcd } from "@quorate/devkit";
-import { parsePostgresUrl, StoreError } from "@quorate/ports";
+import { locateEtcd, postgresClientEnvironment } from "@quorate/devkit";
+import { parsePostgresUrl } from "@quorate/ports";
 import { describeProblems, loadSettings, securityOf, submitterSchema } from "@quorate/settings";
 import { schemaOf } from "@quorate/store-postgres";
 import { createLogger, systemClock } from "@quorate/telemetry";
@@ -56,7 +56,7 @@ function world() {
   };
 }
 
-/** Runs a task that Ctrl-C ends in good order: a backup leaves nothing, a restore puts back what was there. */
+/** Runs a task that Ctrl-C ends in good order: a backup leaves nothing, a restore is rolled back. */
 async function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const stop = new AbortController();
   const onSignal = (): void => stop.abort(new CliError("interrupted, nothing was changed"));
@@ -79,11 +79,13 @@ function withProblems(error: unknown): unknown {
 /** Makes a backup. */
 export async function backupAction(options: BackupOptions, terminal: Terminal): Promise<number> {
   const { out, ...source } = sourceOf(options);
+  const env = await postgresClientEnvironment();
   let recorded = true;
   const manifest = await untilInterrupted((signal) =>
     makeBackup(
       {
         ...source,
+        env,
         directory: out,
         tool: VERSION,
         signal,
@@ -105,11 +107,7 @@ export async function backupAction(options: BackupOptions, terminal: Terminal): 
 /** The backup is good all the same, so the command succeeds; who relies on the alert has to know why it rings. */
 function unrecorded(error: unknown): string {
   const why = error instanceof Error ? error.message : String(error);
-  const advice =
-    error instanceof StoreError && error.code === "SCHEMA"
-      ? "the schema is older than this release; a submitter that starts brings it up to date"
-      : "the role needs INSERT on backup_made";
-  return `warning: the backup is whole, but PostgreSQL did not keep that it was made, and LastBackupTooOld goes by that: ${why} (${advice})`;
+  return `warning: the backup is whole, but PostgreSQL did not keep that it was made, and LastBackupTooOld goes by that: ${why} (the role needs INSERT on backup_made)`;
 }
 
 /** From the configuration, with what flags say otherwise. */
@@ -167,7 +165,7 @@ function checkPostgresUrl(url: string): void {
 function renderManifest(directory: string, manifest: Manifest): string {
   const { etcd, postgres, clusterId, createdAt } = manifest;
   const rows = postgres.tables.reduce((sum, each) => sum + each.rows, 0);
-  const bytes = postgres.tables.reduce((sum, each) => sum + each.bytes, etcd.bytes);
+  const bytes = postgres.bytes + etcd.bytes;
   return table(
     ["", ""],
     [
@@ -177,7 +175,7 @@ function renderManifest(directory: string, manifest: Manifest): string {
       ["etcd", `revision ${etcd.revisionAtLeast} or later of cluster ${etcd.lineage}`],
       [
         "PostgreSQL",
-        `${rows} rows in ${postgres.tables.length} tables, schema at ${postgres.migrations.at(-1) ?? "nothing"}`,
+        `${rows} rows in ${postgres.tables.length} tables, by pg_dump ${postgres.pgDumpMajor}`,
       ],
       ["projected", `to revision ${postgres.projectorPosition ?? "none"}`],
       ...postgres.senders.map(({ chainId, address, nextNonce, epoch }) => [
@@ -231,6 +229,7 @@ export async function restoreAction(options: RestoreOptions, terminal: Terminal)
               directory,
               url: postgres,
               security: accessFrom("postgres"),
+              env: await postgresClientEnvironment(),
               schema,
               clusterId,
               replace: replace === true,
@@ -249,7 +248,6 @@ function renderRestored(report: RestoreReport): string {
   return [
     `PostgreSQL: ${report.rows} rows restored into ${report.schema}`,
     ...(report.keptAs === null ? [] : [`what was there is kept as ${report.keptAs}`]),
-    ...(report.migrated.length === 0 ? [] : [`migrated: ${report.migrated.join(", ")}`]),
     `${report.senders} senders are frozen: ${report.reason}`,
     "Start the submitter: it holds the chain's own record against the database, and thaws when nothing differs.",
   ].join("\n");

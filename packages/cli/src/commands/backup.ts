@@ -25,6 +25,7 @@ export function addBackupCommands(program: Command, { terminal, done }: CommandC
 The directory appears when everything in it was written and read back. It holds what trustees voted and the
 transactions that were signed, but no keys: each trustee's and the submitter's key files, and the trustees' vote
 journals, are backed up where they are.
+It needs pg_dump, at least as new as the server, on PATH or in the directory QUORATE_PG_BIN.
 
 Examples:
   quorate backup --config submitter.json --out "backup-$(date +%F)"
@@ -73,6 +74,7 @@ Examples:
       `
 Stop all nodes and submitters first. The backup is checked before anything is changed. What is on the chain and not
 in the backup is found again when the submitter starts: until then nothing is sent. docs/BACKUP.md has the steps.
+PostgreSQL needs pg_restore and psql, on PATH or in QUORATE_PG_BIN. They run the dump as code: restore only backups that you trust.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.
 
 Examples:

@@ -43,26 +43,18 @@ export function checkLeader(leader: Probe<string | null>): DoctorCheck {
   );
 }
 
-export function checkSchema(
-  schema: Probe<Omit<SchemaState, "applied">>,
-  name: string,
-): DoctorCheck {
+export function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
   if (!schema.ok) return check("postgres", "fail", schema.problem, "see postgres.url");
-  const { missing, unknown, mayMigrate } = schema.value;
-  if (unknown.length > 0)
+  const state = schema.value;
+  if (state.kind === "other")
+    return check("postgres", "fail", state.problem, "see postgres.schema and quorate --version");
+  if (state.kind === "missing")
     return check(
       "postgres",
       "fail",
-      `schema ${name} was migrated by a newer release: ${unknown.join(", ")}`,
-      "run that release or a later one",
-    );
-  if (missing.length > 0)
-    return check(
-      "postgres",
-      "fail",
-      `schema ${name} is not up to date: ${missing.join(", ")} not applied`,
-      mayMigrate
-        ? "a submitter that starts migrates it"
+      `schema ${name} was not created yet`,
+      state.mayCreate
+        ? "a submitter that starts creates it"
         : `this user may not: a database administrator runs CREATE SCHEMA ${name} AUTHORIZATION the user of postgres.url, or gives it the schema`,
     );
   return check("postgres", "ok", `schema ${name} is up to date`);

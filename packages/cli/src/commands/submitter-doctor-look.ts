@@ -32,7 +32,7 @@ export interface DoctorWorld extends ChainWorld {
   readonly etcd: {
     readConfig(options: { readonly signal: AbortSignal }): Promise<Pick<ClusterConfig, "set">>;
   } & Pick<Election, "leader">;
-  readonly schema: () => Promise<Omit<SchemaState, "applied">>;
+  readonly schema: () => Promise<SchemaState>;
   readonly submissions: Pick<SubmissionStore, "senderState" | "counts" | "list" | "gaps">;
 }
 
@@ -86,7 +86,7 @@ async function leaderOf(
 async function lookAtDatabase(
   { submissions, chain }: DoctorWorld,
   key: Probe<EvmAddress>,
-  schema: Probe<{ readonly missing: readonly string[] }>,
+  schema: Probe<SchemaState>,
   reports: readonly EndpointReport[],
 ): Promise<{
   readonly state: Probe<SenderState | null>;
@@ -94,7 +94,7 @@ async function lookAtDatabase(
   readonly oldestPendingMs: number | null;
   readonly gaps: readonly bigint[];
 }> {
-  const isUsable = schema.ok && schema.value.missing.length === 0;
+  const isUsable = schema.ok && schema.value.kind === "current";
   const away: Probe<never> = { ok: false, problem: "PostgreSQL is not ready" };
   if (!isUsable) return { state: away, counts: away, oldestPendingMs: null, gaps: [] };
   const [counts, oldest] = await Promise.all([

@@ -78,7 +78,7 @@ beforeEach(async () => {
     etcd: tally,
     schema: async () => {
       if (away.has("postgres")) throw new Error("PostgreSQL is away");
-      return { missing: [], unknown: [], mayMigrate: true };
+      return { kind: "current" };
     },
     submissions: store,
     chain,
@@ -210,18 +210,18 @@ describe("submitter doctor", () => {
     await empty.stop();
   });
 
-  it("fails for a schema that lacks a migration, and for one of a newer release", async () => {
-    const behind = async () => ({ missing: ["0005_exactly_once"], unknown: [], mayMigrate: true });
+  it("fails for a schema that is missing, and for one of another version", async () => {
+    const behind = async () => ({ kind: "missing", exists: false, mayCreate: true }) as const;
     expect(await levelOf("postgres", { schema: behind })).toMatchObject({
       level: "fail",
-      detail: expect.stringContaining("0005_exactly_once"),
+      detail: expect.stringContaining("was not created yet"),
     });
     // What the tables hold can't be told of another schema.
     expect((await levelOf("nonces", { schema: behind })).detail).toContain("not checked");
-    const ahead = async () => ({ missing: [], unknown: ["9999_later"], mayMigrate: true });
+    const ahead = async () => ({ kind: "other", problem: "it has schema version 2" }) as const;
     expect(await levelOf("postgres", { schema: ahead })).toMatchObject({
       level: "fail",
-      detail: expect.stringContaining("newer release"),
+      detail: expect.stringContaining("schema version 2"),
     });
   });
 

@@ -25,7 +25,7 @@ const LAST = `
 /**
  * Keeps that a backup was made, where the submitters' metrics find it. Called once the backup bears its name; repeating
  * it adds a row that says the same.
- * @throws StoreError REFUSED when the schema is older than such records or the role may not write them
+ * @throws StoreError REFUSED when the role may not write it
  */
 export async function recordBackup(
   where: TaskParameters,

@@ -1,18 +1,15 @@
-import type { Readable } from "node:stream";
-
 import { StoreError } from "@quorate/ports";
-import { to } from "pg-copy-streams";
-import { type TaskParameters, withConnection } from "../connect/one-connection.ts";
-import { textOf } from "../row.ts";
-import { toStoreError } from "../store-error.ts";
+import { escapeIdentifier } from "pg";
+import { withConnection } from "../connect/one-connection.ts";
+import { booleanOf, numberOf, textOf } from "../row.ts";
+import { readSchemaState, SCHEMA_VERSION } from "../schema-state.ts";
+import type { Queries } from "../session.ts";
 import {
-  quoted,
-  readMigrations,
-  readSequences,
-  readTables,
-  type SequenceState,
-  type TableShape,
-} from "./catalog.ts";
+  outputOf,
+  type ProgramParameters,
+  requireProgram,
+  withLibpqEnvironment,
+} from "./client-programs.ts";
 
 /** An account as the backup holds it. */
 export interface DumpedSender {
@@ -23,28 +20,27 @@ export interface DumpedSender {
   readonly frozen: boolean;
 }
 
-/** What stands in the database, all of one moment. */
+/** What a dump holds, read in the dump's own snapshot. */
 export interface DumpFacts {
   readonly schema: string;
+  readonly schemaVersion: number;
   readonly serverVersion: string;
-  /** Applied to the schema, in order. */
-  readonly migrations: readonly string[];
-  /** Each after those that it refers to. */
-  readonly tables: readonly TableShape[];
-  readonly sequences: readonly SequenceState[];
+  /** An older pg_restore can't read the dump. */
+  readonly pgDumpMajor: number;
+  readonly tables: readonly { readonly name: string; readonly rows: number }[];
   readonly senders: readonly DumpedSender[];
   /** How far the projector had come, as the tables count; null before its first batch. */
   readonly projectorPosition: string | null;
 }
 
-/** A database at one moment. */
-export interface PostgresDump extends DumpFacts {
-  /** A table's rows in PostgreSQL's own text form of COPY. One after another. */
-  rows(table: TableShape): Readable;
-}
-
-// One snapshot for all tables, and nothing that could change anything.
 const BEGIN = "BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+const SNAPSHOT = `
+  SELECT pg_export_snapshot() AS snapshot, current_setting('server_version') AS version,
+    current_setting('server_version_num')::int / 10000 AS major,
+    (SELECT revision::text FROM projector_position) AS position`;
+
+const TABLES = "SELECT tablename FROM pg_tables WHERE schemaname = current_schema() ORDER BY 1";
 
 const SENDERS = `
   SELECT chain_id::text AS chain_id, '0x' || encode(address, 'hex') AS address,
@@ -52,61 +48,64 @@ const SENDERS = `
   FROM sender ORDER BY chain_id, address`;
 
 /**
- * Gives a task the whole schema as it is at one moment. Nothing is locked: the system goes on meanwhile.
- * @throws StoreError SCHEMA when there is no such schema or it was never migrated; UNAVAILABLE, TIMEOUT, REFUSED.
+ * Dumps the schema as it is at one moment, in pg_dump's custom format. Writers go on meanwhile.
+ * @param write stores the archive; reading it fails when pg_dump does
+ * @throws StoreError SCHEMA when the schema is missing or of another version; UNAVAILABLE, TIMEOUT, REFUSED.
  */
-export async function withPostgresDump<T>(
-  parameters: TaskParameters,
-  task: (dump: PostgresDump) => Promise<T>,
-): Promise<T> {
-  const { schema } = parameters;
+export async function dumpPostgres<T>(
+  parameters: ProgramParameters,
+  write: (archive: AsyncIterable<Uint8Array>) => Promise<T>,
+): Promise<DumpFacts & T> {
+  const { schema, signal } = parameters;
   return await withConnection(parameters, async (connection) => {
+    // pg_dump joins this transaction's snapshot. It ends when the connection closes.
     await connection.query("beginning the backup", BEGIN);
-    const tables = await readTables(connection, schema).catch((error: unknown) => {
-      if (error instanceof StoreError && error.code === "SCHEMA")
-        throw new StoreError("SCHEMA", `there is no schema ${schema}`, {
-          retryable: false,
-          cause: error,
-        });
-      throw error;
+    const state = await readSchemaState(connection);
+    if (state.kind !== "current") {
+      const problem = state.kind === "other" ? state.problem : `there is no schema ${schema}`;
+      throw new StoreError("SCHEMA", problem, { retryable: false });
+    }
+    const [row = {}] = await connection.query("exporting the snapshot", SNAPSHOT);
+    return await withLibpqEnvironment(connection, parameters, async (env) => {
+      const facts: DumpFacts = {
+        schema,
+        schemaVersion: SCHEMA_VERSION,
+        serverVersion: textOf(row, "version"),
+        pgDumpMajor: await requireProgram("pg_dump", numberOf(row, "major"), { env, signal }),
+        tables: await countRows(connection),
+        senders: await readSenders(connection),
+        projectorPosition: row["position"] === null ? null : textOf(row, "position"),
+      };
+      const args = [
+        "--format=custom",
+        `--schema=${schema}`,
+        `--snapshot=${textOf(row, "snapshot")}`,
+        "--lock-wait-timeout=10000",
+        "--no-password",
+      ];
+      return { ...facts, ...(await write(outputOf("pg_dump", args, { env, signal }))) };
     });
-    const [version = {}] = await connection.query("asking the version", "SHOW server_version");
-    const migrations = await readMigrations(connection);
-    const senders = await connection.query("reading the senders", SENDERS);
-    const [position = {}] = await connection.query(
-      "reading the position",
-      "SELECT revision::text AS revision FROM projector_position",
-    );
-    const result = await task({
-      schema,
-      serverVersion: textOf(version, "server_version"),
-      migrations,
-      tables,
-      sequences: await readSequences(connection, schema),
-      senders: senders.map((row) => ({
-        chainId: textOf(row, "chain_id"),
-        address: textOf(row, "address"),
-        nextNonce: textOf(row, "next_nonce"),
-        epoch: textOf(row, "epoch"),
-        frozen: row["frozen"] === true,
-      })),
-      projectorPosition: typeof position["revision"] === "string" ? position["revision"] : null,
-      rows: ({ name, columns }) => {
-        const source = connection.client.query(
-          to(`COPY (SELECT ${columns.map(quoted).join(", ")} FROM ${quoted(name)}) TO STDOUT`),
-        );
-        return source;
-      },
-    }).catch((error: unknown) => {
-      parameters.signal?.throwIfAborted();
-      throw isDatabaseError(error) ? toStoreError(error, "copying a table") : error;
-    });
-    await connection.query("ending the backup", "COMMIT");
-    return result;
   });
 }
 
-/** PostgreSQL's own errors have a severity; the disk's have none. */
-function isDatabaseError(error: unknown): boolean {
-  return error instanceof Error && "severity" in error;
+async function countRows(queries: Queries): Promise<DumpFacts["tables"]> {
+  const tables = [];
+  for (const table of await queries.query("listing tables", TABLES)) {
+    const name = textOf(table, "tablename");
+    const count = `SELECT count(*) AS rows FROM ${escapeIdentifier(name)}`;
+    const [row = {}] = await queries.query(`counting ${name}`, count);
+    tables.push({ name, rows: numberOf(row, "rows") });
+  }
+  return tables;
+}
+
+async function readSenders(queries: Queries): Promise<readonly DumpedSender[]> {
+  const rows = await queries.query("reading the senders", SENDERS);
+  return rows.map((row) => ({
+    chainId: textOf(row, "chain_id"),
+    address: textOf(row, "address"),
+    nextNonce: textOf(row, "next_nonce"),
+    epoch: textOf(row, "epoch"),
+    frozen: booleanOf(row, "frozen"),
+  }));
 }

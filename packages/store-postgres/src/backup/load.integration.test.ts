@@ -1,64 +1,64 @@
-import { Readable } from "node:stream";
+import { execFile } from "node:child_process";
+import { mkdir, mkdtemp, readFile, rm, stat, truncate, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 
-import { hash, utf8 } from "@quorate/core";
-import { type PostgresServer, startPostgres } from "@quorate/devkit";
+import {
+  type PostgresServer,
+  postgresClientEnvironment,
+  startPostgres,
+  waitUntil,
+} from "@quorate/devkit";
 import type { Pool } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 import { createAuditLog } from "../audit-log.ts";
+import { migrate } from "../migrate.ts";
 import type { Row } from "../row.ts";
+import { corePath } from "../testing/core-path.ts";
 import { startCutProxy } from "../testing/cut-proxy.ts";
 import { silentLogger, startTestServer, type TestServer } from "../testing/database.ts";
-import { withPostgresDump } from "./dump.ts";
+import { recordBackup } from "./backup-log.ts";
+import { dumpPostgres } from "./dump.ts";
 import { type LoadParameters, loadPostgres } from "./load.ts";
 
 const REASON = "restored from the backup of a test";
+const BEFORE = { epoch: 3n, frozen: false, lineage: "before" };
+const RESTORED = { epoch: 1_000_003n, frozen: true, lineage: REASON };
+const env = await postgresClientEnvironment();
+let directory: string;
 let server: TestServer<PostgresServer>;
 let admin: Pool;
 beforeAll(async () => {
+  directory = await mkdtemp(join(tmpdir(), "quorate-load-"));
   server = await startTestServer(startPostgres);
   admin = server.pool("public");
 });
 afterAll(async () => {
   await admin.end();
   await server.stop();
+  await rm(directory, { recursive: true });
 });
 
-/** A schema with a sender of epoch 3 and a position, and what restores it in its own place. */
-async function backedUp(keepAs: string): Promise<{ schema: string; parameters: LoadParameters }> {
+/** Dumps a new schema with a sender of epoch 3 and a position. @returns what restores it in its own place */
+async function backedUp(meanwhile?: (schema: string) => Promise<unknown>): Promise<LoadParameters> {
   const { schema, pool } = await server.world();
   await pool.query(
     `INSERT INTO sender (chain_id, address, epoch, next_nonce) VALUES (1, '\\x${"ab".repeat(20)}', 3, 9)`,
   );
   const audit = createAuditLog(pool);
   await audit.beginLineage({ position: null, restarts: 0 }, { id: "before", reason: null });
-  await audit.append(null, { revision: 5n, rows: [] });
   await pool.end();
-  return withPostgresDump({ url: server.url, schema }, async (dump) => {
-    const tables = [];
-    const contents = new Map<string, Buffer>();
-    for (const table of dump.tables) {
-      const parts: Uint8Array[] = [];
-      for await (const part of dump.rows(table)) parts.push(part);
-      const content = Buffer.concat(parts);
-      contents.set(table.name, content);
-      tables.push({ ...table, rows: content.filter((byte) => byte === 10).length });
-    }
-    const { migrations, sequences, senders } = dump;
-    const parameters: LoadParameters = {
-      url: server.url,
-      schema,
-      migrations,
-      tables,
-      sequences,
-      senders,
-      rows: ({ name }) => Readable.from([contents.get(name) ?? Buffer.alloc(0)]),
-      reason: REASON,
-      keepAs,
-      logger: silentLogger,
-    };
-    return { schema, parameters };
+  const archive = join(directory, schema);
+  const where = { url: server.url, schema, env };
+  const facts = await dumpPostgres(where, async (content) => {
+    await meanwhile?.(schema);
+    await writeFile(archive, content);
+    return {};
   });
+  return { ...where, archive, facts, reason: REASON, keepAs: `${schema}_old` };
 }
 
 async function senderOf(schema: string): Promise<Row | undefined> {
@@ -66,90 +66,158 @@ async function senderOf(schema: string): Promise<Row | undefined> {
   return (await admin.query<Row>(text)).rows[0];
 }
 
-async function exists(schema: string): Promise<boolean> {
-  return (
-    (await admin.query("SELECT FROM pg_namespace WHERE nspname = $1", [schema])).rowCount === 1
+async function expectUntouched({ schema, keepAs }: LoadParameters): Promise<void> {
+  expect(await senderOf(schema)).toEqual(BEFORE);
+  expect(
+    (await admin.query("SELECT FROM pg_namespace WHERE nspname = $1", [keepAs])).rowCount,
+  ).toBe(0);
+}
+
+/** An environment in which a shell script stands in front of a program. It finds the real one as "$REAL". */
+async function envWith(program: string, script: string): Promise<NodeJS.ProcessEnv> {
+  const bin = await mkdtemp(join(directory, "bin-"));
+  const text = `#!/bin/sh\nPATH=\${PATH#*:}\nREAL=${program}\n${script}\n`;
+  await writeFile(join(bin, program), text, { mode: 0o700 });
+  return { ...env, PATH: `${bin}${delimiter}${env["PATH"]}` };
+}
+
+const REAL_VERSION = '[ "$1" = --version ] && exec $REAL --version';
+
+test("the dump is of the moment at which its facts were read", async () => {
+  const parameters = await backedUp((schema) =>
+    admin.query(`UPDATE ${schema}.sender SET epoch = 4`),
   );
-}
+  expect(await loadPostgres(parameters)).toBe(parameters.keepAs);
+  expect(await senderOf(parameters.schema)).toEqual(RESTORED);
+  expect(await senderOf(`${parameters.schema}_old`)).toEqual({ ...BEFORE, epoch: 4n });
+});
 
-/** What migrations of a schema hold. */
-function migrationLock(schema: string): number {
-  const digest = hash(utf8(`quorate/migrate/${schema}`));
-  return digest.slice(0, 6).reduce((number, byte) => number * 256 + byte, 0);
-}
-
-async function untilMigrationsWait(): Promise<void> {
-  const text = "SELECT FROM pg_locks WHERE locktype = 'advisory' AND NOT granted";
-  for (let i = 0; i < 200; i++) {
-    if ((await admin.query(text)).rowCount === 1) return;
-    await admin.query("SELECT pg_sleep(0.05)");
-  }
-  throw new Error("nobody waits to migrate");
-}
-
-test("a restore that is killed once rows can be seen leaves former leaders fenced and history to be folded again", async () => {
-  const { schema, parameters } = await backedUp("kept_1");
-  // What comes after the rows waits for this, as if it never came.
+test("a restore that is stopped with all rows loaded has shown nothing, and leaves nothing", async () => {
+  const parameters = await backedUp();
+  // The restore waits here, between the rows and the freeze.
+  const waiting = await envWith(
+    "pg_restore",
+    `${REAL_VERSION}\n$REAL "$@"\necho 'SELECT pg_advisory_xact_lock(7);'`,
+  );
   const holder = await admin.connect();
-  let held = false;
-  const loading = loadPostgres({
-    ...parameters,
-    rows: (table) => {
-      const source = parameters.rows(table);
-      if (held) return source;
-      held = true;
-      return Readable.from(
-        (async function* () {
-          await holder.query("SELECT pg_advisory_lock($1)", [migrationLock(schema)]);
-          yield* source;
-        })(),
-      );
-    },
+  await holder.query("SELECT pg_advisory_lock(7)");
+  const stop = new AbortController();
+  const loading = loadPostgres({ ...parameters, env: waiting, signal: stop.signal });
+  const stopped = expect(loading).rejects.toThrow("stopped");
+  const locks = async (granted: boolean) =>
+    (
+      await admin.query("SELECT FROM pg_locks WHERE locktype = 'advisory' AND granted = $1", [
+        granted,
+      ])
+    ).rowCount;
+  await waitUntil(async () => (await locks(false)) === 1, {
+    timeoutMs: 30_000,
+    what: "the restore to wait",
   });
-  loading.catch(() => {});
-  try {
-    await untilMigrationsWait();
-    expect(await senderOf(schema)).toEqual({ epoch: 1_000_003n, frozen: true, lineage: REASON });
-  } finally {
-    await holder.query("SELECT pg_advisory_unlock_all()");
-    holder.release();
-  }
-  expect(await loading).toMatchObject({ senders: 1, keptAs: "kept_1" });
-  // And once only.
-  expect(await senderOf(schema)).toMatchObject({ epoch: 1_000_003n, lineage: REASON });
+  await expectUntouched(parameters);
+  stop.abort(new Error("stopped"));
+  await stopped;
+  holder.release(true);
+  await waitUntil(async () => (await locks(true)) === 0, {
+    timeoutMs: 30_000,
+    what: "the restore to end",
+  });
+  await expectUntouched(parameters);
 });
 
-test("what was put aside is put back though the reply to that was lost", async () => {
-  const { schema, parameters } = await backedUp("kept_2");
+test("a pg_restore that fails changes nothing, however far it came", async () => {
+  const parameters = await backedUp();
+  const failing = await envWith("pg_restore", `${REAL_VERSION}\n$REAL "$@"\nexit 1`);
+  await expect(loadPostgres({ ...parameters, env: failing })).rejects.toThrow("pg_restore failed");
+  await expectUntouched(parameters);
+  await truncate(parameters.archive, (await stat(parameters.archive)).size - 100);
+  await expect(loadPostgres(parameters)).rejects.toThrow("pg_restore failed");
+  await expectUntouched(parameters);
+});
+
+test("a restore whose COMMIT is lost is undone, and one whose reply is lost is whole and frozen", async () => {
+  const parameters = await backedUp();
   const proxy = await startCutProxy(server.url);
-  proxy.cutNext("reply", `RENAME TO "${parameters.keepAs}"`);
-  await expect(loadPostgres({ ...parameters, url: proxy.url })).rejects.toMatchObject({
-    code: "UNAVAILABLE",
-  });
+  proxy.cutNext("request", "COMMIT;");
+  await expect(loadPostgres({ ...parameters, url: proxy.url })).rejects.toThrow("psql failed");
+  await expectUntouched(parameters);
+  proxy.cutNext("reply", "COMMIT;");
+  await expect(loadPostgres({ ...parameters, url: proxy.url })).rejects.toThrow("psql failed");
   await proxy.close();
-  expect(await senderOf(schema)).toMatchObject({ epoch: 3n, lineage: "before" });
-  expect(await exists("kept_2")).toBe(false);
+  expect(await senderOf(parameters.schema)).toEqual(RESTORED);
 });
 
-test("a schema that is not touched stays when room can't be made", async () => {
-  const { schema, parameters } = await backedUp("kept_3");
-  await expect(loadPostgres({ ...parameters, keepAs: null })).rejects.toMatchObject({
-    code: "REFUSED",
-  });
-  expect(await senderOf(schema)).toMatchObject({ epoch: 3n });
+test("a schema restored under another name works by itself, beside the original", async () => {
+  const parameters = await backedUp();
+  await admin.query("CREATE SCHEMA renamed");
+  expect(await loadPostgres({ ...parameters, schema: "renamed" })).toBeNull();
+  await expectUntouched(parameters);
+  expect(await senderOf("renamed")).toEqual(RESTORED);
+  const pool = server.pool("renamed");
+  expect(await corePath(pool, 1)).toMatchObject({ assigned: "assigned" });
+  await pool.end();
+  // A trigger writes this table.
+  expect((await admin.query("SELECT FROM renamed.slot_history")).rowCount).toBeGreaterThan(0);
+  expect((await admin.query(`SELECT FROM ${parameters.schema}.slot_history`)).rowCount).toBe(0);
 });
 
-test("a restore that can't put back what was there says where it is kept", async () => {
-  const { schema, parameters } = await backedUp("kept_4");
-  const rows = (): Readable =>
-    Readable.from(
-      (async function* () {
-        await admin.query("ALTER SCHEMA kept_4 RENAME TO moved_4");
-        yield await Promise.reject(new Error("the disk is gone"));
-      })(),
-    );
-  const loading = loadPostgres({ ...parameters, rows });
-  await expect(loading).rejects.toThrow(
-    `what was in schema ${schema} before is whole and could not be put back: it is kept in schema kept_4`,
+test("a role that owns only an empty schema restores into it, whatever is set for the role", async () => {
+  const parameters = await backedUp();
+  await admin.query(`DROP SCHEMA ${parameters.schema} CASCADE;
+    CREATE ROLE guest LOGIN PASSWORD 'guest';
+    ALTER ROLE guest SET default_transaction_read_only = on;
+    CREATE SCHEMA ${parameters.schema} AUTHORIZATION guest`);
+  await loadPostgres({ ...parameters, security: { user: { name: "guest", password: "guest" } } });
+  expect(await senderOf(parameters.schema)).toEqual(RESTORED);
+});
+
+test("the script of pg_restore 17 runs on a server that has no transaction_timeout", async () => {
+  const parameters = await backedUp();
+  const newer = await envWith(
+    "pg_restore",
+    `${REAL_VERSION}\n$REAL "$@" | sed '/^SET lock_timeout/{p;s/lock/transaction/;}' | uniq`,
   );
+  await loadPostgres({ ...parameters, env: newer });
+  expect(await senderOf(parameters.schema)).toEqual(RESTORED);
+});
+
+test("a program that is missing or too old, and a backup of another version, are refused with what to do", async () => {
+  const parameters = await backedUp();
+  const dump = (other: NodeJS.ProcessEnv) =>
+    dumpPostgres({ ...parameters, env: other }, () => expect.fail("nothing is dumped"));
+  await mkdir(join(directory, "empty"));
+  await expect(dump({ PATH: join(directory, "empty") })).rejects.toThrow(
+    /^pg_dump is missing or does not run: install .* postgresql-client-\d+.* QUORATE_PG_BIN$/,
+  );
+  const old = (program: string) => envWith(program, `echo '${program} (PostgreSQL) 11.22'`);
+  await expect(dump(await old("pg_dump"))).rejects.toThrow("pg_dump 11 is too old: install");
+  await expect(loadPostgres({ ...parameters, env: await old("pg_restore") })).rejects.toThrow(
+    "pg_restore 11 is too old: install",
+  );
+  const facts = { ...parameters.facts, schemaVersion: 99 };
+  await expect(loadPostgres({ ...parameters, facts })).rejects.toThrow(
+    "the backup has schema version 99",
+  );
+});
+
+test("the submitter's role of grants.sql starts and makes backups, and its password is in no argument", async () => {
+  const { schema, url } = await backedUp();
+  await admin.query("CREATE ROLE submitter LOGIN PASSWORD 'se:cr\\et'; CREATE ROLE other");
+  const grants = fileURLToPath(new URL("../../../../sql/grants.sql", import.meta.url));
+  const roles = ["submitter=submitter", "projector=other", "reader=other"];
+  const variables = ["ON_ERROR_STOP=1", `schema=${schema}`, ...roles].map(
+    (each) => `--set=${each}`,
+  );
+  await promisify(execFile)("psql", ["--no-psqlrc", ...variables, "-f", grants, url], { env });
+  const where = { url, schema, security: { user: { name: "submitter", password: "se:cr\\et" } } };
+  expect(await migrate({ ...where, logger: silentLogger })).toBe(false);
+  const seen = join(directory, "arguments");
+  const spying = await envWith("pg_dump", `printf '%s ' "$@" >> '${seen}'\nexec $REAL "$@"`);
+  await dumpPostgres({ ...where, env: spying }, (content) =>
+    writeFile(join(directory, "granted"), content),
+  );
+  await recordBackup(where, { takenAgoMs: 0, tool: "test", directory, bytes: 1 });
+  const words = await readFile(seen, "utf8");
+  expect(words).toContain("--snapshot=");
+  expect(words).not.toMatch(/se(:|%3A)cr/);
 });

@@ -18,7 +18,7 @@ const FACTS = `
     pg_catalog.pg_is_in_recovery() AS standby,
     pg_catalog.current_setting('session_replication_role') AS triggers`;
 
-/** The oldest that the schema's migrations run on. */
+/** The oldest that sql/schema.sql runs on. */
 const MAJOR_MIN = 12;
 
 /**

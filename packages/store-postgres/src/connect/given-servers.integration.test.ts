@@ -1,11 +1,13 @@
 import { chown, copyFile, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { buffer, text } from "node:stream/consumers";
 
 import {
   type Certificate,
   openAuthority,
   type PostgresServer,
+  postgresClientEnvironment,
   startPostgres,
   type Authority,
 } from "@quorate/devkit";
@@ -13,13 +15,17 @@ import type { ServerSecurity } from "@quorate/ports";
 import { Client, type Pool } from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
+import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";
+import { dumpPostgres } from "../backup/dump.ts";
 import { migrate } from "../migrate.ts";
 import { corePath } from "../testing/core-path.ts";
 import { silentLogger, startTestServer, type TestServer } from "../testing/database.ts";
 import { startLendingPooler } from "../testing/pooler.ts";
 import { problemOf } from "./check-server.ts";
+import { withConnection } from "./one-connection.ts";
 
 const logger = silentLogger;
+const env = await postgresClientEnvironment();
 
 let server: TestServer<PostgresServer>;
 let admin: Pool;
@@ -45,6 +51,7 @@ function urlWith(change: (url: URL) => void): string {
   return url.href;
 }
 
+/** The stores work, and pg_dump reaches the same server. */
 async function works(url: string, security: ServerSecurity = {}): Promise<void> {
   const pool = server.pool(schema, { url, security });
   try {
@@ -52,6 +59,9 @@ async function works(url: string, security: ServerSecurity = {}): Promise<void> 
   } finally {
     await pool.end();
   }
+  await dumpPostgres({ url, security, schema, env }, async (dump) => ({
+    dump: await buffer(dump),
+  }));
 }
 
 /** How it is refused; the sentence must not hold the password. */
@@ -125,7 +135,7 @@ describe("a server that can't do the work is refused in one sentence", () => {
     expect(error).toMatchObject({ retryable: false });
     expect(error.message).toContain("CREATE SCHEMA refused AUTHORIZATION guest");
     await admin.query("CREATE SCHEMA given AUTHORIZATION guest");
-    expect(await migrate({ url: guest, schema: "given", logger })).not.toEqual([]);
+    expect(await migrate({ url: guest, schema: "given", logger })).toBe(true);
   });
 
   test("a pooler that lends connections by the transaction", async () => {
@@ -150,7 +160,7 @@ describe("a server that can't do the work is refused in one sentence", () => {
     await client.connect();
     await client.query("SELECT pg_promote()");
     await client.end();
-    expect(await migrate({ url: standby.url, schema: "promoted", logger })).not.toEqual([]);
+    expect(await migrate({ url: standby.url, schema: "promoted", logger })).toBe(true);
     await standby.stop();
   });
 });
@@ -200,6 +210,29 @@ describe("TLS", () => {
     const error = await refusal(`${server.url}?sslmode=verify-full`);
     expect(error).toMatchObject({ retryable: false });
     expect(error.message).toContain("set postgres.caFile");
+  });
+
+  test("PostgreSQL's own programs verify as much of the server as the pool does", async () => {
+    /** The server changes its certificate after the pool has accepted it. */
+    const psqlAfter = async (certificate: Certificate, url: string, security: ServerSecurity) => {
+      await show(await issue("good", ["127.0.0.1"]));
+      const where = { url, security, schema, env };
+      const query = "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
+      return await withConnection(where, (connection) =>
+        withLibpqEnvironment(connection, where, async (libpq) => {
+          await show(certificate);
+          return await text(outputOf("psql", ["-XAtc", query], { env: libpq }));
+        }),
+      );
+    };
+    const misnamed = await issue("misnamed", ["elsewhere.example"]);
+    const expired = await issue("expired", ["127.0.0.1"], true);
+    const caOnly = `${server.url}?sslmode=verify-ca`;
+    await expect(psqlAfter(misnamed, server.url, ca)).rejects.toThrow("does not match host name");
+    expect(await psqlAfter(misnamed, caOnly, ca)).toBe("t\n");
+    await expect(psqlAfter(expired, caOnly, ca)).rejects.toThrow("certificate verify failed");
+    expect(await psqlAfter(expired, `${server.url}?sslmode=require`, {})).toBe("t\n");
+    await show(await issue("good", ["127.0.0.1"]));
   });
 
   test("with a client's certificate", async () => {

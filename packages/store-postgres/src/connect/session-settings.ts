@@ -1,4 +1,4 @@
-import { type ClientBase, escapeLiteral } from "pg";
+import { escapeLiteral } from "pg";
 
 export interface SessionLimits {
   /** One statement, lock waits included, in ms; 0 for no limit. */
@@ -38,17 +38,11 @@ function settingsOf(schema: string, limits: SessionLimits): Readonly<Record<stri
 }
 
 /** Sets a new connection up, before its first use. Not by start-up parameters: poolers refuse those. */
-export async function applySettings(
-  client: ClientBase,
-  schema: string,
-  limits: SessionLimits,
-): Promise<void> {
+export function settingsStatement(schema: string, limits: SessionLimits): string {
   const needed = Object.entries(settingsOf(schema, limits))
     .map(([name, value]) => `(${escapeLiteral(name)}, ${escapeLiteral(value)})`)
     .join(", ");
-  await client.query(
-    `SELECT count(pg_catalog.set_config(name, value, false))
+  return `SELECT count(pg_catalog.set_config(name, value, false))
     FROM (VALUES ${needed}) AS needed (name, value)
-    WHERE pg_catalog.current_setting(name, true) IS NOT NULL`,
-  );
+    WHERE pg_catalog.current_setting(name, true) IS NOT NULL`;
 }

@@ -1,0 +1,135 @@
+import { spawn } from "node:child_process";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { type ConnectionOptions, getCACertificates } from "node:tls";
+
+import { type AbortOptions, StoreError } from "@quorate/ports";
+import type { Connection, TaskParameters } from "../connect/one-connection.ts";
+import { connectionPlan } from "../connect/server.ts";
+
+export interface ProgramParameters extends TaskParameters {
+  /** The environment of pg_dump, pg_restore and psql. Its PATH finds them. */
+  readonly env: NodeJS.ProcessEnv;
+}
+
+type Program = "pg_dump" | "pg_restore" | "psql";
+
+interface RunOptions extends AbortOptions {
+  readonly env: NodeJS.ProcessEnv;
+  readonly input?: AsyncIterable<string | Uint8Array>;
+}
+
+const STDERR_CHARS_MAX = 2_000;
+
+/**
+ * Runs a program and yields its output. The iteration ends well only when the program and its
+ * input did. A reader that stops early ends the program.
+ * @throws StoreError REFUSED, or what the input threw
+ */
+export async function* outputOf(
+  program: Program,
+  args: readonly string[],
+  { env, input, signal }: RunOptions,
+): AsyncGenerator<Buffer> {
+  signal?.throwIfAborted();
+  const child = spawn(program, args, { env, signal });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => {
+    stderr = `${stderr}${chunk.toString()}`.slice(-STDERR_CHARS_MAX);
+  });
+  child.on("error", ({ message }) => {
+    stderr += message;
+  });
+  const closed = new Promise<number | null>((resolve) => child.on("close", resolve));
+  const fed = pipeline(Readable.from(input ?? []), child.stdin);
+  // A program that fails breaks this pipe too, and its own words say more.
+  fed.catch(() => undefined);
+  try {
+    yield* child.stdout;
+    const code = await closed;
+    signal?.throwIfAborted();
+    if (code !== 0) throw refused(`${program} failed: ${stderr.trim() || "it was killed"}`);
+    if (input !== undefined) await fed;
+  } finally {
+    child.kill();
+  }
+}
+
+/**
+ * The major version of a program.
+ * @throws StoreError REFUSED, with what to do, when it is missing or older than `majorMin`
+ */
+export async function requireProgram(
+  program: Program,
+  majorMin: number,
+  { env, signal }: RunOptions,
+): Promise<number> {
+  const said = await text(outputOf(program, ["--version"], { env, signal })).catch(() => "");
+  signal?.throwIfAborted();
+  const major = Number(/\(PostgreSQL\) (\d+)/.exec(said)?.[1] ?? 0);
+  if (major >= majorMin) return major;
+  const problem = major === 0 ? "is missing or does not run" : `${major} is too old`;
+  throw refused(
+    `${program} ${problem}: install PostgreSQL's client programs of version ${majorMin} or later (Debian: postgresql-client-${majorMin}), and put them on PATH or name their directory in QUORATE_PG_BIN`,
+  );
+}
+
+/**
+ * Gives a task the environment in which libpq reaches the same server as this connection, as the
+ * same user, with the same TLS checks. Arguments would show the password to every local user.
+ */
+export async function withLibpqEnvironment<T>(
+  { client }: Connection,
+  parameters: ProgramParameters,
+  task: (env: NodeJS.ProcessEnv) => Promise<T>,
+): Promise<T> {
+  const { config } = connectionPlan(parameters);
+  // Where the settings say nothing, pg has read PGSSLMODE.
+  const ssl: boolean | ConnectionOptions = config.ssl ?? client.ssl;
+  const tls = typeof ssl === "boolean" ? {} : ssl;
+  const mode = ssl === false ? "disable" : sslModeOf(tls);
+  const authorities = tls.ca ?? getCACertificates().join("\n");
+  // libpq takes certificates only as files. Only this user can enter the directory.
+  const directory = await mkdtemp(join(tmpdir(), "quorate-libpq-"));
+  // A path without a file also keeps libpq from looking into ~/.postgresql.
+  const file = async (name: string, content: unknown): Promise<string> => {
+    if (typeof content === "string" || content instanceof Uint8Array)
+      await writeFile(join(directory, name), content, { mode: 0o600 });
+    return join(directory, name);
+  };
+  try {
+    const inherited = Object.entries(parameters.env).filter(([name]) => !name.startsWith("PG"));
+    return await task({
+      ...Object.fromEntries(inherited),
+      PGHOST: client.host,
+      PGPORT: String(client.port),
+      PGDATABASE: client.database,
+      PGUSER: client.user,
+      PGPASSWORD: client.password ?? undefined,
+      PGOPTIONS: config.options,
+      PGAPPNAME: config.application_name ?? "quorate-backup",
+      PGCONNECT_TIMEOUT: "10",
+      PGGSSENCMODE: "disable",
+      PGSSLMODE: mode,
+      PGSSLNEGOTIATION: config.sslnegotiation,
+      PGSSLROOTCERT: await file("root.crt", mode.startsWith("verify") ? authorities : null),
+      PGSSLCERT: await file("client.crt", tls.cert),
+      PGSSLKEY: await file("client.key", tls.key),
+    });
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+  }
+}
+
+function sslModeOf({ rejectUnauthorized, checkServerIdentity }: ConnectionOptions): string {
+  if (rejectUnauthorized === false) return "require";
+  return checkServerIdentity === undefined ? "verify-full" : "verify-ca";
+}
+
+function refused(sentence: string): StoreError {
+  return new StoreError("REFUSED", sentence, { retryable: false });
+}
