@@ -4,7 +4,8 @@
 #   docker build -f deploy/Dockerfile --target anvil -t quorate-anvil:0.1.0 .
 # Behind a proxy that re-signs TLS, or with a registry of one's own, a CA bundle and an npmrc go in as secrets, which
 # stay in no layer: --secret id=ca,src=BUNDLE.pem --secret id=npmrc,src=FILE
-ARG NODE_IMAGE=node:24-bookworm-slim
+# Debian 13 has PostgreSQL 17, as docker-compose.yml has: pg_dump must be as new as the server.
+ARG NODE_IMAGE=node:24-trixie-slim
 
 FROM ${NODE_IMAGE} AS built
 ENV CI=true
@@ -53,6 +54,11 @@ CMD ["--host", "0.0.0.0"]
 # Nodes, submitters and the command line.
 FROM ${NODE_IMAGE} AS quorate
 ENV NODE_ENV=production
+# For `quorate backup` and `quorate restore`. Before the COPY, so that it runs beside the build.
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends postgresql-client \
+ && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin \
+ && pg_dump --version
 COPY --from=app /app /app
 # Journals go to a volume on /data. A new named volume takes over this mode, so that it is
 # writable whatever user the container runs as; nobody else mounts it.
