@@ -175,7 +175,7 @@ test("the script of pg_restore 17 runs on a server that has no transaction_timeo
   const parameters = await backedUp();
   const newer = await envWith(
     "pg_restore",
-    `${REAL_VERSION}\n$REAL "$@" | sed '/^SET lock_timeout/{p;s/lock/transaction/;}' | uniq`,
+    `${REAL_VERSION}\n$REAL "$@" | sed '/^SET transaction_timeout/d; /^SET lock_timeout/{p;s/lock/transaction/;}'`,
   );
   await loadPostgres({ ...parameters, env: newer });
   expect(await senderOf(parameters.schema)).toEqual(RESTORED);
