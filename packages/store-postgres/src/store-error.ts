@@ -95,6 +95,11 @@ export function toStoreError(error: unknown, doing: string): StoreError {
   });
 }
 
+/** A request or a setting that no retry makes right. */
+export function refused(message: string): StoreError {
+  return new StoreError("REFUSED", message, { retryable: false });
+}
+
 /** With what to do, where only a person can end it. */
 function refusalOf(words: string): string | null {
   const tls = tlsProblemOf(words, "postgres");

@@ -7,9 +7,10 @@ import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, getCACertificates } from "node:tls";
 
-import { type AbortOptions, StoreError } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/ports";
 import type { Connection, TaskParameters } from "../connect/one-connection.ts";
 import { connectionPlan } from "../connect/server.ts";
+import { refused } from "../store-error.ts";
 
 export interface ProgramParameters extends TaskParameters {
   /** The environment of pg_dump, pg_restore and psql. Its PATH finds them. */
@@ -128,8 +129,4 @@ export async function withLibpqEnvironment<T>(
 function sslModeOf({ rejectUnauthorized, checkServerIdentity }: ConnectionOptions): string {
   if (rejectUnauthorized === false) return "require";
   return checkServerIdentity === undefined ? "verify-full" : "verify-ca";
-}
-
-function refused(sentence: string): StoreError {
-  return new StoreError("REFUSED", sentence, { retryable: false });
 }

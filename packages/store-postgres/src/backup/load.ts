@@ -10,6 +10,7 @@ import { numberOf } from "../row.ts";
 import { checkSchemaName } from "../schema-name.ts";
 import { versionProblem } from "../schema-state.ts";
 import type { Queries } from "../session.ts";
+import { refused } from "../store-error.ts";
 import {
   outputOf,
   type ProgramParameters,
@@ -104,10 +105,8 @@ async function planRoom(queries: Queries, parameters: LoadParameters): Promise<S
   const relations = await countRelations(queries, schema);
   const isTaken = relations !== null && relations > 0;
   if (isTaken && keepAs === null)
-    throw new StoreError(
-      "REFUSED",
+    throw refused(
       `schema ${schema} holds ${relations} tables and views; a restore goes into an empty one, or puts what is there aside when it is told to (--replace)`,
-      { retryable: false },
     );
   const keptAs = isTaken ? keepAs : null;
   const aside = keptAs === null ? [] : [rename(schema, keptAs)];

@@ -19,7 +19,7 @@ export interface TaskParameters extends PostgresServer, AbortOptions {
 const LOCK_TIMEOUT_MS = 10_000;
 
 /** What fails is reported by the statement that fails of it. */
-const SILENT: Logger = {
+export const SILENT: Logger = {
   error: () => undefined,
   warn: () => undefined,
   info: () => undefined,

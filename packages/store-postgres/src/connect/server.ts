@@ -1,10 +1,6 @@
-import {
-  type PostgresAddress,
-  parsePostgresUrl,
-  type ServerSecurity,
-  StoreError,
-} from "@quorate/ports";
+import { type PostgresAddress, parsePostgresUrl, type ServerSecurity } from "@quorate/ports";
 import type { ClientConfig } from "pg";
+import { refused } from "../store-error.ts";
 
 /** Which PostgreSQL, and how it is reached. */
 export interface PostgresServer {
@@ -71,8 +67,4 @@ function tlsOptions(
     ...(tls === "encrypted" && rootCertificate === undefined ? { rejectUnauthorized: false } : {}),
     ...(tls === "ca" ? { checkServerIdentity: () => undefined } : {}),
   };
-}
-
-function refused(sentence: string): StoreError {
-  return new StoreError("REFUSED", sentence, { retryable: false });
 }

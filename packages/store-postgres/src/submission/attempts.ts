@@ -12,8 +12,8 @@ import type { Pool } from "pg";
 
 import { bigintOf, booleanOf, bytesOf, bytesOfHex } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
+import { refused } from "../store-error.ts";
 import { accountOf, fenced, type LockedSender } from "./lease.ts";
-import { refused } from "./refused.ts";
 import { slotStateOf } from "./slots.ts";
 
 /** What is stored of a signed transaction. */

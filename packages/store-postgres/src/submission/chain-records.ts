@@ -12,8 +12,8 @@ import type { Pool } from "pg";
 
 import { bytesOfHex, hexOf, type Row, txIdOf, valueOf } from "../row.ts";
 import type { Queries } from "../session.ts";
+import { refused } from "../store-error.ts";
 import { accountOf, underLease } from "./lease.ts";
-import { refused } from "./refused.ts";
 import { submissionStateOf } from "./submission-row.ts";
 
 // An import that looks for a submission and an enqueue that looks for a record would each

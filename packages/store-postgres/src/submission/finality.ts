@@ -10,9 +10,9 @@ import type { Pool } from "pg";
 
 import { bytesOfHex, txIdOf } from "../row.ts";
 import type { Queries } from "../session.ts";
+import { refused } from "../store-error.ts";
 import { lockSlot, slotKey } from "./inclusion.ts";
 import { fenced } from "./lease.ts";
-import { refused } from "./refused.ts";
 import { slotStateOf } from "./slots.ts";
 import { submissionStateOf } from "./submission-row.ts";
 

@@ -10,8 +10,8 @@ import type { Pool } from "pg";
 
 import { bytesOfHex, hexOf, hexOrNull, type Row } from "../row.ts";
 import type { Queries } from "../session.ts";
+import { refused } from "../store-error.ts";
 import { accountOf, fenced } from "./lease.ts";
-import { refused } from "./refused.ts";
 import { attemptKindOf, slotStateOf } from "./slots.ts";
 
 type Inclusion = Parameters<SubmissionStore["markIncluded"]>[2];

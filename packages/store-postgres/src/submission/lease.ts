@@ -4,7 +4,7 @@ import type { Pool } from "pg";
 
 import { bigintOf, bigintOrNull, booleanOf, bytesOfHex, textOf, timeMsOf } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
-import { refused } from "./refused.ts";
+import { refused } from "../store-error.ts";
 
 /** The sender row as locked by the current transaction. */
 export interface LockedSender {

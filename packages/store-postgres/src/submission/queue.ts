@@ -4,8 +4,8 @@ import type { Pool } from "pg";
 
 import { bigintOf, bytesOfHex, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
+import { refused } from "../store-error.ts";
 import { contradictByRecord, lockAgainstImport, settleByRecord } from "./chain-records.ts";
-import { refused } from "./refused.ts";
 import { recordItemOf, submissionStateOf } from "./submission-row.ts";
 
 // In the order of ids: two processes that enqueue the same ids lock them in the same order.

@@ -11,7 +11,7 @@ import type { Pool } from "pg";
 
 import { bigintOf, bigintOrNull, type Row, textOf, timeMsOf } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
-import { refused } from "./refused.ts";
+import { refused } from "../store-error.ts";
 import { SLOT_WITH_ATTEMPTS, slotStateOf, slotsOf } from "./slots.ts";
 import { JOIN_SLOT, SUBMISSION_COLUMNS, submissionOf } from "./submission-row.ts";
 

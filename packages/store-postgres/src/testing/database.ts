@@ -2,19 +2,13 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-import type { Logger } from "@quorate/ports";
 import type { Pool } from "pg";
 
+import { SILENT } from "../connect/one-connection.ts";
 import { migrate } from "../migrate.ts";
 import { createPool, type PoolOptions } from "../pool.ts";
 
-export const silentLogger: Logger = {
-  error: () => undefined,
-  warn: () => undefined,
-  info: () => undefined,
-  debug: () => undefined,
-  child: () => silentLogger,
-};
+export const silentLogger = SILENT;
 
 /** What of a started server the tests need. */
 interface Server {
