@@ -430,9 +430,6 @@ importers:
 
   packages/observability:
     dependencies:
-      '@grafana/grafana-foundation-sdk':
-        specifier: 0.0.21
-        version: 0.0.21
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
@@ -957,9 +954,6 @@ packages:
   '@foundry-rs/anvil@1.7.1':
     resolution: {integrity: sha512-rcy+hu8e90DNizfh5WpbJjMiadgDBtV3JHe2M6OsdmIzoDH77Gk0sVgNxr7LnBiKpkzt6pV2XEOI7XMXmJo1Kg==}
     hasBin: true
-
-  '@grafana/grafana-foundation-sdk@0.0.21':
-    resolution: {integrity: sha512-ruLodJlQEAfBm+aqIse5oT2TsHEr0paQ7xErUPu/plBy+j0h6SrT7WbIyKVZIBMhLyLQtwSzJKSP9rJ09gctew==}
 
   '@grpc/grpc-js@1.14.7':
     resolution: {integrity: sha512-W4W/fcBMGRVtG6dW2c7cw2mnpS3hvbBd+oQXjh2iYFTZDk1JJmcNqkM5KSaPubQpamlUUurrlb7G1s9NJeERmQ==}
@@ -3143,10 +3137,6 @@ snapshots:
       '@foundry-rs/anvil-linux-arm64': 1.7.1
       '@foundry-rs/anvil-win32-amd64': 1.7.1
 
-  '@grafana/grafana-foundation-sdk@0.0.21':
-    dependencies:
-      tslib: 2.9.1
-
   '@grpc/grpc-js@1.14.7':
     dependencies:
       '@grpc/proto-loader': 0.8.1
@@ -4948,7 +4938,8 @@ snapshots:
 
   tslib@1.14.1: {}
 
-  tslib@2.9.1: {}
+  tslib@2.9.1:
+    optional: true
 
   tsyringe@4.10.0:
     dependencies:

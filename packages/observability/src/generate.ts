@@ -1,10 +1,6 @@
-import { mkdir, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
-import { generatedFiles } from "./generated-files.ts";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { metricsPage } from "./metrics-page.ts";
 import { ROOT } from "./root.ts";
 
-for (const [path, text] of await generatedFiles()) {
-  await mkdir(dirname(join(ROOT, path)), { recursive: true });
-  await writeFile(join(ROOT, path), text);
-  process.stderr.write(`${path}\n`);
-}
+await writeFile(join(ROOT, "docs/METRICS.md"), await metricsPage());

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import type { AlertRule } from "./alert-rules.ts";
 import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
-import type { DashboardSpec } from "./panel.ts";
+import type { Dashboard } from "./dashboards.ts";
 import { namesIn } from "./promql-names.ts";
 
 /** What etcd and Prometheus themselves provide and is asked for here; a live check holds them against real ones. */
@@ -21,6 +21,8 @@ export const FOREIGN_METRICS: readonly string[] = [
   "etcd_server_quota_backend_bytes",
 ];
 
+/** The dashboard's variable. The uid of a data source means nothing in another Grafana. */
+const DATASOURCE = "${datasource}";
 const SEVERITIES: readonly string[] = ["critical", "warning"];
 
 /**
@@ -30,7 +32,7 @@ const SEVERITIES: readonly string[] = ["critical", "warning"];
 export async function lintObservability(
   root: string,
   alerts: readonly AlertRule[],
-  dashboards: readonly DashboardSpec[],
+  dashboards: readonly Dashboard[],
 ): Promise<readonly string[]> {
   const entries = catalogue();
   const process = (await processMetricNames()).flatMap((name) => [
@@ -46,17 +48,33 @@ export async function lintObservability(
       if (!known.has(name)) faults.push(`${where} asks for ${name}, which nobody provides`);
     }
   };
-  for (const { uid, rows } of dashboards)
-    for (const { panels } of rows)
-      for (const { title, queries } of panels)
-        for (const { expr } of queries) use(`panel "${title}" of ${uid}`, expr);
+  for (const { uid, queries } of dashboards)
+    for (const { panel, expr } of queries) use(`panel "${panel}" of ${uid}`, expr);
   for (const rule of alerts) use(`alert ${rule.alert}`, rule.expr);
   for (const entry of entries)
     if (!seriesNames(entry).some((name) => used.has(name)))
       faults.push(`${entry.name} is on no panel and in no alert`);
   for (const name of FOREIGN_METRICS)
     if (!used.has(name)) faults.push(`${name} is listed as foreign and used nowhere`);
-  return [...faults, ...lintAlerts(root, alerts), ...lintRunbooks(root, alerts)];
+  return [
+    ...faults,
+    ...lintDashboards(dashboards),
+    ...lintAlerts(root, alerts),
+    ...lintRunbooks(root, alerts),
+  ];
+}
+
+function lintDashboards(dashboards: readonly Dashboard[]): readonly string[] {
+  const faults: string[] = [];
+  const seen = new Set<string>();
+  for (const { uid, queries } of dashboards) {
+    if (seen.has(uid)) faults.push(`dashboard ${uid} is there twice`);
+    seen.add(uid);
+    for (const { panel, datasource } of queries)
+      if (datasource !== DATASOURCE)
+        faults.push(`panel "${panel}" of ${uid} must use the data source ${DATASOURCE}`);
+  }
+  return faults;
 }
 
 function lintAlerts(root: string, alerts: readonly AlertRule[]): readonly string[] {

@@ -2,7 +2,7 @@ import type { LocalCluster } from "@quorate/localcluster";
 import { createNodeClient } from "@quorate/localcluster/client";
 import { readAlerts } from "./alert-rules.ts";
 import { catalogue, type MetricApp, processMetricNames, seriesNames } from "./catalogue.ts";
-import { DASHBOARDS } from "./dashboards/all.ts";
+import { readDashboards } from "./dashboards.ts";
 import { FOREIGN_METRICS, lintObservability } from "./lint.ts";
 import type { PrometheusServer, RuleState } from "./prometheus-server.ts";
 import { runTools } from "./promtool.ts";
@@ -46,21 +46,19 @@ export async function checkLive(
   cluster: LocalCluster,
 ): Promise<LiveReport> {
   const alerts = readAlerts(ROOT);
-  const dashboards = Object.values(DASHBOARDS);
+  const dashboards = readDashboards(ROOT);
   const faults = [...(await lintObservability(ROOT, alerts, dashboards))];
   const emptyAllowed: string[] = [];
   let panelQueries = 0;
-  for (const { uid, rows } of dashboards)
-    for (const { panels } of rows)
-      for (const { title, queries, mayBeEmpty } of panels)
-        for (const { expr } of queries) {
-          panelQueries += 1;
-          const where = `panel "${title}" of ${uid}: ${expr}`;
-          const answer = await prometheus.query(expr).catch((error: unknown) => String(error));
-          if (typeof answer === "string") faults.push(`${where}: ${answer}`);
-          else if (answer.length === 0 && mayBeEmpty === true) emptyAllowed.push(where);
-          else if (answer.length === 0) faults.push(`${where}: no answer`);
-        }
+  for (const { uid, queries } of dashboards)
+    for (const { panel, expr, mayBeEmpty } of queries) {
+      panelQueries += 1;
+      const where = `panel "${panel}" of ${uid}: ${expr}`;
+      const answer = await prometheus.query(expr).catch((error: unknown) => String(error));
+      if (typeof answer === "string") faults.push(`${where}: ${answer}`);
+      else if (answer.length === 0 && mayBeEmpty) emptyAllowed.push(where);
+      else if (answer.length === 0) faults.push(`${where}: no answer`);
+    }
   for (const { alert, expr } of alerts) {
     const answer = await prometheus.query(expr).catch((error: unknown) => String(error));
     if (typeof answer === "string") faults.push(`alert ${alert}: ${answer}`);

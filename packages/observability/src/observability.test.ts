@@ -1,12 +1,11 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
 import { type AlertRule, readAlerts } from "./alert-rules.ts";
 import { catalogue } from "./catalogue.ts";
-import { DASHBOARDS } from "./dashboards/all.ts";
-import { generatedFiles } from "./generated-files.ts";
+import { type Dashboard, readDashboards } from "./dashboards.ts";
 import { lintObservability } from "./lint.ts";
-import type { DashboardSpec } from "./panel.ts";
+import { metricsPage } from "./metrics-page.ts";
 import { ROOT } from "./root.ts";
 
 const SPECIFIED = [
@@ -34,20 +33,15 @@ const SPECIFIED_ALERTS = [
 ];
 
 let alerts: readonly AlertRule[];
-const dashboards = Object.values(DASHBOARDS);
+const dashboards = readDashboards(ROOT);
 const first = (): AlertRule => {
   const [rule] = alerts;
   if (rule === undefined) throw new Error("no alerts");
   return rule;
 };
-const oneMore = (expr: string): readonly DashboardSpec[] => [
+const oneMore = (expr: string, datasource = "${datasource}"): readonly Dashboard[] => [
   ...dashboards,
-  {
-    uid: "more",
-    title: "More",
-    description: "",
-    rows: [{ title: "", panels: [{ kind: "time", title: "More", queries: [{ expr }] }] }],
-  },
+  { uid: "more", queries: [{ panel: "More", expr, datasource, mayBeEmpty: false }] },
 ];
 
 beforeAll(() => {
@@ -77,19 +71,14 @@ describe("what operators watch", () => {
     expect(await lintObservability(ROOT, alerts, dashboards)).toEqual([]);
   });
 
-  test("is generated: the files in the checkout are what the code says", async () => {
-    for (const [path, text] of await generatedFiles())
-      expect(readFileSync(join(ROOT, path), "utf8"), path).toBe(text);
+  test("is listed in docs/METRICS.md as the code declares it", async () => {
+    expect(readFileSync(join(ROOT, "docs/METRICS.md"), "utf8")).toBe(await metricsPage());
   });
 
-  test("shows each dashboard under an id of its own, with whichever Prometheus is chosen", async () => {
-    const uids = dashboards.map(({ uid }) => uid);
-    expect(new Set(uids).size).toBe(uids.length);
-    for (const [path, text] of await generatedFiles())
-      if (path.endsWith(".json")) {
-        expect(text).toContain('"uid": "${datasource}"');
-        expect(text).toContain('"/runbooks/"');
-      }
+  test("links to the runbooks from each dashboard", () => {
+    const directory = join(ROOT, "deploy/grafana/dashboards");
+    for (const name of readdirSync(directory))
+      expect(readFileSync(join(directory, name), "utf8"), name).toContain('"/runbooks/"');
   });
 });
 
@@ -102,6 +91,14 @@ describe("the lint", () => {
     expect(await lintObservability(ROOT, rules, dashboards)).toContain(
       `alert ${first().alert} asks for nowhere, which nobody provides`,
     );
+  });
+
+  test("sees a panel that is bound to one Grafana's data source, and a uid that is used twice", async () => {
+    const twice = [...oneMore("up", "${DS_PROMETHEUS}"), { uid: "more", queries: [] }];
+    expect(await lintObservability(ROOT, alerts, twice)).toEqual([
+      'panel "More" of more must use the data source ${datasource}',
+      "dashboard more is there twice",
+    ]);
   });
 
   test("sees a metric that nobody asks for", async () => {

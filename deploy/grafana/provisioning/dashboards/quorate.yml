@@ -3,7 +3,7 @@ providers:
   - name: quorate
     folder: Quorate
     type: file
-    # Generated from packages/observability: a change made in Grafana would be lost.
+    # The files are the source. Edit in Grafana, export as JSON, and replace the file.
     allowUiUpdates: false
     disableDeletion: true
     options:
