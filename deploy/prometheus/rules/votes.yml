@@ -44,24 +44,24 @@ groups:
           description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work."
           runbook_url: deploy/runbooks/NetworkPartitionSuspected.md
       - alert: QuorumAtRisk
-        expr: max(quorum_trustees_reachable) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
+        expr: max(quorum_trustees_voting) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
         for: 1m
         labels:
           severity: warning
         annotations:
           summary: "No trustee may fail any more"
-          description: "Only {{ $value }} trustees are present and not banned: as many as the threshold needs. One more lost and nothing is decided."
+          description: "Only {{ $value }} trustees are online, not banned and not absent: as many as the threshold needs. One more lost and nothing is decided."
           runbook_url: deploy/runbooks/QuorumAtRisk.md
       - alert: QuorumLost
         expr: |
-          max(quorum_trustees_reachable) < max(quorum_threshold)
+          max(quorum_trustees_voting) < max(quorum_threshold)
           or (sum(up{job="quorate-node"}) or vector(0)) == 0
         for: 30s
         labels:
           severity: critical
         annotations:
           summary: "Too few trustees to decide anything"
-          description: "{{ $value }} trustees are present and not banned, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted."
+          description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted."
           runbook_url: deploy/runbooks/QuorumLost.md
       - alert: NodeDown
         expr: up{job="quorate-node"} == 0

@@ -20,7 +20,7 @@ tests:
       # NetworkPartitionSuspected
       - { series: 'votes_received_total{source="gossip",instance="a"}', values: '0+15x160 2400+1x80' }
       # QuorumAtRisk
-      - { series: 'quorum_trustees_reachable', values: '4x40' }
+      - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'quorum_trustees', values: '5x40' }
       # NodeNotReady
@@ -100,7 +100,7 @@ tests:
     interval: 15s
     input_series:
       # QuorumLost
-      - { series: 'quorum_trustees_reachable', values: '3x40' }
+      - { series: 'quorum_trustees_voting', values: '3x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'up{job="quorate-node",instance="a"}', values: '1x40' }
     promql_expr_test:
@@ -129,6 +129,25 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="NodeDown", severity="warning"}', value: 1 }
+  - name: 'all five nodes run, two trustees become absent one after the other, and vote again'
+    interval: 1m
+    input_series:
+      - { series: 'quorum_trustees_voting', values: '5x4 4x4 3x4 5x4' }
+      - { series: 'quorum_threshold', values: '4x20' }
+      - { series: 'quorum_trustees', values: '5x20' }
+      - { series: 'up{job="quorate-node",instance="a"}', values: '1x20' }
+    promql_expr_test:
+      - expr: min by (alertname) (ALERTS{alertname=~"Quorum.*", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - { labels: '{alertname="QuorumAtRisk"}', value: 1 }
+      - expr: min by (alertname) (ALERTS{alertname="QuorumLost", alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - { labels: '{alertname="QuorumLost"}', value: 1 }
+      - expr: ALERTS{alertname=~"Quorum.*"}
+        eval_time: 16m
+        exp_samples: []
   - name: 'stays quiet, 1'
     interval: 15s
     input_series:
@@ -146,7 +165,7 @@ tests:
       # NetworkPartitionSuspected: a drop by 40 %
       - { series: 'votes_received_total{source="gossip",instance="a"}', values: '0+15x160 2400+9x80' }
       # QuorumAtRisk: all of four must agree anyway
-      - { series: 'quorum_trustees_reachable', values: '4x40' }
+      - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'quorum_trustees', values: '4x40' }
       # NodeNotReady: it was starting
@@ -204,7 +223,7 @@ tests:
     interval: 15s
     input_series:
       # QuorumLost: just enough
-      - { series: 'quorum_trustees_reachable', values: '4x40' }
+      - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'up{job="quorate-node",instance="a"}', values: '1x40' }
     promql_expr_test:

@@ -16,6 +16,7 @@ const cluster = testCluster({ trustees: 3, threshold: 2 });
 let metrics: ReturnType<typeof memoryMetrics>;
 let view: TallyView;
 let board: TrusteeBoard;
+let absent: readonly number[];
 let revision = 0n;
 
 const connected = (index: number) => ({
@@ -64,7 +65,10 @@ const status = (id: string, word: "COLLECTING" | "SUBMITTED", created = false): 
 beforeEach(() => {
   metrics = memoryMetrics();
   view = new TallyView();
-  board = new TrusteeBoard(metrics, () => 9_000);
+  absent = [];
+  board = new TrusteeBoard(metrics, (nodeId) =>
+    absent.some((index) => nodeAt(cluster, index).nodeId === nodeId) ? 9_000 : null,
+  );
   refresh();
 });
 
@@ -102,14 +106,26 @@ describe("what is seen of each trustee", () => {
     apply(present(0), present(1), present(2));
     view.setBan(nodeAt(cluster, 2).peerId, minorityOffence(cluster, 2).ban);
     refresh(1);
-    expect([1, 2].map((i) => count("trustee_absent_since_timestamp_seconds", i))).toEqual([9, 0]);
     expect([1, 2].map((i) => count("trustee_connected", i))).toEqual([1, 0]);
     expect(count("trustee_connected", 0)).toBeNull();
     expect(count("trustee_round_trip_seconds", 1)).toBe(0.02);
-    expect(metrics.value("quorum_trustees_reachable")).toBe(2);
+    expect(metrics.value("quorum_trustees_voting")).toBe(2);
     expect(metrics.value("quorum_threshold")).toBe(2);
     expect(metrics.value("node_check", { check: "etcd" })).toBe(1);
     expect(metrics.value("node_check", { check: "peers" })).toBe(0);
+  });
+
+  test("counts an absent trustee as not voting, online or not, and calls no banned one absent", () => {
+    apply(present(0), present(1));
+    absent = [1, 2];
+    refresh();
+    expect(metrics.value("quorum_trustees_voting")).toBe(1);
+    view.setBan(nodeAt(cluster, 2).peerId, minorityOffence(cluster, 2).ban);
+    refresh();
+    expect([1, 2].map((i) => count("trustee_absent_since_timestamp_seconds", i))).toEqual([9, 0]);
+    absent = [];
+    refresh();
+    expect(metrics.value("quorum_trustees_voting")).toBe(2);
   });
 
   test("shows a clock that is ahead as negative", () => {

@@ -16,7 +16,7 @@ export interface TrusteeMetrics {
   readonly clockOffset: Gauge<"node">;
   readonly threshold: Gauge;
   readonly trustees: Gauge;
-  readonly reachable: Gauge;
+  readonly voting: Gauge;
   readonly check: Gauge<"check">;
 }
 
@@ -62,9 +62,9 @@ export function trusteeMetrics(factory: MetricsFactory): TrusteeMetrics {
       name: "quorum_trustees",
       help: "Trustees in the set in force.",
     }),
-    reachable: factory.gauge({
-      name: "quorum_trustees_reachable",
-      help: "Trustees that are not banned and present in etcd, this node included.",
+    voting: factory.gauge({
+      name: "quorum_trustees_voting",
+      help: "Trustees that are online, not banned and not absent, this node included.",
     }),
     check: factory.gauge({
       name: "node_check",
@@ -127,10 +127,12 @@ export class TrusteeBoard {
   ): void {
     const metrics = this.#metrics;
     const open = new Map(status.connections.map((c) => [c.peerId, c]));
-    let reachable = 0;
+    let voting = 0;
     for (const { nodeId, peerId } of set.trustees) {
       this.#welcome(nodeId);
-      if (view.presence.has(peerId) && !view.bans.has(peerId)) reachable += 1;
+      // An absent trustee's node may be online, and still it gives no vote.
+      const isAbsent = this.#absentSinceMs(nodeId) !== null;
+      if (view.presence.has(peerId) && !view.bans.has(peerId) && !isAbsent) voting += 1;
       if (peerId === status.self) continue;
       const connection = open.get(peerId);
       metrics.connected.set({ node: nodeId }, connection === undefined ? 0 : 1);
@@ -146,7 +148,7 @@ export class TrusteeBoard {
     }
     metrics.threshold.set({}, set.threshold);
     metrics.trustees.set({}, set.trustees.length);
-    metrics.reachable.set({}, reachable);
+    metrics.voting.set({}, voting);
     for (const { name, ok } of checks) metrics.check.set({ check: name }, ok ? 1 : 0);
   }
 
