@@ -32,7 +32,7 @@ export function submitterClientFrom(flag: string | undefined, env: Env): Submitt
 /** Only the token of `--token-file` goes to any URL. Each other token goes to the URL that it was found with. */
 export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): ApiAccess {
   const { urlFrom, role } = APIS[kind];
-  // `watch` asks both APIs. The submitter must not learn a token that votes, nor a node one that operates.
+  // One token file may be named for both APIs. The submitter must not learn a token that votes, nor a node one that operates.
   const fitting = (file: string | undefined): string | undefined => {
     if (file === undefined) return undefined;
     const token = readToken(file);

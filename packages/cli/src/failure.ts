@@ -39,7 +39,7 @@ export function describeError(error: unknown, { debug }: { readonly debug: boole
 }
 
 /** What to do when an API has refused the token, or got none. Empty for other errors. */
-export function tokenAdvice(error: unknown): string {
+function tokenAdvice(error: unknown): string {
   if (!(error instanceof Error)) return "";
   const code = "code" in error ? error.code : null;
   if (code !== "TOKEN_MISSING" && code !== "TOKEN_UNKNOWN" && code !== "ROLE_MISSING")

@@ -106,7 +106,6 @@ const sizeOf = async ({ logFile }: { logFile: string }): Promise<number> =>
 test("a provider that refuses, and then a PostgreSQL that is away, are each told once and by name", async () => {
   const [first = expect.fail("no node")] = cluster.nodes;
   const asked = ["--node", first.url];
-  const both = [...asked, "--submitter", cluster.submitter.url];
   await untilReasons(null);
   isPaid = false;
   for (const node of cluster.nodes) await createNodeClient(node).vote("tx-1", "7");
@@ -115,7 +114,6 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   );
   for (const words of [["status"], ["tx", "tx-1"]])
     expect(await quorate(...words, ...asked)).toMatch(/^submitter +not ready: chain endpoint: /m);
-  expect(await quorate("watch", "--count", "1", ...both)).toContain("submitter not ready: chain");
   expect(await quorate("submissions", "list", "--submitter", cluster.submitter.url)).toContain(
     "the submitter: not ready: chain endpoint: ",
   );
@@ -125,9 +123,12 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   const from = await sizeOf(cluster.submitter);
   await servers.postgres.stop();
   await untilReasons(/^postgres: PostgreSQL at .*ECONNREFUSED[^;]*$/);
-  const watched = await quorate("watch", "--count", "1", ...both);
-  expect(watched).toContain("submitter not ready: postgres: PostgreSQL at");
-  expect(watched).toContain("queue unknown");
+  expect(await quorate("status", ...asked)).toMatch(
+    /^submitter +not ready: postgres: PostgreSQL at/m,
+  );
+  const headers = { authorization: `Bearer ${cluster.submitter.token}` };
+  const status = await fetch(`${cluster.submitter.url}/v1/status`, { headers });
+  expect(await status.json()).toMatchObject({ counts: null });
   // Longer than many jobs need to fail several times.
   await new Promise((resolve) => setTimeout(resolve, 15_000));
   const lines = await trouble(cluster.submitter, from);

@@ -30,8 +30,8 @@ function helpOf(command: Command): string {
 
 describe("the command line", () => {
   const program = buildProgram(createContext(recordingTerminal()).context);
-  // The first two hand everything to an app, which has its own help; the last prints a shell's script.
-  const others = ["node", "submitter", "completion"];
+  // These hand everything to an app, which has its own help.
+  const others = ["node", "submitter"];
   const own = leaves(program).filter((c) => !others.includes(c.name()));
 
   it.each(own.map((command) => [command.name(), command] as const))(
@@ -75,8 +75,6 @@ describe("the command line", () => {
     [["status", "--node", "no-url"], "must be a URL"],
     [["status", "--node", "http://a:b@c"], "takes no password"],
     [["demo", "--etcd", "2"], "must be 1 or 3"],
-    [["completion", "csh"], "Allowed choices are bash, zsh, fish"],
-    [["watch", "--interval-ms", "1"], "whole number from 200"],
     [["doctor"], "--config FILE"],
     [["cluster", "create", "--threshold", "2"], "--out"],
     [["cluster", "create", "--threshold", "2", "--out", "x"], "name the trustees' cards"],

@@ -6,7 +6,6 @@ import { addBackupCommands } from "./commands/backup.ts";
 import { addBanCommands } from "./commands/bans.ts";
 import { addCertificateCommands } from "./commands/certificate.ts";
 import { addClusterCommands } from "./commands/cluster.ts";
-import { addCompletionCommand } from "./commands/completion.ts";
 import { addDemoCommand } from "./commands/demo.ts";
 import { addDevCommands } from "./commands/dev.ts";
 import { addDoctorCommand } from "./commands/doctor.ts";
@@ -18,7 +17,6 @@ import { addSubmissionsCommands } from "./commands/submissions.ts";
 import { addTokenCommand } from "./commands/token.ts";
 import { addTrusteeCommands } from "./commands/trustee.ts";
 import { addVoteCommand } from "./commands/vote.ts";
-import { addWatchCommand } from "./commands/watch.ts";
 import { type CommandContext, createContext } from "./context.ts";
 import { describeError, EXIT, exitCodeOf } from "./failure.ts";
 import type { Terminal } from "./terminal.ts";
@@ -60,7 +58,6 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
   addDemoCommand(program, context);
   addVoteCommand(program, context);
   addQueryCommands(program, context);
-  addWatchCommand(program, context);
   addDoctorCommand(program, context);
   addHealthcheckCommand(program, context);
   addReceiptsCommand(program, context);
@@ -72,8 +69,7 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
   addBackupCommands(program, context);
   addSubmissionsCommands(program, context);
   addTokenCommand(program, context);
-  addAppCommands(program, context);
-  addCompletionCommand(program, context);
+  addAppCommands(program);
   return program;
 }
 

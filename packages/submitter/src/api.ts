@@ -15,7 +15,7 @@ import { readOperator, readPage } from "./api-requests.ts";
 
 /** The longest one read of PostgreSQL may take, in ms: a caller waits for the answer. */
 const TIMEOUT_MS = 5_000;
-/** The same where the answer is of use without that part: nodes and `quorate watch` wait for 4 and 5 s. */
+/** The same where the answer is of use without that part: a node waits for 4 s. */
 const PART_TIMEOUT_MS = 2_000;
 /** Nonces without a slot that an answer names; whoever has more has other worries. */
 const GAPS_SHOWN_MAX = 20;

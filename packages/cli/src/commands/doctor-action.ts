@@ -38,14 +38,14 @@ type Kind = "node" | "submitter";
 export async function doctorAction(
   options: DoctorOptions,
   terminal: Terminal,
-  parts: { readonly clock?: Clock; readonly version?: string; readonly kind?: Kind } = {},
+  parts: { readonly clock?: Clock; readonly version?: string } = {},
 ): Promise<number> {
   const { config, set, json } = options;
   const file = config || (process.env["QUORATE_CONFIG"] ?? null);
   if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)
     throw usageError("give the configuration to check: --config FILE");
   const { clock = systemClock(), version = VERSION } = parts;
-  const kind = parts.kind ?? (await kindOf(file));
+  const kind = await kindOf(file);
   const diagnose = kind === "node" ? forNode : forSubmitter;
   const diagnosis = await diagnose(file, set, clock, version).catch(async (error: unknown) => {
     if (!(error instanceof SettingFileError)) throw error;

@@ -59,13 +59,7 @@ interface Diagnosed {
 
 async function doctor(...argv: string[]): Promise<Diagnosed> {
   const config = ["--config", cluster.submitter.configFile];
-  const { code, stdout, stderr } = await quorate(
-    "submitter",
-    "doctor",
-    ...config,
-    "--json",
-    ...argv,
-  );
+  const { code, stdout, stderr } = await quorate("doctor", ...config, "--json", ...argv);
   expect(stderr).toBe("");
   const { ok, checks } = JSON.parse(stdout) as {
     ok: boolean;
@@ -139,7 +133,7 @@ describe("submitter doctor and submissions, on real parts", () => {
     expect([oneAway.code, oneAway.named("fail")]).toEqual([1, ["rpc 127.0.0.1:9"]]);
 
     await servers.anvil.stop();
-    const away = await quorate("submitter", "doctor", "--config", cluster.submitter.configFile);
+    const away = await quorate("doctor", "--config", cluster.submitter.configFile);
     expect(away.code).toBe(1);
     expect(away.stdout).toMatch(/^rpc 127\.0\.0\.1:\d+ +fail /m);
     expect(away.stdout).toContain("→ see chain.rpcUrls");

@@ -10,14 +10,14 @@ export function paintHealth(health: SubmitterHealth, style: Style): string {
 }
 
 /** A trustee's state in a word. */
-export function paintTrustee(trustee: NodeStatus["trustees"][number], style: Style): string {
+function paintTrustee(trustee: NodeStatus["trustees"][number], style: Style): string {
   if (trustee.banned) return style.bad(`banned: ${trustee.banReason ?? "unknown reason"}`);
   if (trustee.absence) return style.warn("absent");
   return trustee.online ? style.good("online") : style.warn("offline");
 }
 
 /** For each absent trustee: since when, and then what to do. */
-export function absenceLines({ trustees }: NodeStatus): readonly string[] {
+function absenceLines({ trustees }: NodeStatus): readonly string[] {
   return trustees.flatMap(({ nodeId, absence }) =>
     absence
       ? [`${nodeId} is absent since ${absence.since}.`, ...absence.advice.split(/(?<=\.) /)]
