@@ -165,9 +165,15 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      ox:
+        specifier: 0.14.45
+        version: 0.14.45(typescript@7.0.2)(zod@4.6.7)
       viem:
         specifier: 2.57.1
         version: 2.57.1(typescript@7.0.2)(zod@4.6.7)
+      zod:
+        specifier: 4.6.7
+        version: 4.6.7
     devDependencies:
       '@quorate/devkit':
         specifier: workspace:*

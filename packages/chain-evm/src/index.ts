@@ -10,7 +10,6 @@ export { createEvmChain, type EvmChainDependencies, type EvmChainOptions } from 
 export type { FeePolicy } from "./fees.ts";
 export { KeyError } from "./key-error.ts";
 export { loadKeyFile, readSecretFile } from "./key-file.ts";
-export { decryptKeystore, encryptKeystore, loadKeystore } from "./keystore.ts";
 export { createLocalSigner } from "./local-signer.ts";
 export { type ChainLook, lookAtChain } from "./look-at-chain.ts";
 export { type OpenedSigner, openSigner, type SignerSource } from "./open-signer.ts";

@@ -2,16 +2,15 @@ import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
+import { TEST_KEYSTORE } from "@quorate/testkit";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { KeyError } from "./key-error.ts";
-import { decryptKeystore, encryptKeystore, loadKeystore } from "./keystore.ts";
+import { decryptKeystore, loadKeystore } from "./keystore.ts";
 
-// Anvil's first account: public knowledge.
-const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
-const ADDRESS = "f39fd6e51aad88f6f4ce6ab8827279cfffb92266";
-const PASSWORD = "correct horse battery";
-const CHEAP = { scryptN: 2 };
+const { key: KEY, password: PASSWORD } = TEST_KEYSTORE;
+const ADDRESS = TEST_KEYSTORE.file.address;
+const TEXT = JSON.stringify(TEST_KEYSTORE.file);
 
 // Examples of the format that others made: its definition's own, and go-ethereum's.
 const EXAMPLES = {
@@ -61,8 +60,24 @@ const EXAMPLES = {
   },
 } as const;
 
-async function failure(work: Promise<unknown>): Promise<KeyError> {
-  const error = await work.catch((thrown: unknown) => thrown);
+// The test key, sealed by node:crypto at geth's cost.
+const GETH = {
+  cipherparams: { iv: "dc80ec942ded2414f75d09e2e7d24129" },
+  ciphertext: "6000d30a293025b6f96973afae5f376bbb9d260bfa5d00c15159ace9089671df",
+  kdfparams: {
+    dklen: 32,
+    n: 262_144,
+    r: 8,
+    p: 1,
+    salt: "6ddf080b89f7c5fd755ec8e76921a21b363e92631eb476ab267a7ded221be154",
+  },
+  mac: "8961b210ea6e22e8e2d2bad1ef6d6077e43398bb21e1b866721baf87e52a1f63",
+};
+
+async function failure(work: () => unknown): Promise<KeyError> {
+  const error = await Promise.resolve()
+    .then(work)
+    .catch((thrown: unknown) => thrown);
   if (!(error instanceof KeyError)) throw new Error(`expected a KeyError, got ${String(error)}`);
   return error;
 }
@@ -70,73 +85,54 @@ async function failure(work: Promise<unknown>): Promise<KeyError> {
 type Tree = { [key: string]: unknown };
 
 /** A cheap keystore with one thing changed. */
-async function changed(
-  change: (file: Tree, crypto: Tree, kdfparams: Tree) => void,
-): Promise<string> {
-  const file = JSON.parse(await encryptKeystore(KEY, PASSWORD, CHEAP)) as Tree;
+function changed(change: (file: Tree, crypto: Tree, kdfparams: Tree) => void): string {
+  const file = JSON.parse(TEXT) as Tree;
   const crypto = file["crypto"] as Tree;
   change(file, crypto, crypto["kdfparams"] as Tree);
   return JSON.stringify(file);
 }
 
 describe("a keystore", () => {
-  test.each(["pbkdf2", "scrypt"] as const)("that others made with %s opens", async (kdf) => {
+  test.each(["pbkdf2", "scrypt"] as const)("that others made with %s opens", (kdf) => {
     const { file, password, key } = EXAMPLES[kdf];
-    expect(await decryptKeystore(JSON.stringify(file), password)).toBe(key);
+    expect(decryptKeystore(JSON.stringify(file), password)).toBe(key);
   });
 
-  test("gives back the key it was made of, with or without 0x, and never the same file twice", async () => {
-    const files = [
-      await encryptKeystore(KEY, PASSWORD, CHEAP),
-      await encryptKeystore(KEY.slice(2), PASSWORD, CHEAP),
-    ];
-    for (const file of files) {
-      expect(await decryptKeystore(file, PASSWORD)).toBe(KEY);
-      expect(JSON.parse(file)).toMatchObject({ version: 3, address: ADDRESS });
-      expect(file).not.toContain(KEY.slice(2));
-      expect(file).not.toContain(PASSWORD);
-    }
-    const sealed = files.map((file) => (JSON.parse(file) as { crypto: Tree }).crypto);
-    for (const field of ["ciphertext", "mac"])
-      expect(sealed[0]?.[field]).not.toBe(sealed[1]?.[field]);
-  });
+  test("with geth's parameters opens", () => {
+    const file = changed((_file, crypto) => Object.assign(crypto, GETH));
+    expect(decryptKeystore(file, PASSWORD)).toBe(KEY);
+  }, 60_000);
 
-  test("is made with geth's parameters by default", async () => {
-    const file = JSON.parse(await encryptKeystore(KEY, PASSWORD)) as { crypto: Tree };
-    expect(file.crypto["kdfparams"]).toMatchObject({ n: 262_144, r: 8, p: 1, dklen: 32 });
-  });
-
-  test("of old geth, and one without an address, open too", async () => {
-    const old = await changed((file, crypto) => {
+  test("of old geth, and one without an address, open too", () => {
+    const old = changed((file, crypto) => {
       delete file["crypto"];
       file["Crypto"] = crypto;
       file["address"] = `0x${ADDRESS.toUpperCase()}`;
     });
-    expect(await decryptKeystore(old, PASSWORD)).toBe(KEY);
-    const nameless = await changed((file) => delete file["address"]);
-    expect(await decryptKeystore(nameless, PASSWORD)).toBe(KEY);
+    expect(decryptKeystore(old, PASSWORD)).toBe(KEY);
+    const nameless = changed((file) => delete file["address"]);
+    expect(decryptKeystore(nameless, PASSWORD)).toBe(KEY);
   });
 
   test("does not open with another password, nor when it was changed", async () => {
-    const file = await encryptKeystore(KEY, PASSWORD, CHEAP);
     for (const wrong of ["", "correct horse", `${PASSWORD} `])
-      expect((await failure(decryptKeystore(file, wrong))).code).toBe("KEYSTORE_PASSWORD_WRONG");
-    const damaged = await changed((_file, crypto) => {
+      expect((await failure(() => decryptKeystore(TEXT, wrong))).code).toBe(
+        "KEYSTORE_PASSWORD_WRONG",
+      );
+    const damaged = changed((_file, crypto) => {
       crypto["ciphertext"] = "00".repeat(32);
     });
-    expect((await failure(decryptKeystore(damaged, PASSWORD))).code).toBe(
+    expect((await failure(() => decryptKeystore(damaged, PASSWORD))).code).toBe(
       "KEYSTORE_PASSWORD_WRONG",
     );
-    expect((await failure(encryptKeystore(KEY, "", CHEAP))).code).toBe("KEYSTORE_PASSWORD_WRONG");
-    expect((await failure(encryptKeystore("0x12", PASSWORD, CHEAP))).code).toBe("KEY_INVALID");
   });
 
   test("whose address is another account's is refused, and both are named", async () => {
     const other = "00".repeat(20);
-    const file = await changed((tree) => {
+    const file = changed((tree) => {
       tree["address"] = other;
     });
-    const error = await failure(decryptKeystore(file, PASSWORD));
+    const error = await failure(() => decryptKeystore(file, PASSWORD));
     expect(error.code).toBe("KEYSTORE_ADDRESS_MISMATCH");
     expect(error.message).toContain(other);
     expect(error.message).toContain(ADDRESS);
@@ -181,13 +177,13 @@ describe("a keystore", () => {
     ["no crypto", "KEYSTORE_INVALID", (file) => delete file["crypto"]],
     ["an address that is none", "KEYSTORE_INVALID", (file) => (file["address"] = 7)],
   ])("with %s is refused as %s", async (_what, code, change) => {
-    const file = await changed((...parts) => void change(...parts));
-    const error = await failure(decryptKeystore(file, PASSWORD));
+    const file = changed((...parts) => void change(...parts));
+    const error = await failure(() => decryptKeystore(file, PASSWORD));
     expect(error).toMatchObject({ code, retryable: false });
   });
 
   test("that is no JSON is refused without showing it", async () => {
-    const error = await failure(decryptKeystore(KEY, PASSWORD));
+    const error = await failure(() => decryptKeystore(KEY, PASSWORD));
     expect(error.code).toBe("KEYSTORE_INVALID");
     expect(`${error.message} ${error.stack} ${String(error.cause)}`).not.toContain(
       KEY.slice(2, 20),
@@ -212,20 +208,23 @@ describe("keystore files", () => {
   });
 
   test("open with the password of a file, whose line end is not part of it", async () => {
-    const file = await write(await encryptKeystore(KEY, PASSWORD, CHEAP));
+    const file = await write(TEXT);
     for (const end of ["", "\n", "\r\n"])
       expect(await loadKeystore({ file, passwordFile: await write(PASSWORD + end) })).toBe(KEY);
     expect(
-      (await failure(loadKeystore({ file, passwordFile: await write(`${PASSWORD}\n\n`) }))).code,
+      (
+        await failure(async () =>
+          loadKeystore({ file, passwordFile: await write(`${PASSWORD}\n\n`) }),
+        )
+      ).code,
     ).toBe("KEYSTORE_PASSWORD_WRONG");
   });
 
   test("must both be closed to others, and of a sensible size", async () => {
-    const text = await encryptKeystore(KEY, PASSWORD, CHEAP);
-    const [file, passwordFile] = [await write(text), await write(PASSWORD)];
+    const [file, passwordFile] = [await write(TEXT), await write(PASSWORD)];
     const codeOf = async (paths: Parameters<typeof loadKeystore>[0]) =>
-      (await failure(loadKeystore(paths))).code;
-    expect(await codeOf({ file: await write(text, 0o640), passwordFile })).toBe("KEY_FILE_EXPOSED");
+      (await failure(async () => loadKeystore(paths))).code;
+    expect(await codeOf({ file: await write(TEXT, 0o640), passwordFile })).toBe("KEY_FILE_EXPOSED");
     expect(await codeOf({ file, passwordFile: await write(PASSWORD, 0o604) })).toBe(
       "KEY_FILE_EXPOSED",
     );
@@ -241,9 +240,9 @@ describe("keystore files", () => {
   });
 
   test("that fail show neither key nor password", async () => {
-    const file = await write(await encryptKeystore(KEY, PASSWORD, CHEAP));
+    const file = await write(TEXT);
     const passwordFile = await write("another horse");
-    const error = await failure(loadKeystore({ file, passwordFile }));
+    const error = await failure(async () => loadKeystore({ file, passwordFile }));
     const shown = `${error.message} ${error.stack} ${String(error.cause)} ${JSON.stringify(error)}`;
     for (const secret of [KEY.slice(2, 20), PASSWORD, "another horse"])
       expect(shown).not.toContain(secret);

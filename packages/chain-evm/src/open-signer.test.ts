@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { inspect } from "node:util";
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import type { UnsignedTransaction } from "@quorate/ports";
+import { TEST_KEYSTORE } from "@quorate/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { KeyError } from "./key-error.ts";
-import { encryptKeystore } from "./keystore.ts";
 import { createLocalSigner } from "./local-signer.ts";
 import { openSigner } from "./open-signer.ts";
 import { createListLogger, systemClock } from "./test-world.ts";
@@ -31,8 +31,8 @@ beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-signer-"));
   const secrets = {
     key: KEY,
-    "ks.json": await encryptKeystore(KEY, "pass word", { scryptN: 2 }),
-    "ks.password": "pass word\n",
+    "ks.json": JSON.stringify(TEST_KEYSTORE.file),
+    "ks.password": `${TEST_KEYSTORE.password}\n`,
     token: "Bearer t0ken\n",
   };
   for (const [name, text] of Object.entries(secrets)) {
@@ -129,6 +129,6 @@ test.each([
       : ({ kind: "keystore", file: at(file), passwordFile: at(password) } as const);
   const error: unknown = await openSigner(source, dependencies).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(KeyError);
-  for (const secret of [KEY.slice(2, 14), "pass word", "t0ken"])
+  for (const secret of [KEY.slice(2, 14), TEST_KEYSTORE.password, "t0ken"])
     expect(inspect(error, { depth: 10 })).not.toContain(secret);
 });

@@ -4,15 +4,15 @@ import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { encryptKeystore } from "@quorate/chain-evm";
+import { TEST_KEYSTORE } from "@quorate/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 // The program itself, run until it gives up: whatever it says on the way must hold no secret.
 
 // Anvil's first account: public knowledge.
-const KEY = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+const KEY = TEST_KEYSTORE.key.slice(2);
 const ADDRESS = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266";
-const PASSWORD = "c0rrect-horse-battery";
+const PASSWORD = TEST_KEYSTORE.password;
 const TOKEN = "t0ken-of-the-signer";
 const MAIN = fileURLToPath(new URL("main.ts", import.meta.url));
 const DEADLINE_MS = 30_000;
@@ -23,7 +23,7 @@ let signerUrl = "";
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "quorate-secrets-"));
   const files = {
-    "ks.json": await encryptKeystore(KEY, PASSWORD, { scryptN: 2 }),
+    "ks.json": JSON.stringify(TEST_KEYSTORE.file),
     "tokens.json": "[]",
     "ks.password": PASSWORD,
     token: `Bearer ${TOKEN}`,

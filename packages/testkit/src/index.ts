@@ -45,6 +45,7 @@ export {
   testClusterId,
 } from "./contracts/tally-fixture.ts";
 export { tallyStoreContract } from "./contracts/tally-store.contract.ts";
+export { TEST_KEYSTORE } from "./keystore.ts";
 export {
   type MemoryAccusationJournal,
   memoryAccusationJournal,
