@@ -1,18 +1,8 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import {
-  encodeFrame,
-  encodeFrameTraces,
-  hexToBytes,
-  LIMITS,
-  parseClusterId,
-  signFrame,
-  type TraceContext,
-  traceShareOf,
-  unwrap,
-} from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
+import { parseClusterId, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
   type LocalCluster,
@@ -21,10 +11,9 @@ import {
   startLocalServers,
 } from "@quorate/localcluster";
 import { createNodeClient } from "@quorate/localcluster/client";
-import { createGossip } from "@quorate/network-libp2p";
 import { SPAN_NAMES } from "@quorate/ports";
-import { systemClock } from "@quorate/telemetry";
-import { memoryLogger, txIdOf, valueOf } from "@quorate/testkit";
+import { traceShareOf } from "@quorate/telemetry";
+import { txIdOf } from "@quorate/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type ReceivedSpan, startOtlpReceiver } from "./otlp-receiver.ts";
 
@@ -41,7 +30,6 @@ function idsOf(prefix: string, count: number, traced: boolean): readonly string[
 // Owners go by the names of transactions and nodes: they are the same in every run, and not all one node.
 const TRACED = idsOf("traced", 4, true);
 const UNTRACED = idsOf("untraced", 2, false);
-const BY_HAND = idsOf("by-hand", 3, true);
 
 let directory: string;
 let servers: LocalServers;
@@ -93,12 +81,10 @@ async function decide(txId: string): Promise<void> {
 const spansWith = (txId: string): readonly ReceivedSpan[] =>
   receiver.spans.filter((span) => span.attributes["quorate.tx_id"] === txId);
 
-/** The whole trace that a vote began. */
-function traceOf(txId: string, voter: string): readonly ReceivedSpan[] {
-  const root = spansWith(txId).find(
-    (s) => s.parentSpanId === null && s.attributes["quorate.voter"] === voter,
-  );
-  return receiver.spans.filter((span) => span.traceId === root?.traceId);
+/** A transaction's trace, found as an operator finds it. */
+function traceOf(txId: string): readonly ReceivedSpan[] {
+  const traceId = createHash("sha256").update(`traced/${txId}`).digest("hex").slice(0, 32);
+  return receiver.spans.filter((span) => span.traceId === traceId);
 }
 
 function parentOf(trace: readonly ReceivedSpan[], span: ReceivedSpan): ReceivedSpan | undefined {
@@ -122,20 +108,22 @@ const PARENTS: Readonly<Record<string, readonly string[]>> = {
   "submission.persist": ["submission.lock"],
 };
 
-test("a vote's trace has the ten spans in one tree, from the node that was asked over the one that wrote to the submitter", async () => {
+test("a transaction's trace has the ten spans, from the nodes that were asked over the one that wrote to the submitter", async () => {
   await Promise.all(TRACED.map(decide));
-  await waitUntil(() => TRACED.every((id) => isWhole(traceOf(id, "trustee-2"))), {
+  await waitUntil(() => TRACED.every((id) => isWhole(traceOf(id))), {
     timeoutMs: 20_000,
     pollMs: 50,
     what: "all spans to be exported",
   });
   const ways = new Set<string>();
   for (const txId of TRACED) {
-    const trace = traceOf(txId, "trustee-2");
+    const trace = traceOf(txId);
+    expect(trace).toEqual(spansWith(txId));
+    expect(new Set(trace.map((s) => s.spanId)).size).toBe(trace.length);
     expect(new Set(trace.map((s) => s.name))).toEqual(new Set(SPAN_NAMES));
     for (const span of trace) {
       const parent = parentOf(trace, span);
-      // One tree: only the root has no parent, and every other parent is there.
+      // Every parent is there, also one that another process made.
       if (span.parentSpanId !== null) expect(parent).toBeDefined();
       expect(PARENTS[span.name]).toContain(parent?.name ?? "");
       expect(span.failed).toBe(false);
@@ -147,7 +135,7 @@ test("a vote's trace has the ten spans in one tree, from the node that was asked
       if (span.service === "quorate-node")
         expect(span.attributes).toMatchObject({
           "quorate.node_id": span.instance,
-          "quorate.voter": "trustee-2",
+          "quorate.voter": (parent ?? span).attributes["quorate.voter"],
         });
       // What is inside of a round trip happened in it.
       if (parent?.name === "vote.store") {
@@ -155,18 +143,26 @@ test("a vote's trace has the ten spans in one tree, from the node that was asked
         expect(span.endNs).toBeLessThanOrEqual(parent.endNs);
       }
     }
-    expect(trace.filter((s) => s.parentSpanId === null)).toMatchObject([
-      {
-        name: "vote.receive",
-        instance: "trustee-2",
-        attributes: { "quorate.source": "local", "quorate.outcome": "published" },
-      },
+    const byInstance = (keep: (span: ReceivedSpan) => boolean) =>
+      trace.filter(keep).toSorted((a, b) => a.instance.localeCompare(b.instance));
+    const published = { "quorate.source": "local", "quorate.outcome": "published" };
+    expect(byInstance((s) => s.parentSpanId === null)).toMatchObject([
+      { name: "vote.receive", instance: "trustee-1", attributes: published },
+      { name: "vote.receive", instance: "trustee-2", attributes: published },
     ]);
-    // The other trustee heard of it by gossip, in the same trace.
-    expect(trace.filter((s) => s.attributes["quorate.source"] === "gossip")).toMatchObject([
-      { instance: "trustee-1", attributes: { "quorate.outcome": "accepted" } },
+    // Each trustee heard of the other's vote by gossip.
+    const heard = byInstance((s) => s.attributes["quorate.source"] === "gossip");
+    expect(
+      heard.map((s) => [s.instance, parentOf(trace, s)?.instance, s.attributes["quorate.outcome"]]),
+    ).toEqual([
+      ["trustee-1", "trustee-2", "accepted"],
+      ["trustee-2", "trustee-1", "accepted"],
     ]);
-    const committed = trace.filter((s) => s.attributes["quorate.outcome"] === "committed");
+    const committed = trace.filter(
+      ({ attributes }) =>
+        attributes["quorate.outcome"] === "committed" &&
+        attributes["quorate.voter"] === "trustee-2",
+    );
     expect(committed).toMatchObject([
       { name: "vote.store", attributes: { "quorate.status": "THRESHOLD_REACHED" } },
     ]);
@@ -174,6 +170,8 @@ test("a vote's trace has the ten spans in one tree, from the node that was asked
     expect(of("threshold.check").map((s) => s.attributes["quorate.outcome"])).toContain("reached");
     expect(of("vote.count").map((s) => s.attributes["quorate.outcome"])).toContain("recorded");
     expect(of("submission.lock").at(-1)?.attributes["quorate.outcome"]).toBe("claimed");
+    for (const lock of of("submission.lock"))
+      expect(parentOf(trace, lock)?.parentSpanId).toBe(committed[0]?.spanId);
     expect(of("submission.submit")[0]?.attributes).toMatchObject({
       "quorate.outcome": "accepted",
       "quorate.nonce": expect.stringMatching(/^\d+$/),
@@ -189,44 +187,6 @@ test("a vote's trace has the ten spans in one tree, from the node that was asked
   expect(ways).toEqual(new Set(["trustee-1", "trustee-2"]));
 });
 
-test("the vote that came before the threshold has a trace of its own, without a submission", () => {
-  for (const txId of TRACED) {
-    const trace = traceOf(txId, "trustee-1");
-    expect(trace.some((s) => s.name === "vote.store")).toBe(true);
-    expect(trace.some((s) => s.name.startsWith("submission"))).toBe(false);
-    expect(trace[0]?.traceId).not.toBe(traceOf(txId, "trustee-2")[0]?.traceId);
-  }
-});
-
-test("a vote counts whatever its frame says of traces, and its trace goes on only where that is readable", async () => {
-  const [readable = "", junk = "", allZero = ""] = BY_HAND;
-  const parent: TraceContext = { traceId: "a".repeat(32), spanId: "b".repeat(16) };
-  const good = encodeFrameTraces(new Map([[0, parent]]));
-  const extensions: readonly [string, Uint8Array][] = [
-    [readable, good ?? new Uint8Array()],
-    [junk, new Uint8Array(LIMITS.frameExtensionBytesMax).fill(0xee)],
-    [allZero, new Uint8Array(26)],
-  ];
-  await publishAsTrustee3(extensions);
-  for (const [txId] of extensions) {
-    await waitUntil(
-      async () =>
-        (await clientOf(0).transaction(txId))?.votes.some((v) => v.nodeId === "trustee-3") ?? false,
-      { timeoutMs: 10_000, pollMs: 50, what: `the vote on ${txId} to be recorded` },
-    );
-    await waitUntil(() => spansWith(txId).some((s) => s.name === "vote.store"), {
-      timeoutMs: 10_000,
-      pollMs: 50,
-      what: "its spans",
-    });
-  }
-  const receptions = (txId: string) => spansWith(txId).filter((s) => s.name === "vote.receive");
-  for (const span of receptions(readable))
-    expect(span).toMatchObject({ traceId: parent.traceId, parentSpanId: parent.spanId });
-  for (const txId of [junk, allZero])
-    for (const span of receptions(txId)) expect(span.parentSpanId).toBeNull();
-});
-
 test("what the ratio leaves out has no spans anywhere", async () => {
   await Promise.all(UNTRACED.map(decide));
   // Their last spans go out as they end.
@@ -234,53 +194,3 @@ test("what the ratio leaves out has no spans anywhere", async () => {
   for (const txId of UNTRACED) expect(spansWith(txId)).toEqual([]);
   expect(new Set(receiver.spans.map((s) => s.name))).toEqual(new Set(SPAN_NAMES));
 });
-
-/** Trustee 3's process never runs; the test speaks with its key. */
-async function publishAsTrustee3(frames: readonly [string, Uint8Array][]): Promise<void> {
-  const home = join(directory, "cluster");
-  const seedHex = await readFile(join(home, "trustee-3", "node.key"), "utf8");
-  const self = cluster.set.trustees.find((t) => t.nodeId === "trustee-3");
-  if (self === undefined) throw new Error("no trustee 3");
-  const seed = hexToBytes(seedHex.trim());
-  const signer = createVoteSigner(seed);
-  const gossip = createGossip(
-    {
-      clusterId: CLUSTER_ID,
-      privateKeySeed: seed,
-      listen: ["/ip4/127.0.0.1/tcp/0"],
-    },
-    { clock: systemClock(), logger: memoryLogger() },
-  );
-  gossip.setAuthors(cluster.nodes.map(({ peerId }) => peerId));
-  for (const { peerId, address } of cluster.nodes) gossip.setAddresses(peerId, [address]);
-  gossip.setValidator(() => "ACCEPT");
-  await gossip.start();
-  try {
-    await gossip.waitForPeers(2, { signal: AbortSignal.timeout(20_000) });
-    for (const [txId, extension] of frames) {
-      const vote = {
-        charter: cluster.set.fingerprint,
-        epoch: cluster.set.epoch,
-        txId: txIdOf(txId),
-        value: valueOf(9),
-        nodeId: self.nodeId,
-        issuedAtMs: Date.now(),
-      };
-      const frame = signFrame([vote], (message) => signer.sign(message));
-      await gossip.publish(encodeFrame({ ...frame, extension }));
-    }
-    await waitUntil(
-      async () => {
-        const views = await Promise.all(frames.map(([txId]) => seen(txId)));
-        return views.every((known) => known);
-      },
-      { timeoutMs: 10_000, pollMs: 50, what: "the frames to arrive" },
-    );
-  } finally {
-    await gossip.stop();
-  }
-}
-
-async function seen(txId: string): Promise<boolean> {
-  return (await clientOf(0).transaction(txId)) !== null;
-}

@@ -236,14 +236,6 @@ export {
   type Violation,
   withClaim,
 } from "./tally.ts";
-export {
-  decodeFrameTraces,
-  encodeFrameTraces,
-  parseTraceparent,
-  type TraceContext,
-  traceparentOf,
-  traceShareOf,
-} from "./trace-context.ts";
 export { type SigningDomain, signingDigest } from "./typed-data.ts";
 export {
   BAN_REASONS,
@@ -259,7 +251,6 @@ export {
   decodeVote,
   encodeFrame,
   encodeVote,
-  extensionBytesOf,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   type OpenedFrame,

@@ -19,18 +19,11 @@ export const LIMITS = {
   votesPerFrameMax: 256,
   /** One gossip frame, in bytes: 256 votes of ordinary length, and less than a yamux window. */
   voteFrameBytesMax: 65_536,
-  /** What a frame may carry beside its votes, in bytes: its length is one byte. */
-  frameExtensionBytesMax: 255,
-  /** Votes of one frame whose trace goes on at the other nodes: 201 bytes with all, a hundredth of a full frame. */
-  frameTracesMax: 8,
   /**
-   * Votes of one author that a node traces, and transactions that a submitter does: seven to ten spans each, 0.2 ms of a core.
-   * More is not needed to see where time goes, and nobody must be able to have everything traced.
+   * Votes of one author that a node traces: seven spans each, 0.2 ms of a core. An author can choose ids that are
+   * traced, so the ratio alone is no bound.
    */
   tracedVotes: { perSecond: 20, burst: 100 },
-  tracedSubmissions: { perSecond: 50, burst: 200 },
-  /** Transactions whose trace a submitter can go on with: more than are in flight. */
-  tracedSubmissionsKeptMax: 5_000,
   /** Own votes that are being traced between the request and their frame: more than two frames hold. */
   tracedCastsMax: 1_000,
   /** Latest time that a vote may carry, in ms since the Unix epoch: beyond it ECMAScript has no dates. */

@@ -9,7 +9,6 @@ import {
   decodeVote,
   encodeFrame,
   encodeVote,
-  extensionBytesOf,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   openFrame,
@@ -249,39 +248,14 @@ describe("a frame", () => {
 
   it("is refused with trailing bytes, cut anywhere, or with a count that is not true", () => {
     const bytes = encodeFrame(frameOf(2));
-    expect(decodeFrame(concatBytes(bytes, Uint8Array.of(0))).ok).toBe(false);
+    for (const rest of [[0], [0, 0], [255, 1, 9]])
+      expect(decodeFrame(concatBytes(bytes, Uint8Array.from(rest))).ok).toBe(false);
     for (let length = 0; length < bytes.length; length++)
       expect(decodeFrame(bytes.slice(0, length)).ok).toBe(false);
     for (const count of [0, 1, 3, 257, 65_535]) {
       const lying = concatBytes(bytes.slice(0, 65), u16(count), bytes.slice(67));
       expect(decodeFrame(lying)).toMatchObject({ ok: false, error: { code: "MALFORMED" } });
     }
-  });
-
-  it("carries an extension of 1 to 255 bytes beside its votes, outside their signature", () => {
-    const frame = frameOf(2);
-    for (const length of [1, 201, 255]) {
-      const extension = new Uint8Array(length).fill(7);
-      const bytes = encodeFrame({ ...frame, extension });
-      expect(bytes).toHaveLength(encodeFrame(frame).length + extensionBytesOf(extension));
-      const read = unwrap(decodeFrame(bytes));
-      expect(read).toEqual({ ...frame, extension });
-      expect(unwrap(openFrame(read))).toEqual(unwrap(openFrame(frame)));
-    }
-    for (const length of [0, 256])
-      expect(() => encodeFrame({ ...frame, extension: new Uint8Array(length) })).toThrow(
-        "1 to 255",
-      );
-  });
-
-  it("is refused when what follows the votes is no extension to the last byte", () => {
-    const bytes = encodeFrame(frameOf(2));
-    for (const rest of [[255], [255, 0], [255, 1], [255, 1, 9, 9], [254, 1, 9], [255, 2, 9]])
-      expect(decodeFrame(concatBytes(bytes, Uint8Array.from(rest)))).toMatchObject({
-        ok: false,
-        error: { code: "MALFORMED" },
-      });
-    expect(decodeFrame(concatBytes(bytes, Uint8Array.of(255, 1, 9))).ok).toBe(true);
   });
 
   it("is refused in another version, and above its size before anything is read", () => {

@@ -66,7 +66,6 @@ export interface AdmissionDependencies {
 interface Heard {
   readonly opened: OpenedFrame;
   readonly stale: boolean;
-  readonly extension: Uint8Array | undefined;
   /** When it came, for tracing. */
   readonly heardAtMs: number;
 }
@@ -132,7 +131,7 @@ export class Admission {
     // What one node finds too much, all find too much: so a flood is not passed on either.
     if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
     const opened = unwrap(openFrame(frame.value, read));
-    const heard = { opened, stale, extension: frame.value.extension, heardAtMs };
+    const heard = { opened, stale, heardAtMs };
     return this.#checkSignature(message, heard, refuse);
   }
 

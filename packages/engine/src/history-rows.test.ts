@@ -3,7 +3,7 @@ import { txIdOf, valueOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { rowsOf } from "./history-rows.ts";
 
-test("history is the same whether a transaction was traced or not", () => {
+test("history holds a record's value as decimal text", () => {
   const record: TxRecord = {
     epoch: unwrap(parseEpoch(1)),
     excluded: [],
@@ -17,12 +17,8 @@ test("history is the same whether a transaction was traced or not", () => {
     absent: null,
     chain: null,
   };
-  const traceContext = { traceId: "c".repeat(32), spanId: "d".repeat(16) };
-  const rows = (of: TxRecord) =>
-    rowsOf(
-      { revision: 5n, changes: [{ kind: "record", txId: txIdOf("tx"), record: of }] },
-      new Set(),
-    );
-  expect(rows({ ...record, traceContext })).toEqual(rows(record));
-  expect(rows(record)).toMatchObject([{ recordJson: expect.stringContaining('"value":"7"') }]);
+  const changes = [{ kind: "record", txId: txIdOf("tx"), record }] as const;
+  expect(rowsOf({ revision: 5n, changes }, new Set())).toMatchObject([
+    { recordJson: expect.stringContaining('"value":"7"') },
+  ]);
 });

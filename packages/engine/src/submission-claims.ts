@@ -216,7 +216,7 @@ export class SubmissionClaims {
         turns.push({ txId, base, writes: claim.writes, value: claim.value });
       else {
         if (claim.kind === "unbacked" || claim.kind === "dissent")
-          spans?.locked(base.snapshot, now, claim.kind);
+          spans?.locked(txId, now, claim.kind);
         this.#refuse(txId, claim);
         if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#look(txId);
         await this.#redress(base, claim, options).catch((error) => this.#failures.push(error));
@@ -234,17 +234,13 @@ export class SubmissionClaims {
         : await store
             .commit(commits, this.#deps.config().epochVersion, options)
             .catch((error: unknown) => {
-              for (const { base } of turns) spans?.locked(base.snapshot, now, "unknown");
+              for (const { txId } of turns) spans?.locked(txId, now, "unknown");
               throw error;
             });
     const claimed: Claimed[] = [];
     for (const [i, turn] of turns.entries()) {
       const outcome = outcomes[i];
-      spans?.locked(
-        turn.base.snapshot,
-        now,
-        outcome?.kind === "committed" ? "claimed" : "conflict",
-      );
+      spans?.locked(turn.txId, now, outcome?.kind === "committed" ? "claimed" : "conflict");
       if (outcome?.kind === "committed") {
         view.adoptCommit(turn.base, turn.writes, outcome.revision);
         this.#due.delete(turn.txId);
@@ -363,7 +359,7 @@ export class SubmissionClaims {
    * anything. Dissent after the claim changes nothing (R5), but t votes under one charter must stand behind the value.
    */
   async #recoverOnce(options: { readonly signal: AbortSignal }): Promise<void> {
-    const { spans, store, view, clock } = this.#deps;
+    const { store, view, clock } = this.#deps;
     for (const [txId, dueMs] of this.#postponed) {
       if (dueMs > clock.monotonicMs()) continue;
       this.#postponed.delete(txId);
@@ -373,8 +369,7 @@ export class SubmissionClaims {
       const some = firstOf(this.#recover, this.#options.batchMax);
       const rows: Claimed[] = [];
       for (const seen of await this.#bases(some, options)) {
-        const { txId, record } = seen.snapshot;
-        spans?.resumed(txId, record);
+        const { txId } = seen.snapshot;
         let claimed = this.#claimedIn(seen);
         if (claimed === null) {
           const fresh = await store.read(txId, options);

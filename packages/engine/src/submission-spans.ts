@@ -1,4 +1,4 @@
-import { LIMITS, type TraceContext, type TxId, type TxRecord } from "@quorate/core";
+import type { TxId } from "@quorate/core";
 import type {
   Attempt,
   Clock,
@@ -9,9 +9,7 @@ import type {
   TakeRefusal,
   Tracer,
 } from "@quorate/ports";
-import { LRUCache } from "lru-cache";
 import { overriding } from "./port-overrides.ts";
-import { TokenBucket } from "./token-bucket.ts";
 
 /** How the claim in etcd, which is this system's lock, came out. */
 export type LockOutcome = "claimed" | "conflict" | "unbacked" | "dissent" | "unknown";
@@ -27,8 +25,7 @@ export type PersistOutcome =
   | "fenced";
 
 /**
- * The spans of submissions: a transaction's trace goes on where its record in etcd says, or begins here. Which ones
- * are traced is decided by their ids, and no more a second than a budget allows, whatever the records say.
+ * The spans of submissions. Their parents are known spans, so any submitter can go on with a transaction's trace.
  *
  * Off, or for a transaction that is not traced, nothing is allocated.
  * @see spec §13.2
@@ -36,14 +33,10 @@ export type PersistOutcome =
 export class SubmissionSpans {
   readonly enabled: boolean;
   readonly #deps: { readonly tracer: Tracer; readonly clock: Clock };
-  /** What each traced transaction's later spans belong to. */
-  readonly #contexts = new LRUCache<TxId, TraceContext>({ max: LIMITS.tracedSubmissionsKeptMax });
-  readonly #budget: TokenBucket;
 
   constructor(dependencies: { readonly tracer: Tracer; readonly clock: Clock }) {
     this.#deps = dependencies;
     this.enabled = dependencies.tracer.enabled;
-    this.#budget = new TokenBucket(LIMITS.tracedSubmissions, dependencies.clock.monotonicMs());
   }
 
   /** When something begins that may become a span; costs nothing while tracing is off. */
@@ -52,30 +45,16 @@ export class SubmissionSpans {
   }
 
   /** A claim was decided on and, unless the votes do not bear it out, tried in etcd. */
-  locked(
-    { txId, record }: { readonly txId: TxId; readonly record: TxRecord | null },
-    startMs: number,
-    outcome: LockOutcome,
-  ): void {
+  locked(txId: TxId, startMs: number, outcome: LockOutcome): void {
     const { tracer } = this.#deps;
     if (!this.enabled || !tracer.samples(txId)) return;
-    const endMs = this.now();
-    // A second try is part of a trace that has been paid for.
-    if (!this.#contexts.has(txId) && !this.#budget.take(1, endMs)) return;
-    const parent = record?.traceContext ?? null;
-    const attributes = { "quorate.tx_id": txId };
-    const span = tracer.start("submission.lock", { parent, startMs, attributes });
-    span.end(endMs, { "quorate.outcome": outcome }, outcome === "unknown");
-    this.#contexts.set(txId, span.context);
-  }
-
-  /** Claimed by another process or an earlier run: its trace goes on without the claim's span. */
-  resumed(txId: TxId, record: TxRecord | null): void {
-    const { tracer } = this.#deps;
-    if (!this.enabled || this.#contexts.has(txId) || !tracer.samples(txId)) return;
-    const context = record?.traceContext;
-    if (context !== undefined && this.#budget.take(1, this.now()))
-      this.#contexts.set(txId, context);
+    const span = tracer.start("submission.lock", {
+      parent: "threshold",
+      knownAs: outcome === "claimed" ? "claim" : undefined,
+      startMs,
+      attributes: { "quorate.tx_id": txId },
+    });
+    span.end(this.now(), { "quorate.outcome": outcome }, outcome === "unknown");
   }
 
   /** A slot's newest attempt was handed to the chain's endpoints. */
@@ -110,10 +89,9 @@ export class SubmissionSpans {
   #each(name: SpanName, txIds: readonly TxId[], startMs: number, attributes: SpanAttributes): void {
     const endMs = this.now();
     for (const txId of txIds) {
-      const parent = this.#contexts.get(txId);
-      if (parent === undefined) continue;
+      if (!this.#deps.tracer.samples(txId)) continue;
       const span = this.#deps.tracer.start(name, {
-        parent,
+        parent: "claim",
         startMs,
         attributes: { "quorate.tx_id": txId, ...attributes },
       });

@@ -1,10 +1,11 @@
-import { type TraceContext, type TxId, traceparentOf } from "@quorate/core";
-import type { SpanAttributes, SpanName, Tracer } from "@quorate/ports";
+import type { TxId } from "@quorate/core";
+import type { KnownSpan, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
 
 export interface TestSpan {
   readonly name: SpanName;
-  readonly parent: TraceContext | null;
-  readonly context: TraceContext;
+  /** The name of a span of this process, a known span, or null. */
+  readonly parent: SpanName | KnownSpan | null;
+  readonly knownAs: KnownSpan | undefined;
   readonly startMs: number;
   endMs: number | null;
   failed: boolean;
@@ -22,22 +23,22 @@ export class TestTracer implements Tracer {
     this.samples = samples;
   }
 
-  start: Tracer["start"] = (name, { parent, startMs, attributes }) => {
-    const number = this.spans.length + 1;
-    const traceId = parent?.traceId ?? number.toString(16).padStart(32, "0");
-    const context = { traceId, spanId: number.toString(16).padStart(16, "0") };
+  start: Tracer["start"] = (name, { parent, knownAs, startMs, attributes }) => {
     const span: TestSpan = {
       name,
-      parent,
-      context,
+      parent:
+        parent === null || typeof parent === "string"
+          ? parent
+          : (this.spans[Number(parent.id)]?.name ?? null),
+      knownAs,
       startMs,
       endMs: null,
       failed: false,
       attributes,
     };
-    this.spans.push(span);
+    const id = String(this.spans.push(span) - 1);
     return {
-      context,
+      id,
       end: (endMs, more = {}, failed = false) => {
         if (span.endMs !== null) throw new Error(`${name} ended twice`);
         span.endMs = endMs;
@@ -53,12 +54,8 @@ export class TestTracer implements Tracer {
 
   /** Names and parents' names, as a person would draw them. */
   tree(): readonly string[] {
-    return this.spans.map(({ name, parent, attributes }) => {
-      const above = this.spans.find(
-        ({ context }) => parent !== null && traceparentOf(context) === traceparentOf(parent),
-      );
-      const outcome = attributes["quorate.outcome"] ?? "";
-      return `${above?.name ?? (parent === null ? "-" : "elsewhere")} > ${name} ${outcome}`.trim();
-    });
+    return this.spans.map(({ name, parent, attributes }) =>
+      `${parent ?? "-"} > ${name} ${attributes["quorate.outcome"] ?? ""}`.trim(),
+    );
   }
 }

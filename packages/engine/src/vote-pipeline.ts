@@ -351,9 +351,9 @@ export class VotePipeline {
       const votes = [...tx.votes];
       const judged = tx.deadlinePassed;
       const spanned = spans?.turn(votes, startMs, batch.length) ?? null;
-      const decided = this.#tryDecide(tx, base, votes, spanned);
-      if (decided === null) continue;
-      const decision = spanned?.decided(decided, base.snapshot) ?? decided;
+      const decision = this.#tryDecide(tx, base, votes, spanned);
+      if (decision === null) continue;
+      spanned?.decided(decision, base.snapshot);
       const entry = { tx, base, decision, votes, judged, spanned };
       if (decision.writes === null) {
         spanned?.ended("nothing_to_write");

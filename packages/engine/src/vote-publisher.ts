@@ -312,13 +312,13 @@ export class VotePublisher {
       return;
     }
     metrics.framesPublished.inc({});
-    const sent = spans?.published(frame, verified.value, checkingAtMs) ?? frame;
+    spans?.published(verified.value, checkingAtMs);
     for (const [i, vote] of verified.value.entries()) {
       const resolve = waiting[i]?.resolve;
       this.#signed.set(vote.vote.txId, vote);
       void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
     }
-    gossip.publish(encodeFrame(sent)).catch((error: unknown) => {
+    gossip.publish(encodeFrame(frame)).catch((error: unknown) => {
       // The vote is in this node's own queue and will be recorded from there.
       logger.warn("vote frame was not published", { error, votes: votes.length });
     });

@@ -1,18 +1,5 @@
-import {
-  decodeFrameTraces,
-  encodeFrameTraces,
-  extensionBytesOf,
-  FRAME_OVERHEAD_BYTES,
-  frameBytesOf,
-  LIMITS,
-  type NodeId,
-  type PeerId,
-  type TraceContext,
-  type TxId,
-  type VerifiedVote,
-  type VoteFrame,
-} from "@quorate/core";
-import type { Clock, Span, SpanAttributes, Tracer } from "@quorate/ports";
+import { LIMITS, type NodeId, type PeerId, type TxId, type VerifiedVote } from "@quorate/core";
+import type { Clock, Span, Tracer } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { TokenBucket } from "./token-bucket.ts";
 import { type TracedVote, VoteTurn } from "./vote-turn.ts";
@@ -31,16 +18,8 @@ export interface Hearing {
   /** When the frame came, and when it was decoded and found worth a signature check. */
   readonly heardAtMs: number;
   readonly checkingAtMs: number;
-  readonly extension: Uint8Array | undefined;
   /** False when the queue was full. */
   readonly accepted: boolean;
-}
-
-interface Budget {
-  /** For traces that the author's node began. */
-  readonly carried: TokenBucket;
-  /** For those that begin here. */
-  readonly begun: TokenBucket;
 }
 
 /** One's own votes have a budget as every author's. */
@@ -48,8 +27,7 @@ const OWN = "";
 
 /**
  * The spans of votes on one node, from reception to the commit. Which transactions are traced is decided by
- * their ids alone, here as on every other node; what a frame says only adds where the trace comes from, within a
- * budget for each author, so that nobody can have more traced than that.
+ * their ids alone, here as on every other node, within a budget for each author.
  *
  * Off, or for a vote that is not traced, nothing is allocated.
  * @see spec §13.2
@@ -57,11 +35,11 @@ const OWN = "";
 export class VoteSpans {
   readonly enabled: boolean;
   readonly #deps: VoteSpansDependencies;
-  /** Where each vote's trace goes on; gone with the vote. */
-  readonly #contexts = new WeakMap<VerifiedVote, TraceContext>();
+  /** Each traced vote's `vote.validate`, the parent of its commits; gone with the vote. */
+  readonly #validations = new WeakMap<VerifiedVote, Span>();
   /** Own votes between the request and their frame. */
   readonly #casts = new LRUCache<TxId, Span>({ max: LIMITS.tracedCastsMax });
-  readonly #budgets = new LRUCache<string, Budget>({ max: LIMITS.authorAllowancesMax });
+  readonly #budgets = new LRUCache<string, TokenBucket>({ max: LIMITS.authorAllowancesMax });
 
   constructor(dependencies: VoteSpansDependencies) {
     this.#deps = dependencies;
@@ -73,14 +51,15 @@ export class VoteSpans {
     return this.enabled ? this.#deps.clock.monotonicMs() : 0;
   }
 
-  /** This trustee is asked to vote: a trace begins. */
+  /** This trustee is asked to vote: a root of the transaction's trace begins. */
   cast(txId: TxId): void {
     const { tracer, nodeId } = this.#deps;
     if (!this.enabled || !tracer.samples(txId)) return;
     const startMs = this.now();
-    if (!this.#budgetOf(OWN, startMs).begun.take(1, startMs)) return;
+    if (!this.#takeBudget(OWN, startMs)) return;
     const span = tracer.start("vote.receive", {
       parent: null,
+      knownAs: `cast/${nodeId}`,
       startMs,
       attributes: {
         "quorate.tx_id": txId,
@@ -92,41 +71,31 @@ export class VoteSpans {
     this.#casts.set(txId, span);
   }
 
-  /**
-   * Own votes were signed, and verified as any vote is. @returns the frame with the contexts of those that are
-   * traced, as far as there is room
-   */
-  published(frame: VoteFrame, votes: readonly VerifiedVote[], checkingAtMs: number): VoteFrame {
-    if (!this.enabled || this.#casts.size === 0) return frame;
+  /** Own votes were signed, and verified as any vote is. */
+  published(votes: readonly VerifiedVote[], checkingAtMs: number): void {
+    if (!this.enabled || this.#casts.size === 0) return;
     const endMs = this.now();
-    const traces = new Map<number, TraceContext>();
-    for (const [place, vote] of votes.entries()) {
+    for (const vote of votes) {
       const span = this.#casts.get(vote.vote.txId);
       if (span === undefined) continue;
       this.#casts.delete(vote.vote.txId);
-      this.#validated(vote, span.context, checkingAtMs, endMs);
+      this.#validated(vote, span, checkingAtMs, endMs);
       span.end(endMs, { "quorate.outcome": "published" });
-      traces.set(place, span.context);
     }
-    return withTraces(frame, traces);
   }
 
   /** A frame's votes were verified and handed on. */
   heard(votes: readonly VerifiedVote[], hearing: Hearing): void {
     const { tracer, nodeId } = this.#deps;
     if (!this.enabled) return;
-    const { author, heardAtMs, checkingAtMs, extension, accepted } = hearing;
+    const { author, heardAtMs, checkingAtMs, accepted } = hearing;
     const endMs = this.now();
-    const carried = decodeFrameTraces(extension, votes.length);
-    for (const [place, vote] of votes.entries()) {
+    for (const vote of votes) {
       const { txId, nodeId: voter } = vote.vote;
       if (!tracer.samples(txId)) continue;
-      // Whoever passes on another's vote in a frame of its own can't tell where that one's trace comes from.
-      const parent = vote.peerId === author ? (carried.get(place) ?? null) : null;
-      const budget = this.#budgetOf(author, endMs);
-      if (!(parent === null ? budget.begun : budget.carried).take(1, endMs)) continue;
+      if (!this.#takeBudget(author, endMs)) continue;
       const span = tracer.start("vote.receive", {
-        parent,
+        parent: `cast/${voter}`,
         startMs: heardAtMs,
         attributes: {
           "quorate.tx_id": txId,
@@ -135,7 +104,7 @@ export class VoteSpans {
           "quorate.source": "gossip",
         },
       });
-      this.#validated(vote, span.context, checkingAtMs, endMs);
+      this.#validated(vote, span, checkingAtMs, endMs);
       span.end(endMs, { "quorate.outcome": accepted ? "accepted" : "queue_full" }, !accepted);
     }
   }
@@ -153,16 +122,16 @@ export class VoteSpans {
     if (!this.enabled) return null;
     let traced: TracedVote[] | null = null;
     for (const [place, { vote, sinceMs }] of votes.entries()) {
-      const parent = this.#contexts.get(vote);
+      const parent = this.#validations.get(vote);
       if (parent !== undefined) (traced ??= []).push({ place, vote, sinceMs, parent });
     }
     return traced === null ? null : new VoteTurn(traced, { startMs, batch }, this.#deps);
   }
 
-  #validated(vote: VerifiedVote, parent: TraceContext, startMs: number, endMs: number): void {
+  #validated(vote: VerifiedVote, parent: Span, startMs: number, endMs: number): void {
     const { tracer, nodeId } = this.#deps;
     const { txId, nodeId: voter } = vote.vote;
-    const attributes: SpanAttributes = {
+    const attributes = {
       "quorate.tx_id": txId,
       "quorate.voter": voter,
       "quorate.node_id": nodeId,
@@ -170,28 +139,12 @@ export class VoteSpans {
     };
     const span = tracer.start("vote.validate", { parent, startMs, attributes });
     span.end(endMs);
-    this.#contexts.set(vote, span.context);
+    this.#validations.set(vote, span);
   }
 
-  #budgetOf(author: string, nowMs: number): Budget {
-    const known = this.#budgets.get(author);
-    if (known !== undefined) return known;
-    const budget = {
-      carried: new TokenBucket(LIMITS.tracedVotes, nowMs),
-      begun: new TokenBucket(LIMITS.tracedVotes, nowMs),
-    };
+  #takeBudget(author: string, nowMs: number): boolean {
+    const budget = this.#budgets.get(author) ?? new TokenBucket(LIMITS.tracedVotes, nowMs);
     this.#budgets.set(author, budget);
-    return budget;
+    return budget.take(1, nowMs);
   }
-}
-
-/** A full frame goes without: its votes come first. */
-function withTraces(frame: VoteFrame, traces: ReadonlyMap<number, TraceContext>): VoteFrame {
-  const extension = encodeFrameTraces(traces);
-  if (extension === undefined) return frame;
-  const sizeBytes = frame.leaves.reduce(
-    (sum, leaf) => sum + frameBytesOf(leaf),
-    FRAME_OVERHEAD_BYTES + extensionBytesOf(extension),
-  );
-  return sizeBytes > LIMITS.voteFrameBytesMax ? frame : { ...frame, extension };
 }

@@ -1,4 +1,4 @@
-import { type DecideStep, decide, emptySnapshot, type TxWrites } from "@quorate/core";
+import { type DecideStep, decide, emptySnapshot } from "@quorate/core";
 import { nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { TestTracer } from "./test-tracer.ts";
@@ -7,14 +7,14 @@ import { VoteTurn } from "./vote-turn.ts";
 const cluster = testCluster({ trustees: 3, threshold: 1 });
 const one = vote(cluster, 0, "tx", 7);
 const before = emptySnapshot(txIdOf("tx"));
-const CONTEXT = { traceId: "c".repeat(32), spanId: "d".repeat(16) };
+const PARENT = { id: "", end: () => {} };
 
 /** A clock that goes on by one each time it is looked at. */
 function turnOf(tracer: TestTracer): VoteTurn {
   let ms = 100;
   const clock = { monotonicMs: () => ms++, nowMs: () => 0 };
   return new VoteTurn(
-    [{ place: 0, vote: one, sinceMs: 90, parent: CONTEXT }],
+    [{ place: 0, vote: one, sinceMs: 90, parent: PARENT }],
     { startMs: 99, batch: 1 },
     {
       tracer,
@@ -52,19 +52,20 @@ test("each step of a decision begins where the one before ended, within the roun
   expect(tracer.spans[0]?.attributes["quorate.waited_ms"]).toBe(9);
 });
 
-test("only the commit that reaches the threshold says where the trace goes on", () => {
-  const turn = turnOf(new TestTracer());
-  const decision = decided(turn);
-  const writes = decision.writes as TxWrites;
-  expect(writes.status).toBe("THRESHOLD_REACHED");
-  const markOf = (changed: Partial<TxWrites>) =>
-    turn.decided({ ...decision, writes: { ...writes, ...changed } }, before).writes?.record
-      ?.traceContext;
-  expect(markOf({})).toBeDefined();
-  for (const status of ["COLLECTING", "SUBMITTED", "CONFIRMED"] as const)
-    expect(markOf({ status })).toBeUndefined();
-  expect(turn.decided({ ...decision, writes: null }, before).writes).toBeNull();
-});
+test.each([
+  ["committed", ["threshold.check"]],
+  ["conflict", []],
+  ["unknown", []],
+] as const)(
+  "a decision that reaches the threshold and ends as %s has the known spans %j",
+  (outcome, known) => {
+    const tracer = new TestTracer();
+    const turn = turnOf(tracer);
+    turn.decided(decided(turn), before);
+    turn.ended(outcome);
+    expect(tracer.spans.filter((s) => s.knownAs !== undefined).map((s) => s.name)).toEqual(known);
+  },
+);
 
 test("a decision that throws leaves a failed span, and no steps that did not end", () => {
   const tracer = new TestTracer();

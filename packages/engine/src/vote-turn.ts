@@ -1,13 +1,12 @@
+import type { DecideStep, Decision, NodeId, TxSnapshot, VerifiedVote } from "@quorate/core";
 import type {
-  DecideStep,
-  Decision,
-  NodeId,
-  TraceContext,
-  TxSnapshot,
-  TxWrites,
-  VerifiedVote,
-} from "@quorate/core";
-import type { Clock, Span, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
+  Clock,
+  Span,
+  SpanAttributes,
+  SpanName,
+  StartSpanOptions,
+  Tracer,
+} from "@quorate/ports";
 
 /** A vote that is traced, in a transaction's turn. */
 export interface TracedVote {
@@ -16,7 +15,7 @@ export interface TracedVote {
   readonly vote: VerifiedVote;
   /** Since when it waited. */
   readonly sinceMs: number;
-  readonly parent: TraceContext;
+  readonly parent: Span;
 }
 
 export interface TurnDependencies {
@@ -36,6 +35,13 @@ export type TurnOutcome =
   | "unknown"
   | "undecidable";
 
+interface Decided {
+  readonly decision: Decision;
+  readonly before: TxSnapshot;
+  /** The transaction's status after the decision. */
+  readonly status: string;
+}
+
 const FAILED: readonly TurnOutcome[] = ["unknown", "undecidable"];
 
 /**
@@ -50,7 +56,7 @@ export class VoteTurn {
   readonly #deps: TurnDependencies;
   readonly #decidingAtMs: number;
   readonly #ends: { step: DecideStep; atMs: number }[] = [];
-  #stores: readonly { readonly traced: TracedVote; readonly span: Span }[] = [];
+  #decided: Decided | null = null;
 
   constructor(
     votes: readonly TracedVote[],
@@ -69,74 +75,62 @@ export class VoteTurn {
     this.#ends.push({ step, atMs: this.#deps.clock.monotonicMs() });
   };
 
-  /** @returns the decision, in whose record stands where the trace of the vote that completed the threshold goes on */
-  decided(decision: Decision, before: TxSnapshot): Decision {
-    const status = decision.writes?.status ?? before.status ?? "none";
-    this.#stores = this.#votes.map((traced) => this.#store(traced, status));
-    let goesOn: TraceContext | null = null;
-    for (const { traced, span } of this.#stores) {
-      const threshold = this.#steps(traced, span, decision, before, status);
-      const { value } = traced.vote.vote;
-      if (threshold !== null && decision.writes?.record?.value === value) goesOn = threshold;
-    }
-    return goesOn === null ? decision : marked(decision, goesOn);
-  }
-
-  ended(outcome: TurnOutcome, revision?: bigint): void {
-    // What could not be decided has no spans yet.
-    if (this.#stores.length === 0)
-      this.#stores = this.#votes.map((traced) => this.#store(traced, "none"));
-    const endMs = this.#deps.clock.monotonicMs();
-    const attributes: SpanAttributes = {
-      "quorate.outcome": outcome,
-      ...(revision === undefined ? {} : { "quorate.revision": revision.toString() }),
+  decided(decision: Decision, before: TxSnapshot): void {
+    this.#decided = {
+      decision,
+      before,
+      status: decision.writes?.status ?? before.status ?? "none",
     };
-    for (const { span } of this.#stores) span.end(endMs, attributes, FAILED.includes(outcome));
   }
 
-  #store(traced: TracedVote, status: string): { traced: TracedVote; span: Span } {
-    const span = this.#deps.tracer.start("vote.store", {
-      parent: traced.parent,
-      startMs: this.#startMs,
-      attributes: {
-        ...this.#attributes(traced),
-        "quorate.status": status,
-        "quorate.batch": this.#batch,
-        "quorate.waited_ms": Math.round(this.#startMs - traced.sinceMs),
-      },
-    });
-    return { traced, span };
+  /** Makes the spans. Several nodes may decide alike, and only the outcome tells which one reached the threshold. */
+  ended(outcome: TurnOutcome, revision?: bigint): void {
+    const endMs = this.#deps.clock.monotonicMs();
+    const completing = outcome === "committed" ? this.#completingVote() : undefined;
+    for (const traced of this.#votes) {
+      const span = this.#deps.tracer.start("vote.store", {
+        parent: traced.parent,
+        startMs: this.#startMs,
+        attributes: {
+          ...this.#attributes(traced),
+          "quorate.status": this.#decided?.status ?? "none",
+          "quorate.batch": this.#batch,
+          "quorate.waited_ms": Math.round(this.#startMs - traced.sinceMs),
+          ...(revision === undefined ? {} : { "quorate.revision": revision.toString() }),
+        },
+      });
+      this.#steps(traced, span, traced === completing);
+      span.end(endMs, { "quorate.outcome": outcome }, FAILED.includes(outcome));
+    }
   }
 
-  /** @returns where `threshold.check` is; null when the decision did not come so far */
-  #steps(
-    traced: TracedVote,
-    store: Span,
-    decision: Decision,
-    before: TxSnapshot,
-    status: string,
-  ): TraceContext | null {
-    const told = this.#told(traced, decision, before, status);
+  /** The last vote for the value, if this turn reached the threshold. */
+  #completingVote(): TracedVote | undefined {
+    if (this.#decided === null) return undefined;
+    const { decision, before, status } = this.#decided;
+    if (status !== "THRESHOLD_REACHED" || before.status === status) return undefined;
+    return this.#votes.findLast(({ vote }) => vote.vote.value === decision.writes?.record?.value);
+  }
+
+  #steps(traced: TracedVote, store: Span, isCompleting: boolean): void {
+    if (this.#decided === null) return;
+    const told = this.#told(traced, this.#decided);
     let startMs = this.#decidingAtMs;
-    let threshold: TraceContext | null = null;
     for (const { step, atMs } of this.#ends) {
       const span = this.#deps.tracer.start(SPAN_OF[step], {
-        parent: store.context,
+        parent: store,
+        knownAs: isCompleting && step === "threshold" ? "threshold" : undefined,
         startMs,
         attributes: { ...this.#attributes(traced), ...told[step] },
       });
       span.end(atMs);
-      if (step === "threshold") threshold = span.context;
       startMs = atMs;
     }
-    return threshold;
   }
 
   #told(
     { place }: TracedVote,
-    { outcomes, writes }: Decision,
-    before: TxSnapshot,
-    status: string,
+    { decision: { outcomes, writes }, before, status }: Decided,
   ): Readonly<Record<DecideStep, SpanAttributes>> {
     const votes = before.votes.size + (writes?.newVotes.length ?? 0);
     const violations = writes?.violations.length ?? 0;
@@ -161,7 +155,7 @@ export class VoteTurn {
     };
   }
 
-  #attributes({ vote }: TracedVote): SpanAttributes {
+  #attributes({ vote }: TracedVote): StartSpanOptions["attributes"] {
     return {
       "quorate.tx_id": vote.vote.txId,
       "quorate.voter": vote.vote.nodeId,
@@ -176,12 +170,3 @@ const SPAN_OF = {
   byzantine: "byzantine.check",
   aggregate: "vote.aggregate",
 } as const satisfies Record<DecideStep, SpanName>;
-
-/** The commit that reaches the threshold says where the submitter's spans belong. */
-function marked(decision: Decision, traceContext: TraceContext): Decision {
-  const writes: TxWrites | null = decision.writes;
-  if (writes === null || writes.status !== "THRESHOLD_REACHED") return decision;
-  const { record } = writes;
-  if (record === null || record.traceContext !== undefined) return decision;
-  return { ...decision, writes: { ...writes, record: { ...record, traceContext } } };
-}

@@ -122,6 +122,7 @@ export type {
   ViolationsPage,
 } from "./tally-store.ts";
 export {
+  type KnownSpan,
   noTracer,
   SPAN_NAMES,
   type Span,

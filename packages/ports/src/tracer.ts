@@ -1,4 +1,4 @@
-import type { NodeId, TraceContext, TxId } from "@quorate/core";
+import type { NodeId, TxId } from "@quorate/core";
 
 /**
  * Every span there is, in the order of one vote's way.
@@ -49,16 +49,31 @@ export interface SpanAttributes {
   readonly "quorate.chain_tx"?: string;
 }
 
+/**
+ * A span whose id follows from the transaction's id. Another process can name it as a parent, so no
+ * trace context has to travel.
+ */
+export type KnownSpan =
+  /** The `vote.receive` of a trustee's own vote on its own node. */
+  | `cast/${NodeId}`
+  /** The `threshold.check` of the commit that reached the threshold. */
+  | "threshold"
+  /** The `submission.lock` that claimed the transaction. */
+  | "claim";
+
 export interface StartSpanOptions {
-  /** Null begins a trace. */
-  readonly parent: TraceContext | null;
+  /** Null for a root of the transaction's trace. */
+  readonly parent: Span | KnownSpan | null;
+  readonly knownAs?: KnownSpan | undefined;
   /** By the monotonic clock that the process's `Clock` has, in ms; may lie in the past. */
   readonly startMs: number;
-  readonly attributes: SpanAttributes;
+  /** The transaction's id decides which trace the span belongs to. */
+  readonly attributes: SpanAttributes & { readonly "quorate.tx_id": TxId };
 }
 
 export interface Span {
-  readonly context: TraceContext;
+  /** 16 lowercase hex digits. */
+  readonly id: string;
   /**
    * Ends it; the first call counts.
    * @param endMs by the same clock as its start
@@ -68,7 +83,7 @@ export interface Span {
 }
 
 /**
- * Makes spans. Whoever traces asks `enabled` first, and does nothing at all where it is false; then
+ * Makes spans, in one trace for each transaction. Whoever traces asks `enabled` first, and does nothing at all where it is false; then
  * `samples`, once a transaction. Spans are exported behind the caller's back: no call waits, and none throws.
  */
 export interface Tracer {
@@ -79,7 +94,7 @@ export interface Tracer {
   start(name: SpanName, options: StartSpanOptions): Span;
 }
 
-const NO_SPAN: Span = { context: { traceId: "", spanId: "" }, end: () => {} };
+const NO_SPAN: Span = { id: "", end: () => {} };
 
 /** The tracer of whoever does not trace. */
 export const noTracer: Tracer = { enabled: false, samples: () => false, start: () => NO_SPAN };

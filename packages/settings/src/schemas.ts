@@ -176,8 +176,6 @@ const common = {
       otlpUrl: urlWithoutPassword.optional().meta({
         help: "OTLP collector over HTTP, such as http://jaeger:4318; without it nothing is traced",
       }),
-      // None until an operator says so, whose `otlpUrl` may be older than traced frames are: a node of a release without
-      // them holds them against their author.
       sampleRatio: z.number().min(0).max(1).default(0).meta({
         help: "share of transactions that are traced; the same in all processes, or traces have holes",
       }),

@@ -17,7 +17,6 @@ import {
   parseNodeId,
   parsePeerId,
   parseSignature,
-  parseTraceparent,
   parseValue,
   type Result,
   readCertificate,
@@ -27,7 +26,6 @@ import {
   type TxId,
   type TxRecord,
   type TxStatus,
-  traceparentOf,
   type Value,
   voteFromJson,
 } from "@quorate/core";
@@ -106,11 +104,9 @@ export function readDecision(text: string): Read<FinalDecision> {
   return err("unknown decision");
 }
 
-export function writeRecord({ traceContext, ...record }: TxRecord): string {
+export function writeRecord(record: TxRecord): string {
   const value = record.value === null ? null : `${record.value}`;
-  // Only where it is traced: 75 bytes.
-  const trace = traceContext === undefined ? {} : { traceparent: traceparentOf(traceContext) };
-  return JSON.stringify({ ...record, value, ...trace });
+  return JSON.stringify({ ...record, value });
 }
 
 export function readRecord(text: string): Read<TxRecord> {
@@ -124,8 +120,6 @@ export function readRecord(text: string): Read<TxRecord> {
   const value = f["value"] === null ? ok(null) : parseValue(f["value"]);
   const reason = f["reason"] === null ? null : ABORT_REASONS.find((word) => word === f["reason"]);
   const chain = readChain(f["chain"]);
-  // One that is not readable is as if it were not there: nothing but tracing looks at it.
-  const traceContext = parseTraceparent(f["traceparent"]);
   const { openedAtMs, deadlineAtMs, thresholdAtMs, unanimous } = f;
   if (!epoch.ok) return err(epoch.error.message);
   if (!value.ok) return err(value.error.message);
@@ -149,7 +143,6 @@ export function readRecord(text: string): Read<TxRecord> {
     offenders,
     absent,
     chain,
-    ...(traceContext === null ? {} : { traceContext }),
   });
 }
 

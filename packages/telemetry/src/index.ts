@@ -53,4 +53,5 @@ export {
 export { addStaticPage, type StaticFile } from "./static-page.ts";
 export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
+export { traceShareOf } from "./trace-ids.ts";
 export { createTracing, type Tracing, type TracingOptions } from "./tracing.ts";

@@ -8,10 +8,18 @@ import {
   TraceFlags,
   trace,
 } from "@opentelemetry/api";
-import { type TraceContext, traceShareOf } from "@quorate/core";
 import type { Span, SpanAttributes, SpanName, StartSpanOptions, Tracer } from "@quorate/ports";
+import { spanIdOf, traceIdOf, traceShareOf } from "./trace-ids.ts";
+
+/** The ids of the span that is being started. OpenTelemetry takes ids only from a generator, which reads them here. */
+export interface NextIds {
+  traceId: string;
+  spanId: string;
+}
 
 export interface SpansOptions {
+  readonly clusterId: string;
+  readonly nextIds: NextIds;
   /** Share of transactions that are traced, 0 to 1. */
   readonly sampleRatio: number;
   /** Both as the process's clock has them. */
@@ -41,7 +49,7 @@ const CLOCK_STEP_MS = 5;
  * and told in the wall clock's time, as it is when they begin.
  */
 export function createSpans(otel: OtelTracer, options: SpansOptions): Tracer {
-  const { sampleRatio, nowMs, monotonicMs } = options;
+  const { clusterId, nextIds, sampleRatio, nowMs, monotonicMs } = options;
   let offsetMs = nowMs() - monotonicMs();
   const look = (): void => {
     const now = nowMs() - monotonicMs();
@@ -57,7 +65,10 @@ export function createSpans(otel: OtelTracer, options: SpansOptions): Tracer {
         startTime: timeOf(offsetMs + start.startMs),
         attributes: { ...start.attributes },
       };
-      return wrap(otel.startSpan(name, options, contextOf(start.parent)), offsetMs);
+      const traceId = traceIdOf(clusterId, start.attributes["quorate.tx_id"]);
+      nextIds.traceId = traceId;
+      nextIds.spanId = spanIdOf(traceId, start.knownAs);
+      return wrap(otel.startSpan(name, options, contextOf(traceId, start.parent)), offsetMs);
     },
   };
 }
@@ -67,10 +78,12 @@ function kindOf(name: SpanName, { attributes }: StartSpanOptions): SpanKind {
 }
 
 /** Which spans are made was decided before; every one of them is kept. */
-function contextOf(parent: TraceContext | null): typeof ROOT_CONTEXT {
+function contextOf(traceId: string, parent: StartSpanOptions["parent"]): typeof ROOT_CONTEXT {
   if (parent === null) return ROOT_CONTEXT;
+  const isRemote = typeof parent === "string";
+  const spanId = isRemote ? spanIdOf(traceId, parent) : parent.id;
   const traceFlags = TraceFlags.SAMPLED;
-  return trace.setSpanContext(ROOT_CONTEXT, { ...parent, traceFlags, isRemote: true });
+  return trace.setSpanContext(ROOT_CONTEXT, { traceId, spanId, traceFlags, isRemote });
 }
 
 /** @param atMs since the Unix epoch, with a fraction */
@@ -81,9 +94,8 @@ function timeOf(atMs: number): HrTime {
 
 /** @param offsetMs as it was at the start: a span's length is by one clock */
 function wrap(span: OtelSpan, offsetMs: number): Span {
-  const { traceId, spanId } = span.spanContext();
   return {
-    context: { traceId, spanId },
+    id: span.spanContext().spanId,
     end: (endMs: number, attributes: SpanAttributes = {}, failed = false) => {
       span.setAttributes({ ...attributes });
       if (failed) span.setStatus({ code: SpanStatusCode.ERROR });

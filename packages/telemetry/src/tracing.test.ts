@@ -131,14 +131,15 @@ test("spans reach the collector with who made them, where they belong and when t
   begin(tracing).end(500);
   await Promise.all([tracing.start(), tracing.start()]);
   const outer = tracer.start("vote.receive", {
-    parent: { traceId: "0af7651916cd43dd8448eb211c80319c", spanId: "b7ad6b7169203331" },
+    parent: "threshold",
+    knownAs: "claim",
     startMs: 400.125,
     attributes: { "quorate.tx_id": tx("a"), "quorate.source": "gossip" },
   });
   const inner = tracer.start("vote.store", {
-    parent: outer.context,
+    parent: outer,
     startMs: 401,
-    attributes: { "quorate.batch": 3 },
+    attributes: { "quorate.tx_id": tx("a"), "quorate.batch": 3 },
   });
   // The wall clock is set back meanwhile: a span's length does not change.
   nowMs -= 60_000;
@@ -157,24 +158,27 @@ test("spans reach the collector with who made them, where they belong and when t
       { key: "quorate.cluster_id", value: { stringValue: "test" } },
     ]),
   );
+  // By sha256sum: of "test/a", and of that id followed by "/claim" and "/threshold".
   expect(resource.scopeSpans[0].spans).toMatchObject([
     {
-      traceId: "0af7651916cd43dd8448eb211c80319c",
-      spanId: inner.context.spanId,
-      parentSpanId: outer.context.spanId,
+      traceId: "170d3e135425b38d2f238c52203a81fc",
+      spanId: inner.id,
+      parentSpanId: outer.id,
       name: "vote.store",
       kind: 3,
       startTimeUnixNano: "1699999999901000000",
       endTimeUnixNano: "1699999999903500000",
       status: { code: 2 },
       attributes: [
+        { key: "quorate.tx_id", value: { stringValue: "a" } },
         { key: "quorate.batch", value: { intValue: 3 } },
         { key: "quorate.outcome", value: { stringValue: "unknown" } },
       ],
     },
     {
-      traceId: "0af7651916cd43dd8448eb211c80319c",
-      parentSpanId: "b7ad6b7169203331",
+      traceId: "170d3e135425b38d2f238c52203a81fc",
+      spanId: "bb95fedaeca35149",
+      parentSpanId: "8821cff66f85250d",
       name: "vote.receive",
       kind: 5,
       startTimeUnixNano: "1699999999900125000",

@@ -11,7 +11,7 @@ import { type AbortOptions, type Clock, type Logger, noTracer, type Tracer } fro
 import { TelemetryError } from "./errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import { systemClock } from "./system-clock.ts";
-import { createSpans } from "./tracing-spans.ts";
+import { createSpans, type NextIds } from "./tracing-spans.ts";
 import { untilAborted } from "./until-aborted.ts";
 
 export interface TracingOptions {
@@ -51,14 +51,15 @@ interface Running {
 export function createTracing(options: TracingOptions): Tracing {
   const given = options.otlpUrl === undefined ? undefined : tracesUrl(options.otlpUrl);
   const url = options.sampleRatio > 0 ? given : undefined;
+  const nextIds: NextIds = { traceId: "", spanId: "" };
   let running: Promise<Running> | undefined;
   let ended: Promise<void> | undefined;
   return {
-    tracer: url === undefined ? noTracer : spansOf(options),
+    tracer: url === undefined ? noTracer : spansOf(options, nextIds),
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
       if (url === undefined || ended !== undefined) return;
-      running ??= startSdk(options, url);
+      running ??= startSdk(options, url, nextIds);
       await untilAborted(running, signal);
     },
     shutdown: async ({ signal } = {}) => {
@@ -68,13 +69,13 @@ export function createTracing(options: TracingOptions): Tracing {
   };
 }
 
-function spansOf({
-  serviceName,
-  version,
-  sampleRatio,
-  clock = systemClock(),
-}: TracingOptions): Tracer {
+function spansOf(
+  { serviceName, clusterId, version, sampleRatio, clock = systemClock() }: TracingOptions,
+  nextIds: NextIds,
+): Tracer {
   return createSpans(trace.getTracer(serviceName, version), {
+    clusterId,
+    nextIds,
     sampleRatio,
     nowMs: () => clock.nowMs(),
     monotonicMs: () => clock.monotonicMs(),
@@ -87,7 +88,7 @@ async function endSdk(running: Promise<Running> | undefined): Promise<void> {
   await sdk?.stop();
 }
 
-async function startSdk(options: TracingOptions, url: string): Promise<Running> {
+async function startSdk(options: TracingOptions, url: string, nextIds: NextIds): Promise<Running> {
   // Loaded here because the SDK takes about half a second to load, which only those who trace should pay.
   const [{ NodeSDK }, { OTLPTraceExporter }] = await Promise.all([
     import("@opentelemetry/sdk-node"),
@@ -98,6 +99,7 @@ async function startSdk(options: TracingOptions, url: string): Promise<Running> 
     serviceName: options.serviceName,
     resourceDetectors: [{ detect: () => ({ attributes: resourceOf(options) }) }],
     sampler: EVERYTHING,
+    idGenerator: { generateTraceId: () => nextIds.traceId, generateSpanId: () => nextIds.spanId },
     traceExporter: new OTLPTraceExporter({ url, timeoutMillis: TELEMETRY_LIMITS.otlpTimeoutMs }),
     // Empty lists, because left out the SDK exports logs to an OTLP collector on localhost by itself.
     logRecordProcessors: [],

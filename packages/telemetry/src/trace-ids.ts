@@ -1,0 +1,40 @@
+import { createHash, randomBytes } from "node:crypto";
+import type { TxId } from "@quorate/core";
+import type { KnownSpan } from "@quorate/ports";
+
+// The lengths that W3C Trace Context sets.
+const TRACE_ID_DIGITS = 32;
+const SPAN_ID_DIGITS = 16;
+
+/** No id holds a slash, so different parts give different texts. */
+const digestOf = (...parts: readonly string[]): string =>
+  createHash("sha256").update(parts.join("/")).digest("hex");
+
+/**
+ * The id of a transaction's trace, the same in every process.
+ * An operator gets it by `printf %s CLUSTER/TX | sha256sum | cut -c1-32`.
+ * @see spec §13.2
+ */
+export function traceIdOf(clusterId: string, txId: TxId): string {
+  return digestOf(clusterId, txId).slice(0, TRACE_ID_DIGITS);
+}
+
+/** The same in every process for a known span, and random for any other. */
+export function spanIdOf(traceId: string, knownAs: KnownSpan | undefined): string {
+  return knownAs === undefined
+    ? randomBytes(SPAN_ID_DIGITS / 2).toString("hex")
+    : digestOf(traceId, knownAs).slice(0, SPAN_ID_DIGITS);
+}
+
+/**
+ * A transaction's place in [0, 1), the same on every node: it is traced where this is below the share of
+ * transactions to trace, so that all processes choose the same ones without asking each other.
+ */
+export function traceShareOf(txId: TxId): number {
+  // FNV-1a over the id, then murmur's finisher, for ids that differ in their last digit must not lie side by side.
+  let h = 0x811c9dc5;
+  for (let i = 0; i < txId.length; i++) h = Math.imul(h ^ txId.charCodeAt(i), 0x01000193);
+  h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
+  h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
+  return ((h ^ (h >>> 16)) >>> 0) / 2 ** 32;
+}
