@@ -57,7 +57,8 @@ const COMMANDS = {
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
   sim: (args) => runSource("test/simulation/main.ts", args, { serversOptional: true }),
   "check:tla": (args) => runSource("test/tla/main.ts", args, { serversOptional: true }),
-  "check:trace": (args) => runSource("test/trace/main.ts", args, { serversOptional: true }),
+  "check:trace": (args) =>
+    runSource("test/trace/main.ts", args, { serversOptional: !args.includes("--demo") }),
   "test:compose": (args) => runSource("test/compose/main.ts", args, { serversOptional: true }),
   "test:browser": (args) => runSource("test/browser/main.ts", args, {}),
   "check:observability": runObservabilityCheck,

@@ -14,6 +14,7 @@ import {
 } from "@quorate/localcluster";
 import { Pool } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { hookedProgram } from "../hooks/program.ts";
 import { type Attacker, EvilPeer, startAttacker } from "../scenarios/lib/attack/attacker.ts";
 import {
   frameBytes,
@@ -48,6 +49,7 @@ beforeAll(async () => {
     clusterId: unwrap(parseClusterId(CLUSTER)),
     trustees: TRUSTEES,
     threshold: 2,
+    programOf: (app) => hookedProgram(app, null),
     absent: Array.from({ length: TRUSTEES }, (_, i) => `trustee-${i + 1}`).filter(
       (name) => !RUNNING.includes(name),
     ),
@@ -158,7 +160,7 @@ for (const [point, type, trustee] of NODE_POINTS)
   test(`a node killed at ${point} with a ${type} that it alone has seen leaves it in PostgreSQL, once`, async () => {
     const victim = appOf("trustee-1");
     await victim.stop();
-    await victim.start({ env: { QUORATE_FAULT_POINT: point } });
+    await victim.start({ env: { CHAOS_FAULT_POINT: point } });
     const peerId = await misbehave(type, trustee, victim);
     await victim.ended();
     await victim.start();
@@ -166,8 +168,8 @@ for (const [point, type, trustee] of NODE_POINTS)
   }, 90_000);
 
 for (const [point, trustee] of [
-  ["projector.before-append", "trustee-8"],
-  ["projector.after-append", "trustee-9"],
+  ["projector.append.before", "trustee-8"],
+  ["projector.append.after", "trustee-9"],
 ] as const)
   test(`a projector killed at ${point} leaves the violation, the ban and the evidence in PostgreSQL, once`, async () => {
     await cluster.submitter.stop();
@@ -181,7 +183,7 @@ for (const [point, trustee] of [
       { timeoutMs: 20_000, what: "the ban to be in etcd", pollMs: 50 },
     );
     await cluster.submitter
-      .start({ env: { QUORATE_FAULT_POINT: point } })
+      .start({ env: { CHAOS_FAULT_POINT: point } })
       .catch((error: unknown) => expect(String(error)).toContain("SIGKILL"));
     await cluster.submitter.ended();
     await cluster.submitter.start();

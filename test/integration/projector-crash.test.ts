@@ -31,7 +31,7 @@ import { Client } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 const CLUSTER = "crashes";
-const POINTS = ["projector.before-append", "projector.after-append"] as const;
+const POINTS = ["projector.append.before", "projector.append.after"] as const;
 const ROUNDS = [...POINTS, ...POINTS.toReversed()];
 const PROGRAM = fileURLToPath(new URL("./projector-process.ts", import.meta.url));
 const NOW_MS = Date.UTC(2026, 0, 1);
@@ -206,7 +206,7 @@ test("a projector killed before and after its commits leaves everything in histo
     expect(await project("dying", point)).toBe("SIGKILL");
     const after = await dump("dying");
     // Before the append it left nothing; after it, all of that batch.
-    if (point === "projector.before-append") expect(after).toEqual(before);
+    if (point === "projector.append.before") expect(after).toEqual(before);
     else expect(after["position"]).not.toEqual(before["position"]);
   }
   expect(await project("dying")).toBe("code 0");

@@ -5,6 +5,7 @@ import { Problems, Projector, submitterMetrics } from "@quorate/engine";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createAuditLog, createPool } from "@quorate/store-postgres";
 import { createLogger, createMetrics, systemClock } from "@quorate/telemetry";
+import { withProjectorFaultPoints } from "../hooks/faults/faulty-ports.ts";
 
 const [endpoint = "", clusterName = "", postgresUrl = "", schema = "", until = "0", dieAt = ""] =
   process.argv.slice(2);
@@ -21,15 +22,14 @@ const pool = createPool({ url: postgresUrl, schema, logger });
 const ed25519 = createEd25519();
 const projector = new Projector({
   store,
-  audit: createAuditLog(pool),
+  audit: withProjectorFaultPoints(createAuditLog(pool), (name) => {
+    if (name === dieAt) process.kill(process.pid, "SIGKILL");
+  }),
   clock,
   logger,
   problems: new Problems({ clock, logger }),
   metrics: submitterMetrics(metrics),
   verify: (key, message, signature) => ed25519.verify(key, message, signature),
-  fault: (name) => {
-    if (name === dieAt) process.kill(process.pid, "SIGKILL");
-  },
 });
 
 await store.start();

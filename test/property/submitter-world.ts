@@ -1,19 +1,21 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
-import { SubmitterService, withFaultPoints } from "@quorate/engine";
-import { FaultLoss, type Sender } from "@quorate/ports";
+import { SubmitterService } from "@quorate/engine";
+import type { Sender } from "@quorate/ports";
 import {
   createMemoryAuditLog,
   createMemorySubmissionStore,
   type MemoryChain,
-  type MemorySubmissionStore,
-  MemoryTallyStore,
   memoryChainSigner,
   memoryLogger,
   memoryMetrics,
+  type MemorySubmissionStore,
+  MemoryTallyStore,
   nodeEd25519,
   prng,
   type SeededRandom,
 } from "@quorate/testkit";
+import { FaultLoss } from "../hooks/faults/fault-point.ts";
+import { withFaultPoints } from "../hooks/faults/faulty-ports.ts";
 import { type ClusterWorld, FINAL_DEPTH } from "./cluster-world.ts";
 
 const GWEI = 10n ** 9n;

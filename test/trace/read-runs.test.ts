@@ -1,8 +1,8 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type StepLine, writeStepLine } from "@quorate/core";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { type StepLine, writeStepLine } from "../hooks/steps/step.ts";
 import { findStepFiles, parseRun, readRecording, StepFileError } from "./lib/read-runs.ts";
 
 const start = (run: string): StepLine => ({

@@ -60,6 +60,7 @@ export {
   charterToJson,
   parseCharterFile,
   readCharter,
+  rulesJson,
   type SignedCharter,
 } from "./charter-file.ts";
 export {
@@ -183,28 +184,16 @@ export {
   type Signature,
 } from "./signature.ts";
 export {
-  type Digits,
-  type FinalSlotState,
-  type SignedNote,
-  STEP_FORMAT,
-  type Step,
-  type StepAttempt,
-  type StepBan,
-  type StepBatch,
-  type StepDecision,
-  type StepItem,
-  type StepLine,
-  type StepOp,
-  type StepOutcome,
-  type StepRecord,
-  type StepSight,
-  type StepSlot,
-  type StepStart,
-  type StepViolation,
-  type StepVote,
-  writeStepLine,
-} from "./step.ts";
-export { readStepLine } from "./step-reader.ts";
+  listOf,
+  nullable,
+  objectOf,
+  parsedBy,
+  type Reader,
+  textLike,
+  trueOrFalse,
+  wholeNumber,
+  wordOf,
+} from "./strict-json.ts";
 export {
   type AttemptKind,
   isLiveSlot,

@@ -105,8 +105,4 @@ export const LIMITS = {
   operatorCharsMax: 100,
   /** Request body of the HTTP API, in bytes: a vote request is under 300. */
   httpBodyBytesMax: 8_192,
-  /** Entries of any list in one line of a step file: a claim or a listing of bans has at most so many, and a longer one is no line of ours. */
-  stepItemsMax: 10_000,
-  /** One step file, in bytes, beyond which the recording ends: about three million steps, and less than a disk has. */
-  stepFileBytesMax: 1_073_741_824,
 } as const;

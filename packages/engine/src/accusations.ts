@@ -14,9 +14,7 @@ import {
   type AccusationJournal,
   type BanEntry,
   type Clock,
-  type FaultPoint,
   type Logger,
-  noFault,
   type StandaloneViolation,
   StoreError,
   type TallyStore,
@@ -39,7 +37,6 @@ export interface AccusationDependencies {
   readonly record: (vote: VerifiedVote) => Promise<RecordOutcome>;
   /** Called for a ban that was recorded here outside any transaction's commit. */
   readonly onBan: (ban: BanEntry, committedAtMs: number) => void;
-  readonly fault?: FaultPoint | undefined;
 }
 
 /**
@@ -187,7 +184,7 @@ export class Accusations {
     accusation: Parameters<AccusationJournal["append"]>[0],
     work: () => Promise<void>,
   ): void {
-    const { journal, logger, fault = noFault } = this.#deps;
+    const { journal, logger } = this.#deps;
     if (!this.#hasRoom(offender, about)) return;
     const keys = this.#underWay.get(offender) ?? new Set();
     this.#underWay.set(offender, keys.add(about));
@@ -197,7 +194,6 @@ export class Accusations {
       // Still worth pursuing: only a crash in the next moments would lose it.
       logger.error("the accusation journal can't be written", { error });
     }
-    fault("accusation.journaled");
     // Later, for a vote that is just being taken must be in the queue first.
     void Promise.resolve()
       .then(work)
@@ -232,12 +228,11 @@ export class Accusations {
 
   /** Tries until the store has it: the offender may never do such a thing again. */
   async #recordViolation(entry: StandaloneViolation): Promise<void> {
-    const { store, clock, logger, metrics, fault = noFault } = this.#deps;
+    const { store, clock, logger, metrics } = this.#deps;
     const { signal } = this.#stopping;
     for (let attempt = 0; ; attempt++)
       try {
         const fresh = await store.recordViolation(entry, { signal });
-        fault("accusation.recorded");
         if (fresh) metrics.votesRejectedByzantine.inc({ type: entry.violation.type });
         break;
       } catch (error) {

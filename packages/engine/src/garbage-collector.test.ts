@@ -28,6 +28,7 @@ import {
 } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { GarbageCollector, type GcReport } from "./garbage-collector.ts";
+import { overriding } from "./port-overrides.ts";
 
 const SEVEN = unwrap(parseValue(7n));
 const HOUR_MS = 3_600_000;
@@ -45,8 +46,8 @@ class GarbageWorld {
   /** Of the projector; follows the store when it is "now". */
   position: bigint | null | "now" = "now";
   lineageId: string | null = "same";
-  /** Called at each fault point. */
-  fault: (name: string) => void = () => {};
+  /** Called after each durable step of a collection. */
+  afterStep: (name: string) => void = () => {};
   readonly compactions: bigint[] = [];
   defragmentations = 0;
   defragmentMs = 0;
@@ -77,6 +78,7 @@ class GarbageWorld {
       schedule: (ms, task) => clock.schedule(ms, task),
     };
     const lineage = async () => ({ id: "same", revision: this.shared.revision });
+    const step = <T>(name: string, call: Promise<T>) => call.finally(() => this.afterStep(name));
     return new GarbageCollector(
       {
         retention: { ...DEFAULT_RETENTION, compactionMarginRevisions: 0, ...options },
@@ -86,29 +88,29 @@ class GarbageWorld {
         pageMax: 1,
       },
       {
-        store: {
-          purge: (requests, call) => store.purge(requests, call),
-          read: (txId, call) => store.read(txId, call),
-          drop: (txId, version, call) => store.drop(txId, version, call),
-          countTransactions: (call) => store.countTransactions(call),
+        store: overriding(store, {
+          purge: (requests, call) => step("gc.purged", store.purge(requests, call)),
           storage: async (call) => this.storage?.() ?? (await store.storage(call)),
           compact: async (revision, call) => {
             this.compactions.push(revision);
-            return store.compact(revision, call);
+            return step("gc.compacted", store.compact(revision, call));
           },
           defragment: async (call) => {
             this.defragmentations++;
             await clock.sleep(this.defragmentMs);
             return store.defragment(call);
           },
-          disarm: (call) => store.disarm(call),
-          revision: (call) => store.revision(call),
           lineage,
-        },
+        }),
         charters: { readConfig: () => store.readConfig(), closedAt: () => null },
         verify: this.fixture.verify,
         election: store,
-        retention,
+        retention: overriding(retention, {
+          notePurged: (...call) => step("gc.noted", retention.notePurged(...call)),
+          archiveSubmissions: (...call) =>
+            step("gc.archived", retention.archiveSubmissions(...call)),
+          retireVotes: (...call) => step("gc.retired", retention.retireVotes(...call)),
+        }),
         audit: {
           position: async () => (this.position === "now" ? this.shared.revision : this.position),
           lineage: async () => ({ id: this.lineageId, restarts: 0 }),
@@ -117,7 +119,6 @@ class GarbageWorld {
         logger,
         metrics,
         random: { next: () => turn },
-        fault: (name) => this.fault(name),
       },
     );
   }
@@ -242,7 +243,7 @@ test("a collection that ends at any step is made good by the next, and a finishe
     await world.clock.advance(91 * DAY_MS);
     let passed = 0;
     let crashed: string | null = null;
-    world.fault = (name) => {
+    world.afterStep = (name) => {
       if (passed++ !== crashAt) return;
       crashed = name;
       throw new Error(`crash at ${name}`);
@@ -250,7 +251,7 @@ test("a collection that ends at any step is made good by the next, and a finishe
     if (crashAt > 50) throw new Error("a collection has an end");
     await world.collect().catch(() => {});
     if (crashed !== null) points.push(crashed);
-    world.fault = () => {};
+    world.afterStep = () => {};
     await world.collect();
     for (const txId of ids) {
       expect(await world.left(txId)).toBe("decision");
@@ -351,7 +352,7 @@ test("what goes early is forgotten only when watchers had fifteen seconds to see
   sized(world, ids);
   let purgedAtMs = 0;
   const forgottenAfterMs: number[] = [];
-  world.fault = (name) => {
+  world.afterStep = (name) => {
     if (name === "gc.purged") purgedAtMs = world.clock.monotonicMs();
     if (name === "gc.compacted" && (world.compactions.at(-1) ?? 0n) > revision)
       forgottenAfterMs.push(world.clock.monotonicMs() - purgedAtMs);

@@ -4,10 +4,8 @@ import {
   type AuditLog,
   type Clock,
   type Election,
-  type FaultPoint,
   type Logger,
   type MetricsFactory,
-  noFault,
   type PurgeLevel,
   type PurgeOutcome,
   type Random,
@@ -39,8 +37,6 @@ export interface CollectorDependencies extends DropDependencies {
   readonly metrics: MetricsFactory;
   /** Keeps collectors that see the same alarm from taking the same members away at once. */
   readonly random: Pick<Random, "next">;
-  /** Passed at `gc.purged`, `gc.noted`, `gc.archived`, `gc.retired`, `gc.compacted` and `gc.defragmented`, each time. */
-  readonly fault?: FaultPoint | undefined;
 }
 
 /** What one collection did. */
@@ -306,7 +302,7 @@ export class GarbageCollector {
     after: string | null,
     options: AbortOptions,
   ): Promise<{ readonly purged: number; readonly kept: number; readonly next: string | null }> {
-    const { store, charters, retention, audit, fault = noFault } = this.#deps;
+    const { store, charters, retention, audit } = this.#deps;
     // Silence is judged at the deadline, from the votes that are there: all that is purged is older than any charter's.
     const { sets } = await charters.readConfig(options);
     const deadlines = [...sets.values()].map(({ rules }) => rules.deadlineMs);
@@ -317,11 +313,9 @@ export class GarbageCollector {
     const throughRevision = (await audit.position(options)) ?? 0n;
     const requests = txIds.map((txId) => ({ txId, level, throughRevision }));
     const outcomes = await store.purge(requests, options);
-    fault("gc.purged");
     const done = txIds.filter((_, i) => outcomes[i] === "purged" || outcomes[i] === "gone");
     // Noted after it is done: a purge that is not noted is repeated, and finds nothing.
     if (done.length > 0) await retention.notePurged(done, level, options);
-    fault("gc.noted");
     const count = (...words: readonly PurgeOutcome[]): number =>
       outcomes.filter((outcome) => words.includes(outcome)).length;
     return { purged: count("purged", "freed"), kept: count("kept"), next };
@@ -384,14 +378,13 @@ export class GarbageCollector {
   async #compactTo(target: bigint | null, counts: Counts, options: AbortOptions): Promise<void> {
     if (target === null || target <= (counts.compactedRevision ?? 0n)) return;
     const fresh = await this.#deps.store.compact(target, options);
-    this.#deps.fault?.("gc.compacted");
     if (fresh) counts.compactedRevision = target;
   }
 
   /** A full tally takes no writes, so the first room comes from what history and free pages take. */
   async #makeRoom(counts: Counts, options: AbortOptions): Promise<void> {
     this.#vainBytes = 0;
-    const { store, logger, fault = noFault } = this.#deps;
+    const { store, logger } = this.#deps;
     logger.error("etcd is full and takes no writes; making room", {
       ...sizesOf(await store.storage(options)),
     });
@@ -400,13 +393,11 @@ export class GarbageCollector {
     if (!(await store.storage(options)).alarms.includes(NOSPACE)) return;
     await this.#defragment(counts, options);
     counts.disarmed += await store.disarm(options);
-    fault("gc.disarmed");
   }
 
   async #defragment(counts: Counts, options: AbortOptions): Promise<void> {
     await this.#deps.store.defragment(options);
     counts.defragmented = true;
-    this.#deps.fault?.("gc.defragmented");
   }
 
   async #shrink(counts: Counts, options: AbortOptions): Promise<void> {
@@ -422,20 +413,18 @@ export class GarbageCollector {
 
   /** What PostgreSQL itself lets go, in bounded transactions. */
   async #retireHistory(counts: Counts, sinceMs: number, options: AbortOptions): Promise<void> {
-    const { retention, fault = noFault } = this.#deps;
+    const { retention } = this.#deps;
     const { submissionsMs, voteHistoryMs, voteHistory } = this.#options.retention;
     const limit = ROWS_MAX;
     for (let moved = limit; moved === limit; ) {
       const query = { confirmedForMs: this.#grown(submissionsMs, sinceMs), limit };
       moved = await retention.archiveSubmissions(query, options);
-      fault("gc.archived");
       counts.archivedSubmissions += moved;
     }
     for (let gone = limit; gone === limit; ) {
       const recordedForMs = this.#grown(voteHistoryMs, sinceMs);
       const query = { recordedForMs, limit, to: voteHistory };
       gone = await retention.retireVotes(query, options);
-      fault("gc.retired");
       counts.retiredVotes += gone;
     }
   }

@@ -10,18 +10,13 @@ export type { Standing } from "./confirmations.ts";
 export { DeadlineMonitor, type DeadlineOptions } from "./deadline-monitor.ts";
 export { drainTrustee, type LeavingTrustee } from "./drain-trustee.ts";
 export {
-  FAULT_OPERATIONS,
-  FAULT_POINTS,
-  type SubmitterPorts,
-  withFaultPoints,
-} from "./faulty-ports.ts";
-export {
   type CollectorDependencies,
   type CollectorOptions,
   GarbageCollector,
   type GcReport,
 } from "./garbage-collector.ts";
 export { type GarbageMetrics, garbageMetrics } from "./garbage-metrics.ts";
+export { overriding } from "./port-overrides.ts";
 export { Problems } from "./problems.ts";
 export { Projector, type ProjectorDependencies } from "./projector.ts";
 export type { Check } from "./readiness.ts";
@@ -32,8 +27,6 @@ export {
 } from "./receipt-book.ts";
 export { RECEIPT_BOUNDS } from "./receipt-budget.ts";
 export { type ReceiptMetrics, receiptMetrics } from "./receipt-metrics.ts";
-export { withStepLog } from "./recorded-ports.ts";
-export { recordedMaintenance, recordedTally } from "./recorded-tally.ts";
 export type { RecordOutcome, Refusal } from "./refusal.ts";
 export { rendezvousRank } from "./rendezvous.ts";
 export { ReputationKeeper, type ReputationKeeperDependencies } from "./reputation-keeper.ts";

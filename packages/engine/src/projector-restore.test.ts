@@ -29,7 +29,7 @@ function start(
     shared = world.shared,
     metrics = memoryMetrics(),
     ...options
-  }: Partial<Pick<ProjectorDependencies, "fault" | "logger">> & {
+  }: Partial<Pick<ProjectorDependencies, "logger">> & {
     readonly shared?: SharedTally;
     readonly metrics?: MemoryMetrics;
   } = {},

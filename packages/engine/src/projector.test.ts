@@ -27,7 +27,7 @@ afterEach(async () => {
 
 function start(
   audit: MemoryAuditLog,
-  options: Partial<Pick<ProjectorDependencies, "fault" | "logger">> = {},
+  options: Partial<Pick<ProjectorDependencies, "logger">> = {},
 ): {
   readonly projector: Projector;
   readonly ended: Promise<unknown>;
@@ -298,18 +298,6 @@ test("who votes the decided value is forgiven a little, once", async () => {
   }
   const found = (await audit.reputations()).find((row) => row.peerId === peerId);
   expect(found?.state.penalty).toBe(0.1 * REPUTATION.goodConductFactor);
-});
-
-test("a batch passes both fault points, the second once it is recorded", async () => {
-  world = await World.open({ running: 1 });
-  const audit = createMemoryAuditLog();
-  const passed: string[] = [];
-  start(audit, { fault: (name) => void passed.push(`${name} ${audit.records().votes.length}`) });
-  await world.clock.advance(1);
-  passed.length = 0;
-  world.nodes[0]?.pipeline.offer(vote(world.cluster, 0, "tx", 7));
-  await world.clock.advance(20);
-  expect(passed).toEqual(["projector.before-append 0", "projector.after-append 1"]);
 });
 
 test("the largest value survives the way into history", async () => {

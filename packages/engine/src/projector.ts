@@ -6,9 +6,7 @@ import {
   type Change,
   type ChangeSet,
   type Clock,
-  type FaultPoint,
   type Logger,
-  noFault,
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
@@ -28,8 +26,6 @@ export interface ProjectorDependencies {
   readonly metrics: SubmitterMetrics;
   /** Checks the signatures behind violations, which anybody with access to etcd could have written. */
   readonly verify: Verify;
-  /** Passed at `projector.before-append` and `projector.after-append`, in each batch. */
-  readonly fault?: FaultPoint | undefined;
 }
 
 /** As problems name it. */
@@ -192,15 +188,12 @@ export class Projector {
         continue;
       }
       const { batch, taken } = await this.#nextBatch(options);
-      const { fault = noFault } = this.#deps;
       const expected = this.#position;
-      fault("projector.before-append");
       let attempts = 0;
       const outcome = await this.#retrying(() => {
         attempts++;
         return this.#deps.audit.append(expected, batch, options);
       }, options);
-      fault("projector.after-append");
       if (outcome === "stale") {
         const position = await this.#retrying(() => this.#deps.audit.position(options), options);
         // After a reply that was lost the batch is there. Anything else is another projector at work.

@@ -9,7 +9,6 @@ import type {
   ClusterConfig,
   Ed25519,
   Election,
-  FaultPoint,
   FinalityMode,
   Logger,
   MetricsFactory,
@@ -75,8 +74,6 @@ export interface SubmitterDependencies {
   readonly onFatal: (error: unknown) => void;
   /** Takes away what the retention rules let go; runs in every process and works in one. */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
-  /** For fault tests; the projector passes through it. */
-  readonly fault?: FaultPoint | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -113,7 +110,7 @@ export class SubmitterService {
     this.#deps = dependencies;
     this.problems = new Problems(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
-    const { charters, audit, clock, logger, ed25519, fault } = dependencies;
+    const { charters, audit, clock, logger, ed25519 } = dependencies;
     // Evidence is held against the trustees' keys, and who they are is not for etcd to say.
     const store = overriding(dependencies.store, {
       readConfig: (options) => charters.readConfig(options),
@@ -125,7 +122,7 @@ export class SubmitterService {
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });
     this.#probe = new StoreProbe({ store, clock });
-    this.#projector = new Projector({ ...shared, verify, fault });
+    this.#projector = new Projector({ ...shared, verify });
     this.#reputationKeeper = new ReputationKeeper(shared);
   }
 

@@ -20,7 +20,6 @@ import type {
   Clock,
   ClusterConfig,
   Ed25519,
-  FaultPoint,
   Gossip,
   Logger,
   MetricsFactory,
@@ -94,7 +93,6 @@ export interface TrusteeNodeDependencies {
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
-  readonly fault?: FaultPoint | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -322,7 +320,7 @@ export class TrusteeNode {
   }
 
   #build(config: ClusterConfig): void {
-    const { store, clock, logger, gossip, signer, ed25519, fault, tracer, charters } = this.#deps;
+    const { store, clock, logger, gossip, signer, ed25519, tracer, charters } = this.#deps;
     const { nodeId } = this.#options;
     const metrics = this.#metrics;
     const set = (): Charter => this.config.set;
@@ -338,7 +336,6 @@ export class TrusteeNode {
       { nodeId, ...this.#options.pipeline },
       {
         ...common,
-        ...(fault === undefined ? {} : { fault }),
         onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
         onConflict: (first, second) => accusations.conflict(first, second),
         onRefused: (vote, code) => this.#onRefusedByRules(vote, code),
@@ -350,7 +347,6 @@ export class TrusteeNode {
       sets,
       record: (vote) => pipeline.record(vote),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
-      fault,
     });
     const clocks = { ...common, sets, pipeline, heard: this.#heard.find };
     const lone = new LoneTransactions(clocks);

@@ -1,5 +1,5 @@
 import type { Ban, NodeId, SignedVote, VerifiedVote } from "@quorate/core";
-import type { Clock, FaultPoint, Logger, TallyStore } from "@quorate/ports";
+import type { Clock, Logger, TallyStore } from "@quorate/ports";
 import type { NodeMetrics } from "./catalogue.ts";
 import type { CharterForDependencies } from "./charter-for.ts";
 import type { Muted } from "./muted.ts";
@@ -38,6 +38,5 @@ export interface PipelineDependencies extends CharterForDependencies {
   readonly onConflict: (first: SignedVote, second: VerifiedVote) => void;
   /** Called for a vote that the rules refuse. */
   readonly onRefused: (vote: VerifiedVote, code: RefusedByRules) => void;
-  readonly fault?: FaultPoint;
   readonly spans?: VoteSpans | undefined;
 }

@@ -366,13 +366,11 @@ export class VotePipeline {
     }
     if (commits.length === 0) return [];
     const sentMs = this.#deps.clock.monotonicMs();
-    this.#deps.fault?.("commit.before");
     const committing = store.commit(commits, this.#config.epochVersion, { signal });
     const outcomes = await committing.catch((error: unknown) => {
       for (const { spanned } of sent) spanned?.ended("unknown");
       throw error;
     });
-    this.#deps.fault?.("commit.after");
     this.#commitMs.add(this.#deps.clock.monotonicMs() - sentMs);
     const again: PendingTx[] = [];
     for (const [i, entry] of sent.entries()) {

@@ -1,6 +1,6 @@
 import { type LoggedProcess, spawnLogged, waitUntil } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { type AppName, appCommand, cleanEnvironment } from "./app-command.ts";
+import { cleanEnvironment } from "./app-command.ts";
 import { LocalClusterError } from "./errors.ts";
 
 const READY_POLL_MS = 50;
@@ -8,16 +8,17 @@ const PROBE_TIMEOUT_MS = 2_000;
 
 /** Starts an app in a process of its own, with its output in a file. It is not ready yet. */
 export function startApp(parameters: {
-  readonly app: AppName;
+  /** Node's arguments that run it, as `appCommand` gives them. */
+  readonly program: readonly string[];
   readonly name: string;
   readonly configFile: string;
   readonly logFile: string;
   /** Put in front of it. */
   readonly command?: readonly string[] | undefined;
-  /** Added to its environment; fault tests name a fault point with it. */
+  /** Added to its environment. */
   readonly env?: Readonly<Record<string, string>> | undefined;
 }): Promise<LoggedProcess> {
-  const program = [process.execPath, ...appCommand(parameters.app)];
+  const program = [process.execPath, ...parameters.program];
   const [command = "", ...args] = [...(parameters.command ?? []), ...program];
   return spawnLogged({
     name: parameters.name,

@@ -13,7 +13,7 @@ import {
 import { freePort, type LoggedProcess, type ProcessExit } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
 import { loopbackAddresses, type NodeAddresses } from "./addresses.ts";
-import type { AppName } from "./app-command.ts";
+import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
 import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./cluster-plan.ts";
@@ -96,8 +96,8 @@ export interface StartClusterParameters {
   /** Blocks on top of one that make it final. Default 2. */
   readonly confirmations?: number;
   readonly logLevel?: "error" | "warn" | "info" | "debug";
-  /** Absolute folder where each app records its steps, for `check:trace`. None by default. */
-  readonly stepsDirectory?: string | undefined;
+  /** Node's arguments that run an app. Default its own `main`. */
+  readonly programOf?: ((app: AppName) => readonly string[]) | undefined;
   /** Processes of the submitter: one leads, the others stand by. Default 1. */
   readonly submitters?: number;
   /** By an app's name: `trustee-1`, `submitter`, `submitter-2`. */
@@ -332,7 +332,7 @@ async function launchTogether(
 }
 
 function managedApp(
-  { directory, onDeath, stepsDirectory, placeOf }: StartClusterParameters,
+  { directory, onDeath, programOf = appCommand, placeOf }: StartClusterParameters,
   {
     app,
     name,
@@ -369,15 +369,14 @@ function managedApp(
     },
     launch: async (env) => {
       if (self.running) return;
-      const steps = stepsDirectory === undefined ? {} : { QUORATE_STEPS_DIRECTORY: stepsDirectory };
       const place = placeOf?.(name);
       const started = await startApp({
-        app,
+        program: programOf(app),
         name,
         configFile,
         logFile,
         command: place?.command,
-        env: { ...steps, ...place?.env, ...env },
+        env: { ...place?.env, ...env },
       });
       current = started;
       wanted = true;

@@ -9,13 +9,18 @@ import {
 import { LIMITS } from "@quorate/core";
 import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
-import { recordedTally, TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { createGossip } from "@quorate/network-libp2p";
-import type { AbortOptions, Lifecycle } from "@quorate/ports";
+import type {
+  AbortOptions,
+  AccusationJournal,
+  CharterProposals,
+  SignatureExchange,
+  TallyStore,
+} from "@quorate/ports";
 import {
+  type App,
   createCharterFile,
-  createStepFile,
-  faultPointFrom,
   type NodeSettings,
   readSecret,
   SettingFileError,
@@ -32,7 +37,6 @@ import {
   createOpsServer,
   createTracing,
   DiskWatch,
-  type FlushableLogger,
   readyWhenAllPass,
   roleOfToken,
   systemClock,
@@ -48,15 +52,22 @@ import { addRoutes } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
 import { createVoteJournal } from "./vote-journal.ts";
 
-export interface NodeApp extends Lifecycle {
-  readonly logger: FlushableLogger;
-  /** Resolves with the error when the node can't go on. */
-  readonly fatal: Promise<unknown>;
-  flush(): Promise<void>;
+/** Where a node writes what must survive a crash. */
+export interface NodePorts {
+  readonly store: TallyStore & SignatureExchange & CharterProposals;
+  readonly accusations: AccusationJournal;
 }
 
-/** Puts a node together. Nothing is opened before `start`. @throws SettingFileError, KeyError */
-export function composeNode(settings: NodeSettings, version: string): NodeApp {
+/**
+ * Puts a node together. Nothing is opened before `start`.
+ * @param wrap puts decorators around the ports; `main.ts` passes none
+ * @throws SettingFileError, KeyError
+ */
+export function composeNode(
+  settings: NodeSettings,
+  version: string,
+  wrap = (ports: NodePorts): NodePorts => ports,
+): App {
   const { clusterId, nodeId, log, api, chain: chainSettings } = settings;
   const submitter = linkOf(settings);
   const clock = systemClock();
@@ -78,24 +89,15 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
   const certifier = createCertificateSigner({
     privateKey: readSecret(settings.evmKeyFile, "EVM key file"),
   });
-  const etcd = createEtcdTallyStore(
-    { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
-    { clock, logger, metrics },
-  );
-  const { directory } = settings.steps;
-  const steps =
-    directory === undefined
-      ? null
-      : createStepFile(
-          {
-            directory: directory,
-            program: "node",
-            name: nodeId,
-            clusterId,
-          },
-          { logger },
-        );
-  const store = steps === null ? etcd : recordedTally(etcd, steps);
+  const { store, accusations } = wrap({
+    store: createEtcdTallyStore(
+      { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
+      { clock, logger, metrics },
+    ),
+    accusations: createAccusationJournal(settings.accusationsFile, (line) =>
+      logger.error("a line of the accusation journal is not readable", { line }),
+    ),
+  });
   const { rpcUrls, contractAddress, factoryAddress, finality } = chainSettings;
   const chain = createEvmChain(
     {
@@ -153,14 +155,11 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
       bans: createAccusationJournal(`${settings.accusationsFile}.bans`, (line) =>
         logger.error("a line of the journal of bans is not readable", { line }),
       ),
-      accusations: createAccusationJournal(settings.accusationsFile, (line) =>
-        logger.error("a line of the accusation journal is not readable", { line }),
-      ),
+      accusations,
       clock,
       logger,
       metrics,
       onFatal: (error) => fatal.resolve(error),
-      fault: faultPointFrom(process.env),
       tracer: tracing.tracer,
     },
   );
@@ -219,7 +218,6 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
     fatal: fatal.promise,
     start: async (options?: AbortOptions) => {
       await tracing.start();
-      steps?.open();
       // Where it has charters this trustee has run before, and may have signed: etcd can't tell which outcomes.
       if (!existsSync(settings.chartersFile)) await beginJournal(settings.outcomesFile, owner);
       // First, so that others can ask what this one waits for.
@@ -238,10 +236,8 @@ export function composeNode(settings: NodeSettings, version: string): NodeApp {
       await emptyAcceptQueue(server.app.server, { clock });
       await watched;
       await server.stop(options);
-      steps?.close();
       await tracing.shutdown();
     },
-    flush: () => logger.flush(),
   };
 }
 

@@ -1,2 +1,2 @@
-export { composeNode, type NodeApp } from "./compose.ts";
+export { composeNode, type NodePorts } from "./compose.ts";
 export { VERSION } from "./version.ts";

@@ -38,7 +38,6 @@ export {
 export type { CharterFile, KeptCharters } from "./charter-file.ts";
 export type { Clock } from "./clock.ts";
 export { StoreError } from "./errors.ts";
-export { FaultLoss, type FaultPoint, noFault } from "./fault-point.ts";
 export type {
   Gossip,
   GossipEnvelope,
@@ -73,7 +72,6 @@ export {
 export type { ServerSecurity } from "./servers/security.ts";
 export { type TlsProblem, tlsProblemOf } from "./servers/tls-problem.ts";
 export type { CertificateSigner, Ed25519, VoteSigner } from "./signer.ts";
-export type { StepLog } from "./step-log.ts";
 export type {
   Attempt,
   CertifiedBatch,

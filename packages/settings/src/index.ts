@@ -1,7 +1,5 @@
-export { type AppCommand, type CommandLine, readCommandLine } from "./app-command.ts";
 export { createCharterFile } from "./charter-file.ts";
 export { envNameOf } from "./environment.ts";
-export { faultPointFrom } from "./fault-point.ts";
 export {
   describeProblems,
   type LoadRequest,
@@ -9,7 +7,7 @@ export {
 } from "./load-settings.ts";
 export type { Problem } from "./problem.ts";
 export { replaceFile } from "./replace-file.ts";
-export { runApp } from "./run-app.ts";
+export { type App, runMain } from "./run-app.ts";
 export {
   chainSchema,
   etcdSchema,
@@ -24,9 +22,4 @@ export { securityOf } from "./server-security.ts";
 export { readSecret, SettingFileError } from "./setting-file.ts";
 export { type Setting, settingsOf } from "./settings-of.ts";
 export { StartUp } from "./start-up.ts";
-export {
-  createStepFile,
-  type StepFile,
-  type StepFileOptions,
-} from "./step-file.ts";
 export { weiOfGwei } from "./wei.ts";

@@ -1,17 +1,41 @@
 import type { Lifecycle, Logger } from "@quorate/ports";
+import type { z } from "zod";
+import { type AppCommand, readCommandLine } from "./app-command.ts";
 import { logNodeWarnings } from "./node-warnings.ts";
+
+/** A node or a submitter, put together and not started yet. */
+export interface App extends Lifecycle {
+  readonly logger: Logger & { flush(): Promise<void> };
+  /** Resolves with the error when the app can't go on. */
+  readonly fatal: Promise<unknown>;
+}
+
+/** A whole program: reads the command line, composes the app, runs it, and ends the process. */
+export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: number }>>(
+  command: AppCommand<Schema>,
+  compose: (settings: z.output<Schema>) => App | Promise<App>,
+): Promise<never> {
+  const { name } = command;
+  const line = readCommandLine(command, process.argv.slice(2), process.env);
+  if (line.kind === "exit") process.exit(line.code);
+  try {
+    process.exitCode = await runApp(name, await compose(line.settings), line.settings.shutdownMs);
+  } catch (error) {
+    // Before anything was opened: a key file, mostly.
+    process.stderr.write(`${name}: ${messageOf(error)}\n`);
+    process.exitCode = 1;
+  }
+  // Handles of libraries that close lazily must not keep a stopped app alive.
+  process.exit();
+}
 
 /**
  * Runs an app until SIGTERM or SIGINT, then stops it within `shutdownMs`. A second
  * signal ends it at once. Exit codes: 0 after a clean stop, also of one that still waits for its servers; 1 when starting
  * failed or something fatal happened, 1 as well when stopping took too long.
  */
-export async function runApp(
-  name: string,
-  app: Lifecycle & { readonly fatal: Promise<unknown>; readonly flush: () => Promise<void> },
-  logger: Logger,
-  shutdownMs: number,
-): Promise<number> {
+async function runApp(name: string, app: App, shutdownMs: number): Promise<number> {
+  const { logger } = app;
   logNodeWarnings(logger);
   const starting = new AbortController();
   const signalled = new Promise<{ readonly kind: "signal"; readonly signal: string }>((resolve) => {
@@ -33,7 +57,7 @@ export async function runApp(
       process.stderr.write(`${name}: could not start: ${messageOf(error)}\n`);
     }
     await app.stop({ signal: AbortSignal.timeout(5_000) }).catch(() => {});
-    await app.flush();
+    await logger.flush();
     return isStopped ? 0 : 1;
   }
   const end = await Promise.race([
@@ -50,7 +74,7 @@ export async function runApp(
     clean = false;
     logger.error("stopping was cut short", { error });
   }
-  await app.flush();
+  await logger.flush();
   return end.kind === "signal" && clean ? 0 : 1;
 }
 

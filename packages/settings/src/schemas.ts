@@ -181,13 +181,6 @@ const common = {
       }),
     })
     .prefault({}),
-  steps: z
-    .strictObject({
-      directory: path.optional().meta({
-        help: "folder for a record of each step on durable state, a file for each run; without it there is none",
-      }),
-    })
-    .prefault({}),
   shutdownMs: ms(300_000).default(25_000).meta({ help: "how long a shutdown may take" }),
 };
 

@@ -5,20 +5,25 @@ import { LIMITS } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
+  type CollectorDependencies,
   GarbageCollector,
-  recordedMaintenance,
   SubmitterGauges,
-  type SubmitterPorts,
   SubmitterService,
   TrustedCharters,
-  withFaultPoints,
-  withStepLog,
 } from "@quorate/engine";
-import { type AbortOptions, type Lifecycle, noFault } from "@quorate/ports";
+import type {
+  AbortOptions,
+  AuditLog,
+  Chain,
+  ChainSigner,
+  CharterProposals,
+  SignatureExchange,
+  SubmissionStore,
+  TallyStore,
+} from "@quorate/ports";
 import {
+  type App,
   createCharterFile,
-  createStepFile,
-  faultPointFrom,
   StartUp,
   type SubmitterSettings,
   securityOf,
@@ -41,7 +46,6 @@ import {
   createMetrics,
   createOpsServer,
   createTracing,
-  type FlushableLogger,
   readyWhenAllPass,
   systemClock,
   systemRandom,
@@ -50,26 +54,32 @@ import {
 import { addSubmitterRoutes } from "./api.ts";
 import { submitterApi } from "./api-description.ts";
 
-export interface SubmitterApp extends Lifecycle {
-  readonly logger: FlushableLogger;
-  readonly fatal: Promise<unknown>;
-  flush(): Promise<void>;
-}
-
-export interface ComposeOptions {
-  /** For tests of tests: a submitter whose ports are spoilt on purpose. */
-  readonly wrap?: (ports: SubmitterPorts) => SubmitterPorts;
+/** Where a submitter changes the world. */
+export interface SubmitterPorts {
+  readonly store: TallyStore & SignatureExchange & CharterProposals;
+  readonly submissions: SubmissionStore;
+  readonly audit: AuditLog;
+  readonly chain: Chain;
+  readonly signer: ChainSigner;
+  /** The same etcd, as the garbage collector uses it. */
+  readonly collectorStore: CollectorDependencies["store"];
+  /** The same database, as an operator's requests use it. */
+  readonly apiSubmissions: SubmissionStore;
 }
 
 /** How often etcd's size and alarms are looked at, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
 
-/** Puts a submitter together. Nothing is opened before `start`. @throws KeyError, SettingFileError */
+/**
+ * Puts a submitter together. Nothing is opened before `start`.
+ * @param wrap puts decorators around the ports; `main.ts` passes none
+ * @throws KeyError, SettingFileError
+ */
 export async function composeSubmitter(
   settings: SubmitterSettings,
   version: string,
-  { wrap = (ports) => ports }: ComposeOptions = {},
-): Promise<SubmitterApp> {
+  wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
+): Promise<App> {
   const { clusterId, log, api, chain: chainSettings } = settings;
   const clock = systemClock();
   const logger = createLogger({ level: log.level, pretty: log.pretty, base: { clusterId } });
@@ -111,24 +121,16 @@ export async function composeSubmitter(
     },
     { clock, logger },
   );
-  const fault = faultPointFrom(process.env);
-  const { directory } = settings.steps;
-  const steps =
-    directory === undefined
-      ? null
-      : createStepFile(
-          {
-            directory: directory,
-            program: "submitter",
-            name: signer.address,
-            clusterId,
-          },
-          { logger },
-        );
-  const bare = { store, submissions, chain, signer };
-  // Inside of faults: what is recorded is what reached the world.
-  const real = steps === null ? bare : withStepLog(bare, steps);
-  const ports = wrap(fault === noFault ? real : withFaultPoints(real, fault));
+  const audit = createAuditLog(pool);
+  const { collectorStore, apiSubmissions, ...ports } = wrap({
+    store,
+    submissions,
+    audit,
+    chain,
+    signer,
+    collectorStore: store,
+    apiSubmissions: submissions,
+  });
   const fatal = Promise.withResolvers<unknown>();
   const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
   const { finality, factoryAddress } = chainSettings;
@@ -144,7 +146,6 @@ export async function composeSubmitter(
       logger,
     },
   );
-  const audit = createAuditLog(pool);
   const ed25519 = createEd25519();
   const collector = new GarbageCollector(
     {
@@ -154,7 +155,7 @@ export async function composeSubmitter(
       watchIntervalMs: STORAGE_WATCH_INTERVAL_MS,
     },
     {
-      store: steps === null ? store : recordedMaintenance(store, steps),
+      store: collectorStore,
       charters,
       election: store,
       retention: createRetentionStore(pool),
@@ -164,7 +165,6 @@ export async function composeSubmitter(
       logger,
       metrics,
       random: systemRandom(),
-      fault,
     },
   );
   const service = new SubmitterService(
@@ -187,13 +187,11 @@ export async function composeSubmitter(
       charters,
       recover: recoverSigner,
       election: store,
-      audit,
       collector,
       ed25519,
       clock,
       logger,
       metrics,
-      fault,
       tracer: tracing.tracer,
       onFatal: (error) => fatal.resolve(error),
     },
@@ -234,7 +232,7 @@ export async function composeSubmitter(
     schema,
     address: signer.address,
     finality: chainSettings.finality,
-    submissions: real.submissions,
+    submissions: apiSubmissions,
     chain,
     service,
     history: audit,
@@ -249,7 +247,6 @@ export async function composeSubmitter(
     fatal: fatal.promise,
     start: async (options: AbortOptions = {}) => {
       await tracing.start();
-      steps?.open();
       // First, so that others can ask what this one waits for.
       await server.start(options);
       logger.info("api listening", { ...server.address() });
@@ -269,9 +266,7 @@ export async function composeSubmitter(
       await watched;
       await server.stop(options);
       await pool.end();
-      steps?.close();
       await tracing.shutdown();
     },
-    flush: () => logger.flush(),
   };
 }

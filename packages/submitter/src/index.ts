@@ -1,2 +1,2 @@
-export { composeSubmitter, type SubmitterApp } from "./compose.ts";
+export { composeSubmitter, type SubmitterPorts } from "./compose.ts";
 export { VERSION } from "./version.ts";

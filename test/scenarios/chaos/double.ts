@@ -2,6 +2,7 @@ import { cp, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { freePort } from "@quorate/devkit";
 import { startApp } from "@quorate/localcluster";
+import { hookedProgram } from "../../hooks/program.ts";
 import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";
@@ -36,8 +37,8 @@ async function runDouble(scene: Scene, how: "found" | "unnoticed"): Promise<void
   await writeFile(configFile, JSON.stringify(config), { mode: 0o600 });
 
   if (how === "unnoticed") await first.pause();
-  const env = { QUORATE_STEPS_DIRECTORY: cluster.stepsDirectory ?? to };
-  const second = await startApp({ app: "@quorate/node", name: how, configFile, logFile, env });
+  const program = hookedProgram("@quorate/node", cluster.stepsDirectory);
+  const second = await startApp({ program, name: how, configFile, logFile });
   context.atEnd(() => second.kill());
   const ballots = [{ ...first, url: `http://127.0.0.1:${port}` }];
   const client = context.load(cluster, { ballots, rate: 0 });

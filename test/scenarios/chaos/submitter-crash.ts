@@ -33,7 +33,7 @@ async function crashAt(scene: Scene, name: string, faults: string): Promise<void
   const victim = cluster.submitters.find((app) => app !== leader);
   if (leader === null || victim === undefined) throw new Error("nobody leads, or nobody stands by");
   await victim.stop();
-  await victim.start({ env: { QUORATE_FAULT_POINT: faults } });
+  await victim.start({ env: { CHAOS_FAULT_POINT: faults } });
   // With a backlog it may die within a second of leading.
   const death = scene.diesAsMeant(victim);
   await leader.stop();

@@ -1,4 +1,4 @@
-import { FAULT_POINTS } from "@quorate/engine";
+import { FAULT_POINTS, NODE_POINTS, PROJECTOR_POINTS } from "../../hooks/faults/faulty-ports.ts";
 import { Client } from "./client.ts";
 import { changeEpoch } from "./epoch-change.ts";
 import { type Fault, randomOf } from "./faults.ts";
@@ -8,13 +8,6 @@ import { pick } from "./plan.ts";
 import { LEASE_TTL_SECONDS, type SubmitterSeat } from "./submitter-seat.ts";
 import { FINAL_DEPTH, SENDER_ADDRESS, type World } from "./world.ts";
 
-const NODE_POINTS = [
-  "commit.before",
-  "commit.after",
-  "accusation.journaled",
-  "accusation.recorded",
-];
-const PROJECTOR_POINTS = ["projector.before-append", "projector.after-append"];
 const GWEI = 10n ** 9n;
 
 /** Lets a fault happen, and ends it when its time is over. */

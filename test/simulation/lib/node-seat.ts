@@ -27,6 +27,7 @@ import {
   type TestNode,
   tallyError,
 } from "@quorate/testkit";
+import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
 import type { NodeMutation } from "./mutants.ts";
 import { replacing } from "./replacing.ts";
@@ -162,13 +163,13 @@ export class NodeSeat {
       },
       {
         ...ports,
+        ...withNodeFaultPoints(ports, (point) => this.#atPoint(process, point)),
         ...common,
         charters,
         signer: this.identity.signer,
         certifier: this.identity.certifier,
         metrics: quietMetrics,
         onFatal: (error) => this.#fall(process, `fatal: ${textOf(error)}`),
-        fault: (point) => this.#atPoint(process, point),
       },
     );
     world.trace.note(`${process.name} starts`);

@@ -1,9 +1,4 @@
-import {
-  type SubmitterPorts,
-  SubmitterService,
-  TrustedCharters,
-  withFaultPoints,
-} from "@quorate/engine";
+import { SubmitterService, TrustedCharters } from "@quorate/engine";
 import type { AuditLog } from "@quorate/ports";
 import {
   chainError,
@@ -11,15 +6,20 @@ import {
   memoryChainSigner,
   memoryCharterFile,
   quietMetrics,
-  SimLink,
-  SimProcess,
   simAuditLog,
   simChainClient,
   simEd25519,
+  SimLink,
+  SimProcess,
   simSubmissionStore,
   simTallyClient,
   tallyError,
 } from "@quorate/testkit";
+import {
+  type SendingPorts,
+  withFaultPoints,
+  withProjectorFaultPoints,
+} from "../../hooks/faults/faulty-ports.ts";
 import type { SubmitterMutation } from "./mutants.ts";
 import { textOf } from "./node-seat.ts";
 import { lieOf } from "./rpc-lies.ts";
@@ -31,7 +31,7 @@ export const LEASE_TTL_SECONDS = 4;
 const GWEI = 10n ** 9n;
 
 /** All ports of a submitter, as a mutant may spoil them. */
-export interface AllSubmitterPorts extends SubmitterPorts {
+export interface AllSubmitterPorts extends SendingPorts {
   readonly audit: AuditLog;
 }
 
@@ -109,7 +109,6 @@ export class SubmitterSeat {
         ed25519: simEd25519,
         metrics: quietMetrics,
         onFatal: (error) => this.#fall(process, `fatal: ${textOf(error)}`),
-        fault: (point) => this.#atPoint(process, point),
       },
     );
     world.trace.note(`${process.name} starts`);
@@ -181,9 +180,9 @@ export class SubmitterSeat {
       signer: memoryChainSigner(SENDER_ADDRESS, { kind: plan.remoteSigner ? "remote" : "local" }),
     };
     const spoilt = this.#mutation === null ? honest : this.#mutation(honest, { world, process });
-    const { audit, ...rest } = spoilt;
-    const ports = withFaultPoints(rest, (point) => this.#atPoint(process, point));
-    return { ports, audit, election: store };
+    const fault = (point: string): void => this.#atPoint(process, point);
+    const audit = withProjectorFaultPoints(spoilt.audit, fault);
+    return { ports: withFaultPoints(spoilt, fault), audit, election: store };
   }
 
   /** @returns whether there was a process to end */

@@ -1,4 +1,4 @@
-import type { Step, StepBan, StepSight } from "@quorate/core";
+import type { Step, StepBan, StepSight } from "../../hooks/steps/step.ts";
 import type { Call, Place, Run, Sighting } from "./read-runs.ts";
 import type { Refusal } from "./refusal.ts";
 

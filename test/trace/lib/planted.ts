@@ -1,4 +1,4 @@
-import type { StepBatch } from "@quorate/core";
+import type { StepBatch } from "../../hooks/steps/step.ts";
 import type { Refusal } from "./refusal.ts";
 import type { Spot, Tape } from "./tape.ts";
 

@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import {
-  readStepLine,
-  type SignedNote,
-  type Step,
-  type StepLine,
-  type StepOutcome,
-  type StepSight,
-  type StepStart,
-} from "@quorate/core";
+import { readStepLine } from "../../hooks/steps/step-reader.ts";
+import type {
+  SignedNote,
+  Step,
+  StepLine,
+  StepOutcome,
+  StepSight,
+  StepStart,
+} from "../../hooks/steps/step.ts";
 
 /** A line of a file, for whoever is to look it up. */
 export interface Place {

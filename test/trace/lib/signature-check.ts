@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Step, StepBatch } from "@quorate/core";
+import type { Step, StepBatch } from "../../hooks/steps/step.ts";
 import type { EtcdHistory } from "./etcd-history.ts";
 import { type Call, type Run, wasBefore } from "./read-runs.ts";
 import type { Refusal } from "./refusal.ts";

@@ -1,4 +1,4 @@
-import type { Step, StepAttempt, StepBatch, StepItem, StepOp } from "@quorate/core";
+import type { Step, StepAttempt, StepBatch, StepItem, StepOp } from "../../hooks/steps/step.ts";
 import type { EtcdHistory } from "./etcd-history.ts";
 import { type Call, type Run, type Sighting, wasBefore } from "./read-runs.ts";
 import type { Refusal } from "./refusal.ts";

@@ -1,16 +1,16 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { unwrap } from "@quorate/core";
+import { readStepLine } from "../../hooks/steps/step-reader.ts";
 import {
-  readStepLine,
   type Step,
   type StepBatch,
   type StepLine,
   type StepSight,
-  unwrap,
   writeStepLine,
-} from "@quorate/core";
+} from "../../hooks/steps/step.ts";
 import { checkRecording, type TraceReport } from "./check-trace.ts";
-import { type Place, parseRun } from "./read-runs.ts";
+import { parseRun, type Place } from "./read-runs.ts";
 
 const FIXTURES = join(import.meta.dirname, "..", "fixtures");
 

@@ -1,4 +1,4 @@
-import type { StepViolation } from "@quorate/core";
+import type { StepViolation } from "../../hooks/steps/step.ts";
 import type { CharterSight, Commit, EtcdHistory } from "./etcd-history.ts";
 import type { Call, Place, Run } from "./read-runs.ts";
 import type { Refusal } from "./refusal.ts";

@@ -1,11 +1,12 @@
-import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { constants, tmpdir } from "node:os";
-import { dirname, join, relative, resolve } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { stopAll } from "@quorate/devkit";
 import {
   type LocalCluster,
   type LocalServers,
+  type StartClusterParameters,
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
@@ -20,9 +21,9 @@ export interface DemoOptions {
   readonly etcd: 1 | 3;
   readonly only?: string;
   readonly keep?: true;
-  /** Folder for the processes' records of their steps. */
-  readonly steps?: string;
   readonly json?: true;
+  /** No option of the command: `check:trace --demo` runs the apps through a recording entry. */
+  readonly programOf?: StartClusterParameters["programOf"];
 }
 
 const STOP_BUDGET_MS = 28_000;
@@ -43,7 +44,6 @@ export function chooseScenarios(only: string | undefined): readonly Scenario[] {
 /** Starts the servers, plays the scenarios one after another, and tears everything down again. */
 export async function runDemo(options: DemoOptions, terminal: Terminal): Promise<number> {
   const scenarios = chooseScenarios(options.only);
-  const steps = options.steps === undefined ? undefined : await emptyFolder(options.steps);
   const live = options.json === true;
   const narrator: Narrator = {
     say: live ? terminal.note : terminal.data,
@@ -52,7 +52,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
   const interrupt = listenForInterrupt();
   const directory = await mkdtemp(join(tmpdir(), "quorate-demo-"));
   const startedMs = performance.now();
-  const stage = new Theatre(directory, { ...options, steps }, narrator, interrupt.signal);
+  const stage = new Theatre(directory, options, narrator, interrupt.signal);
   try {
     const components = await componentVersions();
     narrator.say(
@@ -85,15 +85,6 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
   }
 }
 
-/** Steps of two runs must not mix: both call their clusters the same. @returns its absolute path */
-async function emptyFolder(directory: string): Promise<string> {
-  const path = resolve(directory);
-  await mkdir(path, { recursive: true });
-  if ((await readdir(path)).length > 0)
-    throw usageError(`${path} is not empty; name an empty folder for the steps, or a new one`);
-  return path;
-}
-
 function listenForInterrupt(): {
   readonly signal: AbortSignal;
   name(): "SIGINT" | "SIGTERM";
@@ -122,23 +113,16 @@ function listenForInterrupt(): {
 /** The servers, and the clusters that come and go on them. */
 class Theatre {
   readonly #directory: string;
-  readonly #etcdMembers: 1 | 3;
-  readonly #stepsDirectory: string | undefined;
+  readonly #options: DemoOptions;
   readonly #narrator: Narrator;
   readonly #signal: AbortSignal;
   readonly #leaving: Promise<void>[] = [];
   readonly #building = new Set<Promise<LocalCluster>>();
   #servers: LocalServers | null = null;
 
-  constructor(
-    directory: string,
-    { etcd, steps }: { readonly etcd: 1 | 3; readonly steps: string | undefined },
-    narrator: Narrator,
-    signal: AbortSignal,
-  ) {
+  constructor(directory: string, options: DemoOptions, narrator: Narrator, signal: AbortSignal) {
     this.#directory = directory;
-    this.#etcdMembers = etcd;
-    this.#stepsDirectory = steps;
+    this.#options = options;
     this.#narrator = narrator;
     this.#signal = signal;
   }
@@ -148,7 +132,7 @@ class Theatre {
     const { style } = this.#narrator;
     this.#servers = await startLocalServers({
       directory: join(this.#directory, "servers"),
-      etcdMembers: this.#etcdMembers,
+      etcdMembers: this.#options.etcd,
       signal: this.#signal,
     });
     const servers = this.#servers;
@@ -205,7 +189,7 @@ class Theatre {
       threshold: THRESHOLD,
       rules: scenario.rules,
       absent: scenario.absent,
-      stepsDirectory: this.#stepsDirectory,
+      programOf: this.#options.programOf,
       onDeath: (app, exit) =>
         this.#narrator.say(`  ${app.name} ended by itself (${exit.code ?? exit.signal})`),
       signal: this.#signal,

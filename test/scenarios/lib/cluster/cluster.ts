@@ -8,6 +8,7 @@ import {
   type Settings,
   startCluster,
 } from "@quorate/localcluster";
+import { hookedProgram } from "../../../hooks/program.ts";
 import type { Places } from "../check/find.ts";
 import { metricOf } from "./metrics.ts";
 
@@ -32,7 +33,7 @@ export interface ClusterOptions {
   readonly placeOf?: (name: string) => AppPlace;
   /**
    * Where every process records its steps on durable state. Default a folder that the harness holds against the model at the
-   * end; null, for measurements: nowhere.
+   * end; null, for measurements: nowhere, and the product's own programs run, without fault points.
    */
   readonly stepsDirectory?: string | null;
 }
@@ -84,7 +85,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     withSubmitter: submitters > 0,
     rules: request.protocol ?? {},
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
-    stepsDirectory: stepsDirectory ?? undefined,
+    programOf: stepsDirectory === null ? undefined : (app) => hookedProgram(app, stepsDirectory),
     placeOf: (name) => {
       const place = request.placeOf?.(name) ?? {};
       const isNode = name.startsWith("trustee");

@@ -2,21 +2,21 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createCertificateSigner, recoverSigner } from "@quorate/chain-evm";
 import {
-  type DecideContext,
   decide,
+  type DecideContext,
   emptySnapshot,
   hexToBytes,
-  type SigningDomain,
   signingDigest,
+  type SigningDomain,
   type TxId,
   type VerifiedVote,
 } from "@quorate/core";
-import { recordedTally } from "@quorate/engine";
 import type { SignatureExchange, TallyStore, TxCommit } from "@quorate/ports";
-import { createStepFile } from "@quorate/settings";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { nodeEd25519, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
+import { recordedTally } from "../../../hooks/steps/recorded-tally.ts";
+import { createStepFile } from "../../../hooks/steps/step-file.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** What the trustees decided: the truth that the chain is held against. */

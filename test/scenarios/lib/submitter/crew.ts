@@ -149,7 +149,7 @@ export class SubmitterCrew {
       command: process.execPath,
       args: program,
       logFile,
-      env: { ...cleanEnvironment(), ...env, QUORATE_FAULT_POINT: faults },
+      env: { ...cleanEnvironment(), ...env, CHAOS_FAULT_POINT: faults },
     });
     this.#members.add({
       startedMs: performance.now(),

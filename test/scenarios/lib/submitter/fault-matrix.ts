@@ -1,5 +1,5 @@
-import { FAULT_POINTS } from "@quorate/engine";
 import type { SeededRandom } from "@quorate/testkit";
+import { FAULT_POINTS } from "../../../hooks/faults/faulty-ports.ts";
 
 /** No run of a submitter that does its duty passes these: a person's decision, or an abort against a claim, would be needed. */
 const NOT_PROVOKED = ["pg.quarantine", "pg.uncertify", "pg.abort", "pg.mark-already-recorded"];
@@ -53,7 +53,7 @@ const isLate = ({ point }: Combination): boolean =>
 
 /** What one process is armed with, and whether it should be left alive until late. */
 export interface Dealt {
-  /** The value of QUORATE_FAULT_POINT. */
+  /** The value of CHAOS_FAULT_POINT. */
   readonly faults: string;
   readonly late: boolean;
 }

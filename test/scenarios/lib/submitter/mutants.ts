@@ -1,5 +1,5 @@
-import type { SubmitterPorts } from "@quorate/engine";
 import type { Chain, ChainSigner, SubmissionStore } from "@quorate/ports";
+import type { SendingPorts } from "../../../hooks/faults/faulty-ports.ts";
 import { replacing } from "../../../simulation/lib/replacing.ts";
 import type { WeatherKind } from "./weather.ts";
 
@@ -7,20 +7,20 @@ export interface Mutant {
   readonly name: string;
   /** What is wrong with it. */
   readonly wrong: string;
-  readonly wrap: (ports: SubmitterPorts) => SubmitterPorts;
+  readonly wrap: (ports: SendingPorts) => SendingPorts;
   /** Faults of its processes, where its mistake shows. */
   readonly aim: string;
   readonly weather: readonly WeatherKind[];
 }
 
 const changing = (
-  ports: SubmitterPorts,
+  ports: SendingPorts,
   change: {
     readonly submissions?: Partial<SubmissionStore>;
     readonly chain?: Partial<Chain>;
     readonly signer?: Partial<ChainSigner>;
   },
-): SubmitterPorts => ({
+): SendingPorts => ({
   store: ports.store,
   submissions: replacing(ports.submissions, change.submissions ?? {}),
   chain: replacing(ports.chain, change.chain ?? {}),

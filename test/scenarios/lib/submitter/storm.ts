@@ -1,9 +1,9 @@
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { appCommand } from "@quorate/localcluster";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { Pool } from "pg";
+import { hookedProgram, programAt } from "../../../hooks/program.ts";
 import { readPrefix } from "../check/etcd-gateway.ts";
 import { isQuiet } from "../check/find.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -107,17 +107,15 @@ export class StormGround {
     const { configFile } = cluster.submitter;
     const program =
       mutant === null
-        ? appCommand("@quorate/submitter")
-        : ["--conditions=@quorate/source", MUTANT_PROGRAM];
-    const steps: Record<string, string> =
-      cluster.stepsDirectory === null ? {} : { QUORATE_STEPS_DIRECTORY: cluster.stepsDirectory };
+        ? hookedProgram("@quorate/submitter", cluster.stepsDirectory)
+        : programAt(MUTANT_PROGRAM, cluster.stepsDirectory);
     const crew = new SubmitterCrew(
       {
         program: [...program, "--config", configFile],
         directory: cluster.directory,
         size: CREW,
         leaseTtlMs: LEASE_TTL_SECONDS * 1_000,
-        env: { ...steps, ...(mutant && { CHAOS_MUTANT: mutant.name }) },
+        env: mutant === null ? {} : { CHAOS_MUTANT: mutant.name },
         aim: mutant?.aim ?? null,
         leaderEpoch,
         say,

@@ -1,7 +1,20 @@
 import { writeSync } from "node:fs";
-import { FaultLoss, type FaultPoint, noFault } from "@quorate/ports";
 
-const VARIABLE = "QUORATE_FAULT_POINT";
+/**
+ * A named place before or after a call of a port. A test ends the process there, holds it, or throws FaultLoss,
+ * which the decorators of the ports turn into an error that their callers know.
+ */
+export type FaultPoint = (name: string) => void;
+
+/** What goes past this place is lost: a request that did not arrive, or an answer that did not come back. */
+export class FaultLoss extends Error {
+  override readonly name = "FaultLoss";
+  constructor(point: string) {
+    super(`lost at fault point ${point}`);
+  }
+}
+
+const VARIABLE = "CHAOS_FAULT_POINT";
 const STDERR = 2;
 const FAULT =
   /^(?<name>[a-z0-9][a-z0-9.-]*)(?:=(?<mode>kill|stop|lose))?(?:@(?<passage>[1-9]\d{0,8}))?$/;
@@ -36,15 +49,18 @@ const REAL: FaultActions = {
 };
 
 /**
- * For fault tests only: `QUORATE_FAULT_POINT=name[=mode][@n]`, several separated by commas, names places at which
+ * `CHAOS_FAULT_POINT=name[=mode][@n]`, several separated by commas, names places at which
  * this process kills itself (`kill`, the default: as a crash would, with nothing flushed and nobody told), stands still
  * (`stop`, until somebody sends SIGCONT) or loses what goes past (`lose`). `@n` is the passage at which it fires, the first
- * by default; each fires once, after a line on standard error that says so. Without the variable every place is passed.
+ * by default; each fires once, after a line on standard error that says so. Null without the variable.
  * @throws TypeError naming the part that can't be read.
  */
-export function faultPointFrom(env: NodeJS.ProcessEnv, actions: FaultActions = REAL): FaultPoint {
+export function faultPointFrom(
+  env: NodeJS.ProcessEnv,
+  actions: FaultActions = REAL,
+): FaultPoint | null {
   const text = env[VARIABLE];
-  if (text === undefined || text === "") return noFault;
+  if (text === undefined || text === "") return null;
   return faultPointOf(text.split(",").map(parseFault), actions);
 }
 

@@ -1,7 +1,8 @@
 import { bytesToHex, hash } from "@quorate/core";
-import type { Chain, StepLog } from "@quorate/ports";
-import { overriding } from "./port-overrides.ts";
+import { overriding } from "@quorate/engine";
+import type { Chain } from "@quorate/ports";
 import { recordedCall } from "./recorded-call.ts";
+import type { StepLog } from "./step-log.ts";
 
 /** The chain with every send on record, and of what is read there what later moves a submission for good. */
 export function recordedChain(chain: Chain, log: StepLog): Chain {

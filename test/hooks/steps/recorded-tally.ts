@@ -1,8 +1,18 @@
+import type { Ban, Batch, Bytes32, FinalDecision, TxRecord } from "@quorate/core";
+import { overriding } from "@quorate/engine";
 import type {
-  Ban,
-  Batch,
-  Bytes32,
-  FinalDecision,
+  BanEntry,
+  ChangeSet,
+  CommitOutcome,
+  SignatureExchange,
+  StandaloneViolation,
+  TallyMaintenance,
+  TallyStore,
+  TxCommit,
+} from "@quorate/ports";
+import { recordedCall } from "./recorded-call.ts";
+import type { StepLog } from "./step-log.ts";
+import type {
   Step,
   StepBan,
   StepBatch,
@@ -10,21 +20,7 @@ import type {
   StepOutcome,
   StepRecord,
   StepViolation,
-  TxRecord,
-} from "@quorate/core";
-import type {
-  BanEntry,
-  ChangeSet,
-  CommitOutcome,
-  SignatureExchange,
-  StandaloneViolation,
-  StepLog,
-  TallyMaintenance,
-  TallyStore,
-  TxCommit,
-} from "@quorate/ports";
-import { overriding } from "./port-overrides.ts";
-import { recordedCall } from "./recorded-call.ts";
+} from "./step.ts";
 
 /** The tally with every write of this process on record, and what others did to bans, charters and batches as it was seen. */
 export function recordedTally<Store extends TallyStore & SignatureExchange>(

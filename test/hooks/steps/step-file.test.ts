@@ -1,10 +1,12 @@
 import { closeSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readStepLine, type StepLine, unwrap } from "@quorate/core";
+import { unwrap } from "@quorate/core";
 import type { Logger } from "@quorate/ports";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { createStepFile } from "./step-file.ts";
+import { readStepLine } from "./step-reader.ts";
+import type { StepLine } from "./step.ts";
 
 let directory: string;
 beforeEach(() => {

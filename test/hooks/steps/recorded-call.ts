@@ -1,5 +1,5 @@
-import type { Step, StepOutcome } from "@quorate/core";
-import type { StepLog } from "@quorate/ports";
+import type { StepLog } from "./step-log.ts";
+import type { Step, StepOutcome } from "./step.ts";
 
 /**
  * Makes a call whose steps are on record before it and whose outcomes after it. A call that fails may have taken effect:

@@ -4,22 +4,19 @@ import {
   certificateIdOf,
   hash,
   type ResultItem,
-  type StepAttempt,
-  type StepItem,
-  type StepOutcome,
-  type StepSlot,
 } from "@quorate/core";
+import { overriding } from "@quorate/engine";
 import type {
   EnqueueOutcome,
   FencedOutcome,
   SenderLease,
   Slot,
-  StepLog,
   SubmissionStore,
 } from "@quorate/ports";
-import { overriding } from "./port-overrides.ts";
 import { recordedCall } from "./recorded-call.ts";
 import { stepBatchOf } from "./recorded-tally.ts";
+import type { StepLog } from "./step-log.ts";
+import type { StepAttempt, StepItem, StepOutcome, StepSlot } from "./step.ts";
 
 /** The submitter's memory with every write that moves a submission, a nonce or the lead on record. Not the advisory ones. */
 export function recordedSubmissions(store: SubmissionStore, log: StepLog): SubmissionStore {

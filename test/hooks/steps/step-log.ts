@@ -1,4 +1,4 @@
-import type { SignedNote, Step, StepOutcome, StepSight } from "@quorate/core";
+import type { SignedNote, Step, StepOutcome, StepSight } from "./step.ts";
 
 /**
  * Where a process writes down each step it takes on durable state, for a check of the run against the model. Synchronous:

@@ -1,12 +1,34 @@
-import { rulesJson } from "./charter-file.ts";
-import { parseClusterId, parseNodeId, parsePeerId, parseTxId } from "./ids.ts";
-import { LIMITS } from "./limits.ts";
-import { err, type Result } from "./result.ts";
+import {
+  ABORT_REASONS,
+  type AttemptKind,
+  BAN_REASONS,
+  err,
+  type EvidenceGrade,
+  LIMITS,
+  listOf,
+  nullable,
+  objectOf,
+  parseClusterId,
+  parsedBy,
+  parseNodeId,
+  parsePeerId,
+  parseTxId,
+  type Reader,
+  type Result,
+  rulesJson,
+  type SubmissionState,
+  textLike,
+  trueOrFalse,
+  TX_STATUSES,
+  VIOLATION_TYPES,
+  wholeNumber,
+  wordOf,
+} from "@quorate/core";
 import {
   type Digits,
   type SignedNote,
-  STEP_FORMAT,
   type Step,
+  STEP_FORMAT,
   type StepAttempt,
   type StepBan,
   type StepBatch,
@@ -20,21 +42,9 @@ import {
   type StepViolation,
   type StepVote,
 } from "./step.ts";
-import {
-  listOf,
-  nullable,
-  objectOf,
-  parsedBy,
-  type Reader,
-  textLike,
-  trueOrFalse,
-  wholeNumber,
-  wordOf,
-} from "./strict-json.ts";
-import type { AttemptKind, SubmissionState } from "./submission-fsm.ts";
-import { ABORT_REASONS } from "./tally.ts";
-import { BAN_REASONS, type EvidenceGrade, VIOLATION_TYPES } from "./violation.ts";
-import { TX_STATUSES } from "./vote-fsm.ts";
+
+/** Entries of any list in one line: a claim or a listing of bans has at most so many, and a longer one is no line of ours. */
+const ITEMS_MAX = 10_000;
 
 const TEXT_CHARS_MAX = 1_000;
 const digits: Reader<Digits> = textLike(/^(?:0|[1-9][0-9]{0,77})$/, "a whole number in digits");
@@ -68,7 +78,7 @@ const submissionState = wordOf<SubmissionState>([
 ]);
 
 const nodes = listOf(nodeId, LIMITS.trusteesMax);
-const txIds = listOf(txId, LIMITS.stepItemsMax);
+const txIds = listOf(txId, ITEMS_MAX);
 const vote = objectOf<StepVote>({ nodeId, peerId, epoch: wholeNumber, value: digits });
 const violation = objectOf<StepViolation>({
   txId,
@@ -215,7 +225,7 @@ type Outcome<Kind extends StepOutcome["kind"]> = Extract<StepOutcome, { readonly
 const slot = objectOf<StepSlot>({
   nonce: digits,
   items,
-  attempts: listOf(attempt, LIMITS.stepItemsMax),
+  attempts: listOf(attempt, ITEMS_MAX),
 });
 
 const OUTCOMES: Readonly<Record<StepOutcome["kind"], Reader<StepOutcome>>> = {
@@ -257,7 +267,7 @@ const SIGHTS: Readonly<Record<StepSight["what"], Reader<StepSight>>> = {
   banned: objectOf<Sight<"banned">>({
     what: literal("banned"),
     revision: digits,
-    bans: listOf(ban, LIMITS.stepItemsMax),
+    bans: listOf(ban, ITEMS_MAX),
   }),
   ban: objectOf<Sight<"ban">>({
     what: literal("ban"),

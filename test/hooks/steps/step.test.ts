@@ -1,7 +1,7 @@
+import { DEFAULT_RULES } from "@quorate/core";
 import { expect, test } from "vitest";
-import { DEFAULT_RULES } from "./rules.ts";
-import { type StepLine, writeStepLine } from "./step.ts";
 import { readStepLine } from "./step-reader.ts";
+import { type StepLine, writeStepLine } from "./step.ts";
 
 const PEER = "12D3KooWMCXeAFWFsknoyimEUNCWAZBh6Vmw7je4uWSn9mtMV3FD";
 const HASH = `0x${"ab".repeat(32)}`;

@@ -1,10 +1,10 @@
 import { emptySnapshot, parseTxId, type TxWrites, unwrap } from "@quorate/core";
-import { FaultLoss, type FaultPoint } from "@quorate/ports";
 import { describe, expect, it } from "vitest";
+import { FaultLoss, type FaultPoint } from "./fault-point.ts";
 import {
   FAULT_OPERATIONS,
   FAULT_POINTS,
-  type SubmitterPorts,
+  type SendingPorts,
   withFaultPoints,
 } from "./faulty-ports.ts";
 
@@ -31,7 +31,7 @@ function world(fault: FaultPoint) {
   const passed: string[] = [];
   const port = new Noted(calls);
   const ports = { store: port, submissions: port, chain: port, signer: port };
-  const faulty = withFaultPoints(ports as unknown as SubmitterPorts, (name) => {
+  const faulty = withFaultPoints(ports as unknown as SendingPorts, (name) => {
     passed.push(name);
     fault(name);
   });
@@ -122,7 +122,7 @@ describe("the fault points of a submitter", () => {
         },
       };
       const { chain } = withFaultPoints(
-        { ...faulty, chain: port as unknown as SubmitterPorts["chain"] },
+        { ...faulty, chain: port as unknown as SendingPorts["chain"] },
         losing(point),
       );
       await chain.watchHeads(

@@ -1,8 +1,14 @@
-import type { Rules } from "./rules.ts";
-import type { AttemptKind, SlotState, SubmissionState } from "./submission-fsm.ts";
-import type { AbortReason } from "./tally.ts";
-import type { BanReason, EvidenceGrade, ViolationType } from "./violation.ts";
-import type { TxStatus } from "./vote-fsm.ts";
+import type {
+  AbortReason,
+  AttemptKind,
+  BanReason,
+  EvidenceGrade,
+  Rules,
+  SlotState,
+  SubmissionState,
+  TxStatus,
+  ViolationType,
+} from "@quorate/core";
 
 /** The format that this version writes and reads. */
 export const STEP_FORMAT = 2;

@@ -1,26 +1,20 @@
+import { overriding } from "@quorate/engine";
+import type { NodePorts } from "@quorate/node";
 import {
+  type AuditLog,
   type Chain,
   ChainError,
   type ChainSigner,
-  type CharterProposals,
-  FaultLoss,
-  type FaultPoint,
-  type SignatureExchange,
   SignerError,
   StoreError,
   type SubmissionStore,
-  type TallyStore,
   type TxCommit,
 } from "@quorate/ports";
-import { overriding } from "./port-overrides.ts";
+import type { SubmitterPorts } from "@quorate/submitter";
+import { FaultLoss, type FaultPoint } from "./fault-point.ts";
 
-/** The ports through which a submitter touches the world, and which a fault can befall. */
-export interface SubmitterPorts {
-  readonly store: TallyStore & SignatureExchange & CharterProposals;
-  readonly submissions: SubmissionStore;
-  readonly chain: Chain;
-  readonly signer: ChainSigner;
-}
+/** The ports on the way from a decision to the chain. */
+export type SendingPorts = Pick<SubmitterPorts, "store" | "submissions" | "chain" | "signer">;
 
 type Operations<Port> = Partial<Record<keyof Port, string>>;
 
@@ -81,7 +75,7 @@ const STORE_OPERATIONS = {
   ask: "etcd.ask",
   asked: "etcd.asked",
   withdraw: "etcd.withdraw",
-} as const satisfies Operations<SubmitterPorts["store"]>;
+} as const satisfies Operations<SendingPorts["store"]>;
 
 const CLAIM = "etcd.claim";
 const CONFIRM = "etcd.confirm";
@@ -96,7 +90,7 @@ export const FAULT_OPERATIONS: readonly string[] = [
   ...Object.values(SIGNER_OPERATIONS),
 ];
 
-/** The names that `QUORATE_FAULT_POINT` may give to a submitter. At `.before` a loss is the request's, at `.after` the answer's. */
+/** The names that `CHAOS_FAULT_POINT` may give to a submitter. At `.before` a loss is the request's, at `.after` the answer's. */
 export const FAULT_POINTS: readonly string[] = FAULT_OPERATIONS.flatMap((name) => [
   `${name}.before`,
   `${name}.after`,
@@ -106,7 +100,7 @@ export const FAULT_POINTS: readonly string[] = FAULT_OPERATIONS.flatMap((name) =
  * The same ports, with a fault point before and after each call that writes or goes over a network. A loss there is what
  * the caller would see of it: the effect of a lost answer stands, and nobody was told.
  */
-export function withFaultPoints(ports: SubmitterPorts, fault: FaultPoint): SubmitterPorts {
+export function withFaultPoints(ports: SendingPorts, fault: FaultPoint): SendingPorts {
   const store = around(ports.store, STORE_OPERATIONS, fault, storeLoss);
   const chain = around(ports.chain, CHAIN_OPERATIONS, fault, chainLoss);
   return {
@@ -140,6 +134,46 @@ export function withFaultPoints(ports: SubmitterPorts, fault: FaultPoint): Submi
       },
     }),
     signer: around(ports.signer, SIGNER_OPERATIONS, fault, signerLoss),
+  };
+}
+
+export const PROJECTOR_POINTS = ["projector.append.before", "projector.append.after"] as const;
+
+/** The same history, with PROJECTOR_POINTS around each write of the projector. */
+export function withProjectorFaultPoints(audit: AuditLog, fault: FaultPoint): AuditLog {
+  return around(audit, { append: "projector.append" }, fault, storeLoss);
+}
+
+export const NODE_POINTS = [
+  "commit.before",
+  "commit.after",
+  "accusation.journaled",
+  "accusation.recorded",
+] as const;
+
+/** The same ports, with NODE_POINTS around a commit and after each durable step of an accusation. */
+export function withNodeFaultPoints(
+  { store, accusations }: NodePorts,
+  fault: FaultPoint,
+): NodePorts {
+  return {
+    store: overriding(around(store, { commit: "commit" }, fault, storeLoss), {
+      recordViolation: async (entry, options) => {
+        const fresh = await store.recordViolation(entry, options);
+        fault("accusation.recorded");
+        return fresh;
+      },
+    }),
+    accusations: overriding(accusations, {
+      append: (accusation) => {
+        try {
+          accusations.append(accusation);
+        } finally {
+          // A node goes on when its disk refuses, and can die there too.
+          fault("accusation.journaled");
+        }
+      },
+    }),
   };
 }
 

@@ -1,15 +1,6 @@
-import {
-  certificateIdOf,
-  parseEvmAddress,
-  type SignedNote,
-  type Step,
-  type StepOutcome,
-  type StepSight,
-  unwrap,
-} from "@quorate/core";
+import { certificateIdOf, parseEvmAddress, unwrap } from "@quorate/core";
 import {
   type SignatureExchange,
-  type StepLog,
   StoreError,
   type SubmissionStore,
   type TallyStore,
@@ -24,6 +15,8 @@ import {
 import { expect, test } from "vitest";
 import { recordedSubmissions } from "./recorded-submissions.ts";
 import { recordedTally } from "./recorded-tally.ts";
+import type { StepLog } from "./step-log.ts";
+import type { SignedNote, Step, StepOutcome, StepSight } from "./step.ts";
 
 /** What was told, in order. */
 type Told =

@@ -1,23 +1,23 @@
-import { FaultLoss } from "@quorate/ports";
 import { describe, expect, it } from "vitest";
-import { faultPointFrom } from "./fault-point.ts";
+import { FaultLoss, faultPointFrom } from "./fault-point.ts";
 
-function armed(text: string | undefined) {
+function armed(text: string) {
   const seen: string[] = [];
-  const fault = faultPointFrom(text === undefined ? {} : { QUORATE_FAULT_POINT: text }, {
-    signal: (signal) => seen.push(signal),
-    say: (line) => seen.push(line),
-  });
+  const fault = faultPointFrom(
+    { CHAOS_FAULT_POINT: text },
+    {
+      signal: (signal) => seen.push(signal),
+      say: (line) => seen.push(line),
+    },
+  );
+  if (fault === null) throw new Error("nothing is armed");
   return { fault, seen };
 }
 
 describe("a fault point", () => {
-  it("does nothing where none is named", () => {
-    for (const text of [undefined, ""]) {
-      const { fault, seen } = armed(text);
-      fault("commit.before");
-      expect(seen).toEqual([]);
-    }
+  it("is not there when none is named", () => {
+    expect(faultPointFrom({})).toBeNull();
+    expect(faultPointFrom({ CHAOS_FAULT_POINT: "" })).toBeNull();
   });
 
   it("kills at the plain name, at its first passage, and says so first", () => {
@@ -52,6 +52,6 @@ describe("a fault point", () => {
 
   it("refuses what it can't read, and names it", () => {
     for (const text of ["pg.assign=burn", "a@0", "a=kill@", "a,,b", "=kill", "A b"])
-      expect(() => armed(text)).toThrow(/QUORATE_FAULT_POINT: ".*" is no fault/);
+      expect(() => armed(text)).toThrow(/CHAOS_FAULT_POINT: ".*" is no fault/);
   });
 });

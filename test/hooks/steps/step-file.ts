@@ -1,8 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
-import { LIMITS, STEP_FORMAT, type StepLine, type StepOutcome, writeStepLine } from "@quorate/core";
-import type { Logger, StepLog } from "@quorate/ports";
+import type { Logger } from "@quorate/ports";
+import type { StepLog } from "./step-log.ts";
+import { STEP_FORMAT, type StepLine, type StepOutcome, writeStepLine } from "./step.ts";
+
+/** Where a recording ends: about three million steps, and less than a disk has. */
+const SIZE_BYTES_MAX = 1_073_741_824;
 
 export interface StepFileOptions {
   /** Made when it is missing. Each run of each process has a file of its own in it. */
@@ -30,7 +34,7 @@ export function createStepFile(
   { directory, ...process }: StepFileOptions,
   {
     logger,
-    sizeBytesMax = LIMITS.stepFileBytesMax,
+    sizeBytesMax = SIZE_BYTES_MAX,
     fileSystem = { closeSync, writeSync },
   }: StepFileDependencies,
 ): StepFile {
