@@ -18,13 +18,10 @@ import type {
   TallyStore,
   Tracer,
 } from "@quorate/ports";
-import { AbortReview } from "./abort-review.ts";
 import { BatchSize } from "./batch-size.ts";
 import { type SubmitterMetrics, submitterMetrics } from "./catalogue.ts";
-import { Certifier, type CertifierOptions } from "./certifier.ts";
 import { readChangedConfig } from "./changed-config.ts";
 import { transactionPages } from "./current-snapshot.ts";
-import { ExpiredClaims } from "./expired-claims.ts";
 import { Finality } from "./finality.ts";
 import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
 import { Job, runTogether, untilDone } from "./job.ts";
@@ -36,23 +33,19 @@ import type { Check } from "./readiness.ts";
 import { ReputationKeeper } from "./reputation-keeper.ts";
 import { SeenVotes } from "./seen-votes.ts";
 import { StoreProbe } from "./store-probe.ts";
-import { type ClaimsOptions, SubmissionClaims } from "./submission-claims.ts";
-import { type SenderOptions, SubmissionSender } from "./submission-sender.ts";
 import { SubmissionSpans, withSpans } from "./submission-spans.ts";
 import { TallyView } from "./tally-view.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 import { withVerifiedViolations } from "./verified-violations.ts";
+import { type SubmitterParts, type WiringOptions, wireSubmitter } from "./wire-submitter.ts";
 
-export interface SubmitterOptions {
+export interface SubmitterOptions extends WiringOptions {
   readonly clusterId: ClusterId;
   /** Names this process among candidates; must differ between processes. */
   readonly candidate: string;
   readonly leaseTtlSeconds: number;
-  readonly claims: ClaimsOptions;
-  readonly certifier: CertifierOptions;
   /** Results in one chain transaction. */
   readonly batchMax: number;
-  readonly sender: SenderOptions;
   readonly finality: FinalityMode;
   readonly history: HistoryCheckOptions;
 }
@@ -95,9 +88,8 @@ export class SubmitterService {
   readonly #probe: StoreProbe;
   readonly #reputationKeeper: ReputationKeeper;
   #config: ClusterConfig | null = null;
-  #claims: SubmissionClaims | null = null;
-  #aborts: AbortReview | null = null;
-  #certifier: Certifier | null = null;
+  /** Null until this process leads. */
+  #parts: SubmitterParts | null = null;
   readonly #seen: SeenVotes;
   readonly #muted: Muted;
   #leading = false;
@@ -226,9 +218,9 @@ export class SubmitterService {
         this.#config = await readChangedConfig(this.#deps, this.#running);
     this.#muted.onChanges(set);
     this.#seen.onView(touched);
-    this.#claims?.onView(touched);
-    this.#aborts?.onView(touched);
-    this.#certifier?.onChanges(set);
+    this.#parts?.claims.onView(touched);
+    this.#parts?.aborts.onView(touched);
+    this.#parts?.certifier.onChanges(set);
   }
 
   async #campaign(): Promise<void> {
@@ -279,41 +271,21 @@ export class SubmitterService {
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));
-    const sender = new SubmissionSender(lease, this.#options.sender, {
+    const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
+    const config = (): ClusterConfig => this.#started();
+    this.#parts = wireSubmitter(lease, this.#options, {
       ...shared,
-      onProgress: () => confirm.wake(),
-      onUncertified: () => certifier.wake(),
-      onUnrecorded: (waiting, final) => expired.noteUnrecorded(waiting, final),
-    });
-    const certifier = new Certifier(lease, this.#options.certifier, {
-      ...shared,
+      config,
+      verify,
+      view: this.view,
+      seen: this.#seen,
+      muted: this.#muted,
+      store: withVerifiedViolations(store, config, verify),
       exchange: store,
       isPresent: (peerId) => this.view.presence.has(peerId),
-      onCertified: () => sender.resume(),
-      onRecorded: (txIds) => sender.noteRecorded(txIds),
+      onProgress: () => confirm.wake(),
     });
-    const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
-    const own = { view: this.view, seen: this.#seen, config: () => this.#started() };
-    const tally = {
-      ...shared,
-      ...own,
-      muted: this.#muted,
-      verify,
-      store: withVerifiedViolations(store, own.config, verify),
-    };
-    const expired = new ExpiredClaims(tally);
-    const aborts = new AbortReview({ ...tally, lease, onAborted: () => certifier.wake() });
-    const claims = new SubmissionClaims(this.#options.claims, {
-      ...tally,
-      lease,
-      onQueued: (txIds) => {
-        sender.noteQueued(txIds);
-        certifier.wake();
-      },
-    });
-    this.#claims = claims;
-    this.#aborts = aborts;
-    this.#certifier = certifier;
+    const { claims, aborts, certifier, sender, expired } = this.#parts;
     // Listed anew, after the changes go to the claims too: the view holds the newest ones only.
     const list = async (o: Options): Promise<void> => {
       for await (const page of transactionPages(store, o)) {
@@ -346,8 +318,8 @@ export class SubmitterService {
   }
 
   async #confirmAll(options: Options): Promise<void> {
-    const claims = this.#claims;
-    while (claims !== null && (await claims.confirmOnce(options)) > 0);
+    const claims = this.#parts?.claims;
+    while (claims !== undefined && (await claims.confirmOnce(options)) > 0);
   }
 
   async #count(options: Options): Promise<void> {

@@ -1,14 +1,12 @@
-import {
-  type Charter,
-  type ClusterId,
-  type Epoch,
-  type NodeId,
-  type Recover,
-  type TxId,
-  type TxSnapshot,
-  type Value,
-  type VerifiedVote,
-  type Verify,
+import type {
+  Charter,
+  ClusterId,
+  NodeId,
+  Recover,
+  TxId,
+  TxSnapshot,
+  Value,
+  Verify,
 } from "@quorate/core";
 import type {
   AbortOptions,
@@ -31,8 +29,6 @@ import type {
   VoteSigner,
 } from "@quorate/ports";
 import { Absences } from "./absences.ts";
-import { Accusations } from "./accusations.ts";
-import { Admission } from "./admission.ts";
 import { Announcer } from "./announcer.ts";
 import { Authors } from "./authors.ts";
 import { ByzantineResponse } from "./byzantine-response.ts";
@@ -42,31 +38,25 @@ import { CommittedFeed } from "./committed-feed.ts";
 import { type ConfirmationOptions, Confirmations, type Standing } from "./confirmations.ts";
 import { Cosigner } from "./cosigner.ts";
 import { viewOpenTransactions } from "./current-snapshot.ts";
-import { DeadlineMonitor } from "./deadline-monitor.ts";
 import { HeardVotes } from "./heard-votes.ts";
-import { LoneTransactions } from "./lone-transactions.ts";
 import type { Membership } from "./membership.ts";
 import { Muted } from "./muted.ts";
 import { completeJournal } from "./own-votes.ts";
 import { type Check, readinessOf } from "./readiness.ts";
 import { ReceiptBook } from "./receipt-book.ts";
-import { type RefusedByRules, refusalByNetwork, refusalByRules } from "./refusal.ts";
+import { refusalByNetwork } from "./refusal.ts";
 import { StoreProbe } from "./store-probe.ts";
 import { TallyView } from "./tally-view.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 import { TrusteeBoard } from "./trustee-metrics.ts";
 import { withVerifiedViolations } from "./verified-violations.ts";
-import { VotePipeline } from "./vote-pipeline.ts";
-import type { PipelineOptions } from "./vote-pipeline-options.ts";
-import { type CastOutcome, type PublisherOptions, VotePublisher } from "./vote-publisher.ts";
+import type { CastOutcome } from "./vote-publisher.ts";
 import { VoteSpans } from "./vote-spans.ts";
+import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 
-export interface TrusteeNodeOptions {
+export interface TrusteeNodeOptions extends WiringOptions {
   readonly clusterId: ClusterId;
-  readonly nodeId: NodeId;
   readonly chain: ConfirmationOptions;
-  readonly pipeline: Omit<PipelineOptions, "nodeId">;
-  readonly publisher: Omit<PublisherOptions, "nodeId">;
   /** Life of the presence lease, in seconds. */
   readonly presenceTtlSeconds: number;
   readonly apiUrl: string | null;
@@ -116,10 +106,8 @@ export class TrusteeNode {
   /** Each revision, once it is in the view. */
   readonly committed = new CommittedFeed();
   #config: ClusterConfig | null = null;
-  #pipeline: VotePipeline | null = null;
-  #publisher: VotePublisher | null = null;
-  #deadlines: DeadlineMonitor | null = null;
-  #lone: LoneTransactions | null = null;
+  /** Null until `start` has loaded what they need. */
+  #parts: NodeParts | null = null;
   #streaming = false;
   readonly #announcer: Announcer;
   readonly #authors: Authors;
@@ -128,7 +116,6 @@ export class TrusteeNode {
   readonly #confirmations: Confirmations;
   readonly #muted: Muted;
   readonly #response: ByzantineResponse;
-  #accusations: Accusations | null = null;
   /** Every refusal of this node, signed (I9). */
   readonly receipts: ReceiptBook;
   readonly absences: Absences;
@@ -204,7 +191,7 @@ export class TrusteeNode {
   }
 
   get openTransactions(): number {
-    return (this.#deadlines?.openTransactions ?? 0) + (this.#lone?.size ?? 0);
+    return (this.#parts?.deadlines.openTransactions ?? 0) + (this.#parts?.lone.size ?? 0);
   }
 
   /** This node's clock minus the time in the trustee's last vote, in ms; null until one was heard. */
@@ -213,7 +200,7 @@ export class TrusteeNode {
   }
 
   get pendingVotes(): number {
-    return this.#pipeline?.pendingVotes ?? 0;
+    return this.#parts?.pipeline.pendingVotes ?? 0;
   }
 
   /** Loads configuration, bans and open transactions, and only then opens the network port. */
@@ -233,13 +220,14 @@ export class TrusteeNode {
       return completeJournal(this.#options.nodeId, page, own, options);
     });
     this.#muted.load(new Map([...bans, ...this.view.banRecords]));
-    this.#build(this.#config);
+    const parts = this.#wire(this.#config);
+    this.#parts = parts;
     await this.#deps.outcomes.open(options);
     this.#refreshAuthors();
     this.#refreshBoard();
     gossip.onRefused((refusal) => this.receipts.refuse(refusalByNetwork(refusal)));
-    gossip.setValidator((message) => this.#admission().validate(message));
-    await this.#accusations?.load();
+    gossip.setValidator((message) => parts.admission.validate(message));
+    await parts.accusations.load();
     this.#run("watch", this.#watch(revision));
     this.#run(
       "charters",
@@ -253,10 +241,9 @@ export class TrusteeNode {
     this.#run("authors", this.#keepAuthors());
     this.#run("probe", this.#probe.run(this.#running));
     await gossip.start(options);
-    const deadlines = this.#deadlines;
-    if (deadlines !== null) this.#run("deadlines", deadlines.run({ signal: this.#running.signal }));
+    this.#run("deadlines", parts.deadlines.run({ signal: this.#running.signal }));
     this.#run("presence", this.#announcer.run(gossip.status().listening, this.#running));
-    this.#publisher?.onView(this.view.withStatus("COLLECTING"));
+    parts.publisher.onView(this.view.withStatus("COLLECTING"));
     const { epoch, threshold, trustees } = this.#config.set;
     logger.info("node started", {
       peerId: gossip.localPeerId,
@@ -268,28 +255,28 @@ export class TrusteeNode {
 
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value): Promise<CastOutcome> {
-    if (this.#publisher === null) return Promise.resolve({ kind: "REFUSED", code: "STOPPED" });
-    return this.#publisher.cast(txId, value);
+    if (this.#parts === null) return Promise.resolve({ kind: "REFUSED", code: "STOPPED" });
+    return this.#parts.publisher.cast(txId, value);
   }
 
   /** Stops taking votes, lets those under way be recorded until the signal aborts, and leaves the network. */
   async stop(options: AbortOptions = {}): Promise<void> {
     const { gossip, store } = this.#deps;
-    await this.#publisher?.stop();
+    await this.#parts?.publisher.stop();
     // Under load there would always be another vote: those of others are with the others too.
     gossip.setValidator(() => "IGNORE");
-    if (this.#pipeline !== null) {
+    if (this.#parts !== null) {
       const aborted = new Promise<void>((resolve) => {
         options.signal?.addEventListener("abort", () => resolve(), { once: true });
         if (options.signal?.aborted === true) resolve();
       });
-      await Promise.race([this.#pipeline.drain(), aborted]);
-      this.#pipeline.stop();
+      await Promise.race([this.#parts.pipeline.drain(), aborted]);
+      this.#parts.pipeline.stop();
     }
     this.#running.abort(new Error("the node stops"));
     await gossip.stop(options);
     await Promise.allSettled(this.#background);
-    await this.#accusations?.stop();
+    await this.#parts?.accusations.stop();
     await this.receipts.stop(options);
     await this.#deps.journal.close();
     await this.#deps.bans.close();
@@ -310,96 +297,43 @@ export class TrusteeNode {
       membership: this.#membership(this.#config),
       subscribers: gossip.status().subscribers,
       isBanned: this.view.bans.has(peerId),
-      etcdProblem: this.#probe.trouble(this.#streaming, this.#pipeline?.failingSinceMs ?? null),
+      etcdProblem: this.#probe.trouble(
+        this.#streaming,
+        this.#parts?.pipeline.failingSinceMs ?? null,
+      ),
       charterProblem: charters.problem,
     });
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
-    return { set, sets, openEpochs: this.#deadlines?.openEpochs() ?? new Set() };
+    return { set, sets, openEpochs: this.#parts?.deadlines.openEpochs() ?? new Set() };
   }
 
-  #build(config: ClusterConfig): void {
-    const { store, clock, logger, gossip, signer, ed25519, tracer, charters } = this.#deps;
+  #wire(config: ClusterConfig): NodeParts {
+    const { clock, tracer } = this.#deps;
     const { nodeId } = this.#options;
-    const metrics = this.#metrics;
-    const set = (): Charter => this.config.set;
-    const sets = (): ReadonlyMap<Epoch, Charter> => this.config.sets;
-    const { view } = this;
-    const verify = this.#verify;
-    const muted = this.#muted;
-    // Left out altogether where nothing is traced: then not even a call is made.
-    const spans = tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined;
-    const common = { store, view, clock, logger, metrics, verify, spans, muted, charters };
-    const pipeline = new VotePipeline(
-      config,
-      { nodeId, ...this.#options.pipeline },
-      {
-        ...common,
-        onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
-        onConflict: (first, second) => accusations.conflict(first, second),
-        onRefused: (vote, code) => this.#onRefusedByRules(vote, code),
-      },
-    );
-    const accusations = new Accusations({
-      ...common,
-      journal: this.#deps.accusations,
-      sets,
-      record: (vote) => pipeline.record(vote),
-      onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
-    });
-    const clocks = { ...common, sets, pipeline, heard: this.#heard.find };
-    const lone = new LoneTransactions(clocks);
-    lone.onView(view.withStatus("COLLECTING"));
-    this.#lone = lone;
-    this.#pipeline = pipeline;
-    this.#accusations = accusations;
-    this.#publisher = new VotePublisher(
-      { nodeId, ...this.#options.publisher },
-      {
-        set,
-        sets,
-        signer,
-        gossip,
-        ...common,
-        journal: this.#deps.journal,
-        record: (vote) => {
-          this.#heard.note(vote);
-          if (!lone.take(vote)) return Promise.resolve({ kind: "REFUSED", code: "QUOTA" });
-          return pipeline.record(vote);
-        },
-      },
-    );
-    this.#deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, clocks);
-    const admission = new Admission({
-      isAuthor: (peer) => this.#authors.has(peer),
-      sets,
-      view,
-      ed25519,
-      clock,
-      logger,
-      metrics,
+    const parts = wireNode(config, this.#options, {
+      ...this.#deps,
+      set: () => this.config.set,
+      sets: () => this.config.sets,
+      view: this.view,
+      verify: this.#verify,
+      muted: this.#muted,
+      metrics: this.#metrics,
       receipts: this.receipts,
-      offer: (vote) => {
-        accusations.taken(vote);
-        this.absences.noteVote(vote.vote.nodeId);
-        this.#heard.note(vote);
-        return lone.offer(vote);
-      },
-      onBadSignature: (entry) => accusations.badSignature(entry),
-      onRefusedVote: (vote) => accusations.refused(vote),
+      absences: this.absences,
+      heardVotes: this.#heard,
+      // Left out altogether where nothing is traced: then not even a call is made.
+      spans: tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined,
+      isAuthor: (peer) => this.#authors.has(peer),
+      onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
       onHeard: ({ vote }) => this.#board.heard(vote.nodeId, vote.issuedAtMs, clock.nowMs()),
-      lone,
-      spans,
     });
-    this.#admission = () => admission;
-    this.#deadlines.onView(this.view.withStatus("COLLECTING"));
-    this.#deadlines.onView(this.view.withStatus("THRESHOLD_REACHED"));
+    parts.lone.onView(this.view.withStatus("COLLECTING"));
+    parts.deadlines.onView(this.view.withStatus("COLLECTING"));
+    parts.deadlines.onView(this.view.withStatus("THRESHOLD_REACHED"));
+    return parts;
   }
-
-  #admission: () => Admission = () => {
-    throw new Error("the node has not started");
-  };
 
   async #watch(after: bigint): Promise<void> {
     this.#streaming = true;
@@ -418,9 +352,8 @@ export class TrusteeNode {
     const touched = this.view.apply(set);
     this.#muted.onChanges(all);
     for (const change of set.changes) await this.#onChange(change);
-    this.#pipeline?.onView(touched);
-    this.#publisher?.onView(touched);
-    for (const part of [this.#admission(), this.#deadlines, this.#lone]) part?.onView(touched);
+    for (const part of ["pipeline", "publisher", "admission", "deadlines", "lone"] as const)
+      this.#parts?.[part].onView(touched);
     this.#cosigner.onChanges(set, touched);
     this.#confirmations.onView(touched);
     this.absences.onChanges(set);
@@ -431,7 +364,7 @@ export class TrusteeNode {
   #reconfigure(config: ClusterConfig): void {
     const before = this.#config?.set;
     this.#config = config;
-    this.#pipeline?.setConfig(config);
+    this.#parts?.pipeline.setConfig(config);
     if (before !== config.set) this.#response.onCharter();
     this.#refreshAuthors();
     this.#refreshBoard();
@@ -445,7 +378,7 @@ export class TrusteeNode {
       this.#reconfigure(await readChangedConfig(this.#deps, this.#running));
     else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
-    else if (change.kind === "vote") this.#accusations?.recorded(change.vote, change.peerId);
+    else if (change.kind === "vote") this.#parts?.accusations.recorded(change.vote, change.peerId);
     else if (change.kind === "presence")
       this.#authors.locate(this.view.presence.get(change.peerId));
     else if (change.kind === "unreadable")
@@ -457,7 +390,7 @@ export class TrusteeNode {
 
   #refreshAuthors(): void {
     const counting = this.#deps.charters.counting();
-    this.#authors.refresh(this.set, counting, this.#deadlines?.openEpochs() ?? []);
+    this.#authors.refresh(this.set, counting, this.#parts?.deadlines.openEpochs() ?? []);
     for (const presence of this.view.presence.values()) this.#authors.locate(presence);
   }
 
@@ -474,11 +407,6 @@ export class TrusteeNode {
     const { gossip } = this.#deps;
     const status = { ...gossip.status(), self: gossip.localPeerId };
     this.#board.refresh(this.config.set, this.view, status, this.checks());
-  }
-
-  #onRefusedByRules(vote: VerifiedVote, code: RefusedByRules): void {
-    this.receipts.refuse(refusalByRules(vote, code));
-    if (code !== "EQUIVOCATION") this.#accusations?.refused(vote);
   }
 
   #run(name: string, task: Promise<unknown>): void {

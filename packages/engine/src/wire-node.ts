@@ -1,0 +1,91 @@
+import type { NodeId, SignedVote, VerifiedVote } from "@quorate/core";
+import type { AccusationJournal, ClusterConfig } from "@quorate/ports";
+import type { Absences } from "./absences.ts";
+import { type AccusationDependencies, Accusations } from "./accusations.ts";
+import { Admission, type AdmissionDependencies } from "./admission.ts";
+import { type DeadlineDependencies, DeadlineMonitor } from "./deadline-monitor.ts";
+import type { HeardVotes } from "./heard-votes.ts";
+import { LoneTransactions } from "./lone-transactions.ts";
+import { type RecordOutcome, type RefusedByRules, refusalByRules } from "./refusal.ts";
+import { VotePipeline } from "./vote-pipeline.ts";
+import type { PipelineOptions } from "./vote-pipeline-options.ts";
+import {
+  type PublisherDependencies,
+  type PublisherOptions,
+  VotePublisher,
+} from "./vote-publisher.ts";
+
+export interface WiringOptions {
+  readonly nodeId: NodeId;
+  readonly pipeline: Omit<PipelineOptions, "nodeId">;
+  readonly publisher: Omit<PublisherOptions, "nodeId">;
+}
+
+/** What the parts need, without what they give each other. */
+type Dependencies = Omit<PublisherDependencies, "record"> &
+  Omit<AdmissionDependencies, "offer" | "lone" | "onBadSignature" | "onRefusedVote"> &
+  Omit<DeadlineDependencies, "pipeline" | "heard"> &
+  Pick<AccusationDependencies, "onBan"> & {
+    readonly accusations: AccusationJournal;
+    readonly absences: Absences;
+    readonly heardVotes: HeardVotes;
+  };
+
+export type NodeParts = ReturnType<typeof wireNode>;
+
+/**
+ * Connects the parts that carry a vote to etcd. `TrusteeNode` starts them and gives them etcd's changes.
+ *
+ *     own vote → publisher ─┐
+ *                           ├→ lone → pipeline → etcd
+ *     gossip   → admission ─┘
+ *
+ * `lone` holds the quota of new ids. `pipeline` decides and commits. `deadlines` makes it decide when
+ * time is up. `accusations` keeps evidence on disk until etcd has it.
+ */
+export function wireNode(config: ClusterConfig, options: WiringOptions, deps: Dependencies) {
+  const { nodeId } = options;
+  const { absences, heardVotes, receipts } = deps;
+  const publishing = { nodeId, ...options.publisher };
+  const recording = { nodeId, ...options.pipeline };
+  const pipeline = new VotePipeline(config, recording, { ...deps, onConflict, onRefused });
+  const accusations = new Accusations({
+    ...deps,
+    journal: deps.accusations,
+    record: (vote) => pipeline.record(vote),
+  });
+  const timed = { ...deps, pipeline, heard: heardVotes.find };
+  const lone = new LoneTransactions(timed);
+  const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
+  const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
+  const admission = new Admission({
+    ...deps,
+    lone,
+    offer: onPeerVote,
+    onBadSignature: (entry) => accusations.badSignature(entry),
+    onRefusedVote: (vote) => accusations.refused(vote),
+  });
+  return { publisher, admission, lone, pipeline, deadlines, accusations };
+
+  function onOwnVote(vote: VerifiedVote): Promise<RecordOutcome> {
+    heardVotes.note(vote);
+    if (!lone.take(vote)) return Promise.resolve({ kind: "REFUSED", code: "QUOTA" });
+    return pipeline.record(vote);
+  }
+
+  function onPeerVote(vote: VerifiedVote): boolean {
+    accusations.taken(vote);
+    absences.noteVote(vote.vote.nodeId);
+    heardVotes.note(vote);
+    return lone.offer(vote);
+  }
+
+  function onConflict(first: SignedVote, second: VerifiedVote): void {
+    accusations.conflict(first, second);
+  }
+
+  function onRefused(vote: VerifiedVote, code: RefusedByRules): void {
+    receipts.refuse(refusalByRules(vote, code));
+    if (code !== "EQUIVOCATION") accusations.refused(vote);
+  }
+}

@@ -1,0 +1,64 @@
+import type { SenderLease } from "@quorate/ports";
+import { AbortReview, type AbortReviewDependencies } from "./abort-review.ts";
+import { Certifier, type CertifierDependencies, type CertifierOptions } from "./certifier.ts";
+import { ExpiredClaims, type ExpiredClaimsDependencies } from "./expired-claims.ts";
+import {
+  type ClaimsDependencies,
+  type ClaimsOptions,
+  SubmissionClaims,
+} from "./submission-claims.ts";
+import {
+  type SenderDependencies,
+  type SenderOptions,
+  SubmissionSender,
+} from "./submission-sender.ts";
+
+export interface WiringOptions {
+  readonly claims: ClaimsOptions;
+  readonly certifier: CertifierOptions;
+  readonly sender: SenderOptions;
+}
+
+/** What the parts need, without what they give each other. */
+type Dependencies = Omit<ClaimsDependencies, "lease" | "onQueued"> &
+  Omit<AbortReviewDependencies, "lease" | "onAborted"> &
+  Omit<CertifierDependencies, "onCertified" | "onRecorded"> &
+  Omit<SenderDependencies, "onUncertified" | "onUnrecorded"> &
+  ExpiredClaimsDependencies;
+
+export type SubmitterParts = ReturnType<typeof wireSubmitter>;
+
+/**
+ * Connects the parts that carry a decided value to the chain. `SubmitterService` runs them while it leads.
+ *
+ *     threshold → claims ─┐
+ *                         ├→ certifier → sender → chain
+ *     abort     → aborts ─┘
+ *
+ * `claims` and `aborts` verify what etcd says and store it in PostgreSQL. `certifier` collects t trustees'
+ * signatures. `sender` takes a nonce, sends, and follows the transaction until it is final. `expired` ends
+ * the claims whose charter no longer counts.
+ */
+export function wireSubmitter(lease: SenderLease, options: WiringOptions, deps: Dependencies) {
+  const claims = new SubmissionClaims(options.claims, {
+    ...deps,
+    lease,
+    onQueued: (txIds) => {
+      sender.noteQueued(txIds);
+      certifier.wake();
+    },
+  });
+  const aborts = new AbortReview({ ...deps, lease, onAborted: () => certifier.wake() });
+  const certifier: Certifier = new Certifier(lease, options.certifier, {
+    ...deps,
+    onCertified: () => sender.resume(),
+    onRecorded: (txIds) => sender.noteRecorded(txIds),
+  });
+  const sender = new SubmissionSender(lease, options.sender, {
+    ...deps,
+    onUncertified: () => certifier.wake(),
+    onUnrecorded: (waiting, final) => expired.noteUnrecorded(waiting, final),
+  });
+  const expired = new ExpiredClaims(deps);
+  return { claims, aborts, certifier, sender, expired };
+}
