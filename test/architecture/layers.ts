@@ -3,20 +3,23 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
   engine: ["core", "ports"],
+  // The HTTP contracts and their clients. An integrator installs it alone.
+  api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
   "chain-evm": ["core", "ports"],
   "crypto-sodium": ["core", "ports"],
   "network-libp2p": ["core", "ports"],
   "store-etcd": ["core", "ports"],
   "store-postgres": ["core", "ports"],
-  telemetry: ["core", "ports"],
+  telemetry: ["api", "core", "ports"],
   settings: ["core", "ports"],
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
   // For tests and local clusters.
-  testkit: ["core", "ports"],
+  testkit: ["api", "core", "ports"],
   devkit: ["core", "ports"],
   localcluster: [
+    "api",
     "core",
     "ports",
     "chain-evm",
@@ -31,6 +34,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   backup: ["core", "ports", "store-etcd", "store-postgres"],
   // What operators watch. It reads the declarations of all that measures; no app needs it.
   observability: [
+    "api",
     "core",
     "ports",
     "engine",
@@ -43,6 +47,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ],
   // Apps: anything below them; nothing imports an app.
   node: [
+    "api",
     "core",
     "ports",
     "engine",
@@ -55,6 +60,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "dashboard",
   ],
   submitter: [
+    "api",
     "core",
     "ports",
     "engine",
@@ -67,6 +73,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     "dashboard",
   ],
   cli: [
+    "api",
     "core",
     "ports",
     "engine",
@@ -95,6 +102,7 @@ export const TEST_PACKAGES: readonly string[] = ["testkit", "devkit"];
 export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
   core: ["@noble/hashes"],
   ports: [],
+  api: ["zod"],
 };
 
 /** Node's own modules: not at all, as types only, or freely (the rest). */
@@ -102,4 +110,5 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   core: "none",
   ports: "types",
   engine: "none",
+  api: "none",
 };

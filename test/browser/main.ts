@@ -5,6 +5,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import {
   type LocalCluster,
@@ -14,7 +15,6 @@ import {
   startLocalServers,
   startMisbehavingPeer,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { findChromium } from "./find-chromium.ts";
 

@@ -1,10 +1,10 @@
 import { strict as assert } from "node:assert";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { createNodeClient, type TransactionView } from "@quorate/api";
 import { recorderAbi } from "@quorate/chain-evm";
 import { parseClusterId, parseTxId, recordKeyOf, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import { createNodeClient, type TransactionView } from "@quorate/localcluster/client";
 import { decodeFunctionResult, encodeFunctionData, type Hex, isHex } from "viem";
 import { describeState, isOneShot } from "./container-state.ts";
 import { scanPorts } from "./port-scan.ts";

@@ -1,6 +1,7 @@
 import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { type ErrorBody, fetchApi, NODE_API } from "@quorate/api";
 import { LIMITS, parseClusterId, unwrap } from "@quorate/core";
 import { freePort, spawnLogged, waitUntil } from "@quorate/devkit";
 import {
@@ -13,10 +14,9 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { fetchApi } from "@quorate/localcluster/client";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
-import { memoryLogger, txIdOf } from "@quorate/testkit";
+import { assertDocumented, memoryLogger, txIdOf } from "@quorate/testkit";
 import { Client } from "pg";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type AppRun, runToEnd } from "./run-app.ts";
@@ -101,10 +101,10 @@ const nodeAt = (index: number) => cluster.nodes[index] ?? expect.fail("no such n
 
 async function votedOn(index: number, txId: string, value: string) {
   const response = await fetchApi(nodeAt(index), "/v1/votes", { body: { txId, value } });
-  const body = (await response.json()) as {
-    readonly error?: { readonly code: string; readonly message: string; readonly receipt: unknown };
-  };
-  return { status: response.status, error: body.error };
+  const answer = { statusCode: response.status, body: await response.text() };
+  assertDocumented(NODE_API, "POST", "/v1/votes", answer);
+  const { error }: Partial<ErrorBody> = JSON.parse(answer.body);
+  return { status: response.status, error };
 }
 
 describe("HTTP", () => {

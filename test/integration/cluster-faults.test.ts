@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { request } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ApiError, createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { type ProcessExit, waitUntil } from "@quorate/devkit";
 import {
@@ -12,7 +13,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient, NodeApiError } from "@quorate/localcluster/client";
 import { afterEach, describe, expect, test } from "vitest";
 import { recordedOnChain } from "./chain-probe.ts";
 
@@ -65,7 +65,7 @@ async function voteOnce(node: LocalNode, txId: string): Promise<boolean> {
     return (await createNodeClient(node).vote(txId, "7")).outcome === "RECORDED";
   } catch (error) {
     // A dead node, or one that can't do it now; anything else is a finding.
-    if (error instanceof NodeApiError && (error.retryable || error.code === "UNREACHABLE"))
+    if (error instanceof ApiError && (error.retryable || error.code === "UNREACHABLE"))
       return false;
     throw error;
   }

@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient, fetchApi } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import {
   type LocalCluster,
@@ -9,7 +10,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { Etcd3 } from "etcd3";
 import { Client } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,10 +1,10 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient, fetchApi } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { startAnvil, startEtcd, startPostgres, waitUntil } from "@quorate/devkit";
 import { type LocalApp, readReadiness, startCluster } from "@quorate/localcluster";
-import { createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 
 let directory: string;

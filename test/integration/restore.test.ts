@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
 import {
   DIFFERS_REASON,
@@ -19,7 +20,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import type { Sender } from "@quorate/ports";
 import { createPool, createSubmissionStore, schemaOf } from "@quorate/store-postgres";
 import { memoryLogger } from "@quorate/testkit";

@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
@@ -10,7 +11,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { SPAN_NAMES } from "@quorate/ports";
 import { traceShareOf } from "@quorate/telemetry";
 import { txIdOf } from "@quorate/testkit";

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
 import { run, type Terminal } from "@quorate/cli";
 import { parseClusterId, parseNodeId, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
@@ -12,7 +13,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient, type NodeClient, type NodeStatus } from "@quorate/localcluster/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { recordedOnChain } from "./chain-probe.ts";
 

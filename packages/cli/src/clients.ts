@@ -1,8 +1,13 @@
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
+import {
+  type ApiAccess,
+  createNodeClient,
+  createSubmitterClient,
+  type NodeClient,
+  type SubmitterClient,
+} from "@quorate/api";
 import { isExposed } from "@quorate/core";
-import { type ApiAccess, createNodeClient, type NodeClient } from "@quorate/localcluster/client";
 import { roleOfToken } from "@quorate/telemetry/api-tokens";
-import { createSubmitterClient, type SubmitterClient } from "./commands/submissions-client.ts";
 import { CliError } from "./failure.ts";
 import { type ApiKind, clusterTokens, type Env, ownTokens } from "./find-tokens.ts";
 import { nodeUrlFrom, submitterUrlFrom } from "./options.ts";
@@ -26,7 +31,10 @@ export function nodeClientFrom(flag: string | undefined, env: Env): NodeClient {
 
 /** The submitter that is meant, likewise. @throws CliError */
 export function submitterClientFrom(flag: string | undefined, env: Env): SubmitterClient {
-  return createSubmitterClient(accessTo("submitter", flag, env));
+  return createSubmitterClient(
+    accessTo("submitter", flag, env),
+    "--submitter URL or QUORATE_SUBMITTER names another",
+  );
 }
 
 /** Only the token of `--token-file` goes to any URL. Each other token goes to the URL that it was found with. */

@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
@@ -10,7 +11,6 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "./program.ts";
 import { recordingTerminal } from "./test-terminal.ts";

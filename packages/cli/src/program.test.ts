@@ -106,7 +106,7 @@ describe("the command line", () => {
 
   it("--debug shows the stack of the same error", async () => {
     const { stderr } = await quorate("status", "--node", "http://127.0.0.1:2", "--debug");
-    expect(stderr).toMatch(/NodeApiError: no node answers[^]*\n {4}at /);
+    expect(stderr).toMatch(/ApiError: no node answers[^]*\n {4}at /);
   });
 
   it("a cluster that can't be made is refused with every reason at once", async () => {

@@ -1,20 +1,30 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
+import { createNodeClient } from "@quorate/api";
 import { afterEach, expect, test } from "vitest";
 import { healthFromNode, healthLine } from "./submitter-health.ts";
+import { SUBMITTER_STATUS } from "./test-answers.ts";
 
 let server: Server | null = null;
 afterEach(() => server?.close());
 
+const NO_PARTS = { explorerUrl: null, sender: null, reputations: [], submissions: [] };
 const failing = [
   { name: "started", ok: true, detail: "started" },
   { name: "chain endpoint", ok: false, detail: "rpc.example: HTTP 401" },
 ];
 
 test.each([
-  [{ configured: true, problem: null, status: { checks: failing.slice(0, 1) } }, "ready"],
   [
-    { configured: true, problem: null, status: { checks: failing } },
+    {
+      configured: true,
+      problem: null,
+      status: { ...SUBMITTER_STATUS, checks: failing.slice(0, 1) },
+    },
+    "ready",
+  ],
+  [
+    { configured: true, problem: null, status: { ...SUBMITTER_STATUS, checks: failing } },
     "not ready: chain endpoint: rpc.example: HTTP 401",
   ],
   [
@@ -24,13 +34,15 @@ test.each([
   [{ configured: false, problem: null, status: null }, /^unknown: .*submitter\.url/],
   [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not tell"],
 ])("a node that says %j", async (answer, line) => {
-  server = createServer((_request, response) => response.end(JSON.stringify(answer)));
+  server = createServer((_request, response) =>
+    response.end(JSON.stringify({ ...NO_PARTS, ...answer })),
+  );
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   const address = server.address();
   const port = typeof address === "object" ? address?.port : 0;
   const told = healthLine(
-    await healthFromNode({ url: `http://127.0.0.1:${port}`, token: undefined }),
+    await healthFromNode(createNodeClient({ url: `http://127.0.0.1:${port}`, token: undefined })),
   );
   if (typeof line === "string") expect(told).toBe(line);
   else expect(told).toMatch(line);

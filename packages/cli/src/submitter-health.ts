@@ -1,11 +1,5 @@
-import { type ApiAccess, fetchApi } from "@quorate/localcluster/client";
+import type { Check, NodeClient } from "@quorate/api";
 import type { AbortOptions } from "@quorate/ports";
-
-export interface HealthCheck {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly detail: string;
-}
 
 /** Whether results arrive on the chain, as far as anybody can tell. `text` says why not. */
 export interface SubmitterHealth {
@@ -15,7 +9,7 @@ export interface SubmitterHealth {
 
 const TIMEOUT_MS = 5_000;
 
-export function healthOf(checks: readonly HealthCheck[]): SubmitterHealth {
+export function healthOf(checks: readonly Check[]): SubmitterHealth {
   const failing = checks.filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`);
   return failing.length === 0
     ? { state: "ready", text: "" }
@@ -31,34 +25,12 @@ export function healthLine({ state, text }: SubmitterHealth): string {
 
 /** How the submitter is, as the node sees it that a trustee asks anyway. Never rejects. */
 export async function healthFromNode(
-  node: ApiAccess,
+  node: NodeClient,
   { signal = AbortSignal.timeout(TIMEOUT_MS) }: AbortOptions = {},
 ): Promise<SubmitterHealth> {
-  let answer: unknown;
-  try {
-    const response = await fetchApi(node, "/v1/submitter", { signal });
-    answer = await response.json();
-  } catch {
-    return unknownHealth("this node does not tell");
-  }
-  if (fieldOf(answer, "configured") === false)
+  const answer = await node.submitter({ signal }).catch(() => null);
+  if (answer?.configured === false)
     return unknownHealth("this node is not told where it is (submitter.url)");
-  const problem = fieldOf(answer, "problem");
-  if (typeof problem === "string") return unknownHealth(problem);
-  const checks = fieldOf(fieldOf(answer, "status"), "checks");
-  return Array.isArray(checks)
-    ? healthOf(checks.filter(isCheck))
-    : unknownHealth("this node does not tell");
-}
-
-function isCheck(value: unknown): value is HealthCheck {
-  return (
-    typeof fieldOf(value, "name") === "string" &&
-    typeof fieldOf(value, "detail") === "string" &&
-    typeof fieldOf(value, "ok") === "boolean"
-  );
-}
-
-function fieldOf(value: unknown, name: string): unknown {
-  return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
+  if (answer?.status) return healthOf(answer.status.checks);
+  return unknownHealth(answer?.problem ?? "this node does not tell");
 }

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import {
   createCertificateSigner,
   createEvmChain,
@@ -13,7 +14,6 @@ import { createLogger, systemClock } from "@quorate/telemetry";
 import { withClusterStore } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalCluster } from "./local-cluster.ts";
-import { createNodeClient } from "./node-client.ts";
 
 /** The nodes look at the contract every 5 s while something is proposed. */
 const ADOPTED_MS_MAX = 60_000;

@@ -1,6 +1,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import {
   makeCharter,
   parseClusterId,
@@ -16,7 +17,6 @@ import { initCluster } from "./init-cluster.ts";
 import { type LocalCluster, type LocalNode, startCluster } from "./local-cluster.ts";
 import { type LocalServers, startLocalServers } from "./local-servers.ts";
 import { startMisbehavingPeer } from "./misbehaving-peer-process.ts";
-import { createNodeClient } from "./node-client.ts";
 
 let directory: string;
 let servers: LocalServers;

@@ -1,15 +1,14 @@
+import { NODE_API, openApiDocument } from "@quorate/api";
 import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, it } from "vitest";
-import { nodeApi } from "./api-description.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
 
 const caller = createApiToken("test", "read");
 const headers = { authorization: `Bearer ${caller.token}` };
 
-it("docs/openapi.json says what the node serves, each route in words, and nothing that it does not serve", async () => {
-  const description = nodeApi("1");
+it("the node serves the routes of its contract and no others, and tells that contract", async () => {
   const server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
@@ -19,26 +18,19 @@ it("docs/openapi.json says what the node serves, each route in words, and nothin
     ready: () => ({ ready: true, checks: [] }),
     bodyLimitBytes: 1,
     tokens: () => [caller.entry],
-    description,
+    api: NODE_API,
+  });
+  const served: string[] = [];
+  server.app.addHook("onRoute", ({ method, url }) => {
+    if (method !== "HEAD") served.push(`${String(method)} ${url}`);
   });
   // Nothing is asked of it: only which routes there are is looked at.
   server.addRoutes((app) => {
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
   });
-  const document = (await server.app.inject({ url: "/v1/openapi.json", headers })).json<{
-    paths: Record<string, Record<string, { summary?: string }>>;
-  }>();
-  const served = Object.entries(document.paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, { summary }]) => ({
-      route: `${method.toUpperCase()} ${path.replace(/\{(\w+)\}/g, ":$1")}`,
-      summary,
-    })),
-  );
-  expect(served.filter(({ summary }) => summary === undefined)).toEqual([]);
-  const described = Object.keys(description.routes);
-  expect(served.map(({ route }) => route).sort()).toEqual(described.sort());
-  const text = `${JSON.stringify(document, null, 2)}\n`;
-  // After a change of the API: vitest run -u on this file.
-  await expect(text).toMatchFileSnapshot("../../../docs/openapi.json");
+  const document = (await server.app.inject({ url: "/v1/openapi.json", headers })).json();
+  expect(document).toEqual(openApiDocument(NODE_API, "0"));
+  const described = Object.values(NODE_API.routes).map(({ method, path }) => `${method} ${path}`);
+  expect(served.sort()).toEqual([...described, "GET /v1/openapi.json"].sort());
 });

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
+import { NODE_API } from "@quorate/api";
 import {
   createCertificateSigner,
   createEvmChain,
@@ -43,7 +44,6 @@ import {
   tokensOf,
 } from "@quorate/telemetry";
 import { createAccusationJournal } from "./accusation-journal.ts";
-import { nodeApi } from "./api-description.ts";
 import { emptyAcceptQueue } from "./empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./events.ts";
 import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
@@ -181,7 +181,7 @@ export function composeNode(
     logger,
     bodyLimitBytes: LIMITS.httpBodyBytesMax,
     tokens: tokensOf(api.tokensFile, logger),
-    description: nodeApi(version),
+    api: NODE_API,
     health: () => ({
       status: "ok",
       uptimeSeconds: (clock.monotonicMs() - startedMs) / 1_000,

@@ -1,3 +1,4 @@
+import type { CommittedEvent } from "@quorate/api";
 import { isoTime, type NodeId, type PeerId, type TxId } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { ChangeSet } from "@quorate/ports";
@@ -33,9 +34,9 @@ export function eventsOf(
   set: ChangeSet,
   touched: ReadonlySet<TxId>,
   node: Pick<TrusteeNode, "view" | "set" | "standingOf">,
-): readonly object[] {
+): readonly CommittedEvent[] {
   const { view, set: trustees } = node;
-  const events: object[] = [];
+  const events: CommittedEvent[] = [];
   for (const txId of touched) {
     const snapshot = knownIn(view, txId);
     // In part only: who wants the rest asks for it.
@@ -61,13 +62,13 @@ export function eventsOf(
 }
 
 /** A value that is not known here is left out: the listener may know it. */
-function partOf(txId: TxId, { status, final, value }: Standing): object {
+function partOf(txId: TxId, { status, final, value }: Standing) {
   return { txId, status, final, ...(value === null ? {} : { value: value.toString() }) };
 }
 
 type Ban = Extract<ChangeSet["changes"][number], { kind: "ban" }>["ban"];
 
-function banEvent(peerId: PeerId, ban: Ban): object {
+function banEvent(peerId: PeerId, ban: Ban): CommittedEvent {
   if (ban === null) return { type: "unban", peerId };
   const { nodeId, reason, grade, bannedAtMs } = ban;
   return { type: "ban", peerId, nodeId, reason, grade, bannedAt: isoTime(bannedAtMs) };

@@ -1,3 +1,4 @@
+import { NODE_API } from "@quorate/api";
 import {
   type PeerId,
   parseTxId,
@@ -9,6 +10,7 @@ import {
 import type { BanEntry } from "@quorate/ports";
 import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
+  assertDocumented,
   castVotes,
   MemoryTallyStore,
   memoryLogger,
@@ -75,6 +77,7 @@ beforeEach(async () => {
 
 async function ask(url: string) {
   const response = await server.app.inject({ headers, url });
+  assertDocumented(NODE_API, "GET", url, response);
   return { status: response.statusCode, text: response.body, json: response.json() as never };
 }
 

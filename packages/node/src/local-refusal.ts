@@ -1,5 +1,6 @@
+import { type Refusal, refuse } from "@quorate/api";
 import {
-  assertNever,
+  LIMITS,
   type NodeId,
   type PeerId,
   type Receipt,
@@ -11,36 +12,16 @@ import {
 } from "@quorate/core";
 import type { CastOutcome, ReceiptBook } from "@quorate/engine";
 
-/** Why a local caller's vote was not taken; null when it was, or may yet be. */
-export function refusalReasonOf(outcome: CastOutcome | null): RefusalReason | null {
-  if (outcome === null) return null;
-  switch (outcome.kind) {
-    case "RECORDED":
-      return null;
-    case "EQUIVOCATION":
-      return "equivocation";
-    case "ALREADY_VOTED":
-      return "already_voted";
-    case "NOT_A_TRUSTEE":
-      return "not_a_trustee";
-    case "REFUSED":
-      return BY_CODE[outcome.code];
-    default:
-      return assertNever(outcome);
-  }
+/** The refusal of a vote that was not recorded. @param whyNoSay explains it when this node is no trustee for it */
+export function refusalOf(
+  outcome: Exclude<CastOutcome, { kind: "RECORDED" }>,
+  txId: TxId,
+  whyNoSay: string,
+): Refusal {
+  if (outcome.kind === "ALREADY_VOTED") return refuse(outcome.kind, { txId, value: outcome.value });
+  const name = outcome.kind === "REFUSED" ? outcome.code : outcome.kind;
+  return refuse(name, { txId, why: whyNoSay, quota: LIMITS.authorLoneTransactionsMax });
 }
-
-const BY_CODE: Readonly<Record<Extract<CastOutcome, { kind: "REFUSED" }>["code"], RefusalReason>> =
-  {
-    BANNED: "trustee_banned",
-    WRONG_EPOCH: "wrong_epoch",
-    UNKNOWN_TRUSTEE: "unknown_trustee",
-    ARCHIVED: "archived",
-    QUEUE_FULL: "queue_full",
-    QUOTA: "quota",
-    JOURNAL_FAILED: "journal_failed",
-    STOPPED: "stopped",
-  };
 
 /**
  * The receipt of a request to vote that was refused: over the request's JSON, for it is not signed. A vote

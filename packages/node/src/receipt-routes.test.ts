@@ -1,3 +1,4 @@
+import { NODE_API } from "@quorate/api";
 import {
   onlySet,
   type Receipt,
@@ -6,9 +7,10 @@ import {
   refusedMessageHash,
   utf8,
 } from "@quorate/core";
-import { type CastOutcome, ReceiptBook } from "@quorate/engine";
+import { ReceiptBook } from "@quorate/engine";
 import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
+  assertDocumented,
   MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
@@ -22,7 +24,7 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, it } from "vitest";
-import { refusalReasonOf, refuseRequest } from "./local-refusal.ts";
+import { refusalOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes } from "./receipt-routes.ts";
 
 const caller = createApiToken("test", "read");
@@ -89,7 +91,9 @@ interface Listed {
 }
 
 async function ask(query = ""): Promise<{ status: number; json: Listed }> {
-  const response = await server.app.inject({ method: "GET", headers, url: `/v1/receipts${query}` });
+  const url = `/v1/receipts${query}`;
+  const response = await server.app.inject({ method: "GET", headers, url });
+  assertDocumented(NODE_API, "GET", url, response);
   return { status: response.statusCode, json: response.json() };
 }
 
@@ -203,15 +207,18 @@ describe("a refused request to vote", () => {
     expect(all.filter((r) => r !== null)).toHaveLength(20);
   });
 
-  it("has a reason exactly when the vote was not taken", () => {
-    const refused = (code: Extract<CastOutcome, { kind: "REFUSED" }>["code"]) =>
-      refusalReasonOf({ kind: "REFUSED", code });
-    expect(refusalReasonOf(null)).toBeNull();
-    expect(refusalReasonOf({ kind: "RECORDED" })).toBeNull();
-    expect(refusalReasonOf({ kind: "EQUIVOCATION" })).toBe("equivocation");
-    expect(refusalReasonOf({ kind: "ALREADY_VOTED", value: valueOf(1) })).toBe("already_voted");
-    expect(refusalReasonOf({ kind: "NOT_A_TRUSTEE" })).toBe("not_a_trustee");
-    expect(refused("BANNED")).toBe("trustee_banned");
-    expect(refused("STOPPED")).toBe("stopped");
+  it.each([
+    [{ kind: "EQUIVOCATION" }, 409, "EQUIVOCATION", "equivocation"],
+    [{ kind: "ALREADY_VOTED", value: valueOf(1) }, 409, "ALREADY_VOTED", "already_voted"],
+    [{ kind: "NOT_A_TRUSTEE" }, 403, "NOT_A_TRUSTEE", "not_a_trustee"],
+    [{ kind: "REFUSED", code: "UNKNOWN_TRUSTEE" }, 403, "NOT_A_TRUSTEE", "unknown_trustee"],
+    [{ kind: "REFUSED", code: "BANNED" }, 403, "BANNED", "trustee_banned"],
+    [{ kind: "REFUSED", code: "ARCHIVED" }, 410, "TX_ARCHIVED", "archived"],
+    [{ kind: "REFUSED", code: "QUOTA" }, 503, "QUOTA", "quota"],
+    [{ kind: "REFUSED", code: "STOPPED" }, 503, "STOPPED", "stopped"],
+  ] as const)("as %o is %i %s, with the reason %s", (outcome, status, code, reason) => {
+    const refusal = refusalOf(outcome, txIdOf("tx"), "it is no trustee");
+    expect(refusal).toMatchObject({ status, reason, body: { error: { code } } });
+    expect(refusal.body.error.message).not.toMatch(/[{}]|undefined/);
   });
 });

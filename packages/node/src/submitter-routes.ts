@@ -1,7 +1,13 @@
+import {
+  NODE_API,
+  type Refusal,
+  refuse,
+  type SubmissionDetailView,
+  type SubmitterOverview,
+} from "@quorate/api";
 import { parseTxId } from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
-import { errorBody, type OpsServer } from "@quorate/telemetry";
-import { type Answer, refusal } from "./store-answer.ts";
+import { type OpsServer, serve } from "@quorate/telemetry";
 
 /** The longest that the submitter is waited for, in ms: a web page waits for the answer. */
 const TIMEOUT_MS = 4_000;
@@ -26,23 +32,22 @@ export interface SubmitterLinkContext {
 /**
  * `GET /v1/submitter` and `/v1/submitter/submissions/{tx}`: what the submitter answers, for the web page, which may ask no
  * other server than the one it came from. Only these paths, only reading.
+ * The answers are passed on as they came: the node's own clients check them.
  */
 export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterLinkContext): void {
-  let last: { readonly atMs: number; readonly view: Promise<object> } | null = null;
-  app.get("/v1/submitter", () => {
+  let last: { readonly atMs: number; readonly view: Promise<SubmitterOverview> } | null = null;
+  serve(app, NODE_API.routes.submitter, () => {
     const nowMs = context.nowMs();
     if (last === null || nowMs - last.atMs > FRESH_MS)
       last = { atMs: nowMs, view: view(context.submitter) };
     return last.view;
   });
-  app.get("/v1/submitter/submissions/:txId", async (request, reply) => {
-    const { txId = "" } = request.params as Record<string, string>;
-    const { httpStatus, body } = await submission(context.submitter, txId);
-    return reply.code(httpStatus).send(body);
-  });
+  serve(app, NODE_API.routes.submission, ({ params }) =>
+    submission(context.submitter, params.txId),
+  );
 }
 
-async function view(link: SubmitterLink): Promise<object> {
+async function view(link: SubmitterLink): Promise<SubmitterOverview> {
   const { url, explorerUrl } = link;
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const paths = ["/v1/status", "/v1/sender", "/v1/reputations", "/v1/submissions?limit=50"];
@@ -62,22 +67,24 @@ async function view(link: SubmitterLink): Promise<object> {
     sender: part(sender),
     reputations: rows(reputations, "reputations"),
     submissions: rows(submissions, "submissions"),
-  };
+  } as SubmitterOverview;
 }
 
-async function submission(link: SubmitterLink, name: string): Promise<Answer> {
-  if (link.url === null) return refusal(404, "NO_SUBMITTER", "no submitter is configured here");
+async function submission(
+  link: SubmitterLink,
+  name: string,
+): Promise<SubmissionDetailView | Refusal> {
+  if (link.url === null) return refuse("NO_SUBMITTER");
   const txId = parseTxId(name);
-  if (!txId.ok) return refusal(400, txId.error.code, txId.error.message);
+  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const path = `/v1/submissions/${encodeURIComponent(txId.value)}`;
   const answer = await ask(link, link.url + path, { signal });
   if (answer.ok && typeof answer.body === "object" && answer.body !== null)
-    return { httpStatus: 200, body: answer.body };
-  if (answer.httpStatus === 404)
-    return refusal(404, "TX_UNKNOWN", `${txId.value} was never queued for the chain`);
+    return answer.body as SubmissionDetailView;
+  if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
   const why = answer.ok ? "it is no submitter" : answer.problem;
-  return { httpStatus: 503, body: errorBody("SUBMITTER_UNAVAILABLE", why) };
+  return refuse("SUBMITTER_UNAVAILABLE", { why });
 }
 
 type Answered =

@@ -1,6 +1,8 @@
+import type { NodeStatus, TransactionView, TrusteeView } from "@quorate/api";
 import {
-  type Epoch,
+  assert,
   faultBounds,
+  gradeOf,
   isArchived,
   isoTime,
   isSettled,
@@ -30,9 +32,10 @@ export interface StatusContext {
  * A transaction as the API tells it. What etcd says of its value counts only until the node has read it in the contract.
  * @param standing how it stands by what the node has seen for itself
  */
-export function transactionJson(snapshot: TxSnapshot, standing: Standing): object {
+export function transactionJson(snapshot: TxSnapshot, standing: Standing): TransactionView {
   const { txId, record, votes, violations, claim } = snapshot;
   const { status, final } = standing;
+  assert(status !== null, "a transaction that is told has a status");
   const isAborted = status === "ABORTED_BYZANTINE";
   const value = standing.value ?? (isAborted ? null : (claim ?? record?.value ?? null));
   const byNode = [...votes.values()].sort((a, b) => (a.vote.nodeId < b.vote.nodeId ? -1 : 1));
@@ -45,7 +48,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): objec
     archived: isArchived(snapshot),
     value: value?.toString() ?? null,
     reason: isAborted ? (record?.reason ?? null) : null,
-    epoch: record?.epoch ?? (null as Epoch | null),
+    epoch: record?.epoch ?? null,
     openedAt: record === null ? null : isoTime(record.openedAtMs),
     deadlineAt:
       record === null || record.deadlineAtMs === null ? null : isoTime(record.deadlineAtMs),
@@ -58,11 +61,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): objec
       issuedAt: isoTime(vote.issuedAtMs),
     })),
     violations: [...violations].flatMap(([nodeId, types]) =>
-      [...types].map((type) => ({
-        nodeId,
-        type,
-        grade: type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE" ? "PROOF" : "OPINION",
-      })),
+      [...types].map((type) => ({ nodeId, type, grade: gradeOf(type) })),
     ),
     chain: status === "CONFIRMED" ? (record?.chain ?? null) : null,
   };
@@ -99,7 +98,7 @@ function participationOf(view: TallyView) {
   return { voted, transactions: decided.length };
 }
 
-function absenceJson(sinceMs: number | null, isOnline: boolean): object | null {
+function absenceJson(sinceMs: number | null, isOnline: boolean): TrusteeView["absence"] {
   if (sinceMs === null) return null;
   const step = isOnline
     ? "Its node is online: ask its operator to check the program that casts its votes."
@@ -107,7 +106,13 @@ function absenceJson(sinceMs: number | null, isOnline: boolean): object | null {
   return { since: isoTime(sinceMs), advice: `${step} Its next vote ends the absence.` };
 }
 
-export function statusJson({ node, clusterId, nodeId, peerId, version }: StatusContext): object {
+export function statusJson({
+  node,
+  clusterId,
+  nodeId,
+  peerId,
+  version,
+}: StatusContext): NodeStatus {
   const checks = node.checks();
   const { set } = node;
   const { voted, transactions } = participationOf(node.view);

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
+import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { stopAll } from "@quorate/devkit";
 import { startCluster, startLocalServers } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { awaitActive, castLoad, checkLive, type LiveReport } from "./live-check.ts";
 import { startPrometheus } from "./prometheus-server.ts";
 

@@ -1,5 +1,5 @@
+import { createNodeClient } from "@quorate/api";
 import type { LocalCluster } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { readAlerts } from "./alert-rules.ts";
 import { catalogue, type MetricApp, processMetricNames, seriesNames } from "./catalogue.ts";
 import { readDashboards } from "./dashboards.ts";

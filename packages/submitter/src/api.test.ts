@@ -1,3 +1,4 @@
+import { SUBMITTER_API } from "@quorate/api";
 import {
   type EvmAddress,
   parseEpoch,
@@ -11,6 +12,7 @@ import {
 import { type SenderLease, StoreError, type SubmissionStore } from "@quorate/ports";
 import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
+  assertDocumented,
   certifiedBatch,
   createMemorySubmissionStore,
   MemoryChain,
@@ -134,6 +136,7 @@ async function ask(method: "GET" | "POST", url: string, payload?: object): Promi
     headers,
     ...(payload === undefined ? {} : { payload }),
   });
+  assertDocumented(SUBMITTER_API, method, url, response);
   return { status: response.statusCode, body: response.json() };
 }
 

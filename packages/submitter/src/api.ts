@@ -1,3 +1,17 @@
+import {
+  type Check,
+  type Checked,
+  type OperatorRequest,
+  type Refusal,
+  refuse,
+  type Route,
+  type SenderView,
+  type SubmissionDetailView,
+  type SubmissionPage,
+  type SubmissionView,
+  SUBMITTER_API,
+  type SubmitterStatusView,
+} from "@quorate/api";
 import { certificateToJson, type EvmAddress, isoTime, parseTxId, scoreAt } from "@quorate/core";
 import {
   type AuditLog,
@@ -10,8 +24,9 @@ import {
   type SubmissionDetail,
   type SubmissionStore,
 } from "@quorate/ports";
-import { COSTLY, errorBody, type OpsServer } from "@quorate/telemetry";
-import { readOperator, readPage } from "./api-requests.ts";
+import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
+
+const { routes } = SUBMITTER_API;
 
 /** The longest one read of PostgreSQL may take, in ms: a caller waits for the answer. */
 const TIMEOUT_MS = 5_000;
@@ -50,68 +65,30 @@ export interface SubmitterApiContext {
   readonly service: {
     readonly leading: boolean;
     readonly projectedRevision: bigint | null;
-    checks(): readonly { readonly name: string; readonly ok: boolean; readonly detail: string }[];
+    checks(): readonly Check[];
   };
 }
 
-interface Answer {
-  readonly httpStatus: number;
-  readonly body: object;
-}
-
-const refusal = (httpStatus: number, code: string, message: string): Answer => ({
-  httpStatus,
-  body: errorBody(code, message),
-});
-
-/**
- * `GET /v1/status`, `GET /v1/reputations`, `GET /v1/submissions[/{tx}[/certificate]]`, `POST /v1/submissions/{tx}/retry`, `GET /v1/sender` and
- * `POST /v1/sender/freeze|thaw|lower-nonce`. All of it is told and done by PostgreSQL and the chain, so a standby answers as the leader does.
- */
+/** The submitter's HTTP API. PostgreSQL and the chain tell and do all of it, so a standby answers as the leader does. */
 export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiContext): void {
-  app.get("/v1/status", async (_request, reply) => {
-    const { httpStatus, body } = await answerOf(() => statusOf(context));
-    return reply.code(httpStatus).send(body);
-  });
-  app.get("/v1/reputations", COSTLY, async (_request, reply) => {
-    const { httpStatus, body } = await answerOf(() => reputationsOf(context));
-    return reply.code(httpStatus).send(body);
-  });
-  app.get("/v1/submissions", async (request, reply) => {
-    const { httpStatus, body } = await answerOf(() => list(context, request.query));
-    return reply.code(httpStatus).send(body);
-  });
-  app.get("/v1/submissions/:txId", async (request, reply) => {
-    const { txId = "" } = request.params as Record<string, string>;
-    const { httpStatus, body } = await answerOf(() => show(context, txId));
-    return reply.code(httpStatus).send(body);
-  });
-  app.get("/v1/submissions/:txId/certificate", async (request, reply) => {
-    const { txId = "" } = request.params as Record<string, string>;
-    const { httpStatus, body } = await answerOf(() => certificate(context, txId));
-    return reply.code(httpStatus).send(body);
-  });
-  app.post("/v1/submissions/:txId/retry", COSTLY, async (request, reply) => {
-    const { txId = "" } = request.params as Record<string, string>;
-    const { httpStatus, body } = await answerOf(() => retry(context, txId, request.body));
-    return reply.code(httpStatus).send(body);
-  });
-  app.get("/v1/sender", async (_request, reply) => {
-    const { httpStatus, body } = await answerOf(() => senderAnswer(context));
-    return reply.code(httpStatus).send(body);
-  });
-  app.post("/v1/sender/freeze", COSTLY, async (request, reply) => {
-    const { httpStatus, body } = await answerOf(() => freeze(context, request.body));
-    return reply.code(httpStatus).send(body);
-  });
-  app.post("/v1/sender/thaw", COSTLY, async (request, reply) => {
-    const { httpStatus, body } = await answerOf(() => thaw(context, request.body));
-    return reply.code(httpStatus).send(body);
-  });
-  app.post("/v1/sender/lower-nonce", COSTLY, async (request, reply) => {
-    const { httpStatus, body } = await answerOf(() => lowerNonce(context, request.body));
-    return reply.code(httpStatus).send(body);
-  });
+  const add = <R extends Route>(route: R, handle: Handler<R>): void =>
+    serve(app, route, async (request, reply) => {
+      try {
+        return await handle(request, reply);
+      } catch (error) {
+        return postgresRefusal(error);
+      }
+    });
+  add(routes.status, () => statusOf(context));
+  add(routes.reputations, () => reputationsOf(context));
+  add(routes.submissions, ({ query }) => list(context, query));
+  add(routes.submission, ({ params }) => show(context, params.txId));
+  add(routes.certificate, ({ params }) => certificate(context, params.txId));
+  add(routes.retry, ({ params, body }) => retry(context, params.txId, body));
+  add(routes.sender, () => senderJson(context));
+  add(routes.freeze, ({ body }) => freeze(context, body));
+  add(routes.thaw, ({ body }) => thaw(context, body));
+  add(routes.lowerNonce, ({ body }) => lowerNonce(context, body));
 }
 
 const within = (timeoutMs = TIMEOUT_MS): { readonly signal: AbortSignal } => ({
@@ -119,35 +96,27 @@ const within = (timeoutMs = TIMEOUT_MS): { readonly signal: AbortSignal } => ({
 });
 
 /** What PostgreSQL's failure means to a caller; a bug goes on and is logged. */
-async function answerOf(work: () => Promise<Answer>): Promise<Answer> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof StoreError)
-      return refusal(error.retryable ? 503 : 500, `POSTGRES_${error.code}`, error.message);
-    if (isTimeout(error))
-      return refusal(503, "POSTGRES_TIMEOUT", "PostgreSQL did not answer in time");
-    throw error;
-  }
+function postgresRefusal(error: unknown): Refusal {
+  if (error instanceof StoreError) return refuse(`POSTGRES_${error.code}`, { why: error.message });
+  if (isTimeout(error))
+    return refuse("POSTGRES_TIMEOUT", { why: "PostgreSQL did not answer in time" });
+  throw error;
 }
 
-async function statusOf(context: SubmitterApiContext): Promise<Answer> {
+async function statusOf(context: SubmitterApiContext): Promise<SubmitterStatusView> {
   const { clusterId, version, address, chain, schema, submissions, service } = context;
   return {
-    httpStatus: 200,
-    body: {
-      clusterId,
-      version,
-      leading: service.leading,
-      address,
-      chainId: chain.chainId,
-      contractAddress: chain.contractAddress,
-      schema,
-      // The checks say why there are none. Without PostgreSQL this answer is what a person needs most.
-      counts: await submissions.counts(within(PART_TIMEOUT_MS)).catch(nullWhenAway),
-      projectorRevision: service.projectedRevision?.toString() ?? null,
-      checks: service.checks(),
-    },
+    clusterId,
+    version,
+    leading: service.leading,
+    address,
+    chainId: chain.chainId,
+    contractAddress: chain.contractAddress,
+    schema,
+    // The checks say why there are none. Without PostgreSQL this answer is what a person needs most.
+    counts: await submissions.counts(within(PART_TIMEOUT_MS)).catch(nullWhenAway),
+    projectorRevision: service.projectedRevision?.toString() ?? null,
+    checks: service.checks(),
   };
 }
 
@@ -160,7 +129,7 @@ function isTimeout(error: unknown): boolean {
   return error instanceof Error && error.name === "TimeoutError";
 }
 
-async function reputationsOf({ history, clock }: SubmitterApiContext): Promise<Answer> {
+async function reputationsOf({ history, clock }: SubmitterApiContext) {
   const rows = await history.reputations(within());
   const reputations = rows.map((row) => ({
     peerId: row.peerId,
@@ -170,102 +139,69 @@ async function reputationsOf({ history, clock }: SubmitterApiContext): Promise<A
     violations: row.violationsCount,
     lastSeenAt: isoTime(row.lastSeenMs),
   }));
-  return { httpStatus: 200, body: { reputations } };
+  return { reputations };
 }
 
-async function list({ submissions }: SubmitterApiContext, query: unknown): Promise<Answer> {
-  const page = readPage(query);
-  if (!page.ok) return refusal(400, "QUERY_INVALID", page.error);
-  const found = await submissions.list(page.value, within());
-  return {
-    httpStatus: 200,
-    body: { submissions: found.submissions.map(submissionJson), next: found.next },
-  };
+async function list(
+  { submissions }: SubmitterApiContext,
+  { state, after, limit }: Checked<typeof routes.submissions>["query"],
+): Promise<SubmissionPage> {
+  const page = { ...(state === undefined ? {} : { states: state }), after: after ?? null, limit };
+  const found = await submissions.list(page, within());
+  return { submissions: found.submissions.map(submissionJson), next: found.next };
 }
 
-async function show({ submissions }: SubmitterApiContext, name: string): Promise<Answer> {
+async function show({ submissions }: SubmitterApiContext, name: string) {
   const txId = parseTxId(name);
-  if (!txId.ok) return refusal(400, txId.error.code, txId.error.message);
+  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
   const detail = await submissions.detail(txId.value, within());
-  if (detail !== null) return { httpStatus: 200, body: detailJson(detail) };
+  if (detail !== null) return detailJson(detail);
   const archived = await submissions.get(txId.value, within());
-  if (archived === null)
-    return refusal(404, "TX_UNKNOWN", `${txId.value} was never queued for the chain`);
-  return { httpStatus: 200, body: detailJson({ submission: archived, slots: [], history: [] }) };
+  if (archived === null) return refuse("NEVER_QUEUED", { txId: name });
+  return detailJson({ submission: archived, slots: [], history: [] });
 }
 
-async function certificate({ submissions }: SubmitterApiContext, name: string): Promise<Answer> {
+async function certificate({ submissions }: SubmitterApiContext, name: string) {
   const txId = parseTxId(name);
-  if (!txId.ok) return refusal(400, txId.error.code, txId.error.message);
+  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
   const found = await submissions.certificateOf(txId.value, within());
-  return found === null
-    ? refusal(404, "NOT_CERTIFIED", `trustees have signed nothing about ${txId.value} yet`)
-    : { httpStatus: 200, body: certificateToJson(found) };
+  return found === null ? refuse("NOT_CERTIFIED", { txId: name }) : certificateToJson(found);
 }
 
 async function retry(
   { submissions }: SubmitterApiContext,
   name: string,
-  body: unknown,
-): Promise<Answer> {
+  { operator, reason }: OperatorRequest,
+) {
   const txId = parseTxId(name);
-  if (!txId.ok) return refusal(400, txId.error.code, txId.error.message);
-  const read = readOperator(body);
-  if (!read.ok) return refusal(400, "RETRY_INVALID", read.error);
-  const { operator, reason } = read.value;
+  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
   const outcome = await submissions.release(txId.value, operator, reason, within());
-  if (outcome === "released")
-    return {
-      httpStatus: 200,
-      body: { txId: txId.value, outcome: "released", by: operator, reason },
-    };
-  if (outcome === "unknown")
-    return refusal(404, "TX_UNKNOWN", `${txId.value} was never queued for the chain`);
+  if (outcome === "released") return { txId: name, outcome, by: operator, reason };
+  if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId: name });
   const found = await submissions.get(txId.value, within());
   if (outcome === "slot-live")
-    return refusal(
-      409,
-      "SLOT_LIVE",
-      `${txId.value} was signed under nonce ${found?.nonce ?? "unknown"}, which is not final: that transaction may still be mined, and a second one could not be told from it. It can be retried once the nonce is final.`,
-    );
+    return refuse("SLOT_LIVE", { txId: name, nonce: found?.nonce ?? "unknown" });
   const state = found === null ? "gone" : found.archivedAtMs === null ? found.state : "archived";
-  return refusal(
-    409,
-    "NOT_QUARANTINED",
-    `${txId.value} is ${state}; only what is QUARANTINED can be retried`,
-  );
+  return refuse("NOT_QUARANTINED", { txId: name, state });
 }
 
-async function senderAnswer(context: SubmitterApiContext): Promise<Answer> {
-  return { httpStatus: 200, body: await senderJson(context) };
-}
-
-async function freeze(context: SubmitterApiContext, body: unknown): Promise<Answer> {
-  const read = readOperator(body);
-  if (!read.ok) return refusal(400, "FREEZE_INVALID", read.error);
-  const { operator, reason } = read.value;
+async function freeze(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
   // Begins as no reason of the program's own does, after which a leader may thaw by itself.
   const frozen = `by ${operator}: ${reason}`;
   if (!(await context.submissions.freeze(senderOf(context), frozen, within())))
     return unknownSender(context);
-  return { httpStatus: 200, body: await senderJson(context) };
+  return senderJson(context);
 }
 
-async function thaw(context: SubmitterApiContext, body: unknown): Promise<Answer> {
-  const read = readOperator(body);
-  if (!read.ok) return refusal(400, "THAW_INVALID", read.error);
-  const { operator, reason } = read.value;
+async function thaw(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
   const by = `${operator}: ${reason}`;
   if (!(await context.submissions.thaw(senderOf(context), by, within())))
     return unknownSender(context);
-  return { httpStatus: 200, body: await senderJson(context) };
+  return senderJson(context);
 }
 
 /** Only when endpoints agree that what lies between was never used. */
-async function lowerNonce(context: SubmitterApiContext, body: unknown): Promise<Answer> {
-  const read = readOperator(body);
-  if (!read.ok) return refusal(400, "LOWER_INVALID", read.error);
-  const { operator, reason } = read.value;
+async function lowerNonce(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
   const { submissions, chain, address } = context;
   const before = await submissions.senderState(senderOf(context), within());
   if (before === null) return unknownSender(context);
@@ -277,32 +213,18 @@ async function lowerNonce(context: SubmitterApiContext, body: unknown): Promise<
       chain.nonceFloor(address, within()),
     ]);
   } catch (error) {
-    return refusal(503, "CHAIN_UNSURE", `nothing was changed: ${chainProblemOf(error)}`);
+    return refuse("CHAIN_UNSURE", { why: chainProblemOf(error) });
   }
   const floor = used > known ? used : known;
   const by = `${operator}: ${reason}`;
   const next = await submissions.lowerNonce(senderOf(context), floor, by, within());
-  if (next === null)
-    return refusal(
-      409,
-      "NOT_FROZEN",
-      "the next nonce is lowered only while the sender is frozen: quorate submissions freeze --reason TEXT",
-    );
-  if (next === before.nextNonce)
-    return refusal(
-      409,
-      "NONCE_USED",
-      `the next nonce stays ${next}: the chain knows the nonces below ${floor}, and others have transactions that were signed`,
-    );
-  return { httpStatus: 200, body: await senderJson(context) };
+  if (next === null) return refuse("NOT_FROZEN");
+  if (next === before.nextNonce) return refuse("NONCE_USED", { next, floor });
+  return senderJson(context);
 }
 
-function unknownSender({ address, chain }: SubmitterApiContext): Answer {
-  return refusal(
-    404,
-    "SENDER_UNKNOWN",
-    `${address} has never led on chain ${chain.chainId}: there is nothing to freeze or thaw yet`,
-  );
+function unknownSender({ address, chain }: SubmitterApiContext): Refusal {
+  return refuse("SENDER_UNKNOWN", { address, chainId: chain.chainId });
 }
 
 function senderOf({ address, chain }: SubmitterApiContext) {
@@ -310,7 +232,7 @@ function senderOf({ address, chain }: SubmitterApiContext) {
 }
 
 /** What PostgreSQL says of the sender, next to what the chain says; the chain's part is null where it does not answer. */
-async function senderJson(context: SubmitterApiContext): Promise<object> {
+async function senderJson(context: SubmitterApiContext): Promise<SenderView> {
   const { submissions, chain, service, address } = context;
   const sender = senderOf(context);
   const state = await submissions.senderState(sender, within());
@@ -365,7 +287,7 @@ function chainProblemOf(error: unknown): string {
   throw error;
 }
 
-function submissionJson(submission: Submission): object {
+function submissionJson(submission: Submission): SubmissionView {
   const { txId, key, value, state, epoch, decisionRevision, nonce, txHash, blockNumber } =
     submission;
   return {
@@ -387,7 +309,7 @@ function submissionJson(submission: Submission): object {
   };
 }
 
-function detailJson({ submission, slots, history }: SubmissionDetail): object {
+function detailJson({ submission, slots, history }: SubmissionDetail): SubmissionDetailView {
   return {
     ...submissionJson(submission),
     slots: slots.map((slot) => ({

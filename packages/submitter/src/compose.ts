@@ -1,5 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
+import { SUBMITTER_API } from "@quorate/api";
 import { createEvmChain, openSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
 import { LIMITS } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
@@ -52,7 +53,6 @@ import {
   tokensOf,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
-import { submitterApi } from "./api-description.ts";
 
 /** Where a submitter changes the world. */
 export interface SubmitterPorts {
@@ -217,7 +217,7 @@ export async function composeSubmitter(
     logger,
     bodyLimitBytes: LIMITS.httpBodyBytesMax,
     tokens: tokensOf(api.tokensFile, logger),
-    description: submitterApi(version),
+    api: SUBMITTER_API,
     health: () => ({
       status: "ok",
       uptimeSeconds: (clock.monotonicMs() - startedMs) / 1_000,

@@ -1,9 +1,10 @@
 import { statSync } from "node:fs";
+import { type Refusal, refuse } from "@quorate/api";
 import type { Logger } from "@quorate/ports";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type ApiRole, type ApiToken, holderOf, readTokensFile } from "./api-tokens.ts";
-import { errorBody } from "./http-errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
+import { sendRefusal } from "./serve-route.ts";
 
 /** Who may use a route: anybody at all, or the holders of a role. */
 export type RouteAccess = "open" | ApiRole;
@@ -53,12 +54,6 @@ function versionOf(path: string): string {
   return stat === undefined ? "none" : `${stat.mtimeMs}/${stat.size}/${stat.ino}/${stat.mode}`;
 }
 
-interface Refusal {
-  readonly status: 401 | 403;
-  readonly code: string;
-  readonly message: string;
-}
-
 /**
  * Refuses a request that lacks the token for its route. This is the first hook, so no body is read before it.
  * Addresses and the headers Host and Origin play no part: a browser never adds a token for another site.
@@ -77,7 +72,7 @@ export function guardRoutes(app: FastifyInstance, tokens: TokenSource): void {
       if (verdict.status === 401) reply.header("www-authenticate", 'Bearer realm="quorate"');
       // To keep the connection, Node would have to read the body.
       reply.header("connection", "close");
-      await reply.code(verdict.status).send(errorBody(verdict.code, verdict.message));
+      await sendRefusal(reply, verdict);
     }
   });
   // A connection that was to be upgraded and was answered instead is no longer the HTTP server's: nobody else would end it.
@@ -102,19 +97,9 @@ function judgeToken(
 ): string | Refusal {
   const token = bearerOf(request);
   const holder = token === null ? null : holderOf(token, tokens);
-  if (holder === null) {
-    const message =
-      token === null
-        ? "this needs a token (authorization: Bearer …)"
-        : "this token is not known here (any more)";
-    return { status: 401, code: token === null ? "TOKEN_MISSING" : "TOKEN_UNKNOWN", message };
-  }
+  if (holder === null) return refuse(token === null ? "TOKEN_MISSING" : "TOKEN_UNKNOWN");
   if (access === "read" || holder.role === access) return holder.name;
-  return {
-    status: 403,
-    code: "ROLE_MISSING",
-    message: `this needs a token with the role ${access}; ${holder.name} has ${holder.role}`,
-  };
+  return refuse("ROLE_MISSING", { needed: access, name: holder.name, role: holder.role });
 }
 
 /** What a browser's WebSocket offers its token as, for it can send no header: a subprotocol of this prefix. */

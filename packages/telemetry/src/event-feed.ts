@@ -105,5 +105,5 @@ export function createEventFeed(options: EventFeedOptions): EventFeed {
 
 /** `GET /v1/events`: the feed as a WebSocket. Needs the role `read`. */
 export function addEventRoute(app: FastifyInstance, feed: EventFeed): void {
-  app.get("/v1/events", { websocket: true, schema: { hide: true } }, (socket) => feed.add(socket));
+  app.get("/v1/events", { websocket: true }, (socket) => feed.add(socket));
 }

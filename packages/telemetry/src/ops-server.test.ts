@@ -1,6 +1,7 @@
 import { once } from "node:events";
 import { Agent, type IncomingMessage, request } from "node:http";
 import { connect } from "node:net";
+import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
 import type { LogFields, Logger } from "@quorate/ports";
 import { afterEach, expect, test } from "vitest";
 import { createApiToken } from "./api-tokens.ts";
@@ -11,6 +12,7 @@ import {
   type OpsServerOptions,
   readyWhenAllPass,
 } from "./ops-server.ts";
+import { serve } from "./serve-route.ts";
 
 const caller = createApiToken("test", "operate");
 const headers = { authorization: `Bearer ${caller.token}` };
@@ -181,16 +183,29 @@ test("an added route's failure is logged by its pattern and answers nothing but 
   expect(lines).toMatchObject([{ message: "request failed", fields: { route: "/broken/:id" } }]);
 });
 
-test("an added route's own refusal keeps its status, code and message", async () => {
+test("a route of a contract sees checked requests only, and its refusal is sent as the table says", async () => {
   const { app } = makeServer();
-  app.get("/taken", () => {
-    throw Object.assign(new Error("voted already"), { statusCode: 409, code: "VOTED" });
-  });
-  const schema = { querystring: { type: "object", required: ["n"] } };
-  app.get("/strict", { schema }, () => "fine");
-  expect((await app.inject({ url: "/taken", headers })).json()).toEqual({
-    error: { code: "VOTED", message: "voted already" },
-  });
+  serve(app, NODE_API.routes.transactions, ({ query }) =>
+    refuse("TX_UNKNOWN", { txId: query.limit }),
+  );
+  const ask = async (query: string) => {
+    const response = await app.inject({ url: `/v1/transactions${query}`, headers });
+    return [response.statusCode, response.json<ErrorBody>().error];
+  };
+  expect(await ask("")).toEqual([404, { code: "TX_UNKNOWN", message: "nobody has voted on 50" }]);
+  expect(await ask("?limit=201")).toEqual([
+    400,
+    { code: "QUERY_INVALID", message: "limit must be a whole number from 1 to 200" },
+  ]);
+});
+
+test("what Fastify refuses for a reason of its own has the same shape", async () => {
+  const { app } = makeServer();
+  app.get(
+    "/strict",
+    { schema: { querystring: { type: "object", required: ["n"] } } },
+    () => "fine",
+  );
   const strict = await app.inject({ url: "/strict", headers });
   expect(strict.statusCode).toBe(400);
   expect(strict.json()).toMatchObject({ error: { code: "INVALID_REQUEST" } });

@@ -1,39 +1,28 @@
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type Api,
+  type Check,
+  type HealthReport,
+  openApiDocument,
+  type ReadyReport,
+  refuse,
+} from "@quorate/api";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
-import { type ApiDescription, addApiPlugins, document } from "./api-plugins.ts";
+import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
 import { systemErrorCode, TelemetryError } from "./errors.ts";
-import { errorBody, httpFailure } from "./http-errors.ts";
+import { refusalOf } from "./http-errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import type { MetricsText } from "./metrics.ts";
 import { refuseOddShapes } from "./request-shape.ts";
+import { sendRefusal } from "./serve-route.ts";
 import { untilAborted } from "./until-aborted.ts";
 
-export interface HealthReport {
-  readonly status: "ok";
-  readonly uptimeSeconds: number;
-  readonly version: string;
-}
-
-export interface ReadyCheck {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly detail: string;
-}
-
-export type ReadyReport =
-  | { readonly ready: true; readonly checks: readonly ReadyCheck[] }
-  | {
-      readonly ready: false;
-      readonly reasons: readonly string[];
-      readonly checks: readonly ReadyCheck[];
-    };
-
 /** Ready when every check is; otherwise each failed one is a reason. */
-export function readyWhenAllPass(checks: readonly ReadyCheck[]): ReadyReport {
+export function readyWhenAllPass(checks: readonly Check[]): ReadyReport {
   const reasons = checks.filter((c) => !c.ok).map((c) => `${c.name}: ${c.detail}`);
   return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
 }
@@ -55,14 +44,14 @@ export interface OpsServerOptions {
   readonly bodyLimitBytes: number;
   /** Who may do what. */
   readonly tokens: TokenSource;
-  /** What the OpenAPI document says of this server. */
-  readonly description?: ApiDescription;
+  /** The contract that `/v1/openapi.json` describes. */
+  readonly api?: Api;
 }
 
 export interface OpsServer {
   /** For more routes, before `start`. They share the error shape, the body limit and the check of who may use them. */
   readonly app: FastifyInstance;
-  /** Adds routes that also have rate limits and WebSockets and are in the OpenAPI document. Before `start`. */
+  /** Adds routes that also have rate limits and WebSockets. Before `start`. */
   addRoutes(add: (app: FastifyInstance) => void): void;
   /** Resolves when all routes are there, without listening. */
   ready(): Promise<void>;
@@ -76,13 +65,6 @@ export interface OpsServer {
   /** Where it listens, or undefined when it does not. */
   address(): { readonly host: string; readonly port: number } | undefined;
 }
-
-const NO_DESCRIPTION: ApiDescription = {
-  title: "Quorate",
-  description: "",
-  version: "0",
-  routes: {},
-};
 
 /**
  * Serves /health, /ready and /metrics, and whatever routes are added. Every error answers
@@ -109,7 +91,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     onConstructorPoisoning: "error",
     routerOptions: { maxParamLength: TELEMETRY_LIMITS.httpParamCharsMax },
     frameworkErrors: (error, _request, reply) => {
-      const { status, body } = httpFailure(error, { bodyLimitBytes });
+      const { status, body } = refusalOf(error, { bodyLimitBytes });
       // Sent raw, because this hook is generic over every route and so has no reply type to send.
       reply.raw.writeHead(status, {
         "content-type": "application/json; charset=utf-8",
@@ -128,15 +110,11 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   drainWhen(app, () => stopping);
   waitWhile(app, options.starting ?? (() => null));
   refuseOddShapes(app);
-  const description = options.description ?? NO_DESCRIPTION;
-  addApiPlugins(app, description);
-  const addDocumented = (add: (app: FastifyInstance) => void): void => {
-    app.register(async (scope) => {
-      document(scope, description);
-      add(scope);
-    });
+  addApiPlugins(app);
+  const addAfterPlugins = (add: (app: FastifyInstance) => void): void => {
+    app.register(async (scope) => add(scope));
   };
-  addDocumented((scope) => addRoutes(scope, options));
+  addAfterPlugins((scope) => addRoutes(scope, options));
 
   const close = async (): Promise<void> => {
     await started?.catch(() => undefined);
@@ -150,7 +128,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   };
   return {
     app,
-    addRoutes: addDocumented,
+    addRoutes: addAfterPlugins,
     ready: async () => {
       await app.ready();
     },
@@ -213,6 +191,10 @@ function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
     const text = await render();
     return reply.header("content-type", options.metrics.contentType).send(text);
   });
+  const { api } = options;
+  if (api === undefined) return;
+  let document: object | undefined;
+  app.get("/v1/openapi.json", () => (document ??= openApiDocument(api, options.health().version)));
 }
 
 /** Requests that come close together wait for one rendering. No answer is older than its request. */
@@ -240,11 +222,9 @@ function readyReport({ ready, logger }: OpsServerOptions): ReadyReport {
 }
 
 function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
-  app.setNotFoundHandler((_request, reply) =>
-    reply.code(404).send(errorBody("NOT_FOUND", "there is no such route")),
-  );
+  app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
   app.setErrorHandler((error, request, reply) => {
-    const { status, body } = httpFailure(error, options);
+    const { status, body } = refusalOf(error, options);
     if (status >= 500) {
       // The route's pattern, not the URL: what a client sends does not belong in the log.
       const route = request.routeOptions.url ?? "none";
@@ -257,7 +237,7 @@ function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
 /** While stopping, a kept-alive connection brings no new work and ends with the answer it waits for. */
 function drainWhen(app: FastifyInstance, stopping: () => boolean): void {
   app.addHook("onRequest", async (_request, reply) => {
-    if (stopping()) await reply.code(503).send(errorBody("STOPPING", "the server is stopping"));
+    if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
   });
   app.addHook("onSend", async (_request, reply) => {
     if (stopping()) reply.header("connection", "close");
@@ -270,13 +250,14 @@ function waitWhile(app: FastifyInstance, starting: () => string | null): void {
     const { config } = request.routeOptions;
     if ("access" in config && config.access === "open") return;
     const why = starting();
-    if (why !== null) await reply.code(503).send(errorBody("STARTING", why));
+    if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });
 }
 
 function answerMalformedRequest(socket: Socket): void {
   if (socket.destroyed) return;
-  const body = JSON.stringify(errorBody("INVALID_REQUEST", "the request is not well-formed HTTP"));
+  const refusal = refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
+  const body = JSON.stringify(refusal.body);
   const head = [
     "HTTP/1.1 400 Bad Request",
     "content-type: application/json; charset=utf-8",

@@ -1,6 +1,7 @@
+import { refuse } from "@quorate/api";
 import type { FastifyInstance } from "fastify";
-import { errorBody } from "./http-errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
+import { sendRefusal } from "./serve-route.ts";
 
 /** Refuses shapes that no route takes. Routes can rely on it: a query parameter is one string, and a body is shallow. */
 export function refuseOddShapes(app: FastifyInstance): void {
@@ -8,11 +9,15 @@ export function refuseOddShapes(app: FastifyInstance): void {
     const depthMax = TELEMETRY_LIMITS.httpBodyDepthMax;
     const repeated = Object.entries(query ?? {}).find(([, value]) => Array.isArray(value));
     if (repeated !== undefined)
-      await reply.code(400).send(errorBody("QUERY_INVALID", `${repeated[0]} must be given once`));
+      await sendRefusal(
+        reply,
+        refuse("QUERY_INVALID", { why: `${repeated[0]} must be given once` }),
+      );
     else if (isDeeper(body, depthMax))
-      await reply
-        .code(400)
-        .send(errorBody("INVALID_JSON", `the request body has more than ${depthMax} levels`));
+      await sendRefusal(
+        reply,
+        refuse("INVALID_JSON", { problem: `has more than ${depthMax} levels` }),
+      );
   });
 }
 

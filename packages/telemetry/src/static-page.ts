@@ -21,9 +21,7 @@ const HEADERS = {
 /** Serves a web page's own files, to whoever can connect: they say nothing of this cluster. What they show is asked for, with a token. */
 export function addStaticPage(app: FastifyInstance, files: readonly StaticFile[]): void {
   for (const { path, contentType, body } of files)
-    app.get(
-      path,
-      { config: { access: "open", rateLimit: false }, schema: { hide: true } },
-      (_request, reply) => reply.headers(HEADERS).type(contentType).send(body),
+    app.get(path, { config: { access: "open", rateLimit: false } }, (_request, reply) =>
+      reply.headers(HEADERS).type(contentType).send(body),
     );
 }

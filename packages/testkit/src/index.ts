@@ -46,6 +46,7 @@ export {
 } from "./contracts/tally-fixture.ts";
 export { tallyStoreContract } from "./contracts/tally-store.contract.ts";
 export { TEST_KEYSTORE } from "./keystore.ts";
+export { assertDocumented } from "./documented-answer.ts";
 export {
   type MemoryAccusationJournal,
   memoryAccusationJournal,

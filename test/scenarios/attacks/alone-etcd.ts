@@ -1,4 +1,4 @@
-import { createNodeClient } from "@quorate/localcluster/client";
+import { createNodeClient } from "@quorate/api";
 import { txIdOf } from "@quorate/testkit";
 import { alone } from "../lib/attack/alone.ts";
 

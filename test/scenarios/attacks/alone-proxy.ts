@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer, request } from "node:http";
 import type { AddressInfo } from "node:net";
+import { fetchApi } from "@quorate/api";
 import type { LocalApp } from "@quorate/localcluster";
-import { fetchApi } from "@quorate/localcluster/client";
 import { alone } from "../lib/attack/alone.ts";
 import type { Stage } from "../lib/attack/stage.ts";
 

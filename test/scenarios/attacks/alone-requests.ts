@@ -2,9 +2,9 @@ import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { request } from "node:http";
 import { connect, type Socket } from "node:net";
+import { type ApiAccess, createNodeClient, fetchApi } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import type { LocalApp } from "@quorate/localcluster";
-import { type ApiAccess, createNodeClient, fetchApi } from "@quorate/localcluster/client";
 import { alone } from "../lib/attack/alone.ts";
 import type { Stage } from "../lib/attack/stage.ts";
 

@@ -1,4 +1,4 @@
-import { createNodeClient } from "@quorate/localcluster/client";
+import { createNodeClient } from "@quorate/api";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import type { Scenario } from "../lib/scenario.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";

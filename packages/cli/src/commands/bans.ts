@@ -1,5 +1,5 @@
 import { hostname, userInfo } from "node:os";
-import type { BanList } from "@quorate/localcluster/client";
+import type { BanList } from "@quorate/api";
 import type { Command } from "commander";
 import { nodeClientFrom } from "../clients.ts";
 import type { CommandContext } from "../context.ts";

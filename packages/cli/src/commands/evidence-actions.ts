@@ -1,11 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { link, rename, rm, writeFile } from "node:fs/promises";
+import type { EvidenceDetail, EvidenceSummary, NodeClient } from "@quorate/api";
 import { parseEvidenceId, parseTxId, utf8 } from "@quorate/core";
-import {
-  type EvidenceDetail,
-  type EvidenceSummary,
-  type NodeClient,
-} from "@quorate/localcluster/client";
 import { nodeClientFrom } from "../clients.ts";
 import { CliError, EXIT, usageError } from "../failure.ts";
 import {} from "../options.ts";

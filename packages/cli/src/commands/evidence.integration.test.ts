@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join, relative } from "node:path";
+import { type BanList, createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
@@ -12,7 +13,6 @@ import {
   startLocalServers,
   startMisbehavingPeer,
 } from "@quorate/localcluster";
-import { type BanList, createNodeClient } from "@quorate/localcluster/client";
 import { afterAll, beforeAll, expect, it } from "vitest";
 
 const MAIN = join(import.meta.dirname, "..", "main.ts");

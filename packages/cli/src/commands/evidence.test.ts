@@ -289,6 +289,8 @@ describe("quorate evidence export", () => {
 describe("quorate evidence list", () => {
   const entry = {
     id: ID,
+    txId: "tx-1",
+    peerId: "p",
     nodeId: "trustee-3",
     type: "DOUBLE_VOTING",
     grade: "PROOF",

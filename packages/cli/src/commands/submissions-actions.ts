@@ -1,16 +1,16 @@
+import {
+  ApiError,
+  type OperatorRequest,
+  type SenderView,
+  type SubmissionPage,
+  type SubmitterClient,
+} from "@quorate/api";
 import { PENDING_STATES, parseTxId, type SubmissionState } from "@quorate/core";
 import { submitterClientFrom } from "../clients.ts";
 import { CliError, EXIT, usageError } from "../failure.ts";
 import { renderSender, renderSubmission, renderSubmissions } from "../render/submission.ts";
 import { healthLine, healthOf, unknownHealth } from "../submitter-health.ts";
 import { jsonDocument, type Terminal } from "../terminal.ts";
-import {
-  type OperatorRequest,
-  type SenderView,
-  type SubmissionPage,
-  SubmitterApiError,
-  type SubmitterClient,
-} from "./submissions-client.ts";
 import { differencesOf, type SenderFacts } from "./submitter-differences.ts";
 
 interface SubmitterOptions {
@@ -202,7 +202,7 @@ async function refusedAs<T>(what: string, ask: () => Promise<T>): Promise<T> {
   try {
     return await ask();
   } catch (error) {
-    if (!(error instanceof SubmitterApiError)) throw error;
+    if (!(error instanceof ApiError)) throw error;
     // A lost answer may have taken effect; saying otherwise would be a lie.
     if (error.code === "UNREACHABLE" || error.code === "NOT_A_SUBMITTER") throw error;
     throw new CliError(`${what} (${error.code}): ${error.message}`, { cause: error });

@@ -1,9 +1,10 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
+import type { SenderView, SubmissionDetailView } from "@quorate/api";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { run } from "../program.ts";
+import { SUBMITTER_STATUS } from "../test-answers.ts";
 import { recordingTerminal } from "../test-terminal.ts";
-import type { SenderView, SubmissionDetailView } from "./submissions-client.ts";
 
 const HASH = `0x${"ab".repeat(32)}`;
 
@@ -94,10 +95,8 @@ let url: string;
 let answers: Map<string, readonly [number, unknown]>;
 let asked: { readonly line: string; readonly body: unknown }[];
 
-const WELL = { leading: true, counts: SENDER.counts, checks: [] };
-
 beforeEach(async () => {
-  answers = new Map([["GET /v1/status", [200, WELL]]]);
+  answers = new Map([["GET /v1/status", [200, SUBMITTER_STATUS]]]);
   asked = [];
   server = createServer((request, response) => {
     const chunks: Buffer[] = [];
@@ -156,7 +155,7 @@ describe("submissions list", () => {
       { submissions: [SUBMISSION], next: "def" },
     ]);
     const checks = [{ name: "account", ok: false, detail: "it holds 0 wei" }];
-    answers.set("GET /v1/status", [200, { ...WELL, checks }]);
+    answers.set("GET /v1/status", [200, { ...SUBMITTER_STATUS, checks }]);
     const { stdout, stderr } = await submissions("list", "--limit", "2");
     expect(stdout.split("\n").map((line) => line.split(" ")[0])).toEqual([
       "TRANSACTION",

@@ -57,9 +57,8 @@ it("what --token-file names is sent with each request, and refused when others c
   const seen: (string | undefined)[] = [];
   const server = createServer((request, response) => {
     seen.push(request.headers.authorization);
-    response.end(
-      JSON.stringify({ bans: [{ bannedAt: "", reason: "", peerId: "", grade: "OPINION" }] }),
-    );
+    const ban = { peerId: "", nodeId: null, bannedAt: "", evidenceId: null };
+    response.end(JSON.stringify({ bans: [{ ...ban, reason: "MINORITY_VOTE", grade: "OPINION" }] }));
   });
   await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
   const { port } = server.address() as AddressInfo;

@@ -1,5 +1,5 @@
+import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
 import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
-import { NodeApiError, type NodeClient, type TransactionView } from "@quorate/localcluster/client";
 import type { Command } from "commander";
 import { nodeClientFrom } from "../clients.ts";
 import { COMMAND } from "../command-name.ts";
@@ -63,7 +63,7 @@ async function vote(
   try {
     receipt = await client.vote(txId, value);
   } catch (error) {
-    if (!(error instanceof NodeApiError) || error.code === "UNREACHABLE") throw error;
+    if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
     if (error.receipt !== null) terminal.note(receiptLine(error.receipt));
     throw new CliError(`the vote was refused (${error.code}) by ${client.url}: ${error.message}`, {
       cause: error,

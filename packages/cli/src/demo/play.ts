@@ -1,3 +1,4 @@
+import { ApiError, createNodeClient } from "@quorate/api";
 import {
   parseNodeId,
   parseTxId,
@@ -14,7 +15,6 @@ import {
   readEtcdPrefix,
   startMisbehavingPeer,
 } from "@quorate/localcluster";
-import { createNodeClient, NodeApiError } from "@quorate/localcluster/client";
 import { follow } from "../commands/vote.ts";
 import { CliError, describeError } from "../failure.ts";
 import { paintStatus } from "../render/transaction.ts";
@@ -193,7 +193,7 @@ class Scene implements Stage {
       });
       this.say(`${nodeId} votes ${value}: ${receipt.outcome}`);
     } catch (error) {
-      if (!(error instanceof NodeApiError) || error.code === "UNREACHABLE") throw error;
+      if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
       this.say(`${nodeId} votes ${value}: refused, ${error.code}`);
     }
   }

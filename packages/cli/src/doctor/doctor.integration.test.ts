@@ -3,6 +3,7 @@ import { chmod, mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, unwrap } from "@quorate/core";
 import { startAnvil, stopAll, waitUntil } from "@quorate/devkit";
 import {
@@ -12,7 +13,6 @@ import {
   startLocalServers,
   withClusterStore,
 } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import type { Presence } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
 import { testCluster } from "@quorate/testkit";

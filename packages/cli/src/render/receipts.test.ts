@@ -1,4 +1,4 @@
-import type { ReceiptView } from "@quorate/localcluster/client";
+import type { ReceiptView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
 import { PLAIN } from "../terminal.ts";
 import { renderReceipts } from "./receipts.ts";

@@ -1,5 +1,5 @@
-import { isAuthorVerified, isoTime, REFUSAL_REASONS, type Receipt } from "@quorate/core";
-import type { ReceiptView } from "@quorate/localcluster/client";
+import type { Receipt, ReceiptView } from "@quorate/api";
+import { isAuthorVerified, isoTime, REFUSAL_REASONS } from "@quorate/core";
 import type { Style } from "../terminal.ts";
 import { table } from "./table.ts";
 

@@ -1,7 +1,8 @@
-import type { NodeStatus, TransactionView } from "@quorate/localcluster/client";
+import type { NodeStatus, TransactionView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
 import { healthOf } from "../submitter-health.ts";
 import { PLAIN } from "../terminal.ts";
+import { STATUS, trustee } from "../test-answers.ts";
 import { renderStatus } from "./status.ts";
 import { fields, table } from "./table.ts";
 import { renderTransaction } from "./transaction.ts";
@@ -36,7 +37,9 @@ const TX: TransactionView = {
   status: "ABORTED_BYZANTINE",
   value: null,
   reason: "MINORITY_VOTE",
+  settled: true,
   final: false,
+  archived: false,
   epoch: 1,
   openedAt: "2026-01-01T00:00:00.000Z",
   deadlineAt: "2026-01-01T00:00:30.000Z",
@@ -88,30 +91,19 @@ describe("a transaction", () => {
 
 describe("a node's status", () => {
   it("tells banned, online and offline trustees apart, and repeats the warnings", () => {
-    const trustee = { peerId: "12D3", banReason: null, version: null, apiUrl: null };
     const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Start it." };
     const status: NodeStatus = {
-      clusterId: "c",
-      nodeId: "trustee-1",
-      peerId: "12D3",
-      version: "0.1.0",
-      epoch: 1,
+      ...STATUS,
       threshold: 1,
       totalNodes: 3,
       faultBounds: { specified: 1, safety: -2, liveness: 2, warnings: ["two could win"] },
       ready: false,
       checks: [{ name: "etcd", ok: false, detail: "gone" }],
       trustees: [
-        { ...trustee, nodeId: "trustee-1", online: true, banned: false, apiUrl: "http://x:1" },
-        { ...trustee, nodeId: "trustee-2", online: false, banned: false },
-        { ...trustee, nodeId: "trustee-6", online: true, banned: false, absence },
-        {
-          ...trustee,
-          nodeId: "trustee-3",
-          online: true,
-          banned: true,
-          banReason: "DOUBLE_VOTING",
-        },
+        trustee("trustee-1", { version: null, apiUrl: "http://x:1" }),
+        trustee("trustee-2", { online: false }),
+        trustee("trustee-6", { absence }),
+        trustee("trustee-3", { banned: true, banReason: "DOUBLE_VOTING" }),
       ],
       openTransactions: 2,
       pendingVotes: 3,

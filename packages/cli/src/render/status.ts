@@ -1,4 +1,4 @@
-import type { NodeStatus } from "@quorate/localcluster/client";
+import type { NodeStatus } from "@quorate/api";
 import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";

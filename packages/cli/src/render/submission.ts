@@ -1,10 +1,5 @@
+import type { SenderView, SlotView, SubmissionDetailView, SubmissionView } from "@quorate/api";
 import type { SubmissionState } from "@quorate/core";
-import type {
-  SenderView,
-  SlotView,
-  SubmissionDetailView,
-  SubmissionView,
-} from "../commands/submissions-client.ts";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";
 

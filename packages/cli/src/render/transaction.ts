@@ -1,5 +1,5 @@
+import type { TransactionView } from "@quorate/api";
 import type { TxStatus } from "@quorate/core";
-import type { TransactionView } from "@quorate/localcluster/client";
 import type { SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { paintHealth } from "./status.ts";

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from "node:fs/promises";
+import { createNodeClient } from "@quorate/api";
 import { waitUntil } from "@quorate/devkit";
 import type { LocalNode } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import type { Stage } from "./stage.ts";
 
 const START_TIMEOUT_MS = 30_000;

@@ -1,7 +1,7 @@
+import { createNodeClient } from "@quorate/api";
 import type { Evidence, ViolationType } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import type { LocalNode } from "@quorate/localcluster";
-import { createNodeClient } from "@quorate/localcluster/client";
 import { metricOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";

@@ -50,7 +50,7 @@ test("a vote is sent as decimal text, and what the node says comes back", async 
 test("a refusal keeps the node's code, message and HTTP status", async () => {
   const { url } = await answering(409, '{"error":{"code":"ALREADY_VOTED","message":"voted 1"}}');
   await expect(clientAt(url).vote("tx", "7")).rejects.toMatchObject({
-    name: "NodeApiError",
+    name: "ApiError",
     code: "ALREADY_VOTED",
     message: "voted 1",
     httpStatus: 409,
@@ -70,22 +70,23 @@ test("a transaction nobody voted on is null, not an error", async () => {
 });
 
 test("evidence and bans are asked for under their ids, and nothing in an id leaves its place", async () => {
-  const { url, asked } = await answering(
-    200,
-    '{"evidence":[],"next":null,"bans":[],"id":"x","finding":null}\n',
-  );
+  const summary = { id: "x", txId: "tx", peerId: "p", nodeId: null, detectedAt: "t" };
+  const proof = { type: "DOUBLE_VOTING", grade: "PROOF", finding: null, problem: null, rule: null };
+  const lists = { trusteeSets: [], evidence: [], next: null, bans: [] };
+  const fitsAll = `${JSON.stringify({ ...summary, ...proof, ...lists })}\n`;
+  const { url, asked } = await answering(200, fitsAll);
   const client = clientAt(url);
   expect(await client.evidence()).toMatchObject({ evidence: [] });
   await client.evidence({ after: "a/b=", limit: 5, tx: undefined, node: "n&m" });
   const id = `tx:1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`;
   await client.evidenceOf(id);
   const text = await client.evidenceFile(id);
-  expect(text).toBe('{"evidence":[],"next":null,"bans":[],"id":"x","finding":null}\n');
+  expect(text).toBe(fitsAll);
   await client.bans();
   for (const other of ["../status", `../12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`, `${id}/x`])
     await expect(client.evidenceFile(other), other).rejects.toThrow(TypeError);
   expect(asked).toEqual([
-    "GET /v1/evidence?",
+    "GET /v1/evidence",
     "GET /v1/evidence?after=a%2Fb%3D&limit=5&node=n%26m",
     `GET /v1/evidence/tx%3A1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING`,
     `GET /v1/evidence/tx%3A1/12D3KooW${"a".repeat(44)}/DOUBLE_VOTING/file`,
@@ -101,6 +102,14 @@ test.each([
 ])("whatever else answers (%i %s) is said not to be a node", async (status, body) => {
   const { url } = await answering(status, body);
   await expect(clientAt(url).status()).rejects.toMatchObject({ code: "NOT_A_NODE" });
+});
+
+test("an answer is checked field by field, and keeps the fields of a later version", async () => {
+  const later = { bans: [], more: 1 };
+  expect(await clientAt((await answering(200, JSON.stringify(later))).url).bans()).toEqual(later);
+  server?.close();
+  const { url } = await answering(200, '{"bans":[{"peerId":7}]}');
+  await expect(clientAt(url).bans()).rejects.toMatchObject({ code: "NOT_A_NODE" });
 });
 
 test("a closed port is named, with the reason", async () => {
@@ -122,7 +131,7 @@ test("receipts are asked for as they are wanted", async () => {
   expect(await client.receipts()).toEqual(list);
   await client.receipts({ limit: 5, tx: "a:b", reason: "quota", node: "trustee-1" });
   expect(asked).toEqual([
-    "GET /v1/receipts?",
+    "GET /v1/receipts",
     "GET /v1/receipts?limit=5&tx=a%3Ab&reason=quota&node=trustee-1",
   ]);
 });

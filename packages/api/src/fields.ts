@@ -1,0 +1,93 @@
+import { z } from "zod";
+
+/** The JSON that a schema accepts. */
+export type Json<Schema extends z.ZodType> = DeepReadonly<z.output<Schema>>;
+type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
+
+// This package is installed without core, so it repeats core's words and bounds.
+// test/architecture/api-words.test.ts holds the two equal.
+export const API_LIMITS = { votesPerFrameMax: 256, operatorCharsMax: 100, reasonCharsMax: 500 };
+
+export const txStatus = z.enum([
+  "COLLECTING",
+  "THRESHOLD_REACHED",
+  "SUBMITTED",
+  "CONFIRMED",
+  "ABORTED_BYZANTINE",
+]);
+export const submissionState = z.enum([
+  "QUEUED",
+  "CERTIFIED",
+  "ASSIGNED",
+  "INCLUDED",
+  "FINALIZED",
+  "ABORTED",
+  "QUARANTINED",
+]);
+export const slotState = z.enum([
+  "RESERVED",
+  "SIGNED",
+  "INCLUDED",
+  "FINALIZED_OK",
+  "FINALIZED_REVERTED",
+  "FINALIZED_FOREIGN",
+  "FINALIZED_CANCEL",
+]);
+export const violationType = z.enum([
+  "DOUBLE_VOTING",
+  "MINORITY_VOTE",
+  "INVALID_SIGNATURE",
+  "SILENT_FAILURE",
+]);
+export const grade = z.enum(["PROOF", "OPINION"]);
+export const receiptReason = z.enum([
+  "author_not_trustee",
+  "author_banned",
+  "oversized",
+  "malformed_envelope",
+  "rate_limited",
+  "malformed",
+  "stale",
+  "wrong_cluster",
+  "wrong_epoch",
+  "unknown_trustee",
+  "trustee_banned",
+  "quota",
+  "bad_signature",
+  "queue_full",
+  "equivocation",
+  "archived",
+  "already_voted",
+  "not_a_trustee",
+  "journal_failed",
+  "stopped",
+]);
+
+export const txId = z
+  .string()
+  .regex(
+    /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
+    "must be 1 to 128 characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit",
+  )
+  .describe("Transaction id.");
+export const peerId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/);
+export const nodeId = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/);
+
+export const text = z.string();
+export const flag = z.boolean();
+export const whole = z.int();
+/** A number beyond 2^53 as decimal text. */
+export const decimal = z.string().regex(/^[0-9]+$/);
+export const value = decimal.describe("Whole number from 0 to 18446744073709551615.");
+/** The format is not checked: an odd time in one trustee's vote must not spoil a whole answer. */
+export const time = z.string().meta({ format: "date-time" });
+
+export const check = z.object({ name: text, ok: flag, detail: text });
+export type Check = Json<typeof check>;
+
+/** The query parameter that bounds the entries of one answer. */
+export function limit(usual: number, max: number) {
+  const error = `must be a whole number from 1 to ${max}`;
+  const digits = (input: unknown) => (/^[1-9][0-9]*$/.test(String(input)) ? Number(input) : input);
+  return z.preprocess(digits, z.int({ error }).min(1, error).max(max, error)).default(usual);
+}

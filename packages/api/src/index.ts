@@ -1,0 +1,49 @@
+export type { Check } from "./fields.ts";
+export type {
+  BanList,
+  BanView,
+  CastVote,
+  CommittedEvent,
+  EvidenceDetail,
+  EvidencePage,
+  EvidenceSummary,
+  NodeStatus,
+  ReceiptList,
+  SubmitterOverview,
+  TransactionUpdate,
+  TransactionView,
+  TrusteeView,
+} from "./node-answers.ts";
+export { NODE_API } from "./node-api.ts";
+export { createNodeClient, type NodeClient } from "./node-client.ts";
+export { openApiDocument } from "./openapi.ts";
+export {
+  type ErrorBody,
+  type Receipt,
+  type ReceiptView,
+  REFUSALS,
+  Refusal,
+  refuse,
+} from "./refusals.ts";
+export { type ApiAccess, ApiError, type CallOptions, fetchApi } from "./request.ts";
+export {
+  type Answer,
+  type Api,
+  type Checked,
+  checkRequest,
+  documentedRefusals,
+  type HealthReport,
+  type ReadyReport,
+  type Route,
+} from "./route.ts";
+export type {
+  ReputationView,
+  SenderView,
+  SlotView,
+  SubmissionDetailView,
+  SubmissionPage,
+  SubmissionView,
+  SubmitterStatusView,
+} from "./submitter-answers.ts";
+export { type OperatorRequest, SUBMITTER_API } from "./submitter-api.ts";
+export { createSubmitterClient, type SubmitterClient } from "./submitter-client.ts";

@@ -1,0 +1,190 @@
+import { z } from "zod";
+import {
+  check,
+  decimal,
+  flag,
+  grade,
+  type Json,
+  text,
+  time,
+  txId,
+  txStatus,
+  value,
+  violationType,
+  whole,
+} from "./fields.ts";
+import { errorBody, verifiedReceipt } from "./refusals.ts";
+import { reputation, sender, submission, submitterStatus } from "./submitter-answers.ts";
+
+const cast = z.object({
+  txId,
+  value,
+  outcome: z
+    .enum(["RECORDED", "PENDING"])
+    .describe("PENDING: published, and not recorded within ten seconds. Ask for the transaction."),
+  status: txStatus.nullable(),
+});
+export type CastVote = Json<typeof cast>;
+
+export const voteTaken = cast.extend({ nodeId: text });
+
+export const batchResults = z.object({
+  nodeId: text,
+  results: z.array(
+    z.union([cast.extend({ httpStatus: whole }), errorBody.extend({ httpStatus: whole })]),
+  ),
+});
+
+export const transaction = z.object({
+  txId,
+  status: txStatus,
+  settled: flag,
+  final: flag.describe(
+    "Nobody can change it any more: two endpoints show this node the value in the contract at a final block, or enough trustees have signed the abort.",
+  ),
+  archived: flag.describe("Its votes are in history only."),
+  value: value.nullable(),
+  reason: text.nullable().describe("Why it was aborted."),
+  epoch: whole.nullable(),
+  openedAt: time.nullable(),
+  deadlineAt: time.nullable().describe("Null while it waits for the votes that start its clock."),
+  unanimous: flag,
+  offenders: z.array(text),
+  absent: z.array(text).nullable(),
+  votes: z.array(z.object({ nodeId: text, value, issuedAt: time })),
+  violations: z.array(z.object({ nodeId: text, type: violationType, grade })),
+  chain: z.object({ txHash: text, blockNumber: decimal }).nullable(),
+});
+export type TransactionView = Json<typeof transaction>;
+
+const trustee = z.object({
+  nodeId: text,
+  peerId: text,
+  online: flag,
+  banned: flag,
+  banReason: text.nullable(),
+  version: text.nullable(),
+  apiUrl: text.nullable(),
+  absence: z
+    .object({ since: time, advice: text })
+    .nullable()
+    .describe("It missed a deadline and has not voted since."),
+  upSince: time.nullable(),
+  participation: z.object({
+    votes: whole.describe("Of the newest decided transactions in view, how many it voted on."),
+    transactions: whole.describe("How many those are, at most 100."),
+  }),
+  clockOffsetMs: z
+    .number()
+    .nullable()
+    .describe("This node's clock minus the time in the trustee's last vote, delays included."),
+  lastVoteAt: time.nullable(),
+});
+export type TrusteeView = Json<typeof trustee>;
+
+export const nodeStatus = z.object({
+  clusterId: text,
+  nodeId: text,
+  peerId: text,
+  version: text,
+  epoch: whole,
+  charter: text.describe("Fingerprint of the charter in force."),
+  rules: z.object({
+    version: whole,
+    policy: z.enum(["strict-abort", "quarantine-and-continue"]),
+    settleMs: whole,
+    deadlineMs: whole,
+  }),
+  threshold: whole,
+  totalNodes: whole,
+  faultBounds: z.object({
+    specified: whole,
+    safety: whole,
+    liveness: whole,
+    warnings: z.array(text),
+  }),
+  ready: flag,
+  checks: z.array(check),
+  trustees: z.array(trustee),
+  openTransactions: whole,
+  pendingVotes: whole,
+});
+export type NodeStatus = Json<typeof nodeStatus>;
+
+/** Each part is null or empty where the submitter did not answer. */
+export const submitterOverview = z.object({
+  configured: flag,
+  problem: text.nullable().describe("Why `status` is null."),
+  explorerUrl: text.nullable(),
+  status: submitterStatus.nullable(),
+  sender: sender.nullable(),
+  reputations: z.array(reputation),
+  submissions: z.array(submission),
+});
+export type SubmitterOverview = Json<typeof submitterOverview>;
+
+const ban = z.object({
+  peerId: text,
+  nodeId: text.nullable(),
+  reason: violationType.exclude(["SILENT_FAILURE"]),
+  grade,
+  bannedAt: time,
+  evidenceId: text.nullable().describe("Null for a ban that rests on no single violation."),
+});
+export type BanView = Json<typeof ban>;
+
+export const banList = z.object({ bans: z.array(ban) });
+export type BanList = Json<typeof banList>;
+
+const evidenceSummary = z.object({
+  id: text.describe("txId/peerId/TYPE"),
+  txId,
+  peerId: text,
+  nodeId: text.nullable(),
+  type: violationType,
+  grade,
+  detectedAt: time,
+});
+export type EvidenceSummary = Json<typeof evidenceSummary>;
+
+export const evidencePage = z.object({ evidence: z.array(evidenceSummary), next: text.nullable() });
+export type EvidencePage = Json<typeof evidencePage>;
+
+export const evidenceDetail = evidenceSummary.extend({
+  finding: text.nullable().describe("What the evidence proves."),
+  problem: text.nullable().describe("Why the evidence proves nothing."),
+  rule: text.nullable(),
+  trusteeSets: z.array(
+    z.object({ epoch: whole, threshold: whole, trustees: whole, fingerprint: text }),
+  ),
+  evidence: z.unknown().describe("As it is stored."),
+});
+export type EvidenceDetail = Json<typeof evidenceDetail>;
+
+export const receiptList = z.object({
+  receipts: z.array(verifiedReceipt).describe("Newest first."),
+  complete: flag.describe("False when there may be more, or etcd does not answer."),
+});
+export type ReceiptList = Json<typeof receiptList>;
+
+/** A transaction in an event. A node that has it in part tells that part only. */
+export type TransactionUpdate = Pick<TransactionView, "txId" | "status"> & Partial<TransactionView>;
+
+/** A transaction of which the node has no status, such as one that was purged. */
+interface UnknownTransaction {
+  readonly txId: string;
+  readonly status: null;
+  readonly final: boolean;
+}
+
+/** One change in a message of the WebSocket `/v1/events`. */
+export type CommittedEvent =
+  | { readonly type: "transaction"; readonly transaction: TransactionUpdate | UnknownTransaction }
+  | ({ readonly type: "ban" } & Omit<BanView, "evidenceId">)
+  | { readonly type: "unban"; readonly peerId: string }
+  | ({ readonly type: "violation"; readonly violation: EvidenceSummary["type"] } & Omit<
+      EvidenceSummary,
+      "id" | "type"
+    >)
+  | { readonly type: "presence"; readonly peerId: string; readonly online: boolean }
+  | ({ readonly type: "epoch" } & Pick<NodeStatus, "epoch" | "threshold" | "totalNodes">);

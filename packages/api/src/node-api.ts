@@ -1,0 +1,191 @@
+import { z } from "zod";
+import {
+  API_LIMITS,
+  limit,
+  nodeId,
+  peerId,
+  receiptReason,
+  text,
+  txId,
+  value,
+  violationType,
+} from "./fields.ts";
+import * as answers from "./node-answers.ts";
+import { VOTE_REFUSALS } from "./refusals.ts";
+import { type Api, OPERATIONS_ROUTES } from "./route.ts";
+import { submissionDetail } from "./submitter-answers.ts";
+
+/** Described here and checked by the node: a malformed vote gets a receipt, and spoils no other vote. */
+const vote = z.unknown().meta({
+  type: "object",
+  properties: z.toJSONSchema(z.object({ txId, value })).properties,
+  required: ["txId", "value"],
+});
+
+const BATCH_SIZE = `must be a list of 1 to ${API_LIMITS.votesPerFrameMax}`;
+const batch = z.object(
+  {
+    votes: z
+      .array(vote, BATCH_SIZE)
+      .min(1, BATCH_SIZE)
+      .max(API_LIMITS.votesPerFrameMax, BATCH_SIZE),
+  },
+  { error: "must have votes" },
+);
+
+const VOTE = { method: "POST", access: "vote", tag: "Votes" } as const;
+const READ = { method: "GET", access: "read" } as const;
+const ONE_VIOLATION = {
+  ...READ,
+  tag: "Violations",
+  costly: true,
+  params: z.object({ tx: txId, peer: peerId, type: violationType }),
+  refusals: [
+    "TX_ID_INVALID",
+    "PEER_ID_INVALID",
+    "EVIDENCE_ID_INVALID",
+    "EVIDENCE_UNKNOWN",
+    "STORE_UNAVAILABLE",
+  ],
+} as const;
+
+/** A node's HTTP API. */
+export const NODE_API = {
+  title: "Quorate node",
+  description:
+    "One trustee's node. `/v1/events` is a WebSocket of what is committed: first `{type: hello, revision, …}`, then `{type: revision, revision, events: […]}` with events of the types transaction, ban, unban, violation, presence and epoch. A listener that is too slow is cut off (1013) and should read the present state and connect again. A browser offers its token as the subprotocol `quorate.token.<token>` beside `quorate.events.v1`.",
+  routes: {
+    ...OPERATIONS_ROUTES,
+    vote: {
+      ...VOTE,
+      path: "/v1/votes",
+      summary: "Cast this trustee's vote",
+      description:
+        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt.",
+      body: vote,
+      answer: answers.voteTaken,
+      otherAnswers: { 202: answers.voteTaken },
+      refusals: VOTE_REFUSALS,
+    },
+    voteBatch: {
+      ...VOTE,
+      path: "/v1/votes/batch",
+      summary: "Cast many votes",
+      description: "Each vote has its own result, in order, as if it had come alone.",
+      body: batch,
+      bodyRefusal: "BATCH_INVALID",
+      // 256 votes with the longest ids are under 50 KiB.
+      bodyBytesMax: 65_536,
+      answer: answers.batchResults,
+    },
+    transactions: {
+      ...READ,
+      path: "/v1/transactions",
+      tag: "Transactions",
+      summary: "The newest transactions this node has in view",
+      // Half a kilobyte each, and 50 bytes a vote.
+      query: z.object({ limit: limit(50, 200) }),
+      answer: z.object({ transactions: z.array(answers.transaction) }),
+    },
+    transaction: {
+      ...READ,
+      path: "/v1/transactions/:txId",
+      tag: "Transactions",
+      summary: "One transaction",
+      params: z.object({ txId }),
+      query: z.object({
+        wait: text.optional().describe("Statuses to wait for, separated by commas."),
+        timeoutMs: z.coerce
+          .number()
+          .catch(5_000)
+          .default(5_000)
+          .describe("How long to wait, at most 60000."),
+      }),
+      answer: answers.transaction,
+      refusals: ["TX_ID_INVALID", "TX_UNKNOWN", "TX_ARCHIVED"],
+    },
+    status: {
+      ...READ,
+      path: "/v1/status",
+      tag: "Operations",
+      summary: "This node and its cluster",
+      answer: answers.nodeStatus,
+    },
+    submitter: {
+      ...READ,
+      path: "/v1/submitter",
+      tag: "Operations",
+      summary: "What the configured submitter answers, for the web page",
+      answer: answers.submitterOverview,
+    },
+    submission: {
+      ...READ,
+      path: "/v1/submitter/submissions/:txId",
+      tag: "Operations",
+      summary: "What the configured submitter answers on one submission",
+      params: z.object({ txId }),
+      answer: submissionDetail,
+      refusals: ["TX_ID_INVALID", "NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
+    },
+    bans: {
+      ...READ,
+      path: "/v1/bans",
+      tag: "Violations",
+      summary: "Who is banned, and by what evidence",
+      answer: answers.banList,
+    },
+    evidence: {
+      ...READ,
+      path: "/v1/evidence",
+      tag: "Violations",
+      summary: "Recorded violations",
+      description: "A page may be short or even empty: only `next: null` is the end.",
+      costly: true,
+      query: z.object({
+        after: text
+          .max(1_000, "must be the `next` of the page before")
+          .optional()
+          .describe("The `next` of the page before."),
+        // 300 bytes each.
+        limit: limit(100, 1_000),
+        tx: txId.optional(),
+        node: text.optional().describe("A node id or a peer id."),
+      }),
+      answer: answers.evidencePage,
+      refusals: ["STORE_UNAVAILABLE"],
+    },
+    evidenceOf: {
+      ...ONE_VIOLATION,
+      path: "/v1/evidence/:tx/:peer/:type",
+      summary: "One violation, with what its evidence proves",
+      answer: answers.evidenceDetail,
+    },
+    evidenceFile: {
+      ...ONE_VIOLATION,
+      path: "/v1/evidence/:tx/:peer/:type/file",
+      summary: "The signed evidence file, for `quorate evidence verify`",
+      answer: z.looseObject({}),
+      refusals: [...ONE_VIOLATION.refusals, "EVIDENCE_UNPROVEN"],
+    },
+    receipts: {
+      ...READ,
+      path: "/v1/receipts",
+      tag: "Violations",
+      summary: "What all nodes have refused in the last hour",
+      costly: true,
+      query: z.object({
+        // Each is verified, and 500 signatures take about 20 ms.
+        limit: limit(100, 500),
+        tx: txId.optional(),
+        reason: z
+          .enum(receiptReason.options, `must be one of ${receiptReason.options.join(", ")}`)
+          .optional(),
+        node: z
+          .union([nodeId, peerId], "must be a node id or a peer id")
+          .optional()
+          .describe("Who refused: a node id or a peer id."),
+      }),
+      answer: answers.receiptList,
+    },
+  },
+} as const satisfies Api;

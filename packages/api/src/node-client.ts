@@ -1,0 +1,79 @@
+import type { TransactionView } from "./node-answers.ts";
+import { NODE_API } from "./node-api.ts";
+import {
+  type ApiAccess,
+  ApiError,
+  baseUrl,
+  type Call,
+  type CallOptions,
+  type Query,
+  request,
+  type Server,
+} from "./request.ts";
+import type { Route } from "./route.ts";
+
+const { routes } = NODE_API;
+
+/** A node waits up to 10 s for a vote's record. */
+const TIMEOUT_MS = 15_000;
+
+export type NodeClient = ReturnType<typeof createNodeClient>;
+
+interface WaitOptions extends CallOptions {
+  /** Statuses to wait for, at most `timeoutMs`. */
+  readonly until?: readonly TransactionView["status"][];
+  readonly timeoutMs?: number;
+}
+
+/** A client of a node. Every call may reject with an ApiError. @throws TypeError when the URL is none */
+export function createNodeClient({ url, token }: ApiAccess) {
+  const server: Server = { kind: "node", url: baseUrl(url), token, timeoutMs: TIMEOUT_MS };
+  const ask = async <R extends Route>(route: R, call?: Call) =>
+    (await request(server, route, call)).answer;
+  return {
+    url: server.url,
+    token,
+    /** Casts the node's own vote. Idempotent for the same value. */
+    vote: (txId: string, value: string, options?: CallOptions) =>
+      ask(routes.vote, { ...options, body: { txId, value } }),
+    /** A transaction's present state. Null when nobody has voted on it. */
+    transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
+      const wait = until && {
+        query: { wait: until, timeoutMs: Math.round(timeoutMs) },
+        waitMs: timeoutMs,
+      };
+      try {
+        return await ask(routes.transaction, { signal, params: { txId }, ...wait });
+      } catch (error) {
+        if (error instanceof ApiError && error.code === "TX_UNKNOWN") return null;
+        throw error;
+      }
+    },
+    transactions: (query: Query<typeof routes.transactions> = {}, options?: CallOptions) =>
+      ask(routes.transactions, { ...options, query }),
+    status: (options?: CallOptions) => ask(routes.status, options),
+    /** The submitter, as this node sees it. */
+    submitter: (options?: CallOptions) => ask(routes.submitter, options),
+    bans: (options?: CallOptions) => ask(routes.bans, options),
+    /** A page of recorded violations. */
+    evidence: (query: Query<typeof routes.evidence> = {}, options?: CallOptions) =>
+      ask(routes.evidence, { ...options, query }),
+    /** One violation. @param id `txId/peerId/TYPE` */
+    evidenceOf: async (id: string, options?: CallOptions) =>
+      ask(routes.evidenceOf, { ...options, params: partsOf(id) }),
+    /** Its evidence file, byte for byte as the node signed it. Nothing of it has been verified. */
+    evidenceFile: async (id: string, options?: CallOptions) =>
+      (await request(server, routes.evidenceFile, { ...options, params: partsOf(id) })).text,
+    /** What all nodes have refused in the last hour. */
+    receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
+      ask(routes.receipts, { ...options, query }),
+  };
+}
+
+/** @throws TypeError when it is no evidence id: the path could otherwise lead elsewhere */
+function partsOf(id: string): Readonly<Record<string, string>> {
+  const [tx, peer, type, ...rest] = id.split("/");
+  const parts = routes.evidenceOf.params.safeParse({ tx, peer, type });
+  if (parts.success && rest.length === 0) return parts.data;
+  throw new TypeError("evidence id must be TX/PEER/TYPE");
+}

@@ -1,0 +1,31 @@
+import { createConfig, lintFromString } from "@redocly/openapi-core";
+import { describe, expect, it } from "vitest";
+import { NODE_API } from "./node-api.ts";
+import { openApiDocument } from "./openapi.ts";
+import { codeOf, REFUSALS, type RefusalName } from "./refusals.ts";
+import { SUBMITTER_API } from "./submitter-api.ts";
+
+const DOCUMENTS = [
+  ["openapi.json", `${JSON.stringify(openApiDocument(NODE_API, "1"), null, 2)}\n`],
+  ["openapi-submitter.json", `${JSON.stringify(openApiDocument(SUBMITTER_API, "1"), null, 2)}\n`],
+] as const;
+
+describe.each(DOCUMENTS)("docs/%s", (file, source) => {
+  // After a change of the API: vitest run -u on this file.
+  it("is up to date", () => expect(source).toMatchFileSnapshot(`../../../docs/${file}`));
+
+  it("breaks none of Redocly's recommended rules, and gets no warning", async () => {
+    const config = await createConfig({ extends: ["recommended"] });
+    const problems = await lintFromString({ source, absoluteRef: file, config });
+    expect(problems.map(({ ruleId, message }) => `${ruleId}: ${message}`)).toEqual([]);
+  });
+});
+
+it("every refusal is described in a document, with its status", () => {
+  const missing = (Object.keys(REFUSALS) as RefusalName[]).filter((name) => {
+    const { status, about, message } = REFUSALS[name];
+    const line = `${status} \`${codeOf(name)}\`: ${about ?? message}`;
+    return !DOCUMENTS.some(([, source]) => source.includes(line));
+  });
+  expect(missing).toEqual([]);
+});

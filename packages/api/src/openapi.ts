@@ -1,0 +1,91 @@
+import { z } from "zod";
+import { ANY_ROUTE_REFUSALS, codeOf, errorBody, REFUSALS, type RefusalName } from "./refusals.ts";
+import { type Api, ownRefusals, type Route } from "./route.ts";
+
+/** The OpenAPI 3.1 document of an API. */
+export function openApiDocument({ title, description, routes }: Api, version: string): object {
+  const paths: Record<string, object> = {};
+  for (const [operationId, route] of Object.entries(routes)) {
+    const path = route.path.replace(/:(\w+)/g, "{$1}");
+    paths[path] = { ...paths[path], [route.method.toLowerCase()]: operation(operationId, route) };
+  }
+  return {
+    openapi: "3.1.0",
+    info: {
+      title,
+      description,
+      version,
+      license: { name: "Apache-2.0", identifier: "Apache-2.0" },
+    },
+    servers: [{ url: "/" }],
+    paths,
+    components: {
+      securitySchemes: {
+        token: {
+          type: "http",
+          scheme: "bearer",
+          description:
+            "A token of api.tokensFile. Each operation names the role that it needs. Any role may read.",
+        },
+      },
+      schemas: { Refusal: jsonSchema(errorBody) },
+      responses: { AnyRoute: refusalResponse(ANY_ROUTE_REFUSALS) },
+    },
+  };
+}
+
+function operation(operationId: string, route: Route): object {
+  const { summary, description, tag, access, params, query, body } = route;
+  const responses: Record<string, object> = {};
+  for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
+    responses[status] = { description: summary, content: content(schema) };
+  const own = ownRefusals(route);
+  for (const status of new Set(own.map((name) => REFUSALS[name].status)))
+    responses[status] = refusalResponse(own.filter((name) => REFUSALS[name].status === status));
+  for (const range of ["4XX", "5XX"])
+    responses[range] = { $ref: "#/components/responses/AnyRoute" };
+  return {
+    operationId,
+    summary,
+    description,
+    tags: [tag],
+    security: access === "open" ? [] : [{ token: [access] }],
+    parameters: [...parameters("path", params), ...parameters("query", query)],
+    requestBody: body && { required: true, content: content(body) },
+    responses,
+  };
+}
+
+function parameters(place: "path" | "query", fields: z.ZodObject | undefined): readonly object[] {
+  return Object.entries(fields?.shape ?? {}).map(([name, field]) => {
+    const { description, ...schema } = jsonSchema(field);
+    return { name, in: place, required: place === "path", description, schema };
+  });
+}
+
+function refusalResponse(names: readonly RefusalName[]): object {
+  const lines = names.map((name) => {
+    const { status, about, message } = REFUSALS[name];
+    return `- ${status} \`${codeOf(name)}\`: ${about ?? message}`;
+  });
+  const schema = { $ref: "#/components/schemas/Refusal" };
+  return { description: lines.join("\n"), content: { "application/json": { schema } } };
+}
+
+function content(schema: z.ZodType): object {
+  const type = schema instanceof z.ZodString ? "text/plain" : "application/json";
+  return { [type]: { schema: jsonSchema(schema) } };
+}
+
+function jsonSchema(schema: z.ZodType): Readonly<Record<string, unknown>> {
+  const { $schema: _dialect, ...json } = z.toJSONSchema(schema, {
+    // As input, an object may have more fields: a later version can add some.
+    io: "input",
+    // zod repeats JavaScript's own bounds at every integer.
+    override: ({ jsonSchema: part }) => {
+      if (part.minimum === Number.MIN_SAFE_INTEGER) delete part.minimum;
+      if (part.maximum === Number.MAX_SAFE_INTEGER) delete part.maximum;
+    },
+  });
+  return json;
+}

@@ -1,0 +1,231 @@
+import { z } from "zod";
+import { flag, type Json, receiptReason, text, whole } from "./fields.ts";
+
+interface Row {
+  readonly status: number;
+  /** `{name}` is filled in by the server. */
+  readonly message: string;
+  /** The code in the answer, where it is not the row's name. */
+  readonly code?: string;
+  /** The reason in the receipt of a vote that is refused by this row. */
+  readonly reason?: Json<typeof receiptReason>;
+  /** For the OpenAPI document, where the message alone does not explain the code. */
+  readonly about?: string;
+}
+
+/** A row whose whole message comes from the check or the server that failed. */
+const detailed = (status: number, about: string) => ({ status, message: "{why}", about }) as const;
+
+const ANY_ROUTE = {
+  INVALID_REQUEST: detailed(400, "the request is not well-formed HTTP"),
+  INVALID_URL: { status: 400, message: "the URL is not well encoded" },
+  INVALID_JSON: { status: 400, message: "the request body {problem}" },
+  QUERY_INVALID: detailed(400, "a query parameter is wrong, or given twice"),
+  TOKEN_MISSING: { status: 401, message: "this needs a token (authorization: Bearer …)" },
+  TOKEN_UNKNOWN: { status: 401, message: "this token is not known here (any more)" },
+  ROLE_MISSING: {
+    status: 403,
+    message: "this needs a token with the role {needed}; {name} has {role}",
+  },
+  NOT_FOUND: { status: 404, message: "there is no such route" },
+  BODY_TOO_LARGE: { status: 413, message: "the request body is larger than {bytes} bytes" },
+  UNSUPPORTED_MEDIA_TYPE: { status: 415, message: "the request body must be application/json" },
+  RATE_LIMITED: {
+    status: 429,
+    message: "more than {max} requests a second by one caller; wait a second",
+  },
+  INTERNAL: { status: 500, message: "internal error" },
+  STARTING: detailed(503, "the process still waits for a server; the message names it"),
+  STOPPING: { status: 503, message: "the server is stopping" },
+} as const satisfies Record<string, Row>;
+
+const VOTES = {
+  TX_ID_INVALID: { ...detailed(400, "the transaction id is malformed"), reason: "malformed" },
+  VALUE_INVALID: { ...detailed(400, "the value is no u64 in decimal digits"), reason: "malformed" },
+  NOT_A_TRUSTEE: {
+    ...detailed(403, "this node is no trustee of the transaction's epoch"),
+    reason: "not_a_trustee",
+  },
+  UNKNOWN_TRUSTEE: {
+    ...detailed(403, "the vote was signed, but the transaction opened under other trustees"),
+    code: "NOT_A_TRUSTEE",
+    reason: "unknown_trustee",
+  },
+  BANNED: {
+    status: 403,
+    reason: "trustee_banned",
+    message:
+      "this trustee is banned: see `quorate bans`. A ban for a minority vote ends with `quorate ban lift`",
+  },
+  EQUIVOCATION: {
+    status: 409,
+    reason: "equivocation",
+    message: "another value by this trustee is recorded for {txId}",
+  },
+  ALREADY_VOTED: {
+    status: 409,
+    reason: "already_voted",
+    message: "this trustee has voted {value} for {txId}; a second value would be a double vote",
+  },
+  WRONG_EPOCH: { status: 409, reason: "wrong_epoch", message: "{txId} belongs to another epoch" },
+  ARCHIVED: {
+    status: 410,
+    code: "TX_ARCHIVED",
+    reason: "archived",
+    message: "{txId} was decided long ago and its votes are archived; an id is used once",
+  },
+  QUEUE_FULL: {
+    status: 503,
+    reason: "queue_full",
+    message: "too many votes wait to be recorded; try again later",
+  },
+  QUOTA: {
+    status: 503,
+    reason: "quota",
+    message:
+      "this trustee has opened {quota} ids that still wait for other trustees; its vote on {txId} is signed, and counts once others vote on it: retry later with the same value",
+  },
+  JOURNAL_FAILED: {
+    status: 503,
+    reason: "journal_failed",
+    message: "the vote journal can't be written; nothing was signed",
+  },
+  STOPPED: { status: 503, reason: "stopped", message: "this node is shutting down" },
+} as const satisfies Record<string, Row>;
+
+const NODE = {
+  BATCH_INVALID: detailed(400, "`votes` is no list, is empty, or is too long"),
+  PEER_ID_INVALID: detailed(400, "the peer id is malformed"),
+  EVIDENCE_ID_INVALID: detailed(400, "the type of violation is unknown"),
+  TX_UNKNOWN: { status: 404, message: "nobody has voted on {txId}" },
+  EVIDENCE_UNKNOWN: { status: 404, message: "no violation {id} is recorded" },
+  NO_SUBMITTER: { status: 404, message: "no submitter is configured here" },
+  EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
+  TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
+  STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
+  SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),
+} as const satisfies Record<string, Row>;
+
+const BAD_ORDER = detailed(400, "`operator` or `reason` is missing, too long, or not one line");
+
+const SUBMITTER = {
+  RETRY_INVALID: BAD_ORDER,
+  FREEZE_INVALID: BAD_ORDER,
+  THAW_INVALID: BAD_ORDER,
+  LOWER_INVALID: BAD_ORDER,
+  NEVER_QUEUED: {
+    status: 404,
+    code: "TX_UNKNOWN",
+    message: "{txId} was never queued for the chain",
+  },
+  NOT_CERTIFIED: { status: 404, message: "trustees have signed nothing about {txId} yet" },
+  SENDER_UNKNOWN: {
+    status: 404,
+    message: "{address} has never led on chain {chainId}: there is nothing to freeze or thaw yet",
+  },
+  SLOT_LIVE: {
+    status: 409,
+    message:
+      "{txId} was signed under nonce {nonce}, which is not final: that transaction may still be mined, and a second one could not be told from it. It can be retried once the nonce is final.",
+  },
+  NOT_QUARANTINED: {
+    status: 409,
+    message: "{txId} is {state}; only what is QUARANTINED can be retried",
+  },
+  NOT_FROZEN: {
+    status: 409,
+    message:
+      "the next nonce is lowered only while the sender is frozen: quorate submissions freeze --reason TEXT",
+  },
+  NONCE_USED: {
+    status: 409,
+    message:
+      "the next nonce stays {next}: the chain knows the nonces below {floor}, and others have transactions that were signed",
+  },
+  CHAIN_UNSURE: { status: 503, message: "nothing was changed: {why}" },
+} as const satisfies Record<string, Row>;
+
+const POSTGRES = {
+  POSTGRES_REFUSED: detailed(500, "PostgreSQL refused the statement"),
+  POSTGRES_CORRUPT: detailed(500, "PostgreSQL holds a row that can't be read"),
+  POSTGRES_SCHEMA: detailed(500, "PostgreSQL has another schema than this version needs"),
+  POSTGRES_UNAVAILABLE: detailed(503, "PostgreSQL can't be reached"),
+  POSTGRES_TIMEOUT: detailed(503, "PostgreSQL did not answer in time"),
+  POSTGRES_NO_SPACE: detailed(503, "PostgreSQL's disk is full"),
+} as const satisfies Record<string, Row>;
+
+const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...SUBMITTER, ...POSTGRES };
+export type RefusalName = keyof typeof TABLE;
+
+/** Every refusal of both APIs. The servers answer from it, and the OpenAPI documents describe it. */
+export const REFUSALS: Readonly<Record<RefusalName, Row>> = TABLE;
+
+const namesOf = (rows: Partial<typeof TABLE>) => Object.keys(rows) as readonly RefusalName[];
+export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
+export const VOTE_REFUSALS = namesOf(VOTES);
+export const POSTGRES_REFUSALS = namesOf(POSTGRES);
+
+export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name;
+
+export const receipt = z
+  .object({
+    clusterId: text,
+    nodeId: text.describe("Who refused."),
+    peerId: text,
+    sequence: whole,
+    runStartedAtMs: whole,
+    issuedAtMs: whole,
+    reason: text.describe(`One of ${receiptReason.options.join(", ")}.`),
+    count: whole.min(1).describe("Messages that it stands for."),
+    firstAtMs: whole,
+    lastAtMs: whole,
+    messageHash: text.describe("BLAKE3 of the refused bytes, base64."),
+    txId: text.nullable(),
+    voter: text.nullable(),
+    author: text.nullable(),
+    forwarder: text.nullable(),
+    signature: text,
+  })
+  .describe("A refusal that a node has signed.");
+export type Receipt = Json<typeof receipt>;
+
+export const verifiedReceipt = receipt.extend({
+  verified: flag.describe("A known trustee has signed it."),
+});
+export type ReceiptView = Json<typeof verifiedReceipt>;
+
+/** The body of every refusal. Only a refused vote has a receipt. */
+export const errorBody = z.object({
+  error: z.object({ code: text, message: text, receipt: receipt.nullable().optional() }),
+});
+export type ErrorBody = Json<typeof errorBody>;
+
+/** A server's refusal. It is a value and no Error: a flood of bad requests must not cost a stack each. */
+export class Refusal {
+  readonly status: number;
+  readonly body: ErrorBody;
+  readonly reason: Row["reason"];
+  constructor(status: number, body: ErrorBody, reason?: Row["reason"]) {
+    this.status = status;
+    this.body = body;
+    this.reason = reason;
+  }
+}
+
+type Blanks<Text> = Text extends `${string}{${infer Name}}${infer Rest}`
+  ? Name | Blanks<Rest>
+  : never;
+type Fillings<Name extends string> = [Name] extends [never]
+  ? []
+  : [Readonly<Record<Name, string | number | bigint>>];
+
+/** The refusal of a row, with the blanks of its message filled in. */
+export function refuse<Name extends RefusalName>(
+  name: Name,
+  ...fillings: Fillings<Blanks<(typeof TABLE)[Name]["message"]>>
+): Refusal;
+export function refuse(name: RefusalName, filling: Record<string, unknown> = {}): Refusal {
+  const row = REFUSALS[name];
+  const message = row.message.replace(/\{(\w+)\}/g, (_, blank: string) => String(filling[blank]));
+  return new Refusal(row.status, { error: { code: codeOf(name), message } }, row.reason);
+}

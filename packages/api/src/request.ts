@@ -1,0 +1,155 @@
+import { z } from "zod";
+import { text } from "./fields.ts";
+import { type Receipt, receipt } from "./refusals.ts";
+import { type Answer, fits, type Route } from "./route.ts";
+
+/** Where an API is, and the token for it. */
+export interface ApiAccess {
+  readonly url: string;
+  readonly token: string | undefined;
+}
+
+export interface CallOptions {
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** A node or the submitter refused, or could not be asked. */
+export class ApiError extends Error {
+  override readonly name = "ApiError";
+  /** The server's code, or UNREACHABLE. NOT_A_NODE or NOT_A_SUBMITTER when something else answers there. */
+  readonly code: string;
+  readonly httpStatus: number | null;
+  readonly retryable: boolean;
+  /** The node's receipt for a refused vote. Its signature has not been verified. */
+  readonly receipt: Receipt | null;
+  constructor(
+    code: string,
+    message: string,
+    options: {
+      readonly httpStatus?: number;
+      readonly receipt?: Receipt | null;
+      readonly cause?: unknown;
+    } = {},
+  ) {
+    super(message, { cause: options.cause });
+    this.code = code;
+    this.httpStatus = options.httpStatus ?? null;
+    this.receipt = options.receipt ?? null;
+    this.retryable = code === "UNREACHABLE" || options.httpStatus === 503;
+  }
+}
+
+/** One raw request: a POST of JSON when it has a body. It follows no redirect, so the token goes nowhere else. */
+export function fetchApi(
+  { url, token }: ApiAccess,
+  path: string,
+  { body, signal }: CallOptions & { readonly body?: object | undefined } = {},
+): Promise<Response> {
+  return fetch(`${url}${path}`, {
+    headers: {
+      ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+      ...(body === undefined ? {} : { "content-type": "application/json" }),
+    },
+    ...(body === undefined ? {} : { method: "POST", body: JSON.stringify(body) }),
+    redirect: "manual",
+    signal: signal ?? null,
+  });
+}
+
+/** The server that a client talks to. */
+export interface Server extends ApiAccess {
+  readonly kind: "node" | "submitter";
+  readonly timeoutMs: number;
+  /** Ends the message of UNREACHABLE. */
+  readonly advice?: string | undefined;
+}
+
+type Parameter = string | number | readonly string[] | undefined;
+
+export interface Call extends CallOptions {
+  readonly params?: Readonly<Record<string, string>>;
+  readonly query?: Readonly<Record<string, Parameter>>;
+  readonly body?: object;
+  /** How long the server was asked to wait before it answers. */
+  readonly waitMs?: number;
+}
+
+/** The query of a route, as a client gives it. */
+export type Query<R extends { readonly query: z.ZodObject }> = {
+  readonly [Name in keyof z.output<R["query"]>]?: z.output<R["query"]>[Name] | undefined;
+};
+
+/** @throws TypeError when the URL is none */
+export const baseUrl = (url: string): string => new URL(url).href.replace(/\/+$/, "");
+
+const refused = z.object({
+  error: z.object({ code: text, message: text.optional(), receipt: z.unknown().optional() }),
+});
+
+/** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
+export async function request<R extends Route>(
+  server: Server,
+  route: R,
+  call: Call = {},
+): Promise<{ readonly answer: Answer<R>; readonly text: string }> {
+  const { kind, url } = server;
+  const { response, body } = await exchange(server, pathOf(route, call), call);
+  const httpStatus = response.status;
+  const answer = parseJson(body);
+  if (response.ok && fits<R["answer"]>(route.answer, answer)) return { answer, text: body };
+  if (!response.ok && fits(refused, answer) && answer.error.code !== "NOT_FOUND") {
+    const { code, message = code, receipt: signed } = answer.error;
+    throw new ApiError(code, message, {
+      httpStatus,
+      receipt: fits(receipt, signed) ? signed : null,
+    });
+  }
+  throw new ApiError(
+    `NOT_A_${kind.toUpperCase()}`,
+    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version`,
+    { httpStatus, cause: response.ok ? route.answer.safeParse(answer).error : undefined },
+  );
+}
+
+async function exchange(server: Server, path: string, { signal, body, waitMs = 0 }: Call) {
+  const timeout = AbortSignal.timeout(Math.ceil(waitMs + server.timeoutMs));
+  try {
+    const response = await fetchApi(server, path, {
+      body,
+      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
+    });
+    return { response, body: await response.text() };
+  } catch (cause) {
+    signal?.throwIfAborted();
+    const advice = server.advice === undefined ? "" : ` (${server.advice})`;
+    const message = `no ${server.kind} answers at ${server.url}: ${reasonOf(cause)}${advice}`;
+    throw new ApiError("UNREACHABLE", message, { cause });
+  }
+}
+
+function pathOf(route: Route, { params = {}, query = {} }: Call): string {
+  const path = route.path.replace(/:(\w+)/g, (_, name: string) =>
+    encodeURIComponent(params[name] ?? ""),
+  );
+  const search = new URLSearchParams();
+  for (const [name, given] of Object.entries(query))
+    if (given !== undefined) search.set(name, String(given));
+  return search.size === 0 ? path : `${path}?${search.toString()}`;
+}
+
+function parseJson(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return null;
+  }
+}
+
+function reasonOf(cause: unknown): string {
+  if (cause instanceof Error && cause.name === "TimeoutError") return "it does not reply in time";
+  const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
+  const code = inner instanceof Error && "code" in inner ? String(inner.code) : null;
+  if (code === "ECONNREFUSED") return "the connection is refused";
+  if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "its host name is unknown";
+  return code ?? (inner instanceof Error ? inner.message : String(inner));
+}

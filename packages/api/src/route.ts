@@ -1,0 +1,118 @@
+import { z } from "zod";
+import { check, type Json, text } from "./fields.ts";
+import {
+  ANY_ROUTE_REFUSALS,
+  codeOf,
+  REFUSALS,
+  type Refusal,
+  type RefusalName,
+  refuse,
+} from "./refusals.ts";
+
+/** One operation of an API. Its server, its client and its OpenAPI entry are made from this. */
+export interface Route {
+  readonly method: "GET" | "POST";
+  /** With `:name` for each of `params`. */
+  readonly path: string;
+  readonly tag: string;
+  readonly summary: string;
+  readonly description?: string;
+  /** The role that a token needs. Any role may `read`. */
+  readonly access: "open" | "read" | "vote" | "operate";
+  /** It reads much of a store, or changes something by a person's order: a lower rate limit applies. */
+  readonly costly?: true;
+  /** Ids. The server checks them with core's parsers, which say the same for HTTP and gossip. */
+  readonly params?: z.ZodObject;
+  readonly query?: z.ZodObject;
+  readonly body?: z.ZodType;
+  /** Refuses a body that does not fit. */
+  readonly bodyRefusal?: Extract<RefusalName, `${string}_INVALID`>;
+  /** Replaces the server's own limit. */
+  readonly bodyBytesMax?: number;
+  /** The body of HTTP 200. */
+  readonly answer: z.ZodType;
+  /** Answers with another status that are no refusals. */
+  readonly otherAnswers?: Readonly<Record<number, z.ZodType>>;
+  /** Besides those that any route may answer with. */
+  readonly refusals?: readonly RefusalName[];
+}
+
+export interface Api {
+  readonly title: string;
+  readonly description: string;
+  /** By operation id. */
+  readonly routes: Readonly<Record<string, Route>>;
+}
+
+export function ownRefusals({ bodyRefusal, refusals = [] }: Route): readonly RefusalName[] {
+  return bodyRefusal === undefined ? refusals : [bodyRefusal, ...refusals];
+}
+
+/** Every refusal that a caller of this route must expect. */
+export function documentedRefusals(route: Route): readonly { code: string; status: number }[] {
+  const names = [...ownRefusals(route), ...ANY_ROUTE_REFUSALS];
+  return names.map((name) => ({ code: codeOf(name), status: REFUSALS[name].status }));
+}
+
+type Part<R extends Route, Name extends keyof Route> = R[Name] extends z.ZodType
+  ? z.output<R[Name]>
+  : undefined;
+
+/** A request that has passed its route's checks. */
+export interface Checked<R extends Route> {
+  readonly params: Readonly<Record<keyof Part<R, "params">, string>>;
+  readonly query: Part<R, "query">;
+  readonly body: Part<R, "body">;
+}
+
+export type Answer<R extends Route> = Json<R["answer"]>;
+
+/** Checks a request's query and body by its route's schemas, and refuses the first thing that is wrong. */
+export function checkRequest<R extends Route>(
+  route: R,
+  request: Readonly<Record<"params" | "query" | "body", unknown>>,
+): Checked<R> | Refusal {
+  const query = route.query?.safeParse(request.query);
+  if (query?.success === false) return refuse("QUERY_INVALID", firstProblem(query.error));
+  const body = route.body?.safeParse(request.body);
+  if (body?.success === false)
+    return refuse(route.bodyRefusal ?? "INVALID_REQUEST", firstProblem(body.error));
+  return { params: request.params, query: query?.data, body: body?.data } as Checked<R>;
+}
+
+function firstProblem({ issues: [issue] }: z.ZodError): { readonly why: string } {
+  return { why: `${String(issue?.path[0] ?? "the body")} ${issue?.message}` };
+}
+
+/** Whether JSON fits a schema. Unlike parsing, it drops no field that a newer server has added. */
+export function fits<Schema extends z.ZodType>(
+  schema: Schema,
+  json: unknown,
+): json is Json<Schema> {
+  return schema.safeParse(json).success;
+}
+
+const health = z.object({ status: z.literal("ok"), uptimeSeconds: z.number(), version: text });
+const ready = z.object({ ready: z.literal(true), checks: z.array(check) });
+const notReady = z.object({
+  ready: z.literal(false),
+  reasons: z.array(text),
+  checks: z.array(check),
+});
+export type HealthReport = Json<typeof health>;
+export type ReadyReport = Json<typeof ready> | Json<typeof notReady>;
+
+const OPEN = { method: "GET", tag: "Operations", access: "open" } as const;
+
+/** The routes that both servers have. */
+export const OPERATIONS_ROUTES = {
+  health: { ...OPEN, path: "/health", summary: "The process serves", answer: health },
+  ready: {
+    ...OPEN,
+    path: "/ready",
+    summary: "Whether work may be sent here, and why not",
+    answer: ready,
+    otherAnswers: { 503: notReady },
+  },
+  metrics: { ...OPEN, path: "/metrics", summary: "Metrics for Prometheus, as text", answer: text },
+} as const satisfies Api["routes"];

@@ -1,0 +1,56 @@
+import {
+  type ApiAccess,
+  baseUrl,
+  type Call,
+  type CallOptions,
+  request,
+  type Server,
+} from "./request.ts";
+import type { Route } from "./route.ts";
+import type { SubmissionView } from "./submitter-answers.ts";
+import { type OperatorRequest, SUBMITTER_API } from "./submitter-api.ts";
+
+const { routes } = SUBMITTER_API;
+
+/** The submitter waits up to 5 s for each read of PostgreSQL and of the chain, one after the other. */
+const TIMEOUT_MS = 30_000;
+
+export type SubmitterClient = ReturnType<typeof createSubmitterClient>;
+
+interface Page {
+  readonly states?: readonly SubmissionView["state"][];
+  readonly after?: string | undefined;
+  readonly limit?: number;
+}
+
+/**
+ * A client of the submitter. Every call may reject with an ApiError.
+ * @param advice what to tell a person when nothing answers
+ * @throws TypeError when the URL is none
+ */
+export function createSubmitterClient({ url, token }: ApiAccess, advice?: string) {
+  const base = baseUrl(url);
+  const server: Server = { kind: "submitter", url: base, token, timeoutMs: TIMEOUT_MS, advice };
+  const ask = async <R extends Route>(route: R, call?: Call) =>
+    (await request(server, route, call)).answer;
+  return {
+    url: base,
+    status: (options?: CallOptions) => ask(routes.status, options),
+    list: ({ limit, states, after }: Page = {}, options?: CallOptions) =>
+      ask(routes.submissions, { ...options, query: { limit, state: states, after } }),
+    submission: (txId: string, options?: CallOptions) =>
+      ask(routes.submission, { ...options, params: { txId } }),
+    /** What trustees have signed about a transaction. Nothing of it has been verified. */
+    certificate: (txId: string, options?: CallOptions) =>
+      ask(routes.certificate, { ...options, params: { txId } }),
+    /** Queues a quarantined submission again. */
+    retry: (txId: string, body: OperatorRequest, options?: CallOptions) =>
+      ask(routes.retry, { ...options, params: { txId }, body }),
+    sender: (options?: CallOptions) => ask(routes.sender, options),
+    freeze: (body: OperatorRequest, options?: CallOptions) =>
+      ask(routes.freeze, { ...options, body }),
+    thaw: (body: OperatorRequest, options?: CallOptions) => ask(routes.thaw, { ...options, body }),
+    lowerNonce: (body: OperatorRequest, options?: CallOptions) =>
+      ask(routes.lowerNonce, { ...options, body }),
+  };
+}

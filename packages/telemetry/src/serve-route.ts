@@ -1,0 +1,32 @@
+import { type Answer, type Checked, checkRequest, Refusal, type Route } from "@quorate/api";
+import type { FastifyInstance, FastifyReply } from "fastify";
+import { COSTLY } from "./api-plugins.ts";
+
+/** A text is JSON already, and is sent byte for byte. */
+type Outcome<R extends Route> = Answer<R> | Refusal | string;
+
+export type Handler<R extends Route> = (
+  request: Checked<R>,
+  reply: Pick<FastifyReply, "code">,
+) => Outcome<R> | Promise<Outcome<R>>;
+
+/** Serves a route as its contract says. The handler sees only requests that pass the contract's checks. */
+export function serve<R extends Route>(app: FastifyInstance, route: R, handle: Handler<R>): void {
+  const { method, path, access, costly, bodyBytesMax } = route;
+  app.route({
+    method,
+    url: path,
+    config: { access, ...(costly ? COSTLY.config : {}) },
+    ...(bodyBytesMax === undefined ? {} : { bodyLimit: bodyBytesMax }),
+    handler: async (request, reply) => {
+      const checked = checkRequest(route, request);
+      const outcome = checked instanceof Refusal ? checked : await handle(checked, reply);
+      if (outcome instanceof Refusal) return sendRefusal(reply, outcome);
+      return reply.type("application/json; charset=utf-8").send(outcome);
+    },
+  });
+}
+
+export function sendRefusal(reply: FastifyReply, { status, body }: Refusal): FastifyReply {
+  return reply.code(status).send(body);
+}

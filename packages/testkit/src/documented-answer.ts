@@ -1,0 +1,25 @@
+import { type Api, documentedRefusals, type ErrorBody } from "@quorate/api";
+
+interface HttpAnswer {
+  readonly statusCode: number;
+  readonly body: string;
+}
+
+/** @throws Error when a real answer is not one that the API's contract names for this request */
+export function assertDocumented(
+  { routes }: Api,
+  method: string,
+  url: string,
+  { statusCode, body }: HttpAnswer,
+): void {
+  const isAsked = (path: string): boolean =>
+    new RegExp(`^${path.replace(/:\w+/g, "[^/?]*")}(\\?|$)`).test(url);
+  const route = Object.values(routes).find((one) => one.method === method && isAsked(one.path));
+  if (route === undefined) throw new Error(`${method} ${url} is not in the contract`);
+  const json: unknown = JSON.parse(body);
+  const schema = statusCode === 200 ? route.answer : route.otherAnswers?.[statusCode];
+  if (schema !== undefined) return void schema.parse(json);
+  const { code } = (json as ErrorBody).error;
+  if (!documentedRefusals(route).some((row) => row.code === code && row.status === statusCode))
+    throw new Error(`the contract of ${method} ${route.path} does not name ${statusCode} ${code}`);
+}

@@ -1,0 +1,52 @@
+import { checkRequest, NODE_API, Refusal, SUBMITTER_API } from "@quorate/api";
+import {
+  LIMITS,
+  parseNodeId,
+  parsePeerId,
+  parseTxId,
+  REFUSAL_REASONS,
+  SLOT_MOVES,
+  SUBMISSION_MOVES,
+  TX_STATUSES,
+  VIOLATION_TYPES,
+} from "@quorate/core";
+import { expect, it } from "vitest";
+
+// @quorate/api is installed without core, so it repeats some of core's words.
+const node = NODE_API.routes;
+const submitter = SUBMITTER_API.routes;
+
+it("the API has core's states and reasons", () => {
+  const { state, slots } = submitter.submission.answer.shape;
+  expect(state.options).toEqual(Object.keys(SUBMISSION_MOVES));
+  expect(slots.element.shape.state.options).toEqual(Object.keys(SLOT_MOVES));
+  expect(node.transaction.answer.shape.status.options).toEqual(TX_STATUSES);
+  expect(node.evidenceOf.params.shape.type.options).toEqual(VIOLATION_TYPES);
+  expect(node.receipts.query.shape.reason.unwrap().options).toEqual(REFUSAL_REASONS);
+});
+
+it("the API has core's bounds", () => {
+  const { operator, reason } = submitter.freeze.body.shape;
+  expect([operator.maxLength, reason.maxLength]).toEqual([
+    LIMITS.operatorCharsMax,
+    LIMITS.reasonCharsMax,
+  ]);
+  const takes = (length: number) =>
+    node.voteBatch.body.safeParse({ votes: Array.from({ length }, () => ({})) }).success;
+  const max = LIMITS.votesPerFrameMax;
+  expect([0, 1, max, max + 1].map(takes)).toEqual([false, true, true, false]);
+});
+
+it("the API takes the ids that core takes", () => {
+  const characters = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code));
+  const names = [
+    ...characters.flatMap((c) => [c, `a${c}`, `a${c}a`, `12D3KooW${c.repeat(44)}`]),
+    ...Array.from({ length: 200 }, (_, n) => ["a".repeat(n), `12D3KooW${"a".repeat(n)}`]).flat(),
+  ];
+  const takes = (query: object): boolean =>
+    !(checkRequest(node.receipts, { params: {}, query, body: undefined }) instanceof Refusal);
+  expect(names.filter((tx) => takes({ tx }))).toEqual(names.filter((tx) => parseTxId(tx).ok));
+  expect(names.filter((name) => takes({ node: name }))).toEqual(
+    names.filter((name) => parseNodeId(name).ok || parsePeerId(name).ok),
+  );
+});
