@@ -1,4 +1,4 @@
-import type { CommittedEvent } from "./types.ts";
+import type { CommittedEvent } from "@quorate/api";
 
 const TOKEN_KEY = "quorate-token";
 

@@ -1,15 +1,16 @@
+import type { SubmitterStatusView } from "@quorate/api";
 import { expect, test } from "vitest";
 import { conditionsOf } from "./attention.ts";
 import { onTheWay, type State } from "./state.ts";
-import type { SubmitterStatus } from "./types.ts";
 
-const STATUS: SubmitterStatus = {
+const STATUS: SubmitterStatusView = {
   clusterId: "demo",
   version: "1",
   leading: true,
   address: "0xa1",
   chainId: 1,
   contractAddress: "0xc0",
+  schema: "quorate",
   counts: null,
   projectorRevision: null,
   checks: [
@@ -41,7 +42,8 @@ test("while PostgreSQL is away the page names it, and makes no count of 0", () =
     { alert: "PostgreSQLDown", tone: "bad", text: "connect ECONNREFUSED" },
   ]);
   expect(onTheWay(STATUS.counts)).toBeNull();
-  expect(onTheWay({ QUEUED: 1, CERTIFIED: 2, FINALIZED: 9 })).toBe(3);
+  const none = { ASSIGNED: 0, INCLUDED: 0, ABORTED: 0, QUARANTINED: 0 };
+  expect(onTheWay({ ...none, QUEUED: 1, CERTIFIED: 2, FINALIZED: 9 })).toBe(3);
 });
 
 test("an absent trustee does not count for the threshold, though its node is online", () => {

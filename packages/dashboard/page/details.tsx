@@ -1,8 +1,8 @@
+import type { EvidenceDetail, EvidenceSummary, SubmissionDetailView, TransactionUpdate } from "@quorate/api";
 import { useEffect, useState } from "preact/hooks";
 import { ApiError, read } from "./api.ts";
 import { clockTime, short, words } from "./format.ts";
 import { Badge, Dialog, Facts, Status } from "./parts.tsx";
-import type { Evidence, Submission, Transaction } from "./types.ts";
 
 /** What a path answers, read again when `version` changes. */
 function useAnswer<T>(path: string, version: unknown): { answer: T | null; problem: ApiError | null } {
@@ -35,16 +35,16 @@ interface Moment {
 export function TransactionDetail(props: {
   txId: string;
   /** As the feed has it; what it lacks is asked for. */
-  known: Transaction | undefined;
+  known: TransactionUpdate | undefined;
   explorerUrl: string | null;
   onClose: () => void;
   onEvidence: (id: string) => void;
 }) {
   const { txId, known } = props;
   const path = encodeURIComponent(txId);
-  const own = useAnswer<Transaction>(`/v1/transactions/${path}`, known);
-  const evidence = useAnswer<{ evidence: Evidence[] }>(`/v1/evidence?tx=${path}`, known?.status);
-  const submission = useAnswer<Submission>(`/v1/submitter/submissions/${path}`, known?.status);
+  const own = useAnswer<TransactionUpdate>(`/v1/transactions/${path}`, known);
+  const evidence = useAnswer<{ evidence: EvidenceSummary[] }>(`/v1/evidence?tx=${path}`, known?.status);
+  const submission = useAnswer<SubmissionDetailView>(`/v1/submitter/submissions/${path}`, known?.status);
   const tx = own.answer ?? known;
   const way = submission.answer;
   return (
@@ -109,7 +109,7 @@ export function TransactionDetail(props: {
   );
 }
 
-function OnChain(props: { tx: Transaction; way: Submission | null; explorerUrl: string | null }) {
+function OnChain(props: { tx: TransactionUpdate; way: SubmissionDetailView | null; explorerUrl: string | null }) {
   const hash = props.tx.chain?.txHash ?? props.way?.txHash ?? null;
   const block = props.tx.chain?.blockNumber ?? props.way?.blockNumber ?? null;
   if (hash === null) return <>{props.way === null ? "–" : words(props.way.state)}</>;
@@ -128,7 +128,7 @@ function OnChain(props: { tx: Transaction; way: Submission | null; explorerUrl: 
   );
 }
 
-function deadlineOf({ status, deadlineAt }: Transaction): string {
+function deadlineOf({ status, deadlineAt }: TransactionUpdate): string {
   const isLone = status === "COLLECTING" && deadlineAt === null;
   return isLone ? "none yet: it waits for more votes" : clockTime(deadlineAt);
 }
@@ -138,9 +138,9 @@ function moment(at: string | null | undefined, what: string): readonly Moment[] 
 }
 
 function timelineOf(
-  tx: Transaction,
-  evidence: readonly Evidence[],
-  way: Submission | null,
+  tx: TransactionUpdate,
+  evidence: readonly EvidenceSummary[],
+  way: SubmissionDetailView | null,
 ): readonly Moment[] {
   const moments: Moment[] = [
     ...moment(tx.openedAt, "opened"),
@@ -157,7 +157,7 @@ function timelineOf(
 }
 
 export function EvidenceDetail({ id, onClose }: { id: string; onClose: () => void }) {
-  const { answer, problem } = useAnswer<Evidence>(`/v1/evidence/${pathOf(id)}`, id);
+  const { answer, problem } = useAnswer<EvidenceDetail>(`/v1/evidence/${pathOf(id)}`, id);
   return (
     <Dialog title="Evidence" onClose={onClose}>
       {answer === null ? (

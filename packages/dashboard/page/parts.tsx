@@ -1,7 +1,7 @@
+import type { Check } from "@quorate/api";
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { type Tone, toneOf, words } from "./format.ts";
-import type { Check } from "./types.ts";
 
 export function Badge({ tone, children }: { tone: Tone; children: ComponentChildren }) {
   return <span class={`badge ${tone}`}>{children}</span>;

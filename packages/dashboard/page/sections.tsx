@@ -1,8 +1,9 @@
+import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
 import { isClockOff } from "./attention.ts";
 import { ago, clockTime, short, words } from "./format.ts";
 import { Badge, Bar, Checks, Facts, Section, Status } from "./parts.tsx";
 import type { State } from "./state.ts";
-import type { Ban, Submission, SubmitterView, Transaction, Trustee } from "./types.ts";
+import type { Ban, SubmitterView } from "./types.ts";
 
 export function Trustees({ state }: { state: State }) {
   const { status, submitter, nowMs } = state;
@@ -74,14 +75,14 @@ function ClockOffset({ offsetMs }: { offsetMs: number | null }) {
   return isClockOff(offsetMs) ? <Badge tone="warn">{text}</Badge> : <span>{text}</span>;
 }
 
-function TrusteeState({ trustee }: { trustee: Trustee }) {
+function TrusteeState({ trustee }: { trustee: TrusteeView }) {
   if (trustee.banned) return <Badge tone="bad">banned: {words(trustee.banReason ?? "")}</Badge>;
   if (trustee.absence) return <Badge tone="warn">absent since {clockTime(trustee.absence.since)}</Badge>;
   return trustee.online ? <Badge tone="good">online</Badge> : <Badge tone="warn">offline</Badge>;
 }
 
 export function Transactions(props: {
-  transactions: readonly Transaction[];
+  transactions: readonly TransactionUpdate[];
   totalNodes: number;
   filter: string;
   selected: number;
@@ -196,7 +197,7 @@ export function Bans({ bans, onEvidence }: { bans: readonly Ban[]; onEvidence: (
   );
 }
 
-const ORDER = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED", "FINALIZED", "ABORTED", "QUARANTINED"];
+const ORDER = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED", "FINALIZED", "ABORTED", "QUARANTINED"] as const;
 
 export function Submitter({ view }: { view: SubmitterView }) {
   const { status, sender, problem } = view;
@@ -250,7 +251,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
 }
 
 /** On the submitter's own page, where there is no feed of transactions. */
-export function Submissions({ submissions, total }: { submissions: readonly Submission[]; total: number }) {
+export function Submissions({ submissions, total }: { submissions: readonly SubmissionView[]; total: number }) {
   const aside = total > submissions.length ? `the ${submissions.length} oldest of ${total}; quorate submissions list has all` : "";
   return (
     <Section id="submissions" title="Submissions" aside={aside}>

@@ -1,16 +1,15 @@
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
-import { ApiError, type FeedState, follow, read } from "./api.ts";
 import type {
-  Ban,
   CommittedEvent,
   NodeStatus,
-  Reputation,
-  Sender,
-  Submission,
-  SubmitterStatus,
-  SubmitterView,
-  Transaction,
-} from "./types.ts";
+  ReputationView,
+  SenderView,
+  SubmissionView,
+  SubmitterStatusView,
+  TransactionUpdate,
+} from "@quorate/api";
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { ApiError, type FeedState, follow, read } from "./api.ts";
+import type { Ban, SubmitterView } from "./types.ts";
 
 /** Transactions that are kept: some screens. */
 const FEED_MAX = 200;
@@ -37,7 +36,7 @@ export interface State {
   /** Why the last question was not answered. */
   readonly problem: ApiError | null;
   readonly feed: FeedState;
-  readonly transactions: readonly Transaction[];
+  readonly transactions: readonly TransactionUpdate[];
   readonly bans: readonly Ban[];
   readonly submitter: SubmitterView | null;
   readonly samples: readonly Sample[];
@@ -104,9 +103,12 @@ export function useCluster(): { readonly state: State; readonly again: () => voi
           waiting.current = [];
           void readStatus();
           void readBans();
-          void asked<{ transactions: Transaction[] }>("/v1/transactions?limit=100", (answer) => ({
-            transactions: answer.transactions,
-          }));
+          void asked<{ transactions: TransactionUpdate[] }>(
+            "/v1/transactions?limit=100",
+            (answer) => ({
+              transactions: answer.transactions,
+            }),
+          );
         },
         onEvents: (events) => {
           waiting.current.push(...events);
@@ -154,7 +156,7 @@ export function useCluster(): { readonly state: State; readonly again: () => voi
     const ends: (() => void)[] = [];
     const begin = async (): Promise<void> => {
       try {
-        const first = await read<NodeStatus | SubmitterStatus>("/v1/status");
+        const first = await read<NodeStatus | SubmitterStatusView>("/v1/status");
         if (isOver) return;
         if ("trustees" in first) {
           change(() => ({ kind: "node", status: first, problem: null }));
@@ -183,18 +185,19 @@ export function useCluster(): { readonly state: State; readonly again: () => voi
 
 /** The newest first; what changed moves to the top. */
 function merged(
-  before: readonly Transaction[],
+  before: readonly TransactionUpdate[],
   events: readonly CommittedEvent[],
   counters: { votes: number; decided: number },
-): readonly Transaction[] {
+): readonly TransactionUpdate[] {
   const byId = new Map(before.toReversed().map((tx) => [tx.txId, tx]));
   for (const event of events) {
     if (event.type !== "transaction") continue;
     const { transaction: tx } = event;
     const known = byId.get(tx.txId);
+    byId.delete(tx.txId);
+    if (tx.status === null) continue;
     counters.votes += Math.max(0, (tx.votes?.length ?? 0) - (known?.votes?.length ?? 0));
     if (isDecided(tx.status) && !isDecided(known?.status ?? "")) counters.decided++;
-    byId.delete(tx.txId);
     byId.set(tx.txId, { ...known, ...tx });
   }
   return [...byId.values()].slice(-FEED_MAX).reverse();
@@ -221,11 +224,11 @@ function sampleOf({ status, submitter }: State, votes: number, decided: number):
   };
 }
 
-const ON_THE_WAY = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED"];
+const ON_THE_WAY = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED"] as const;
 
 /** Results that are decided and not final on the chain yet; null where nobody can tell. */
-export function onTheWay(counts: SubmitterStatus["counts"]): number | null {
-  return counts === null ? null : ON_THE_WAY.reduce((n, state) => n + (counts[state] ?? 0), 0);
+export function onTheWay(counts: SubmitterStatusView["counts"]): number | null {
+  return counts === null ? null : ON_THE_WAY.reduce((n, state) => n + counts[state], 0);
 }
 
 async function readSubmitterDirectly(): Promise<SubmitterView> {
@@ -238,10 +241,10 @@ async function readSubmitterDirectly(): Promise<SubmitterView> {
     }
   };
   const [status, sender, reputations, submissions] = await Promise.all([
-    part<SubmitterStatus>("/v1/status"),
-    part<Sender>("/v1/sender"),
-    part<{ reputations: Reputation[] }>("/v1/reputations"),
-    part<{ submissions: Submission[] }>("/v1/submissions?limit=50"),
+    part<SubmitterStatusView>("/v1/status"),
+    part<SenderView>("/v1/sender"),
+    part<{ reputations: ReputationView[] }>("/v1/reputations"),
+    part<{ submissions: SubmissionView[] }>("/v1/submissions?limit=50"),
   ]);
   return {
     problem: status === null ? "the submitter does not answer" : null,
