@@ -9,20 +9,13 @@ import {
 import { isExposed } from "@quorate/core";
 import { roleOfToken } from "@quorate/telemetry/api-tokens";
 import { CliError } from "./failure.ts";
-import { type ApiKind, clusterTokens, type Env, ownTokens } from "./find-tokens.ts";
+import { type ApiKind, clusterTokens, type Env, namedTokenFile, ownTokens } from "./find-tokens.ts";
 import { nodeUrlFrom, submitterUrlFrom } from "./options.ts";
 
 const APIS = {
   node: { urlFrom: nodeUrlFrom, role: "vote" },
   submitter: { urlFrom: submitterUrlFrom, role: "operate" },
 } as const;
-
-let namedFile: string | undefined;
-
-/** Takes the value of `--token-file`, before each command. */
-export function nameTokenFile(path: string | undefined): void {
-  namedFile = path;
-}
 
 /** The node that is meant, with its token. @throws CliError when the token's file can't be used */
 export function nodeClientFrom(flag: string | undefined, env: Env): NodeClient {
@@ -48,7 +41,7 @@ export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): Api
   };
   const asked = urlFrom(flag, env);
   const isUsual = isSameUrl(asked, urlFrom(undefined, env));
-  const token = fitting(namedFile ?? (isUsual ? env["QUORATE_TOKEN_FILE"] : undefined));
+  const token = fitting(namedTokenFile() ?? (isUsual ? env["QUORATE_TOKEN_FILE"] : undefined));
   if (token !== undefined) return { url: asked, token };
   const own = ownTokens(kind, env);
   const url = urlFrom(flag, env, own[0]?.url);

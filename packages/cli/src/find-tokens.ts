@@ -85,3 +85,12 @@ function attempt<T>(read: () => T): T | null {
     return null;
   }
 }
+
+let namedFile: string | undefined;
+
+/** Takes the value of `--token-file`, before each command. */
+export function nameTokenFile(path: string | undefined): void {
+  namedFile = path;
+}
+
+export const namedTokenFile = (): string | undefined => namedFile;

@@ -1,6 +1,5 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { Command, CommanderError } from "commander";
-import { nameTokenFile } from "./clients.ts";
 import { addAppCommands, appInvocation, runAttached } from "./commands/app.ts";
 import { addBackupCommands } from "./commands/backup.ts";
 import { addBanCommands } from "./commands/bans.ts";
@@ -19,6 +18,7 @@ import { addTrusteeCommands } from "./commands/trustee.ts";
 import { addVoteCommand } from "./commands/vote.ts";
 import { type CommandContext, createContext } from "./context.ts";
 import { describeError, EXIT, exitCodeOf } from "./failure.ts";
+import { nameTokenFile } from "./find-tokens.ts";
 import type { Terminal } from "./terminal.ts";
 import { VERSION } from "./version.ts";
 

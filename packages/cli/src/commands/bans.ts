@@ -1,7 +1,6 @@
 import { hostname, userInfo } from "node:os";
 import type { BanList } from "@quorate/api";
 import type { Command } from "commander";
-import { nodeClientFrom } from "../clients.ts";
 import type { CommandContext } from "../context.ts";
 import { EXIT } from "../failure.ts";
 import { httpUrl } from "../options.ts";
@@ -63,6 +62,7 @@ export function operatorDefault(): string {
 }
 
 async function listBans(options: BansOptions, terminal: Terminal): Promise<number> {
+  const { nodeClientFrom } = await import("../clients.ts");
   const client = nodeClientFrom(options.node, process.env);
   const list = await client.bans();
   if (options.json === true) terminal.data(jsonDocument(list));

@@ -221,6 +221,8 @@ describe("quorate evidence verify", () => {
     const reaching =
       /node:(?:net|http|https|tls|dgram|dns|http2)|libp2p|etcd3|\/pg\/|viem|fastify|store-|grpc/;
     expect(loaded.filter((url) => reaching.test(url))).toEqual([]);
+    // Nor the clients: their schemas would slow the start of every command.
+    expect(loaded.filter((url) => /\/packages\/api\//.test(url))).toEqual([]);
   });
 });
 

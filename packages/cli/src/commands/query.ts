@@ -1,6 +1,5 @@
 import { parseTxId } from "@quorate/core";
 import type { Command } from "commander";
-import { nodeClientFrom } from "../clients.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, EXIT, usageError } from "../failure.ts";
 import { httpUrl } from "../options.ts";
@@ -33,6 +32,7 @@ Examples:
       done(async (tx: string, options: QueryOptions) => {
         const txId = parseTxId(tx);
         if (!txId.ok) throw usageError(txId.error.message);
+        const { nodeClientFrom } = await import("../clients.ts");
         const client = nodeClientFrom(options.node, process.env);
         const found = await client.transaction(txId.value);
         if (found === null) throw new CliError(`nobody has voted on ${txId.value} (${client.url})`);
@@ -59,6 +59,7 @@ Examples:
     )
     .action(
       done(async (options: QueryOptions) => {
+        const { nodeClientFrom } = await import("../clients.ts");
         const client = nodeClientFrom(options.node, process.env);
         const status = await client.status();
         if (options.json === true) terminal.data(jsonDocument(status));

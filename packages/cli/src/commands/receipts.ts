@@ -1,6 +1,5 @@
 import { parseTxId, REFUSAL_REASONS, type RefusalReason } from "@quorate/core";
 import { type Command, Option } from "commander";
-import { nodeClientFrom } from "../clients.ts";
 import type { CommandContext } from "../context.ts";
 import { EXIT, usageError } from "../failure.ts";
 import { httpUrl, wholeNumber } from "../options.ts";
@@ -53,6 +52,7 @@ Examples:
       done(async ({ tx, reason, by, node, limit, json }: ReceiptsOptions) => {
         const txId = tx === undefined ? undefined : parseTxId(tx);
         if (txId?.ok === false) throw usageError(txId.error.message);
+        const { nodeClientFrom } = await import("../clients.ts");
         const client = nodeClientFrom(node, process.env);
         const list = await client.receipts({ limit, tx: txId?.value, reason, node: by });
         terminal.data(

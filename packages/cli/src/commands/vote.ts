@@ -1,7 +1,6 @@
-import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
+import type { NodeClient, TransactionView } from "@quorate/api";
 import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
 import type { Command } from "commander";
-import { nodeClientFrom } from "../clients.ts";
 import { COMMAND } from "../command-name.ts";
 import type { CommandContext } from "../context.ts";
 import { CliError, EXIT, usageErrors } from "../failure.ts";
@@ -58,11 +57,13 @@ async function vote(
   terminal: Terminal,
 ): Promise<number> {
   const { txId, value } = checkVote(tx, valueText);
+  const { nodeClientFrom } = await import("../clients.ts");
   const client = nodeClientFrom(options.node, process.env);
   let receipt: Awaited<ReturnType<NodeClient["vote"]>>;
   try {
     receipt = await client.vote(txId, value);
   } catch (error) {
+    const { ApiError } = await import("@quorate/api");
     if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
     if (error.receipt !== null) terminal.note(receiptLine(error.receipt));
     throw new CliError(`the vote was refused (${error.code}) by ${client.url}: ${error.message}`, {
