@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { INPUTS, set, sign, TYPES, verify } from "./evidence-cases.ts";
 
 /**
- * The recipe of docs/EVIDENCE.md, "Checking a file without our code", carried out by its words alone: of ours only BLAKE3
+ * The recipe of docs/SECURITY.md#verify-a-file-without-our-code, carried out by its words alone: of ours only BLAKE3
  * and Keccak are used. When this fails, either the page or the format has changed.
  */
 
@@ -114,7 +114,7 @@ describe("the recipe for checking a file without our code", () => {
     const bare = bytes.replace(/,\n {2}"signature": "[^"]*"\n\}\n$/, "\n}\n");
     const signed = Buffer.concat([lp(text("quorate/evidence-file/v1")), blake3(text(bare))]);
     expect(signedBy(exporter, signed, bytesOf(file.signature))).toBe(true);
-    // 4 to 7
+    // 4 to 8
     const { evidence, tally } = file;
     const votes = (list: readonly VoteText[]) =>
       list.map((vote) => checkVote(vote, set.fingerprint, trustees));

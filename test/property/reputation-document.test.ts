@@ -17,7 +17,7 @@ const silence = (atMs: number): ReputationEvent => ({
   atMs,
 });
 
-/** The events that docs/REPUTATION.md describes in words, by those words. */
+/** The events that docs/SPEC-NOTES.md describes in words, by those words. */
 const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[]>> = {
   "first vote": () => [],
   "silent in one transaction": (atMs) => [silence(atMs)],
@@ -29,8 +29,8 @@ const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[
   "double vote": (atMs) => [{ kind: "violation", type: "DOUBLE_VOTING", atMs }],
 };
 
-test("the worked example in docs/REPUTATION.md has the figures that the code computes", () => {
-  const text = readFileSync(new URL("../../docs/REPUTATION.md", import.meta.url), "utf8");
+test("the worked example in docs/SPEC-NOTES.md has the figures that the code computes", () => {
+  const text = readFileSync(new URL("../../docs/SPEC-NOTES.md", import.meta.url), "utf8");
   const rows = [
     ...text.matchAll(/^\| *(\d+) *\| *([^|]+?) *\| *(\d\.\d{3}) *\| *(\d\.\d{3}) *\|$/gm),
   ];

@@ -213,7 +213,7 @@ test("when etcd is compacted beyond the position, that is told, and history begi
   expect(metrics.value("history_restarts_total")).toBe(1);
   const errors = logger.records.filter(({ level }) => level === "error");
   expect(errors.map(({ message }) => message)).toEqual([
-    expect.stringContaining("docs/RETENTION.md"),
+    expect.stringContaining("docs/OPERATIONS.md#retention"),
   ]);
   await makeHistory("c");
   expect(projector.position).toBe(world.shared.revision);

@@ -115,7 +115,7 @@ export class Projector {
       metrics.historyRestarts.inc({});
       logger.error(
         isGap
-          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/RETENTION.md, docs/BACKUP.md)"
+          ? "etcd's history was compacted away before it was projected: history begins again with the present state, and what was only between is lost (docs/OPERATIONS.md#retention)"
           : "etcd is not the one that history was projected from, it is folded again",
         { reason, position: position?.toString() ?? null, revision: revision.toString() },
       );

@@ -1,7 +1,7 @@
 import type { Scenario } from "../lib/scenario.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";
 
-/** Steps 3 and 4 of docs/operators/UPGRADE.md. The release stays the same. */
+/** Steps 3 and 4 of docs/OPERATIONS.md#upgrade. The release stays the same. */
 export const scenario: Scenario = {
   name: "upgrade",
   summary: "each node is restarted in turn, then all submitters: every vote counts",

@@ -16,7 +16,7 @@ export type FaultKind =
   | "node-overload"
   /** Stopped in good order, down for longer than a deadline, and slow to start. */
   | "node-slow-restart"
-  /** As docs/operators/UPGRADE.md says: each node in turn, then all submitters. */
+  /** As docs/OPERATIONS.md#upgrade says: each node in turn, then all submitters. */
   | "upgrade"
   /** A second process with the same key and an empty disk, asked for the same values. */
   | "node-double"

@@ -52,7 +52,7 @@ export async function secureEtcdAction(
       json === true ? jsonDocument({ issued }) : `issued: ${issued.join(", ") || "none"}`,
     );
     terminal.note(
-      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/operators/SERVERS.md). Then give this command without --certificates.`,
+      `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/OPERATIONS.md#etcd). Then give this command without --certificates.`,
     );
     return EXIT.ok;
   }

@@ -33,7 +33,7 @@ export function checkMembership(facts: {
       "membership",
       "fail",
       `the charter has another key for ${nodeId}: ${named.peerId}, not ${peerId}`,
-      "see keyFile; to change a trustee's key see docs/TRUSTEES.md",
+      "see keyFile; to change a trustee's key see docs/OPERATIONS.md#keys",
     );
   return check(
     "membership",
@@ -56,7 +56,7 @@ export function checkVersions(
     "versions",
     "warn",
     `this is ${own}; ${names}`,
-    "bring all to one release, one node after the other; see docs/operators/UPGRADE.md",
+    "bring all to one release, one node after the other; see docs/OPERATIONS.md#upgrade",
   );
 }
 

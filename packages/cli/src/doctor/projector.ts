@@ -71,7 +71,7 @@ export function checkProjector(
       "projector",
       "fail",
       `history can't be compared with etcd: ${state.problem}`,
-      "see the submitter's log and docs/BACKUP.md",
+      "see the submitter's log and docs/OPERATIONS.md#restore",
     );
   const { value } = state;
   if (value.kind === "current")
@@ -87,7 +87,7 @@ export function checkProjector(
       "projector",
       "warn",
       "history is of another etcd than the one that is there",
-      "a submitter that starts begins a new lineage; see docs/BACKUP.md",
+      "a submitter that starts begins a new lineage; see docs/OPERATIONS.md#restore",
     );
   const { position, pending } = value;
   if (!leader.ok) return notChecked("projector", leader.problem);

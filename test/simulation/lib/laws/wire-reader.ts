@@ -1,7 +1,7 @@
 import { hash } from "@quorate/core";
 import { simEd25519 } from "@quorate/testkit";
 
-// A reader of its own of what trustees sign, from the words of docs/SPEC-NOTES.md (R1). Of the product it
+// A reader of its own of what trustees sign, from the words of docs/SECURITY.md (R1). Of the product it
 // uses the hash function alone.
 
 export interface ReadVote {
