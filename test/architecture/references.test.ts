@@ -1,0 +1,75 @@
+import { existsSync, globSync, readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { fileURLToPath } from "node:url";
+import { expect, it } from "vitest";
+
+const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
+
+const read = (file: string): string => readFileSync(join(REPOSITORY, file), "utf8");
+const find = (...patterns: readonly string[]): readonly string[] =>
+  globSync(patterns, { cwd: REPOSITORY, exclude: ["**/node_modules", "**/dist"] });
+
+const DOCS = find("README.md", "docs/**/*.md");
+const PAGES = [...DOCS, ...find("{deploy,packages,test,tla}/**/*.md")];
+const SOURCES = find(
+  "{deploy,packages,scripts,sql,test,tla}/**/*.{ts,tsx,mjs,sol,sql,tla,md,yml,service,conf,sh}",
+  "docker-compose.yml",
+).filter((file) => file !== relative(REPOSITORY, import.meta.filename));
+
+const matches = (text: string, pattern: RegExp): readonly string[] =>
+  Array.from(text.matchAll(pattern), ([, found = ""]) => found);
+const withoutCodeBlocks = (text: string): string => text.replaceAll(/^ *```[^]*?^ *```/gm, "");
+
+// Each of these three returns paths from the repository's root, with their anchors.
+
+const linksIn = (text: string, file: string): readonly string[] =>
+  matches(withoutCodeBlocks(text), /\]\((?![a-z]+:)([^)\s]+)\)/g).map((target) =>
+    target.startsWith("#") ? file + target : join(dirname(file), target),
+  );
+
+const pagesIn = (text: string): readonly string[] =>
+  matches(text, /\b(docs\/[\w/-]+\.md(?:#[\w-]+)?)/g);
+
+const pathsIn = (text: string): readonly string[] =>
+  matches(text, /`((?:deploy|docs|packages|scripts|sql|test|tla)\/[^`\s]*)`/g);
+
+/** The anchors that GitHub gives to a page's headings. */
+const anchorsOf = (text: string): readonly string[] =>
+  matches(withoutCodeBlocks(text), /^#+ (.+)$/gm).map((heading) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, "")
+      .replaceAll(" ", "-"),
+  );
+
+function isBroken(target: string): boolean {
+  const [path = "", anchor] = target.split("#");
+  if (!existsSync(join(REPOSITORY, path))) return true;
+  return anchor !== undefined && !anchorsOf(read(path)).includes(anchor);
+}
+
+it.each([
+  { what: "relative link of a page", files: PAGES, targetsIn: linksIn },
+  { what: "page that a source names", files: SOURCES, targetsIn: pagesIn },
+  { what: "path that the docs name", files: DOCS, targetsIn: pathsIn },
+])("every $what exists", ({ files, targetsIn }) => {
+  const named = files.flatMap((file) =>
+    targetsIn(read(file), file).map((target) => ({ file, target })),
+  );
+  expect(named.length).toBeGreaterThan(20);
+  expect(named.filter(({ target }) => isBroken(target))).toEqual([]);
+});
+
+it("a missing file or anchor is found in each kind of reference", () => {
+  const text = `[a](API.md#tokens) [b](GONE.md) [c](API.md#gone) [d](#gone) [e](https://a.example)
+    See docs/API.md#tokens, docs/LOST.md and docs/API.md#lost. \`sql/\` \`packages/gone.ts\``;
+  const targets = [...linksIn(text, "docs/SECURITY.md"), ...pagesIn(text), ...pathsIn(text)];
+  expect(targets.filter(isBroken)).toEqual([
+    "docs/GONE.md",
+    "docs/API.md#gone",
+    "docs/SECURITY.md#gone",
+    "docs/LOST.md",
+    "docs/API.md#lost",
+    "packages/gone.ts",
+  ]);
+});
