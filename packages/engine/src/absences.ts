@@ -7,11 +7,11 @@ import {
   type Verify,
   validVotes,
 } from "@quorate/core";
-import type { AbortOptions, ChangeSet, Clock, OpenTransaction, TallyStore } from "@quorate/ports";
+import type { AbortOptions, ChangeSet, Clock, OpenTransaction, TallyFeed } from "@quorate/ports";
 import type { TallyView } from "./tally-view.ts";
 
 interface Dependencies {
-  readonly store: Pick<TallyStore, "read">;
+  readonly store: Pick<TallyFeed, "read">;
   readonly view: Pick<TallyView, "votes">;
   readonly sets: () => Charters;
   readonly verify: Verify;

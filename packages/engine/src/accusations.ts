@@ -17,7 +17,7 @@ import {
   type Logger,
   type StandaloneViolation,
   StoreError,
-  type TallyStore,
+  type TallyRecorder,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "./catalogue.ts";
@@ -25,7 +25,7 @@ import type { TallyView } from "./tally-view.ts";
 import type { RecordOutcome } from "./refusal.ts";
 
 export interface AccusationDependencies {
-  readonly store: Pick<TallyStore, "recordViolation">;
+  readonly store: Pick<TallyRecorder, "recordViolation">;
   readonly journal: AccusationJournal;
   readonly view: TallyView;
   readonly clock: Clock;

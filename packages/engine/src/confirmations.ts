@@ -11,7 +11,7 @@ import {
   votedUnder,
   withClaim,
 } from "@quorate/core";
-import type { BlockRef, Chain, Clock, FinalityMode, Logger, TallyStore } from "@quorate/ports";
+import type { BlockRef, Chain, Clock, FinalityMode, Logger, TallyFeed } from "@quorate/ports";
 import type { NodeMetrics } from "./catalogue.ts";
 import { currentSnapshot } from "./current-snapshot.ts";
 import { Job } from "./job.ts";
@@ -27,7 +27,7 @@ export interface ConfirmationOptions {
 
 export interface ConfirmationDependencies {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
-  readonly store: Pick<TallyStore, "read">;
+  readonly store: Pick<TallyFeed, "read">;
   readonly view: TallyView;
   readonly charters: () => Charters;
   readonly verify: Verify;

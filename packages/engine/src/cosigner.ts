@@ -37,7 +37,7 @@ import type {
   OutcomeEntry,
   OutcomeJournal,
   SignatureExchange,
-  TallyStore,
+  TallyFeed,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "./catalogue.ts";
@@ -57,7 +57,7 @@ export interface CosignerOptions {
 }
 
 export interface CosignerDependencies {
-  readonly store: SignatureExchange & Pick<TallyStore, "read" | "readViolations">;
+  readonly store: SignatureExchange & Pick<TallyFeed, "read" | "readViolations">;
   readonly view: TallyView;
   readonly config: () => ClusterConfig;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;

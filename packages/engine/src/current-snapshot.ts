@@ -1,12 +1,12 @@
 import { isSettled, type TxId } from "@quorate/core";
-import type { AbortOptions, OpenTransaction, TallyStore, VersionedSnapshot } from "@quorate/ports";
+import type { AbortOptions, OpenTransaction, TallyFeed, VersionedSnapshot } from "@quorate/ports";
 import { eachAlone } from "./job.ts";
 import type { TallyView } from "./tally-view.ts";
 
 /** A transaction as it is in view, or in the store when the view has it in part or not at all. */
 export async function currentSnapshot(
   txId: TxId,
-  { store, view }: { readonly store: Pick<TallyStore, "read">; readonly view: TallyView },
+  { store, view }: { readonly store: Pick<TallyFeed, "read">; readonly view: TallyView },
   options: AbortOptions,
 ): Promise<VersionedSnapshot> {
   const known = view.snapshot(txId);
@@ -21,7 +21,7 @@ const PAGE = 1_000;
 
 /** Every transaction that has a status, page by page. What changes meanwhile may be in it or not. */
 export async function* transactionPages(
-  store: Pick<TallyStore, "listTransactions">,
+  store: Pick<TallyFeed, "listTransactions">,
   options: AbortOptions,
   limit = PAGE,
 ): AsyncGenerator<readonly OpenTransaction[], void, void> {
@@ -40,7 +40,7 @@ export async function* transactionPages(
 /** Puts into the view what is open in the store. What collects votes is read in full: its clock and the quota rest on them. */
 export async function viewOpenTransactions(
   view: TallyView,
-  store: Pick<TallyStore, "listTransactions" | "read">,
+  store: Pick<TallyFeed, "listTransactions" | "read">,
   options: AbortOptions,
   onPage: (page: readonly OpenTransaction[]) => Promise<void>,
 ): Promise<void> {

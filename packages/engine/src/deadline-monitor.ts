@@ -8,7 +8,7 @@ import {
   type TxRecord,
   type Verify,
 } from "@quorate/core";
-import type { Clock, Logger, TallyStore } from "@quorate/ports";
+import type { Clock, Logger, TallyFeed } from "@quorate/ports";
 import { eachAlone } from "./job.ts";
 import type { Muted } from "./muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
@@ -25,7 +25,7 @@ export interface DeadlineOptions {
 
 export interface DeadlineDependencies {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
-  readonly store: TallyStore;
+  readonly store: TallyFeed;
   readonly view: TallyView;
   readonly muted?: Muted | undefined;
   readonly pipeline: VotePipeline;

@@ -8,7 +8,7 @@ import type {
   TxSnapshot,
   TxStatus,
 } from "@quorate/core";
-import type { AbortOptions, Clock, TallyStore } from "@quorate/ports";
+import type { AbortOptions, Clock, TallyFeed } from "@quorate/ports";
 import { transactionPages } from "./current-snapshot.ts";
 
 /** A trustee that is leaving. */
@@ -31,7 +31,7 @@ const READS_AT_ONCE = 32;
 export async function drainTrustee(
   trustee: LeavingTrustee,
   dependencies: {
-    readonly store: Pick<TallyStore, "listTransactions" | "read">;
+    readonly store: Pick<TallyFeed, "listTransactions" | "read">;
     /** The charters as they were verified. */
     readonly sets: Charters;
     readonly clock: Clock;
@@ -61,7 +61,7 @@ async function candidates(
     sets,
     clock,
   }: {
-    readonly store: Pick<TallyStore, "listTransactions">;
+    readonly store: Pick<TallyFeed, "listTransactions">;
     readonly sets: Charters;
     readonly clock: Clock;
   },
@@ -80,7 +80,7 @@ async function stillOpen(
   txIds: readonly TxId[],
   { nodeId }: LeavingTrustee,
   loneUntilMs: number,
-  { store, clock }: { readonly store: Pick<TallyStore, "read">; readonly clock: Clock },
+  { store, clock }: { readonly store: Pick<TallyFeed, "read">; readonly clock: Clock },
   options: AbortOptions,
 ): Promise<readonly TxId[]> {
   const open: TxId[] = [];

@@ -4,14 +4,14 @@ import type {
   AuditLog,
   RetentionStore,
   TallyMaintenance,
-  TallyStore,
+  TallyFeed,
 } from "@quorate/ports";
 import { eachAlone } from "./job.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 import { openCharters } from "./votes-say.ts";
 
 export interface DropDependencies {
-  readonly store: Pick<TallyMaintenance, "drop"> & Pick<TallyStore, "read">;
+  readonly store: Pick<TallyMaintenance, "drop"> & Pick<TallyFeed, "read">;
   readonly charters: Pick<TrustedCharters, "readConfig" | "closedAt">;
   readonly retention: RetentionStore;
   readonly audit: Pick<AuditLog, "position">;

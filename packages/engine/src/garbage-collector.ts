@@ -11,7 +11,7 @@ import {
   type Random,
   type TallyMaintenance,
   type TallyStorage,
-  type TallyStore,
+  type TallyFeed,
 } from "@quorate/ports";
 import { type DropDependencies, dropLone } from "./drop-lone.ts";
 import { type GarbageKind, type GarbageMetrics, garbageMetrics } from "./garbage-metrics.ts";
@@ -29,7 +29,7 @@ export interface CollectorOptions {
 }
 
 export interface CollectorDependencies extends DropDependencies {
-  readonly store: TallyMaintenance & Pick<TallyStore, "read" | "revision" | "lineage">;
+  readonly store: TallyMaintenance & Pick<TallyFeed, "read" | "revision" | "lineage">;
   readonly election: Election;
   readonly audit: Pick<AuditLog, "position" | "lineage">;
   readonly clock: Clock;

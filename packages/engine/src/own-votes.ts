@@ -11,7 +11,7 @@ import type {
   AbortOptions,
   Logger,
   OpenTransaction,
-  TallyStore,
+  TallyFeed,
   VoteJournal,
   VoteSigner,
 } from "@quorate/ports";
@@ -21,7 +21,7 @@ export interface OwnVoteDependencies {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly journal: VoteJournal;
-  readonly store: Pick<TallyStore, "read" | "readVotesOf">;
+  readonly store: Pick<TallyFeed, "read" | "readVotesOf">;
   readonly logger: Logger;
 }
 

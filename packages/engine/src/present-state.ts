@@ -1,5 +1,5 @@
 import type { Charters, PeerId, Vote } from "@quorate/core";
-import type { AbortOptions, Change, TallyStore } from "@quorate/ports";
+import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
 import { transactionPages } from "./current-snapshot.ts";
 
 /** Transactions read one after another between two yields: their votes are held in memory together. */
@@ -14,7 +14,7 @@ const RECEIPTS_MAX = 10_000;
  * before must follow.
  */
 export async function* presentState(
-  store: TallyStore,
+  store: TallyFeed,
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
   yield* transactions(store, options);
@@ -26,7 +26,7 @@ export async function* presentState(
 }
 
 async function* transactions(
-  store: TallyStore,
+  store: TallyFeed,
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
   const { sets } = await store.readConfig(options);
@@ -52,12 +52,12 @@ function signerOf(sets: Charters, { epoch, nodeId }: Vote): PeerId | null {
 }
 
 async function* violations(
-  store: TallyStore,
+  store: TallyFeed,
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
   let after: string | null = null;
   do {
-    const page: Awaited<ReturnType<TallyStore["listViolations"]>> = await store.listViolations(
+    const page: Awaited<ReturnType<TallyFeed["listViolations"]>> = await store.listViolations(
       { after, limit: VIOLATIONS_PAGE_MAX },
       options,
     );

@@ -8,7 +8,7 @@ import {
   type Clock,
   type Logger,
   StoreError,
-  type TallyStore,
+  type TallyFeed,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { everyCharter, isBorneOut, violationBehind } from "./borne-out.ts";
@@ -18,7 +18,7 @@ import { presentState } from "./present-state.ts";
 import type { Problems } from "./problems.ts";
 
 export interface ProjectorDependencies {
-  readonly store: TallyStore;
+  readonly store: TallyFeed;
   readonly audit: AuditLog;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -13,7 +13,7 @@ import type {
   Clock,
   Logger,
   MetricsFactory,
-  TallyStore,
+  TallyRecorder,
   VoteSigner,
 } from "@quorate/ports";
 import { RECEIPT_BOUNDS, ReceiptBudget } from "./receipt-budget.ts";
@@ -29,7 +29,7 @@ export interface ReceiptBookOptions {
 }
 
 export interface ReceiptBookDependencies {
-  readonly store: Pick<TallyStore, "recordReceipts">;
+  readonly store: Pick<TallyRecorder, "recordReceipts">;
   readonly signer: VoteSigner;
   readonly clock: Clock;
   readonly logger: Logger;

@@ -1,10 +1,10 @@
 import { type NodeId, SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
-import type { AbortOptions, AuditLog, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
+import type { AbortOptions, AuditLog, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
 import type { SubmitterMetrics } from "./catalogue.ts";
 import type { Problems } from "./problems.ts";
 
 export interface ReputationKeeperDependencies {
-  readonly store: Pick<TallyStore, "readConfig">;
+  readonly store: Pick<TallyFeed, "readConfig">;
   readonly audit: Pick<AuditLog, "reputations">;
   readonly clock: Clock;
   readonly problems: Problems;

@@ -1,7 +1,7 @@
-import type { Clock, TallyStore } from "@quorate/ports";
+import type { Clock, TallyFeed } from "@quorate/ports";
 
 export interface StoreProbeDependencies {
-  readonly store: Pick<TallyStore, "revision">;
+  readonly store: Pick<TallyFeed, "revision">;
   readonly clock: Clock;
 }
 

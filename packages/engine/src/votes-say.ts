@@ -14,13 +14,13 @@ import {
   type ViolationType,
   votersForClock,
 } from "@quorate/core";
-import type { AbortOptions, Clock, ClusterConfig, TallyStore } from "@quorate/ports";
+import type { AbortOptions, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
 import { countsIn } from "./borne-out.ts";
 import type { Muted } from "./muted.ts";
 import type { TrustedCharters } from "./trusted-charters.ts";
 
 export interface VotesSayDependencies {
-  readonly store: Pick<TallyStore, "readViolations">;
+  readonly store: Pick<TallyFeed, "readViolations">;
   readonly config: () => ClusterConfig;
   readonly charters: Pick<TrustedCharters, "closedAt">;
   readonly verify: Verify;

@@ -1,5 +1,5 @@
 import type { NodeId, SignedVote, VerifiedVote } from "@quorate/core";
-import type { AccusationJournal, ClusterConfig } from "@quorate/ports";
+import type { AccusationJournal, ClusterConfig, TallyStore } from "@quorate/ports";
 import type { Absences } from "./absences.ts";
 import { type AccusationDependencies, Accusations } from "./accusations.ts";
 import { Admission, type AdmissionDependencies } from "./admission.ts";
@@ -26,6 +26,7 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
   Omit<AdmissionDependencies, "offer" | "lone" | "onBadSignature" | "onRefusedVote"> &
   Omit<DeadlineDependencies, "pipeline" | "heard"> &
   Pick<AccusationDependencies, "onBan"> & {
+    readonly store: TallyStore;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
     readonly heardVotes: HeardVotes;

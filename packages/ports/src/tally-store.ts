@@ -182,7 +182,7 @@ export interface AskedBatch {
 
 /**
  * How the submitter gets trustees' signatures for results and aborts. News of both comes with the change sets of
- * `TallyStore.watch` ("batch", "signature"). Every call is idempotent.
+ * `TallyFeed.watch` ("batch", "signature"). Every call is idempotent.
  */
 export interface SignatureExchange {
   /** Puts a batch before the trustees. Only the submitter's user may. */
@@ -215,40 +215,13 @@ export interface OpenTransaction {
   readonly record: TxRecord;
 }
 
-/**
- * The shared tally. Decisions on one transaction are totally ordered by its
- * status key (R3); vote, counter, status, record, violations and bans of a commit
- * are written together or not at all.
- *
- * An unknown result (lost reply) rejects with a retryable StoreError: commit the
- * same again, or read and decide again; the guards make a repetition harmless.
- * @see spec §4.2, §7.1
- */
-export interface TallyStore extends Lifecycle {
-  /** Writes the first charter if the cluster has none. @returns "exists" when there is one, which then stands. */
-  initCluster(first: Charter, options?: AbortOptions): Promise<"created" | "exists">;
+/** Reads the shared tally and follows its changes. Every answer is a claim: the store verifies no signature. */
+export interface TallyFeed {
   /**
    * What the store says of the charters. Without `known` it rejects with StoreError REFUSED when the cluster was never
    * initialised, SCHEMA when another release wrote it, and CORRUPT when it holds no readable charter.
    */
   readConfig(options?: ReadConfigOptions): Promise<ClusterConfig>;
-  /**
-   * Writes back what the store has lost of charters that the caller has verified. Where it names no epoch, the newest of
-   * them is in force again. Idempotent: writes nothing when nothing is missing.
-   */
-  restoreCharters(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
-  /**
-   * Notes, in one step, that the contract has put the next charter in force. Commits decided under the one before become
-   * conflicts. Any process that has seen it in the contract may; the proposals of the epoch go.
-   * @param next must follow a charter that the store holds; it replaces whatever somebody else has put in its place
-   * @param epochVersion from `readConfig`
-   * @returns "conflict" when somebody else was first
-   */
-  advanceCharter(
-    next: SignedCharter,
-    epochVersion: bigint,
-    options?: AbortOptions,
-  ): Promise<"changed" | "conflict">;
   /** Linearizable read of one transaction, at one revision. */
   read(txId: TxId, options?: AbortOptions): Promise<VersionedSnapshot>;
   /** The votes that stand in one trustee's name in these transactions. The store does not check them. */
@@ -257,24 +230,6 @@ export interface TallyStore extends Lifecycle {
     txIds: readonly TxId[],
     options?: AbortOptions,
   ): Promise<readonly SignedVote[]>;
-  /**
-   * Commits many transactions in as few round trips as the store allows, each
-   * with its own guards and its own outcome, in order. Transactions must differ.
-   * @param epochVersion from `readConfig`; when the epoch has moved on every commit is a conflict.
-   */
-  commit(
-    commits: readonly TxCommit[],
-    epochVersion: bigint,
-    options?: AbortOptions,
-  ): Promise<readonly CommitOutcome[]>;
-  /** Records a violation and its ban once. @returns false when that violation is recorded already. */
-  recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
-  /**
-   * Writes a ban and its violation over whatever stands in their places.
-   * @param version of the ban's key, from `readBans`; 0 when there is none
-   * @returns false when the key has changed since: nothing was written
-   */
-  restoreBan(entry: StandaloneViolation, version: bigint, options?: AbortOptions): Promise<boolean>;
   /** What the ban keys claim, with the revision of the read. `bansInForce` tells which of them count. */
   readBans(options?: AbortOptions): Promise<{
     readonly revision: bigint;
@@ -282,8 +237,6 @@ export interface TallyStore extends Lifecycle {
     /** Modification revision of each ban's key. */
     readonly versions: ReadonlyMap<PeerId, bigint>;
   }>;
-  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent by their sequence numbers. */
-  recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
   /** The newest receipts of all nodes that are still kept, newest first. */
   readReceipts(limit: number, options?: AbortOptions): Promise<readonly Receipt[]>;
   /** Recorded violations of all transactions, in order of transaction id. @param page `after` is the `next` of the page before. */
@@ -319,9 +272,63 @@ export interface TallyStore extends Lifecycle {
     onChanges: (set: ChangeSet) => void | Promise<void>,
     options: AbortOptions,
   ): Promise<void>;
+}
+
+/**
+ * Writes the shared tally. Decisions on one transaction are totally ordered by its
+ * status key (R3); vote, counter, status, record, violations and bans of a commit
+ * are written together or not at all.
+ *
+ * An unknown result (lost reply) rejects with a retryable StoreError: commit the
+ * same again, or read and decide again; the guards make a repetition harmless.
+ * @see spec §4.2, §7.1
+ */
+export interface TallyRecorder {
+  /** Writes the first charter if the cluster has none. @returns "exists" when there is one, which then stands. */
+  initCluster(first: Charter, options?: AbortOptions): Promise<"created" | "exists">;
+  /**
+   * Writes back what the store has lost of charters that the caller has verified. Where it names no epoch, the newest of
+   * them is in force again. Idempotent: writes nothing when nothing is missing.
+   */
+  restoreCharters(known: readonly SignedCharter[], options?: AbortOptions): Promise<void>;
+  /**
+   * Notes, in one step, that the contract has put the next charter in force. Commits decided under the one before become
+   * conflicts. Any process that has seen it in the contract may; the proposals of the epoch go.
+   * @param next must follow a charter that the store holds; it replaces whatever somebody else has put in its place
+   * @param epochVersion from `readConfig`
+   * @returns "conflict" when somebody else was first
+   */
+  advanceCharter(
+    next: SignedCharter,
+    epochVersion: bigint,
+    options?: AbortOptions,
+  ): Promise<"changed" | "conflict">;
+  /**
+   * Commits many transactions in as few round trips as the store allows, each
+   * with its own guards and its own outcome, in order. Transactions must differ.
+   * @param epochVersion from `readConfig`; when the epoch has moved on every commit is a conflict.
+   */
+  commit(
+    commits: readonly TxCommit[],
+    epochVersion: bigint,
+    options?: AbortOptions,
+  ): Promise<readonly CommitOutcome[]>;
+  /** Records a violation and its ban once. @returns false when that violation is recorded already. */
+  recordViolation(entry: StandaloneViolation, options?: AbortOptions): Promise<boolean>;
+  /**
+   * Writes a ban and its violation over whatever stands in their places.
+   * @param version of the ban's key, from `readBans`; 0 when there is none
+   * @returns false when the key has changed since: nothing was written
+   */
+  restoreBan(entry: StandaloneViolation, version: bigint, options?: AbortOptions): Promise<boolean>;
+  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent by their sequence numbers. */
+  recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
   /** Announces this node on a lease until aborted; keeps it alive, and makes a new lease when one is lost. */
   announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void>;
 }
+
+/** What an adapter implements. A part that only reads asks for a `TallyFeed`. */
+export interface TallyStore extends TallyFeed, TallyRecorder, Lifecycle {}
 
 /** How much of a transaction is purged: its votes and counters, or its status and record too. The decision, violations and bans never are. */
 export type PurgeLevel = "votes" | "all";
