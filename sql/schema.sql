@@ -531,7 +531,7 @@ CREATE TRIGGER no_truncate BEFORE TRUNCATE ON chain_record EXECUTE FUNCTION refu
 CREATE TABLE operator_log (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
   at timestamptz NOT NULL DEFAULT now(),
-  action text NOT NULL CHECK (action IN ('RELEASE', 'THAW', 'FREEZE', 'LOWER')),
+  action text NOT NULL CHECK (action IN ('RELEASE', 'UNFREEZE', 'FREEZE', 'LOWER')),
   -- A transaction id, or chain/address of a sender.
   subject text NOT NULL,
   -- NULL: a program did it, which can only freeze.
@@ -715,7 +715,7 @@ CREATE TABLE byzantine_violations (
   revision bigint NOT NULL,
   -- False: the projector verified the evidence and it does not hold, or could not be
   -- verified at all. Such a row is the trace of a forger, and lowers no score.
-  borne_out boolean NOT NULL DEFAULT true,
+  verified boolean NOT NULL DEFAULT true,
   UNIQUE (tx_id, peer_id, violation_type)
 );
 

@@ -93,7 +93,7 @@ Enqueue(tx) ==
   /\ row' = [row EXCEPT ![tx] = "QUEUED"]
   /\ UNCHANGED <<ruling, epoch, slot, nextNonce, leads, sent, chain, final, delivered, trouble>>
 
-(* An abort that the votes bear out is stored before trustees are asked to sign it. *)
+(* An abort that the votes support is stored before trustees are asked to sign it. *)
 AbortQueued(p, tx) ==
   /\ Writes(p)
   /\ row[tx] = "QUEUED"

@@ -128,11 +128,11 @@ export class Oracle {
     must(owner !== null && owner.kind !== "outsider", "only trustees are blamed", who);
     must(owner?.kind !== "honest", "no honest trustee is blamed", who);
     if (owner === null) return;
-    const borne = evidence.type === type && this.#isBorneOut(evidence, owner);
-    must(borne, "whoever is blamed has done it", who);
+    const isProven = evidence.type === type && this.#verifyViolation(evidence, owner);
+    must(isProven, "whoever is blamed has done it", who);
   }
 
-  #isBorneOut(evidence: Evidence, owner: Person): boolean {
+  #verifyViolation(evidence: Evidence, owner: Person): boolean {
     if (evidence.type === "INVALID_SIGNATURE") {
       const { from, data, seqno, signature, topic } = evidence.envelope;
       const envelope = {

@@ -173,7 +173,7 @@ async function project(schema: string, dieAt = ""): Promise<string> {
 const TABLES: Readonly<Record<string, string>> = {
   position: "SELECT revision::text FROM projector_position",
   votes: "SELECT tx_id, node_id, revision::text FROM vote_history ORDER BY 1, 2",
-  violations: `SELECT tx_id, peer_id, violation_type, evidence_json, borne_out, revision::text
+  violations: `SELECT tx_id, peer_id, violation_type, evidence_json, verified, revision::text
     FROM byzantine_violations ORDER BY id`,
   bans: "SELECT peer_id, reason, grade, evidence_json, revision::text FROM banned_peers ORDER BY 1",
   receipts:

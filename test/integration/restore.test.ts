@@ -176,10 +176,10 @@ async function quorate(...argv: readonly string[]): Promise<unknown> {
   return argv.includes("--json") ? JSON.parse(data.join("\n")) : null;
 }
 
-/** Starts the submitter, which is not ready before somebody thaws its sender, and waits until it has looked at the chain. */
-async function startFrozen(): Promise<{ readonly thaw: () => Promise<void> }> {
+/** Starts the submitter, which is not ready before somebody unfreezes its sender, and waits until it has looked at the chain. */
+async function startFrozen(): Promise<{ readonly unfreeze: () => Promise<void> }> {
   const starting = cluster.submitter.start();
-  // Reported by whoever thaws.
+  // Reported by whoever unfreezes.
   starting.catch(() => {});
   await waitUntil(async () => (await frozenBecause())?.startsWith(DIFFERS_REASON) === true, {
     timeoutMs: 45_000,
@@ -187,8 +187,8 @@ async function startFrozen(): Promise<{ readonly thaw: () => Promise<void> }> {
     pollMs: 100,
   });
   return {
-    thaw: async () => {
-      await createSubmissionStore(pool).thaw(sender, "ada");
+    unfreeze: async () => {
+      await createSubmissionStore(pool).unfreeze(sender, "ada");
       await starting;
     },
   };
@@ -200,10 +200,10 @@ test("a restored dump of yesterday sends nothing again, and nothing at all befor
   await vote("c-1");
   await restoreDatabase();
   expect(await frozenBecause()).toMatch(new RegExp(`^${RESTORED_REASON}`));
-  const { thaw } = await startFrozen();
+  const { unfreeze } = await startFrozen();
   await blocksPass(servers.anvil.rpcUrl, 2n);
   expect((await onChain()).recorded.has("c-1")).toBe(false);
-  await thaw();
+  await unfreeze();
   await vote("c-2");
   await allOnChain();
   await projected("c-2", "CONFIRMED");
@@ -223,12 +223,12 @@ test("a dump that was put back by hand, without a word, is noticed by the nonces
   // As pg_dump and psql would leave it.
   await pool.query("UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL");
   await pool.query("UPDATE projector_position SET lineage_id = $1", [lineage.rows[0]?.lineage_id]);
-  const { thaw } = await startFrozen();
+  const { unfreeze } = await startFrozen();
   const log = await pool.query("SELECT reason FROM operator_log ORDER BY id");
   const reasons = log.rows.map(({ reason }: { reason: string }) => reason);
   expect(reasons.filter((reason) => reason.startsWith(HISTORY_REASON))).toHaveLength(1);
   expect((await onChain()).recorded.has("d-1")).toBe(false);
-  await thaw();
+  await unfreeze();
   await allOnChain();
 });
 
@@ -284,9 +284,9 @@ test("both restored lead to no second record either", async () => {
   await Promise.all(cluster.nodes.map((app) => app.start()));
   // Recorded long ago, and known neither to etcd nor to the database.
   await vote("b-2", "f-1");
-  const { thaw } = await startFrozen();
+  const { unfreeze } = await startFrozen();
   expect((await onChain()).recorded.has("f-1")).toBe(false);
-  await thaw();
+  await unfreeze();
   await allOnChain();
   for (const txId of ["b-2", "f-1"]) await projected(txId, "CONFIRMED");
   expectOnce(await onChain());

@@ -298,7 +298,7 @@ describe("what is exported", () => {
     expect(unwrap(judge(text)).finding).toContain("signed at 2023-11-14T22:13:20.000Z, came later");
   });
 
-  it("is nothing when what is recorded is not borne out", () => {
+  it("is nothing when what is recorded is not supported", () => {
     const make = (input: EvidenceFileInput): string => {
       const made = makeEvidenceFile(input, sign, verify);
       expect(made.ok).toBe(false);

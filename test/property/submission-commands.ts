@@ -62,7 +62,7 @@ export type SubmissionCommand =
   | ({ readonly kind: "abort"; readonly txs: readonly SubmissionTx[] } & ByLeader)
   | { readonly kind: "release" | "archive"; readonly tx: SubmissionTx }
   | { readonly kind: "freeze"; readonly sender: SenderName; readonly reason: string }
-  | { readonly kind: "thaw"; readonly sender: SenderName; readonly onlyIf: string | null }
+  | { readonly kind: "unfreeze"; readonly sender: SenderName; readonly onlyIf: string | null }
   | ({
       readonly kind: "import";
       readonly records: readonly Item[];
@@ -169,7 +169,7 @@ const weighted: readonly (readonly [number, fc.Arbitrary<SubmissionCommand>])[] 
   [
     2,
     fc.record({
-      kind: of("thaw"),
+      kind: of("unfreeze"),
       sender,
       onlyIf: fc.constantFrom(null, null, ...FREEZE_REASONS),
     }),

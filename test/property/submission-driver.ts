@@ -125,9 +125,13 @@ export class SubmissionDriver {
         return await this.#archive(command.tx, model);
       case "freeze":
         return await store.freeze(senderOf(command.sender), command.reason);
-      case "thaw": {
+      case "unfreeze": {
         const { sender, onlyIf } = command;
-        return await store.thaw(senderOf(sender), "a person", onlyIf === null ? {} : { onlyIf });
+        return await store.unfreeze(
+          senderOf(sender),
+          "a person",
+          onlyIf === null ? {} : { onlyIf },
+        );
       }
       case "confirm":
         await store.markConfirmed(command.txs.map(txIdOf));

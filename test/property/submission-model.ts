@@ -170,7 +170,7 @@ export class SubmissionModel {
         if (sender.frozen === null || sender.frozen === byItself) sender.frozen = command.reason;
         return true;
       }
-      case "thaw": {
+      case "unfreeze": {
         const sender = this.senders.get(command.sender);
         if (sender === undefined) return false;
         const { onlyIf } = command;

@@ -111,7 +111,7 @@ const BAD_ORDER = detailed(400, "`operator` or `reason` is missing, too long, or
 const SUBMITTER = {
   RETRY_INVALID: BAD_ORDER,
   FREEZE_INVALID: BAD_ORDER,
-  THAW_INVALID: BAD_ORDER,
+  UNFREEZE_INVALID: BAD_ORDER,
   LOWER_INVALID: BAD_ORDER,
   NEVER_QUEUED: {
     status: 404,
@@ -121,7 +121,8 @@ const SUBMITTER = {
   NOT_CERTIFIED: { status: 404, message: "trustees have signed nothing about {txId} yet" },
   SENDER_UNKNOWN: {
     status: 404,
-    message: "{address} has never led on chain {chainId}: there is nothing to freeze or thaw yet",
+    message:
+      "{address} has never led on chain {chainId}: there is nothing to freeze or unfreeze yet",
   },
   SLOT_LIVE: {
     status: 409,

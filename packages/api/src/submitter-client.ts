@@ -49,7 +49,8 @@ export function createSubmitterClient({ url, token }: ApiAccess, advice?: string
     sender: (options?: CallOptions) => ask(routes.sender, options),
     freeze: (body: OperatorRequest, options?: CallOptions) =>
       ask(routes.freeze, { ...options, body }),
-    thaw: (body: OperatorRequest, options?: CallOptions) => ask(routes.thaw, { ...options, body }),
+    unfreeze: (body: OperatorRequest, options?: CallOptions) =>
+      ask(routes.unfreeze, { ...options, body }),
     lowerNonce: (body: OperatorRequest, options?: CallOptions) =>
       ask(routes.lowerNonce, { ...options, body }),
   };

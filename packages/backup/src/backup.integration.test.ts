@@ -253,7 +253,7 @@ test("a schema that holds something is refused, or kept under another name", asy
   expect(await schemas()).toEqual(expect.arrayContaining([into, report.keptAs]));
 });
 
-test("what a person froze is not thawed by a restore", async () => {
+test("what a person froze is not unfrozen by a restore", async () => {
   const into = "quorate_by_hand";
   await migrate({ url: postgres.url, schema: into, logger });
   const old = createPool({ url: postgres.url, schema: into, logger });

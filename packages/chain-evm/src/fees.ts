@@ -64,14 +64,14 @@ function max(a: bigint, b: bigint): bigint {
 
 /**
  * Reads the market as several endpoints see it: of each figure the middle one. One that answers alone, where two or more are
- * configured, is believed up to twice what two bore out last: the others may be busy because it wants them to be.
- * @throws ChainError RPC_DISAGREE when one answers alone and nothing was borne out yet; as `readMarket`.
+ * configured, is believed up to twice what two supported last: the others may be busy because it wants them to be.
+ * @throws ChainError RPC_DISAGREE when one answers alone and nothing was supported yet; as `readMarket`.
  */
 export function createMarketReader(
   pool: EndpointPool,
   dependencies: { readonly clock: Clock },
 ): (options: AbortOptions) => Promise<Market> {
-  let borneOut: Market | null = null;
+  let verified: Market | null = null;
   return async ({ signal }) => {
     const markets = await readSeveral(pool, (call) => readMarket(call, { signal }), dependencies, {
       signal,
@@ -83,19 +83,19 @@ export function createMarketReader(
       lowestTipWei: figure("lowestTipWei"),
     };
     if (markets.length >= Math.min(2, pool.labels.length)) {
-      borneOut = market;
+      verified = market;
       return market;
     }
-    if (borneOut === null)
+    if (verified === null)
       throw new ChainError(
         "RPC_DISAGREE",
         "only one chain endpoint says what gas costs, and two must: the others do not answer",
         { retryable: true },
       );
     return {
-      baseFeeWei: min(market.baseFeeWei, 2n * borneOut.baseFeeWei),
-      tipWei: min(market.tipWei, 2n * borneOut.tipWei),
-      lowestTipWei: min(market.lowestTipWei, 2n * borneOut.lowestTipWei),
+      baseFeeWei: min(market.baseFeeWei, 2n * verified.baseFeeWei),
+      tipWei: min(market.tipWei, 2n * verified.tipWei),
+      lowestTipWei: min(market.lowestTipWei, 2n * verified.lowestTipWei),
     };
   };
 }

@@ -103,7 +103,7 @@ export function createHeadWatch(
       const [highest, second] = moving;
       if (highest === undefined)
         return summarize(replies.filter((reply) => reply.kind === "failure"));
-      // Of three the second highest is borne out.
+      // Of three the second highest is supported.
       const measure = (needsTwo ? second : highest) ?? highest;
       for (const { from, head, still } of judged) {
         const behind = measure.head.number - head.number;

@@ -36,7 +36,7 @@ export interface ClusterAccess {
   readonly store: CharterProposals &
     Pick<TallyStore, "readConfig" | "readPresence" | "listTransactions" | "read">;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
-  /** The charters as signatures and the contract bear them out, never as etcd alone tells them. */
+  /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;
   /** Those of etcd's bans that these charters verify, and that have not ended. */
   readonly bans: ReturnType<typeof bansInForce>;

@@ -120,7 +120,7 @@ export interface EvidenceFileInput {
  * The self-contained file of one violation, as text: the same input gives the same bytes. A file that
  * `verifyEvidenceFile` would refuse is never made.
  * @param sign with the exporting node's Ed25519 key
- * @returns the text, or why the evidence does not bear out what is recorded
+ * @returns the text, or why the evidence does not support what is recorded
  */
 export function makeEvidenceFile(
   input: EvidenceFileInput,

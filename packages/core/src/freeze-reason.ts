@@ -7,6 +7,6 @@ export const HISTORY_REASON = "history lost: ";
 export const DIFFERS_REASON = "the database differed from the chain: ";
 
 /** Whether a frozen sender may go on without a person, once its history was held against the chain and nothing differed. */
-export function mayThawItself(reason: string): boolean {
+export function mayUnfreezeItself(reason: string): boolean {
   return reason.startsWith(RESTORED_REASON) || reason.startsWith(HISTORY_REASON);
 }

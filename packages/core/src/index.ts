@@ -106,7 +106,12 @@ export {
 } from "./evidence-file.ts";
 export { type EvidenceFile, evidenceOf } from "./evidence-file-shape.ts";
 export { bumpFees, capFees, type FeeOffer, highestOffer, mayRaise, ordinaryCap } from "./fees.ts";
-export { DIFFERS_REASON, HISTORY_REASON, mayThawItself, RESTORED_REASON } from "./freeze-reason.ts";
+export {
+  DIFFERS_REASON,
+  HISTORY_REASON,
+  mayUnfreezeItself,
+  RESTORED_REASON,
+} from "./freeze-reason.ts";
 export { hostOf } from "./host-of.ts";
 export {
   type Bytes32,

@@ -21,7 +21,7 @@ const failing = (): void => {
 const isKept = async (txId: string): Promise<boolean> =>
   (await stage.submissions.abortedAmong([tx(txId)])).has(tx(txId));
 
-test("an abort that somebody's vote bears out is kept at once", async () => {
+test("an abort that somebody's vote supports is kept at once", async () => {
   const { metrics } = await stage.start();
   await stage.votes("tx", [7, 7, 7, 7, null]);
   await stage.votes("tx", [null, null, null, null, 8]);
@@ -31,7 +31,7 @@ test("an abort that somebody's vote bears out is kept at once", async () => {
   expect(metrics.value("submission_claims_total", { outcome: "abort" })).toBe(1);
 });
 
-test("who signed two values and forged a signature besides still bears it out", async () => {
+test("who signed two values and forged a signature besides still supports it", async () => {
   const { cluster, store } = stage.world;
   await stage.votes("tx", [7, 7, 7, 7, 7]);
   await stage.votes("tx", [null, null, null, null, 8]);

@@ -33,7 +33,7 @@ type Options = { readonly signal: AbortSignal };
 const AT_ONCE = 100;
 /** What was struck is looked at again after so long, in ms. */
 const STRUCK_MS = 10_000;
-const REASON = "it is aborted in etcd, and the votes or the time that passed bear that out";
+const REASON = "it is aborted in etcd, and the votes or the time that passed support that";
 
 /**
  * Looks whether what is aborted in etcd is so by right: anybody who writes there can say it. Somebody must have voted
@@ -169,7 +169,7 @@ export class AbortReview implements Running {
     const { txId } = read.snapshot;
     metrics.claims.inc({ outcome: "unfounded-abort" });
     logger.error(
-      "a transaction is aborted in etcd, and the votes on it do not bear that out: it is open again",
+      "a transaction is aborted in etcd, and the votes on it do not support that: it is open again",
       { txId, votesInEtcd: read.snapshot.votes.size, votesSay: said.backing.kind },
     );
     const nowMs = clock.monotonicMs();

@@ -11,7 +11,7 @@ import {
 import type { StandaloneViolation } from "@quorate/ports";
 import { nodeAt, SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { countsIn, isBorneOut } from "./borne-out.ts";
+import { countsIn, verifyViolation } from "./borne-out.ts";
 import { nextOf, tx } from "./test-world.ts";
 import { recordOf, votesSay } from "./votes-say.ts";
 
@@ -46,7 +46,8 @@ const silentEvidence = {
   voted: [],
 } as const;
 const silent = violation("SILENT_FAILURE", silentEvidence);
-const holds = (claim: Violation, known = sets): boolean => isBorneOut(claim, known, cluster.verify);
+const holds = (claim: Violation, known = sets): boolean =>
+  verifyViolation(claim, known, cluster.verify);
 
 test("genuine evidence backs its violation, and an observation of a trustee is taken as it is", () => {
   expect([double, minority, silent].map((claim) => holds(claim))).toEqual([true, true, true]);

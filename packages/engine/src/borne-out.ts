@@ -17,7 +17,7 @@ import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/port
  * other transactions, so none lowers a score unless this holds (I6). Silence leaves no signature: it is taken from
  * whoever recorded it, if it names a trustee. Pure.
  */
-export function isBorneOut(
+export function verifyViolation(
   violation: StandaloneViolation["violation"],
   sets: Charters,
   verify: Verify,
@@ -47,7 +47,7 @@ export function countsIn(
   const set = config.sets.get(epoch ?? config.set.epoch) ?? config.set;
   const { nodeId, peerId } = violation;
   const isMember = nodeId === null || set.byNodeId.get(nodeId)?.peerId === peerId;
-  return isMember && isBorneOut(violation, everyCharter(config), verify);
+  return isMember && verifyViolation(violation, everyCharter(config), verify);
 }
 
 /** The violation that a ban's own evidence proves of its peer; null when it proves none (I5, I6). */
@@ -59,7 +59,7 @@ export function violationBehind(
   const txId = evidenceTxId(rest.evidence);
   if (txId === null) return null;
   const violation = { ...rest, txId, type, detectedAtMs };
-  return isBorneOut(violation, sets, verify) ? violation : null;
+  return verifyViolation(violation, sets, verify) ? violation : null;
 }
 
 /** The only epoch in which a verified ban holds: that of a minority vote. Null: for ever. */

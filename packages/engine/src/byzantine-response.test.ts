@@ -55,13 +55,13 @@ const badSignature = (by: number): Evidence => {
 };
 
 const judge = (ban: BanEntry): string =>
-  violationBehind(ban, sets, cluster.verify) === null ? "unproven" : "borne-out";
+  violationBehind(ban, sets, cluster.verify) === null ? "unproven" : "verified";
 
 describe("a ban's own evidence", () => {
-  test("bears out what the rules and the gossip door convict for", () => {
-    expect(judge(banOf(1, double))).toBe("borne-out");
-    expect(judge(banOf(4, minority()))).toBe("borne-out");
-    expect(judge(banOf(2, badSignature(2)))).toBe("borne-out");
+  test("supports what the rules and the gossip door convict for", () => {
+    expect(judge(banOf(1, double))).toBe("verified");
+    expect(judge(banOf(4, minority()))).toBe("verified");
+    expect(judge(banOf(2, badSignature(2)))).toBe("verified");
   });
 
   test("against another peer, of another kind or of another grade is none", () => {

@@ -214,7 +214,7 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
     leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
     frozen: factory.gauge({
       name: "submitter_frozen",
-      help: "1 while the sender is frozen: nothing new is signed until its history is checked or a person thaws it.",
+      help: "1 while the sender is frozen: nothing new is signed until its history is checked or a person unfreezes it.",
     }),
     headOfLineAge: factory.gauge({
       name: "submitter_head_of_line_seconds",

@@ -236,7 +236,7 @@ export class Certifier implements Running {
     await this.#askResults(charter, options);
     await this.#askAborts(charter, options);
     for (const [txId, { untilMs }] of this.#putOff) if (untilMs <= nowMs) this.#putOff.delete(txId);
-    this.#tell();
+    this.#report();
   }
 
   async #readAsked(options: Options): Promise<void> {
@@ -386,7 +386,7 @@ export class Certifier implements Running {
     }
   }
 
-  #tell(): void {
+  #report(): void {
     const late = [...this.#asked.values()].filter(({ isLate }) => isLate);
     const refused = [...this.#putOff.values()].filter(({ isRefused }) => isRefused);
     const count = late.reduce((sum, { batch }) => sum + txIdsOf(batch).length, refused.length);

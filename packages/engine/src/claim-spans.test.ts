@@ -47,7 +47,7 @@ test("a claim that dissent overtakes is a conflict", async () => {
   expect(locks(process.tracer)).toEqual([["conflict", false]]);
 });
 
-test("a claim that no votes bear out is told as such", async () => {
+test("a claim that no votes support is told as such", async () => {
   const { tracer, queued } = await stage.start();
   await stage.forge("tx", { status: "THRESHOLD_REACHED", value: 7 });
   await stage.world.clock.advance(1_000);

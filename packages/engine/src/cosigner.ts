@@ -111,8 +111,8 @@ export class Cosigner {
   /** Aborts that enough trustees have signed, and that are final once the charter before theirs counts no more. */
   readonly #certified = new Set<TxId>();
   readonly #seen: SeenVotes;
-  /** Aborts that votes have borne out: those may be purged before enough endpoints answer. */
-  readonly #borneOut = new LRUCache<TxId, true>({ max: LIMITS.viewTransactionsMax });
+  /** Aborts that votes have supported: those may be purged before enough endpoints answer. */
+  readonly #verified = new LRUCache<TxId, true>({ max: LIMITS.viewTransactionsMax });
   /** One batch after the other: what is signed for one binds the next. */
   readonly #job: Job;
 
@@ -357,7 +357,7 @@ export class Cosigner {
   /** What etcd calls aborted is so only if votes can have led to it: anybody who writes there can say it. */
   async #whyUnfounded(stored: TxSnapshot, options: Call): Promise<string | null> {
     const { txId } = stored;
-    if (this.#borneOut.has(txId)) return null;
+    if (this.#verified.has(txId)) return null;
     const snapshot = this.#seen.complete(stored);
     if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
     const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);
@@ -366,7 +366,7 @@ export class Cosigner {
     const withinMs = charter.rules.deadlineMs / 2;
     if (backing.kind === "backed" && this.#seen.wereInTime(txId, charter, withinMs))
       return `enough trustees voted for one value of ${txId} in time, and none against it`;
-    this.#borneOut.set(txId, true);
+    this.#verified.set(txId, true);
     return null;
   }
 

@@ -45,7 +45,7 @@ describe("on a chain whose endpoints have no state of final blocks", () => {
     expect(detail?.slots.map(({ nonce, state }) => [nonce, state])).toEqual([[0n, "FINALIZED_OK"]]);
   });
 
-  test("a restored database is held against it, and thaws", async () => {
+  test("a restored database is held against it, and unfreezes", async () => {
     world.chain.takeNonce(world.sender.address);
     await world.submissions.becomeLeader(world.sender, 0n);
     await world.submissions.freeze(world.sender, `${RESTORED_REASON}the backup`);

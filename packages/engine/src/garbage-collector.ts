@@ -234,7 +234,7 @@ export class GarbageCollector {
       await this.#count(options);
       const durationMs = clock.monotonicMs() - sinceMs;
       const report: GcReport = { startedAtMs, durationMs, ...counts, before, after, skipped };
-      this.#tell(report);
+      this.#report(report);
       return report;
     } catch (error) {
       this.#metrics.runs.inc({ outcome: "failed" });
@@ -448,7 +448,7 @@ export class GarbageCollector {
     this.#metrics.archivedSubmissions.set({}, archived);
   }
 
-  #tell(report: GcReport): void {
+  #report(report: GcReport): void {
     const { clock, logger } = this.#deps;
     const { before, after, compactedRevision, ...rest } = report;
     const add = (kind: GarbageKind, by: number): void => {

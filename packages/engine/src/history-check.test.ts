@@ -58,13 +58,13 @@ describe("a database that lost its history", () => {
     expect(await world.recorded(txIdOf("a"))).toBe(1);
   });
 
-  test("goes on when a person thaws it, above every nonce that was used", async () => {
+  test("goes on when a person unfreezes it, above every nonce that was used", async () => {
     await formerLife("a");
     await world.submissions.becomeLeader(world.sender, 0n);
     await world.queue("a", "c");
     const { check, sender } = await lead(4);
     expect(await world.states("c")).toEqual(["CERTIFIED"]);
-    await world.submissions.thaw(world.sender, "operator");
+    await world.submissions.unfreeze(world.sender, "operator");
     await follow(5, check, sender);
     expect(check.problem).toBeNull();
     expect(await world.states("a", "c")).toEqual(["FINALIZED", "FINALIZED"]);
@@ -94,7 +94,7 @@ describe("a database that lost its history", () => {
 });
 
 describe("a database restored to what the chain knows", () => {
-  test("thaws by itself when nothing differs, and then sends", async () => {
+  test("unfreezes by itself when nothing differs, and then sends", async () => {
     await world.submissions.becomeLeader(world.sender, 0n);
     await world.submissions.freeze(world.sender, `${RESTORED_REASON}the backup of yesterday`);
     await world.queue("a");
@@ -130,7 +130,7 @@ describe("a database restored to what the chain knows", () => {
   });
 });
 
-test("what a person froze never thaws by itself", async () => {
+test("what a person froze never unfreezes by itself", async () => {
   await world.submissions.becomeLeader(world.sender, 0n);
   await world.submissions.freeze(world.sender, "maintenance");
   world.chain.mine(3);

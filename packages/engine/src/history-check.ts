@@ -1,4 +1,4 @@
-import { DIFFERS_REASON, HISTORY_REASON, mayThawItself } from "@quorate/core";
+import { DIFFERS_REASON, HISTORY_REASON, mayUnfreezeItself } from "@quorate/core";
 import type {
   Chain,
   ImportReport,
@@ -24,7 +24,7 @@ export interface HistoryCheckDependencies {
     SubmissionStore,
     | "senderState"
     | "freeze"
-    | "thaw"
+    | "unfreeze"
     | "becomeLeader"
     | "importRecords"
     | "markHistoryChecked"
@@ -65,7 +65,7 @@ type Options = { readonly signal: AbortSignal };
 /**
  * Holds the database against the chain before anything is signed: after a restored backup, or a failover that lost its
  * tail, the chain knows of nonces and results that the database has forgotten (§16.3). Until that is done the database
- * itself gives out no nonce (`historyChecked`), so a crash at any point leaves it to be done. The sender thaws by itself
+ * itself gives out no nonce (`historyChecked`), so a crash at any point leaves it to be done. The sender unfreezes by itself
  * when nothing differed, and waits for a person when something did; that something did is in the database too.
  */
 export class HistoryCheck {
@@ -124,7 +124,7 @@ export class HistoryCheck {
     return lease;
   }
 
-  /** Notices nonces that somebody else used, goes on with the check, and sees what a person froze or thawed. */
+  /** Notices nonces that somebody else used, goes on with the check, and sees what a person froze or unfrozen. */
   async refresh(options: Options): Promise<void> {
     const lease = this.#lease;
     let state = await this.#readState(options);
@@ -133,8 +133,8 @@ export class HistoryCheck {
     if (!state.historyChecked) state = (await this.#check(lease, state, options)) ?? state;
     if (!state.historyChecked || state.frozen === null) return;
     const { reason } = state.frozen;
-    if (state.historyDiffers || !mayThawItself(reason)) return;
-    await this.#deps.submissions.thaw(
+    if (state.historyDiffers || !mayUnfreezeItself(reason)) return;
+    await this.#deps.submissions.unfreeze(
       this.#sender,
       "the submitter: nothing differs from the chain",
       { ...options, onlyIf: reason },
@@ -223,9 +223,9 @@ export class HistoryCheck {
   }
 
   async #holdForPerson({ frozen }: SenderState, options: Options): Promise<void> {
-    if (frozen !== null && !mayThawItself(frozen.reason)) return;
+    if (frozen !== null && !mayUnfreezeItself(frozen.reason)) return;
     const { settled, contradicted, unknownKeys } = this.#report ?? NOTHING;
-    const reason = `${DIFFERS_REASON}${settled} results were recorded that it held for unsent, ${contradicted} with another value, and ${unknownKeys} records are of results it does not know (as far as this process saw); all are taken over and none will be sent again. Thaw with: quorate submissions unfreeze`;
+    const reason = `${DIFFERS_REASON}${settled} results were recorded that it held for unsent, ${contradicted} with another value, and ${unknownKeys} records are of results it does not know (as far as this process saw); all are taken over and none will be sent again. Unfreeze with: quorate submissions unfreeze`;
     this.#deps.logger.error("the database differs from the chain", { ...this.#report });
     await this.#deps.submissions.freeze(this.#sender, reason, options);
   }

@@ -4,8 +4,8 @@ import { epochOfBan } from "./borne-out.ts";
 
 type Row = AuditRow & { readonly revision: bigint };
 
-/** What history keeps of one revision. @param borneOut the violations and bans that their evidence backs */
-export function rowsOf(set: ChangeSet, borneOut: ReadonlySet<Change>): readonly Row[] {
+/** What history keeps of one revision. @param verified the violations and bans that their evidence backs */
+export function rowsOf(set: ChangeSet, verified: ReadonlySet<Change>): readonly Row[] {
   const statuses = new Map<TxId, Extract<Change, { kind: "status" }>>();
   for (const change of set.changes) if (change.kind === "status") statuses.set(change.txId, change);
   const rows: Row[] = [];
@@ -17,9 +17,9 @@ export function rowsOf(set: ChangeSet, borneOut: ReadonlySet<Change>): readonly 
     else if (change.kind === "violation") {
       const { evidence, ...rest } = change.violation;
       const evidenceJson = JSON.stringify(evidence);
-      add({ kind: "violation", ...rest, evidenceJson, borneOut: borneOut.has(change) });
+      add({ kind: "violation", ...rest, evidenceJson, verified: verified.has(change) });
     } else if (change.kind === "ban") {
-      if (change.ban === null || !borneOut.has(change)) continue;
+      if (change.ban === null || !verified.has(change)) continue;
       const { evidence, ...rest } = change.ban;
       add({
         kind: "ban",

@@ -256,7 +256,7 @@ test("a violation that its evidence backs lowers a score, and one that somebody 
   world.shared.publish([{ kind: "violation", violation: genuine }]);
   await world.clock.advance(1);
   const { violations } = audit.records();
-  expect(violations.map((v) => [v.txId, v.borneOut])).toEqual([
+  expect(violations.map((v) => [v.txId, v.verified])).toEqual([
     ["tx-forged", false],
     ["tx-genuine", true],
   ]);

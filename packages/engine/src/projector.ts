@@ -11,7 +11,7 @@ import {
   type TallyFeed,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import { everyCharter, isBorneOut, violationBehind } from "./borne-out.ts";
+import { everyCharter, verifyViolation, violationBehind } from "./borne-out.ts";
 import type { SubmitterMetrics } from "./catalogue.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
@@ -235,12 +235,12 @@ export class Projector {
 
   async #rowsOf(sets: readonly ChangeSet[], options: AbortOptions): Promise<AuditBatch["rows"]> {
     const changes = sets.flatMap((set) => set.changes);
-    const borneOut = await this.#borneOut(changes, options);
-    return sets.flatMap((set) => rowsOf(set, borneOut));
+    const verified = await this.#verified(changes, options);
+    return sets.flatMap((set) => rowsOf(set, verified));
   }
 
   /** Which of the violations and bans among these their own evidence backs. */
-  async #borneOut(changes: readonly Change[], options: AbortOptions): Promise<ReadonlySet<Change>> {
+  async #verified(changes: readonly Change[], options: AbortOptions): Promise<ReadonlySet<Change>> {
     const { verify, logger } = this.#deps;
     const accusing = changes.filter(
       (change) => change.kind === "violation" || change.kind === "ban",
@@ -248,7 +248,7 @@ export class Projector {
     const judge = (): typeof accusing =>
       accusing.filter((change) =>
         change.kind === "violation"
-          ? !isBorneOut(change.violation, this.#sets, verify)
+          ? !verifyViolation(change.violation, this.#sets, verify)
           : change.ban !== null && violationBehind(change.ban, this.#sets, verify) === null,
       );
     let unproven = judge();
@@ -260,7 +260,7 @@ export class Projector {
     for (const change of unproven)
       if (change.kind === "ban") this.#unproven.set(change.peerId, change);
     for (const { violation } of unproven.filter((change) => change.kind === "violation"))
-      logger.error("a violation in etcd is not borne out by its evidence, it lowers no score", {
+      logger.error("a violation in etcd is not supported by its evidence, it lowers no score", {
         txId: violation.txId,
         peer: violation.peerId,
         type: violation.type,

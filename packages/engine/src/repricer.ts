@@ -117,7 +117,7 @@ export class Repricer {
         else await this.#replace({ ...slot, gasLimit: offered.gasLimit }, kind, fees, options);
       }
     }
-    this.#tell(isCapped, slots.find((slot) => slot.attempts.at(-1)?.kind === "CANCEL")?.nonce);
+    this.#report(isCapped, slots.find((slot) => slot.attempts.at(-1)?.kind === "CANCEL")?.nonce);
   }
 
   /**
@@ -276,7 +276,7 @@ export class Repricer {
     if (stored?.attempts.at(-1)?.hash === signed.hash) await broadcaster.send(stored, options);
   }
 
-  #tell(isCapped: boolean, cancelled: bigint | undefined): void {
+  #report(isCapped: boolean, cancelled: bigint | undefined): void {
     const { problems, metrics } = this.#deps;
     const { feeCapWei, cancelAfterMs } = this.#options;
     metrics.feeCapReached.set({}, isCapped ? 1 : 0);

@@ -73,7 +73,7 @@ async function blame(index: number, times: number, type: ViolationType): Promise
       grade: type === "DOUBLE_VOTING" ? "PROOF" : "OPINION",
       evidenceJson: "{}",
       detectedAtMs: clock.nowMs(),
-      borneOut: true,
+      verified: true,
     });
   }
 }
@@ -104,7 +104,7 @@ describe("scores", () => {
         grade: "OPINION",
         evidenceJson: "{}",
         detectedAtMs: clock.nowMs(),
-        borneOut: true,
+        verified: true,
       });
     await keeper.review();
     expect([0, 1, 2, 3, 4].map(gauge)).toEqual([1, 1, 1, 1, 1]);

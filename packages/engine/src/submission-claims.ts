@@ -140,7 +140,7 @@ export class SubmissionClaims {
   }
 
   onView(touched: Iterable<TxId>): void {
-    for (const txId of touched) this.#look(txId);
+    for (const txId of touched) this.#refreshStatus(txId);
     this.#job.wake();
   }
 
@@ -150,7 +150,7 @@ export class SubmissionClaims {
     this.#job.wake();
   }
 
-  #look(txId: TxId): void {
+  #refreshStatus(txId: TxId): void {
     const { view } = this.#deps;
     const status = view.status(txId);
     if (status === null) this.#unknown.add(txId);
@@ -218,7 +218,7 @@ export class SubmissionClaims {
         if (claim.kind === "unbacked" || claim.kind === "dissent")
           spans?.locked(txId, now, claim.kind);
         this.#refuse(txId, claim);
-        if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#look(txId);
+        if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#refreshStatus(txId);
         await this.#redress(base, claim, options).catch((error) => this.#failures.push(error));
       }
     }
@@ -251,7 +251,7 @@ export class SubmissionClaims {
       } else if (outcome !== undefined) {
         this.#deps.metrics.claims.inc({ outcome: "overtaken" });
         view.adopt(outcome.fresh);
-        this.#look(turn.txId);
+        this.#refreshStatus(turn.txId);
       }
     }
     await this.#queue(claimed, options);

@@ -286,7 +286,7 @@ describe("a certificate", () => {
     };
     await world.queue("a");
     world.certify = async () => {};
-    await world.submissions.thaw(world.sender, "ada");
+    await world.submissions.unfreeze(world.sender, "ada");
     sender.resume();
     await world.clock.advance(1);
     expect(world.chain.sent).toEqual([]);
@@ -333,7 +333,7 @@ describe("a certificate", () => {
     const next = unwrap(changeThreshold(world.cluster.set, terms));
     world.chain.putInForce(next);
     world.counting = [next];
-    await world.submissions.thaw(world.sender, "ada");
+    await world.submissions.unfreeze(world.sender, "ada");
     sender.resume();
     await world.heads(5);
     expect(await world.states("a")).toEqual(["FINALIZED"]);

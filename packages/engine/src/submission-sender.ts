@@ -178,7 +178,7 @@ export class SubmissionSender implements Running {
     const broken = await finality.findBroken(options);
     if (broken === null) return;
     logger.error("finality was broken; the sender is frozen", { broken });
-    const reason = `${broken}: results that were confirmed may be gone; look, and thaw with: quorate submissions unfreeze`;
+    const reason = `${broken}: results that were confirmed may be gone; look, and unfreeze with: quorate submissions unfreeze`;
     await submissions.freeze(this.#lease, reason, options);
     finality.noteBroken();
   }

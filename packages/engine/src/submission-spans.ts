@@ -44,7 +44,7 @@ export class SubmissionSpans {
     return this.enabled ? this.#deps.clock.monotonicMs() : 0;
   }
 
-  /** A claim was decided on and, unless the votes do not bear it out, tried in etcd. */
+  /** A claim was decided on and, unless the votes do not support it, tried in etcd. */
   locked(txId: TxId, startMs: number, outcome: LockOutcome): void {
     const { tracer } = this.#deps;
     if (!this.enabled || !tracer.samples(txId)) return;

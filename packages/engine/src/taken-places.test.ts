@@ -47,7 +47,7 @@ async function expectHeard(cluster = stage.world.cluster): Promise<void> {
   ]);
 }
 
-test.each([7, 9])("forged votes for %i keep no vote out, and bear out no abort", async (value) => {
+test.each([7, 9])("forged votes for %i keep no vote out, and support no abort", async (value) => {
   const { queued } = await stage.start();
   await plant([forged(0, value), forged(1, value)]);
   await expectHeard();

@@ -203,7 +203,7 @@ export class TallyView {
         const { txId, nodeId, type } = change.violation;
         if (nodeId === null || skip.has(txId)) continue;
         const entry = this.#entries.get(txId);
-        if (entry === undefined) this.#foretell(txId, nodeId, type);
+        if (entry === undefined) this.#rememberEarlyViolation(txId, nodeId, type);
         else {
           addViolation(entry.violations, nodeId, type);
           // Nothing that was read before it may hide it.
@@ -217,7 +217,7 @@ export class TallyView {
   }
 
   /** A violation of a transaction that is not open yet, or not in view: whoever decides on it asks the store. */
-  #foretell(txId: TxId, nodeId: NodeId, type: ViolationType): void {
+  #rememberEarlyViolation(txId: TxId, nodeId: NodeId, type: ViolationType): void {
     const entry: Entry = { ...newEntry(), complete: false };
     addViolation(entry.violations, nodeId, type);
     this.#put(txId, entry);

@@ -6,7 +6,7 @@ import type {
   TallyStore,
   VersionedSnapshot,
 } from "@quorate/ports";
-import { countsIn, everyCharter, isBorneOut } from "./borne-out.ts";
+import { countsIn, everyCharter, verifyViolation } from "./borne-out.ts";
 import { overriding } from "./port-overrides.ts";
 
 /**
@@ -19,7 +19,7 @@ export function withVerifiedViolations<Store extends TallyStore>(
   verify: Verify,
 ): Store {
   const isBacked = (violation: StandaloneViolation["violation"]): boolean =>
-    isBorneOut(violation, everyCharter(config()), verify);
+    verifyViolation(violation, everyCharter(config()), verify);
   const verified = async (
     read: VersionedSnapshot,
     options?: AbortOptions,

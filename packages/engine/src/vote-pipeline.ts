@@ -320,7 +320,7 @@ export class VotePipeline {
       // A lost race comes back with the fresh state, so a few turns settle it even when all nodes write at once.
       for (let turn = 0; open.length > 0 && turn < 8; turn++) open = await this.#commitOnce(open);
       this.#failingSinceMs = null;
-      for (const tx of open) this.#later(tx, "too many conflicts");
+      for (const tx of open) this.#retryLater(tx, "too many conflicts");
     } catch (error) {
       if (this.#stopping.signal.aborted) return;
       this.#failingSinceMs ??= this.#deps.clock.monotonicMs();
@@ -333,7 +333,7 @@ export class VotePipeline {
         // Those that needed no commit are done, whatever became of the others.
         if (!tx.inFlight) continue;
         this.#deps.view.distrust(tx.txId);
-        this.#later(tx, "commit failed");
+        this.#retryLater(tx, "commit failed");
       }
     }
   }
@@ -388,7 +388,7 @@ export class VotePipeline {
         // A ban counts here once the watch has brought it and its evidence has been looked at: it may be forged.
         const unseen = [...outcome.bans.keys()].some((peer) => !view.bans.has(peer));
         if (unseen && outcome.fresh.version === entry.base.version)
-          this.#later(entry.tx, "a voter is banned in the store and not yet here");
+          this.#retryLater(entry.tx, "a voter is banned in the store and not yet here");
         else again.push(entry.tx);
       }
     }
@@ -407,7 +407,7 @@ export class VotePipeline {
     } catch (error) {
       spanned?.ended("undecidable");
       this.#deps.logger.error("transaction can't be decided", { txId: tx.txId, error });
-      this.#later(tx, "undecidable");
+      this.#retryLater(tx, "undecidable");
       return null;
     }
   }
@@ -515,7 +515,7 @@ export class VotePipeline {
     else this.#requeue(tx, this.#windowMs());
   }
 
-  #later(tx: PendingTx, why: string): void {
+  #retryLater(tx: PendingTx, why: string): void {
     tx.inFlight = false;
     if (this.#stopping.signal.aborted) return;
     tx.attempts++;

@@ -50,7 +50,7 @@ export function openCharters({
   return before === undefined || charters.closedAt(before.epoch) !== null ? [set] : [set, before];
 }
 
-/** Violations that their own evidence does not bear out count for nothing. */
+/** Violations that their own evidence does not support count for nothing. */
 export async function votesSay(
   snapshot: TxSnapshot,
   dependencies: VotesSayDependencies,

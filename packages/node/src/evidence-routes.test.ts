@@ -195,7 +195,7 @@ describe("GET /v1/evidence/{tx}/{peer}/{type}", () => {
     expect(verdict.finding).toContain("4 of 5 trustees had");
   });
 
-  it("never exports what is not borne out, and says why", async () => {
+  it("never exports what is not supported, and says why", async () => {
     const { peerId, nodeId } = offender;
     const txId = unwrap(parseTxId("tx-f"));
     const [first, second] = [vote(cluster, 4, "tx-f", 1), vote(cluster, 4, "tx-f", 1)];

@@ -33,7 +33,7 @@ export interface ViolationRow {
   readonly evidenceJson: string;
   readonly detectedAtMs: number;
   /** False: the evidence was verified and does not hold. It is kept, and lowers nobody's score. */
-  readonly borneOut: boolean;
+  readonly verified: boolean;
 }
 
 /** A ban whose evidence was verified. Of each peer history keeps the one that lasts longest. */
@@ -83,7 +83,7 @@ export interface ReputationRow {
   /** For core's `scoreAt`. */
   readonly state: ReputationState;
   readonly totalVotes: number;
-  /** Violations that are borne out. */
+  /** Violations that are supported. */
   readonly violationsCount: number;
   /** When its newest vote was issued; for a peer that never voted, the earliest time that a row about it has. */
   readonly lastSeenMs: number;

@@ -192,7 +192,7 @@ export interface Chain extends Lifecycle {
   ): Promise<bigint>;
   /**
    * The highest of the account's "latest" and "pending" counts over all endpoints that answer, but not further above what
-   * two of them bear out than a pool holds: no lower nonce is free, and no single endpoint can push it out of reach. Rejects
+   * two of them support than a pool holds: no lower nonce is free, and no single endpoint can push it out of reach. Rejects
    * with RPC_DISAGREE when only one of several endpoints answers.
    */
   nonceFloor(address: EvmAddress, options?: AbortOptions): Promise<bigint>;

@@ -35,10 +35,10 @@ export interface SenderState extends Sender {
   readonly importedThroughBlock: bigint | null;
   /**
    * Whether the database was held against the chain since it last had reason to be: false for a new sender, and again after
-   * a freeze whose reason `mayThawItself` (a restore, a lost history). Until then no nonce is taken, frozen or not.
+   * a freeze whose reason `mayUnfreezeItself` (a restore, a lost history). Until then no nonce is taken, frozen or not.
    */
   readonly historyChecked: boolean;
-  /** Whether an import since the last `thaw` by a person found records that the database did not know. */
+  /** Whether an import since the last `unfreeze` by a person found records that the database did not know. */
   readonly historyDiffers: boolean;
 }
 
@@ -385,13 +385,13 @@ export interface SubmissionStore {
   /** Live slots of other senders on the same chain: nobody follows those while this one leads. */
   strandedSlots(sender: Sender, options?: AbortOptions): Promise<number>;
   senderState(sender: Sender, options?: AbortOptions): Promise<SenderState | null>;
-  /** Stops the taking of nonces; with a reason that `mayThawItself`, `historyChecked` becomes false whatever reason stands already. Needs no lease: an operator, a restore and a leader that finds its history lost all may. @returns false when there is no such sender. */
+  /** Stops the taking of nonces; with a reason that `mayUnfreezeItself`, `historyChecked` becomes false whatever reason stands already. Needs no lease: an operator, a restore and a leader that finds its history lost all may. @returns false when there is no such sender. */
   freeze(sender: Sender, reason: string, options?: AbortOptions): Promise<boolean>;
   /**
    * Resumes it. By a person (without `onlyIf`) it also accepts what differed: `historyDiffers` becomes false; `historyChecked` stays. Kept in the operator's log with who did it. @returns false when there is no such sender.
    * @param options `onlyIf`: nothing happens unless it is frozen for this very reason (a program must not undo a person's freeze)
    */
-  thaw(
+  unfreeze(
     sender: Sender,
     by: string,
     options?: AbortOptions & { readonly onlyIf?: string },

@@ -41,7 +41,7 @@ export interface TxCommit {
   readonly bansSeen?: bigint;
   /** The revision of the snapshot; default 0. A key in the place of a new vote is overwritten, unless it is newer: that voids the commit. */
   readonly votesSeen?: bigint;
-  /** Takes away the claim and the decision that stand there, which no votes bear out. Only the submitter's user may. */
+  /** Takes away the claim and the decision that stand there, which no votes support. Only the submitter's user may. */
   readonly strikes?: boolean;
 }
 

@@ -91,7 +91,7 @@ function violationOf(row: Row): Recorded<ViolationRow> {
     grade: oneOf(row, "grade", ["PROOF", "OPINION"]),
     evidenceJson: JSON.stringify(row["evidence_json"]),
     detectedAtMs: timeMsOf(row, "detected_at"),
-    borneOut: booleanOf(row, "borne_out"),
+    verified: booleanOf(row, "verified"),
     revision: bigintOf(row, "revision"),
   };
 }

@@ -138,7 +138,7 @@ describe("a commit whose outcome is unknown", () => {
           grade: "OPINION",
           evidenceJson: "{}",
           detectedAtMs: 0,
-          borneOut: true,
+          verified: true,
           revision: 5n,
         },
       ],

@@ -47,7 +47,7 @@ const FIXTURE = `
     VALUES ('tx-a', ${HASH}, 7, 1, 1, 1);
   INSERT INTO chain_record (chain_id, key, value, block_number, tx_hash)
     VALUES (1, ${HASH}, 7, 1, ${HASH});
-  INSERT INTO operator_log (action, subject, by, reason) VALUES ('THAW', '1/0x', 'ada', 'why');
+  INSERT INTO operator_log (action, subject, by, reason) VALUES ('UNFREEZE', '1/0x', 'ada', 'why');
   INSERT INTO submission_former_slot (tx_id, chain_id, sender, nonce)
     VALUES ('tx-old', 1, ${ADDRESS}, 0);
   INSERT INTO submission_archive (tx_id, seq, key, value, trustee_epoch, decision_revision, state,
@@ -292,7 +292,7 @@ describe("what is refused", () => {
     ["what operators did is never truncated", "TRUNCATE operator_log", "QU002"],
     [
       "only a freeze is done by nobody",
-      "INSERT INTO operator_log (action, subject, reason) VALUES ('THAW', 'x', 'y')",
+      "INSERT INTO operator_log (action, subject, reason) VALUES ('UNFREEZE', 'x', 'y')",
       "23514",
     ],
     ["an archived submission is never deleted", "DELETE FROM submission_archive", "QU002"],

@@ -23,7 +23,7 @@ import {
   raiseFloor,
   senderState,
 } from "./submission/lease.ts";
-import { freeze, lowerNonce, release, thaw } from "./submission/operator.ts";
+import { freeze, lowerNonce, release, unfreeze } from "./submission/operator.ts";
 import { counts, enqueue, markConfirmed, peekQueued } from "./submission/queue.ts";
 import { detail, get, list, unconfirmed } from "./submission/read.ts";
 import { gaps, liveSlots, strandedSlots } from "./submission/slots.ts";
@@ -77,7 +77,7 @@ export function createSubmissionStore(pool: Pool): SubmissionStore {
     strandedSlots: (sender, options = {}) => strandedSlots(pool, sender, options),
     senderState: (sender, options = {}) => senderState(pool, sender, options),
     freeze: (sender, reason, options = {}) => freeze(pool, sender, reason, options),
-    thaw: (sender, by, options = {}) => thaw(pool, sender, by, options),
+    unfreeze: (sender, by, options = {}) => unfreeze(pool, sender, by, options),
     importRecords: (lease, records, throughBlock, options = {}) =>
       importRecords(pool, lease, records, throughBlock, options),
     list: (page, options = {}) => list(pool, page, options),

@@ -292,35 +292,38 @@ describe("the sender", () => {
     expect((body["chain"] as { problem: string }).problem).not.toBe("");
   });
 
-  it("can be frozen and thawed by name, which is kept", async () => {
+  it("can be frozen and unfrozen by name, which is kept", async () => {
     await lead();
     const frozen = await ask("POST", "/v1/sender/freeze", WHO);
     expect(frozen.body["frozen"]).toMatchObject({
       reason: "by ada@example.org: the contract was wrong",
     });
-    const thawed = await ask("POST", "/v1/sender/thaw", { ...WHO, reason: "it is right now" });
-    expect(thawed.body["frozen"]).toBeNull();
+    const unfrozen = await ask("POST", "/v1/sender/unfreeze", {
+      ...WHO,
+      reason: "it is right now",
+    });
+    expect(unfrozen.body["frozen"]).toBeNull();
     expect(store.operatorLog().map(({ action, by }) => [action, by])).toEqual([
       ["FREEZE", null],
-      ["THAW", "ada@example.org: it is right now"],
+      ["UNFREEZE", "ada@example.org: it is right now"],
     ]);
   });
 
-  it("frozen by a person is never thawed by a program, whatever the person writes", async () => {
+  it("frozen by a person is never unfrozen by a program, whatever the person writes", async () => {
     await lead();
     const reason = "restored from the backup of yesterday";
     const { body } = await ask("POST", "/v1/sender/freeze", {
       operator: "history lost: x",
       reason,
     });
-    const { mayThawItself } = await import("@quorate/core");
-    expect(mayThawItself((body["frozen"] as { reason: string }).reason)).toBe(false);
+    const { mayUnfreezeItself } = await import("@quorate/core");
+    expect(mayUnfreezeItself((body["frozen"] as { reason: string }).reason)).toBe(false);
   });
 
   it("that never led can't be frozen", async () => {
     const answer = await ask("POST", "/v1/sender/freeze", WHO);
     expect([answer.status, codeOf(answer)]).toEqual([404, "SENDER_UNKNOWN"]);
-    expect(codeOf(await ask("POST", "/v1/sender/thaw", WHO))).toBe("SENDER_UNKNOWN");
+    expect(codeOf(await ask("POST", "/v1/sender/unfreeze", WHO))).toBe("SENDER_UNKNOWN");
   });
 });
 

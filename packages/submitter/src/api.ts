@@ -50,7 +50,7 @@ export interface SubmitterApiContext {
     | "release"
     | "senderState"
     | "freeze"
-    | "thaw"
+    | "unfreeze"
     | "lowerNonce"
     | "gaps"
     | "liveSlots"
@@ -87,7 +87,7 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
   add(routes.retry, ({ params, body }) => retry(context, params.txId, body));
   add(routes.sender, () => senderJson(context));
   add(routes.freeze, ({ body }) => freeze(context, body));
-  add(routes.thaw, ({ body }) => thaw(context, body));
+  add(routes.unfreeze, ({ body }) => unfreeze(context, body));
   add(routes.lowerNonce, ({ body }) => lowerNonce(context, body));
 }
 
@@ -186,16 +186,16 @@ async function retry(
 }
 
 async function freeze(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
-  // Begins as no reason of the program's own does, after which a leader may thaw by itself.
+  // Begins as no reason of the program's own does, after which a leader may unfreeze by itself.
   const frozen = `by ${operator}: ${reason}`;
   if (!(await context.submissions.freeze(senderOf(context), frozen, within())))
     return unknownSender(context);
   return senderJson(context);
 }
 
-async function thaw(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
+async function unfreeze(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
   const by = `${operator}: ${reason}`;
-  if (!(await context.submissions.thaw(senderOf(context), by, within())))
+  if (!(await context.submissions.unfreeze(senderOf(context), by, within())))
     return unknownSender(context);
   return senderJson(context);
 }

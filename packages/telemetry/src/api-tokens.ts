@@ -6,7 +6,7 @@ import { TELEMETRY_LIMITS } from "./limits.ts";
 
 /**
  * What a token lets its holder do. Everyone may read; `vote` may also cast the trustee's votes, `operate` may also retry,
- * freeze and thaw at the submitter. Neither includes the other.
+ * freeze and unfreeze at the submitter. Neither includes the other.
  */
 export const API_ROLES = ["read", "vote", "operate"] as const;
 export type ApiRole = (typeof API_ROLES)[number];

@@ -236,7 +236,7 @@ class Memory implements MemoryAuditLog {
     if (this.#violations.has(key)) return;
     this.#violations.set(key, row);
     const reputation = this.#reputation(row.peerId, row.nodeId, row.detectedAtMs);
-    if (!row.borneOut) return;
+    if (!row.verified) return;
     reputation.violationsCount += 1;
     fold(reputation, { kind: "violation", type: row.type, atMs: row.detectedAtMs });
   }

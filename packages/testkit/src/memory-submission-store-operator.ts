@@ -1,4 +1,4 @@
-import { DIFFERS_REASON, isLiveSlot, LIMITS, mayThawItself } from "@quorate/core";
+import { DIFFERS_REASON, isLiveSlot, LIMITS, mayUnfreezeItself } from "@quorate/core";
 import type { SubmissionStore } from "@quorate/ports";
 
 import { refused, type SubmissionTables, senderKey } from "./memory-submission-store-tables.ts";
@@ -15,7 +15,7 @@ export function operatorCalls(
   | "markHistoryChecked"
   | "senderState"
   | "freeze"
-  | "thaw"
+  | "unfreeze"
   | "release"
 > {
   return {
@@ -76,9 +76,12 @@ export function operatorCalls(
       tables.run("freeze", options, () => {
         const row = tables.senders.get(senderKey(sender));
         if (row === undefined) return false;
-        if (mayThawItself(reason)) row.historyChecked = false;
+        if (mayUnfreezeItself(reason)) row.historyChecked = false;
         // The reason stays, but for one that needs a person in place of one that does not.
-        if (row.frozen !== null && !(mayThawItself(row.frozen.reason) && !mayThawItself(reason))) {
+        if (
+          row.frozen !== null &&
+          !(mayUnfreezeItself(row.frozen.reason) && !mayUnfreezeItself(reason))
+        ) {
           return true;
         }
         row.frozen = { reason, sinceMs: tables.options.nowMs() };
@@ -86,8 +89,8 @@ export function operatorCalls(
         return true;
       }),
 
-    thaw: (sender, by, options = {}) =>
-      tables.run("thaw", options, () => {
+    unfreeze: (sender, by, options = {}) =>
+      tables.run("unfreeze", options, () => {
         const row = tables.senders.get(senderKey(sender));
         if (row === undefined) return false;
         const { onlyIf } = options;
@@ -98,7 +101,7 @@ export function operatorCalls(
         const reason = row.frozen?.reason ?? `${DIFFERS_REASON}not frozen for it yet`;
         row.frozen = null;
         row.historyDiffers = false;
-        tables.log({ action: "THAW", subject: senderKey(sender), by, reason });
+        tables.log({ action: "UNFREEZE", subject: senderKey(sender), by, reason });
         return true;
       }),
 

@@ -47,7 +47,7 @@ export interface MemorySubmissionStoreOptions {
 /** One line of the operator's log: what a person, or a freeze, did. */
 export interface OperatorLogEntry {
   readonly atMs: number;
-  readonly action: "RELEASE" | "THAW" | "FREEZE" | "LOWER";
+  readonly action: "RELEASE" | "UNFREEZE" | "FREEZE" | "LOWER";
   /** A transaction id, or `chainId/address` of a sender. */
   readonly subject: string;
   /** Null for a freeze: a program may do that, too. */

@@ -225,11 +225,11 @@ export function recordedSubmissions(store: SubmissionStore, log: StepLog): Submi
         () => store.freeze(sender, reason, options),
         (there) => [there ? done : { kind: "nothing", why: "no such sender" }],
       ),
-    thaw: (sender, by, options) =>
+    unfreeze: (sender, by, options) =>
       recordedCall(
         log,
-        [{ op: "pg.thaw", chainId: sender.chainId, sender: sender.address }],
-        () => store.thaw(sender, by, options),
+        [{ op: "pg.unfreeze", chainId: sender.chainId, sender: sender.address }],
+        () => store.unfreeze(sender, by, options),
         (there) => [there ? done : { kind: "nothing", why: "no such sender" }],
       ),
     markConfirmed: (txIds, options) =>

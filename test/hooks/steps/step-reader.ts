@@ -216,7 +216,7 @@ const STEPS: Readonly<Record<StepOp, Reader<Step>>> = {
   }),
   "pg.checked": objectOf<StepOf<"pg.checked">>({ op: literal("pg.checked"), lease: digits }),
   "pg.freeze": objectOf<StepOf<"pg.freeze">>({ op: literal("pg.freeze"), ...sender }),
-  "pg.thaw": objectOf<StepOf<"pg.thaw">>({ op: literal("pg.thaw"), ...sender }),
+  "pg.unfreeze": objectOf<StepOf<"pg.unfreeze">>({ op: literal("pg.unfreeze"), ...sender }),
   "pg.confirm": objectOf<StepOf<"pg.confirm">>({ op: literal("pg.confirm"), txIds }),
   "chain.send": objectOf<StepOf<"chain.send">>({ op: literal("chain.send"), bytes: bareHex }),
 };

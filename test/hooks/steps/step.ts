@@ -218,7 +218,7 @@ export type Step =
   | { readonly op: "pg.import"; readonly lease: Digits; readonly throughBlock: Digits }
   | { readonly op: "pg.checked"; readonly lease: Digits }
   | { readonly op: "pg.freeze"; readonly chainId: number; readonly sender: string }
-  | { readonly op: "pg.thaw"; readonly chainId: number; readonly sender: string }
+  | { readonly op: "pg.unfreeze"; readonly chainId: number; readonly sender: string }
   | { readonly op: "pg.confirm"; readonly txIds: readonly string[] }
   | { readonly op: "chain.send"; readonly bytes: string };
 

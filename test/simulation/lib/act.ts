@@ -119,7 +119,7 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "etcd-leader-change":
       strike();
       etcd.freeze();
-      return () => etcd.thaw();
+      return () => etcd.unfreeze();
     case "etcd-restart":
       strike();
       etcd.stop();

@@ -249,7 +249,7 @@ function renderRestored(report: RestoreReport): string {
     `PostgreSQL: ${report.rows} rows restored into ${report.schema}`,
     ...(report.keptAs === null ? [] : [`what was there is kept as ${report.keptAs}`]),
     `${report.senders} senders are frozen: ${report.reason}`,
-    "Start the submitter: it holds the chain's own record against the database, and thaws when nothing differs.",
+    "Start the submitter: it holds the chain's own record against the database, and unfreezes when nothing differs.",
   ].join("\n");
 }
 

@@ -161,9 +161,9 @@ export async function unfreezeAction(
     );
   if (differences.length === 0)
     terminal.note("beyond that, nothing differs between the database and the chain");
-  const sender = await refusedAs("it stays frozen", () => client.thaw(request));
+  const sender = await refusedAs("it stays frozen", () => client.unfreeze(request));
   if (options.json === true)
-    terminal.data(jsonDocument({ outcome: "thawed", differences, sender }));
+    terminal.data(jsonDocument({ outcome: "unfrozen", differences, sender }));
   else {
     terminal.data(renderSender(sender, terminal.dataStyle));
     // A leader that finds its history lost freezes again at once.

@@ -240,17 +240,17 @@ describe("submissions retry", () => {
 
 describe("submissions unfreeze", () => {
   const unfreeze = ["unfreeze", "--reason", "compared", "--operator", "ada"];
-  const thawed = { ...SENDER, frozen: null };
+  const unfrozen = { ...SENDER, frozen: null };
 
   it("says why it was frozen and that nothing differs, and then resumes", async () => {
     answers.set("GET /v1/sender", [200, SENDER]);
-    answers.set("POST /v1/sender/thaw", [200, thawed]);
+    answers.set("POST /v1/sender/unfreeze", [200, unfrozen]);
     const { code, stdout, stderr } = await submissions(...unfreeze);
     expect(code).toBe(0);
     expect(stderr).toContain("the chain holds 3 results more");
     expect(stderr).toContain("beyond that, nothing differs");
     expect(stdout).toMatch(/^frozen +no$/m);
-    expect(asked.map(({ line }) => line)).toEqual(["GET /v1/sender", "POST /v1/sender/thaw"]);
+    expect(asked.map(({ line }) => line)).toEqual(["GET /v1/sender", "POST /v1/sender/unfreeze"]);
   });
 
   it.each([
@@ -270,17 +270,17 @@ describe("submissions unfreeze", () => {
     ],
   ])("leaves it frozen with %s, unless the difference is accepted", async (_what, over, said) => {
     answers.set("GET /v1/sender", [200, { ...SENDER, ...over }]);
-    answers.set("POST /v1/sender/thaw", [200, thawed]);
+    answers.set("POST /v1/sender/unfreeze", [200, unfrozen]);
     const kept = await submissions(...unfreeze);
     expect(kept.code).toBe(1);
     expect(kept.stderr).toContain(said);
     expect(asked.map(({ line }) => line)).toEqual(["GET /v1/sender"]);
     expect((await submissions(...unfreeze, "--accept-differences")).code).toBe(0);
-    expect(asked.at(-1)?.line).toBe("POST /v1/sender/thaw");
+    expect(asked.at(-1)?.line).toBe("POST /v1/sender/unfreeze");
   });
 
   it("does nothing where nothing is frozen", async () => {
-    answers.set("GET /v1/sender", [200, thawed]);
+    answers.set("GET /v1/sender", [200, unfrozen]);
     const { code, stdout } = await submissions(...unfreeze);
     expect([code, asked.length]).toEqual([0, 1]);
     expect(stdout).toContain("is not frozen");

@@ -109,9 +109,9 @@ describe("submitter doctor and submissions, on real parts", () => {
     const retry = await submissions("retry", "tx-1", "--reason", "impatience");
     expect([retry.code, retry.stderr]).toEqual([1, expect.stringContaining("NOT_QUARANTINED")]);
 
-    const thawed = await submissions("unfreeze", "--reason", "over", "--operator", "ada");
-    expect(thawed.code, thawed.stderr).toBe(0);
-    expect(thawed.stderr).toContain("by ada: a rehearsal");
+    const unfrozen = await submissions("unfreeze", "--reason", "over", "--operator", "ada");
+    expect(unfrozen.code, unfrozen.stderr).toBe(0);
+    expect(unfrozen.stderr).toContain("by ada: a rehearsal");
     await waitUntil(
       async () => (await submissions("show", "tx-1")).stdout.includes("FINALIZED_OK"),
       { timeoutMs: 30_000, pollMs: 200, what: "the value to become final" },

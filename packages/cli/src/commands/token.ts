@@ -36,7 +36,7 @@ export function addTokenCommand(program: Command, { terminal, done }: CommandCon
       "after",
       `
 Every token may read. A token with the role vote may also cast the trustee's votes, one with the role
-operate may also retry, freeze and thaw. The file is api.tokensFile in the configuration; it
+operate may also retry, freeze and unfreeze. The file is api.tokensFile in the configuration; it
 is read again when it changes.
 
 Examples:

@@ -121,7 +121,7 @@ function dossiersOf({ violations }: News): Map<PeerId, Dossier> {
   };
   for (const violation of violations) {
     const dossier = open(violation);
-    if (!violation.borneOut) continue;
+    if (!violation.verified) continue;
     const { revision, type, noticedAtMs: atMs } = violation;
     dossier.violations += 1;
     dossier.steps.push({ revision, event: { kind: "violation", type, atMs } });

@@ -8,20 +8,20 @@ import type { Revised } from "./revised.ts";
 
 const INSERT_VIOLATIONS = `
   INSERT INTO byzantine_violations
-    (tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, borne_out, revision)
-  SELECT tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, borne_out, revision
+    (tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, verified, revision)
+  SELECT tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, verified, revision
   FROM unnest(
     $1::text[], $2::text[], $3::text[], $4::text[], $5::text[],
     $6::jsonb[], $7::timestamptz[], $8::boolean[], $9::bigint[])
     WITH ORDINALITY AS new (tx_id, peer_id, node_id, violation_type, grade,
-      evidence_json, detected_at, borne_out, revision, position)
+      evidence_json, detected_at, verified, revision, position)
   ORDER BY revision, position
   ON CONFLICT (tx_id, peer_id, violation_type) DO NOTHING
-  RETURNING peer_id, node_id, violation_type, detected_at AS noticed_at, borne_out, revision`;
+  RETURNING peer_id, node_id, violation_type, detected_at AS noticed_at, verified, revision`;
 
 export interface NewViolation extends Noticed {
   readonly type: ViolationType;
-  readonly borneOut: boolean;
+  readonly verified: boolean;
   readonly revision: bigint;
 }
 
@@ -39,13 +39,13 @@ export async function insertViolations(
     rows.map(({ grade }) => grade),
     rows.map(({ evidenceJson }) => jsonParameter(evidenceJson)),
     rows.map(({ detectedAtMs }) => timeParameter(detectedAtMs)),
-    rows.map(({ borneOut }) => borneOut),
+    rows.map(({ verified }) => verified),
     rows.map(({ revision }) => revision),
   ]);
   return recorded.map((row) => ({
     ...noticedOf(row),
     type: typeOf(row),
-    borneOut: booleanOf(row, "borne_out"),
+    verified: booleanOf(row, "verified"),
     revision: bigintOf(row, "revision"),
   }));
 }

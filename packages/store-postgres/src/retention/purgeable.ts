@@ -6,7 +6,7 @@ import { textOf, txIdOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 
 // Only what can't be submitted any more: an abort that has no submission under way, and
-// a confirmation that the submission itself, active or archived, and the tombstone bear out.
+// a confirmation that the submission itself, active or archived, and the tombstone support.
 const purgeableBy = (due: string): string => `
   SELECT t.tx_id, t.settled_at::text AS settled_at FROM transaction_history t
   WHERE t.${due} IS NULL AND t.settled_at IS NOT NULL AND t.settled_at < now() - make_interval(secs => $1)

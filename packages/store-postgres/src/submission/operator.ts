@@ -1,4 +1,4 @@
-import { DIFFERS_REASON, mayThawItself, type TxId } from "@quorate/core";
+import { DIFFERS_REASON, mayUnfreezeItself, type TxId } from "@quorate/core";
 import type { AbortOptions, ReleaseOutcome, Sender } from "@quorate/ports";
 import type { Pool } from "pg";
 
@@ -18,7 +18,7 @@ const FREEZE = `
   UPDATE sender SET frozen = true, frozen_reason = $3, frozen_at = now()
   WHERE chain_id = $1 AND address = $2`;
 
-const THAW = `
+const UNFREEZE = `
   UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL, history_differs = false
   WHERE chain_id = $1 AND address = $2`;
 
@@ -54,12 +54,13 @@ export async function freeze(
     session.transaction(async (tx) => {
       const row = await lockFrozen(tx, sender);
       if (row === undefined) return false;
-      if (mayThawItself(reason)) {
+      if (mayUnfreezeItself(reason)) {
         await tx.query("asking for a check", HISTORY_UNCHECKED, accountOf(sender));
       }
       if (booleanOf(row, "frozen")) {
         // The reason stays, but for one that needs a person in place of one that does not.
-        if (!mayThawItself(textOf(row, "frozen_reason")) || mayThawItself(reason)) return true;
+        if (!mayUnfreezeItself(textOf(row, "frozen_reason")) || mayUnfreezeItself(reason))
+          return true;
       }
       await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
       await log(tx, "FREEZE", subjectOf(sender), null, reason);
@@ -68,7 +69,7 @@ export async function freeze(
   );
 }
 
-export async function thaw(
+export async function unfreeze(
   pool: Pool,
   sender: Sender,
   by: string,
@@ -84,9 +85,9 @@ export async function thaw(
       // Only a person accepts what differed, and may do so before anybody froze for it.
       if (onlyIf !== undefined && (differs || onlyIf !== reason)) return true;
       if (reason === null && !differs) return true;
-      await tx.query("thawing the sender", THAW, accountOf(sender));
+      await tx.query("unfreezing the sender", UNFREEZE, accountOf(sender));
       const ended = reason ?? `${DIFFERS_REASON}not frozen for it yet`;
-      await log(tx, "THAW", subjectOf(sender), by, ended);
+      await log(tx, "UNFREEZE", subjectOf(sender), by, ended);
       return true;
     }),
   );
@@ -145,7 +146,7 @@ export async function release(
 
 async function log(
   tx: Queries,
-  action: "RELEASE" | "THAW" | "FREEZE" | "LOWER",
+  action: "RELEASE" | "UNFREEZE" | "FREEZE" | "LOWER",
   subject: string,
   by: string | null,
   reason: string,

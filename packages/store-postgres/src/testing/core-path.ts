@@ -80,7 +80,7 @@ export async function corePath(pool: Pool, run: number): Promise<unknown> {
         grade: "OPINION",
         evidenceJson: JSON.stringify({ text: REASON }),
         detectedAtMs: DETECTED_MS,
-        borneOut: true,
+        verified: true,
       },
     ],
   });

@@ -85,7 +85,7 @@ function violation(
     grade: type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE" ? "PROOF" : "OPINION",
     evidenceJson: '{"kind":"test"}',
     detectedAtMs: NOW_MS + Number(revision),
-    borneOut: true,
+    verified: true,
     revision,
   };
 }
@@ -536,10 +536,10 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         expect((await standing("B", 100 * laterMs)).score).toBe(0);
       });
 
-      test("what is not borne out lowers nobody's score", async () => {
+      test("what is not supported lowers nobody's score", async () => {
         const forged = (["DOUBLE_VOTING", "MINORITY_VOTE"] as const).map((type) => ({
           ...violation(1n, "tx-a", "A", type),
-          borneOut: false,
+          verified: false,
         }));
         await append(...forged);
         expect(await standing("A")).toMatchObject({ score: 1, violationsCount: 0 });

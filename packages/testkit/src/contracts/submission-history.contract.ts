@@ -91,9 +91,9 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
           historyDiffers: false,
         });
       }
-      // Nor does a thaw accept for another.
+      // Nor does an unfreeze accept for another.
       await store.freeze(SENDER, "why");
-      await store.thaw(SENDER, "ada");
+      await store.unfreeze(SENDER, "ada");
       expect(await store.senderState(NEIGHBOUR)).toMatchObject({ historyDiffers: true });
     });
 
@@ -103,8 +103,8 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
         const lease = await steps.lead(0n);
         await store.freeze(SENDER, reason);
         expect(await state()).toMatchObject({ historyChecked: false, frozen: { reason } });
-        // To thaw it is not to check it, whoever does.
-        await store.thaw(SENDER, "ada");
+        // To unfreeze it is not to check it, whoever does.
+        await store.unfreeze(SENDER, "ada");
         expect(await state()).toMatchObject({ historyChecked: false, frozen: null });
         const items = await steps.certify(lease, "tx-a");
         expect(await steps.assign(lease, items)).toEqual({ kind: "frozen" });
@@ -121,14 +121,14 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
       await store.freeze(SENDER, RESTORED);
       const frozen = { reason: "a person said stop" };
       expect(await state()).toMatchObject({ historyChecked: false, frozen });
-      await store.thaw(SENDER, "ada");
+      await store.unfreeze(SENDER, "ada");
       expect(await steps.assign(lease, await steps.enqueue("tx-a"))).toEqual({ kind: "frozen" });
     });
 
     test("is not asked for by a person's freeze, nor by one because it differs", async () => {
       await steps.lead(0n);
       await store.freeze(SENDER, `${DIFFERS_REASON}2 records`);
-      await store.thaw(SENDER, "ada");
+      await store.unfreeze(SENDER, "ada");
       await store.freeze(SENDER, "a person said stop");
       expect(await state()).toMatchObject({ historyChecked: true });
     });
@@ -147,7 +147,7 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
       const lease = await steps.lead(0n);
       const mined = firstHash(await steps.assigned(lease, "tx-a"));
       await store.freeze(SENDER, RESTORED);
-      await store.thaw(SENDER, "ada");
+      await store.unfreeze(SENDER, "ada");
       expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
       const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
       const final = { ...again(), state: "FINALIZED_OK", items } as const;
@@ -185,45 +185,45 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
       expect(await state()).toMatchObject({ historyDiffers: false, importedThroughBlock: 10n });
     });
 
-    test("is accepted by a person's thaw, once, and by nothing that a program does", async () => {
+    test("is accepted by a person's unfreeze, once, and by nothing that a program does", async () => {
       const lease = await steps.lead(0n);
       await store.freeze(SENDER, RESTORED);
       await store.importRecords(lease, [eventOf("tx-new")], 9n);
       await store.markHistoryChecked(lease);
-      expect(await store.thaw(SENDER, "a program", { onlyIf: RESTORED })).toBe(true);
+      expect(await store.unfreeze(SENDER, "a program", { onlyIf: RESTORED })).toBe(true);
       const frozen = { reason: RESTORED };
       expect(await state()).toMatchObject({ frozen, historyDiffers: true });
-      expect(await store.thaw(SENDER, "ada")).toBe(true);
+      expect(await store.unfreeze(SENDER, "ada")).toBe(true);
       expect(await state()).toMatchObject({ frozen: null, historyDiffers: false });
       await store.freeze(SENDER, RESTORED);
-      await store.thaw(SENDER, "a program", { onlyIf: RESTORED });
+      await store.unfreeze(SENDER, "a program", { onlyIf: RESTORED });
       expect(await state()).toMatchObject({ frozen: null });
       expect((await world.operatorLog()).map(({ action, by }) => [action, by])).toEqual([
         ["FREEZE", null],
-        ["THAW", "ada"],
+        ["UNFREEZE", "ada"],
         ["FREEZE", null],
-        ["THAW", "a program"],
+        ["UNFREEZE", "a program"],
       ]);
     });
 
     test("a person accepts it before anybody froze for it, and that is logged once", async () => {
       const lease = await steps.lead(0n);
       await store.importRecords(lease, [eventOf("tx-new")], 9n);
-      expect(await store.thaw(SENDER, "a program", { onlyIf: RESTORED })).toBe(true);
+      expect(await store.unfreeze(SENDER, "a program", { onlyIf: RESTORED })).toBe(true);
       expect(await state()).toMatchObject({ historyDiffers: true });
-      for (let times = 0; times < 2; times += 1) await store.thaw(SENDER, "ada");
+      for (let times = 0; times < 2; times += 1) await store.unfreeze(SENDER, "ada");
       expect(await state()).toMatchObject({ frozen: null, historyDiffers: false });
       expect(await world.operatorLog()).toMatchObject([
-        { action: "THAW", by: "ada", reason: `${DIFFERS_REASON}not frozen for it yet` },
+        { action: "UNFREEZE", by: "ada", reason: `${DIFFERS_REASON}not frozen for it yet` },
       ]);
     });
 
-    test("a thaw that is meant for one reason leaves another standing", async () => {
+    test("an unfreeze that is meant for one reason leaves another standing", async () => {
       await steps.lead(0n);
       await store.freeze(SENDER, "maintenance");
-      await store.thaw(SENDER, "a program", { onlyIf: "restored from a backup" });
+      await store.unfreeze(SENDER, "a program", { onlyIf: "restored from a backup" });
       expect((await store.senderState(SENDER))?.frozen?.reason).toBe("maintenance");
-      await store.thaw(SENDER, "a program", { onlyIf: "maintenance" });
+      await store.unfreeze(SENDER, "a program", { onlyIf: "maintenance" });
       expect((await store.senderState(SENDER))?.frozen).toBeNull();
     });
   });
@@ -359,8 +359,8 @@ export function historyLaws(current: () => SubmissionStoreWorld): void {
       expect(await world.lossy.freeze(SENDER, RESTORED)).toBe(true);
       expect(await state()).toMatchObject({ historyChecked: false });
       world.loseNextReply();
-      await expectLost(world.lossy.thaw(SENDER, "ada"));
-      expect(await world.lossy.thaw(SENDER, "ada")).toBe(true);
+      await expectLost(world.lossy.unfreeze(SENDER, "ada"));
+      expect(await world.lossy.unfreeze(SENDER, "ada")).toBe(true);
       expect(await state()).toMatchObject({ frozen: null, historyDiffers: false });
     });
   });

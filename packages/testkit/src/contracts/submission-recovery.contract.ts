@@ -98,13 +98,13 @@ export function recoveryLaws(current: () => SubmissionStoreWorld): void {
     });
   });
 
-  describe("freeze and thaw", () => {
+  describe("freeze and unfreeze", () => {
     const subject = `${SENDER.chainId}/${SENDER.address}`;
 
     test("a sender that is not there has no state and can't be frozen", async () => {
       expect(await store.senderState(SENDER)).toBeNull();
       expect(await store.freeze(SENDER, "why")).toBe(false);
-      expect(await store.thaw(SENDER, "ada")).toBe(false);
+      expect(await store.unfreeze(SENDER, "ada")).toBe(false);
       expect(await operatorLog()).toEqual([]);
     });
 
@@ -120,12 +120,12 @@ export function recoveryLaws(current: () => SubmissionStoreWorld): void {
       expect(frozen).toMatchObject({ reason: "key may be known" });
       expect(frozen?.sinceMs).toBeGreaterThan(0);
       for (let times = 0; times < 2; times += 1) {
-        expect(await store.thaw(SENDER, "ada")).toBe(true);
+        expect(await store.unfreeze(SENDER, "ada")).toBe(true);
       }
       expect(await store.senderState(SENDER)).toEqual({ ...state, frozen: null });
       expect(await operatorLog()).toEqual([
         ["FREEZE", subject, null, "key may be known"],
-        ["THAW", subject, "ada", "key may be known"],
+        ["UNFREEZE", subject, "ada", "key may be known"],
       ]);
     });
 
@@ -162,8 +162,8 @@ export function recoveryLaws(current: () => SubmissionStoreWorld): void {
       await expectLost(world.lossy.freeze(SENDER, "why"));
       expect(await store.freeze(SENDER, "why")).toBe(true);
       world.loseNextReply();
-      await expectLost(world.lossy.thaw(SENDER, "ada"));
-      expect(await store.thaw(SENDER, "ada")).toBe(true);
+      await expectLost(world.lossy.unfreeze(SENDER, "ada"));
+      expect(await store.unfreeze(SENDER, "ada")).toBe(true);
       expect(await operatorLog()).toHaveLength(2);
     });
   });

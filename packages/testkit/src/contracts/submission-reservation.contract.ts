@@ -99,7 +99,7 @@ export function reservationLaws(current: () => SubmissionStoreWorld): void {
       const items = await steps.certify(old, "tx-a");
       await store.freeze(SENDER, "for the test");
       expect(await steps.reserve(old, items)).toEqual({ kind: "frozen" });
-      await store.thaw(SENDER, "ada");
+      await store.unfreeze(SENDER, "ada");
       const next = await world.other.becomeLeader(SENDER, 0n);
       expect(await steps.reserve(old, items)).toEqual({ kind: "fenced" });
       expect(await store.liveSlots(SENDER)).toEqual([]);

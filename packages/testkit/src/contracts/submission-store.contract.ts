@@ -356,10 +356,10 @@ export function submissionStoreContract(
         const items = await steps.certify(lease, "tx-a");
         expect(await assign(lease, items)).toEqual({ kind: "frozen" });
         expect(await stateOf("tx-a")).toBe("CERTIFIED");
-        // A new leader does not thaw it.
+        // A new leader does not unfreeze it.
         const next = await steps.lead(0n);
         expect(await assign(next, items)).toEqual({ kind: "frozen" });
-        await store.thaw(SENDER, "ada");
+        await store.unfreeze(SENDER, "ada");
         expect(await assign(next, items)).toMatchObject({ kind: "assigned" });
       });
     });

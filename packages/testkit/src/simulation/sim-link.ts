@@ -49,7 +49,7 @@ export class SimServer {
     this.#standsStill = true;
   }
 
-  thaw(): void {
+  unfreeze(): void {
     this.#standsStill = false;
     const waiting = this.#upAgain;
     this.#upAgain = [];

@@ -32,7 +32,7 @@ export function whyUnproven(roll: Roll, peerId: string, evidence: unknown): stri
     case "INVALID_SIGNATURE":
       return whyNotForged(roll, peerId, fields.envelope);
     case "SILENT_FAILURE":
-      // Observations of the cluster: no signature can bear them out, and no PROOF may rest on them.
+      // Observations of the cluster: no signature can support them, and no PROOF may rest on them.
       return null;
     default:
       return `unknown evidence ${String(fields.type)}`;
