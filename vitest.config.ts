@@ -15,7 +15,7 @@ const INTEGRATION = "**/*.integration.test.ts";
 const WORLDS = ["test/{fuzz,integration,outages,simulation,tla,trace}/**/*.test.ts"];
 /** Each adapter's contract suite on the real thing, the contract itself, and one cluster end to end. */
 const SERVERS = [
-  "packages/chain-evm/src/recorder.integration.test.ts",
+  "packages/chain-evm/src/recorder/recorder.integration.test.ts",
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/localcluster/src/local-cluster.integration.test.ts",
 ];

@@ -112,3 +112,23 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   engine: "none",
   api: "none",
 };
+
+const SHARED = ["util", "telemetry", "tally", "contract"];
+
+/** Which other folders each folder of the engine may import. */
+export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
+  util: [],
+  receipts: ["util"],
+  telemetry: ["util"],
+  tally: ["util"],
+  contract: ["util", "tally"],
+  health: ["util", "tally"],
+  byzantine: [...SHARED, "receipts"],
+  // A vote's way to etcd.
+  voting: [...SHARED, "receipts", "byzantine"],
+  // A value's way to the chain, and into history.
+  claims: [...SHARED, "byzantine"],
+  certificates: [...SHARED, "byzantine"],
+  sending: [...SHARED, "certificates"],
+  history: [...SHARED, "byzantine"],
+};

@@ -13,7 +13,6 @@ const TEST_SUPPORT = [
   /^test\//,
   /^packages\/testkit\//,
   /\/testing\//,
-  /\/(?:test-[^/]+|anvil-world|raw-peer)\.ts$/,
   /\.(?:test|contract)\.ts$/,
   /^(?:vitest|fast-check)(?:\/|$)/,
 ];
@@ -79,8 +78,6 @@ describe("the product", () => {
     ["../../../test/hooks/hooks.ts", "test/hooks/hooks.ts"],
     ["@quorate/testkit", "packages/testkit/src/index.ts"],
     ["./testing/proxy.ts", "packages/engine/src/testing/proxy.ts"],
-    ["./test-tracer.ts", "packages/engine/src/test-tracer.ts"],
-    ["./anvil-world.ts", "packages/engine/src/anvil-world.ts"],
     ["./deep.test.ts", "packages/engine/src/deep.test.ts"],
     ["vitest", "vitest"],
   ])("is caught when it imports %s", (specifier, target) => {

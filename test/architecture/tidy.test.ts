@@ -16,15 +16,15 @@ const LINES_MAX = 500;
 const CONTRACT_LINES_MAX = 1_000;
 /** Longer ones, each with its own limit. An entry that is no longer needed fails, too. */
 const LONG_FILES: Readonly<Record<string, { readonly linesMax: number; readonly why: string }>> = {
-  "packages/testkit/src/memory-tally-store.ts": {
+  "packages/testkit/src/tally/memory-tally-store.ts": {
     linesMax: 650,
     why: "stands for a whole server: revisions, watches, leases and elections share its state",
   },
-  "packages/testkit/src/memory-chain.ts": {
+  "packages/testkit/src/chain/memory-chain.ts": {
     linesMax: 600,
     why: "stands for a whole chain: blocks, pool, balances and records change together",
   },
-  "packages/engine/src/vote-pipeline.ts": {
+  "packages/engine/src/voting/vote-pipeline.ts": {
     linesMax: 600,
     why: "one queue, whose steps share their bookkeeping",
   },
@@ -43,7 +43,7 @@ const isIndexInside = (file: string): boolean =>
 describe("the source", () => {
   it("is found at all", () => {
     expect(files.length).toBeGreaterThan(100);
-    expect(files).toContain("packages/core/src/decide.ts");
+    expect(files).toContain("packages/core/src/tally/decide.ts");
   });
 
   it(`has no file over ${LINES_MAX} lines without a reason`, () => {

@@ -1,4 +1,4 @@
-// Compiles contracts/QuorateRecorder.sol into src/recorder.generated.ts, which is
+// Compiles contracts/QuorateRecorder.sol into src/recorder/recorder.generated.ts, which is
 // committed: whoever builds or runs Quorate needs no Solidity compiler.
 // With --check it writes nothing and exits with 1 when the file is stale.
 // --out FILE reads or writes another file (the test of --check uses it).
@@ -99,7 +99,7 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: { check: { type: "boolean", default: false }, out: { type: "string" } },
   });
-  const target = values.out ?? fileURLToPath(new URL("src/recorder.generated.ts", packageDir));
+  const target = values.out ?? fileURLToPath(new URL("src/recorder/recorder.generated.ts", packageDir));
   const source = await readFile(new URL(SOURCE_NAME, packageDir), "utf8");
   const rendered = render(source, compile(source));
   if (!values.check) {

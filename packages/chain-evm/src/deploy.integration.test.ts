@@ -4,11 +4,11 @@ import { ChainError } from "@quorate/ports";
 import { signedCharter } from "@quorate/testkit";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
-import { type AnvilWorld, evmCluster, startAnvilWorld } from "./anvil-world.ts";
+import { type AnvilWorld, evmCluster, startAnvilWorld } from "./testing/anvil-world.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
-import { recorderRuntimeBytecode } from "./recorder.generated.ts";
-import { createListLogger, item, systemClock } from "./test-world.ts";
+import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";
+import { createListLogger, item, systemClock } from "./testing/test-world.ts";
 
 const dependencies = { clock: systemClock, logger: createListLogger() };
 

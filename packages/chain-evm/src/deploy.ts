@@ -2,12 +2,12 @@ import { assert, type Charter, type EvmAddress, parseEvmAddress, unwrap } from "
 import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
 import { concatHex, encodeDeployData, getContractAddress } from "viem";
 
-import { codeAt } from "./chain-reads.ts";
-import { addressHex, toEvmAddress } from "./hex.ts";
+import { codeAt } from "./client/chain-reads.ts";
+import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { createPayer, type PayerDependencies, type PayerOptions } from "./payer.ts";
-import { recorderAbi, recorderBytecode } from "./recorder.generated.ts";
-import { charterStruct } from "./recorder-codec.ts";
-import { quantity } from "./rpc-shapes.ts";
+import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";
+import { charterStruct } from "./recorder/recorder-codec.ts";
+import { quantity } from "./rpc/rpc-shapes.ts";
 
 /**
  * The deployer that stands at this address on most chains.

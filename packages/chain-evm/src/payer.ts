@@ -9,12 +9,12 @@ import {
 } from "@quorate/ports";
 import { getContractAddress, keccak256 } from "viem";
 
-import { canonicalReceipt, estimateGas, transactionCountAt } from "./chain-reads.ts";
-import { createEndpointPool, type EndpointPool } from "./endpoint-pool.ts";
-import { type FeePolicy, feesFor, readMarket } from "./fees.ts";
-import { TipMemory } from "./tip-memory.ts";
-import { addressHex, toEvmAddress } from "./hex.ts";
-import { toAccount } from "./local-signer.ts";
+import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
+import { createEndpointPool, type EndpointPool } from "./client/endpoint-pool.ts";
+import { type FeePolicy, feesFor, readMarket } from "./client/fees.ts";
+import { TipMemory } from "./client/tip-memory.ts";
+import { addressHex, toEvmAddress } from "./rpc/hex.ts";
+import { toAccount } from "./signer/local-signer.ts";
 
 /** Who pays for single transactions, and through which endpoints. */
 export interface PayerOptions {

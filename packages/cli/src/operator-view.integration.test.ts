@@ -13,7 +13,7 @@ import {
 } from "@quorate/localcluster";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { run } from "./program.ts";
-import { recordingTerminal } from "./test-terminal.ts";
+import { recordingTerminal } from "./testing/test-terminal.ts";
 
 // What somebody sees who is woken at night: each outage by its own name, once, in whatever is looked at first.
 

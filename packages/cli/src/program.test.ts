@@ -2,7 +2,7 @@ import { type Command, InvalidArgumentError } from "commander";
 import { describe, expect, it } from "vitest";
 import { createContext } from "./context.ts";
 import { buildProgram, run } from "./program.ts";
-import { recordingTerminal } from "./test-terminal.ts";
+import { recordingTerminal } from "./testing/test-terminal.ts";
 import { VERSION } from "./version.ts";
 
 async function quorate(...argv: string[]) {

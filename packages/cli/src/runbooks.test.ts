@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { appInvocation } from "./commands/app.ts";
 import { createContext } from "./context.ts";
 import { buildProgram } from "./program.ts";
-import { recordingTerminal } from "./test-terminal.ts";
+import { recordingTerminal } from "./testing/test-terminal.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const RUNBOOKS = join(ROOT, "deploy/runbooks");

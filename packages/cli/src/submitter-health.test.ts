@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http";
 import { createNodeClient } from "@quorate/api";
 import { afterEach, expect, test } from "vitest";
 import { healthFromNode, healthLine } from "./submitter-health.ts";
-import { SUBMITTER_STATUS } from "./test-answers.ts";
+import { SUBMITTER_STATUS } from "./testing/test-answers.ts";
 
 let server: Server | null = null;
 afterEach(() => server?.close());

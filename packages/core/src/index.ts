@@ -11,7 +11,13 @@ export {
   toBase64,
   utf8,
 } from "./bytes.ts";
-export { type Card, type CardJson, type CardKeys, makeCard, parseCardFile } from "./card.ts";
+export {
+  type Card,
+  type CardJson,
+  type CardKeys,
+  makeCard,
+  parseCardFile,
+} from "./governance/card.ts";
 export {
   type Batch,
   batchIdOf,
@@ -31,7 +37,7 @@ export {
   recordKeyOf,
   signaturesNeeded,
   txIdsOf,
-} from "./certificate.ts";
+} from "./chain/certificate.ts";
 export {
   type Charter,
   type Charters,
@@ -45,7 +51,7 @@ export {
   quorumOf,
   type Trustee,
   thresholdProblems,
-} from "./charter.ts";
+} from "./charter/charter.ts";
 export {
   addTrustee,
   type ChangeTerms,
@@ -54,7 +60,7 @@ export {
   changeThreshold,
   removeTrustee,
   renewCharter,
-} from "./charter-change.ts";
+} from "./governance/charter-change.ts";
 export {
   type CharterJson,
   charterToJson,
@@ -62,7 +68,7 @@ export {
   readCharter,
   rulesJson,
   type SignedCharter,
-} from "./charter-file.ts";
+} from "./charter/charter-file.ts";
 export {
   type Backing,
   backing,
@@ -72,9 +78,9 @@ export {
   type HeardVote,
   validVotes,
   votedUnder,
-} from "./claim.ts";
-export { clockVoters, hasClock, votersForClock } from "./clock.ts";
-export { isGenuine, isSameVote } from "./stored-votes.ts";
+} from "./tally/claim.ts";
+export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
+export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export {
   type DecideContext,
   type DecideInput,
@@ -82,7 +88,7 @@ export {
   type Decision,
   decide,
   type VoteOutcome,
-} from "./decide.ts";
+} from "./tally/decide.ts";
 export {
   doubleVotingEvidence,
   type EnvelopeJson,
@@ -93,7 +99,7 @@ export {
   namedVote,
   onlySet,
   verifyEvidence,
-} from "./evidence.ts";
+} from "./evidence/evidence.ts";
 export {
   type EvidenceFileInput,
   type EvidenceId,
@@ -103,15 +109,22 @@ export {
   makeEvidenceFile,
   parseEvidenceId,
   verifyEvidenceFile,
-} from "./evidence-file.ts";
-export { type EvidenceFile, evidenceOf } from "./evidence-file-shape.ts";
-export { bumpFees, capFees, type FeeOffer, highestOffer, mayRaise, ordinaryCap } from "./fees.ts";
+} from "./evidence-file/evidence-file.ts";
+export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
+export {
+  bumpFees,
+  capFees,
+  type FeeOffer,
+  highestOffer,
+  mayRaise,
+  ordinaryCap,
+} from "./chain/fees.ts";
 export {
   DIFFERS_REASON,
   HISTORY_REASON,
   mayUnfreezeItself,
   RESTORED_REASON,
-} from "./freeze-reason.ts";
+} from "./chain/freeze-reason.ts";
 export { hostOf } from "./host-of.ts";
 export {
   type Bytes32,
@@ -135,13 +148,13 @@ export {
 export { isExposed } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
-export { leafHash, merklePaths, merkleRoot, merkleTree, rootFromPath } from "./merkle.ts";
+export { leafHash, merklePaths, merkleRoot, merkleTree, rootFromPath } from "./vote/merkle.ts";
 export {
   checkProposal,
   type ProposalProgress,
   progressOf,
   proposalsToDrop,
-} from "./proposal.ts";
+} from "./governance/proposal.ts";
 export {
   isAuthorVerified,
   REFUSAL_REASONS,
@@ -155,7 +168,7 @@ export {
   refusedMessageHash,
   signReceipt,
   verifyReceipt,
-} from "./receipt.ts";
+} from "./evidence/receipt.ts";
 export {
   REPUTATION,
   type ReputationEvent,
@@ -163,7 +176,7 @@ export {
   reputationAfter,
   SPOTLESS,
   scoreAt,
-} from "./reputation.ts";
+} from "./evidence/reputation.ts";
 export { AssertionError, assert, assertNever, err, ok, type Result, unwrap } from "./result.ts";
 export {
   checkRetention,
@@ -173,14 +186,14 @@ export {
   isArchived,
   type RetentionOptions,
   type RetentionProblem,
-} from "./retention.ts";
+} from "./tally/retention.ts";
 export {
   DEFAULT_RULES,
   type DissentPolicy,
   RULES_VERSION,
   type Rules,
   rulesProblems,
-} from "./rules.ts";
+} from "./charter/rules.ts";
 export {
   checkSignatures,
   orderSignatures,
@@ -211,7 +224,7 @@ export {
   slotMayMove,
   submissionMayMove,
   WAITING_STATES,
-} from "./submission-fsm.ts";
+} from "./chain/submission-fsm.ts";
 export {
   ABORT_REASONS,
   type AbortReason,
@@ -229,7 +242,7 @@ export {
   type TxWrites,
   type Violation,
   withClaim,
-} from "./tally.ts";
+} from "./tally/tally.ts";
 export { type SigningDomain, signingDigest } from "./typed-data.ts";
 export {
   BAN_REASONS,
@@ -239,7 +252,7 @@ export {
   outweighs,
   VIOLATION_TYPES,
   type ViolationType,
-} from "./violation.ts";
+} from "./evidence/violation.ts";
 export {
   decodeFrame,
   decodeVote,
@@ -263,7 +276,7 @@ export {
   verifyFrame,
   verifyOpenedFrame,
   verifyVote,
-} from "./vote.ts";
+} from "./vote/vote.ts";
 export {
   isSettled,
   stateOf,
@@ -275,5 +288,5 @@ export {
   VOTE_STATES,
   type VoteEvent,
   type VoteState,
-} from "./vote-fsm.ts";
-export { isoTime, type VoteJson, voteFromJson, voteToJson } from "./vote-json.ts";
+} from "./tally/vote-fsm.ts";
+export { isoTime, type VoteJson, voteFromJson, voteToJson } from "./vote/vote-json.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { AssertionError, assert, assertNever, err, ok, unwrap } from "./result.ts";
-import { gradeOf } from "./violation.ts";
+import { gradeOf } from "./evidence/violation.ts";
 
 describe("Result", () => {
   it("gives its value up only when it is good; a bad one is a bug and says which", () => {

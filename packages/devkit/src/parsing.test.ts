@@ -3,13 +3,13 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-import { parseEtcdPlan, readEtcdPlan, writeEtcdPlan } from "./etcd-plan.ts";
-import { type EtcdStatus, electedIndex, parseEtcdStatus } from "./etcd-status.ts";
-import { locateEtcd, parseEtcdVersion } from "./locate-etcd.ts";
+import { parseEtcdPlan, readEtcdPlan, writeEtcdPlan } from "./etcd/etcd-plan.ts";
+import { type EtcdStatus, electedIndex, parseEtcdStatus } from "./etcd/etcd-status.ts";
+import { locateEtcd, parseEtcdVersion } from "./etcd/locate-etcd.ts";
 import { classifyServerFailure } from "./server-failure.ts";
-import { parseAnvilAccounts } from "./start-anvil.ts";
-import { isPostmasterReady } from "./start-postgres.ts";
-import { pickUser } from "./unprivileged-user.ts";
+import { parseAnvilAccounts } from "./anvil/start-anvil.ts";
+import { isPostmasterReady } from "./postgres/start-postgres.ts";
+import { pickUser } from "./postgres/unprivileged-user.ts";
 
 const says = (memberId: string, leaderId: string, raftTerm: bigint): EtcdStatus => ({
   memberId,

@@ -1,7 +1,7 @@
-import { locateAnvil } from "./locate-anvil.ts";
-import { locateEtcd } from "./locate-etcd.ts";
-import { locatePostgres } from "./locate-postgres.ts";
-import { postgresVersion } from "./postgres-home.ts";
+import { locateAnvil } from "./anvil/locate-anvil.ts";
+import { locateEtcd } from "./etcd/locate-etcd.ts";
+import { locatePostgres } from "./postgres/locate-postgres.ts";
+import { postgresVersion } from "./postgres/postgres-home.ts";
 import { runProgram } from "./run-program.ts";
 
 /** The versions of the servers that would be started here, as the binaries themselves report them. */

@@ -13,10 +13,10 @@ import {
 } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
-import { address } from "./test-claims-world.ts";
-import { TestTrustees } from "./test-trustees.ts";
-import { World } from "./test-world.ts";
-import { TrustedCharters } from "./trusted-charters.ts";
+import { address } from "./testing/claims-world.ts";
+import { TestTrustees } from "./testing/test-trustees.ts";
+import { World } from "./testing/node-world.ts";
+import { TrustedCharters } from "./contract/trusted-charters.ts";
 
 const SECOND = 1_000;
 const OUTAGE_MS = 600 * SECOND;

@@ -18,25 +18,25 @@ import type {
   TallyStore,
   Tracer,
 } from "@quorate/ports";
-import { BatchSize } from "./batch-size.ts";
-import { type SubmitterMetrics, submitterMetrics } from "./catalogue.ts";
-import { readChangedConfig } from "./changed-config.ts";
-import { transactionPages } from "./current-snapshot.ts";
-import { Finality } from "./finality.ts";
-import { HistoryCheck, type HistoryCheckOptions } from "./history-check.ts";
-import { Job, runTogether, untilDone } from "./job.ts";
-import { Muted } from "./muted.ts";
-import { overriding } from "./port-overrides.ts";
-import { NEEDS, Problems } from "./problems.ts";
-import { Projector } from "./projector.ts";
-import type { Check } from "./readiness.ts";
-import { ReputationKeeper } from "./reputation-keeper.ts";
-import { SeenVotes } from "./seen-votes.ts";
-import { StoreProbe } from "./store-probe.ts";
-import { SubmissionSpans, withSpans } from "./submission-spans.ts";
-import { TallyView } from "./tally-view.ts";
-import type { TrustedCharters } from "./trusted-charters.ts";
-import { withVerifiedViolations } from "./verified-violations.ts";
+import { BatchSize } from "./certificates/batch-size.ts";
+import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts";
+import { readChangedConfig } from "./contract/changed-config.ts";
+import { transactionPages } from "./tally/current-snapshot.ts";
+import { Finality } from "./sending/finality.ts";
+import { HistoryCheck, type HistoryCheckOptions } from "./sending/history-check.ts";
+import { Job, runTogether, untilDone } from "./util/job.ts";
+import { Muted } from "./byzantine/muted.ts";
+import { overriding } from "./util/port-overrides.ts";
+import { NEEDS, Problems } from "./util/problems.ts";
+import { Projector } from "./history/projector.ts";
+import type { Check } from "./health/readiness.ts";
+import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
+import { SeenVotes } from "./byzantine/seen-votes.ts";
+import { StoreProbe } from "./health/store-probe.ts";
+import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
+import { TallyView } from "./tally/tally-view.ts";
+import type { TrustedCharters } from "./contract/trusted-charters.ts";
+import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
 import { type SubmitterParts, type WiringOptions, wireSubmitter } from "./wire-submitter.ts";
 
 export interface SubmitterOptions extends WiringOptions {

@@ -20,7 +20,7 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
-import { contractOf, nextOf, peek } from "./test-world.ts";
+import { contractOf, nextOf, peek } from "./testing/node-world.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });

@@ -28,30 +28,34 @@ import type {
   VoteJournal,
   VoteSigner,
 } from "@quorate/ports";
-import { Absences } from "./absences.ts";
-import { Announcer } from "./announcer.ts";
-import { Authors } from "./authors.ts";
-import { ByzantineResponse } from "./byzantine-response.ts";
-import { type NodeMetrics, nodeMetrics } from "./catalogue.ts";
-import { readChangedConfig } from "./changed-config.ts";
-import { CommittedFeed } from "./committed-feed.ts";
-import { type ConfirmationOptions, Confirmations, type Standing } from "./confirmations.ts";
-import { Cosigner } from "./cosigner.ts";
-import { viewOpenTransactions } from "./current-snapshot.ts";
-import { HeardVotes } from "./heard-votes.ts";
-import type { Membership } from "./membership.ts";
-import { Muted } from "./muted.ts";
-import { completeJournal } from "./own-votes.ts";
-import { type Check, readinessOf } from "./readiness.ts";
-import { ReceiptBook } from "./receipt-book.ts";
-import { refusalByNetwork } from "./refusal.ts";
-import { StoreProbe } from "./store-probe.ts";
-import { TallyView } from "./tally-view.ts";
-import type { TrustedCharters } from "./trusted-charters.ts";
-import { TrusteeBoard } from "./trustee-metrics.ts";
-import { withVerifiedViolations } from "./verified-violations.ts";
-import type { CastOutcome } from "./vote-publisher.ts";
-import { VoteSpans } from "./vote-spans.ts";
+import { Absences } from "./byzantine/absences.ts";
+import { Announcer } from "./voting/announcer.ts";
+import { Authors } from "./voting/authors.ts";
+import { ByzantineResponse } from "./byzantine/byzantine-response.ts";
+import { type NodeMetrics, nodeMetrics } from "./telemetry/metrics.ts";
+import { readChangedConfig } from "./contract/changed-config.ts";
+import { CommittedFeed } from "./tally/committed-feed.ts";
+import {
+  type ConfirmationOptions,
+  Confirmations,
+  type Standing,
+} from "./certificates/confirmations.ts";
+import { Cosigner } from "./certificates/cosigner.ts";
+import { viewOpenTransactions } from "./tally/current-snapshot.ts";
+import { HeardVotes } from "./voting/heard-votes.ts";
+import type { Membership } from "./health/membership.ts";
+import { Muted } from "./byzantine/muted.ts";
+import { completeJournal } from "./voting/own-votes.ts";
+import { type Check, readinessOf } from "./health/readiness.ts";
+import { ReceiptBook } from "./receipts/receipt-book.ts";
+import { refusalByNetwork } from "./receipts/refusal.ts";
+import { StoreProbe } from "./health/store-probe.ts";
+import { TallyView } from "./tally/tally-view.ts";
+import type { TrustedCharters } from "./contract/trusted-charters.ts";
+import { TrusteeBoard } from "./health/trustee-metrics.ts";
+import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
+import type { CastOutcome } from "./voting/vote-publisher.ts";
+import { VoteSpans } from "./telemetry/vote-spans.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 
 export interface TrusteeNodeOptions extends WiringOptions {

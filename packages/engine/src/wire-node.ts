@@ -1,19 +1,19 @@
 import type { NodeId, SignedVote, VerifiedVote } from "@quorate/core";
 import type { AccusationJournal, ClusterConfig, TallyStore } from "@quorate/ports";
-import type { Absences } from "./absences.ts";
-import { type AccusationDependencies, Accusations } from "./accusations.ts";
-import { Admission, type AdmissionDependencies } from "./admission.ts";
-import { type DeadlineDependencies, DeadlineMonitor } from "./deadline-monitor.ts";
-import type { HeardVotes } from "./heard-votes.ts";
-import { LoneTransactions } from "./lone-transactions.ts";
-import { type RecordOutcome, type RefusedByRules, refusalByRules } from "./refusal.ts";
-import { VotePipeline } from "./vote-pipeline.ts";
-import type { PipelineOptions } from "./vote-pipeline-options.ts";
+import type { Absences } from "./byzantine/absences.ts";
+import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
+import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
+import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-monitor.ts";
+import type { HeardVotes } from "./voting/heard-votes.ts";
+import { LoneTransactions } from "./voting/lone-transactions.ts";
+import { type RecordOutcome, type RefusedByRules, refusalByRules } from "./receipts/refusal.ts";
+import { VotePipeline } from "./voting/vote-pipeline.ts";
+import type { PipelineOptions } from "./voting/vote-pipeline-options.ts";
 import {
   type PublisherDependencies,
   type PublisherOptions,
   VotePublisher,
-} from "./vote-publisher.ts";
+} from "./voting/vote-publisher.ts";
 
 export interface WiringOptions {
   readonly nodeId: NodeId;

@@ -1,17 +1,21 @@
 import type { SenderLease } from "@quorate/ports";
-import { AbortReview, type AbortReviewDependencies } from "./abort-review.ts";
-import { Certifier, type CertifierDependencies, type CertifierOptions } from "./certifier.ts";
-import { ExpiredClaims, type ExpiredClaimsDependencies } from "./expired-claims.ts";
+import { AbortReview, type AbortReviewDependencies } from "./claims/abort-review.ts";
+import {
+  Certifier,
+  type CertifierDependencies,
+  type CertifierOptions,
+} from "./certificates/certifier.ts";
+import { ExpiredClaims, type ExpiredClaimsDependencies } from "./claims/expired-claims.ts";
 import {
   type ClaimsDependencies,
   type ClaimsOptions,
   SubmissionClaims,
-} from "./submission-claims.ts";
+} from "./claims/submission-claims.ts";
 import {
   type SenderDependencies,
   type SenderOptions,
   SubmissionSender,
-} from "./submission-sender.ts";
+} from "./sending/submission-sender.ts";
 
 export interface WiringOptions {
   readonly claims: ClaimsOptions;

@@ -5,7 +5,7 @@ export {
   loopbackAddresses,
   type NodeAddresses,
   portsFrom,
-} from "./addresses.ts";
+} from "./plan/addresses.ts";
 export { type AppName, appCommand, cleanEnvironment } from "./app-command.ts";
 export { readReadiness, startApp } from "./app-process.ts";
 export { approveCharter } from "./approve-charter.ts";
@@ -19,7 +19,7 @@ export {
   nodeIdsOf,
   planCluster,
   planJoin,
-} from "./cluster-plan.ts";
+} from "./plan/cluster-plan.ts";
 export { withClusterStore } from "./cluster-store.ts";
 export { LocalClusterError, type LocalClusterErrorCode } from "./errors.ts";
 export { type RawEntry, readEtcdPrefix } from "./etcd-raw.ts";
@@ -39,7 +39,7 @@ export {
   type StartLocalServersParameters,
   startLocalServers,
 } from "./local-servers.ts";
-export { type Member, makeMember } from "./member.ts";
+export { type Member, makeMember } from "./plan/member.ts";
 export { type MisbehavingPeer, startMisbehavingPeer } from "./misbehaving-peer-process.ts";
-export type { PlannedFile } from "./planned-file.ts";
-export { writeCluster } from "./write-cluster.ts";
+export type { PlannedFile } from "./plan/planned-file.ts";
+export { writeCluster } from "./plan/write-cluster.ts";

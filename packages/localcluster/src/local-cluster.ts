@@ -12,16 +12,16 @@ import {
 } from "@quorate/core";
 import { freePort, type LoggedProcess, type ProcessExit } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { loopbackAddresses, type NodeAddresses } from "./addresses.ts";
+import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
 import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
-import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./cluster-plan.ts";
+import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./plan/cluster-plan.ts";
 import { LocalClusterError } from "./errors.ts";
 import { initCluster } from "./init-cluster.ts";
 import type { LocalServers } from "./local-servers.ts";
-import type { PlannedFile } from "./planned-file.ts";
-import { writeCluster } from "./write-cluster.ts";
+import type { PlannedFile } from "./plan/planned-file.ts";
+import { writeCluster } from "./plan/write-cluster.ts";
 
 export interface StartOptions extends AbortOptions {
   /** Added to its environment, for this run. */

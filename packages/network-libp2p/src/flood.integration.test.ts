@@ -3,7 +3,7 @@ import { LIMITS } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 import { afterEach, describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
-import { RawPeer, stopRawPeers } from "./raw-peer.ts";
+import { RawPeer, stopRawPeers } from "./testing/raw-peer.ts";
 import {
   addressOf,
   bytes,
@@ -14,7 +14,7 @@ import {
   stopAll,
   type TestNode,
   testNode,
-} from "./test-kit.ts";
+} from "./testing/test-kit.ts";
 
 afterEach(async () => {
   await stopRawPeers();

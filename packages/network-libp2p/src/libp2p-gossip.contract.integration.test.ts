@@ -1,5 +1,5 @@
 import { gossipContract } from "@quorate/testkit";
-import { deadline, eventually, stopAll, testNode } from "./test-kit.ts";
+import { deadline, eventually, stopAll, testNode } from "./testing/test-kit.ts";
 
 gossipContract("libp2p over TCP", async () => {
   const made: ReturnType<typeof testNode>["gossip"][] = [];

@@ -1,5 +1,12 @@
 import { afterEach, expect, it } from "vitest";
-import { addressOf, deadline, eventually, stopAll, type TestNode, testNode } from "./test-kit.ts";
+import {
+  addressOf,
+  deadline,
+  eventually,
+  stopAll,
+  type TestNode,
+  testNode,
+} from "./testing/test-kit.ts";
 
 afterEach(stopAll);
 

@@ -18,7 +18,7 @@ import {
   seedOf,
   stopAll,
   testNode,
-} from "./test-kit.ts";
+} from "./testing/test-kit.ts";
 
 afterEach(stopAll);
 
@@ -292,7 +292,7 @@ describe("metrics", () => {
 
 describe("message id", () => {
   it("is BLAKE3 of the data and the sequence number", async () => {
-    const { messageId, sequenceNumberBytes } = await import("./envelope.ts");
+    const { messageId, sequenceNumberBytes } = await import("./router/envelope.ts");
     const number = 0x0102030405060708n;
     expect(sequenceNumberBytes(number)).toEqual(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
     expect(unwrap(parsePeerId(peerIdFromSeed(seedOf(1))))).toBe(peerIdFromSeed(seedOf(1)));

@@ -16,14 +16,14 @@ import type {
   Random,
 } from "@quorate/ports";
 import { Changes } from "./changes.ts";
-import { dialPeer, findAddresses, parseAddresses } from "./dial.ts";
-import { messageOf } from "./envelope.ts";
+import { dialPeer, findAddresses, parseAddresses } from "./peers/dial.ts";
+import { messageOf } from "./router/envelope.ts";
 import { GossipError } from "./errors.ts";
-import { FrontDoor } from "./front-door.ts";
+import { FrontDoor } from "./peers/front-door.ts";
 import { createGossipMetrics, type GossipMetrics, NO_GOSSIP_METRICS } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toPeerId } from "./identity.ts";
 import { createNode, type Node } from "./libp2p-node.ts";
-import { cutPeer, gossipStatusOf, isConnected, subscribersOf } from "./node-queries.ts";
+import { cutPeer, gossipStatusOf, isConnected, subscribersOf } from "./peers/node-queries.ts";
 import {
   COST_MS,
   checkAddresses,
@@ -33,11 +33,11 @@ import {
   SHARES,
   voteTopic,
 } from "./options.ts";
-import { Redialer } from "./redialer.ts";
-import type { GuardRules } from "./router-guard.ts";
-import { RpcReader } from "./rpc-reader.ts";
+import { Redialer } from "./peers/redialer.ts";
+import type { GuardRules } from "./router/router-guard.ts";
+import { RpcReader } from "./router/rpc-reader.ts";
 import { systemRandom } from "./system-random.ts";
-import { toValidatorResult } from "./verdict.ts";
+import { toValidatorResult } from "./router/verdict.ts";
 import { WorkBudget } from "./work-budget.ts";
 
 export interface GossipDeps {

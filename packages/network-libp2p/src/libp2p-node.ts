@@ -18,8 +18,8 @@ import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
 import { COST_MS, GOSSIP_LIMITS } from "./options.ts";
 import { quietLogger } from "./quiet-logger.ts";
-import { type GuardRules, hardenRouter, type Router } from "./router-guard.ts";
-import { routerOptions } from "./router-options.ts";
+import { type GuardRules, hardenRouter, type Router } from "./router/router-guard.ts";
+import { routerOptions } from "./router/router-options.ts";
 import { meter } from "./streams.ts";
 import type { WorkBudget } from "./work-budget.ts";
 

@@ -43,14 +43,14 @@ import {
   systemClock,
   tokensOf,
 } from "@quorate/telemetry";
-import { createAccusationJournal } from "./accusation-journal.ts";
-import { emptyAcceptQueue } from "./empty-accept-queue.ts";
-import { feedEvents, helloOf } from "./events.ts";
-import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
+import { createAccusationJournal } from "./journals/accusation-journal.ts";
+import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
+import { feedEvents, helloOf } from "./http/events.ts";
+import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
 import { readSeed } from "./read-seed.ts";
-import { addRoutes } from "./routes.ts";
-import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
-import { createVoteJournal } from "./vote-journal.ts";
+import { addRoutes } from "./http/routes.ts";
+import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
+import { createVoteJournal } from "./journals/vote-journal.ts";
 
 /** Where a node writes what must survive a crash. */
 export interface NodePorts {

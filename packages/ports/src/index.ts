@@ -1,4 +1,4 @@
-export type { Accusation, AccusationJournal } from "./accusation-journal.ts";
+export type { Accusation, AccusationJournal } from "./journals/accusation-journal.ts";
 export type {
   AuditBatch,
   AuditLog,
@@ -35,7 +35,7 @@ export {
   SignerError,
   type UnsignedTransaction,
 } from "./chain.ts";
-export type { CharterFile, KeptCharters } from "./charter-file.ts";
+export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
 export type { Clock } from "./clock.ts";
 export { StoreError } from "./errors.ts";
 export type {
@@ -60,7 +60,7 @@ export type {
   MetricOptions,
   MetricsFactory,
 } from "./metrics.ts";
-export type { Outcome, OutcomeEntry, OutcomeJournal } from "./outcome-journal.ts";
+export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, PurgeablePage, RetentionStore } from "./retention.ts";
 export { parseHttpUrl, splitCredentials } from "./servers/http-url.ts";
@@ -131,4 +131,4 @@ export {
   type StartSpanOptions,
   type Tracer,
 } from "./tracer.ts";
-export type { JournalEntry, VoteJournal } from "./vote-journal.ts";
+export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";

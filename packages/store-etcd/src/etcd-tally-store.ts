@@ -41,42 +41,42 @@ import {
   type ViolationsPage,
 } from "@quorate/ports";
 import type { IResponseHeader } from "etcd3";
-import { announcePresence } from "./announce.ts";
-import { answerOnce, askOnce, readAsked, withdrawAll } from "./batches.ts";
-import { changeOf } from "./changes.ts";
+import { announcePresence } from "./presence/announce.ts";
+import { answerOnce, askOnce, readAsked, withdrawAll } from "./tally/batches.ts";
+import { changeOf } from "./tally/changes.ts";
 import {
   advanceCharterOnce,
   initRequest,
   readClusterConfig,
   restoreAll,
-} from "./cluster-config.ts";
-import { commitAll, readTransaction } from "./commit.ts";
-import { campaign, type ElectionDependencies, leaderOf } from "./election.ts";
-import { type CallOptions, EtcdHosts } from "./etcd-hosts.ts";
-import { etcdMetrics } from "./etcd-metrics.ts";
-import { keysOf } from "./keys.ts";
-import { readPresences, readVotesOf, TransactionList } from "./listing.ts";
+} from "./tally/cluster-config.ts";
+import { commitAll, readTransaction } from "./tally/commit.ts";
+import { campaign, type ElectionDependencies, leaderOf } from "./presence/election.ts";
+import { type CallOptions, EtcdHosts } from "./client/etcd-hosts.ts";
+import { etcdMetrics } from "./client/etcd-metrics.ts";
+import { keysOf } from "./layout/keys.ts";
+import { readPresences, readVotesOf, TransactionList } from "./tally/listing.ts";
 import {
   compactBefore,
   countStatuses,
   defragmentAll,
   disarmAll,
   readStorage,
-} from "./maintenance.ts";
-import { keyBytes } from "./ops.ts";
-import { approveOnce, proposeOnce, readProposalList } from "./proposals.ts";
-import { dropOne, purgeAll } from "./purge.ts";
-import { ReceiptShelf } from "./receipts.ts";
-import type { Reading } from "./snapshot.ts";
-import { storeErrorOf } from "./store-error.ts";
+} from "./admin/maintenance.ts";
+import { keyBytes } from "./client/ops.ts";
+import { approveOnce, proposeOnce, readProposalList } from "./tally/proposals.ts";
+import { dropOne, purgeAll } from "./tally/purge.ts";
+import { ReceiptShelf } from "./tally/receipts.ts";
+import type { Reading } from "./layout/snapshot.ts";
+import { storeErrorOf } from "./client/store-error.ts";
 import {
   readBanList,
   readViolationsOf,
   readViolationsPage,
   recordViolationOnce,
   restoreBanOnce,
-} from "./violations.ts";
-import { type LineagePin, watchRevisions } from "./watch.ts";
+} from "./tally/violations.ts";
+import { type LineagePin, watchRevisions } from "./client/watch.ts";
 
 export interface EtcdTallyStoreOptions {
   /** Client URLs of the members, in any usual spelling; a user in them is used. */

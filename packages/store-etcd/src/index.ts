@@ -1,5 +1,9 @@
-export { type EtcdSnapshot, type EtcdSnapshotParameters, withEtcdSnapshot } from "./backup.ts";
-export { type EtcdMetrics, etcdMetrics } from "./etcd-metrics.ts";
+export {
+  type EtcdSnapshot,
+  type EtcdSnapshotParameters,
+  withEtcdSnapshot,
+} from "./admin/backup.ts";
+export { type EtcdMetrics, etcdMetrics } from "./client/etcd-metrics.ts";
 export {
   createEtcdTallyStore,
   type EtcdTallyStore,
@@ -12,5 +16,5 @@ export {
   type SecuredEtcd,
   type SecureEtcdParameters,
   secureEtcd,
-} from "./secure-etcd.ts";
-export { isWrongPassword } from "./store-error.ts";
+} from "./admin/secure-etcd.ts";
+export { isWrongPassword } from "./client/store-error.ts";

@@ -1,5 +1,10 @@
-export { type RouteAccess, TOKEN_SUBPROTOCOL, type TokenSource, tokensOf } from "./api-access.ts";
-export { EVENTS_SUBPROTOCOL } from "./api-plugins.ts";
+export {
+  type RouteAccess,
+  TOKEN_SUBPROTOCOL,
+  type TokenSource,
+  tokensOf,
+} from "./http/api-access.ts";
+export { EVENTS_SUBPROTOCOL } from "./http/api-plugins.ts";
 export {
   API_ROLES,
   type ApiRole,
@@ -11,7 +16,7 @@ export {
   parseTokenList,
   readTokensFile,
   roleOfToken,
-} from "./api-tokens.ts";
+} from "./http/api-tokens.ts";
 export {
   DISK_VOLUMES,
   type DiskSpace,
@@ -20,7 +25,12 @@ export {
   diskMetrics,
 } from "./disk-space.ts";
 export { TelemetryError } from "./errors.ts";
-export { addEventRoute, createEventFeed, type EventFeed, type FeedSocket } from "./event-feed.ts";
+export {
+  addEventRoute,
+  createEventFeed,
+  type EventFeed,
+  type FeedSocket,
+} from "./http/event-feed.ts";
 export { TELEMETRY_LIMITS } from "./limits.ts";
 export { createLogger, type FlushableLogger, type LoggerOptions, type LogLevel } from "./logger.ts";
 export { createMetrics, type Metrics, type MetricsSettings, type MetricsText } from "./metrics.ts";
@@ -29,9 +39,9 @@ export {
   type OpsServer,
   type OpsServerOptions,
   readyWhenAllPass,
-} from "./ops-server.ts";
-export { type Handler, serve } from "./serve-route.ts";
-export { addStaticPage, type StaticFile } from "./static-page.ts";
+} from "./http/ops-server.ts";
+export { type Handler, serve } from "./http/serve-route.ts";
+export { addStaticPage, type StaticFile } from "./http/static-page.ts";
 export { systemClock } from "./system-clock.ts";
 export { systemRandom } from "./system-random.ts";
 export { traceShareOf } from "./trace-ids.ts";

@@ -58,7 +58,7 @@ export {
   type MemoryAuditLogOptions,
   type Recorded,
   type ReputationRecord,
-} from "./memory-audit-log.ts";
+} from "./database/memory-audit-log.ts";
 export {
   type ChainFault,
   type ChainOperation,
@@ -66,7 +66,7 @@ export {
   type MemoryChainOptions,
   type MemoryTransaction,
   memoryChainSigner,
-} from "./memory-chain.ts";
+} from "./chain/memory-chain.ts";
 export { memoryCharterFile } from "./memory-charter-file.ts";
 export {
   type GossipDelivery,
@@ -79,28 +79,28 @@ export {
 export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger.ts";
 export { type MemoryMetrics, memoryMetrics } from "./memory-metrics.ts";
 export { type MemoryOutcomeJournal, memoryOutcomeJournal } from "./memory-outcome-journal.ts";
-export type { RecorderCall } from "./memory-recorder.ts";
+export type { RecorderCall } from "./chain/memory-recorder.ts";
 export {
   createMemoryRetentionStore,
   type MemoryRetentionStore,
   type MemoryRetentionStoreOptions,
-} from "./memory-retention-store.ts";
+} from "./database/memory-retention-store.ts";
 export {
   createMemorySubmissionStore,
   type MemorySubmissionStore,
-} from "./memory-submission-store.ts";
+} from "./database/memory-submission-store.ts";
 export type {
   MemorySubmissionStoreOptions,
   OperatorLogEntry,
-} from "./memory-submission-store-tables.ts";
-export type { TallyGuard } from "./memory-tally-commits.ts";
-export { SharedTally } from "./memory-tally-shared.ts";
+} from "./database/memory-submission-store-tables.ts";
+export type { TallyGuard } from "./tally/memory-tally-commits.ts";
+export { SharedTally } from "./tally/memory-tally-shared.ts";
 export {
   MemoryTallyStore,
   type MemoryTallyStoreOptions,
   type TallyFault,
   type TallyOperation,
-} from "./memory-tally-store.ts";
+} from "./tally/memory-tally-store.ts";
 export { memoryVoteJournal } from "./memory-vote-journal.ts";
 export { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
 export { prng, type SeededRandom } from "./prng.ts";
@@ -119,4 +119,4 @@ export { type CallFate, SimLink, type SimLinkOptions, SimServer } from "./simula
 export { SimProcess, type SimProcessOptions } from "./simulation/sim-process.ts";
 export { simEd25519, simVoteSigner } from "./simulation/sim-signatures.ts";
 export { simTallyClient, type TallyClient, tallyError } from "./simulation/sim-tally-client.ts";
-export { applyWrites, TallyFold } from "./tally-fold.ts";
+export { applyWrites, TallyFold } from "./tally/tally-fold.ts";

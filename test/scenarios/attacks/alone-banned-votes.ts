@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a banned trustee is not heard on ids that came after its ban",
-      module: "engine/src/muted.ts",
+      module: "engine/src/byzantine/muted.ts",
       text: "muted.set(name, ban.grade);",
       instead: "{}",
     },

@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "the contract says which charter is in force, and no store",
-      module: "engine/src/trusted-charters.ts",
+      module: "engine/src/contract/trusted-charters.ts",
       text: "    if (epoch > look.epoch) return null;\n",
       instead: `
         const { store, chain, recover } = this.#deps;

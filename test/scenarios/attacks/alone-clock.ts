@@ -11,7 +11,7 @@ export const scenario = alone({
   without: [
     {
       rule: "an id has no clock until the votes of enough trustees verify",
-      module: "core/src/clock.ts",
+      module: "core/src/tally/clock.ts",
       text: "return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;",
       instead: "return true;",
     },

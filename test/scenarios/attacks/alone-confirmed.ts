@@ -8,7 +8,7 @@ export const scenario = alone({
   without: [
     {
       rule: "CONFIRMED is what this node has read in the contract",
-      module: "engine/src/confirmations.ts",
+      module: "engine/src/certificates/confirmations.ts",
       text: `status === "CONFIRMED" ? "SUBMITTED" : status`,
       instead: "status",
     },

@@ -11,7 +11,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a trustee signs only what is claimed",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);",
       instead: "",
     },

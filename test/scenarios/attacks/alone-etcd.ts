@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "who has signed an abort signs no result",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "const { journal, verify, heard } = this.#deps;",
       instead: `
         const { verify, heard } = this.#deps;
@@ -22,7 +22,7 @@ export const scenario = alone({
     },
     {
       rule: "nor does it when the others have signed one meanwhile",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: `if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";`,
       instead: "",
     },

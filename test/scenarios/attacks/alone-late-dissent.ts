@@ -7,7 +7,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a vote against what is claimed changes nothing",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
       instead: `
         const isAgainst = ({ vote }) => vote.value !== value;

@@ -8,7 +8,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a node keeps verified bans on its own disk",
-      module: "engine/src/byzantine-response.ts",
+      module: "engine/src/byzantine/byzantine-response.ts",
       text: `bans.append({ kind: "violation", entry });`,
       instead: "{}",
     },

@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "the journal is completed from etcd at each start",
-      module: "engine/src/own-votes.ts",
+      module: "engine/src/voting/own-votes.ts",
       text: "if (unknown.length === 0) return;",
       instead: "return;",
     },

@@ -8,7 +8,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a ban or violation counts only if its evidence verifies",
-      module: "engine/src/borne-out.ts",
+      module: "engine/src/byzantine/verify-violation.ts",
       text: "return found.ok && found.value.peerId === peerId && found.value.txId === txId;",
       instead: "return true;",
     },

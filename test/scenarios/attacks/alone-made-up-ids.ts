@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a trustee may have opened only so many lone ids",
-      module: "engine/src/lone-transactions.ts",
+      module: "engine/src/voting/lone-transactions.ts",
       text: "if (this.#hasRoom(nodeId) || this.#isOpen(txId)) return true;",
       instead: "return true;",
     },

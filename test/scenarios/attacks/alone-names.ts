@@ -10,7 +10,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a trustee verifies the votes for which it signs",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
       instead: "if (votedUnder(snapshot, value, counting, () => true) === null)",
     },

@@ -8,7 +8,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a node remembers by itself what it has signed",
-      module: "engine/src/vote-publisher.ts",
+      module: "engine/src/voting/vote-publisher.ts",
       text: "(earlier ?? recorded)?.value",
       instead: "recorded?.value",
     },

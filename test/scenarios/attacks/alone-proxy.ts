@@ -14,7 +14,7 @@ export const scenario = alone({
   without: [
     {
       rule: "loopback needs a token too",
-      module: "telemetry/src/api-access.ts",
+      module: "telemetry/src/http/api-access.ts",
       text: "const token = bearerOf(request);",
       instead: `
         const token = bearerOf(request);

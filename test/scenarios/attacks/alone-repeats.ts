@@ -11,7 +11,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a vote that repeats id, voter and value is a duplicate before any hashing",
-      module: "engine/src/admission.ts",
+      module: "engine/src/voting/admission.ts",
       text: "votes.filter((vote) => !this.#isRepeated(vote))",
       instead: "votes",
     },

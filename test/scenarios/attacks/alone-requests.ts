@@ -29,13 +29,13 @@ export const scenario = alone({
   without: [
     {
       rule: "a new connection displaces an old one",
-      module: "telemetry/src/connections.ts",
+      module: "telemetry/src/http/connections.ts",
       text: "forget(oldest.destroy())",
       instead: "forget(socket.destroy())",
     },
     {
       rule: "no route sees a deep body or a repeated parameter",
-      module: "telemetry/src/ops-server.ts",
+      module: "telemetry/src/http/ops-server.ts",
       text: "refuseOddShapes(app);",
       instead: "",
     },

@@ -10,13 +10,13 @@ export const scenario = alone({
   without: [
     {
       rule: "evidence is held against the charters that a node has verified",
-      module: "engine/src/trusted-charters.ts",
+      module: "engine/src/contract/trusted-charters.ts",
       text: "signed: this.#known,",
       instead: "signed: arguments[0].signed,",
     },
     {
       rule: "a vote names its charter by the fingerprint",
-      module: "core/src/vote.ts",
+      module: "core/src/vote/vote.ts",
       text: "if (vote.charter !== set.fingerprint)",
       instead: "if (false)",
     },

@@ -8,13 +8,13 @@ export const scenario = alone({
   without: [
     {
       rule: "a trustee signs only what is claimed",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);",
       instead: "",
     },
     {
       rule: "a trustee signs only what t trustees have voted",
-      module: "engine/src/cosigner.ts",
+      module: "engine/src/certificates/cosigner.ts",
       text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
       instead: "if (false)",
     },

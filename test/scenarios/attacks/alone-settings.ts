@@ -11,7 +11,7 @@ export const scenario = alone({
   without: [
     {
       rule: "each node counts the deadline by its own clock and the charter, whatever the record says",
-      module: "engine/src/deadline-monitor.ts",
+      module: "engine/src/voting/deadline-monitor.ts",
       text: "else if (!this.#open.has(txId)) this.#startClock(txId);",
       instead: `else {
         this.#startClock(txId);

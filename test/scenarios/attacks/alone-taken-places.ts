@@ -11,7 +11,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a node compares the vote in its place with the one that it signed",
-      module: "engine/src/vote-pipeline.ts",
+      module: "engine/src/voting/vote-pipeline.ts",
       text: "(!isAwaited || isSameVote(stored, vote))",
       instead: "true",
     },

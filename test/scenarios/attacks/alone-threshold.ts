@@ -9,7 +9,7 @@ export const scenario = alone({
   without: [
     {
       rule: "the contract says which charter is in force, and no store",
-      module: "engine/src/trusted-charters.ts",
+      module: "engine/src/contract/trusted-charters.ts",
       text: "    if (epoch > look.epoch) return null;\n",
       instead: `
         const claimed = await this.#deps.store.readConfig({ ...options, known: this.#known });
@@ -20,7 +20,7 @@ export const scenario = alone({
     },
     {
       rule: "trustees of the charter before have signed the next one",
-      module: "engine/src/trusted-charters.ts",
+      module: "engine/src/contract/trusted-charters.ts",
       text: "one.charter.fingerprint === held && checkSuccessor(current, one, domain, recover).ok",
       instead: "one.charter.fingerprint === held",
     },

@@ -7,7 +7,7 @@ export const scenario = alone({
   without: [
     {
       rule: "a confirmed value is the contract's",
-      module: "node/src/views.ts",
+      module: "node/src/http/views.ts",
       text: "standing.value ?? (isAborted ? null : (claim ?? record?.value ?? null))",
       instead: "record?.value ?? null",
     },

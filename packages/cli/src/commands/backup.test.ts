@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { run } from "../program.ts";
-import { recordingTerminal } from "../test-terminal.ts";
+import { recordingTerminal } from "../testing/test-terminal.ts";
 
 let directory: string;
 beforeEach(async () => {

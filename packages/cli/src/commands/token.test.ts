@@ -15,7 +15,7 @@ import { parseTokenList } from "@quorate/telemetry";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { accessTo } from "../clients.ts";
 import { run } from "../program.ts";
-import { recordingTerminal } from "../test-terminal.ts";
+import { recordingTerminal } from "../testing/test-terminal.ts";
 
 let directory: string;
 beforeEach(() => {

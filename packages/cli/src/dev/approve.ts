@@ -1,7 +1,12 @@
 import { join, resolve } from "node:path";
 import { withCluster } from "../cluster-access.ts";
 import { COMMAND } from "../command-name.ts";
-import { findProposal, reportSigned, showProposal, signProposal } from "../commands/approval.ts";
+import {
+  findProposal,
+  reportSigned,
+  showProposal,
+  signProposal,
+} from "../commands/trustee/approval.ts";
 import { CliError, EXIT } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import type { DevTarget } from "./down.ts";

@@ -18,7 +18,7 @@ import { systemClock } from "@quorate/telemetry";
 import { testCluster } from "@quorate/testkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../test-terminal.ts";
+import { recordingTerminal } from "../testing/test-terminal.ts";
 import type { Diagnosis } from "./check.ts";
 
 const CLUSTER_ID = unwrap(parseClusterId("faults"));

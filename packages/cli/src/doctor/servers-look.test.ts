@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../test-terminal.ts";
+import { recordingTerminal } from "../testing/test-terminal.ts";
 import type { Diagnosis } from "./check.ts";
 
 const AWAY = "127.0.0.1:9";

@@ -7,7 +7,7 @@ import { createServer as createTlsServer, TLSSocket } from "node:tls";
 import { openAuthority } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../test-terminal.ts";
+import { recordingTerminal } from "../testing/test-terminal.ts";
 import type { Diagnosis } from "./check.ts";
 
 // What operators meet and must change something about; servers are as much of one as shows it.

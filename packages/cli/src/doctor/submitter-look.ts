@@ -1,5 +1,5 @@
 import type { SubmitterSettings } from "@quorate/settings";
-import { diagnose } from "../commands/submitter-doctor-look.ts";
+import { diagnose } from "./submitter/diagnose.ts";
 import {
   check,
   type Diagnosis,

@@ -9,7 +9,7 @@ import {
   schemaOf,
   schemaState,
 } from "@quorate/store-postgres";
-import type { DoctorWorld } from "../commands/submitter-doctor-look.ts";
+import type { DoctorWorld } from "./submitter/diagnose.ts";
 import type { DoctorTally } from "./node-look.ts";
 import { SILENT, startedOnUse } from "./tally.ts";
 

@@ -4,7 +4,7 @@ import type { ServerSecurity } from "@quorate/ports";
 import type { TallyWorld } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
-import { keysOf } from "../keys.ts";
+import { keysOf } from "../layout/keys.ts";
 import { type CuttingProxy, startCuttingProxy } from "./cutting-proxy.ts";
 
 export interface EtcdWorldParameters {

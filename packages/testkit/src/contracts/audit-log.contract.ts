@@ -28,7 +28,7 @@ import type {
 import { StoreError } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 
-import type { AuditRecords, Recorded, ReputationRecord } from "../memory-audit-log.ts";
+import type { AuditRecords, Recorded, ReputationRecord } from "../database/memory-audit-log.ts";
 
 /** One database, empty at first, as one test sees it. */
 export interface AuditLogWorld {

@@ -30,7 +30,7 @@ import {
 } from "@quorate/ports";
 import { expect } from "vitest";
 
-import type { OperatorLogEntry } from "../memory-submission-store-tables.ts";
+import type { OperatorLogEntry } from "../database/memory-submission-store-tables.ts";
 
 /** One database, empty at first, as one test sees it. */
 export interface SubmissionStoreWorld {

@@ -9,8 +9,8 @@ import {
   type TallyMaintenance,
   type TallyStore,
 } from "@quorate/ports";
-import type { SharedTally } from "../memory-tally-shared.ts";
-import type { MemoryTallyStore } from "../memory-tally-store.ts";
+import type { SharedTally } from "../tally/memory-tally-shared.ts";
+import type { MemoryTallyStore } from "../tally/memory-tally-store.ts";
 import type { SimLink } from "./sim-link.ts";
 
 /** All that one tally does. */

@@ -1,0 +1,275 @@
+import { assert } from "@quorate/core";
+import {
+  type AbortOptions,
+  type BlockRef,
+  ChainError,
+  type ChainReceipt,
+  type FinalityMode,
+  type Hex,
+  type RecordEvent,
+} from "@quorate/ports";
+
+import type { Work } from "./endpoint-pool.ts";
+import { isRecord, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import {
+  decodeInForce,
+  decodeRecordEvent,
+  decodeRevert,
+  encodeInForce,
+} from "../recorder/recorder-codec.ts";
+import {
+  isBlockMissing,
+  isGasCapped,
+  isPruned,
+  isRateLimited,
+  isRevert,
+} from "../rpc/rpc-errors.ts";
+import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc/rpc-shapes.ts";
+
+// Reads against ONE endpoint; the pool decides against which.
+
+/** The newest block. @throws ChainError WRONG_CHAIN when it has no base fee: what we sign would never be valid there. */
+export async function newestBlock(call: RpcCall, options: AbortOptions): Promise<BlockRef> {
+  const answer = await call("eth_getBlockByNumber", ["latest", false], options);
+  if (isRecord(answer) && (answer["baseFeePerGas"] ?? null) === null) {
+    throw new ChainError(
+      "WRONG_CHAIN",
+      "the chain's newest block has no baseFeePerGas: it lacks EIP-1559, which the submitter's transactions need",
+      { retryable: false },
+    );
+  }
+  const block = readBlock(answer);
+  if (block === null) throw new RpcFailure("malformed", "the endpoint has no newest block");
+  return block;
+}
+
+/** The block that the chain itself calls final or safe; null when it names none, or only the one before all transactions. */
+async function blockByTag(
+  call: RpcCall,
+  tag: "finalized" | "safe",
+  options: AbortOptions,
+): Promise<BlockRef | null> {
+  try {
+    const block = readBlock(await call("eth_getBlockByNumber", [tag, false], options));
+    return block?.number === 0n ? null : block;
+  } catch (error) {
+    if (!(error instanceof RpcFailure) || error.kind !== "error" || isRateLimited(error.words))
+      throw error;
+    // Chains without such blocks refuse the tag in as many ways as there are parsers of block numbers. But an endpoint that
+    // refuses whatever it is asked says nothing about the chain.
+    await call("eth_getBlockByNumber", ["latest", false], options);
+    return null;
+  }
+}
+
+/** The canonical block at a height; null when there is none. */
+export async function blockByNumber(
+  call: RpcCall,
+  number: bigint,
+  options: AbortOptions,
+): Promise<BlockRef | null> {
+  let block: BlockRef | null;
+  try {
+    block = readBlock(await call("eth_getBlockByNumber", [quantity(number), false], options));
+  } catch (error) {
+    // Some endpoints answer with an error instead of null.
+    if (error instanceof RpcFailure && error.kind === "error" && isBlockMissing(error.words))
+      return null;
+    throw error;
+  }
+  if (block !== null && block.number !== number) {
+    throw new RpcFailure("malformed", "the answer is another block than the one asked for");
+  }
+  return block;
+}
+
+/** The newest block that is final by the mode; null when the chain is not that long yet. */
+export async function finalBlock(
+  call: RpcCall,
+  mode: FinalityMode,
+  options: AbortOptions,
+): Promise<BlockRef | null> {
+  if (mode.kind !== "confirmations") return await blockByTag(call, mode.kind, options);
+  assert(
+    Number.isSafeInteger(mode.blocks) && mode.blocks >= 0,
+    "confirmations must be a whole number from 0 up",
+  );
+  const newest = await newestBlock(call, options);
+  const number = newest.number - BigInt(mode.blocks);
+  return number < 0n ? null : await blockByNumber(call, number, options);
+}
+
+/**
+ * A read that needs what an endpoint may have dropped: the state at a height, or old events.
+ * @param at "latest" is never dropped.
+ * @throws ChainError STATE_PRUNED
+ */
+export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Work<T> {
+  if (typeof at !== "bigint") return work;
+  return async (call, label) => {
+    try {
+      return await work(call, label);
+    } catch (error) {
+      if (!(error instanceof RpcFailure) || error.kind !== "error" || !isPruned(error.words))
+        throw error;
+      throw new ChainError(
+        "STATE_PRUNED",
+        `endpoint ${label} no longer has what is asked of block ${at}, only an archive node has: ${error.text}`,
+        { retryable: false, cause: error },
+      );
+    }
+  };
+}
+
+/** The account's next nonce. Where an endpoint knows no "pending" it is that of the newest block. */
+export async function transactionCountAt(
+  call: RpcCall,
+  address: Hex,
+  at: "latest" | "pending" | bigint,
+  options: AbortOptions,
+): Promise<bigint> {
+  const params = [address, typeof at === "bigint" ? quantity(at) : at];
+  const answer = await call("eth_getTransactionCount", params, options).catch((error: unknown) => {
+    const isRefused = error instanceof RpcFailure && error.kind === "error";
+    if (at !== "pending" || !isRefused || isRateLimited(error.words)) throw error;
+    return call("eth_getTransactionCount", [address, "latest"], options);
+  });
+  const count = readQuantity(answer, "transaction count");
+  // No account gets there; an endpoint that says so would burn every nonce below.
+  if (count > BigInt(Number.MAX_SAFE_INTEGER))
+    throw new RpcFailure("malformed", "the answer has an impossible transaction count");
+  return count;
+}
+
+/** The receipt, if its block is still the canonical one at its height; else null. */
+export async function canonicalReceipt(
+  call: RpcCall,
+  hash: Hex,
+  contract: Hex | null,
+  options: AbortOptions,
+): Promise<ChainReceipt | null> {
+  const answer = await call("eth_getTransactionReceipt", [hash], options);
+  const receipt = readReceipt(answer, hash, contract);
+  if (receipt === null) return null;
+  // An endpoint may go on serving the receipt of a block that was reorged away.
+  const block = await blockByNumber(call, receipt.blockNumber, options);
+  if (block?.hash !== receipt.blockHash) return null;
+  await checkReached(call, receipt.blockNumber, "receipt", options);
+  const events = receipt.logs
+    .map(decodeRecordEvent)
+    .filter((event): event is RecordEvent => event !== null);
+  return {
+    hash,
+    status: receipt.status,
+    blockNumber: receipt.blockNumber,
+    blockHash: receipt.blockHash,
+    gasUsed: receipt.gasUsed,
+    events,
+  };
+}
+
+/**
+ * Passes when the endpoint itself has come to the block. Asked after the answer that names it: heads go up. Without it, one
+ * endpoint could hide for ever that a nonce is unused, behind a block that nobody will ever reach.
+ * @throws RpcFailure malformed.
+ */
+async function checkReached(
+  call: RpcCall,
+  number: bigint,
+  what: string,
+  options: AbortOptions,
+): Promise<void> {
+  const head = await newestBlock(call, options);
+  if (number > head.number)
+    throw new RpcFailure(
+      "malformed",
+      `the answer has a ${what} of block ${number}, but the endpoint's own head is block ${head.number}`,
+    );
+}
+
+/** What a call to the contract answers; "0x" when there is no code. */
+export async function callContract(
+  call: RpcCall,
+  request: { readonly contract: Hex; readonly data: Hex; readonly block: string },
+  options: AbortOptions,
+): Promise<Hex> {
+  const params = [{ to: request.contract, data: request.data }, request.block];
+  return readData(await call("eth_call", params, options), "contract answer");
+}
+
+/** The code at an address; "0x" when there is none. */
+export async function codeAt(
+  call: RpcCall,
+  contract: Hex,
+  block: string,
+  options: AbortOptions,
+): Promise<Hex> {
+  return readData(await call("eth_getCode", [contract, block], options), "code");
+}
+
+/** Passes when a recorder stands at the address. @throws ChainError NO_CONTRACT. */
+export async function checkContract(
+  call: RpcCall,
+  label: string,
+  contract: Hex,
+  options: AbortOptions,
+): Promise<void> {
+  if ((await codeAt(call, contract, "latest", options)) === "0x") throw noContract(label, contract);
+  try {
+    // One of an earlier build has no charter.
+    const request = { contract, data: encodeInForce(), block: "latest" };
+    const answer = await callContract(call, request, options);
+    if (answer !== "0x") {
+      decodeInForce(answer);
+      return;
+    }
+  } catch (error) {
+    if (!(error instanceof RpcFailure) || error.kind === "unreachable") throw error;
+    if (error.kind === "error" && !isRevert(error.rpcCode, error.words)) throw error;
+  }
+  throw new ChainError(
+    "NO_CONTRACT",
+    `endpoint ${label} has code at ${contract}, but it is no QuorateRecorder of this version: inForce() names no charter`,
+    { retryable: false },
+  );
+}
+
+/** The error for an address without the contract. An endpoint whose node is behind the deployment has none yet. */
+export function noContract(label: string, contract: Hex): ChainError {
+  return new ChainError(
+    "NO_CONTRACT",
+    `endpoint ${label} has no code at ${contract}: expected the QuorateRecorder contract there; unless it was deployed a moment ago, correct chain.contractAddress`,
+    { retryable: true },
+  );
+}
+
+/**
+ * The gas a transaction needs, without headroom.
+ * @throws ChainError REVERTED, with the contract's own error by name; BATCH_TOO_LARGE when the endpoint allows less.
+ */
+export async function estimateGas(
+  call: RpcCall,
+  transaction: { readonly from: Hex; readonly to?: Hex; readonly data: Hex },
+  options: AbortOptions,
+): Promise<bigint> {
+  try {
+    // Without a block, which some endpoints refuse: all of them take the newest then.
+    return readQuantity(await call("eth_estimateGas", [transaction], options), "gas");
+  } catch (error) {
+    if (!(error instanceof RpcFailure) || error.kind !== "error") throw error;
+    const failed = (code: ChainError["code"], message: string): ChainError =>
+      new ChainError(code, message, { retryable: false, cause: error });
+    if (isGasCapped(error.words))
+      throw failed("BATCH_TOO_LARGE", `it needs more gas than is allowed: ${error.text}`);
+    if (!isRevert(error.rpcCode, error.words)) throw error;
+    const reason = decodeRevert(error.data) ?? error.text;
+    throw failed("REVERTED", `the contract refuses it: ${reason}`);
+  }
+}
+
+/** The gas that a block may use; null when the endpoint does not tell. */
+export async function blockGasLimit(call: RpcCall, options: AbortOptions): Promise<bigint | null> {
+  const block = await call("eth_getBlockByNumber", ["latest", false], options);
+  const limit = isRecord(block) ? (block["gasLimit"] ?? null) : null;
+  return limit === null ? null : readQuantity(limit, "block gas limit");
+}

@@ -1,0 +1,60 @@
+import type { Chain } from "@quorate/ports";
+import { chainContract } from "@quorate/testkit";
+import { afterAll, beforeAll } from "vitest";
+
+import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
+
+const BLOCK_GAS_LIMIT = "0x1c9c380";
+
+let world: AnvilWorld;
+beforeAll(async () => {
+  world = await startAnvilWorld();
+  await world.rpc("evm_setAutomine", false);
+});
+afterAll(async () => {
+  await world.stop();
+});
+
+chainContract("Anvil", async () => {
+  const { rpcUrl } = world.anvil;
+  // Without records and later charters again for the next test.
+  const snapshot = await world.rpc("evm_snapshot");
+  const sender = world.connect();
+  // The same node twice: two endpoints that agree. Sends go to one of them: of two to one node
+  // the second may be told first, and that the transaction is known already.
+  const reader = world.connect({ rpcUrls: [rpcUrl, `${rpcUrl}/?again`] });
+  const chain: Chain = {
+    ...reader,
+    send: (raw, options) => sender.send(raw, options),
+    stop: async () => {
+      await reader.stop();
+      await sender.stop();
+    },
+  };
+  await chain.start();
+  return {
+    chain,
+    cluster: world.cluster,
+    signer: world.submitter,
+    mine: async (count) => {
+      await world.rpc("anvil_mine", `0x${count.toString(16)}`);
+    },
+    setBlockGasLimit: async (gas) => {
+      await world.rpc("evm_setBlockGasLimit", `0x${gas.toString(16)}`);
+    },
+    reorg: async (depth) => {
+      await world.rpc("anvil_reorg", depth, []);
+    },
+    pass: async (seconds) => {
+      await world.rpc("evm_increaseTime", seconds);
+    },
+    close: async () => {
+      await chain.stop();
+      await world.rpc("anvil_dropAllTransactions");
+      await world.rpc("evm_revert", snapshot);
+      await world.rpc("evm_setBlockGasLimit", BLOCK_GAS_LIMIT);
+      // Anvil goes back to the old blocks, but not to their base fee.
+      await world.rpc("anvil_mine", "0x1");
+    },
+  };
+});

@@ -1,0 +1,176 @@
+import { type AbortOptions, ChainError, type Clock, type Fees } from "@quorate/ports";
+
+import { middleOf, readSeveral } from "./agreement.ts";
+import { newestBlock } from "./chain-reads.ts";
+import type { EndpointPool } from "./endpoint-pool.ts";
+import { isRecord, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { readQuantity } from "../rpc/rpc-shapes.ts";
+
+/** How fees are chosen. */
+export interface FeePolicy {
+  /** Least tip offered, in wei per gas. Default: what the chain asks for. */
+  readonly minPriorityFeeWei?: bigint | undefined;
+  /** Most ever offered as max fee, in wei per gas. Default: no cap. */
+  readonly maxFeeCapWei?: bigint | undefined;
+}
+
+// Twice the base fee outlives six full blocks in a row (each raises it by at most 12.5 %).
+const BASE_FEE_MULTIPLIER = 2n;
+// Blocks whose tips are looked at: two minutes of the main network, and a short answer.
+const HISTORY_BLOCKS = 10;
+// Of each block the tip that half of its gas paid less than: enough to be taken soon, not to be first.
+const HISTORY_PERCENTILE = 50;
+// Where no endpoint has an idea of a tip: this share of the base fee.
+const TIP_SHARE_OF_BASE_FEE = 10n;
+// What endpoints were heard to ask for is believed up to so many times the market's price, and always up to twice the highest
+// least tip of any known chain (Polygon: 25 gwei). Where more is true an operator sets it.
+const ASKED_PRICES_MAX = 10n;
+const ASKED_TIP_WEI = 50_000_000_000n;
+
+/** What a chain asks for at the moment, in wei per gas. */
+export interface Market {
+  /** Of the next block. */
+  readonly baseFeeWei: bigint;
+  /** What others pay. Where nobody does: what the endpoint suggests, which is the least that its own miner takes. */
+  readonly tipWei: bigint;
+  /** The lowest tip of the blocks that were looked at. */
+  readonly lowestTipWei: bigint;
+}
+
+/**
+ * Fees for a market: maxFee = 2 × base fee + tip, both cut at the cap. All may be zero, where gas is free.
+ * The tip is what others pay, but no more than the base fee as long as blocks are seen to take less: so the price is at most
+ * twice what the chain asks for. A cap below the base fee gives fees that wait until the chain is cheaper.
+ * @param leastTipWei what endpoints were heard to ask for
+ */
+export function feesFor(market: Market, leastTipWei: bigint, policy: FeePolicy = {}): Fees {
+  const { baseFeeWei, tipWei, lowestTipWei } = market;
+  const modest = min(tipWei, max(baseFeeWei, lowestTipWei));
+  const credible = max(ASKED_PRICES_MAX * (baseFeeWei + tipWei), ASKED_TIP_WEI);
+  const tip = max(modest, max(min(leastTipWei, credible), policy.minPriorityFeeWei ?? 0n));
+  const wanted = BASE_FEE_MULTIPLIER * baseFeeWei + tip;
+  const maxFeePerGasWei = min(wanted, policy.maxFeeCapWei ?? wanted);
+  // A tip above the max fee would make the transaction invalid.
+  return { maxFeePerGasWei, maxPriorityFeePerGasWei: min(tip, maxFeePerGasWei) };
+}
+
+function min(a: bigint, b: bigint): bigint {
+  return a < b ? a : b;
+}
+
+function max(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
+}
+
+/**
+ * Reads the market as several endpoints see it: of each figure the middle one. One that answers alone, where two or more are
+ * configured, is believed up to twice what two supported last: the others may be busy because it wants them to be.
+ * @throws ChainError RPC_DISAGREE when one answers alone and nothing was supported yet; as `readMarket`.
+ */
+export function createMarketReader(
+  pool: EndpointPool,
+  dependencies: { readonly clock: Clock },
+): (options: AbortOptions) => Promise<Market> {
+  let verified: Market | null = null;
+  return async ({ signal }) => {
+    const markets = await readSeveral(pool, (call) => readMarket(call, { signal }), dependencies, {
+      signal,
+    });
+    const figure = (name: keyof Market): bigint => middleOf(markets.map((one) => one[name]));
+    const market: Market = {
+      baseFeeWei: figure("baseFeeWei"),
+      tipWei: figure("tipWei"),
+      lowestTipWei: figure("lowestTipWei"),
+    };
+    if (markets.length >= Math.min(2, pool.labels.length)) {
+      verified = market;
+      return market;
+    }
+    if (verified === null)
+      throw new ChainError(
+        "RPC_DISAGREE",
+        "only one chain endpoint says what gas costs, and two must: the others do not answer",
+        { retryable: true },
+      );
+    return {
+      baseFeeWei: min(market.baseFeeWei, 2n * verified.baseFeeWei),
+      tipWei: min(market.tipWei, 2n * verified.tipWei),
+      lowestTipWei: min(market.lowestTipWei, 2n * verified.lowestTipWei),
+    };
+  };
+}
+
+/**
+ * The market by one endpoint: its fee history, and where that is missing or odd its newest block and its own suggestions.
+ * @throws RpcFailure when it has no newest block either; ChainError as `newestBlock`.
+ */
+export async function readMarket(call: RpcCall, options: AbortOptions): Promise<Market> {
+  const history = await feeHistory(call, options);
+  // Before EIP-1559 the history is made of zeros, and so is that of a chain without a base fee: the newest block tells.
+  const baseFeeWei = history.nextBaseFeeWei ?? (await newestBlock(call, options)).baseFeePerGasWei;
+  const { tips } = history;
+  // The middle one, of two the higher. Where gas has a price, none at all is paid by those who pay the miner otherwise.
+  const middle = tips[Math.floor(tips.length / 2)] ?? null;
+  const telling = middle !== null && (middle > 0n || baseFeeWei === 0n);
+  const tipWei = telling ? middle : await suggestedTip(call, baseFeeWei, options);
+  return { baseFeeWei, tipWei, lowestTipWei: tips[0] ?? tipWei };
+}
+
+interface FeeHistory {
+  /** Null when it is not known to be above zero. */
+  readonly nextBaseFeeWei: bigint | null;
+  /** Of the blocks that had transactions, the lowest first. */
+  readonly tips: readonly bigint[];
+}
+
+/** As much of the fee history as can be read. Endpoints lack it, refuse it, or leave parts of it out. */
+async function feeHistory(call: RpcCall, options: AbortOptions): Promise<FeeHistory> {
+  const params = [`0x${HISTORY_BLOCKS.toString(16)}`, "latest", [HISTORY_PERCENTILE]];
+  const answer = await unlessFailed(call("eth_feeHistory", params, options));
+  const { baseFeePerGas, gasUsedRatio, reward } = isRecord(answer) ? answer : {};
+  const next = quantityOrNull(listOf(baseFeePerGas).at(-1));
+  const used = listOf(gasUsedRatio);
+  const tips = listOf(reward)
+    // An empty block has a reward of zero, which nobody offered.
+    .filter((_, index) => Number(used[index]) > 0)
+    .flatMap((row) => quantityOrNull(listOf(row)[0]) ?? []);
+  return {
+    nextBaseFeeWei: next === 0n ? null : next,
+    tips: tips.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0)),
+  };
+}
+
+/** The endpoint's idea of a tip: by itself, or within its idea of a price. */
+async function suggestedTip(
+  call: RpcCall,
+  baseFeeWei: bigint,
+  options: AbortOptions,
+): Promise<bigint> {
+  const tip = quantityOrNull(await unlessFailed(call("eth_maxPriorityFeePerGas", [], options)));
+  if (tip !== null) return tip;
+  const price = quantityOrNull(await unlessFailed(call("eth_gasPrice", [], options)));
+  return price !== null && price >= baseFeeWei
+    ? price - baseFeeWei
+    : baseFeeWei / TIP_SHARE_OF_BASE_FEE;
+}
+
+async function unlessFailed(answer: Promise<unknown>): Promise<unknown> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof RpcFailure) return null;
+    throw error;
+  }
+}
+
+function listOf(value: unknown): readonly unknown[] {
+  return Array.isArray(value) ? value : [];
+}
+
+function quantityOrNull(value: unknown): bigint | null {
+  try {
+    return readQuantity(value, "fee");
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,57 @@
+import { type AbortOptions, ChainError, type Clock } from "@quorate/ports";
+
+import { blockByNumber, finalBlock, newestBlock } from "./chain-reads.ts";
+import { createRpcEndpoint, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { readQuantity } from "../rpc/rpc-shapes.ts";
+
+/** What an endpoint says of its chain, for those who choose settings for it. */
+export interface ChainLook {
+  readonly chainId: number;
+  /** Mean time from block to block of late, in ms; null on a chain with one block. */
+  readonly blockMs: number | null;
+  /** Whether it names a final block. */
+  readonly namesFinal: boolean;
+  readonly baseFeePerGasWei: bigint;
+}
+
+const BLOCKS = 100n;
+
+/**
+ * Asks one endpoint about its chain.
+ * @throws ChainError; the message names the endpoint by host and port. RPC_UNREACHABLE: it may answer later as it is.
+ */
+export async function lookAtChain(
+  { url, timeoutMs }: { readonly url: string; readonly timeoutMs: number },
+  dependencies: { readonly clock: Clock },
+  options: AbortOptions = {},
+): Promise<ChainLook> {
+  const { call, label } = createRpcEndpoint({ url, timeoutMs }, dependencies);
+  try {
+    return await look(call, options);
+  } catch (error) {
+    if (!(error instanceof RpcFailure)) throw error;
+    const { kind, httpStatus } = error;
+    const isSilent = kind === "unreachable" && (httpStatus === null || httpStatus >= 429);
+    throw new ChainError(isSilent ? "RPC_UNREACHABLE" : "RPC_ERROR", `${label}: ${error.message}`, {
+      retryable: isSilent,
+      cause: error,
+    });
+  }
+}
+
+async function look(call: RpcCall, options: AbortOptions): Promise<ChainLook> {
+  const chainId = Number(readQuantity(await call("eth_chainId", [], options), "chain id"));
+  const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call, options);
+  const blocks = number < BLOCKS ? number : BLOCKS;
+  const earlier = blocks === 0n ? null : await blockByNumber(call, number - blocks, options);
+  const final = await finalBlock(call, { kind: "finalized" }, options);
+  return {
+    chainId,
+    blockMs:
+      earlier === null
+        ? null
+        : Number((timestampSeconds - earlier.timestampSeconds) * 1_000n) / Number(blocks),
+    namesFinal: final !== null,
+    baseFeePerGasWei,
+  };
+}

@@ -1,0 +1,200 @@
+import {
+  assert,
+  type Bytes32,
+  type Charter,
+  type Epoch,
+  LIMITS,
+  parseBytes32,
+  parseEpoch,
+  parseValue,
+  recordKeyOf,
+  type Signature,
+  type SignedCharter,
+  unwrap,
+  type Value,
+} from "@quorate/core";
+import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/ports";
+import {
+  decodeErrorResult,
+  decodeEventLog,
+  decodeFunctionResult,
+  encodeEventTopics,
+  encodeFunctionData,
+} from "viem";
+
+import { addressHex, parseHex } from "../rpc/hex.ts";
+import { isRecord, RpcFailure } from "../rpc/json-rpc.ts";
+import { recorderAbi } from "./recorder.generated.ts";
+import type { EventShape } from "../rpc/rpc-shapes.ts";
+
+const [RECORDED_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Recorded" });
+const [DUPLICATE_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Duplicate" });
+
+const NO_CHARTER: Hex = `0x${"0".repeat(64)}`;
+
+/** First topic of `Recorded`, for log filters. */
+export const recordedTopic: Hex = RECORDED_TOPIC;
+
+/** A charter as the contract reads it. */
+export function charterStruct(charter: Charter) {
+  const { epoch, previous, threshold, signers, document, validUntilSeconds } = charter;
+  return {
+    epoch: BigInt(epoch),
+    previous,
+    threshold: BigInt(threshold),
+    signers: signers.map(addressHex),
+    document,
+    validUntil: BigInt(validUntilSeconds),
+  };
+}
+
+/** A signature as the contract reads it, good or bad. */
+export function signatureStruct(signature: Signature) {
+  const digits = signature.slice(2);
+  const r: Hex = `0x${digits.slice(0, 64)}`;
+  const s: Hex = `0x${digits.slice(64, 128)}`;
+  return { r, s, v: Number(`0x${digits.slice(128)}`) };
+}
+
+/**
+ * The call that records a batch. Pure; the same certificate gives the same bytes.
+ * @param delivery 1 to LIMITS.chainBatchMax items under the charter that they are signed under; else it is a bug, and throws.
+ */
+export function encodeDelivery({ certificate, charter }: Delivery): Hex {
+  const { batch, signatures } = certificate;
+  const { items } = batch;
+  assert(batch.charter === charter.fingerprint, "a certificate goes with the charter it names");
+  assert(items.length > 0, "a batch holds at least one item");
+  assert(items.length <= LIMITS.chainBatchMax, "a batch holds at most LIMITS.chainBatchMax items");
+  return encodeFunctionData({
+    abi: recorderAbi,
+    functionName: "record",
+    args: [
+      charterStruct(charter),
+      items.map(({ txId }) => recordKeyOf(charter.clusterId, txId)),
+      items.map(({ value }) => value),
+      signatures.map(signatureStruct),
+    ],
+  });
+}
+
+/** The call that puts the next charter in force. Pure. */
+export function encodeAdvance(current: Charter, { charter, signatures }: SignedCharter): Hex {
+  return encodeFunctionData({
+    abi: recorderAbi,
+    functionName: "advance",
+    args: [charterStruct(current), charterStruct(charter), signatures.map(signatureStruct)],
+  });
+}
+
+export function encodeInForce(): Hex {
+  return encodeFunctionData({ abi: recorderAbi, functionName: "inForce" });
+}
+
+export function encodeCharterAt(epoch: Epoch): Hex {
+  return encodeFunctionData({
+    abi: recorderAbi,
+    functionName: "charterAt",
+    args: [BigInt(epoch)],
+  });
+}
+
+export function encodeRecordsOf(keys: readonly Hex[]): Hex {
+  return encodeFunctionData({ abi: recorderAbi, functionName: "recordsOf", args: [keys] });
+}
+
+/** Reads what `inForce` returned. */
+export function decodeInForce(data: Hex): CharterInForce {
+  const [epoch, fingerprint, since] = decoding("inForce result", () =>
+    decodeFunctionResult({ abi: recorderAbi, functionName: "inForce", data }),
+  );
+  const parsed = parseEpoch(Number(epoch));
+  if (!parsed.ok || fingerprint === NO_CHARTER)
+    throw new RpcFailure("malformed", "the answer has no charter in force");
+  return {
+    epoch: parsed.value,
+    fingerprint: unwrap(parseBytes32(fingerprint)),
+    sinceSeconds: Number(since),
+  };
+}
+
+/** Reads what `charterAt` returned; null when the epoch has no charter. */
+export function decodeCharterAt(data: Hex): Bytes32 | null {
+  const fingerprint = decoding("charterAt result", () =>
+    decodeFunctionResult({ abi: recorderAbi, functionName: "charterAt", data }),
+  );
+  return fingerprint === NO_CHARTER ? null : unwrap(parseBytes32(fingerprint));
+}
+
+/** Reads what `recordsOf` returned for `count` keys; null for each without a record. */
+export function decodeRecordsOf(data: Hex, count: number): readonly (ChainRecord | null)[] {
+  const records = decoding("recordsOf result", () =>
+    decodeFunctionResult({ abi: recorderAbi, functionName: "recordsOf", data }),
+  );
+  if (records.length !== count)
+    throw new RpcFailure("malformed", "the answer has another number of records than was asked");
+  return records.map(({ set, value, blockNumber }) =>
+    set ? { value: toValue(value), blockNumber } : null,
+  );
+}
+
+/** Reads one log of the contract; null when it is an event of another kind (a new charter, an anchor). */
+export function decodeRecordEvent(log: EventShape): RecordEvent | null {
+  const [topic, key] = log.topics;
+  if (topic !== RECORDED_TOPIC && topic !== DUPLICATE_TOPIC) return null;
+  if (key === undefined || log.topics.length !== 2) {
+    throw new RpcFailure("malformed", "the answer has a bad event of the contract");
+  }
+  const event = decoding("event of the contract", () =>
+    decodeEventLog({ abi: recorderAbi, topics: [topic, key], data: log.data, strict: true }),
+  );
+  if (event.eventName === "Recorded") {
+    return { kind: "recorded", key, value: toValue(event.args.value) };
+  }
+  if (event.eventName === "Duplicate") {
+    const { standing, refused } = event.args;
+    return { kind: "duplicate", key, value: toValue(standing), same: standing === refused };
+  }
+  return null;
+}
+
+/**
+ * The contract's custom error in the data of a failed call, as "Name(arguments)";
+ * null when there is none (a plain revert, or an endpoint that hides the data).
+ */
+export function decodeRevert(errorData: unknown): string | null {
+  const data = findRevertData(errorData);
+  if (data === null) return null;
+  try {
+    const { errorName, args } = decodeErrorResult({ abi: recorderAbi, data });
+    return `${errorName}(${(args ?? []).map(String).join(", ")})`;
+  } catch {
+    return null;
+  }
+}
+
+const REVERT_DATA_DEPTH_MAX = 3;
+
+// Endpoints put the bytes in `data`, in `data.data`, or (nethermind, parity) behind a word: "Reverted 0x…".
+function findRevertData(value: unknown, depth = 0): Hex | null {
+  if (typeof value === "string") {
+    const hex = parseHex(value.replace(/^reverted\s+/i, ""));
+    return hex !== null && hex.length >= 10 ? hex : null;
+  }
+  if (!isRecord(value) || depth === REVERT_DATA_DEPTH_MAX) return null;
+  return findRevertData(value["data"] ?? value["originalError"], depth + 1);
+}
+
+function decoding<T>(what: string, decode: () => T): T {
+  try {
+    return decode();
+  } catch (error) {
+    throw new RpcFailure("malformed", `the answer has a bad ${what}`, { cause: error });
+  }
+}
+
+function toValue(input: bigint): Value {
+  const value = parseValue(input);
+  if (!value.ok) throw new RpcFailure("malformed", "the answer has a value beyond 64 bits");
+  return value.value;
+}

@@ -1,0 +1,294 @@
+import { type AbortOptions, type Clock, tlsProblemOf } from "@quorate/ports";
+
+import { DeadlineError, withDeadline } from "./deadline.ts";
+import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
+
+// Written on fetch: viem's http transport lets the caller's signal displace its own timeout,
+// stops timing once the headers are there, and puts URL and request body into its errors.
+
+const KIB = 1_024;
+/**
+ * Largest answer that is read, in bytes, by method. Empty objects take forty times their text in memory, and several
+ * answers come at once.
+ */
+const RESPONSE_BYTES_MAX: Readonly<Record<string, number>> = {
+  // About 7,000 of our events. Where there are more, smaller ranges are asked for.
+  eth_getLogs: 4_096 * KIB,
+  // A full batch has 200 events, which is 120 kB; some chains add logs of their own.
+  eth_getTransactionReceipt: 1_024 * KIB,
+  // A block names its transactions: 30,000 of them.
+  eth_getBlockByNumber: 2_048 * KIB,
+};
+/** The same of all other methods: the longest is that of 200 records, 39 kB. */
+const OTHER_BYTES_MAX = 128 * KIB;
+/** Longest text of an endpoint that is shown, in characters. */
+const TEXT_CHARS_MAX = 200;
+/** Longest text of an endpoint in which a reason is looked for, in characters. */
+const WORDS_CHARS_MAX = 2_000;
+
+/** One endpoint failed at one call. Internal: it becomes a ChainError or a SendOutcome. */
+export class RpcFailure extends Error {
+  override readonly name = "RpcFailure";
+  /** "unreachable": no usable HTTP answer; "malformed": not what JSON-RPC or the method promises; "error": the endpoint said no. */
+  readonly kind: "unreachable" | "malformed" | "error";
+  /** The endpoint's own words (or what went wrong on the way), without secrets. */
+  readonly text: string;
+  /**
+   * All texts of the answer in lower case, a line each: some endpoints have the reason only in `data`, in an error within the
+   * error, or in the body of an HTTP error. For rpc-errors.ts.
+   */
+  readonly words: string;
+  readonly rpcCode: number | null;
+  /** Of an answer that was refused for its HTTP status. */
+  readonly httpStatus: number | null;
+  readonly data: unknown;
+  /** The answer was larger than what is read: to ask for less may help. */
+  readonly tooLong: boolean;
+  constructor(
+    kind: RpcFailure["kind"],
+    text: string,
+    details: {
+      readonly words?: string;
+      readonly rpcCode?: number | null;
+      readonly httpStatus?: number | null;
+      readonly data?: unknown;
+      readonly tooLong?: boolean;
+      readonly cause?: unknown;
+    } = {},
+  ) {
+    super(text, { cause: details.cause });
+    this.kind = kind;
+    this.text = text;
+    this.words = details.words ?? text.toLowerCase();
+    this.rpcCode = details.rpcCode ?? null;
+    this.httpStatus = details.httpStatus ?? null;
+    this.data = details.data ?? null;
+    this.tooLong = details.tooLong ?? false;
+  }
+}
+
+/** One JSON-RPC call. Rejects with RpcFailure, or with the signal's reason when aborted. Never retries. */
+export type RpcCall = (
+  method: string,
+  params: readonly unknown[],
+  options?: AbortOptions,
+) => Promise<unknown>;
+
+export interface RpcEndpoint {
+  /** Host and port; safe to log. */
+  readonly label: string;
+  readonly call: RpcCall;
+}
+
+/** One HTTP JSON-RPC endpoint. Each call ends within `timeoutMs`, body included. */
+export function createRpcEndpoint(
+  options: {
+    readonly url: string;
+    readonly timeoutMs: number;
+    /** Aborts all calls, with RpcFailure. */
+    readonly stopSignal?: AbortSignal | undefined;
+    /** The authorization header, in place of the URL's user and password. In no log and no error. */
+    readonly authorization?: string | undefined;
+    /** Largest answer that is read, in bytes. Default: by the method. */
+    readonly responseBytesMax?: number | undefined;
+  },
+  dependencies: { readonly clock: Clock },
+): RpcEndpoint {
+  const target = parseRpcUrl(options.url);
+  const headers: Record<string, string> = {
+    "content-type": "application/json",
+    // A few compressed kilobytes can hold as much as is read at all.
+    "accept-encoding": "identity",
+  };
+  const authorization = options.authorization ?? target.authorization;
+  if (authorization !== null) headers["authorization"] = authorization;
+  const redactHeader = createRedactor(secretsOf(authorization ?? ""));
+  const clean = (text: string): string => redactHeader(target.redact(printable(text)));
+  let lastId = 0;
+
+  const exchange = async (
+    method: string,
+    body: string,
+    signal: AbortSignal,
+  ): Promise<[Response, string]> => {
+    const response = await fetch(target.url, {
+      method: "POST",
+      headers,
+      body,
+      signal,
+      redirect: "manual",
+    });
+    refuseRedirect(response, target.url);
+    const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX[method] ?? OTHER_BYTES_MAX;
+    return [response, await readBounded(response, bytesMax)];
+  };
+
+  const call: RpcCall = async (method, params, { signal } = {}) => {
+    signal?.throwIfAborted();
+    const id = ++lastId;
+    const body = JSON.stringify({ jsonrpc: "2.0", id, method, params });
+    try {
+      const [response, text] = await withDeadline((inner) => exchange(method, body, inner), {
+        clock: dependencies.clock,
+        timeoutMs: options.timeoutMs,
+        signals: [signal, options.stopSignal],
+      });
+      return readAnswer(response, text, id, clean);
+    } catch (error) {
+      if (signal?.aborted === true) throw signal.reason;
+      if (error instanceof RpcFailure) throw error;
+      throw new RpcFailure("unreachable", clean(reasonOf(error)), { cause: error });
+    }
+  };
+  return { label: target.label, call };
+}
+
+/** What a server may repeat of the header it was sent: the header whole, what follows the scheme, and what that says. */
+function secretsOf(authorization: string): readonly string[] {
+  const [scheme = "", ...parts] = authorization.split(/\s+/);
+  const login =
+    scheme.toLowerCase() === "basic" ? Buffer.from(parts.join(""), "base64").toString("utf8") : "";
+  const [user = "", ...password] = login.split(":");
+  return [scheme, ...parts, user, password.join(":")];
+}
+
+/** A redirect is not followed: a moved endpoint must not carry the authorization elsewhere. @throws RpcFailure */
+function refuseRedirect({ status, headers }: Response, from: string): void {
+  const location = headers.get("location");
+  if (status < 300 || status > 399 || location === null) return;
+  throw new RpcFailure("unreachable", redirection(from, location), { httpStatus: status });
+}
+
+/** Where a redirect leads, without the part of the URL that may hold a key. */
+function redirection(from: string, to: string): string {
+  const target = URL.canParse(to, from) ? new URL(to, from) : null;
+  if (target === null) return "it redirects to what is no URL";
+  return target.origin === new URL(from).origin
+    ? "it redirects to another path: see the provider's URL"
+    : `it redirects to ${target.origin}: use that URL`;
+}
+
+async function readBounded(response: Response, bytesMax: number): Promise<string> {
+  if (response.body === null) return "";
+  const decoder = new TextDecoder();
+  let text = "";
+  let size = 0;
+  for await (const chunk of response.body) {
+    size += chunk.byteLength;
+    if (size > bytesMax) {
+      throw new RpcFailure("malformed", `the answer is longer than ${bytesMax} bytes`, {
+        tooLong: true,
+      });
+    }
+    text += decoder.decode(chunk, { stream: true });
+  }
+  return text + decoder.decode();
+}
+
+// The endpoint understood and says no. Every other status says something of the way there.
+const REFUSED_STATUSES: readonly number[] = [400, 413, 422];
+// The endpoint does not serve this client at all, whatever is asked.
+const KEY_STATUSES: readonly number[] = [401, 403];
+const NOT_SERVED_STATUSES: readonly number[] = [...KEY_STATUSES, 402, 429];
+
+function readAnswer(
+  response: Response,
+  text: string,
+  id: number,
+  clean: (text: string) => string,
+): unknown {
+  const parsed = parseJson(text);
+  // Some gateways answer as to a batch of one.
+  const body: unknown = Array.isArray(parsed) && parsed.length === 1 ? parsed[0] : parsed;
+  const { status } = response;
+  const error = isRecord(body) ? (body["error"] ?? null) : null;
+  if (error !== null || !response.ok) {
+    const said = textsOf(error ?? body ?? text).map(clean);
+    const rpcCode = isRecord(error) && typeof error["code"] === "number" ? error["code"] : null;
+    const details = {
+      words: said.join("\n").toLowerCase().slice(0, WORDS_CHARS_MAX),
+      rpcCode,
+      httpStatus: response.ok ? null : status,
+      data: isRecord(error) ? error["data"] : null,
+      tooLong: status === 413,
+    };
+    // Some endpoints send JSON-RPC errors with an HTTP error: the body says more than the status.
+    const refused =
+      !NOT_SERVED_STATUSES.includes(status) &&
+      (error !== null || REFUSED_STATUSES.includes(status));
+    if (error !== null && refused)
+      throw new RpcFailure("error", shorten(said[0] ?? `code ${rpcCode}`), details);
+    const how = KEY_STATUSES.includes(status)
+      ? `it refuses the key in this URL (HTTP ${status})`
+      : `HTTP ${status}`;
+    const reason = [how, ...(error === null ? [] : said.slice(0, 1))].join(": ");
+    throw new RpcFailure(refused ? "error" : "unreachable", shorten(reason), details);
+  }
+  if (!isRecord(body) || String(body["id"]) !== String(id) || !("result" in body)) {
+    throw new RpcFailure("malformed", "the answer is not JSON-RPC");
+  }
+  return body["result"];
+}
+
+const TEXTS_DEPTH_MAX = 5;
+/** Parts of an answer that are looked at for texts. An honest error has a dozen. */
+const TEXT_PARTS_MAX = 1_000;
+
+/** The texts in an answer, the message first, as far as a reason is looked for. Bytes are left out: they hold no words. */
+function textsOf(answer: unknown): readonly string[] {
+  const texts: string[] = [];
+  let partsLeft = TEXT_PARTS_MAX;
+  let charsLeft = WORDS_CHARS_MAX;
+  const visit = (part: unknown, depth: number): void => {
+    if (partsLeft-- <= 0 || charsLeft <= 0) return;
+    if (typeof part === "string") {
+      if (part === "" || /^0x[0-9a-f]*$/i.test(part)) return;
+      texts.push(part.slice(0, WORDS_CHARS_MAX));
+      charsLeft -= part.length;
+    } else if (depth < TEXTS_DEPTH_MAX && Array.isArray(part)) {
+      for (const one of part.slice(0, partsLeft)) visit(one, depth + 1);
+    } else if (depth < TEXTS_DEPTH_MAX && isRecord(part)) {
+      visit(part["message"], depth + 1);
+      for (const name in part) {
+        if (partsLeft <= 0) return;
+        if (name !== "message") visit(part[name], depth + 1);
+      }
+    }
+  };
+  visit(answer, 0);
+  return texts;
+}
+
+/** Without what a terminal would act on, and what nobody would see: an endpoint's words go into logs and onto screens. */
+function printable(text: string): string {
+  return text
+    .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ")
+    .replaceAll(/\p{C}/gu, "")
+    .trim();
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
+function reasonOf(error: unknown): string {
+  if (error instanceof DeadlineError) return error.message;
+  // fetch hides the reason (ECONNREFUSED …) in the cause.
+  const cause = error instanceof Error ? error.cause : null;
+  const code = isRecord(cause) && typeof cause["code"] === "string" ? cause["code"] : null;
+  const said = cause instanceof Error ? cause : error;
+  const words = said instanceof Error ? said.message : String(said);
+  return tlsProblemOf(words, "rpc")?.sentence ?? shorten(code ?? words);
+}
+
+function shorten(text: string): string {
+  return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text;
+}
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,79 @@
+import {
+  hexToBytes,
+  parseSignature,
+  bytesToHex as plainHex,
+  type Signature,
+  unwrap,
+} from "@quorate/core";
+import fc from "fast-check";
+import { bytesToHex } from "viem";
+import { sign } from "viem/accounts";
+import { expect, test } from "vitest";
+
+import { createCertificateSigner, recoverSigner } from "./certificate-signer.ts";
+import { parseHex } from "../rpc/hex.ts";
+import { KeyError } from "./key-error.ts";
+import { createLocalSigner } from "./local-signer.ts";
+
+// Anvil's first account: public knowledge.
+const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
+
+const words = fc.uint8Array({ minLength: 32, maxLength: 32 });
+const keys = fc.bigInt({ min: 1n, max: ORDER - 1n }).map((n) => n.toString(16).padStart(64, "0"));
+
+/** The same signature in its other form: s mirrored, v the other one. */
+function mirrored(signature: Signature): Signature {
+  const s = ORDER - BigInt(`0x${signature.slice(66, 130)}`);
+  const v = signature.endsWith("1b") ? "1c" : "1b";
+  return unwrap(parseSignature(`${signature.slice(0, 66)}${s.toString(16).padStart(64, "0")}${v}`));
+}
+
+test("any key signs any digest as viem does, and is recovered from it", async () => {
+  await fc.assert(
+    fc.asyncProperty(keys, words, async (key, digest) => {
+      const signer = createCertificateSigner({ privateKey: key });
+      const signature = signer.sign(digest);
+      const privateKey = parseHex(`0x${key}`) ?? "0x";
+      expect(signature).toBe(await sign({ hash: bytesToHex(digest), privateKey, to: "hex" }));
+      expect(signer.address).toBe(createLocalSigner({ privateKey: key }).address);
+      expect(recoverSigner(digest, signature)).toBe(signer.address);
+      // The contract takes this one too; here each signature has one form.
+      expect(recoverSigner(digest, mirrored(signature))).toBeNull();
+    }),
+    { numRuns: 30 },
+  );
+});
+
+test("what is no signature is nobody's, and never throws", () => {
+  const signer = createCertificateSigner({ privateKey: KEY });
+  const digest = hexToBytes("07".repeat(32));
+  const signature = signer.sign(digest);
+  const broken: readonly Signature[] = [
+    `0x${"00".repeat(64)}1b`,
+    `0x${"ff".repeat(64)}1b`,
+    // No point has this r.
+    `0x${"05".padStart(64, "0")}${"01".padStart(64, "0")}1b`,
+    `${signature}00`,
+    `0x${signature.slice(2, -2)}1a`,
+    `0x${signature.slice(2, -2)}1d`,
+    "0x",
+    "0xzz",
+  ];
+  for (const one of broken) expect(recoverSigner(digest, one)).toBeNull();
+  fc.assert(
+    fc.property(words, words, words, (r, s, other) => {
+      const recovered = recoverSigner(other, `0x${plainHex(r)}${plainHex(s)}1c`);
+      expect(recovered).not.toBe(signer.address);
+    }),
+    { numRuns: 50 },
+  );
+});
+
+test("a bad key is refused without being shown", () => {
+  for (const privateKey of ["", "0x12", "0".repeat(64), ORDER.toString(16), "zz".repeat(32)]) {
+    const make = () => createCertificateSigner({ privateKey });
+    expect(make).toThrow(KeyError);
+    if (privateKey !== "") expect(make).not.toThrow(privateKey);
+  }
+});

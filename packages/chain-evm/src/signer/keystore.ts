@@ -1,0 +1,131 @@
+import type { AbortOptions, Hex } from "@quorate/ports";
+import * as Keystore from "ox/Keystore";
+import { pad } from "viem";
+import { z } from "zod";
+import { isRecord } from "../rpc/json-rpc.ts";
+import { KeyError } from "./key-error.ts";
+import { readSecretFile } from "./key-file.ts";
+import { toAccount } from "./local-signer.ts";
+
+// The encrypted JSON keystore that geth, besu and foundry write ("Web3 Secret Storage", version 3).
+// ox opens it. ox checks neither the file's shape nor its cost, so this file does.
+
+const KEYSTORE_BYTES_MAX = 16_384;
+const PASSWORD_BYTES_MAX = 1_024;
+// Twice geth's memory (128 × n × r bytes) and four times its work. More would hang the process or
+// take the machine's memory.
+const SCRYPT_NR_MAX = 2 ** 22;
+const SCRYPT_NRP_MAX = 2 ** 23;
+// 40 times the usual number.
+const PBKDF2_ROUNDS_MAX = 10_000_000;
+
+// The schema's errors are the codes of KeyError. An error without one is KEYSTORE_INVALID.
+const UNSUPPORTED = "KEYSTORE_UNSUPPORTED";
+const TOO_EXPENSIVE = "KEYSTORE_TOO_EXPENSIVE";
+
+const hex = (bytesMin: number, bytesMax = bytesMin) =>
+  z
+    .string()
+    .regex(new RegExp(`^(0x)?([0-9a-f]{2}){${bytesMin},${bytesMax}}$`, "i"))
+    .transform((text) => text.toLowerCase().replace(/^0x/, ""));
+const count = z.int().positive();
+const derivation = z.object({ salt: hex(1, 256), dklen: z.int().min(32).max(64) });
+const sealed = z.object({
+  cipher: z.literal("aes-128-ctr", UNSUPPORTED),
+  cipherparams: z.object({ iv: hex(16) }),
+  // Some early clients left out a key's leading zeros.
+  ciphertext: hex(28, 32),
+  mac: hex(32),
+});
+const scrypt = sealed.extend({
+  kdf: z.literal("scrypt"),
+  kdfparams: derivation
+    .extend({ n: count.refine((n) => n > 1 && Number.isInteger(Math.log2(n))), r: count, p: count })
+    // RFC 7914 asks for this.
+    .refine(({ n, r }) => Math.log2(n) < 16 * r, UNSUPPORTED)
+    .refine(({ n, r, p }) => n * r <= SCRYPT_NR_MAX && n * r * p <= SCRYPT_NRP_MAX, TOO_EXPENSIVE),
+});
+const pbkdf2 = sealed.extend({
+  kdf: z.literal("pbkdf2"),
+  kdfparams: derivation.extend({
+    prf: z.literal("hmac-sha256", UNSUPPORTED),
+    c: count.max(PBKDF2_ROUNDS_MAX, TOO_EXPENSIVE),
+  }),
+});
+const keystoreSchema = z.object({
+  crypto: z.looseObject({}).pipe(z.discriminatedUnion("kdf", [scrypt, pbkdf2], UNSUPPORTED)),
+  version: z.literal(3, UNSUPPORTED),
+  id: z.string().catch(""),
+  address: hex(20).optional(),
+});
+
+/**
+ * Opens a version 3 keystore (scrypt or pbkdf2). Blocks the thread for seconds, so call it at start-up.
+ * @throws KeyError KEYSTORE_*; none holds the key or the password.
+ */
+export function decryptKeystore(text: string, password: string): Hex {
+  const keystore = parseKeystore(text);
+  let privateKey: Hex;
+  try {
+    // Not toKeyAsync: in ox 0.14 it ignores the file's r and p, and so can't open geth's files.
+    privateKey = pad(Keystore.decrypt(keystore, Keystore.toKey(keystore, { password })));
+  } catch {
+    throw new KeyError(
+      "KEYSTORE_PASSWORD_WRONG",
+      "the keystore does not open: the password is another one, or the file was changed",
+    );
+  }
+  const address = toAccount(privateKey).address.slice(2).toLowerCase();
+  if (keystore.address !== undefined && keystore.address !== address) {
+    throw new KeyError(
+      "KEYSTORE_ADDRESS_MISMATCH",
+      `the keystore names the account 0x${keystore.address}, but the key in it is that of 0x${address}`,
+    );
+  }
+  return privateKey;
+}
+
+/**
+ * Opens a keystore file with the password from another file (its final line end is not part of it).
+ * Both must be readable by their owner alone.
+ * @throws KeyError KEY_FILE_*, KEY_INVALID or KEYSTORE_*; none holds the key or the password.
+ */
+export async function loadKeystore(
+  paths: { readonly file: string; readonly passwordFile: string },
+  options: AbortOptions = {},
+): Promise<Hex> {
+  const text = await readSecretFile(
+    paths.file,
+    { what: "keystore", bytesMax: KEYSTORE_BYTES_MAX, holds: "one key" },
+    options,
+  );
+  const password = await readSecretFile(
+    paths.passwordFile,
+    { what: "password file", bytesMax: PASSWORD_BYTES_MAX, holds: "one password" },
+    options,
+  );
+  return decryptKeystore(text, password.replace(/\r?\n$/, ""));
+}
+
+function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
+  const file = parseJson(text);
+  // Old files of geth write Crypto.
+  const parsed = keystoreSchema.safeParse(isRecord(file) && { crypto: file["Crypto"], ...file });
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const field = issue?.path.join(".") || "content";
+  if (issue?.message === UNSUPPORTED)
+    throw new KeyError(UNSUPPORTED, `the keystore's ${field} is not supported`);
+  if (issue?.message === TOO_EXPENSIVE)
+    throw new KeyError(TOO_EXPENSIVE, `the keystore's ${field} asks for too much work`);
+  throw new KeyError("KEYSTORE_INVALID", `the file is no keystore of version 3: bad ${field}`);
+}
+
+// The parser's own error would quote the text.
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new KeyError("KEYSTORE_INVALID", "the file is no keystore of version 3: it is not JSON");
+  }
+}

@@ -1,0 +1,102 @@
+import { type ChainLook, lookAtChain } from "@quorate/chain-evm";
+import { hostOf } from "@quorate/core";
+import type { ClusterRequest } from "@quorate/localcluster";
+import { ChainError } from "@quorate/ports";
+import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
+import { systemClock } from "@quorate/telemetry";
+import { DEVELOPMENT_CHAINS } from "../../doctor/chain-checks.ts";
+import { usageError } from "../../failure.ts";
+
+export type Finality = ClusterRequest["chain"]["finality"];
+
+/** Settings that fit a chain, with the reasons for a person. */
+export interface ChainChoice {
+  readonly chainId: number;
+  readonly finality: Finality;
+  /** Undefined where the submitter's default fits. */
+  readonly pollMs?: number;
+  readonly feeCapGwei?: number;
+  readonly why: readonly string[];
+}
+
+const TIMEOUT_MS = 5_000;
+/** Three looks a block, within what providers allow. */
+const POLL_MS = { min: 500, max: 4_000 };
+/** The fee cap leaves room for a rush, in which gas costs so many times as much. */
+const RUSH = 10;
+
+/**
+ * Chooses for the chain at these endpoints. The first that answers is asked.
+ * @throws CliError when the chain's id or its finality must be said by a flag
+ */
+export async function chooseChain(given: {
+  readonly rpc: readonly string[];
+  readonly chainId?: number | undefined;
+  readonly finality?: Finality | undefined;
+}): Promise<ChainChoice> {
+  if (given.chainId !== undefined && DEVELOPMENT_CHAINS.includes(given.chainId))
+    return forDevelopment(given.chainId, given.finality);
+  const look = await askFirst(given.rpc);
+  const where = given.rpc.map(hostOf).join(", ");
+  if ("problem" in look) {
+    const { problem, mayComeLater } = look;
+    if (!mayComeLater) throw usageError(problem);
+    if (given.chainId === undefined)
+      throw usageError(`${problem}; if it is to answer later only, name the chain with --chain-id`);
+    const finality = given.finality ?? "finalized";
+    return { chainId: given.chainId, finality, why: [`could not be asked: ${problem}`] };
+  }
+  const { chainId, namesFinal } = look;
+  if (given.chainId !== undefined && given.chainId !== chainId)
+    throw usageError(`${where} is on chain ${chainId}, not on ${given.chainId}`);
+  if (DEVELOPMENT_CHAINS.includes(chainId)) return forDevelopment(chainId, given.finality);
+  if (given.finality === undefined && !namesFinal)
+    throw usageError(
+      `chain ${chainId} names no final block: say after how many confirmations one is final, such as --finality 30`,
+    );
+  return { chainId, finality: given.finality ?? "finalized", ...paceOf(look) };
+}
+
+function forDevelopment(chainId: number, finality?: Finality): ChainChoice {
+  return {
+    chainId,
+    finality: finality ?? 2,
+    pollMs: 250,
+    why: ["a chain for development"],
+  };
+}
+
+function paceOf({
+  blockMs,
+  baseFeePerGasWei,
+}: ChainLook): Pick<ChainChoice, "pollMs" | "feeCapGwei" | "why"> {
+  const baseFeeGwei = Number(baseFeePerGasWei) / 1e9;
+  const feeCapGwei = Math.ceil(baseFeeGwei * RUSH);
+  const pollMs = Math.round(Math.min(POLL_MS.max, Math.max(POLL_MS.min, (blockMs ?? 0) / 3)));
+  return {
+    ...(blockMs === null ? {} : { pollMs }),
+    ...(feeCapGwei <= FEE_CAP_GWEI_DEFAULT ? {} : { feeCapGwei }),
+    why: [
+      ...(blockMs === null ? [] : [`a block takes ${(blockMs / 1_000).toFixed(1)} s`]),
+      `gas costs ${Number(baseFeeGwei.toPrecision(2))} gwei`,
+    ],
+  };
+}
+
+/** Why no endpoint told anything. `mayComeLater`: none of them answered, so that nothing is known against their URLs. */
+interface NoLook {
+  readonly problem: string;
+  readonly mayComeLater: boolean;
+}
+
+/** The first answer, or why there is none. */
+async function askFirst(urls: readonly string[]): Promise<ChainLook | NoLook> {
+  const clock = systemClock();
+  const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, { clock }));
+  return await Promise.any(looks).catch(({ errors }: AggregateError) => ({
+    problem: errors
+      .map((error: unknown) => (error instanceof Error ? error.message : ""))
+      .join("; "),
+    mayComeLater: errors.every((error: unknown) => error instanceof ChainError && error.retryable),
+  }));
+}

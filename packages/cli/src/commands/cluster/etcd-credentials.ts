@@ -1,0 +1,80 @@
+import { randomBytes, X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { dirname, join, relative, resolve } from "node:path";
+import { openAuthority } from "@quorate/devkit";
+import { isDue } from "../../doctor/certificates.ts";
+import { CliError } from "../../failure.ts";
+import { type ClusterDirectory, updateConfig } from "./cluster-directory.ts";
+
+export const AUTHORITIES = "etcd-authorities";
+export const MEMBERS = "etcd-members";
+export const ROOT_PASSWORD_FILE = "etcd-root.password";
+export const PASSWORD_FILE = "etcd.password";
+/** Beside a process's configuration, by the settings that name them. */
+export const CERTIFICATE_FILES = {
+  caFile: "etcd-ca.pem",
+  certFile: "etcd.pem",
+  keyFile: "etcd.key",
+} as const;
+
+/**
+ * Gives each process and each member of etcd its certificates, and names them in the configurations. A certificate stays
+ * unless it ends soon or is by another authority. The peer port has its own authority, since etcd checks no user there.
+ * @param also trustees that came after the first charter
+ * @returns the certificates that it has issued, relative to the directory
+ */
+export async function writeCertificates(
+  directory: string,
+  { settings: { etcd }, configs }: ClusterDirectory,
+  also: readonly string[] = [],
+): Promise<readonly string[]> {
+  const authorities = join(directory, AUTHORITIES);
+  if ((etcd.caFile ?? etcd.certFile) !== undefined && !existsSync(authorities))
+    throw new CliError(
+      `the configurations name certificates already, and ${authorities} is not there: put it back, or leave --certificates out if you have an authority of your own`,
+    );
+  const hosts = etcd.hosts.map((url) => new URL(url).hostname.replace(/^\[|\]$/g, ""));
+  const wanted = [
+    ...[...configs.keys(), ...also].map((name) => ["client", `${name}/etcd`, []] as const),
+    ...hosts.map((host) => ["client", `${MEMBERS}/${host}/server`, [host]] as const),
+    ...hosts.map((host) => ["peer", `${MEMBERS}/${host}/peer`, [host]] as const),
+  ];
+  const issued: string[] = [];
+  for (const [port, name, ownHosts] of wanted) {
+    const authority = await openAuthority(join(authorities, port));
+    const ca = await readFile(authority.caFile);
+    const path = resolve(directory, name);
+    if (await isUsable(path, new X509Certificate(ca))) continue;
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(`${path}-ca.pem`, ca);
+    const { certFile } = await authority.issue(path, { hosts: ownHosts });
+    issued.push(relative(directory, certFile));
+  }
+  for (const file of configs.values()) await updateConfig(file, "etcd", CERTIFICATE_FILES);
+  return issued;
+}
+
+async function isUsable(path: string, authority: X509Certificate): Promise<boolean> {
+  if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
+  const certificate = new X509Certificate(await readFile(`${path}.pem`));
+  return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
+}
+
+/** Names each process's user in its configuration, where that is on this machine. */
+export async function nameUsers({ configs }: ClusterDirectory): Promise<void> {
+  for (const [userName, file] of configs)
+    if (existsSync(file))
+      await updateConfig(file, "etcd", { userName, passwordFile: PASSWORD_FILE });
+}
+
+export const newPassword = (): string => randomBytes(24).toString("hex");
+
+/** Makes one where there is none. */
+export async function passwordIn(file: string, password: string = newPassword()): Promise<string> {
+  const present = await readFile(file, "utf8").catch(() => null);
+  if (present !== null) return present.trim();
+  await mkdir(dirname(file), { recursive: true });
+  await writeFile(file, `${password}\n`, { flag: "wx", mode: 0o600 });
+  return password;
+}

@@ -1,0 +1,125 @@
+import { cp, mkdtemp, readFile, rename, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import { type EtcdCluster, openAuthority, startEtcd } from "@quorate/devkit";
+import { securityOf } from "@quorate/settings";
+import { withEtcdSnapshot } from "@quorate/store-etcd";
+import { systemClock } from "@quorate/telemetry";
+import { afterAll, beforeAll, expect, it } from "vitest";
+import { checkCertificates } from "../../doctor/certificates.ts";
+import { memberAsker, SILENT } from "../../doctor/tally.ts";
+import { run } from "../../program.ts";
+import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
+
+const SERVER = "etcd-members/127.0.0.1/server";
+const scratch = await mkdtemp(join(tmpdir(), "quorate-secure-"));
+const at = (path = ""): string => join(scratch, "cluster", path);
+const access = async () => (await openClusterDirectory(at())).settings.etcd;
+const secure = (...more: string[]) => quorate("cluster", "secure-etcd", at(), ...more);
+let etcd: EtcdCluster;
+
+async function quorate(...argv: readonly string[]): Promise<string> {
+  const terminal = recordingTerminal();
+  await run(argv, terminal);
+  return `${terminal.stdout()}\n${terminal.stderr()}`;
+}
+
+beforeAll(async () => {
+  await quorate("trustee", "create", "anna", "--out", join(scratch, "anna"));
+  await quorate("cluster", "create", join(scratch, "anna/card.json"), "-t", "1", "--out", at());
+  expect(await secure("--certificates")).toContain(SERVER);
+  const shown = { certFile: at(`${SERVER}.pem`), keyFile: at(`${SERVER}.key`) };
+  const tls = { ...shown, clientCaFile: at(`${SERVER}-ca.pem`) };
+  etcd = await startEtcd({ dataDir: join(scratch, "etcd"), members: 1, tls });
+  for (const file of ["anna/node.json", "submitter/submitter.json"])
+    await updateConfig(at(file), "etcd", { hosts: [etcd.members[0]?.tlsUrl] });
+  expect(await secure()).toContain("etcd asks for a user now");
+  expect(await quorate("cluster", "init", at())).toContain("written");
+});
+afterAll(async () => {
+  await etcd?.stop();
+  await rm(scratch, { recursive: true, force: true });
+});
+
+it("a backup takes certificate and password: no certificate alone is a user", async () => {
+  const own = await access();
+  const snapshot = (change: object) =>
+    withEtcdSnapshot(
+      { host: own.hosts[0] ?? "", timeoutMs: 10_000, security: securityOf({ ...own, ...change }) },
+      { clock: systemClock(), logger: SILENT },
+      ({ content }) => buffer(content),
+    );
+  expect((await snapshot({})).includes("/quorate/")).toBe(true);
+  for (const name of ["submitter/etcd", SERVER]) {
+    const alone = { certFile: at(`${name}.pem`), keyFile: at(`${name}.key`), userName: undefined };
+    await expect(snapshot(alone)).rejects.toThrow(/wants a user|may not do that/);
+  }
+});
+
+it("a trustee that comes later needs only the files of --also, and can't be root", async () => {
+  const home = join(scratch, "frida");
+  const like = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
+  await quorate("trustee", "create", "frida", ...like, "--out", home);
+  await secure("--also", "frida");
+  await cp(at("frida"), home, { recursive: true });
+  const said = await quorate("doctor", "--config", join(home, "node.json"));
+  expect(said).toMatch(/^cluster +ok/m);
+  expect(said).toMatch(/^etcd certificates +ok/m);
+  expect(await secure("--also", "root")).toContain("take another name");
+});
+
+it("a revoked user stays out, whatever its files and later runs say", async () => {
+  expect(await secure()).toContain("left as they are: frida (");
+  expect(await secure("--revoke", "anna", "frida", "fryda")).toContain("no user fryda to revoke");
+  expect(await secure("--also", "frida")).toMatch(/now: submitter\n+revoked: anna, frida\n/);
+  const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
+  const { clusterId } = (await openClusterDirectory(at())).charter;
+  const ask = memberAsker({ etcd: anna, clusterId }, systemClock());
+  await expect(ask(anna.hosts[0] ?? "")).rejects.toThrow("does not know this user");
+  expect(await secure("--revoke", "submitter")).toContain("take another name");
+  expect(await secure("--revoke", "anna", "--certificates")).toContain("must ask etcd");
+});
+
+it("a root password that is offline is asked for, and no other is written", async () => {
+  const [file, offline] = [at("etcd-root.password"), join(scratch, "root.password")];
+  await rename(file, offline);
+  expect(await secure()).toContain("put the file back");
+  await expect(readFile(file)).rejects.toThrow("ENOENT");
+  await rename(offline, file);
+});
+
+it("the doctor says why a handshake fails", async () => {
+  const own = await access();
+  const peer = at("etcd-members/127.0.0.1/peer");
+  for (const [change, cause] of [
+    [{ hosts: own.hosts.map((url) => url.replace("127.0.0.1", "localhost")) }, "another host name"],
+    [{ caFile: `${peer}-ca.pem` }, "authority that is not known"],
+    [{ certFile: `${peer}.pem`, keyFile: `${peer}.key` }, "wants another certificate"],
+  ] as const)
+    expect(await checkCertificates({ ...own, ...change }, Date.now())).toMatchObject([
+      { level: "fail", detail: expect.stringContaining(cause) },
+    ]);
+  const doctor = (set: string) => quorate("doctor", "--config", at("anna/node.json"), "--set", set);
+  expect(await doctor(`etcd.keyFile=${peer}.key`)).toMatch(/^etcd +fail .*not the key/m);
+  expect(await doctor("etcd.caFile=away.pem")).toMatch(/^etcd +fail .*away.pem does not exist/m);
+});
+
+it.each([
+  ["submitter/etcd", [], -1, "fail"],
+  [SERVER, ["127.0.0.1"], 5, "warn"],
+])("the doctor sees the end of %s, and only that is renewed", async (name, hosts, days, level) => {
+  await (await openAuthority(at("etcd-authorities/client"))).issue(at(name), { hosts, days });
+  expect(await checkCertificates(await access(), Date.now())).toMatchObject([{ level }]);
+  expect(await secure("--certificates")).toContain(`issued: ${name}.pem\n`);
+  expect(await checkCertificates(await access(), Date.now())).toMatchObject([{ level: "ok" }]);
+});
+
+it("certificates of an authority that is not here are used, and never replaced", async () => {
+  const before = await readFile(at("anna/etcd.pem"));
+  await rename(at("etcd-authorities"), join(scratch, "offline"));
+  expect(await secure()).toContain("etcd asks for a user now");
+  expect(await secure("--certificates")).toContain("an authority of your own");
+  expect(await readFile(at("anna/etcd.pem"))).toEqual(before);
+});

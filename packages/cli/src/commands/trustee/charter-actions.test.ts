@@ -1,0 +1,356 @@
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
+import {
+  addTrustee,
+  bytesToHex,
+  type Charter,
+  changeThreshold,
+  type EvmAddress,
+  LIMITS,
+  makeCharter,
+  parseBytes32,
+  parseNodeId,
+  removeTrustee,
+  signingDigest,
+  unwrap,
+} from "@quorate/core";
+import { type Member, makeMember } from "@quorate/localcluster";
+import { ChainError } from "@quorate/ports";
+import {
+  MemoryChain,
+  MemoryTallyStore,
+  SharedTally,
+  SimClock,
+  testCluster,
+} from "@quorate/testkit";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { ClusterAccess } from "../../cluster-access.ts";
+import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { approveAction } from "./approval.ts";
+import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
+
+const memberOf = (name: string): Member => makeMember(unwrap(parseNodeId(name)));
+const MEMBERS = ["anna", "ben", "cleo", "dora", "emil"].map(memberOf);
+const FRIDA = memberOf("frida");
+const NOW_SECONDS = 1_700_000_000;
+const OPTIONS = { validFor: 7 };
+const ADD_FRIDA = (current: Charter, terms: Parameters<typeof addTrustee>[2]) =>
+  addTrustee(current, FRIDA.trustee, terms);
+
+let scratch: string;
+let clock: SimClock;
+let store: MemoryTallyStore;
+let first: Charter;
+/** What was brought to the contract, with the key file that paid. */
+let sent: string[];
+let terminal: ReturnType<typeof recordingTerminal>;
+
+beforeEach(async () => {
+  scratch = await mkdtemp(join(tmpdir(), "quorate-charter-"));
+  for (const { trustee, files } of [...MEMBERS, FRIDA])
+    for (const { path, content } of files)
+      if (path === "evm.key")
+        await writeFile(join(scratch, trustee.nodeId), content, { mode: 0o600 });
+  clock = new SimClock();
+  store = new MemoryTallyStore(new SharedTally({ clock }), { clock });
+  const { set } = testCluster({ trustees: 1, threshold: 1 });
+  first = unwrap(
+    makeCharter({ ...set, threshold: 4, trustees: MEMBERS.map(({ trustee }) => trustee) }),
+  );
+  await store.initCluster(first);
+  sent = [];
+  terminal = recordingTerminal();
+});
+afterEach(async () => {
+  await store.stop();
+  await rm(scratch, { recursive: true, force: true });
+});
+
+/** The cluster as one trustee's configuration opens it. */
+async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<ClusterAccess> {
+  const chain = new MemoryChain({ cluster: { set: first, recover: recoverSigner } }, { clock });
+  for (const { trustee } of MEMBERS) chain.fund(trustee.evmAddress, 10n ** 18n);
+  return {
+    store,
+    chain,
+    config: await store.readConfig(),
+    bans: new Map(),
+    nowSeconds: NOW_SECONDS,
+    evmKeyFile: join(scratch, name),
+    send: async (_data, keyFile) => {
+      sent.push(keyFile);
+      return {
+        hash: "0x1",
+        status: "success",
+        blockNumber: 9n,
+        blockHash: "0x2",
+        gasUsed: 1n,
+        events: [],
+      };
+    },
+    ...over,
+  };
+}
+
+const accountOf = (name: string): EvmAddress =>
+  first.byNodeId.get(unwrap(parseNodeId(name)))?.evmAddress ?? expect.fail("no such trustee");
+
+const proposed = async (): Promise<readonly string[]> =>
+  (await store.readProposals()).map(({ charter }) => charter.fingerprint);
+
+async function propose(edit: Parameters<typeof proposeAction>[0], by = "anna"): Promise<string> {
+  const before = await proposed();
+  await proposeAction(edit, OPTIONS, recordingTerminal(), await as(by));
+  return (await proposed()).find((hash) => !before.includes(hash)) ?? expect.fail("not proposed");
+}
+
+describe("a change of the charter", () => {
+  it("is brought to the contract by the fourth of five who signs, and by none before", async () => {
+    const hash = await propose(ADD_FRIDA);
+    for (const name of ["ben", "cleo"]) {
+      await approveAction([hash], {}, terminal, await as(name));
+      expect(sent).toEqual([]);
+    }
+    expect(terminal.stdout()).toMatch(/^changes +\+frida, threshold 4 of 5 → 4 of 6$/m);
+    expect(terminal.stdout()).toMatch(/^approved +3 of 4 needed: anna, ben, cleo$/m);
+    expect(terminal.stdout()).toMatch(/^missing +dora, emil$/m);
+    expect(terminal.stdout()).toContain("it may come into force until 2023-11-21T22:13:20.000Z");
+    await approveAction([hash], {}, terminal, await as("dora"));
+    expect(sent).toEqual([join(scratch, "dora")]);
+    expect(terminal.stdout()).toContain("in force since block 9");
+  });
+
+  it("is shown in a dry run and proposed to nobody", async () => {
+    await proposeAction(ADD_FRIDA, { ...OPTIONS, dryRun: true }, terminal, await as("anna"));
+    expect(terminal.stdout()).toContain("+frida");
+    expect(await proposed()).toEqual([]);
+  });
+
+  it("that can't be is refused with all that speaks against it", async () => {
+    const twice = { ...FRIDA.trustee, evmAddress: accountOf("anna") };
+    const adding = proposeAction(
+      (current, terms) => addTrustee(current, twice, terms),
+      { ...OPTIONS, threshold: 9 },
+      terminal,
+      await as("anna"),
+    );
+    await expect(adding).rejects.toThrow(/is that of trustee anna already[^]*threshold 9 is more/);
+    expect(await proposed()).toEqual([]);
+  });
+
+  it("gets no signature from a key that is no trustee's", async () => {
+    const hash = await propose(ADD_FRIDA);
+    await approveAction([hash], {}, terminal, await as("frida"));
+    expect(terminal.stderr()).toContain("not signed");
+    expect(terminal.stdout()).toMatch(/^approved +1 of 4 needed: anna$/m);
+  });
+
+  it("that gives a trustee another account under the same name says so", async () => {
+    const swap = (current: Charter, terms: Parameters<typeof addTrustee>[2]) => {
+      const trustees = current.trustees.map((t) =>
+        t.nodeId === "ben" ? { ...t, evmAddress: FRIDA.trustee.evmAddress } : t,
+      );
+      return makeCharter({
+        ...unwrap(changeThreshold(current, { ...terms, threshold: 5 })),
+        threshold: 4,
+        trustees,
+      });
+    };
+    await propose(swap);
+    await proposalsAction({}, terminal, await as("cleo"));
+    expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
+    const { evmAddress } = FRIDA.trustee;
+    expect(terminal.stdout()).toContain(`${evmAddress} (before: ${accountOf("ben")})`);
+  });
+
+  it("is shown with the keys of who comes before anybody signs it, and signed only after a yes", async () => {
+    const impostor = { ...memberOf("frida").trustee, nodeId: FRIDA.trustee.nodeId };
+    const hash = await propose((current, terms) => addTrustee(current, impostor, terms));
+    let shown = "";
+    const confirm = async (): Promise<boolean> => {
+      shown = terminal.stdout();
+      return false;
+    };
+    const approving = approveAction([hash], {}, { ...terminal, confirm }, await as("ben"));
+    await expect(approving).rejects.toThrow("nothing is signed");
+    expect(shown).toMatch(new RegExp(`^peer of frida +${impostor.peerId}$`, "m"));
+    expect(shown).toMatch(new RegExp(`^account of frida +${impostor.evmAddress}$`, "m"));
+    expect((await store.readProposals())[0]?.signatures.size).toBe(1);
+  });
+
+  it("goes from hand to hand as files where etcd takes no proposal", async () => {
+    const fault = () => ({ failBefore: true });
+    const refusing = new MemoryTallyStore(new SharedTally({ clock }), { clock }, { fault });
+    const alone = (name: string): Promise<ClusterAccess> => as(name, { store: refusing });
+    const file = (name: string): string => join(scratch, `${name}.json`);
+    await expect(proposeAction(ADD_FRIDA, OPTIONS, terminal, await alone("anna"))).rejects.toThrow(
+      "With --out FILE it can be handed on",
+    );
+    const first = { ...OPTIONS, out: file("anna") };
+    await proposeAction(ADD_FRIDA, first, terminal, await alone("anna"));
+    for (const name of ["ben", "cleo"])
+      await approveAction([first.out], { out: file(name) }, terminal, await alone(name));
+    expect(sent).toEqual([]);
+    const signed = [file("ben"), file("cleo")];
+    await approveAction(signed, { out: file("dora") }, terminal, await alone("dora"));
+    expect(sent).toEqual([join(scratch, "dora")]);
+    const rival = { ...OPTIONS, out: file("rival") };
+    await proposeAction(ADD_FRIDA, { ...rival, threshold: 5 }, terminal, await alone("anna"));
+    await expect(
+      approveAction([rival.out, ...signed], {}, terminal, await as("emil")),
+    ).rejects.toThrow("hold different charters");
+    // Where etcd takes it, all find it there.
+    await approveAction(signed, {}, terminal, await as("emil"));
+    expect((await store.readProposals())[0]?.signatures.size).toBe(4);
+  });
+
+  it("that lets those pay who did not sign an abort is warned of in capitals", async () => {
+    const warningsAt = async (threshold: number, edit = changeThreshold): Promise<string> => {
+      const said = recordingTerminal();
+      const change: Parameters<typeof proposeAction>[0] = (current, terms) =>
+        edit(current, { ...terms, threshold });
+      await proposeAction(change, { ...OPTIONS, dryRun: true }, said, await as("anna"));
+      return said.stderr();
+    };
+    expect(await warningsAt(1)).toContain("WARNING: trustees who did not sign an abort");
+    expect(await warningsAt(2)).not.toContain("abort");
+    // Who is new knows of no abort, and may sign with them.
+    expect(await warningsAt(2, ADD_FRIDA)).toContain("(up to 2), could pay it later");
+    expect(await warningsAt(3, ADD_FRIDA)).not.toContain("abort");
+  });
+
+  it("waits for somebody with money when the last trustee's account has none", async () => {
+    const hash = await propose((current, terms) =>
+      removeTrustee(current, unwrap(parseNodeId("emil")), terms),
+    );
+    for (const name of ["ben", "cleo"]) await approveAction([hash], {}, terminal, await as(name));
+    const poor = await as("dora");
+    const chain = { ...poor.chain, domain: poor.chain.domain, balanceWei: async () => 0n };
+    await approveAction([hash], {}, terminal, { ...poor, chain });
+    expect(sent).toEqual([]);
+    expect(terminal.stderr()).toContain(`approve ${hash} --pay-with FILE`);
+    await approveAction([hash], { payWith: "rich.key" }, terminal, await as("dora"));
+    expect(sent).toEqual(["rich.key"]);
+  });
+
+  it("that the contract refuses is said to have come too late", async () => {
+    const hash = await propose(ADD_FRIDA);
+    for (const name of ["ben", "cleo"]) await approveAction([hash], {}, terminal, await as(name));
+    const late = await as("dora", {
+      send: async () => {
+        throw new ChainError("REVERTED", "WrongPrevious", { retryable: false });
+      },
+    });
+    await expect(approveAction([hash], {}, terminal, late)).rejects.toThrow(
+      "another one was first",
+    );
+  });
+});
+
+describe("proposals", () => {
+  it("tell rivals and expired ones for what they are, and count no forged signature", async () => {
+    const hash = await propose(ADD_FRIDA);
+    const rival = await propose(
+      (current, terms) => removeTrustee(current, unwrap(parseNodeId("ben")), terms),
+      "cleo",
+    );
+    const forger = createCertificateSigner({ privateKey: bytesToHex(new Uint8Array(32).fill(7)) });
+    await store.approve(
+      unwrap(parseBytes32(hash)),
+      accountOf("ben"),
+      forger.sign(new Uint8Array(32)),
+    );
+    await proposalsAction({}, terminal, await as("dora"));
+    expect(terminal.stdout()).toContain(hash);
+    expect(terminal.stdout()).toContain(rival);
+    expect(terminal.stdout()).toMatch(/^approved +1 of 4 needed: anna$/m);
+    expect(terminal.stderr()).toContain("2 proposals are rivals");
+    const later = await as("dora", { nowSeconds: NOW_SECONDS + 8 * 86_400 });
+    const then = recordingTerminal();
+    await proposalsAction({}, then, later);
+    expect(then.stdout().match(/which is over: propose it again/g)).toHaveLength(2);
+    await expect(approveAction([hash], {}, then, later)).rejects.toThrow("propose it again");
+  });
+
+  it("of one trustee, however many, keep nobody from proposing its removal", async () => {
+    const emil = createCertificateSigner({ privateKey: await loadKeyFile(join(scratch, "emil")) });
+    const { domain } = (await as("emil")).chain;
+    const fill = async (validUntilSeconds: number, isSigned: boolean): Promise<void> => {
+      for (let i = (await proposed()).length; i < LIMITS.proposalsMax; i++) {
+        const terms = { threshold: 5, validUntilSeconds: validUntilSeconds + i };
+        const next = unwrap(changeThreshold(first, terms));
+        await store.propose(next);
+        const signature = emil.sign(signingDigest(next.fingerprint, domain));
+        if (isSigned) await store.approve(next.fingerprint, emil.address, signature);
+      }
+    };
+    const without = (name: string) => (current: Charter, terms: Parameters<typeof addTrustee>[2]) =>
+      removeTrustee(current, unwrap(parseNodeId(name)), terms);
+    const hashes = [await propose(ADD_FRIDA)];
+    await fill(NOW_SECONDS + 86_400, false);
+    hashes.push(await propose(without("emil"), "ben"));
+    expect(await proposed()).toEqual(hashes);
+    await fill(NOW_SECONDS + 2 * 86_400, true);
+    const [oldest = ""] = (await proposed()).slice(hashes.length);
+    hashes.push(oldest, await propose(without("dora"), "cleo"));
+    expect(await proposed()).toEqual(hashes);
+  });
+
+  it("show until when they may come into force before anybody signs, a year at most", async () => {
+    const hash = await propose(ADD_FRIDA);
+    const refusing = { ...terminal, confirm: async () => false };
+    await expect(approveAction([hash], {}, refusing, await as("ben"))).rejects.toThrow("nothing");
+    expect(terminal.stdout()).toContain("it may come into force until 2023-11-21T22:13:20.000Z");
+    const terms = { threshold: 3, validUntilSeconds: NOW_SECONDS + 366 * 86_400 };
+    const long = unwrap(changeThreshold(first, terms));
+    await store.propose(long);
+    const approving = approveAction([long.fingerprint], {}, terminal, await as("ben"));
+    await expect(approving).rejects.toThrow("which is more than a year from now");
+  });
+
+  it("are named by the whole hash", async () => {
+    const hash = await propose(ADD_FRIDA);
+    const cluster = await as("ben");
+    await expect(approveAction([hash.slice(0, 12)], {}, terminal, cluster)).rejects.toMatchObject({
+      exitCode: 2,
+    });
+    const other = `0x${"1".repeat(64)}`;
+    await expect(approveAction([other], {}, terminal, cluster)).rejects.toThrow("nobody proposes");
+    await expect(approveAction([first.fingerprint], {}, terminal, cluster)).rejects.toThrow(
+      "came into force already",
+    );
+  });
+});
+
+describe("trustee list", () => {
+  it("shows who is there, and warns when one lost machine ends everything", async () => {
+    await listTrustees({ epochs: true }, terminal, await as("anna"));
+    expect(terminal.stdout()).toMatch(/^threshold +4 of 5; a change needs 4$/m);
+    expect(terminal.stdout()).toMatch(/^anna +offline +0x\w{40} +12D3KooW/m);
+    expect(terminal.stderr()).toBe("");
+    const all = unwrap(makeCharter({ ...first, threshold: 5 }));
+    const cluster = await as("anna");
+    const config = { ...cluster.config, set: all };
+    await listTrustees({}, terminal, { ...cluster, config });
+    expect(terminal.stderr()).toContain("one lost machine ends payments and changes for good");
+  });
+});
+
+describe("trustee drain", () => {
+  it("says when the node of a trustee that has left may be stopped, and of no other", async () => {
+    const cluster = await as("anna");
+    const smaller = unwrap(
+      removeTrustee(first, unwrap(parseNodeId("ben")), { validUntilSeconds: NOW_SECONDS }),
+    );
+    const signed = [...cluster.config.signed, { charter: smaller, signatures: [] }];
+    const config = { ...cluster.config, set: smaller, signed };
+    const drain = (name: string) =>
+      drainAction(unwrap(parseNodeId(name)), {}, terminal, { ...cluster, config });
+    await drain("ben");
+    expect(terminal.stdout()).toContain("its node may be stopped");
+    await expect(drain("anna")).rejects.toThrow("anna is a trustee");
+    await expect(drain("frida")).rejects.toThrow("never was a trustee");
+  });
+});

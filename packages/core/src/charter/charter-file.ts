@@ -1,0 +1,129 @@
+import { hexToBytes } from "../bytes.ts";
+import {
+  type Charter,
+  type CharterDocument,
+  documentOf,
+  makeCharter,
+  peerIdOf,
+} from "./charter.ts";
+import {
+  type Bytes32,
+  type Epoch,
+  type EvmAddress,
+  type NodeId,
+  parseBytes32,
+  parseClusterId,
+  parseEpoch,
+  parseEvmAddress,
+  parseNodeId,
+} from "../ids.ts";
+import { LIMITS } from "../limits.ts";
+import { err, ok, type Result } from "../result.ts";
+import type { Rules } from "./rules.ts";
+import { parseSignature, type Signature } from "../signature.ts";
+import {
+  listOf,
+  objectOf,
+  parsedBy,
+  parseJson,
+  type Reader,
+  textLike,
+  wholeNumber,
+  wordOf,
+} from "../strict-json.ts";
+
+/** A charter and who has signed it: trustees of the one before. The first one has no signatures: each process is told its fingerprint. */
+export interface SignedCharter {
+  readonly charter: Charter;
+  /** In the order of their signers' addresses. */
+  readonly signatures: readonly Signature[];
+}
+
+const FORMAT = "quorate-charter/1";
+
+/** A charter as JSON: in files, in etcd, and inside evidence. */
+export interface CharterJson {
+  readonly format: typeof FORMAT;
+  readonly epoch: Epoch;
+  readonly previous: Bytes32;
+  readonly threshold: number;
+  /** In seconds since the Unix epoch. */
+  readonly validUntil: number;
+  readonly document: CharterDocument;
+  readonly signatures: readonly Signature[];
+}
+
+export function charterToJson({ charter, signatures }: SignedCharter): CharterJson {
+  const { epoch, previous, threshold, validUntilSeconds } = charter;
+  return {
+    format: FORMAT,
+    epoch,
+    previous,
+    threshold,
+    validUntil: validUntilSeconds,
+    document: documentOf(charter),
+    signatures,
+  };
+}
+
+const epoch: Reader<Epoch> = (input, at) =>
+  typeof input === "number" ? parsedBy(parseEpoch)(input, at) : err(`${at} is not a number`);
+
+const trusteeJson = objectOf<CharterDocument["trustees"][number]>({
+  nodeId: parsedBy<NodeId>(parseNodeId),
+  publicKey: textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits"),
+  evmAddress: parsedBy<EvmAddress>(parseEvmAddress),
+});
+
+/** The exact shape; whether they are possible is `rulesProblems`' matter. */
+export const rulesJson: Reader<Rules> = objectOf<Rules>({
+  // What a newer release decides by is refused later, with a sentence.
+  version: wholeNumber as Reader<Rules["version"]>,
+  policy: wordOf(["strict-abort", "quarantine-and-continue"]),
+  settleMs: wholeNumber,
+  deadlineMs: wholeNumber,
+});
+
+/** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */
+export const charterJson: Reader<CharterJson> = objectOf<CharterJson>({
+  format: wordOf([FORMAT]),
+  epoch,
+  previous: parsedBy(parseBytes32),
+  threshold: wholeNumber,
+  validUntil: wholeNumber,
+  document: objectOf<CharterDocument>({
+    clusterId: parsedBy(parseClusterId),
+    chainId: wholeNumber,
+    trustees: listOf(trusteeJson, LIMITS.trusteesMax),
+    rules: rulesJson,
+  }),
+  signatures: listOf(parsedBy(parseSignature), LIMITS.trusteesMax),
+});
+
+/** Reads a charter with its signatures, which are not checked yet. Total. @param at names it in the error */
+export const readCharter: Reader<SignedCharter> = (input, at) => {
+  const json = charterJson(input, at);
+  return json.ok ? charterFromJson(json.value, at) : json;
+};
+
+/** @param at names it in the error */
+export function charterFromJson(json: CharterJson, at: string): Result<SignedCharter, string> {
+  const { document, signatures, validUntil, ...terms } = json;
+  const charter = makeCharter({
+    ...terms,
+    ...document,
+    validUntilSeconds: validUntil,
+    trustees: document.trustees.map((t) => {
+      const publicKey = hexToBytes(t.publicKey);
+      return { ...t, publicKey, peerId: peerIdOf(publicKey) };
+    }),
+  });
+  return charter.ok
+    ? ok({ charter: charter.value, signatures })
+    : err(`${at} can't be a charter: ${charter.error.join("; ")}`);
+}
+
+/** Reads the text of a charter file. */
+export function parseCharterFile(text: string, at: string): Result<SignedCharter, string> {
+  return parseJson(text, at, readCharter);
+}

@@ -1,0 +1,237 @@
+import {
+  bytesToHex,
+  concatBytes,
+  equalBytes,
+  fromBase58,
+  keccak256,
+  toBase58,
+  utf8,
+} from "../bytes.ts";
+import type { Bytes32, ClusterId, Epoch, EvmAddress, NodeId, PeerId } from "../ids.ts";
+import { parsePeerId } from "../ids.ts";
+import { LIMITS } from "../limits.ts";
+import { err, ok, type Result, unwrap } from "../result.ts";
+import { type Rules, rulesProblems } from "./rules.ts";
+import {
+  bytes32Of,
+  hashOfWords,
+  structHash,
+  typeHash,
+  wordOfAddress,
+  wordOfHash,
+  wordOfNumber,
+} from "../typed-data.ts";
+
+/** One member: the operator's name, its network key and its EVM account. */
+export interface Trustee {
+  readonly nodeId: NodeId;
+  readonly peerId: PeerId;
+  /** Ed25519, 32 bytes: signs votes. The peer id is derived from it. */
+  readonly publicKey: Uint8Array;
+  /** Signs what the contract checks: charters, results, aborts. */
+  readonly evmAddress: EvmAddress;
+}
+
+/** What a charter says; all else in it follows. */
+export interface CharterTerms {
+  readonly clusterId: ClusterId;
+  readonly chainId: number;
+  readonly epoch: Epoch;
+  /** The charter before, by its fingerprint; the first one's is random, so that no two clusters have the same. */
+  readonly previous: Bytes32;
+  readonly threshold: number;
+  readonly trustees: readonly Trustee[];
+  readonly rules: Rules;
+  /** Until when the contract takes it, in seconds since the Unix epoch by block time; 0 in the first one. */
+  readonly validUntilSeconds: number;
+}
+
+/**
+ * Who may vote during one epoch, how many must agree, and by which rules. Being on the network is not being a trustee: this
+ * document is. Nobody can change a charter; the next one needs `quorumOf` signatures and the contract.
+ */
+export interface Charter extends CharterTerms {
+  /** Sorted by node id. */
+  readonly trustees: readonly Trustee[];
+  readonly byNodeId: ReadonlyMap<NodeId, Trustee>;
+  readonly byPeerId: ReadonlyMap<PeerId, Trustee>;
+  /** The trustees' EVM addresses in ascending order, as the contract wants them. */
+  readonly signers: readonly EvmAddress[];
+  /** keccak256 of the document that the contract does not read. */
+  readonly document: Bytes32;
+  /** Names the charter: the hash of its struct by EIP-712. Votes, certificates and configurations hold it. */
+  readonly fingerprint: Bytes32;
+}
+
+/** The charters that votes may belong to, by epoch. */
+export type Charters = ReadonlyMap<Epoch, Charter>;
+
+// Protobuf of libp2p's PublicKey {type: Ed25519, data: 32 bytes} inside an identity multihash.
+const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
+
+/** The peer id that belongs to an Ed25519 public key. @param publicKey 32 bytes. */
+export function peerIdOf(publicKey: Uint8Array): PeerId {
+  return unwrap(parsePeerId(toBase58(concatBytes(PEER_ID_PREFIX, publicKey))));
+}
+
+/** The Ed25519 public key (32 bytes) that lies inside a peer id; null when what lies there is none. */
+export function publicKeyOf(peerId: PeerId): Uint8Array | null {
+  const bytes = fromBase58(peerId);
+  const prefix = PEER_ID_PREFIX.length;
+  if (bytes?.length !== prefix + 32) return null;
+  return equalBytes(bytes.subarray(0, prefix), PEER_ID_PREFIX) ? bytes.slice(prefix) : null;
+}
+
+/** The peer id's multihash bytes, as gossip messages carry them. @param publicKey 32 bytes. */
+export function peerIdBytesOf(publicKey: Uint8Array): Uint8Array {
+  return concatBytes(PEER_ID_PREFIX, publicKey);
+}
+
+const CHARTER_TYPE = typeHash(
+  "Charter(uint64 epoch,bytes32 previous,uint64 threshold,address[] signers,bytes32 document,uint64 validUntil)",
+);
+const ZERO_ADDRESS = `0x${"0".repeat(40)}`;
+
+/** Builds a charter, or says everything that is wrong with it. */
+export function makeCharter(terms: CharterTerms): Result<Charter, readonly string[]> {
+  const { epoch, previous, threshold, rules, chainId, validUntilSeconds } = terms;
+  const problems = [
+    ...thresholdProblems(terms.trustees.length, threshold),
+    ...rulesProblems(rules),
+  ];
+  if (!Number.isSafeInteger(chainId) || chainId < 1)
+    problems.push(`chain id must be a whole number from 1 up, but is ${chainId}`);
+  const isTime = validUntilSeconds >= 0 && validUntilSeconds * 1_000 <= LIMITS.issuedAtMsMax;
+  if (!Number.isSafeInteger(validUntilSeconds) || !isTime)
+    problems.push(`validUntil must be a time in seconds, but is ${validUntilSeconds}`);
+  const trustees = [...terms.trustees].sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
+  const byNodeId = new Map(trustees.map((t) => [t.nodeId, t]));
+  const byPeerId = new Map(trustees.map((t) => [t.peerId, t]));
+  const signers = trustees.map((t) => t.evmAddress).sort();
+  if (byNodeId.size !== trustees.length) problems.push("two trustees have the same node id");
+  if (byPeerId.size !== trustees.length) problems.push("two trustees have the same peer id");
+  problems.push(...addressProblems(trustees));
+  for (const t of trustees) {
+    if (t.publicKey.length !== 32)
+      problems.push(`trustee ${t.nodeId}: public key must be 32 bytes`);
+    else if (peerIdOf(t.publicKey) !== t.peerId)
+      problems.push(`trustee ${t.nodeId}: peer id does not belong to its public key`);
+  }
+  if (problems.length > 0) return err(problems);
+  const document = bytes32Of(keccak256(utf8(JSON.stringify(documentOf({ ...terms, trustees })))));
+  const fingerprint = structHash(
+    CHARTER_TYPE,
+    wordOfNumber(epoch),
+    wordOfHash(previous),
+    wordOfNumber(threshold),
+    hashOfWords(signers.map(wordOfAddress)),
+    wordOfHash(document),
+    wordOfNumber(validUntilSeconds),
+  );
+  const { clusterId } = terms;
+  return ok({
+    clusterId,
+    chainId,
+    epoch,
+    previous,
+    threshold,
+    trustees,
+    rules,
+    validUntilSeconds,
+    byNodeId,
+    byPeerId,
+    signers,
+    document,
+    fingerprint,
+  });
+}
+
+/** The part of a charter that the contract does not read. */
+export interface CharterDocument {
+  readonly clusterId: ClusterId;
+  readonly chainId: number;
+  readonly trustees: readonly {
+    readonly nodeId: NodeId;
+    /** Ed25519, 64 hexadecimal digits. */
+    readonly publicKey: string;
+    readonly evmAddress: EvmAddress;
+  }[];
+  readonly rules: Rules;
+}
+
+/** What the contract holds only the hash of, in the one order and spelling in which it is hashed. */
+export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms): CharterDocument {
+  const { version, policy, settleMs, deadlineMs } = rules;
+  return {
+    clusterId,
+    chainId,
+    trustees: trustees.map(({ nodeId, publicKey, evmAddress }) => ({
+      nodeId,
+      publicKey: bytesToHex(publicKey),
+      evmAddress,
+    })),
+    rules: { version, policy, settleMs, deadlineMs },
+  };
+}
+
+/** Two trustees with one address could never both sign, so t different signers might not exist. */
+function addressProblems(trustees: readonly Trustee[]): readonly string[] {
+  const owners = new Map<EvmAddress, NodeId>();
+  return trustees.flatMap(({ nodeId, evmAddress }) => {
+    const other = owners.get(evmAddress);
+    owners.set(evmAddress, nodeId);
+    if (other !== undefined) return [`${other} and ${nodeId} have the same EVM address`];
+    return evmAddress === ZERO_ADDRESS ? [`trustee ${nodeId}: the EVM address is zero`] : [];
+  });
+}
+
+/** Signatures that a next charter or an anchor needs: t, or a majority of N if that is more. */
+export function quorumOf({ threshold, trustees }: Pick<Charter, "threshold" | "trustees">): number {
+  return Math.max(threshold, Math.floor(trustees.length / 2) + 1);
+}
+
+/** What is impossible about N trustees and threshold t (R8): empty when it can run. @see spec §1.2 */
+export function thresholdProblems(trusteeCount: number, threshold: number): readonly string[] {
+  const problems: string[] = [];
+  if (!Number.isInteger(trusteeCount) || trusteeCount < 1 || trusteeCount > LIMITS.trusteesMax)
+    problems.push(`number of trustees must be 1 to ${LIMITS.trusteesMax}, but is ${trusteeCount}`);
+  if (!Number.isInteger(threshold) || threshold < 1)
+    problems.push(`threshold must be a whole number from 1 up, but is ${threshold}`);
+  else if (threshold > trusteeCount)
+    problems.push(
+      `threshold ${threshold} is more than the ${trusteeCount} trustees, so nothing could ever be decided`,
+    );
+  return problems;
+}
+
+/** What N and t really tolerate (R8). */
+export interface FaultBounds {
+  /** ⌊(N−t)/2⌋, the specification's informational figure. */
+  readonly specified: number;
+  /** Liars up to which two values can't both reach t: 2t−N−1. Negative: even honest disagreement can elect two values. */
+  readonly safety: number;
+  /** Trustees that may be absent while t can still be reached: N−t. */
+  readonly liveness: number;
+  /** Sentences for the operator; empty at t ≥ ⌈2N/3⌉ with somebody to spare. */
+  readonly warnings: readonly string[];
+}
+
+/** @see spec §1.2 */
+export function faultBounds(trusteeCount: number, threshold: number): FaultBounds {
+  const warnings: string[] = [];
+  const recommended = Math.ceil((2 * trusteeCount) / 3);
+  if (threshold * 2 <= trusteeCount)
+    warnings.push(
+      `threshold ${threshold} is at most half of ${trusteeCount} trustees: two different values could both reach it`,
+    );
+  else if (threshold < recommended)
+    warnings.push(
+      `threshold ${threshold} is below the recommended ${recommended} (two thirds of ${trusteeCount} trustees)`,
+    );
+  return {
+    specified: Math.floor((trusteeCount - threshold) / 2),
+    safety: 2 * threshold - trusteeCount - 1,
+    liveness: trusteeCount - threshold,
+    warnings,
+  };
+}

@@ -1,0 +1,109 @@
+import { bytesToHex, concatBytes, hexToBytes, keccak256, lengthPrefixed, utf8 } from "../bytes.ts";
+import { peerIdOf, type Trustee } from "../charter/charter.ts";
+import { type EvmAddress, type NodeId, parseEvmAddress, parseNodeId } from "../ids.ts";
+import { err, ok, type Result } from "../result.ts";
+import { parseSignature, type Recover, type Signature } from "../signature.ts";
+import { nullable, objectOf, parsedBy, parseJson, textLike, wordOf } from "../strict-json.ts";
+import type { Verify } from "../vote/vote.ts";
+
+const FORMAT = "quorate-card/1";
+const DOMAIN = "quorate/card/v1";
+
+/**
+ * What a trustee hands to the others, so that they can put it into a charter. Both of its keys sign: nobody can bring in a
+ * key or an account that is not its own.
+ */
+export interface CardJson {
+  readonly format: typeof FORMAT;
+  readonly nodeId: NodeId;
+  /** Ed25519, 64 hexadecimal digits. */
+  readonly publicKey: string;
+  readonly evmAddress: EvmAddress;
+  /** TCP multiaddr under which the others reach its node, without its peer id; null when that is not known yet. */
+  readonly address: string | null;
+  /** By the Ed25519 key, 128 hexadecimal digits. */
+  readonly nodeSignature: string;
+  readonly evmSignature: Signature;
+}
+
+/** What a card says, once both signatures are checked. */
+export interface Card {
+  readonly trustee: Trustee;
+  readonly address: string | null;
+}
+
+/** A trustee's two keys, as far as a card needs them. */
+export interface CardKeys {
+  readonly node: {
+    readonly publicKey: Uint8Array;
+    sign(message: Uint8Array): Uint8Array;
+  };
+  readonly evm: {
+    readonly address: EvmAddress;
+    sign(digest: Uint8Array): Signature;
+  };
+}
+
+export function makeCard(
+  { nodeId, address }: Pick<CardJson, "nodeId" | "address">,
+  { node, evm }: CardKeys,
+): CardJson {
+  const said = {
+    nodeId,
+    publicKey: bytesToHex(node.publicKey),
+    evmAddress: evm.address,
+    address,
+  };
+  const message = signingBytes(said);
+  return {
+    format: FORMAT,
+    ...said,
+    nodeSignature: bytesToHex(node.sign(message)),
+    evmSignature: evm.sign(keccak256(message)),
+  };
+}
+
+const cardJson = objectOf<CardJson>({
+  format: wordOf([FORMAT]),
+  nodeId: parsedBy<NodeId>(parseNodeId),
+  publicKey: textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits"),
+  evmAddress: parsedBy<EvmAddress>(parseEvmAddress),
+  address: nullable(
+    textLike(/^\/(ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/, "like /dns4/node.example/tcp/4001"),
+  ),
+  nodeSignature: textLike(/^[0-9a-f]{128}$/, "128 hexadecimal digits"),
+  evmSignature: parsedBy(parseSignature),
+});
+
+/** Reads a card file, if both keys have signed it. @param at names the file in the error */
+export function parseCardFile(
+  text: string,
+  at: string,
+  { verify, recover }: { readonly verify: Verify; readonly recover: Recover },
+): Result<Card, string> {
+  const card = parseJson(text, at, cardJson);
+  if (!card.ok) return card;
+  const { nodeId, evmAddress, address, nodeSignature, evmSignature } = card.value;
+  const publicKey = hexToBytes(card.value.publicKey);
+  const message = signingBytes(card.value);
+  if (!verify(publicKey, message, hexToBytes(nodeSignature)))
+    return err(`${at} is not signed by its own node key: ask ${nodeId} for its card again`);
+  if (recover(keccak256(message), evmSignature) !== evmAddress)
+    return err(`${at} is not signed by its own EVM key: ask ${nodeId} for its card again`);
+  return ok({
+    trustee: { nodeId, publicKey, peerId: peerIdOf(publicKey), evmAddress },
+    address,
+  });
+}
+
+/** Begins with a length, where what the same keys sign for the contract begins with 0x19. */
+function signingBytes(
+  said: Omit<CardJson, "format" | "nodeSignature" | "evmSignature">,
+): Uint8Array {
+  const { nodeId, publicKey, evmAddress, address } = said;
+  return concatBytes(
+    ...[DOMAIN, nodeId, publicKey, evmAddress, address ?? ""].map((text) =>
+      lengthPrefixed(utf8(text)),
+    ),
+  );
+}

@@ -1,0 +1,117 @@
+import { type Charter, makeCharter, type Trustee, thresholdProblems } from "../charter/charter.ts";
+import type { NodeId } from "../ids.ts";
+import { parseEpoch } from "../ids.ts";
+import { LIMITS } from "../limits.ts";
+import { err, type Result, unwrap } from "../result.ts";
+import type { Rules } from "../charter/rules.ts";
+
+/** The charter that would follow, or everything that speaks against the change. */
+export type CharterChange = Result<Charter, readonly string[]>;
+
+/** What each change says beside itself. */
+export interface ChangeTerms {
+  /** Until when the contract takes it, in seconds since the Unix epoch by block time. */
+  readonly validUntilSeconds: number;
+  /** Default: as it is. */
+  readonly threshold?: number | undefined;
+}
+
+/**
+ * The next charter with one trustee more. The threshold stays unless another one is given.
+ * @see spec §16.1
+ */
+export function addTrustee(set: Charter, trustee: Trustee, terms: ChangeTerms): CharterChange {
+  const problems: string[] = [];
+  const { nodeId, peerId } = trustee;
+  const named = set.byNodeId.get(nodeId);
+  if (named !== undefined)
+    problems.push(
+      named.peerId === peerId
+        ? `${nodeId} is a trustee of epoch ${set.epoch} already, with this key`
+        : `${nodeId} is a trustee of epoch ${set.epoch} already, with another key (${named.peerId}): remove it first, or take another name`,
+    );
+  const keyed = set.byPeerId.get(peerId);
+  // Two names for one key would be two votes for one party.
+  if (keyed !== undefined && keyed !== named)
+    problems.push(`peer id ${peerId} is that of trustee ${keyed.nodeId} already`);
+  const { evmAddress } = trustee;
+  const paid = set.trustees.find((t) => t.evmAddress === evmAddress && t !== named);
+  if (paid !== undefined)
+    problems.push(`EVM address ${evmAddress} is that of trustee ${paid.nodeId} already`);
+  return next(set, { trustees: [...set.trustees, trustee] }, terms, problems);
+}
+
+/**
+ * The next charter without one trustee. The threshold stays unless another one is given, and
+ * is refused when it is more than the trustees that are left.
+ * @see spec §16.2
+ */
+export function removeTrustee(set: Charter, nodeId: NodeId, terms: ChangeTerms): CharterChange {
+  if (!set.byNodeId.has(nodeId)) {
+    const names = set.trustees.map((t) => t.nodeId).join(", ");
+    const unknown = `${nodeId} is not a trustee of epoch ${set.epoch} (these are: ${names})`;
+    return err([unknown, ...problemsOf(set.trustees.length, terms.threshold ?? set.threshold)]);
+  }
+  const left = set.trustees.filter((t) => t.nodeId !== nodeId);
+  return next(set, { trustees: left }, terms, []);
+}
+
+/** The next charter with the same trustees and another threshold. */
+export function changeThreshold(
+  set: Charter,
+  terms: ChangeTerms & { readonly threshold: number },
+): CharterChange {
+  const { threshold } = terms;
+  const same = threshold === set.threshold;
+  const problems = same ? [`threshold ${threshold} is in force in epoch ${set.epoch} already`] : [];
+  return next(set, {}, terms, problems);
+}
+
+/** The next charter with the same trustees and other rules. */
+export function changeRules(
+  set: Charter,
+  change: Partial<Rules>,
+  terms: ChangeTerms,
+): CharterChange {
+  const rules = { ...set.rules, ...change };
+  const same = JSON.stringify(rules) === JSON.stringify(set.rules);
+  return next(set, { rules }, terms, same ? ["these rules are in force already"] : []);
+}
+
+/** The same charter with the next epoch. */
+export function renewCharter(set: Charter, terms: ChangeTerms): CharterChange {
+  return next(set, {}, terms, []);
+}
+
+function next(
+  set: Charter,
+  change: Partial<Pick<Charter, "trustees" | "rules">>,
+  { validUntilSeconds, threshold = set.threshold }: ChangeTerms,
+  found: readonly string[],
+): CharterChange {
+  const { trustees } = { ...set, ...change };
+  const problems = [...found, ...problemsOf(trustees.length, threshold)];
+  if (problems.length > 0) return err(problems);
+  return makeCharter({
+    ...set,
+    ...change,
+    threshold,
+    validUntilSeconds,
+    epoch: unwrap(parseEpoch(set.epoch + 1)),
+    previous: set.fingerprint,
+  });
+}
+
+/** What is impossible about N and t, and which t would do. */
+function problemsOf(trusteeCount: number, threshold: number): readonly string[] {
+  const problems = thresholdProblems(trusteeCount, threshold);
+  const countFits = trusteeCount >= 1 && trusteeCount <= LIMITS.trusteesMax;
+  if (problems.length === 0 || !countFits) return problems;
+  const least = Math.floor(trusteeCount / 2) + 1;
+  const range = least === trusteeCount ? `${least}` : `${least} to ${trusteeCount}`;
+  const recommended = Math.ceil((2 * trusteeCount) / 3);
+  return problems.map(
+    (problem) =>
+      `${problem}; a threshold of ${range} is more than half of ${trusteeCount}, and ${recommended} is recommended`,
+  );
+}

@@ -1,0 +1,73 @@
+import type { Charter } from "../charter/charter.ts";
+import type { NodeId } from "../ids.ts";
+import type { TxRecord, TxSnapshot, Violation } from "./tally.ts";
+import type { SignedVote } from "../vote/vote.ts";
+import type { VoteState } from "./vote-fsm.ts";
+
+export interface SilenceJudgement {
+  /** Who had not voted at the deadline; null while it has not been judged. */
+  readonly absent: readonly NodeId[] | null;
+  readonly violations: readonly Violation[];
+  /** So many were absent, or the tally was in trouble so long, that it says nothing about any one of them. */
+  readonly outage: boolean;
+}
+
+/**
+ * Judges omission at the deadline, once per transaction [spec §3.1 Type 4]. It is recorded, and bans nobody.
+ * More absentees than N−t, those that are banned included, or a tally that could not be written meanwhile, is an outage of
+ * the network or of the cluster's own servers, and is held against nobody. A transaction that was
+ * aborted before its deadline is not judged: there was nothing left to vote on.
+ */
+export function judgeSilence(
+  tx: {
+    readonly snapshot: TxSnapshot;
+    readonly record: TxRecord;
+    readonly state: VoteState;
+    readonly votes: ReadonlyMap<NodeId, SignedVote>;
+    readonly nowMs: number;
+    /** The tally could not be written for a part of the transaction's life: its votes may be late through no fault of theirs. */
+    readonly storeTrouble: boolean;
+  },
+  deadlinePassed: boolean,
+  context: {
+    readonly set: Charter;
+    readonly bans: ReadonlyMap<string, unknown>;
+  },
+): SilenceJudgement {
+  const none = { violations: [], outage: false };
+  const { record, snapshot } = tx;
+  const judgedBefore = record.absent !== null;
+  const abortedBefore = snapshot.status === "ABORTED_BYZANTINE";
+  if (!deadlinePassed || judgedBefore || abortedBefore || tx.state === "Idle")
+    return { absent: record.absent, ...none };
+
+  const expected = context.set.trustees.filter((t) => !context.bans.has(t.peerId));
+  // The last vote was recorded while this judgement waited: there is nothing left to write.
+  const isAgreed = record.unanimous && snapshot.violations.size === 0;
+  if (isAgreed && expected.every((t) => snapshot.votes.has(t.nodeId)))
+    return { absent: null, ...none };
+  const missing = expected.filter((t) => !tx.votes.has(t.nodeId));
+  const absent = missing.map((t) => t.nodeId);
+  const outage = expected.length - missing.length < context.set.threshold;
+  if (outage || (tx.storeTrouble && missing.length > 0)) return { absent, ...none, outage: true };
+
+  const voted = [...tx.votes.keys()].sort();
+  const violations = missing.map(
+    (t): Violation => ({
+      txId: snapshot.txId,
+      peerId: t.peerId,
+      nodeId: t.nodeId,
+      type: "SILENT_FAILURE",
+      grade: "OPINION",
+      detectedAtMs: tx.nowMs,
+      evidence: {
+        type: "SILENT_FAILURE",
+        nodeId: t.nodeId,
+        openedAtMs: record.openedAtMs,
+        deadlineAtMs: record.deadlineAtMs ?? tx.nowMs,
+        voted,
+      },
+    }),
+  );
+  return { absent, violations, outage: false };
+}

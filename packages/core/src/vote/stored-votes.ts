@@ -1,0 +1,26 @@
+import { equalBytes } from "../bytes.ts";
+import type { Charter } from "../charter/charter.ts";
+import { type SignedVote, type Verify, verifyVote } from "./vote.ts";
+
+/** Whether two votes are the same, proof included. The copy of a verified vote needs no verification. */
+export function isSameVote(one: SignedVote, other: SignedVote): boolean {
+  const [a, b] = [one.proof, other.proof];
+  if (one.vote.value !== other.vote.value) return false;
+  if (a === b) return true;
+  return (
+    a.index === b.index &&
+    a.size === b.size &&
+    equalBytes(a.signature, b.signature) &&
+    equalBytes(a.leaf, b.leaf) &&
+    a.path.length === b.path.length &&
+    a.path.every((step, i) => equalBytes(step, b.path[i] ?? new Uint8Array()))
+  );
+}
+
+/** Whether the trustee that a stored vote names has signed what it says, under this charter. */
+export function isGenuine(stored: SignedVote, charter: Charter, verify: Verify): boolean {
+  const read = verifyVote(stored, charter, verify);
+  if (!read.ok) return false;
+  const { txId, nodeId, value } = read.value.vote;
+  return txId === stored.vote.txId && nodeId === stored.vote.nodeId && value === stored.vote.value;
+}

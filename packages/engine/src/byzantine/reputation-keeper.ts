@@ -1,0 +1,62 @@
+import { type NodeId, SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
+import type { AbortOptions, AuditLog, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
+import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { Problems } from "../util/problems.ts";
+
+export interface ReputationKeeperDependencies {
+  readonly store: Pick<TallyFeed, "readConfig">;
+  readonly audit: Pick<AuditLog, "reputations">;
+  readonly clock: Clock;
+  readonly problems: Problems;
+  readonly metrics: SubmitterMetrics;
+}
+
+/** Scores move over days, or with transactions that have just been decided; a gauge is scraped about as often. */
+const INTERVAL_MS = 5_000;
+
+/** Shows every trustee's score [spec §7.3]. A score informs people, and bans nobody. */
+export class ReputationKeeper {
+  readonly #deps: ReputationKeeperDependencies;
+
+  constructor(dependencies: ReputationKeeperDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Resolves when aborted. A server that is away is waited for. */
+  async run(options: { readonly signal: AbortSignal }): Promise<void> {
+    const { clock, problems } = this.#deps;
+    while (!options.signal.aborted) {
+      const failure = await this.review(options).then(
+        () => null,
+        (error: unknown) => (error instanceof Error ? error : new Error(String(error))),
+      );
+      if (options.signal.aborted) return;
+      problems.noteTask("reviewing reputations", failure);
+      await clock.sleep(INTERVAL_MS, options).catch(() => {});
+    }
+  }
+
+  /** Looks at every score once. */
+  async review(options: AbortOptions = {}): Promise<void> {
+    const { store, audit, clock, metrics } = this.#deps;
+    const config = await store.readConfig(options);
+    const rows = await audit.reputations(options);
+    const states = new Map(rows.map(({ peerId, state }) => [peerId, state]));
+    const nowMs = clock.nowMs();
+    for (const trustee of newestOfEach(config)) {
+      const state = states.get(trustee.peerId) ?? SPOTLESS;
+      metrics.peerReputation.set({ node: trustee.nodeId }, scoreAt(state, nowMs));
+    }
+  }
+}
+
+/** Every trustee of the epochs that are kept, under the key that its name has in the newest: a closed set of labels. */
+function newestOfEach(config: ClusterConfig): readonly Trustee[] {
+  const newest = new Map<NodeId, Trustee>();
+  const epochs = [...config.sets.keys()].sort((a, b) => a - b);
+  for (const epoch of epochs)
+    for (const trustee of config.sets.get(epoch)?.trustees ?? [])
+      newest.set(trustee.nodeId, trustee);
+  for (const trustee of config.set.trustees) newest.set(trustee.nodeId, trustee);
+  return [...newest.values()];
+}

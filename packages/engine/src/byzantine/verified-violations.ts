@@ -1,0 +1,59 @@
+import { addViolation, type NodeId, type Verify, type ViolationType } from "@quorate/core";
+import type {
+  AbortOptions,
+  ClusterConfig,
+  StandaloneViolation,
+  TallyStore,
+  VersionedSnapshot,
+} from "@quorate/ports";
+import { countsIn, everyCharter, verifyViolation } from "./verify-violation.ts";
+import { overriding } from "../util/port-overrides.ts";
+
+/**
+ * The store, whose reads leave out violations that their evidence does not back. A forged one would set an honest trustee's vote
+ * aside, or pass for the record of its forger's own offence.
+ */
+export function withVerifiedViolations<Store extends TallyStore>(
+  store: Store,
+  config: () => ClusterConfig,
+  verify: Verify,
+): Store {
+  const isBacked = (violation: StandaloneViolation["violation"]): boolean =>
+    verifyViolation(violation, everyCharter(config()), verify);
+  const verified = async (
+    read: VersionedSnapshot,
+    options?: AbortOptions,
+  ): Promise<VersionedSnapshot> => {
+    const { txId, record, violations: claimed } = read.snapshot;
+    // Silence has no evidence, and changes no decision.
+    if ([...claimed.values()].every((types) => types.size === 1 && types.has("SILENT_FAILURE")))
+      return read;
+    const violations = new Map<NodeId, Set<ViolationType>>();
+    for (const violation of await store.readViolations(txId, options)) {
+      const { nodeId, type } = violation;
+      if (nodeId === null || claimed.get(nodeId)?.has(type) !== true) continue;
+      if (countsIn(record?.epoch, violation, config(), verify))
+        addViolation(violations, nodeId, type);
+    }
+    return { ...read, snapshot: { ...read.snapshot, violations } };
+  };
+  return overriding<TallyStore>(store, {
+    read: async (txId, options) => verified(await store.read(txId, options), options),
+    commit: async (commits, epochVersion, options) => {
+      const outcomes = await store.commit(commits, epochVersion, options);
+      return Promise.all(
+        outcomes.map(async (outcome) =>
+          outcome.kind === "committed"
+            ? outcome
+            : { ...outcome, fresh: await verified(outcome.fresh, options) },
+        ),
+      );
+    },
+    readViolations: async (txId, options) =>
+      (await store.readViolations(txId, options)).filter(isBacked),
+    listViolations: async (page, options) => {
+      const { violations, next } = await store.listViolations(page, options);
+      return { violations: violations.filter(isBacked), next };
+    },
+  }) as Store;
+}

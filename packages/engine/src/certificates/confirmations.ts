@@ -1,0 +1,251 @@
+import {
+  type Charters,
+  isSettled,
+  LIMITS,
+  LogPace,
+  type TxId,
+  type TxSnapshot,
+  type TxStatus,
+  type Value,
+  type Verify,
+  votedUnder,
+  withClaim,
+} from "@quorate/core";
+import type { BlockRef, Chain, Clock, FinalityMode, Logger, TallyFeed } from "@quorate/ports";
+import type { NodeMetrics } from "../telemetry/metrics.ts";
+import { currentSnapshot } from "../tally/current-snapshot.ts";
+import { Job } from "../util/job.ts";
+import { Problems } from "../util/problems.ts";
+import { RecentRecords } from "../contract/recent-records.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+
+export interface ConfirmationOptions {
+  readonly finality: FinalityMode;
+  /** Endpoints that are configured. The word of one alone counts only for what t trustees voted. */
+  readonly endpoints: number;
+}
+
+export interface ConfirmationDependencies {
+  readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
+  readonly store: Pick<TallyFeed, "read">;
+  readonly view: TallyView;
+  readonly charters: () => Charters;
+  readonly verify: Verify;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: NodeMetrics;
+  /** Whether t trustees have signed that the transaction is aborted. */
+  readonly isAborted: (txId: TxId) => boolean;
+  /** Called with transactions that the contract holds at a final block. */
+  readonly onConfirmed: (txIds: ReadonlySet<TxId>, block: bigint) => void;
+}
+
+/** How a transaction stands, by what this node has seen for itself. */
+export interface Standing {
+  readonly status: TxStatus | null;
+  /**
+   * Nobody can change it any more: two endpoints agree that the contract holds the value, or enough trustees have signed the
+   * abort.
+   */
+  readonly final: boolean;
+  /** What the contract holds for it, as this node has read it there; null while it has not. */
+  readonly value: Value | null;
+}
+
+const WAIT_MS_MIN = 1_000;
+const WAIT_MS_MAX = 15_000;
+/** How long the contract may lack what etcd calls confirmed, in ms: this node's endpoints may be behind. */
+const MISSING_MS = 60_000;
+/** Ethereum's final block is at most so far below a recent one, and has its state: what it holds is final at once. */
+const NEAR = 80n;
+
+/**
+ * What the contract holds, as this node has read it at a final block. That etcd says CONFIRMED is a reason to look, and no
+ * more: whoever writes there could say so of anything. With two endpoints two must agree. With one it must say what t trustees
+ * voted, and goes on saying so: it is asked again and again, and nothing is final.
+ */
+export class Confirmations {
+  readonly #options: ConfirmationOptions;
+  readonly #deps: ConfirmationDependencies;
+  /** Oldest first. */
+  readonly #confirmed = new Map<TxId, Value>();
+  /** Submitted, and not seen in the contract; oldest first. */
+  readonly #awaited = new Set<TxId>();
+  /** Confirmed by etcd's word, and not in the contract: since when that is known, by the monotonic clock. */
+  readonly #missing = new Map<TxId, number>();
+  readonly #pace = new LogPace();
+  readonly #records: RecentRecords;
+  readonly #waiters = new Set<() => void>();
+  readonly #job: Job;
+  /** When the contract is read next, by the monotonic clock, and after how long once more. */
+  #dueMs = 0;
+  #waitMs = WAIT_MS_MIN;
+
+  constructor(options: ConfirmationOptions, dependencies: ConfirmationDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    const { clock, chain } = dependencies;
+    this.#records = new RecentRecords(chain, NEAR);
+    this.#job = new Job(
+      {
+        name: "reading what the contract holds",
+        everyMs: () => (this.#isIdle() ? null : Math.max(0, this.#dueMs - clock.monotonicMs())),
+        work: (call) => this.#readWhenDue(call),
+      },
+      { ...dependencies, problems: new Problems(dependencies) },
+    );
+  }
+
+  /** How the transaction stands. What the contract holds or enough trustees have signed counts, whatever etcd says. */
+  standingOf(snapshot: Pick<TxSnapshot, "txId" | "status" | "claim">): Standing {
+    const { txId } = snapshot;
+    const value = this.#confirmed.get(txId);
+    if (value !== undefined)
+      return { status: "CONFIRMED", final: this.#options.endpoints > 1, value };
+    if (this.#deps.isAborted(txId))
+      return { status: "ABORTED_BYZANTINE", final: true, value: null };
+    const { status } = withClaim(snapshot);
+    return { status: status === "CONFIRMED" ? "SUBMITTED" : status, final: false, value: null };
+  }
+
+  /** Tells that the view moved. */
+  onView(touched: Iterable<TxId>): void {
+    const { view } = this.#deps;
+    for (const txId of touched) {
+      const status = view.status(txId);
+      if (status === "SUBMITTED" || status === "CONFIRMED") this.#await(txId, isSettled(status));
+    }
+  }
+
+  /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
+  look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+    this.#await(txId, true);
+    if (!this.#awaited.has(txId)) return Promise.resolve();
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.#waiters.delete(done);
+        resolve();
+      };
+      this.#waiters.add(done);
+      signal.addEventListener("abort", done, { once: true });
+      if (signal.aborted) done();
+    });
+  }
+
+  run(options: { readonly signal: AbortSignal }): Promise<void> {
+    return this.#job.run(options);
+  }
+
+  #isIdle(): boolean {
+    const isSure = this.#options.endpoints > 1 || this.#confirmed.size === 0;
+    return this.#awaited.size === 0 && isSure;
+  }
+
+  #await(txId: TxId, soon: boolean): void {
+    if (this.#confirmed.has(txId)) return;
+    this.#awaited.add(txId);
+    forgetOldest(this.#awaited);
+    if (soon) {
+      this.#waitMs = WAIT_MS_MIN;
+      // Not at once: what comes together is read together.
+      this.#dueMs = Math.min(this.#dueMs, this.#deps.clock.monotonicMs() + WAIT_MS_MIN);
+    }
+    if (soon || this.#awaited.size === 1) this.#job.wake();
+  }
+
+  async #readWhenDue({ signal }: { readonly signal: AbortSignal }): Promise<void> {
+    const { clock } = this.#deps;
+    if (this.#isIdle() || clock.monotonicMs() < this.#dueMs) return;
+    this.#dueMs = clock.monotonicMs() + this.#waitMs;
+    this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
+    try {
+      await this.#read(signal);
+    } finally {
+      for (const done of this.#waiters) done();
+    }
+  }
+
+  async #read(signal: AbortSignal): Promise<void> {
+    const { chain, clock, metrics, onConfirmed, isAborted } = this.#deps;
+    const options = { signal, agreed: true };
+    // A claim that nobody can pay any more is taken back.
+    for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
+    const final = await chain.finalizedHead(this.#options.finality, options);
+    if (final === null) return;
+    if (this.#options.endpoints < 2) await this.#readAgain(final, signal);
+    const all = [...this.#awaited];
+    for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
+      const txIds = all.slice(at, at + LIMITS.chainBatchMax);
+      const records = await this.#records.recordsOf(txIds, final, options);
+      const found = new Set<TxId>();
+      for (const [i, txId] of txIds.entries()) {
+        const record = records[i] ?? null;
+        this.#noteMissing(txId, record === null);
+        if (record === null || record.blockNumber > final.number) continue;
+        const { value } = record;
+        if (!(await this.#isCredible(txId, value, signal))) continue;
+        this.#confirmed.set(txId, value);
+        forgetOldest(this.#confirmed);
+        this.#awaited.delete(txId);
+        found.add(txId);
+      }
+      if (found.size > 0) onConfirmed(found, final.number);
+    }
+    metrics.confirmationsWait.set({}, this.#awaited.size);
+    this.#tellMissing(clock.monotonicMs());
+  }
+
+  /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */
+  async #readAgain(final: BlockRef, signal: AbortSignal): Promise<void> {
+    const some = [...this.#confirmed].slice(0, LIMITS.chainBatchMax);
+    const txIds = some.map(([txId]) => txId);
+    const records = await this.#records.recordsOf(txIds, final, { signal });
+    for (const [i, [txId, value]] of some.entries()) {
+      this.#confirmed.delete(txId);
+      if (records[i]?.value === value) this.#confirmed.set(txId, value);
+      else {
+        this.#awaited.add(txId);
+        this.#deps.logger.error(
+          "the chain endpoint showed a value in the contract, and shows it no more: add another endpoint",
+          { txId },
+        );
+      }
+    }
+  }
+
+  #noteMissing(txId: TxId, isAbsent: boolean): void {
+    const { view, clock } = this.#deps;
+    if (!isAbsent || view.status(txId) !== "CONFIRMED") this.#missing.delete(txId);
+    else if (!this.#missing.has(txId)) this.#missing.set(txId, clock.monotonicMs());
+    forgetOldest(this.#missing);
+  }
+
+  /** Somebody has written so to etcd, or the submitter was deceived: nothing else delivers the value any more. */
+  #tellMissing(nowMs: number): void {
+    const { metrics, logger } = this.#deps;
+    const lasting = [...this.#missing].filter(([, sinceMs]) => nowMs - sinceMs >= MISSING_MS);
+    metrics.confirmationsMissing.set({}, lasting.length);
+    const [first] = lasting;
+    if (first === undefined || !this.#pace.isDue("missing", nowMs)) return;
+    const [txId] = first;
+    logger.error(
+      `etcd says that ${txId} is confirmed, but the contract does not hold it: bring it there with "quorate certificate" and "quorate deliver"`,
+      { txId, transactions: lasting.length },
+    );
+  }
+
+  async #isCredible(txId: TxId, value: Value, signal: AbortSignal): Promise<boolean> {
+    if (this.#options.endpoints > 1) return true;
+    const { charters, verify } = this.#deps;
+    const { snapshot } = await currentSnapshot(txId, this.#deps, { signal });
+    return votedUnder(snapshot, value, [...charters().values()], verify) !== null;
+  }
+}
+
+/** Keeps as many as the view does. */
+function forgetOldest(kept: Set<TxId> | Map<TxId, unknown>): void {
+  for (const oldest of kept.keys()) {
+    if (kept.size <= LIMITS.viewTransactionsMax) return;
+    kept.delete(oldest);
+  }
+}

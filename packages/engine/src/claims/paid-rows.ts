@@ -1,0 +1,53 @@
+import { LIMITS, LogPace, type TxId } from "@quorate/core";
+import type { Chain, Clock, Logger, Submission } from "@quorate/ports";
+import type { Problems } from "../util/problems.ts";
+
+export interface PaidRowsDependencies {
+  readonly chain: Pick<Chain, "recordsOf">;
+  readonly problems: Problems;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/**
+ * Submissions that PostgreSQL calls final. Anybody who writes there can say it, and then nothing brings the value to the
+ * contract: such a row counts only when the contract holds its value. One that does not is a problem until it does.
+ */
+export class PaidRows {
+  readonly #deps: PaidRowsDependencies;
+  /** Not seen in the contract yet, oldest first. */
+  readonly #open = new Map<TxId, Submission>();
+  readonly #pace = new LogPace();
+
+  constructor(dependencies: PaidRowsDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** They are looked at with the next ones. */
+  note(final: readonly Submission[]): void {
+    for (const submission of final) this.#open.set(submission.txId, submission);
+  }
+
+  /** @returns those of the noted ones that the contract holds; they are looked at no more */
+  async take(options: { readonly signal: AbortSignal }): Promise<readonly Submission[]> {
+    const { chain, problems, clock, logger } = this.#deps;
+    const paid: Submission[] = [];
+    const all = [...this.#open.values()];
+    for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
+      const some = all.slice(at, at + LIMITS.chainBatchMax);
+      const txIds = some.map(({ txId }) => txId);
+      const records = await chain.recordsOf(txIds, "latest", { ...options, agreed: true });
+      paid.push(...some.filter(({ value }, i) => records[i]?.value === value));
+    }
+    for (const { txId } of paid) this.#open.delete(txId);
+    const [first] = this.#open.keys();
+    const text = `PostgreSQL says that ${this.#open.size} results are final which the contract does not hold, ${first} among them: they are not paid. Somebody has written to the database`;
+    problems.set("unpaid", first === undefined ? null : text);
+    if (first !== undefined && this.#pace.isDue("unpaid", clock.monotonicMs()))
+      logger.error("a result is final in PostgreSQL, but the contract does not hold it", {
+        txId: first,
+        results: this.#open.size,
+      });
+    return paid;
+  }
+}

@@ -1,0 +1,479 @@
+import {
+  assert,
+  type Bytes32,
+  type Charter,
+  type ClusterId,
+  checkSuccessor,
+  type Epoch,
+  type EvmAddress,
+  LIMITS,
+  LogPace,
+  parseEpoch,
+  progressOf,
+  quorumOf,
+  type Recover,
+  type SignedCharter,
+  unwrap,
+} from "@quorate/core";
+import {
+  type AbortOptions,
+  type Chain,
+  ChainError,
+  type CharterFile,
+  type CharterProposal,
+  type CharterProposals,
+  type Clock,
+  type ClusterConfig,
+  type FinalityMode,
+  type KeptCharters,
+  type Logger,
+  StoreError,
+  type TallyStore,
+} from "@quorate/ports";
+import { Job } from "../util/job.ts";
+import { Problems } from "../util/problems.ts";
+import { recentBlock } from "./recent-records.ts";
+
+export interface TrustOptions {
+  readonly clusterId: ClusterId;
+  /** The fingerprint of the cluster's first charter, as this process was told it. */
+  readonly first: Bytes32;
+  readonly finality: FinalityMode;
+}
+
+export interface TrustDependencies {
+  readonly store: Pick<TallyStore, "readConfig" | "advanceCharter" | "restoreCharters"> &
+    Pick<CharterProposals, "readProposals">;
+  readonly chain: Pick<
+    Chain,
+    "domain" | "finalizedHead" | "charterInForce" | "charterAt" | "contractAddress"
+  >;
+  /** Where the contract stands that was deployed with this first charter. */
+  readonly addressOf: (first: Charter) => EvmAddress;
+  readonly file: CharterFile;
+  readonly recover: Recover;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** This process can't belong to this cluster: a person must look at its settings, or at who writes to etcd. */
+export class CharterError extends Error {
+  override readonly name = "CharterError";
+  readonly code = "CHARTER";
+  readonly retryable = false;
+}
+
+/** What the contract said at a final block. */
+interface Look {
+  readonly block: bigint;
+  /** The block's own time, in seconds since the Unix epoch. */
+  readonly blockSeconds: number;
+  /** The charter in force there, and since when. */
+  readonly epoch: Epoch;
+  readonly fingerprint: Bytes32;
+  readonly sinceSeconds: number;
+  /** The block whose state told so: that one, or a newer one where its state is gone. */
+  readonly readAt: bigint;
+  /** What must be added to this process's monotonic clock, in seconds, for the time that a block of now would have. */
+  readonly aheadSeconds: number;
+}
+
+/** How often the contract is asked while people may be changing the charter, in ms, and how often otherwise. */
+const LOOK_MS = 5_000;
+const LOOK_IDLE_MS = 60_000;
+/** Proposals whose signatures are verified at a look, before the contract has taken one of them. */
+const CHECKED_PER_LOOK = 5;
+
+/**
+ * Which charters this process goes by. What etcd says of them is a claim. The first one is known by its fingerprint, and each
+ * next one counts when trustees of the one before have signed it and the contract holds it at a final block.
+ *
+ * What was adopted is on disk before anybody goes by it, so that no restart returns to an earlier charter, and none needs an
+ * endpoint. A claim that can't be verified changes nothing; it is looked at again by the clock.
+ */
+export class TrustedCharters {
+  readonly #options: TrustOptions;
+  readonly #deps: TrustDependencies;
+  /** From the first on. Empty until the first `readConfig`. */
+  #known: readonly SignedCharter[] = [];
+  /** Of the newest epoch and the next one: whoever reaches etcd can take them out before the contract's block is final. */
+  #approved: readonly SignedCharter[] = [];
+  #turn = 0;
+  #look: Look | null = null;
+  /** Why the contract could not be read when last asked. */
+  #unread: ChainError | null = null;
+  #problem: string | null = null;
+  /** Of the epoch key, as last told. */
+  #epochVersion = 0n;
+  readonly #pace = new LogPace();
+  #following: Promise<unknown> = Promise.resolve();
+  /** When the contract is asked next, by the monotonic clock. */
+  #dueMs = 0;
+  #job: Job | null = null;
+
+  constructor(options: TrustOptions, dependencies: TrustDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /** Why this process may be behind the cluster's charter; null when it is not. */
+  get problem(): string | null {
+    return this.#problem;
+  }
+
+  /**
+   * The store's configuration with only the charters that may be gone by. The version of the epoch key is the store's newest
+   * all the same, so that a forged epoch stops no commit. Asks no endpoint.
+   * @throws CharterError when the cluster is not the one that this process was told of
+   */
+  async readConfig(options: AbortOptions = {}): Promise<ClusterConfig> {
+    return this.#configOf(await this.#readStore(options));
+  }
+
+  /** The same when the store tells of a change: `run` then asks the contract at once. */
+  async readChanged(options: AbortOptions = {}): Promise<ClusterConfig> {
+    const config = await this.readConfig(options);
+    this.#job?.wake();
+    return config;
+  }
+
+  /**
+   * Adopts what the contract has put in force since, and returns the configuration then. For the start of a process, which
+   * so begins with the newest charter if an endpoint answers.
+   */
+  follow(options: AbortOptions = {}): Promise<ClusterConfig> {
+    // One at a time: each goes on from what the one before has adopted.
+    const followed = this.#following.then(() => this.#follow(options));
+    this.#following = followed.catch(() => {});
+    return followed;
+  }
+
+  async #follow(options: AbortOptions): Promise<ClusterConfig> {
+    const { store, logger, clock } = this.#deps;
+    const claimed = await this.#readStore(options);
+    const proposals = await store.readProposals(options);
+    await this.#keepApproved(proposals);
+    const why = await this.#adopt(claimed, proposals, options);
+    const told = await this.#tellStore(claimed, options);
+    const problem = this.#problemWith(told, why);
+    if (problem !== null && this.#pace.isDue(problem, clock.monotonicMs())) logger.warn(problem);
+    this.#problem = problem;
+    const isBusy = problem !== null || proposals.length > 0;
+    this.#dueMs = clock.monotonicMs() + (isBusy ? LOOK_MS : LOOK_IDLE_MS);
+    return this.#configOf(told);
+  }
+
+  /**
+   * The charters whose trustees' signatures count now, newest first: the one in force, and for a day the one before. Never an
+   * older one: a cluster that began with a single trustee must not be ruled by that one's key for ever.
+   */
+  counting(): readonly Charter[] {
+    const [current, before] = this.#known.slice(-2).reverse();
+    const look = this.#look;
+    if (current === undefined) return [];
+    if (look === null) return [current.charter];
+    const nowSeconds = this.#deps.clock.monotonicMs() / 1_000 + look.aheadSeconds;
+    return [current.charter, ...(before === undefined ? [] : [before.charter])].filter(
+      ({ epoch }) => counts(epoch, look, nowSeconds),
+    );
+  }
+
+  /**
+   * A final block after which the contract takes nothing any more that was signed under this epoch's charter; null while it
+   * still may.
+   */
+  closedAt(epoch: Epoch): bigint | null {
+    const look = this.#look;
+    return look === null || counts(epoch, look, look.blockSeconds) ? null : look.block;
+  }
+
+  /**
+   * Follows the contract until aborted.
+   * @param onChange called with the configuration when another charter was adopted, or etcd has another version of the epoch key
+   * than it said last: commits are guarded by that, and a false one would stop them for ever
+   */
+  run(
+    onChange: (config: ClusterConfig) => void,
+    options: { readonly signal: AbortSignal },
+  ): Promise<void> {
+    const { clock } = this.#deps;
+    const work = async (call: { readonly signal: AbortSignal }): Promise<void> => {
+      const before = this.#known.at(-1);
+      const version = this.#epochVersion;
+      const config = await this.follow(call);
+      if (this.#known.at(-1) !== before || config.epochVersion !== version) onChange(config);
+      if (this.#unread !== null) throw this.#unread;
+    };
+    const everyMs = (): number => Math.max(0, this.#dueMs - clock.monotonicMs());
+    const plan = { name: "following the contract's charter", everyMs, work };
+    this.#job = new Job(plan, { ...this.#deps, problems: new Problems(this.#deps) });
+    return this.#job.run(options);
+  }
+
+  #configOf({ epochVersion, signed }: ClusterConfig): ClusterConfig {
+    const { chain, recover } = this.#deps;
+    const set = this.#current();
+    const next = signed.find(({ charter }) => charter.epoch === set.epoch + 1);
+    this.#epochVersion = epochVersion;
+    const newest = this.#known.slice(-LIMITS.epochsKept).map(({ charter }) => charter);
+    return {
+      set,
+      isBehind: next !== undefined && checkSuccessor(set, next, chain.domain, recover).ok,
+      epochVersion,
+      sets: new Map(newest.map((charter) => [charter.epoch, charter])),
+      signed: this.#known,
+    };
+  }
+
+  #current(): Charter {
+    const newest = this.#known.at(-1);
+    assert(newest !== undefined, "the first charter is known before any other is asked for");
+    return newest.charter;
+  }
+
+  /** What etcd claims. Once a charter is known here, nothing that is missing or written there can stop this process. */
+  async #readStore(options: AbortOptions): Promise<ClusterConfig> {
+    const { store, file } = this.#deps;
+    if (this.#known.length > 0) return await store.readConfig({ ...options, known: this.#known });
+    const saved = await file.load(options);
+    const claimed = await store.readConfig({ ...options, known: saved.charters });
+    await this.#begin(saved, claimed);
+    return claimed;
+  }
+
+  /** Takes up what an earlier run has verified, or the first charter by its fingerprint. */
+  async #begin({ charters: saved, approved }: KeptCharters, claimed: ClusterConfig): Promise<void> {
+    const { file, chain, addressOf } = this.#deps;
+    const { first, clusterId } = this.#options;
+    const known =
+      saved.length > 0
+        ? saved
+        : claimed.signed.filter(({ charter }) => charter.fingerprint === first).slice(0, 1);
+    const charter = known[0]?.charter;
+    if (charter === undefined)
+      throw new CharterError(
+        `etcd holds no charter ${first}, which this process was told is the cluster's first: it is another cluster's etcd, or the setting "charter" is wrong`,
+      );
+    if (charter.fingerprint !== first || !isChain(known))
+      throw new CharterError(
+        `the file of charters does not follow from ${first}, which this process was told is the cluster's first: remove the file, or correct the setting "charter"`,
+      );
+    if (charter.clusterId !== clusterId)
+      throw new CharterError(
+        `charter ${first} is of the cluster ${charter.clusterId}, not of ${clusterId}: correct the setting "clusterId"`,
+      );
+    if (charter.chainId !== chain.domain.chainId)
+      throw new CharterError(
+        `charter ${first} is for chain ${charter.chainId}, not for ${chain.domain.chainId}: correct the setting "chain.chainId"`,
+      );
+    const address = addressOf(charter);
+    if (address !== chain.contractAddress)
+      throw new CharterError(
+        `the contract of charter ${first} stands at ${address}, and this process was told ${chain.contractAddress}: compare the settings chain.contractAddress and chain.factoryAddress with another trustee's. If all name that one, another version of Quorate has deployed it: go on with that version, or begin a new cluster`,
+      );
+    if (saved.length === 0) await file.save({ charters: known, approved });
+    this.#known = known;
+    this.#approved = approved;
+  }
+
+  /** Keeps what enough trustees have signed to follow the charter in force: the contract holds no more than its hash. */
+  async #keepApproved(proposals: readonly CharterProposal[]): Promise<void> {
+    const { chain, file, recover } = this.#deps;
+    const current = this.#current();
+    const open = proposals.filter(
+      ({ charter, signatures }) =>
+        charter.previous === current.fingerprint &&
+        signatures.size >= quorumOf(current) &&
+        !this.#approved.some((one) => one.charter.fingerprint === charter.fingerprint),
+    );
+    // Others come next time: each signature costs a millisecond, and anybody who reaches etcd can put thousands there.
+    const from = this.#turn % Math.max(1, open.length);
+    this.#turn = from + CHECKED_PER_LOOK;
+    const complete = [...open.slice(from), ...open.slice(0, from)]
+      .slice(0, CHECKED_PER_LOOK)
+      .flatMap(
+        ({ charter, signatures }) =>
+          progressOf(charter, signatures, current, chain.domain, recover).complete ?? [],
+      );
+    if (complete.length === 0) return;
+    const approved = [...this.#approved, ...complete].slice(-LIMITS.proposalsMax);
+    await file.save({ charters: this.#known, approved });
+    this.#approved = approved;
+  }
+
+  /** What a person should know when etcd or the contract is ahead of this process. */
+  #problemWith(claimed: ClusterConfig, why: string): string | null {
+    const { epoch, fingerprint } = this.#current();
+    // What was lost is written back; what another release wrote is for a person.
+    if (claimed.problem !== undefined && claimed.problem.code !== "REFUSED")
+      return `${claimed.problem.message}: charter ${epoch} stays in force`;
+    if (claimed.set.epoch > epoch)
+      return `etcd claims charter ${claimed.set.epoch}, but ${why}: charter ${epoch} stays in force`;
+    const inForce = this.#look?.epoch ?? epoch;
+    if (inForce > epoch)
+      return `the contract is at charter ${inForce}, but ${why}: charter ${epoch} stays in force here`;
+    return inForce === epoch && this.#look !== null && this.#look.fingerprint !== fingerprint
+      ? `the contract holds another charter ${epoch}, but ${why}: ${fingerprint} stays in force here`
+      : null;
+  }
+
+  /** Adopts all that the contract has put in force. @returns why there was nothing more to adopt */
+  async #adopt(
+    claimed: ClusterConfig,
+    proposals: readonly CharterProposal[],
+    options: AbortOptions,
+  ): Promise<string> {
+    try {
+      // Also when nothing is new: only the contract tells that the charter before still counts.
+      const look = await this.#lookAtContract(options);
+      let why = await this.#adoptNext(look, claimed, proposals, options);
+      while (why === "adopted") why = await this.#adoptNext(look, claimed, proposals, options);
+      this.#unread = null;
+      return why;
+    } catch (error) {
+      if (!(error instanceof ChainError)) throw error;
+      this.#unread = error;
+      return `the contract can't be read (${error.message})`;
+    }
+  }
+
+  /** @returns "adopted", or why there was nothing to adopt */
+  async #adoptNext(
+    look: Look,
+    claimed: ClusterConfig,
+    proposals: readonly CharterProposal[],
+    options: AbortOptions,
+  ): Promise<string> {
+    const { chain, file, recover, logger } = this.#deps;
+    const { domain } = chain;
+    const { epoch: present, fingerprint } = this.#current();
+    const heldNow = await this.#heldAt(present, look, options);
+    // Of two rivals that enough have signed an endpoint may once have shown the one that the contract did not take. Then its
+    // place is taken by the contract's: sideways, and never back.
+    const isRival = heldNow !== null && heldNow !== fingerprint && this.#known.length > 1;
+    const known = isRival ? this.#known.slice(0, -1) : this.#known;
+    const current = known.at(-1)?.charter;
+    assert(current !== undefined, "the first charter has no rival");
+    const epoch = current.epoch + 1;
+    const held = isRival ? heldNow : await this.#heldAt(epoch, look, options);
+    if (held === null) return `the contract does not hold charter ${epoch} at a final block`;
+    const signed = [...claimed.signed, ...this.#approved];
+    if (![...signed, ...proposals].some(({ charter }) => charter.epoch === epoch))
+      return `etcd holds no charter ${epoch}`;
+    // Signatures last: each costs a millisecond, and anybody who reaches etcd can put thousands there.
+    const approved = proposals
+      .filter(({ charter }) => charter.fingerprint === held)
+      .flatMap(
+        ({ charter, signatures }) =>
+          progressOf(charter, signatures, current, domain, recover).complete ?? [],
+      );
+    const next = [...signed, ...approved].find(
+      (one) => one.charter.fingerprint === held && checkSuccessor(current, one, domain, recover).ok,
+    );
+    if (next === undefined)
+      return `etcd does not hold charter ${epoch} of the contract (${held}) with enough signatures`;
+    // On disk first: whoever has gone by a charter never returns to the one before.
+    const kept = {
+      charters: [...known, next],
+      approved: this.#approved.filter(({ charter }) => charter.epoch >= epoch),
+    };
+    await file.save(kept);
+    this.#known = kept.charters;
+    this.#approved = kept.approved;
+    logger.info("another charter is in force", { epoch, fingerprint: held });
+    return "adopted";
+  }
+
+  /** The fingerprint of an epoch's charter that the contract holds at a final block; null when it has none. */
+  async #heldAt(epoch: number, look: Look, options: AbortOptions): Promise<Bytes32 | null> {
+    if (epoch > look.epoch) return null;
+    if (epoch === look.epoch) return look.fingerprint;
+    // Older than one that is final, and written once.
+    const agreed = { ...options, agreed: true };
+    return this.#deps.chain.charterAt(unwrap(parseEpoch(epoch)), look.readAt, agreed);
+  }
+
+  /**
+   * Notes in the store what only this process knows: a change that nobody has noted yet, or that a restore or a forger has
+   * taken away.
+   */
+  async #tellStore(claimed: ClusterConfig, options: AbortOptions): Promise<ClusterConfig> {
+    const { store, logger } = this.#deps;
+    let config = claimed;
+    try {
+      const { count, isWhole } = this.#toldIn(claimed);
+      if (claimed.epochVersion === 0n || !isWhole) {
+        const lost = count === 0 ? this.#known : this.#known.slice(0, count);
+        await store.restoreCharters(lost, options);
+        config = await this.#readStore(options);
+      }
+      if (config.problem !== undefined) return config;
+      for (const next of this.#known.slice(this.#toldIn(config).count)) {
+        // Where somebody else is at it, the change that he makes is heard of as any other.
+        if ((await store.advanceCharter(next, config.epochVersion, options)) === "conflict") break;
+        config = await this.#readStore(options);
+      }
+    } catch (error) {
+      if (!(error instanceof StoreError) || error.retryable) throw error;
+      logger.error("etcd does not take the charters in force", { error });
+    }
+    return config;
+  }
+
+  /** How many of the known charters there are up to the last one that etcd holds, and whether it holds all of those. */
+  #toldIn({ signed }: ClusterConfig): { readonly count: number; readonly isWhole: boolean } {
+    const held = new Set(signed.map(({ charter }) => charter.fingerprint));
+    const told = this.#known.map(({ charter }) => held.has(charter.fingerprint));
+    const count = told.lastIndexOf(true) + 1;
+    return { count, isWhole: count > 0 && !told.slice(0, count).includes(false) };
+  }
+
+  async #lookAtContract(options: AbortOptions): Promise<Look> {
+    const { chain, clock } = this.#deps;
+    const agreed = { ...options, agreed: true };
+    const atSeconds = clock.monotonicMs() / 1_000;
+    const final = await chain.finalizedHead(this.#options.finality, agreed);
+    const block = final && (await recentBlock(chain, final, options));
+    const inForce = block && (await chain.charterInForce(block.number, agreed));
+    if (final === null || block === null || inForce === null)
+      throw new ChainError("NO_CONTRACT", "the contract is in no final block yet", {
+        retryable: true,
+      });
+    const { epoch, fingerprint, sinceSeconds } = inForce;
+    const blockSeconds = Number(final.timestampSeconds);
+    const before = this.#look;
+    // What a newer block holds held at the final one if it is in force since before that one's time.
+    if (block.number > final.number && sinceSeconds >= blockSeconds) {
+      if (before !== null) return before;
+      throw new ChainError("NO_CONTRACT", `the contract's charter ${epoch} is not final yet`, {
+        retryable: true,
+      });
+    }
+    // A chain may stand still: time goes on all the same.
+    const aheadSeconds =
+      before?.blockSeconds === blockSeconds ? before.aheadSeconds : blockSeconds - atSeconds;
+    this.#look = {
+      block: final.number,
+      blockSeconds,
+      epoch,
+      fingerprint,
+      sinceSeconds,
+      readAt: block.number,
+      aheadSeconds,
+    };
+    return this.#look;
+  }
+}
+
+/** As the contract judges it, at a block of this time. */
+function counts(epoch: Epoch, look: Look, blockSeconds: number): boolean {
+  if (epoch >= look.epoch) return true;
+  return epoch === look.epoch - 1 && blockSeconds <= look.sinceSeconds + LIMITS.charterGraceSeconds;
+}
+
+/** Whether each one names the one before. */
+function isChain(charters: readonly SignedCharter[]): boolean {
+  return charters.every(
+    ({ charter }, i) => i === 0 || charter.previous === charters[i - 1]?.charter.fingerprint,
+  );
+}

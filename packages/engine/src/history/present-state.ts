@@ -1,0 +1,67 @@
+import type { Charters, PeerId, Vote } from "@quorate/core";
+import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
+import { transactionPages } from "../tally/current-snapshot.ts";
+
+/** Transactions read one after another between two yields: their votes are held in memory together. */
+const PAGE_MAX = 100;
+const VIOLATIONS_PAGE_MAX = 500;
+/** More than a node tells at once; older receipts are on leases and going anyway. */
+const RECEIPTS_MAX = 10_000;
+
+/**
+ * All that a store holds now, as the changes that would make it, in parts: transactions with their votes, violations,
+ * bans, receipts. What changes meanwhile may be in it or not, so that a watch from a revision read
+ * before must follow.
+ */
+export async function* presentState(
+  store: TallyFeed,
+  options: AbortOptions,
+): AsyncGenerator<readonly Change[], void, void> {
+  yield* transactions(store, options);
+  yield* violations(store, options);
+  const { bans } = await store.readBans(options);
+  yield [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }));
+  const receipts = await store.readReceipts(RECEIPTS_MAX, options);
+  yield [{ kind: "receipts", receipts }];
+}
+
+async function* transactions(
+  store: TallyFeed,
+  options: AbortOptions,
+): AsyncGenerator<readonly Change[], void, void> {
+  const { sets } = await store.readConfig(options);
+  for await (const page of transactionPages(store, options, PAGE_MAX)) {
+    const changes: Change[] = [];
+    for (const { txId, status, record } of page) {
+      const { snapshot } = await store.read(txId, options);
+      for (const vote of snapshot.votes.values()) {
+        const peerId = signerOf(sets, vote.vote);
+        if (peerId !== null) changes.push({ kind: "vote", txId, vote, peerId });
+      }
+      changes.push({ kind: "status", txId, status, created: false });
+      changes.push({ kind: "record", txId, record });
+    }
+    yield changes;
+  }
+}
+
+/** Whose key a vote was signed with; null when the trustees of its epoch are no longer kept. */
+function signerOf(sets: Charters, { epoch, nodeId }: Vote): PeerId | null {
+  const trustee = sets.get(epoch)?.trustees.find((candidate) => candidate.nodeId === nodeId);
+  return trustee?.peerId ?? null;
+}
+
+async function* violations(
+  store: TallyFeed,
+  options: AbortOptions,
+): AsyncGenerator<readonly Change[], void, void> {
+  let after: string | null = null;
+  do {
+    const page: Awaited<ReturnType<TallyFeed["listViolations"]>> = await store.listViolations(
+      { after, limit: VIOLATIONS_PAGE_MAX },
+      options,
+    );
+    yield page.violations.map((violation) => ({ kind: "violation", violation }));
+    after = page.next;
+  } while (after !== null);
+}

@@ -1,0 +1,293 @@
+import {
+  type Charter,
+  decodeFrame,
+  type EnvelopeJson,
+  type Epoch,
+  envelopeSigningBytes,
+  LIMITS,
+  type NodeId,
+  type OpenedFrame,
+  openFrame,
+  type PeerId,
+  publicKeyOf,
+  type RefusalReason,
+  readFrame,
+  type SignedVote,
+  type TxId,
+  toBase64,
+  unwrap,
+  type VerifiedVote,
+  type Vote,
+  verifyOpenedFrame,
+} from "@quorate/core";
+import type {
+  Clock,
+  Ed25519,
+  GossipEnvelope,
+  GossipMessage,
+  GossipVerdict,
+  Logger,
+  StandaloneViolation,
+} from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { LoneTransactions } from "./lone-transactions.ts";
+import type { RefusalSink } from "../receipts/refusal.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+import { TokenBucket } from "../util/token-bucket.ts";
+import type { VoteSpans } from "../telemetry/vote-spans.ts";
+
+/** Why a message was not let in; closed, for it is a metric label. A duplicate is no refusal: its vote has been taken. */
+export type AdmissionReason = RefusalReason | "duplicate";
+
+export interface AdmissionDependencies {
+  /** Who may publish: the trustees in force, and those of transactions that are still open. */
+  readonly isAuthor: (peer: PeerId) => boolean;
+  readonly sets: () => ReadonlyMap<Epoch, Charter>;
+  readonly view: TallyView;
+  readonly ed25519: Ed25519;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: NodeMetrics;
+  readonly receipts: RefusalSink;
+  /** Takes verified votes; false when its queue is full. */
+  readonly offer: (vote: VerifiedVote) => boolean;
+  /** Takes a bad inner signature under a valid outer one: the author is to blame, nobody else (R2). */
+  readonly onBadSignature: (entry: StandaloneViolation) => void;
+  /** Takes genuine votes that are refused (stale, or of a trustee banned for an opinion): two that differ are a proof (I4). */
+  readonly onRefusedVote: (vote: VerifiedVote) => void;
+  /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
+  readonly onHeard?: ((vote: SignedVote) => void) | undefined;
+  readonly lone: Pick<LoneTransactions, "allows" | "take">;
+  readonly spans?: VoteSpans | undefined;
+}
+
+/** A frame that decoded well. */
+interface Heard {
+  readonly opened: OpenedFrame;
+  readonly stale: boolean;
+  /** When it came, for tracing. */
+  readonly heardAtMs: number;
+}
+
+/** What an author may still publish. */
+interface Allowance {
+  readonly votes: TokenBucket;
+  /** Votes in frames that are beyond its quota altogether. */
+  readonly held: TokenBucket;
+  /** Votes that can only serve as evidence any more. */
+  readonly stale: TokenBucket;
+}
+
+/**
+ * Judges gossip before it is forwarded, cheapest check first: registry, ban, rate, shape,
+ * duplicates, quota, and hashes and the signature last.
+ */
+export class Admission {
+  readonly #deps: AdmissionDependencies;
+  /** Epoch and value of the votes that were taken: a new time or sequence number makes no new vote. */
+  readonly #seen = new LRUCache<TxId, Map<NodeId, string>>({ max: LIMITS.viewTransactionsMax });
+  /** What each peer may still pass on of each author. */
+  readonly #passed = new LRUCache<string, TokenBucket>({ max: 10 * LIMITS.authorAllowancesMax });
+  readonly #allowances = new LRUCache<PeerId, Allowance>({ max: LIMITS.authorAllowancesMax });
+
+  constructor(dependencies: AdmissionDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Tells that the view moved: an id that has left etcd takes the same votes again. */
+  onView(touched: Iterable<TxId>): void {
+    for (const txId of touched) if (this.#deps.view.status(txId) === null) this.#seen.delete(txId);
+  }
+
+  /** The verdict that decides whether others get to see the message. */
+  validate(message: GossipMessage): GossipVerdict {
+    const { view, isAuthor, clock, lone } = this.#deps;
+    const { author } = message;
+    const heardAtMs = this.#deps.spans?.now() ?? 0;
+    // [REJECT] nothing: an unknown author may be a trustee of an epoch this node has not heard of yet.
+    if (!isAuthor(author)) return this.#refuse("IGNORE", "author_not_trustee", message);
+    if (view.bans.has(author)) return this.#refuse("IGNORE", "author_banned", message);
+    const allowance = this.#allowanceOf(author);
+    const nowMs = clock.monotonicMs();
+    const frame = decodeFrame(message.data);
+    const cost = Math.max(LIMITS.frameCostVotesMin, frame.ok ? frame.value.leaves.length : 0);
+    // By who brings it too: old messages of the author, replayed by others, must not use up its own allowance.
+    if (!this.#passingOn(message).take(cost, nowMs))
+      return this.#refuse("IGNORE", "rate_limited", message);
+    // [REJECT] the frame must decode within its limits.
+    const read = frame.ok ? readFrame(frame.value) : frame;
+    if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
+    const votes = read.value;
+    const refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason): GossipVerdict =>
+      this.#refuse(verdict, reason, message, votes);
+    const news = votes.filter((vote) => !this.#isRepeated(vote));
+    if (news.length === 0) return refuse("IGNORE", "duplicate");
+    // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
+    const stale = votes.some((vote) => this.#isStale(vote));
+    if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
+    const isBeyond = !stale && !news.some((vote) => lone.allows(vote));
+    if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
+    // What one node finds too much, all find too much: so a flood is not passed on either.
+    if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
+    const opened = unwrap(openFrame(frame.value, read));
+    const heard = { opened, stale, heardAtMs };
+    return this.#checkSignature(message, heard, refuse);
+  }
+
+  #isRepeated(vote: Vote): boolean {
+    const { txId, nodeId, value, epoch, charter } = vote;
+    // What is signed for another cluster repeats nothing: it is refused, with a receipt.
+    if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
+    if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
+    return this.#seen.peek(txId)?.get(nodeId) === wordOf(vote);
+  }
+
+  #checkSignature(
+    message: GossipMessage,
+    heard: Heard,
+    refuse: (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict,
+  ): GossipVerdict {
+    const { ed25519, view, sets, spans } = this.#deps;
+    const { opened, stale } = heard;
+    const checkingAtMs = spans?.now() ?? 0;
+    const named = opened.votes[0]?.vote;
+    const trustees = named === undefined ? undefined : sets().get(named.epoch);
+    if (named === undefined || trustees === undefined) return refuse("IGNORE", "wrong_epoch");
+    if (named.charter !== trustees.fingerprint) return refuse("IGNORE", "wrong_cluster");
+    const trustee = trustees.byNodeId.get(named.nodeId);
+    if (trustee === undefined) return refuse("IGNORE", "unknown_trustee");
+    const banned = view.bans.get(trustee.peerId);
+    if (banned === "PROOF") return refuse("IGNORE", "trustee_banned");
+    const verified = verifyOpenedFrame(opened, trustees, (key, bytes, signature) =>
+      ed25519.verify(key, bytes, signature),
+    );
+    if (!verified.ok) {
+      if (verified.error.code !== "BAD_SIGNATURE") return refuse("IGNORE", "wrong_cluster");
+      this.#blameAuthor(message, opened.votes);
+      return refuse("REJECT", "bad_signature");
+    }
+    // What others pass on may be old; what a trustee publishes is not older than it wants it to seem.
+    const newest = opened.votes.at(-1);
+    if (newest !== undefined && message.author === trustee.peerId) this.#deps.onHeard?.(newest);
+    if (banned !== undefined || stale) {
+      for (const vote of verified.value) this.#deps.onRefusedVote(vote);
+      return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
+    }
+    const reason = this.#take(verified.value);
+    const accepted = reason === null;
+    spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
+    return accepted ? "ACCEPT" : refuse("IGNORE", reason);
+  }
+
+  /** Takes each vote that can be taken. @returns why the frame is not passed on; null when it is */
+  #take(votes: readonly VerifiedVote[]): "quota" | "queue_full" | null {
+    const { metrics, lone, offer, onRefusedVote } = this.#deps;
+    let held = 0;
+    let isFull = false;
+    for (const verified of votes) {
+      const { txId, nodeId } = verified.vote;
+      metrics.votesReceived.inc({ source: "gossip" });
+      if (!lone.take(verified)) {
+        held++;
+        onRefusedVote(verified);
+      } else if (offer(verified)) {
+        const seen = this.#seen.get(txId) ?? new Map<NodeId, string>();
+        this.#seen.set(txId, seen.set(nodeId, wordOf(verified.vote)));
+      } else isFull = true;
+    }
+    if (isFull) return "queue_full";
+    return held === votes.length ? "quota" : null;
+  }
+
+  #passingOn({ forwarder, author }: GossipMessage): TokenBucket {
+    const key = `${forwarder} ${author}`;
+    const known = this.#passed.get(key);
+    if (known !== undefined) return known;
+    const bucket = new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs());
+    this.#passed.set(key, bucket);
+    return bucket;
+  }
+
+  #allowanceOf(author: PeerId): Allowance {
+    const known = this.#allowances.get(author);
+    if (known !== undefined) return known;
+    const now = this.#deps.clock.monotonicMs();
+    const allowance: Allowance = {
+      votes: new TokenBucket(LIMITS.authorVotes, now),
+      held: new TokenBucket(LIMITS.authorSpareVotes, now),
+      stale: new TokenBucket(LIMITS.authorSpareVotes, now),
+    };
+    this.#allowances.set(author, allowance);
+    return allowance;
+  }
+
+  #isStale(vote: Vote): boolean {
+    const skewMs = Math.abs(this.#deps.clock.nowMs() - vote.issuedAtMs);
+    return skewMs > LIMITS.clockSkewRejectedMs;
+  }
+
+  /** [spec §3.1 Type 3] The outer signature proves who published it. */
+  #blameAuthor(message: GossipMessage, votes: readonly SignedVote[]): void {
+    const named = votes[0]?.vote;
+    if (named === undefined || !this.#isSealed(message)) return;
+    const evidence = {
+      type: "INVALID_SIGNATURE",
+      envelope: envelopeJson(message.envelope),
+    } as const;
+    const who = {
+      peerId: message.author,
+      nodeId: this.#nameOf(message.author, named.epoch),
+      grade: "PROOF",
+      evidence,
+    } as const;
+    const detectedAtMs = this.#deps.clock.nowMs();
+    const { txId } = named;
+    this.#deps.onBadSignature({
+      violation: { ...who, txId, type: "INVALID_SIGNATURE", detectedAtMs },
+      ban: { ...who, reason: "INVALID_SIGNATURE", bannedAtMs: detectedAtMs },
+    });
+  }
+
+  /** The network has verified the envelope with another library; evidence must hold before the one that judges it. */
+  #isSealed({ author, envelope }: GossipMessage): boolean {
+    const key = publicKeyOf(author);
+    const signed = envelopeSigningBytes(envelope);
+    return key !== null && this.#deps.ed25519.verify(key, signed, envelope.signature);
+  }
+
+  /** The author's name in the vote's epoch, or else in the newest that knows it. */
+  #nameOf(author: PeerId, epoch: Epoch): VerifiedVote["vote"]["nodeId"] | null {
+    const sets = this.#deps.sets();
+    const own = sets.get(epoch)?.byPeerId.get(author);
+    const others = [...sets.values()].map((set) => set.byPeerId.get(author));
+    return (own ?? others.findLast((t) => t !== undefined))?.nodeId ?? null;
+  }
+
+  #refuse(
+    verdict: "IGNORE" | "REJECT",
+    reason: AdmissionReason,
+    { data, author, forwarder }: GossipMessage,
+    votes: readonly Vote[] = [],
+  ): GossipVerdict {
+    this.#deps.metrics.votesRejected.inc({ reason });
+    if (reason === "duplicate") return verdict;
+    const [named] = votes;
+    const txId = votes.length === 1 ? (named?.txId ?? null) : null;
+    const voter = named?.nodeId ?? null;
+    this.#deps.receipts.refuse({ reason, bytes: data, txId, voter, author, forwarder });
+    return verdict;
+  }
+}
+
+const wordOf = ({ epoch, value }: Vote): string => `${epoch} ${value}`;
+
+function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {
+  return {
+    from: toBase64(envelope.from),
+    data: toBase64(envelope.data),
+    seqno: toBase64(envelope.sequenceNumber),
+    topic: envelope.topic,
+    signature: toBase64(envelope.signature),
+  };
+}

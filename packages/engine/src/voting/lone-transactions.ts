@@ -1,0 +1,223 @@
+import {
+  type Charters,
+  clockVoters,
+  type HeardVote,
+  LIMITS,
+  type NodeId,
+  type TxId,
+  type VerifiedVote,
+  type Verify,
+  type Vote,
+  votersForClock,
+} from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import type { TallyView } from "../tally/tally-view.ts";
+import { TokenBucket } from "../util/token-bucket.ts";
+import type { VotePipeline } from "./vote-pipeline.ts";
+
+export interface LoneDependencies {
+  readonly sets: () => Charters;
+  readonly view: TallyView;
+  readonly pipeline: Pick<VotePipeline, "offer" | "isPending">;
+  readonly verify: Verify;
+  readonly heard?: HeardVote | undefined;
+  readonly clock: Clock;
+}
+
+/** What counts against one trustee. */
+interface Account {
+  /** The lone ids that it opened, with their voters. */
+  readonly opened: Map<TxId, Set<NodeId>>;
+  /** Those of them that etcd has not shown yet. */
+  readonly unrecorded: Set<TxId>;
+  /** Its votes beyond the quota, oldest first. */
+  readonly held: Map<TxId, VerifiedVote>;
+  /** Its votes within the quota that wait for their turn to open an id in etcd, oldest first. */
+  readonly deferred: Map<TxId, VerifiedVote>;
+  readonly pace: TokenBucket;
+  /** Whether a timer will pass deferred votes on. */
+  isDraining: boolean;
+  reviewedAtMs: number;
+}
+
+/** How often a full account is searched for ids that never reached etcd, in ms. */
+const REVIEW_MS = 1_000;
+/** How often deferred votes are passed on, in ms. Those of one time share a commit. */
+const DRAIN_MS = 1_000;
+
+/**
+ * The quota of ids without a clock. Each counts against the trustee that opened it, until its clock runs or it leaves etcd.
+ *
+ * The quota takes no voice. A vote on an open id always passes. A vote beyond the quota is held in memory, and passes when
+ * another trustee opens the id or enough votes are held to start its clock. So trustees that are all at their quota still decide.
+ */
+export class LoneTransactions {
+  readonly #deps: LoneDependencies;
+  /** By name; only verified votes make one. */
+  readonly #accounts = new Map<NodeId, Account>();
+
+  constructor(dependencies: LoneDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Lone ids in etcd. */
+  get size(): number {
+    const accounts = [...this.#accounts.values()];
+    return accounts.reduce((sum, { opened, unrecorded }) => sum + opened.size - unrecorded.size, 0);
+  }
+
+  /** Whether a vote is within the quota. It need not be verified, for nothing is counted. */
+  allows(vote: Vote): boolean {
+    const { txId, nodeId } = vote;
+    if (this.#hasRoom(nodeId) || this.#isOpen(txId)) return true;
+    let voters = 1;
+    for (const [other, { held }] of this.#accounts)
+      if (other !== nodeId && held.get(txId)?.vote.charter === vote.charter) voters++;
+    return voters >= this.#needed(vote);
+  }
+
+  /** Counts a vote that the caller then has recorded. @returns false when it is beyond the quota, and held instead */
+  take(verified: VerifiedVote): boolean {
+    const { txId, nodeId } = verified.vote;
+    const { opened, unrecorded, held, deferred } = this.#accountOf(nodeId);
+    if (deferred.get(txId)?.vote.value === verified.vote.value) return true;
+    held.delete(txId);
+    if (!this.allows(verified.vote)) {
+      const [oldest] = held.set(txId, verified).keys();
+      if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
+      return false;
+    }
+    if (!this.#isOpen(txId)) {
+      opened.set(txId, new Set());
+      unrecorded.add(txId);
+    }
+    this.#addVoters(txId, [nodeId, ...this.#offerHeld(txId)], this.#needed(verified.vote));
+    return true;
+  }
+
+  /**
+   * Has another trustee's vote recorded, after `take`. Lone ids are opened at a pace: a whole quota at once would hold up
+   * all other votes for seconds. The second vote on an id ends the wait.
+   * @returns false when the queue is full
+   */
+  offer(verified: VerifiedVote): boolean {
+    const { pipeline, clock } = this.#deps;
+    const { txId, nodeId } = verified.vote;
+    const account = this.#accountOf(nodeId);
+    const opens = account.unrecorded.has(txId) && !pipeline.isPending(txId);
+    if (!opens || account.pace.take(1, clock.monotonicMs())) return pipeline.offer(verified);
+    account.deferred.set(txId, verified);
+    if (!account.isDraining) this.#drain(account);
+    return true;
+  }
+
+  #drain(account: Account): void {
+    const { pipeline, clock } = this.#deps;
+    for (const [txId, vote] of account.deferred) {
+      if (!account.pace.take(1, clock.monotonicMs())) break;
+      account.deferred.delete(txId);
+      // A full queue loses nothing: the voter's own node holds the vote too.
+      pipeline.offer(vote);
+    }
+    account.isDraining = account.deferred.size > 0;
+    if (account.isDraining) clock.schedule(DRAIN_MS, () => this.#drain(account));
+  }
+
+  /** Counts what etcd holds, also what was recorded by other nodes or before the start. */
+  onView(touched: Iterable<TxId>): void {
+    for (const txId of touched) {
+      const status = this.#deps.view.status(txId);
+      if (status !== null) this.#offerHeld(txId);
+      if (status === "COLLECTING") this.#countRecorded(txId);
+      else this.#release(txId);
+    }
+  }
+
+  #countRecorded(txId: TxId): void {
+    const { view, sets, verify, heard } = this.#deps;
+    const votes = view.votes(txId);
+    const [some] = votes.values();
+    const epoch = view.record(txId)?.epoch ?? some?.vote.epoch;
+    const charter = epoch === undefined ? undefined : sets().get(epoch);
+    if (charter === undefined) return;
+    const voters = clockVoters({ txId, votes }, charter, verify, heard);
+    const [first] = voters;
+    const opener = this.#openerOf(txId);
+    opener?.unrecorded.delete(txId);
+    if (opener === undefined && first !== undefined && view.snapshot(txId) !== null) {
+      const { opened } = this.#accountOf(first);
+      // A trustee can write to etcd past every quota; memory stays bounded.
+      if (opened.size < 2 * LIMITS.authorLoneTransactionsMax) opened.set(txId, new Set());
+    }
+    this.#addVoters(txId, voters, votersForClock(charter));
+  }
+
+  #addVoters(txId: TxId, more: readonly NodeId[], needed: number): void {
+    const voters = this.#openerOf(txId)?.opened.get(txId);
+    if (voters === undefined) return;
+    for (const voter of more) voters.add(voter);
+    if (voters.size >= needed) this.#release(txId);
+  }
+
+  #release(txId: TxId): void {
+    const opener = this.#openerOf(txId);
+    opener?.opened.delete(txId);
+    opener?.unrecorded.delete(txId);
+  }
+
+  /** @returns whose votes went on to be recorded */
+  #offerHeld(txId: TxId): readonly NodeId[] {
+    const voters: NodeId[] = [];
+    for (const [nodeId, { held, deferred }] of this.#accounts) {
+      const vote = held.get(txId) ?? deferred.get(txId);
+      if (vote === undefined || !this.#deps.pipeline.offer(vote)) continue;
+      held.delete(txId);
+      deferred.delete(txId);
+      voters.push(nodeId);
+    }
+    return voters;
+  }
+
+  #hasRoom(nodeId: NodeId): boolean {
+    const { clock, pipeline } = this.#deps;
+    const account = this.#accounts.get(nodeId);
+    if (account === undefined || account.opened.size < LIMITS.authorLoneTransactionsMax)
+      return true;
+    if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
+    account.reviewedAtMs = clock.monotonicMs();
+    // A vote that the rules refused, or that etcd had already, changes nothing there: no news of it comes.
+    const isOver = (txId: TxId) => !pipeline.isPending(txId) && !account.deferred.has(txId);
+    this.onView([...account.unrecorded].filter(isOver));
+    return account.opened.size < LIMITS.authorLoneTransactionsMax;
+  }
+
+  #isOpen(txId: TxId): boolean {
+    const { view, pipeline } = this.#deps;
+    if (view.status(txId) !== null || view.isArchived(txId)) return true;
+    return pipeline.isPending(txId) || this.#openerOf(txId) !== undefined;
+  }
+
+  #needed({ epoch }: Vote): number {
+    const charter = this.#deps.sets().get(epoch);
+    return charter === undefined ? Number.POSITIVE_INFINITY : votersForClock(charter);
+  }
+
+  #openerOf(txId: TxId): Account | undefined {
+    for (const account of this.#accounts.values()) if (account.opened.has(txId)) return account;
+    return undefined;
+  }
+
+  #accountOf(nodeId: NodeId): Account {
+    const account: Account = this.#accounts.get(nodeId) ?? {
+      opened: new Map(),
+      unrecorded: new Set(),
+      held: new Map(),
+      deferred: new Map(),
+      pace: new TokenBucket(LIMITS.authorLoneOpenings, this.#deps.clock.monotonicMs()),
+      isDraining: false,
+      reviewedAtMs: Number.NEGATIVE_INFINITY,
+    };
+    this.#accounts.set(nodeId, account);
+    return account;
+  }
+}

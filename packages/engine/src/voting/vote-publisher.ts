@@ -1,0 +1,326 @@
+import {
+  type Charter,
+  encodeFrame,
+  encodeVote,
+  equalBytes,
+  FRAME_OVERHEAD_BYTES,
+  frameBytesOf,
+  isArchived,
+  isSameVote,
+  LIMITS,
+  type NodeId,
+  signFrame,
+  type TxId,
+  type TxSnapshot,
+  type Value,
+  type VerifiedVote,
+  type Vote,
+  verifyFrame,
+} from "@quorate/core";
+import type { Clock, Gossip } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import type { NodeMetrics } from "../telemetry/metrics.ts";
+import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
+import { MovingAverage } from "../util/moving-average.ts";
+import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+import type { RecordOutcome } from "../receipts/refusal.ts";
+import type { VoteSpans } from "../telemetry/vote-spans.ts";
+
+export interface PublisherOptions {
+  readonly nodeId: NodeId;
+  /** How long a local vote waits for others to share its signature, in ms. */
+  readonly windowMs: number;
+  /**
+   * Least time between two frames that are not full, in ms: under load votes share messages, which are
+   * what gossip costs, and a vote that comes alone goes at once.
+   */
+  readonly intervalMs: number;
+  /** Votes under one signature; 1 turns batching off. */
+  readonly frameVotesMax: number;
+}
+
+export interface PublisherDependencies extends OwnVoteDependencies, CharterForDependencies {
+  /** The set in force. */
+  readonly set: () => Charter;
+  readonly gossip: Gossip;
+  readonly view: TallyView;
+  readonly clock: Clock;
+  readonly metrics: NodeMetrics;
+  readonly record: (vote: VerifiedVote) => Promise<RecordOutcome>;
+  readonly spans?: VoteSpans | undefined;
+}
+
+export type CastOutcome =
+  | RecordOutcome
+  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
+  | { readonly kind: "ALREADY_VOTED"; readonly value: Value }
+  | { readonly kind: "NOT_A_TRUSTEE" };
+
+/** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
+const LATENESS_FACTOR = 4;
+/** However busy, a vote waits no longer than this for others. */
+const INTERVAL_MS_MAX = 250;
+
+interface Waiting {
+  readonly txId: TxId;
+  readonly value: Value;
+  /** Of a vote that no client asked for. */
+  readonly onlyUnder: Charter | undefined;
+  readonly resolve: (outcome: RecordOutcome) => void;
+}
+
+interface Signing {
+  readonly vote: Vote;
+  readonly resolve: (outcome: RecordOutcome) => void;
+}
+
+interface UnderWay {
+  readonly value: Value;
+  readonly outcome: Promise<RecordOutcome>;
+}
+
+/**
+ * Signs and publishes this trustee's own votes: those that come together share one
+ * signature and one gossip message, for messages are what gossip costs.
+ *
+ * A vote binds its signer for ever: no second value is signed for a transaction, whatever a client asks and etcd forgets.
+ */
+export class VotePublisher {
+  readonly #options: PublisherOptions;
+  readonly #deps: PublisherDependencies;
+  /** Votes whose fate is not known yet. All others are in the journal alone. */
+  readonly #underWay = new Map<TxId, UnderWay>();
+  /** Own votes on transactions that still collect: what etcd shows is compared with them, which spares a verification. */
+  readonly #signed = new LRUCache<TxId, VerifiedVote>({ max: LIMITS.authorLoneTransactionsMax });
+  #waiting: Waiting[] = [];
+  #cancelTimer: (() => void) | null = null;
+  #stopped = false;
+  readonly #latenessMs = new MovingAverage();
+  #publishing = false;
+  #flushedAtMs = Number.NEGATIVE_INFINITY;
+  #lastFlush: Promise<void> = Promise.resolve();
+
+  constructor(options: PublisherOptions, dependencies: PublisherDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+  }
+
+  /**
+   * Casts this trustee's vote. Idempotent: the same value again gives the same outcome, and is
+   * published again when the first was refused.
+   */
+  async cast(txId: TxId, value: Value): Promise<CastOutcome> {
+    const { view, journal, store } = this.#deps;
+    const { nodeId } = this.#options;
+    let set = this.#setFor(txId);
+    if (!this.#isMember(set)) return { kind: "NOT_A_TRUSTEE" };
+    if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
+    if (view.isArchived(txId)) return { kind: "REFUSED", code: "ARCHIVED" };
+    let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
+    let earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
+    const mayBeOld = earlier !== undefined || journal.hasGaps;
+    if (recorded === undefined && mayBeOld && !this.#underWay.has(txId)) {
+      const read = await store.read(txId).catch((error: unknown) => {
+        if (earlier === undefined) throw error;
+      });
+      // Meanwhile this may have stopped, or another request for the transaction may have come.
+      if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
+      if (read !== undefined && isArchived(read.snapshot))
+        return { kind: "REFUSED", code: "ARCHIVED" };
+      recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
+      set = this.#setFor(txId, read?.snapshot);
+      earlier = this.#underWay.get(txId) ?? journal.get(txId);
+    }
+    const bound = (earlier ?? recorded)?.value ?? value;
+    if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
+    if (recorded?.value === value && recorded.epoch === set.epoch) return { kind: "RECORDED" };
+    return this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value);
+  }
+
+  /** Casts an old vote again where its transaction is open without it, under the same charter. Under another the client must ask. */
+  onView(touched: Iterable<TxId>): void {
+    const { view, journal } = this.#deps;
+    if (this.#stopped) return;
+    for (const txId of touched) {
+      const isCollecting = view.status(txId) === "COLLECTING";
+      if (!isCollecting) this.#signed.delete(txId);
+      if (!isCollecting || this.#underWay.has(txId) || this.#stands(txId)) continue;
+      const earlier = journal.get(txId);
+      if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
+      const set = this.#setFor(txId);
+      if (set.epoch === earlier.epoch) void this.#enqueue(txId, earlier.value, set);
+    }
+  }
+
+  /** Whether the vote in this trustee's place is its own, under the transaction's charter. */
+  #stands(txId: TxId): boolean {
+    const { view } = this.#deps;
+    const stored = view.votes(txId).get(this.#options.nodeId);
+    if (stored === undefined || stored.vote.epoch !== view.record(txId)?.epoch) return false;
+    const signed = this.#signed.get(txId);
+    if (signed !== undefined && isSameVote(stored, signed)) return true;
+    return ownVote(stored, this.#deps) !== undefined;
+  }
+
+  #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<RecordOutcome> {
+    this.#deps.metrics.votesReceived.inc({ source: "local" });
+    this.#deps.spans?.cast(txId);
+    const { promise: outcome, resolve } = Promise.withResolvers<RecordOutcome>();
+    this.#waiting.push({ txId, value, onlyUnder, resolve });
+    this.#underWay.set(txId, { value, outcome });
+    void outcome.then(() => this.#underWay.delete(txId));
+    this.#arm();
+    return outcome;
+  }
+
+  #setFor(txId: TxId, read?: TxSnapshot): Charter {
+    const { view, set, sets } = this.#deps;
+    const tx = read ?? { txId, record: view.record(txId), votes: view.votes(txId) };
+    return charterFor(tx, { set: set(), sets: sets() }, this.#deps);
+  }
+
+  /** The name alone is not enough: what another key signs in its name verifies nowhere. */
+  #isMember(set: Charter): boolean {
+    const member = set.byNodeId.get(this.#options.nodeId);
+    return member !== undefined && equalBytes(member.publicKey, this.#deps.signer.publicKey);
+  }
+
+  /** Publishes what waits and takes no more. */
+  async stop(): Promise<void> {
+    this.#stopped = true;
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+    this.#flush();
+    while (this.#publishing) await this.#lastFlush;
+  }
+
+  #arm(): void {
+    if (this.#waiting.length >= this.#options.frameVotesMax) {
+      this.#cancelTimer?.();
+      this.#cancelTimer = null;
+      this.#flush();
+      return;
+    }
+    const { clock } = this.#deps;
+    const sinceLastMs = clock.monotonicMs() - this.#flushedAtMs;
+    const delayMs = Math.max(this.#options.windowMs, this.#intervalMs() - sinceLastMs);
+    const dueMs = clock.monotonicMs() + delayMs;
+    this.#cancelTimer ??= clock.schedule(delayMs, () => {
+      this.#latenessMs.add(clock.monotonicMs() - dueMs);
+      this.#cancelTimer = null;
+      this.#flush();
+    });
+  }
+
+  /** A timer that fires late tells of a busy core; then fewer and larger frames are what relieves it. */
+  #intervalMs(): number {
+    const eased = Math.min(LATENESS_FACTOR * this.#latenessMs.value, INTERVAL_MS_MAX);
+    return Math.max(this.#options.intervalMs, Math.round(eased));
+  }
+
+  /**
+   * One at a time: votes that come while the journal is being synced share the next sync, so that
+   * a slow disk makes larger frames and not a growing queue of small ones.
+   */
+  #flush(): void {
+    if (this.#publishing || this.#waiting.length === 0) return;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#publishing = true;
+    this.#flushedAtMs = this.#deps.clock.monotonicMs();
+    this.#lastFlush = this.#publishAll(waiting).finally(() => {
+      this.#publishing = false;
+      if (this.#stopped) this.#flush();
+      else if (this.#waiting.length > 0) this.#arm();
+    });
+  }
+
+  /** Journal first: what might have been published must be remembered (persist, then emit). */
+  async #publishAll(waiting: readonly Waiting[]): Promise<void> {
+    const entries = waiting.map((one) => {
+      const set = one.onlyUnder ?? this.#setFor(one.txId);
+      return { ...one, set, epoch: set.epoch };
+    });
+    try {
+      await this.#deps.journal.append(entries);
+    } catch (error) {
+      this.#deps.logger.error("the vote journal can't be written, so nothing is signed", { error });
+      for (const w of waiting) w.resolve({ kind: "REFUSED", code: "JOURNAL_FAILED" });
+      return;
+    }
+    this.#sign(entries);
+  }
+
+  #sign(waiting: readonly (Waiting & { readonly set: Charter })[]): void {
+    const { nodeId } = this.#options;
+    const issuedAtMs = Math.floor(this.#deps.clock.nowMs());
+    // Votes of one frame are of one epoch; more than one is in use only after a change of trustees.
+    const byEpoch = new Map<Charter, Signing[]>();
+    for (const one of waiting) {
+      const { txId, value, set } = one;
+      const { fingerprint: charter, epoch } = set;
+      const vote: Vote = { charter, epoch, txId, value, nodeId, issuedAtMs };
+      const signing = byEpoch.get(set) ?? [];
+      signing.push({ vote, resolve: (outcome) => this.#settle(vote, outcome, one) });
+      byEpoch.set(set, signing);
+    }
+    for (const [set, signing] of byEpoch)
+      for (const frame of this.#split(signing)) this.#publish(frame, set);
+  }
+
+  /** The transaction may have opened under another epoch just then: the same value is signed for that one. */
+  #settle(vote: Vote, outcome: RecordOutcome, waiting: Waiting): void {
+    const moved = outcome.kind === "REFUSED" && outcome.code === "WRONG_EPOCH";
+    const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
+    if (moved && set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
+      this.#waiting.push(waiting);
+      this.#arm();
+    } else waiting.resolve(outcome);
+  }
+
+  #split(waiting: readonly Signing[]): readonly (readonly Signing[])[] {
+    const frames: Signing[][] = [];
+    let frame: Signing[] = [];
+    let sizeBytes = FRAME_OVERHEAD_BYTES;
+    for (const item of waiting) {
+      const bytes = frameBytesOf(encodeVote(item.vote));
+      const full = frame.length >= this.#options.frameVotesMax;
+      if (frame.length > 0 && (full || sizeBytes + bytes > LIMITS.voteFrameBytesMax)) {
+        frames.push(frame);
+        frame = [];
+        sizeBytes = FRAME_OVERHEAD_BYTES;
+      }
+      frame.push(item);
+      sizeBytes += bytes;
+    }
+    if (frame.length > 0) frames.push(frame);
+    return frames;
+  }
+
+  #publish(waiting: readonly Signing[], set: Charter): void {
+    const { signer, verify, gossip, logger, metrics, spans } = this.#deps;
+    const votes = waiting.map((w) => w.vote);
+    const frame = signFrame(votes, (message) => signer.sign(message));
+    const checkingAtMs = spans?.now() ?? 0;
+    const verified = verifyFrame(frame, set, verify);
+    if (!verified.ok) {
+      // The trustee set changed between the request and now.
+      logger.error("own votes do not verify", { reason: verified.error.code });
+      for (const w of waiting) w.resolve({ kind: "REFUSED", code: "UNKNOWN_TRUSTEE" });
+      return;
+    }
+    metrics.framesPublished.inc({});
+    spans?.published(verified.value, checkingAtMs);
+    for (const [i, vote] of verified.value.entries()) {
+      const resolve = waiting[i]?.resolve;
+      this.#signed.set(vote.vote.txId, vote);
+      void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
+    }
+    gossip.publish(encodeFrame(frame)).catch((error: unknown) => {
+      // The vote is in this node's own queue and will be recorded from there.
+      logger.warn("vote frame was not published", { error, votes: votes.length });
+    });
+  }
+}

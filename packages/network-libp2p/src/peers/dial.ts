@@ -1,0 +1,47 @@
+import { lookup } from "node:dns/promises";
+import { multiaddr } from "@multiformats/multiaddr";
+import type { PeerId } from "@quorate/core";
+import type { FrontDoor } from "./front-door.ts";
+import { toLibp2pPeerId } from "../identity.ts";
+import type { Node } from "../libp2p-node.ts";
+import { GOSSIP_LIMITS } from "../options.ts";
+
+const TCP = /^(\/(?:ip4|ip6|dns|dns4|dns6)\/[\w.:-]{1,253}\/tcp\/\d{1,5})(?:\/p2p\/\w+)?$/;
+
+/** The first few of claimed addresses that are plain TCP, without the peer id that they name. */
+export function parseAddresses(claimed: readonly string[]): readonly string[] {
+  const addresses = new Set(claimed.flatMap((address) => TCP.exec(address)?.[1] ?? []));
+  return [...addresses].slice(0, GOSSIP_LIMITS.addressesMax);
+}
+
+/**
+ * Dials one address after the other, each with its own time-out. Noise verifies who answers.
+ * @param door is told the hosts, for the peer may dial from there too
+ * @throws AggregateError when no address leads to the peer
+ */
+export async function dialPeer(
+  node: Node,
+  peer: PeerId,
+  addresses: readonly string[],
+  door?: FrontDoor,
+): Promise<void> {
+  const errors: unknown[] = [];
+  for (const address of addresses) {
+    try {
+      const hosts = await lookup(address.split("/")[2] ?? "", { all: true });
+      for (const host of hosts) door?.expect(peer, host.address);
+      await node.dial(multiaddr(`${address}/p2p/${peer}`));
+      return;
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  throw new AggregateError(errors, errors.join("; ") || "no address is known");
+}
+
+/** Asks connected trustees where a peer is. @throws when none knows @see spec §5.1 Discovery */
+export async function findAddresses(node: Node, peer: PeerId): Promise<readonly string[]> {
+  const signal = AbortSignal.timeout(GOSSIP_LIMITS.handshakeMs);
+  const found = await node.peerRouting.findPeer(toLibp2pPeerId(peer), { signal, useCache: false });
+  return parseAddresses(found.multiaddrs.map(String));
+}

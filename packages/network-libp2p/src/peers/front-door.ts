@@ -1,0 +1,81 @@
+import type {
+  ConnectionGater,
+  PeerId as Libp2pPeerId,
+  MultiaddrConnection,
+} from "@libp2p/interface";
+import type { PeerId } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import { toPeerId } from "../identity.ts";
+import { COST_MS, GOSSIP_LIMITS, SHARES } from "../options.ts";
+import { meter } from "../streams.ts";
+import { WorkBudget } from "../work-budget.ts";
+
+/**
+ * Lets only trustees connect. A peer is unknown until Noise names it, so handshakes are bounded by
+ * where they come from: each host of a trustee has a share, and all other hosts have one together.
+ * An outsider on a trustee's own host uses up that host's share. Outbound dials need no share.
+ * @see spec §3.3
+ */
+export class FrontDoor {
+  readonly #admits: (peer: PeerId) => boolean;
+  readonly #budget: WorkBudget;
+  readonly #hosts = new Map<PeerId, readonly string[]>();
+  readonly #named = new WeakSet<MultiaddrConnection>();
+
+  constructor(admits: (peer: PeerId) => boolean, clock: Pick<Clock, "monotonicMs">) {
+    this.#admits = admits;
+    this.#budget = new WorkBudget(SHARES.handshakes, clock);
+  }
+
+  /** Notes an IP address that a trustee has announced or come from. */
+  expect(peer: PeerId, host: string): void {
+    const hosts = new Set([host, ...(this.#hosts.get(peer) ?? [])]);
+    this.#hosts.set(peer, [...hosts].slice(0, GOSSIP_LIMITS.addressesMax));
+  }
+
+  /** Begins a handshake with an IP address. @returns null when refused; else whether it may read so many more bytes */
+  knock(host: string): ((bytes: number) => boolean) | null {
+    const isExpected = [...this.#hosts].some(
+      ([peer, hosts]) => hosts.includes(host) && this.#admits(peer),
+    );
+    const party = isExpected ? host : "others";
+    if (!this.#budget.take(party, COST_MS.handshake)) return null;
+    let total = 0;
+    return (bytes) => {
+      total += bytes;
+      if (total > GOSSIP_LIMITS.handshakeBytesMax) return false;
+      // A handshake that has begun may run into debt, or under a flood none would end.
+      if (this.#budget.waitMs(party) > GOSSIP_LIMITS.handshakeMs) return false;
+      this.#budget.charge(party, bytes * COST_MS.handshakeByte);
+      return true;
+    };
+  }
+
+  gater(): ConnectionGater {
+    const denies = (id: Libp2pPeerId): boolean => {
+      const peer = toPeerId(id);
+      return peer === null || !this.#admits(peer);
+    };
+    return {
+      denyInboundConnection: (connection) => {
+        const allows = this.knock(hostOf(connection));
+        if (allows === null) return true;
+        meter(connection, (bytes) => this.#named.has(connection) || allows(bytes));
+        return false;
+      },
+      denyInboundEncryptedConnection: (id, connection) => {
+        const peer = toPeerId(id);
+        if (peer === null || !this.#admits(peer)) return true;
+        this.#named.add(connection);
+        this.expect(peer, hostOf(connection));
+        return false;
+      },
+      denyDialPeer: denies,
+      denyOutboundEncryptedConnection: denies,
+    };
+  }
+}
+
+function hostOf({ remoteAddr }: MultiaddrConnection): string {
+  return remoteAddr.getComponents()[0]?.value ?? "";
+}

@@ -1,0 +1,194 @@
+import type { GossipSub, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
+import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
+import type { Connection, PeerId as Libp2pPeerId, Stream } from "@libp2p/interface";
+import { LIMITS, type PeerId } from "@quorate/core";
+import type { GossipRefusal, GossipRefusalReason } from "@quorate/ports";
+import { BoundedTimeCache } from "./bounded-time-cache.ts";
+import { latin1, peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
+import { COST_MS } from "../options.ts";
+import { fastMessageId, IWANT_IDS_MAX } from "./router-options.ts";
+
+/** The parts of GossipSub that its published interface leaves out but its class has. */
+export interface Router extends GossipSub {
+  readonly mesh: ReadonlyMap<string, Set<string>>;
+  readonly peers: ReadonlyMap<string, unknown>;
+  readonly streamsOutbound: ReadonlyMap<string, unknown>;
+  readonly score: { rejectInvalidMessage(from: string, topic: string): void };
+  /** Opens a stream to the peer, unless there is one. */
+  onPeerConnected(peer: Libp2pPeerId, connection: Connection): void;
+  pipePeerReadStream(from: Libp2pPeerId, rpcs: AsyncIterable<Uint8Array>): Promise<void>;
+  handleReceivedRpc(from: Libp2pPeerId, rpc: RPC): Promise<void>;
+  reportMessageValidationResult(
+    messageId: string,
+    forwarder: string,
+    acceptance: TopicValidatorResult,
+  ): void;
+}
+
+interface Internals {
+  seenCache: object;
+  fastMsgIdCache: object;
+  publishedMessageIds: object;
+  createInboundStream(from: Libp2pPeerId, stream: Stream): void;
+  createOutboundStream(to: Libp2pPeerId, connection: Connection): Promise<void>;
+}
+
+export interface GuardRules {
+  readonly topic: string;
+  readonly self: PeerId;
+  readonly isBanned: (peer: PeerId) => boolean;
+  /** Banned, or no trustee: nothing at all is heard from it. */
+  readonly isShut: (peer: PeerId) => boolean;
+  readonly isAuthor: (peer: PeerId) => boolean;
+  /** The RPCs on a peer's stream. */
+  readonly read: (peer: PeerId, stream: Stream) => AsyncIterable<Uint8Array>;
+  /** Corrects what an RPC was charged by its length, now that its content is known. */
+  readonly charge: (peer: PeerId, workMs: number) => void;
+  /** A message was refused before the validator. */
+  readonly onRefused: (refusal: GossipRefusal) => void;
+  readonly onDuplicate: () => void;
+}
+
+/** Longest that a peer may ask not to be grafted again, in seconds; GossipSub's own default is 60. */
+const BACKOFF_SECONDS_MAX = 600;
+
+/**
+ * Puts our checks in front of GossipSub's: sizes, bans, known authors, canonical form,
+ * all cheaper than the signature that GossipSub verifies first thing; and
+ * bounds its duplicate caches, which it bounds only in time.
+ * @throws Error when this GossipSub is not built as expected: an upgrade must not
+ *   silently switch the checks off.
+ */
+export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
+  if (!isRouter(router)) throw new Error("this version of gossipsub is not the one known here");
+  const bounds = { entriesMax: LIMITS.gossipSeenMax, ttlMs: LIMITS.gossipSeenTtlMs };
+  const seen = new BoundedTimeCache<true>(bounds);
+  const fast = new BoundedTimeCache<string>({ ...bounds, onHit: () => rules.onDuplicate() });
+  router.seenCache = seen;
+  router.fastMsgIdCache = fast;
+  router.publishedMessageIds = new BoundedTimeCache<true>(bounds);
+  takeOverStreams(router, rules);
+  const handle = router.handleReceivedRpc.bind(router);
+  router.handleReceivedRpc = async (from, rpc) => {
+    const forwarder = toPeerId(from);
+    // Nothing at all is heard from a shut-out peer while its connection is closing, nor
+    // from one whose connection is gone: GossipSub would remember it for ever.
+    if (forwarder === null || rules.isShut(forwarder) || !router.peers.has(forwarder)) return;
+    rules.charge(forwarder, costOf(rpc, fast));
+    rpc.messages = rpc.messages.filter((message) => {
+      const reason = refusalOf(message, rules);
+      if (reason === null) {
+        // The author's id holds its key already. What else stands here nobody has signed and no size
+        // has bounded: megabytes of it would be kept, and passed on in the author's name.
+        delete message.key;
+        return true;
+      }
+      if (reason === "own") return false;
+      const { from: author = new Uint8Array(), data = new Uint8Array() } = message;
+      const claimedAuthor = peerIdFromCanonicalMultihash(author);
+      rules.onRefused({ reason, forwarder, claimedAuthor, data });
+      if (BY_FORM.has(reason)) router.score.rejectInvalidMessage(forwarder, rules.topic);
+      return false;
+    });
+    trimIhave(rpc, (id) => seen.has(id));
+    trimBackoff(rpc);
+    await handle(from, rpc);
+  };
+  return router;
+}
+
+/** Refusals that show in the message itself: no honest peer can have sent it. */
+const BY_FORM: ReadonlySet<GossipRefusalReason> = new Set(["malformed_envelope", "oversized"]);
+
+function costOf({ messages, control }: RPC, seen: { has(id: string): boolean }): number {
+  const lists =
+    control === undefined ? [] : [...control.ihave, ...control.iwant, ...control.idontwant];
+  let workMs = 0;
+  for (const { messageIDs } of lists) workMs += messageIDs.length * COST_MS.controlId;
+  for (const message of messages) {
+    if (!seen.has(fastMessageId(message))) workMs += COST_MS.message;
+    workMs += (message.data?.length ?? 0) * (COST_MS.dataByte - COST_MS.byte);
+  }
+  return workMs;
+}
+
+function takeOverStreams(router: Router & Internals, rules: GuardRules): void {
+  router.createInboundStream = (from, stream) => {
+    const peer = toPeerId(from);
+    if (peer !== null) void router.pipePeerReadStream(from, rules.read(peer, stream));
+  };
+  // GossipSub opens streams one after the other: a peer that never answers would hold up all.
+  const open = router.createOutboundStream.bind(router);
+  const opening = new Set<string>();
+  router.createOutboundStream = async (to, connection) => {
+    const peer = to.toString();
+    if (opening.has(peer)) return;
+    opening.add(peer);
+    void open(to, connection).finally(() => opening.delete(peer));
+  };
+}
+
+/** Why a message is not even passed on to have its signature verified; null when it is. */
+function refusalOf(message: RPC.Message, rules: GuardRules): GossipRefusalReason | "own" | null {
+  if (message.topic !== rules.topic) return "malformed_envelope";
+  const { from, data, seqno, signature } = message;
+  // Absent and empty data are one to the reader but not to the signature, so an
+  // envelope with either could not be rebuilt. No frame is empty anyway.
+  if (data === undefined || data.length === 0) return "malformed_envelope";
+  if (data.length > LIMITS.voteFrameBytesMax) return "oversized";
+  if (seqno?.length !== 8 || signature?.length !== 64) return "malformed_envelope";
+  const author = from === undefined ? null : peerIdFromCanonicalMultihash(from);
+  if (author === null) return "malformed_envelope";
+  // [spec §3.3] The forwarder may not know of the ban yet and is not to blame.
+  if (rules.isBanned(author)) return "author_banned";
+  // Our own, come round a loop; it needs no second judgement.
+  if (author === rules.self) return "own";
+  // The message id leaves the author out, so a copy under an outsider's name would have
+  // the original's id and make that look like a duplicate. It must get no further.
+  return rules.isAuthor(author) ? null : "unknown_author";
+}
+
+/** A peer may not have itself remembered as pruned for ever. */
+function trimBackoff(rpc: RPC): void {
+  for (const prune of rpc.control?.prune ?? [])
+    if (prune.backoff !== undefined)
+      prune.backoff = Math.min(Number(prune.backoff), BACKOFF_SECONDS_MAX);
+}
+
+/** Leaves in an IHAVE only as many unseen ids as one RPC can answer. The rest is offered again next heartbeat. */
+function trimIhave(rpc: RPC, isSeen: (id: string) => boolean): void {
+  let room = IWANT_IDS_MAX;
+  for (const ihave of rpc.control?.ihave ?? []) {
+    ihave.messageIDs = ihave.messageIDs.filter((id) => {
+      if (room === 0 || isSeen(latin1(id))) return false;
+      room--;
+      return true;
+    });
+  }
+}
+
+function isRouter(router: GossipSub): router is Router & Internals {
+  const score: unknown = Reflect.get(router, "score");
+  return (
+    typeof score === "object" &&
+    score !== null &&
+    has(score, "rejectInvalidMessage", "function") &&
+    has(router, "mesh", "object") &&
+    has(router, "streamsOutbound", "object") &&
+    has(router, "peers", "object") &&
+    has(router, "onPeerConnected", "function") &&
+    has(router, "createInboundStream", "function") &&
+    has(router, "createOutboundStream", "function") &&
+    has(router, "pipePeerReadStream", "function") &&
+    has(router, "handleReceivedRpc", "function") &&
+    has(router, "reportMessageValidationResult", "function") &&
+    has(router, "seenCache", "object") &&
+    has(router, "fastMsgIdCache", "object") &&
+    has(router, "publishedMessageIds", "object")
+  );
+}
+
+function has(owner: object, key: string, type: "object" | "function"): boolean {
+  const value: unknown = Reflect.get(owner, key);
+  return value !== null && typeof value === type;
+}

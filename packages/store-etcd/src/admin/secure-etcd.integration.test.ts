@@ -1,0 +1,215 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { claimOf } from "@quorate/core";
+import { type EtcdCluster, startEtcd } from "@quorate/devkit";
+import type { TxCommit } from "@quorate/ports";
+import * as contract from "@quorate/testkit";
+import { Etcd3, type IPermission, type IRequestOp } from "etcd3";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
+import { keysOf } from "../layout/keys.ts";
+import { nested, put } from "../client/ops.ts";
+import { type EtcdUser, type SecuredEtcd, secureEtcd } from "./secure-etcd.ts";
+import { etcdWorld } from "../testing/etcd-world.ts";
+import { realClock, recordingLogger } from "../testing/real-parts.ts";
+
+const CLUSTER = contract.testClusterId("secured");
+const KEYS = keysOf(CLUSTER);
+const ROOT = { name: "root", password: "of root" };
+const NODE: EtcdUser = { name: "node-1", role: "node", password: "one" };
+const SUBMITTER: EtcdUser = { name: "submitter", role: "submitter", password: "two" };
+const OPERATOR: EtcdUser = { name: "ann", role: "operator", password: "three" };
+const PARTS = { clock: realClock, logger: recordingLogger() };
+
+let dataDir: string;
+let cluster: EtcdCluster;
+
+const secure = (users: readonly EtcdUser[] = [NODE, SUBMITTER, OPERATOR]): Promise<SecuredEtcd> =>
+  secureEtcd(
+    { hosts: cluster.endpoints, clusterId: CLUSTER, rootPassword: ROOT.password, users },
+    PARTS,
+  );
+
+beforeAll(async () => {
+  dataDir = await mkdtemp(join(tmpdir(), "quorate-secured-"));
+  cluster = await startEtcd({ dataDir, members: 1 });
+  await secure();
+});
+
+afterAll(async () => {
+  await cluster.stop();
+  await rm(dataDir, { recursive: true, force: true });
+});
+
+const openAs = (user: EtcdUser, url: string = cluster.endpoints[0] ?? ""): EtcdTallyStore =>
+  createEtcdTallyStore(
+    {
+      hosts: [url],
+      clusterId: CLUSTER,
+      requestTimeoutMs: 5_000,
+      dialTimeoutMs: 10_000,
+      security: { user },
+    },
+    PARTS,
+  );
+
+async function withStore<T>(
+  user: EtcdUser,
+  task: (store: EtcdTallyStore) => Promise<T>,
+): Promise<T> {
+  const store = openAs(user);
+  try {
+    await store.start();
+    return await task(store);
+  } finally {
+    await store.stop();
+  }
+}
+
+/** Whether etcd lets a user do this, asked without our store between them. */
+async function mayDo({ name, password }: EtcdUser, operation: IRequestOp): Promise<boolean> {
+  const raw = new Etcd3({
+    hosts: cluster.endpoints[0] ?? "",
+    auth: { username: name, password },
+  });
+  try {
+    await raw.kv.txn({ success: [operation] });
+    return true;
+  } catch (error) {
+    expect(String(error)).toContain("permission denied");
+    return false;
+  } finally {
+    raw.close();
+  }
+}
+
+const TX = contract.txIdOf("tx-1");
+const { charter } = new contract.TallyFixture(CLUSTER, 3);
+
+test.each<[EtcdUser["role"], EtcdUser, readonly string[], readonly string[]]>([
+  [
+    "node",
+    NODE,
+    [
+      KEYS.status(TX),
+      KEYS.record(TX),
+      KEYS.decision(TX),
+      KEYS.epoch,
+      KEYS.totalNodes,
+      KEYS.counted,
+      `${KEYS.root}signatures/x`,
+    ],
+    [
+      KEYS.claim(TX),
+      KEYS.batch(charter.fingerprint),
+      KEYS.dataVersion,
+      KEYS.candidate("submitter/1/0xaa", "7"),
+      "/quorate/other/votes/x",
+      "/else",
+    ],
+  ],
+  [
+    "operator",
+    OPERATOR,
+    [KEYS.proposal(charter.fingerprint), KEYS.epoch],
+    [
+      `${KEYS.bans}x`,
+      KEYS.claim(TX),
+      KEYS.batch(charter.fingerprint),
+      KEYS.status(TX),
+      KEYS.decision(TX),
+    ],
+  ],
+  ["submitter", SUBMITTER, [KEYS.claim(TX), KEYS.batch(charter.fingerprint), KEYS.status(TX)], []],
+])("a user with the role %s writes what it must and nothing else", async (_, user, may, mayNot) => {
+  const allowed = async (keys: readonly string[]): Promise<readonly string[]> => {
+    const written: string[] = [];
+    for (const key of keys) if (await mayDo(user, put(key, "x"))) written.push(key);
+    return written;
+  };
+  expect(await allowed(may)).toEqual(may);
+  expect(await allowed(mayNot)).toEqual([]);
+});
+
+test("it says whether this etcd holds users to their roles in nested Txns too", async () => {
+  const claim = nested({ success: [put(KEYS.claim(TX), "7")] });
+  expect((await secure()).rolesHold).toBe(!(await mayDo(NODE, claim)));
+});
+
+test("made again it gives new passwords and other roles", async () => {
+  const late: EtcdUser = { name: "late", role: "submitter", password: "first" };
+  await secure([late]);
+  expect(await mayDo(late, put(KEYS.claim(TX), "7"))).toBe(true);
+  const changed: EtcdUser = { ...late, role: "node", password: "second" };
+  await secure([changed]);
+  expect(await mayDo(changed, put(KEYS.claim(TX), "7"))).toBe(false);
+  await expect(withStore(late, (store) => store.revision())).rejects.toMatchObject({
+    code: "UNAVAILABLE",
+    retryable: false,
+  });
+});
+
+test("made again it takes back what an earlier release allowed", async () => {
+  const raw = new Etcd3({
+    hosts: cluster.endpoints[0] ?? "",
+    auth: { username: ROOT.name, password: ROOT.password },
+  });
+  const perm: IPermission = {
+    permType: "Write",
+    key: Buffer.from(KEYS.claims),
+    range_end: Buffer.from("0"),
+  };
+  await raw.auth.roleGrantPermission({ name: `quorate-${CLUSTER}-node`, perm });
+  raw.close();
+  expect(await mayDo(NODE, put(KEYS.claim(TX), "7"))).toBe(true);
+  await secure();
+  expect(await mayDo(NODE, put(KEYS.claim(TX), "7"))).toBe(false);
+  expect(await mayDo(NODE, put(KEYS.status(TX), "x"))).toBe(true);
+});
+
+test("nobody without a user reads anything", async () => {
+  const raw = new Etcd3({ hosts: cluster.endpoints[0] ?? "" });
+  await expect(raw.get(KEYS.epoch).string()).rejects.toThrow("user name is empty");
+  raw.close();
+});
+
+// What only the submitter does, or a person with its configuration.
+const SUBMITTERS: ReadonlySet<PropertyKey> = new Set<keyof EtcdTallyStore>([
+  "initCluster",
+  "campaign",
+  "ask",
+  "withdraw",
+  "purge",
+  "storage",
+  "compact",
+  "defragment",
+  "disarm",
+]);
+
+/** A node and a submitter as one client: each call is made by the user whose work it is. */
+function bothAt(url: string): EtcdTallyStore {
+  const [node, submitter] = [openAs(NODE, url), openAs(SUBMITTER, url)];
+  const commit: EtcdTallyStore["commit"] = (commits: readonly TxCommit[], ...rest) => {
+    const isClaim = commits.some(({ writes }) => claimOf(writes) !== null);
+    return (isClaim ? submitter : node).commit(commits, ...rest);
+  };
+  const stop = async (): Promise<void> => {
+    await Promise.all([node.stop(), submitter.stop()]);
+  };
+  return new Proxy(node, {
+    get: (_, name) => {
+      if (name === "commit") return commit;
+      if (name === "stop") return stop;
+      const owner = SUBMITTERS.has(name) ? submitter : node;
+      const member: unknown = Reflect.get(owner, name, owner);
+      return typeof member === "function" ? member.bind(owner) : member;
+    },
+  });
+}
+
+describe("as their users a node and a submitter do all their work", () => {
+  contract.tallyStoreContract("etcd with users", () =>
+    etcdWorld({ cluster, clusterId: CLUSTER, open: bothAt, root: ROOT }),
+  );
+});

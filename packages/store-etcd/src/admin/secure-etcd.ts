@@ -1,0 +1,204 @@
+import type { ClusterId } from "@quorate/core";
+import {
+  type AbortOptions,
+  type Clock,
+  type Logger,
+  type ServerSecurity,
+  StoreError,
+} from "@quorate/ports";
+import { type Etcd3, EtcdPermissionDeniedError, type IPermission } from "etcd3";
+import { EtcdHosts } from "../client/etcd-hosts.ts";
+import { type Keys, keysOf } from "../layout/keys.ts";
+import { keyBytes, nested, present, put, rangeEnd } from "../client/ops.ts";
+import { isWithoutUsers } from "../client/store-error.ts";
+
+/** What a process may do. All read everything of the cluster. */
+export type EtcdRole =
+  /** Writes everything but claims, batches, elections and the data version. */
+  | "node"
+  /** Has etcd's own role `root`: compacting and defragmenting take no less. */
+  | "submitter"
+  /** Changes what the command line does: charters, proposals, approvals. */
+  | "operator";
+
+export interface EtcdUser {
+  readonly name: string;
+  readonly role: EtcdRole;
+  readonly password: string;
+}
+
+export interface SecureEtcdParameters extends AbortOptions {
+  readonly hosts: readonly string[];
+  readonly clusterId: ClusterId;
+  /** Of etcd's user `root`, who is made when there is none. */
+  readonly rootPassword: string;
+  /** Awaited before an etcd that is still open takes `rootPassword`. */
+  readonly keepRootPassword?: () => Promise<unknown>;
+  readonly users: readonly EtcdUser[];
+  /** Users to delete, whom no later call makes again. A name that neither etcd nor `users` has is passed over. */
+  readonly revoke?: readonly string[];
+  /** Certificates; a user in it is not used. */
+  readonly security?: ServerSecurity | undefined;
+  /** Of one call. Default: 5,000. */
+  readonly requestTimeoutMs?: number;
+}
+
+export interface SecuredEtcd {
+  /**
+   * False when this etcd lets every user past its role: it does not check nested transactions (CVE-2026-33343, mended in
+   * 3.4.42, 3.5.28 and 3.6.9). Each trustee can then write claims and batches too.
+   */
+  readonly rolesHold: boolean;
+  /** By this call or an earlier one. */
+  readonly revoked: readonly string[];
+  /** Users that etcd has beside root and those asked for. They are left as they are. */
+  readonly others: readonly string[];
+}
+
+const ROOT = "root";
+
+/**
+ * Gives each process its user and its role, and turns etcd's authentication on. Idempotent: what is there already gets the
+ * password and the role that are asked for.
+ */
+export async function secureEtcd(
+  parameters: SecureEtcdParameters,
+  dependencies: { readonly clock: Clock; readonly logger: Logger },
+): Promise<SecuredEtcd> {
+  const { clusterId, rootPassword, users, signal } = parameters;
+  const keys = keysOf(clusterId);
+  const withUser = <T>(
+    user: ServerSecurity["user"],
+    task: (ask: Ask) => Promise<T>,
+  ): Promise<T> => {
+    const { hosts, requestTimeoutMs = 5_000 } = parameters;
+    const { user: _, ...certificates } = parameters.security ?? {};
+    const security = user === undefined ? certificates : { ...certificates, user };
+    const etcd = new EtcdHosts(
+      { hosts, requestTimeoutMs, security },
+      { ...dependencies, durations: null },
+    );
+    const ask: Ask = (call) => etcd.idempotent("maintenance", call, { signal });
+    return task(ask).finally(() => etcd.close());
+  };
+  const root = { name: ROOT, password: rootPassword };
+  const prepare = async (ask: Ask) => {
+    await giveUser(ask, root, ROOT);
+    const found = await revokeUsers(ask, parameters);
+    for (const role of ["node", "operator"] as const)
+      await giveRole(ask, roleName(clusterId, role), permissionsOf(keys, role));
+    for (const user of users.filter(({ name }) => !found.revoked.includes(name)))
+      await giveUser(ask, user, user.role === "submitter" ? ROOT : roleName(clusterId, user.role));
+    return found;
+  };
+  const { revoked, others } = await withUser(root, prepare).catch(async (error: unknown) => {
+    if (!isWithoutUsers(error)) throw error;
+    await parameters.keepRootPassword?.();
+    return await withUser(undefined, async (ask) => {
+      const found = await prepare(ask);
+      await ask((client) => client.auth.authEnable());
+      return found;
+    });
+  });
+  const limited = users.find(({ name, role }) => role !== "submitter" && !revoked.includes(name));
+  const rolesHold = limited === undefined || (await withUser(limited, (ask) => areHeld(ask, keys)));
+  return { rolesHold, revoked, others };
+}
+
+/** An empty role keeps each revoked name: only root can delete it, and every copy of the cluster's directory sees it. */
+async function revokeUsers(ask: Ask, { clusterId, users, revoke = [] }: SecureEtcdParameters) {
+  const mark = `quorate-${clusterId}-revoked:`;
+  const { users: present } = await ask((client, options) => client.auth.userList(options));
+  const named = users.map(({ name }) => name);
+  for (const name of revoke)
+    if ([...present, ...named].includes(name)) await giveRole(ask, `${mark}${name}`, []);
+  const { roles } = await ask((client, options) => client.auth.roleList(options));
+  const revoked = roles.flatMap((role) => (role.startsWith(mark) ? role.slice(mark.length) : []));
+  for (const name of revoked.filter((one) => present.includes(one)))
+    await ask((client, options) => client.auth.userDelete({ name }, options));
+  const handled = new Set([ROOT, ...named, ...revoked]);
+  return { revoked, others: present.filter((name) => !handled.has(name)) };
+}
+
+type Ask = <T>(
+  call: (client: Etcd3, options: { readonly deadline: number }) => Promise<T>,
+) => Promise<T>;
+
+const roleName = (clusterId: ClusterId, role: "node" | "operator"): string =>
+  `quorate-${clusterId}-${role}`;
+
+/** Roles only add ranges, so a node gets those beside what it may not write. */
+function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermission[] {
+  const end = rangeEnd(keys.root);
+  const read: IPermission = { permType: "Read", key: keyBytes(keys.root), range_end: end };
+  const write = (from: Buffer, to: Buffer): IPermission => ({
+    permType: "Write",
+    key: from,
+    range_end: to,
+  });
+  if (role === "operator") return [read, write(keyBytes(keys.config), rangeEnd(keys.config))];
+  // In the order of the keys.
+  const withheld: readonly (readonly [Buffer, Buffer])[] = [
+    [keyBytes(keys.batches), rangeEnd(keys.batches)],
+    [keyBytes(keys.claims), rangeEnd(keys.claims)],
+    [keyBytes(keys.dataVersion), keyBytes(`${keys.dataVersion}\0`)],
+    [keyBytes(keys.elections), rangeEnd(keys.elections)],
+  ];
+  const starts = [keyBytes(keys.root), ...withheld.map(([, after]) => after)];
+  const ends = [...withheld.map(([first]) => first), end];
+  return [read, ...starts.map((from, i) => write(from, ends[i] ?? end))];
+}
+
+/** The role has these permissions afterwards, and no other that an earlier release gave it. */
+async function giveRole(
+  ask: Ask,
+  name: string,
+  permissions: readonly IPermission[],
+): Promise<void> {
+  const { roles } = await ask((client, options) => client.auth.roleList(options));
+  if (!roles.includes(name)) await ask((client, options) => client.auth.roleAdd({ name }, options));
+  for (const perm of permissions)
+    await ask((client, options) => client.auth.roleGrantPermission({ name, perm }, options));
+  const isSame = (a: IPermission, b: IPermission): boolean =>
+    a.key.equals(b.key) && a.range_end.equals(b.range_end);
+  const { perm: held } = await ask((client, options) =>
+    client.auth.roleGet({ role: name }, options),
+  );
+  for (const { key, range_end } of held.filter((one) => !permissions.some((p) => isSame(p, one))))
+    await ask((client, options) =>
+      client.auth.roleRevokePermission({ role: name, key, range_end }, options),
+    );
+}
+
+/** The user has this password and this one role afterwards. */
+async function giveUser(
+  ask: Ask,
+  { name, password }: { readonly name: string; readonly password: string },
+  role: string,
+): Promise<void> {
+  const { users } = await ask((client, options) => client.auth.userList(options));
+  const isThere = users.includes(name);
+  await ask((client, options) =>
+    isThere
+      ? client.auth.userChangePassword({ name, password }, options)
+      : client.auth.userAdd({ name, password }, options),
+  );
+  const { roles } = await ask((client, options) => client.auth.userGet({ name }, options));
+  for (const other of roles.filter((one) => one !== role))
+    await ask((client, options) => client.auth.userRevokeRole({ name, role: other }, options));
+  if (!roles.includes(role))
+    await ask((client, options) => client.auth.userGrantRole({ user: name, role }, options));
+}
+
+/** Whether a claim in a nested Txn is refused to somebody who may write none. It would be written only if it were there. */
+async function areHeld(ask: Ask, { claims }: Keys): Promise<boolean> {
+  const claim = nested({ compare: [present(claims)], success: [put(claims, "")] });
+  try {
+    await ask((client, options) => client.kv.txn({ success: [claim] }, options));
+    return false;
+  } catch (error) {
+    if (error instanceof StoreError && error.cause instanceof EtcdPermissionDeniedError)
+      return true;
+    throw error;
+  }
+}

@@ -1,0 +1,101 @@
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type EtcdCluster, startEtcd } from "@quorate/devkit";
+import * as contract from "@quorate/testkit";
+import { Etcd3 } from "etcd3";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
+import { keysOf } from "../layout/keys.ts";
+import { put } from "./ops.ts";
+import { type EtcdUser, secureEtcd } from "../admin/secure-etcd.ts";
+import { realClock, recordingLogger } from "../testing/real-parts.ts";
+
+const CLUSTER = contract.testClusterId("flooded");
+const KEYS = keysOf(CLUSTER);
+const TRUSTEE: EtcdUser = { name: "node-1", role: "node", password: "one" };
+const SUBMITTER: EtcdUser = { name: "submitter", role: "submitter", password: "two" };
+const PARTS = { clock: realClock, logger: recordingLogger() };
+const TX = contract.txIdOf("tx-1");
+const fixture = new contract.TallyFixture(CLUSTER, 3);
+const { charter } = fixture;
+// Together more than the 64 MiB that a client takes in one reply.
+const FLOOD = 46;
+const LARGE = "x".repeat(1_500_000);
+
+let dataDir: string;
+let cluster: EtcdCluster;
+let intruder: Etcd3;
+let store: EtcdTallyStore;
+
+beforeAll(async () => {
+  dataDir = await mkdtemp(join(tmpdir(), "quorate-flooded-"));
+  cluster = await startEtcd({ dataDir, members: 1 });
+  const [url = ""] = cluster.endpoints;
+  await secureEtcd(
+    { hosts: [url], clusterId: CLUSTER, rootPassword: "of root", users: [TRUSTEE, SUBMITTER] },
+    PARTS,
+  );
+  intruder = new Etcd3({
+    hosts: url,
+    auth: { username: TRUSTEE.name, password: TRUSTEE.password },
+  });
+  store = createEtcdTallyStore(
+    {
+      hosts: [url],
+      clusterId: CLUSTER,
+      requestTimeoutMs: 20_000,
+      dialTimeoutMs: 10_000,
+      security: { user: SUBMITTER },
+    },
+    PARTS,
+  );
+  await store.start();
+  await store.initCluster(charter);
+});
+
+afterAll(async () => {
+  await store.stop();
+  intruder.close();
+  await cluster.stop();
+  await rm(dataDir, { recursive: true, force: true });
+});
+
+const RANGES: readonly (readonly [string, string, () => Promise<unknown>])[] = [
+  ["charters", KEYS.charters, async () => (await store.readConfig()).set.fingerprint],
+  ["presences", KEYS.presences, () => store.readPresence()],
+  ["bans", KEYS.bans, async () => (await store.readBans()).bans],
+  ["votes of one id", KEYS.votesOf(TX), async () => (await store.read(TX)).snapshot],
+  ["statuses", KEYS.statuses, () => store.listTransactions({ after: null, limit: 100 })],
+  ["receipts", KEYS.allReceipts, () => store.readReceipts(100)],
+];
+
+/** Runs a task while one trustee's large keys lie before and behind what is below a prefix, and one large name. */
+async function flooded<T>(prefix: string, task: () => Promise<T>): Promise<T> {
+  const names = Array.from({ length: FLOOD }, (_, i) => `${i % 2 === 0 ? "!" : "~"}${i}`);
+  for (const name of names) await intruder.kv.txn({ success: [put(`${prefix}${name}`, LARGE)] });
+  await intruder.kv.txn({ success: [put(`${prefix}${LARGE}`, "")] });
+  const done = await task();
+  for (const first of ["!", "~", "x"]) await intruder.delete().prefix(`${prefix}${first}`);
+  return done;
+}
+
+test.each(RANGES)(
+  "what one trustee writes too large hides no %s",
+  async (_name, prefix, read) => {
+    const before = await read();
+    expect(await flooded(prefix, read)).toEqual(before);
+  },
+  60_000,
+);
+
+test("a commit that conflicts below too large votes brings what stands there", async () => {
+  const { set, epochVersion } = await store.readConfig();
+  const votes = [fixture.vote(0, TX, contract.valueOf(7n))];
+  const writes = await contract.castVotes(store, set, epochVersion, { txId: TX, votes });
+  if (writes === null) expect.fail("the vote is new");
+  const again = [{ version: 0n, writes }];
+  const [outcome] = await flooded(KEYS.votesOf(TX), () => store.commit(again, epochVersion));
+  expect(outcome).toMatchObject({ kind: "conflict" });
+  expect(outcome?.kind === "conflict" && outcome.fresh.snapshot.votes.size).toBe(1);
+}, 60_000);

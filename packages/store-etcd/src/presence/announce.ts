@@ -1,0 +1,48 @@
+import { LogPace } from "@quorate/core";
+import type { Presence } from "@quorate/ports";
+import type { ElectionDependencies } from "./election.ts";
+import { grantLease, keepLease, revokeLease } from "../client/lease.ts";
+import { put } from "../client/ops.ts";
+import { storeErrorOf } from "../client/store-error.ts";
+import { writePresence } from "../layout/values.ts";
+
+const RETRY_MS_MIN = 250;
+const RETRY_MS_MAX = 10_000;
+
+/** Keeps a presence on a lease until aborted, over lost leases and unreachable hosts. */
+export async function announcePresence(
+  { hosts, keys, clock, logger }: ElectionDependencies,
+  presence: Presence,
+  ttlSeconds: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const { peerId } = presence;
+  const value = writePresence(presence);
+  const pace = new LogPace();
+  let retryMs = RETRY_MS_MIN;
+  while (!signal.aborted) {
+    try {
+      const lease = await grantLease(hosts, clock, ttlSeconds, { signal });
+      try {
+        const success = [put(keys.presence(peerId), value, lease.id)];
+        await hosts.idempotent("presence", (client, call) => client.kv.txn({ success }, call), {
+          signal,
+        });
+        retryMs = RETRY_MS_MIN;
+        await keepLease(hosts, clock, lease, signal);
+        logger.warn("presence lease was lost, announcing again", { peerId });
+      } finally {
+        await revokeLease(hosts, lease);
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      // Whatever it is: a person may mend it while this process runs, and nobody would know of it otherwise.
+      const { message } = storeErrorOf(error, "presence");
+      if (pace.isDue(message, clock.monotonicMs()))
+        logger.warn("presence could not be announced, trying again", { error: message });
+      // An abort ends the sleep early, and then the loop.
+      await clock.sleep(retryMs, { signal }).catch(() => {});
+      retryMs = Math.min(2 * retryMs, RETRY_MS_MAX);
+    }
+  }
+}

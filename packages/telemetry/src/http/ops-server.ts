@@ -1,0 +1,268 @@
+import type { Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import {
+  type Api,
+  type Check,
+  type HealthReport,
+  openApiDocument,
+  type ReadyReport,
+  refuse,
+} from "@quorate/api";
+import type { AbortOptions, Logger } from "@quorate/ports";
+import { type FastifyInstance, fastify } from "fastify";
+import { guardRoutes, type TokenSource } from "./api-access.ts";
+import { addApiPlugins } from "./api-plugins.ts";
+import { limitConnections } from "./connections.ts";
+import { systemErrorCode, TelemetryError } from "../errors.ts";
+import { refusalOf } from "./http-errors.ts";
+import { TELEMETRY_LIMITS } from "../limits.ts";
+import type { MetricsText } from "../metrics.ts";
+import { refuseOddShapes } from "./request-shape.ts";
+import { sendRefusal } from "./serve-route.ts";
+import { untilAborted } from "../until-aborted.ts";
+
+/** Ready when every check is; otherwise each failed one is a reason. */
+export function readyWhenAllPass(checks: readonly Check[]): ReadyReport {
+  const reasons = checks.filter((c) => !c.ok).map((c) => `${c.name}: ${c.detail}`);
+  return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
+}
+
+export interface OpsServerOptions {
+  /** Address to listen on. */
+  readonly host: string;
+  /** 0 lets the system choose; see `address()`. */
+  readonly port: number;
+  readonly metrics: MetricsText;
+  readonly logger: Logger;
+  /** Answers GET /health: the process serves. */
+  readonly health: () => HealthReport;
+  /** Answers GET /ready: 200 when work may be sent here, 503 with the reasons otherwise. */
+  readonly ready: () => ReadyReport;
+  /** Why nothing else can be served yet; null once it can, which is the default. */
+  readonly starting?: () => string | null;
+  /** Largest request body, in bytes; a larger one is refused with 413. */
+  readonly bodyLimitBytes: number;
+  /** Who may do what. */
+  readonly tokens: TokenSource;
+  /** The contract that `/v1/openapi.json` describes. */
+  readonly api?: Api;
+}
+
+export interface OpsServer {
+  /** For more routes, before `start`. They share the error shape, the body limit and the check of who may use them. */
+  readonly app: FastifyInstance;
+  /** Adds routes that also have rate limits and WebSockets. Before `start`. */
+  addRoutes(add: (app: FastifyInstance) => void): void;
+  /** Resolves when all routes are there, without listening. */
+  ready(): Promise<void>;
+  /** Listens. Idempotent. @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop` */
+  start(options?: AbortOptions): Promise<void>;
+  /**
+   * Takes no more requests and lets those in flight finish. Idempotent. When the signal aborts first, every
+   * connection is cut and the call rejects with the signal's reason; the port is free all the same.
+   */
+  stop(options?: AbortOptions): Promise<void>;
+  /** Where it listens, or undefined when it does not. */
+  address(): { readonly host: string; readonly port: number } | undefined;
+}
+
+/**
+ * Serves /health, /ready and /metrics, and whatever routes are added. Every error answers
+ * `{error: {code, message}}`, never with a stack. These three are open to whoever can connect: a supervisor's probe
+ * has no token. All other routes are guarded.
+ */
+export function createOpsServer(options: OpsServerOptions): OpsServer {
+  const { bodyLimitBytes } = options;
+  const app = fastify({
+    logger: false,
+    bodyLimit: bodyLimitBytes,
+    requestTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
+    http: {
+      headersTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
+      connectionsCheckingInterval: TELEMETRY_LIMITS.httpGraceMs,
+    },
+    keepAliveTimeout: TELEMETRY_LIMITS.httpKeepAliveTimeoutMs,
+    connectionTimeout: 0,
+    forceCloseConnections: "idle",
+    // Fastify's own 503 has another error shape; the hook below answers instead.
+    return503OnClosing: false,
+    trustProxy: false,
+    onProtoPoisoning: "error",
+    onConstructorPoisoning: "error",
+    routerOptions: { maxParamLength: TELEMETRY_LIMITS.httpParamCharsMax },
+    frameworkErrors: (error, _request, reply) => {
+      const { status, body } = refusalOf(error, { bodyLimitBytes });
+      // Sent raw, because this hook is generic over every route and so has no reply type to send.
+      reply.raw.writeHead(status, {
+        "content-type": "application/json; charset=utf-8",
+        connection: "close",
+      });
+      reply.raw.end(JSON.stringify(body));
+    },
+    clientErrorHandler: (_error, socket) => answerMalformedRequest(socket),
+  });
+  let stopping = false;
+  let started: Promise<void> | undefined;
+  let closed: Promise<void> | undefined;
+  shapeErrors(app, options);
+  guardRoutes(app, options.tokens);
+  const connections = limitConnections(app);
+  drainWhen(app, () => stopping);
+  waitWhile(app, options.starting ?? (() => null));
+  refuseOddShapes(app);
+  addApiPlugins(app);
+  const addAfterPlugins = (add: (app: FastifyInstance) => void): void => {
+    app.register(async (scope) => add(scope));
+  };
+  addAfterPlugins((scope) => addRoutes(scope, options));
+
+  const close = async (): Promise<void> => {
+    await started?.catch(() => undefined);
+    const timer = setTimeout(() => connections.closeTokenless(), TELEMETRY_LIMITS.httpGraceMs);
+    await app.close().finally(() => clearTimeout(timer));
+  };
+  const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
+    stopping = true;
+    closed ??= close();
+    await untilAborted(closed, signal, () => connections.closeAll());
+  };
+  return {
+    app,
+    addRoutes: addAfterPlugins,
+    ready: async () => {
+      await app.ready();
+    },
+    start: async ({ signal } = {}) => {
+      signal?.throwIfAborted();
+      if (stopping) {
+        throw new TelemetryError("STOPPED", "a stopped server is not started again", {
+          retryable: false,
+        });
+      }
+      started ??= listen(app, options);
+      await started;
+      // The signal bounds the start only: given to Fastify it would stop the server whenever it aborts later.
+      if (signal?.aborted === true) {
+        await stop();
+        throw signal.reason;
+      }
+    },
+    stop,
+    address: () => {
+      const address = app.server.address();
+      return address === null || typeof address === "string"
+        ? undefined
+        : { host: address.address, port: address.port };
+    },
+  };
+}
+
+async function listen(
+  app: FastifyInstance,
+  { host, port }: { readonly host: string; readonly port: number },
+): Promise<void> {
+  try {
+    await app.listen({ host, port, backlog: TELEMETRY_LIMITS.httpBacklog });
+  } catch (cause) {
+    const where = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+    if (systemErrorCode(cause) === "EADDRINUSE") {
+      throw new TelemetryError(
+        "ADDRESS_IN_USE",
+        `cannot listen on ${where}: the address is in use`,
+        { retryable: false, cause },
+      );
+    }
+    throw new TelemetryError("LISTEN_FAILED", `cannot listen on ${where}`, {
+      retryable: false,
+      cause,
+    });
+  }
+}
+
+function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
+  const open = { config: { access: "open", rateLimit: false } } as const;
+  app.get("/health", open, () => options.health());
+  app.get("/ready", open, (_request, reply) => {
+    const report = readyReport(options);
+    return reply.code(report.ready ? 200 : 503).send(report);
+  });
+  const render = sharedRendering(options.metrics);
+  app.get("/metrics", open, async (_request, reply) => {
+    const text = await render();
+    return reply.header("content-type", options.metrics.contentType).send(text);
+  });
+  const { api } = options;
+  if (api === undefined) return;
+  let document: object | undefined;
+  app.get("/v1/openapi.json", () => (document ??= openApiDocument(api, options.health().version)));
+}
+
+/** Requests that come close together wait for one rendering. No answer is older than its request. */
+function sharedRendering(metrics: MetricsText): () => Promise<Buffer> {
+  let pause: Promise<void> = Promise.resolve();
+  let next: Promise<Buffer> | null = null;
+  return () => {
+    next ??= pause.then(async () => {
+      next = null;
+      pause = sleep(TELEMETRY_LIMITS.metricsPauseMs);
+      return Buffer.from(await metrics.text());
+    });
+    return next;
+  };
+}
+
+/** A check that cannot even be made is a reason not to be ready. */
+function readyReport({ ready, logger }: OpsServerOptions): ReadyReport {
+  try {
+    return ready();
+  } catch (error) {
+    logger.error("readiness check failed", { error });
+    return { ready: false, reasons: ["the readiness check itself failed"], checks: [] };
+  }
+}
+
+function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
+  app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
+  app.setErrorHandler((error, request, reply) => {
+    const { status, body } = refusalOf(error, options);
+    if (status >= 500) {
+      // The route's pattern, not the URL: what a client sends does not belong in the log.
+      const route = request.routeOptions.url ?? "none";
+      options.logger.error("request failed", { method: request.method, route, status, error });
+    }
+    return reply.code(status).send(body);
+  });
+}
+
+/** While stopping, a kept-alive connection brings no new work and ends with the answer it waits for. */
+function drainWhen(app: FastifyInstance, stopping: () => boolean): void {
+  app.addHook("onRequest", async (_request, reply) => {
+    if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
+  });
+  app.addHook("onSend", async (_request, reply) => {
+    if (stopping()) reply.header("connection", "close");
+  });
+}
+
+/** What is open to all answers from the beginning: a supervisor's questions, and pages. */
+function waitWhile(app: FastifyInstance, starting: () => string | null): void {
+  app.addHook("onRequest", async (request, reply) => {
+    const { config } = request.routeOptions;
+    if ("access" in config && config.access === "open") return;
+    const why = starting();
+    if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
+  });
+}
+
+function answerMalformedRequest(socket: Socket): void {
+  if (socket.destroyed) return;
+  const refusal = refuse("INVALID_REQUEST", { why: "the request is not well-formed HTTP" });
+  const body = JSON.stringify(refusal.body);
+  const head = [
+    "HTTP/1.1 400 Bad Request",
+    "content-type: application/json; charset=utf-8",
+    `content-length: ${Buffer.byteLength(body)}`,
+    "connection: close",
+  ];
+  socket.end(`${head.join("\r\n")}\r\n\r\n${body}`, () => socket.destroy());
+}
