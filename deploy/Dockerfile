@@ -32,7 +32,7 @@ RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,ta
       --filter '@quorate/cli...' --filter '@quorate/node...' --filter '@quorate/submitter...' \
  && rm -rf packages/*/src deploy/npm-secrets.sh node_modules/.pnpm/*typescript-linux-* node_modules/.pnpm/typescript@* \
  && find packages -path '*/node_modules' -prune -o -type f \
-      \( -name '*.tsbuildinfo' -o -name '*.test.js*' -o -name 'tsconfig.json' \) -exec rm {} + \
+      \( -name '*.tsbuildinfo' -o -name 'tsconfig.json' \) -exec rm {} + \
  && find packages node_modules -type f \( -name '*.d.[cm]ts' -o -name '*.d.ts' -o -name '*.d.*ts.map' -o -name '*.d.ts.map' \) -exec rm {} + \
  && find node_modules -type f -name '*.js.map' -exec rm {} +
 COPY deploy/entrypoint.sh deploy/local-chain.mjs deploy/

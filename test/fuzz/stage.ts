@@ -10,7 +10,10 @@ import {
 } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import { type OfflineRouter, offlineRouter } from "@quorate/network-libp2p/offline-router";
+import {
+  type OfflineRouter,
+  offlineRouter,
+} from "../../packages/network-libp2p/src/testing/offline-router.ts";
 import type {
   ChangeSet,
   CharterProposals,

@@ -99,7 +99,8 @@ async function main(): Promise<number> {
   const { values } = parseArgs({
     options: { check: { type: "boolean", default: false }, out: { type: "string" } },
   });
-  const target = values.out ?? fileURLToPath(new URL("src/recorder/recorder.generated.ts", packageDir));
+  const target =
+    values.out ?? fileURLToPath(new URL("src/recorder/recorder.generated.ts", packageDir));
   const source = await readFile(new URL(SOURCE_NAME, packageDir), "utf8");
   const rendered = render(source, compile(source));
   if (!values.check) {
