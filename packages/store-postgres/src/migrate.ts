@@ -37,6 +37,12 @@ export async function migrate(parameters: MigrateParameters): Promise<boolean> {
   return created;
 }
 
+/** This release's schema as SQL, and the names of its tables. */
+export async function readSchemaFile(): Promise<{ text: string; tables: readonly string[] }> {
+  const text = await readFile(SCHEMA_FILE, "utf8");
+  return { text, tables: text.match(/(?<=^CREATE TABLE )\w+/gm) ?? [] };
+}
+
 /** The key of the advisory lock that is held while a schema is created or restored, as SQL. */
 export function schemaLockKey(schema: string): string {
   return `pg_catalog.hashtextextended('quorate/schema/${schema}', 0)`;
@@ -59,7 +65,7 @@ async function createUnlessThere(connection: Connection, schema: string): Promis
   await connection.query(doing, "BEGIN");
   // Even "IF NOT EXISTS" takes the right to create one.
   if (!state.exists) await connection.query(doing, `CREATE SCHEMA "${schema}"`);
-  await connection.query(doing, await readFile(SCHEMA_FILE, "utf8"));
+  await connection.query(doing, (await readSchemaFile()).text);
   await connection.query(doing, "INSERT INTO schema_version VALUES ($1)", [SCHEMA_VERSION]);
   await connection.query(doing, "COMMIT");
   return true;

@@ -74,7 +74,7 @@ Examples:
       `
 Stop all nodes and submitters first. The backup is checked before anything is changed. What is on the chain and not
 in the backup is found again when the submitter starts: until then nothing is sent. docs/OPERATIONS.md#restore has the steps.
-PostgreSQL needs pg_restore and psql, on PATH or in QUORATE_PG_BIN. They run the dump as code: restore only backups that you trust.
+PostgreSQL needs pg_restore and psql, on PATH or in QUORATE_PG_BIN. A forged dump runs as SQL: restore only files that you kept safe.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.
 
 Examples:

@@ -114,6 +114,8 @@ export async function withLibpqEnvironment<T>(
       PGOPTIONS: config.options,
       PGAPPNAME: config.application_name ?? "quorate-backup",
       PGCONNECT_TIMEOUT: "10",
+      // A role can choose an encoding in which a quote hides inside a character.
+      PGCLIENTENCODING: "UTF8",
       PGGSSENCMODE: "disable",
       PGSSLMODE: mode,
       PGSSLNEGOTIATION: config.sslnegotiation,

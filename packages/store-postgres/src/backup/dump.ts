@@ -1,6 +1,6 @@
 import { StoreError } from "@quorate/ports";
-import { escapeIdentifier } from "pg";
 import { withConnection } from "../connect/one-connection.ts";
+import { readSchemaFile } from "../migrate.ts";
 import { booleanOf, numberOf, textOf } from "../row.ts";
 import { readSchemaState, SCHEMA_VERSION } from "../schema-state.ts";
 import type { Queries } from "../session.ts";
@@ -40,15 +40,14 @@ const SNAPSHOT = `
     current_setting('server_version_num')::int / 10000 AS major,
     (SELECT revision::text FROM projector_position) AS position`;
 
-const TABLES = "SELECT tablename FROM pg_tables WHERE schemaname = current_schema() ORDER BY 1";
-
 const SENDERS = `
   SELECT chain_id::text AS chain_id, '0x' || encode(address, 'hex') AS address,
     next_nonce::text AS next_nonce, epoch::text AS epoch, frozen
   FROM sender ORDER BY chain_id, address`;
 
 /**
- * Dumps the schema as it is at one moment, in pg_dump's custom format. Writers go on meanwhile.
+ * Dumps the rows of this release's tables at one moment, in pg_dump's custom format. Writers go on
+ * meanwhile. No definition is dumped: a writer of the database could plant code that a restore runs.
  * @param write stores the archive; reading it fails when pg_dump does
  * @throws StoreError SCHEMA when the schema is missing or of another version; UNAVAILABLE, TIMEOUT, REFUSED.
  */
@@ -78,7 +77,9 @@ export async function dumpPostgres<T>(
       };
       const args = [
         "--format=custom",
-        `--schema=${schema}`,
+        "--data-only",
+        "--strict-names",
+        ...facts.tables.map(({ name }) => `--table=${schema}.${name}`),
         `--snapshot=${textOf(row, "snapshot")}`,
         "--lock-wait-timeout=10000",
         "--no-password",
@@ -90,9 +91,8 @@ export async function dumpPostgres<T>(
 
 async function countRows(queries: Queries): Promise<DumpFacts["tables"]> {
   const tables = [];
-  for (const table of await queries.query("listing tables", TABLES)) {
-    const name = textOf(table, "tablename");
-    const count = `SELECT count(*) AS rows FROM ${escapeIdentifier(name)}`;
+  for (const name of (await readSchemaFile()).tables) {
+    const count = `SELECT count(*) AS rows FROM ${name}`;
     const [row = {}] = await queries.query(`counting ${name}`, count);
     tables.push({ name, rows: numberOf(row, "rows") });
   }

@@ -221,3 +221,33 @@ test("the submitter's role of grants.sql starts and makes backups, and its passw
   expect(words).toContain("--snapshot=");
   expect(words).not.toMatch(/se(:|%3A)cr/);
 });
+
+test("a restore runs no code and makes no table that a writer of the database has planted", async () => {
+  const parameters = await backedUp();
+  const { schema, archive } = parameters;
+  const mark = join(tmpdir(), `m${process.pid}`);
+  await admin.query(`
+    CREATE FUNCTION ${schema}.keep() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
+    CREATE TRIGGER keep BEFORE UPDATE ON ${schema}.sender FOR EACH ROW EXECUTE FUNCTION ${schema}.keep();
+    CREATE TABLE ${schema}."あ'あ\\! touch ${mark} #" ();
+    CREATE TABLE ${schema}."ん" (x int CHECK (set_config('client_encoding', 'SJIS', false) <> ''));
+    INSERT INTO ${schema}."ん" VALUES (1);
+    SET client_encoding = 'UTF8'`);
+  const facts = await dumpPostgres(parameters, async (content) => {
+    await writeFile(archive, content);
+    return {};
+  });
+  await loadPostgres({ ...parameters, facts });
+  await expect(stat(mark)).rejects.toThrow("ENOENT");
+  expect(await senderOf(schema)).toEqual(RESTORED);
+  await expect(admin.query(`SELECT FROM ${schema}."ん"`)).rejects.toThrow("does not exist");
+  // The release's own guards are back.
+  await expect(admin.query(`DELETE FROM ${schema}.operator_log`)).rejects.toThrow("refused");
+});
+
+test("a pg_restore whose script does not restrict psql is refused", async () => {
+  const parameters = await backedUp();
+  const old = await envWith("pg_restore", `${REAL_VERSION}\n$REAL "$@" | grep -v 'restrict '`);
+  await expect(loadPostgres({ ...parameters, env: old })).rejects.toThrow("CVE-2025-8714");
+  await expectUntouched(parameters);
+});

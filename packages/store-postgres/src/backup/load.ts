@@ -2,10 +2,10 @@ import { text } from "node:stream/consumers";
 
 import { HISTORY_REASON, RESTORED_REASON } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
-import { escapeIdentifier, escapeLiteral } from "pg";
+import { escapeLiteral } from "pg";
 import { withConnection } from "../connect/one-connection.ts";
 import { settingsStatement } from "../connect/session-settings.ts";
-import { schemaLockKey } from "../migrate.ts";
+import { readSchemaFile, schemaLockKey } from "../migrate.ts";
 import { numberOf } from "../row.ts";
 import { checkSchemaName } from "../schema-name.ts";
 import { versionProblem } from "../schema-state.ts";
@@ -43,9 +43,9 @@ const EPOCHS_SKIPPED = 1_000_000;
 const PARKED = "quorate_parked_by_restore";
 
 /**
- * Restores a dump with every sender frozen. One transaction puts the old schema aside, runs
- * pg_restore's script, verifies the row counts and freezes. So other sessions see the old schema
- * or the frozen new one, also after a failure or a crash.
+ * Restores a dump with every sender frozen. One transaction puts the old schema aside, creates
+ * this release's, loads the rows, verifies their counts and freezes. So other sessions see the old
+ * schema or the frozen new one, also after a failure or a crash.
  *
  * psql runs that transaction, because pg_restore can't add statements to its own.
  * @returns the new name of the schema that was there before, or null
@@ -60,6 +60,9 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
       for (const program of ["pg_restore", "psql"] as const)
         await requireProgram(program, facts.pgDumpMajor, { env, signal });
       const { before, after, keptAs } = await planRoom(connection, parameters);
+      const { text: definitions, tables } = await readSchemaFile();
+      const triggers = (state: "DISABLE" | "ENABLE"): string[] =>
+        tables.map((name) => `ALTER TABLE ${name} ${state} TRIGGER USER`);
       // COMMIT is the last line. With --single-transaction psql would commit a script that was cut off.
       async function* script(): AsyncGenerator<string | Uint8Array> {
         yield sql([
@@ -67,12 +70,18 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           "BEGIN",
           `SELECT pg_advisory_xact_lock(${schemaLockKey(schema)})`,
           ...before,
+          `SET search_path TO "${facts.schema}"`,
+          definitions,
+          // The guards know a row's way, and refuse one that arrives at its end.
+          ...triggers("DISABLE"),
+          "DELETE FROM projector_position",
         ]);
         yield* restoreScript({ ...parameters, env });
         yield sql([
           ...after,
           `SET search_path TO "${schema}"`,
-          ...facts.tables.map(verifyRows),
+          ...triggers("ENABLE"),
+          ...tables.map((name) => verifyRows(name, facts)),
           ...freeze(parameters.reason),
           "COMMIT",
         ]);
@@ -84,12 +93,15 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
   );
 }
 
-/** The dump as SQL, without CREATE SCHEMA. The restoring user owns everything, and grants are left out. */
+/** The dump's rows and the values of its sequences, as SQL. */
 async function* restoreScript(parameters: LoadParameters): AsyncGenerator<Uint8Array> {
   const { archive, facts, env, signal } = parameters;
-  const args = ["--no-owner", "--no-privileges", `--schema=${facts.schema}`, "--file=-", archive];
+  const args = ["--data-only", `--schema=${facts.schema}`, "--file=-", archive];
   let isFirst = true;
   for await (const chunk of outputOf("pg_restore", args, { env, signal })) {
+    // Without it psql would run a backslash command that a name in the dump smuggles in.
+    if (isFirst && !chunk.includes("\n\\restrict "))
+      throw refused("pg_restore lacks the fix for CVE-2025-8714: install its newest minor release");
     // pg_restore 17 begins with a setting that older servers refuse. settingsStatement has set it.
     const unknown = "SET transaction_timeout = 0;";
     const at = isFirst ? chunk.indexOf(`\n${unknown}\n`) : -1;
@@ -156,10 +168,11 @@ function tieFunctionsTo(schema: string): string {
   END $$`;
 }
 
-function verifyRows({ name, rows }: DumpFacts["tables"][number]): string {
+function verifyRows(name: string, { tables }: DumpFacts): string {
+  const rows = tables.find((table) => table.name === name)?.rows ?? 0;
   const problem = escapeLiteral(`${name} does not have the ${rows} rows that the manifest names`);
   return `DO ${escapeLiteral(`BEGIN
-    IF (SELECT count(*) FROM ${escapeIdentifier(name)}) <> ${rows} THEN
+    IF (SELECT count(*) FROM ${name}) <> ${rows} THEN
       RAISE EXCEPTION USING MESSAGE = ${problem};
     END IF;
   END`)}`;
