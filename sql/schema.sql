@@ -346,7 +346,7 @@ CREATE TABLE submission (
   key bytea NOT NULL UNIQUE CHECK (octet_length(key) = 32),
   value u64 NOT NULL,
   trustee_epoch bigint NOT NULL,
-  decision_revision bigint NOT NULL,
+  decision_revision bigint NOT NULL CHECK (decision_revision >= 0),
   state text NOT NULL DEFAULT 'QUEUED' CHECK (state IN (
     'QUEUED', 'CERTIFIED', 'ASSIGNED', 'INCLUDED', 'FINALIZED', 'ABORTED', 'QUARANTINED')),
   certificate bytea REFERENCES certificate (id),

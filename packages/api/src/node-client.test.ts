@@ -109,7 +109,10 @@ test("an answer is checked field by field, and keeps the fields of a later versi
   expect(await clientAt((await answering(200, JSON.stringify(later))).url).bans()).toEqual(later);
   server?.close();
   const { url } = await answering(200, '{"bans":[{"peerId":7}]}');
-  await expect(clientAt(url).bans()).rejects.toMatchObject({ code: "NOT_A_NODE" });
+  await expect(clientAt(url).bans()).rejects.toMatchObject({
+    code: "NOT_A_NODE",
+    message: expect.stringContaining("its field bans.0.peerId is not valid"),
+  });
 });
 
 test("a closed port is named, with the reason", async () => {

@@ -104,10 +104,13 @@ export async function request<R extends Route>(
       receipt: fits(receipt, signed) ? signed : null,
     });
   }
+  const cause = response.ok ? route.answer.safeParse(answer).error : undefined;
+  const field = cause?.issues[0]?.path.join(".");
+  const or = field ? `, or its field ${field} is not valid` : "";
   throw new ApiError(
     `NOT_A_${kind.toUpperCase()}`,
-    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version`,
-    { httpStatus, cause: response.ok ? route.answer.safeParse(answer).error : undefined },
+    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version${or}`,
+    { httpStatus, cause },
   );
 }
 
