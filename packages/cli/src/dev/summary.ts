@@ -11,7 +11,7 @@ export function renderSummary(summary: DevSummary, style: Style): string {
   const search = encodeURIComponent(`-csearch_path=${postgres.schema}`);
   const urls = nodes.map((node) => node.url).join(" ");
   const lines = [
-    style.bold(`cluster ${clusterId} is ready: ${threshold} of ${nodes.length} trustees`),
+    style.bold(`cluster ${clusterId} is ready: ${nodes.length} trustees, threshold ${threshold}`),
     "",
     fields([
       ["web page", summary.pageUrl],

@@ -119,7 +119,8 @@ describe("a node's status", () => {
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);
     expect(shown).toContain("warning: two could win");
-    expect(shown).not.toContain("are needed");
+    expect(shown).toContain("only 1 vote, as many as are needed: none may fail");
+    expect(shown).not.toContain("nothing is decided");
     expect(renderStatus({ ...status, threshold: 2 }, submitter, PLAIN)).toContain(
       "only 1 vote, 2 are needed",
     );

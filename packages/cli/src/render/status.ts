@@ -62,5 +62,7 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     warnings.unshift(
       style.bad(`only ${voting} vote, ${status.threshold} are needed: nothing is decided`),
     );
+  else if (voting === status.threshold && voting < status.totalNodes)
+    warnings.unshift(style.warn(`only ${voting} vote, as many as are needed: none may fail`));
   return [head, checks, trustees, ...warnings].join("\n\n");
 }

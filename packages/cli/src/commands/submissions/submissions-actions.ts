@@ -119,7 +119,7 @@ export async function freezeAction(options: OperatorOptions, terminal: Terminal)
   else {
     terminal.data(renderSender(sender, terminal.dataStyle));
     terminal.note(
-      "no new nonce is taken; what was signed before goes on to finality. To resume: quorate submissions unfreeze",
+      "no new nonce is taken; what was signed before goes on to finality. To resume: quorate submissions unfreeze --reason TEXT",
     );
   }
   return EXIT.ok;
