@@ -251,3 +251,19 @@ test("a pg_restore whose script does not restrict psql is refused", async () => 
   await expect(loadPostgres({ ...parameters, env: old })).rejects.toThrow("CVE-2025-8714");
   await expectUntouched(parameters);
 });
+
+test("code that waits in the target database is not run", async () => {
+  const parameters = await backedUp();
+  const { schema } = parameters;
+  const trap = "RETURNS text LANGUAGE plpgsql AS 'BEGIN RAISE ''planted code ran''; END'";
+  await admin.query(`DROP SCHEMA ${schema} CASCADE;
+    CREATE ROLE victim SUPERUSER LOGIN PASSWORD 'victim';
+    ALTER ROLE victim SET search_path = ${schema};
+    CREATE SCHEMA ${schema};
+    CREATE FUNCTION ${schema}.trap(numeric, text) ${trap};
+    CREATE OPERATOR ${schema}.|| (leftarg = numeric, rightarg = text, function = ${schema}.trap);
+    CREATE FUNCTION ${schema}.count(text) ${trap}`);
+  const security = { user: { name: "victim", password: "victim" } };
+  expect(await loadPostgres({ ...parameters, security })).toBe(parameters.keepAs);
+  expect(await senderOf(schema)).toEqual(RESTORED);
+});

@@ -114,22 +114,22 @@ async function* restoreScript(parameters: LoadParameters): AsyncGenerator<Uint8A
 async function planRoom(queries: Queries, parameters: LoadParameters): Promise<Steps> {
   const { schema, keepAs } = parameters;
   const source = checkSchemaName(parameters.facts.schema);
-  const relations = await countRelations(queries, schema);
-  const isTaken = relations !== null && relations > 0;
+  const objects = await countObjects(queries, schema);
+  const isTaken = objects !== null && objects > 0;
   if (isTaken && keepAs === null)
     throw refused(
-      `schema ${schema} holds ${relations} tables and views; a restore goes into an empty one, or puts what is there aside when it is told to (--replace)`,
+      `schema ${schema} holds ${objects} objects; a restore goes into an empty one, or puts what is there aside when it is told to (--replace)`,
     );
   const keptAs = isTaken ? keepAs : null;
   const aside = keptAs === null ? [] : [rename(schema, keptAs)];
   const create = `CREATE SCHEMA "${source}"`;
   // An empty schema stays: its owner may lack the right to create one.
   if (source === schema)
-    return { before: relations === 0 ? [] : [...aside, create], after: [], keptAs };
-  const isInTheWay = (await countRelations(queries, source)) !== null;
+    return { before: objects === 0 ? [] : [...aside, create], after: [], keptAs };
+  const isInTheWay = (await countObjects(queries, source)) !== null;
   return {
     before: [
-      ...(relations === 0 ? [`DROP SCHEMA "${schema}"`] : aside),
+      ...(objects === 0 ? [`DROP SCHEMA "${schema}"`] : aside),
       ...(isInTheWay ? [rename(source, PARKED)] : []),
       create,
     ],
@@ -142,17 +142,18 @@ async function planRoom(queries: Queries, parameters: LoadParameters): Promise<S
   };
 }
 
-/** How many tables and views a schema has; null when there is no such schema. */
-async function countRelations(queries: Queries, schema: string): Promise<number | null> {
+/** Null when there is no such schema. Functions and operators count too: a restore would run them. */
+async function countObjects(queries: Queries, schema: string): Promise<number | null> {
   const [row] = await queries.query(
     "looking at the schema",
     `SELECT (
-       SELECT count(*) FROM pg_class WHERE relnamespace = n.oid AND relkind IN ('r', 'p', 'v', 'm')
-     ) AS relations
+       SELECT count(*) FROM pg_depend
+       WHERE refclassid = 'pg_namespace'::regclass AND refobjid = n.oid AND deptype = 'n'
+     ) AS objects
      FROM pg_namespace n WHERE nspname = $1`,
     [schema],
   );
-  return row === undefined ? null : numberOf(row, "relations");
+  return row === undefined ? null : numberOf(row, "objects");
 }
 
 function rename(from: string, to: string): string {

@@ -42,7 +42,7 @@ export function settingsStatement(schema: string, limits: SessionLimits): string
   const needed = Object.entries(settingsOf(schema, limits))
     .map(([name, value]) => `(${escapeLiteral(name)}, ${escapeLiteral(value)})`)
     .join(", ");
-  return `SELECT count(pg_catalog.set_config(name, value, false))
+  return `SELECT pg_catalog.count(pg_catalog.set_config(name, value, false))
     FROM (VALUES ${needed}) AS needed (name, value)
     WHERE pg_catalog.current_setting(name, true) IS NOT NULL`;
 }
