@@ -45,6 +45,8 @@ export class Oracle {
   /** Bans by reason. */
   readonly bans = new Map<string, number>();
   readonly #banned = new Set<PeerId>();
+  /** The last epoch of each peer's ban. One for a minority vote ends with that vote's charter (R7). */
+  readonly #bannedThrough = new Map<PeerId, number>();
 
   get banned(): ReadonlySet<PeerId> {
     return this.#banned;
@@ -55,7 +57,8 @@ export class Oracle {
     if (verdict !== "ACCEPT") return;
     const truth = truthOf(data, this.epochsMade);
     must(truth.kind === "genuine", "only genuine votes are let in", `the frame is ${truth.kind}`);
-    must(!this.#banned.has(author), "a banned author is not heard", author);
+    const isBanned = (this.#bannedThrough.get(author) ?? 0) >= this.epochsMade;
+    must(!isBanned, "a banned author is not heard", author);
     must(ownerOf(author)?.kind !== "outsider", "an outsider is not heard", author);
   }
 
@@ -110,7 +113,13 @@ export class Oracle {
   }
 
   #ban(ban: BanEntry): void {
-    this.#banned.add(ban.peerId);
+    const { peerId, evidence } = ban;
+    const through =
+      evidence.type === "MINORITY_VOTE"
+        ? Number(readVote(bytesOf(evidence.vote.leaf))?.epoch ?? Number.POSITIVE_INFINITY)
+        : Number.POSITIVE_INFINITY;
+    this.#bannedThrough.set(peerId, Math.max(through, this.#bannedThrough.get(peerId) ?? 0));
+    this.#banned.add(peerId);
     this.bans.set(ban.reason, (this.bans.get(ban.reason) ?? 0) + 1);
     this.#blame({ ...ban, type: ban.reason });
   }
