@@ -45,6 +45,18 @@ describe("what real runs recorded", () => {
     expect(report).toMatchObject({ refusals: [], clusters: [{ inferred: 1, unresolved: 1 }] });
   });
 
+  test("a claim stands on the last of several commits without a reply", () => {
+    const tape = Tape.fixture("consensus");
+    const claim = tape.begin("etcd.commit", ({ decision }) => decision?.kind === "SUBMIT");
+    const lost = [1, 2, 3, 4, 5].map((count) =>
+      tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === count),
+    );
+    expect(claim.line.step.counts).toEqual([]);
+    for (const { spot, line } of lost.map((call) => tape.endOf(call)))
+      tape.replace(spot, { ...line, outcome: { kind: "unknown", why: "TIMEOUT" } });
+    expect(tape.check()).toMatchObject({ refusals: [], clusters: [{ inferred: 5 }] });
+  });
+
   test("a commit whose process was killed at once may have taken effect or not", () => {
     const tape = Tape.fixture("consensus");
     const last = tape.begin("etcd.commit", ({ status }) => status === "CONFIRMED");

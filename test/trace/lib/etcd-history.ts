@@ -190,12 +190,15 @@ function lostBetween(
   const before = lost.filter(({ beganAt }) => beganAt <= next.call.beganAt);
   // Of equal ones the earliest: a later one would make the settle window and the deadline look cut short.
   before.sort((a, b) => a.beganAt - b.beganAt);
-  const chains = [...chainsBetween(from, BigInt(next.step.version), before)];
+  // Every revision that a commit was guarded on was written: the longest chain passes them all.
+  const chains = [...chainsBetween(from, BigInt(next.step.version), before)].sort(
+    (a, b) => b.length - a.length,
+  );
   const voters = new Set(known.flatMap(({ step }) => step.votes.map(({ nodeId }) => nodeId)));
   const fits = (chain: readonly Commit[]): boolean =>
     chain.every(
       ({ step }, i) =>
-        countsOn(step, (chain[i + 1] ?? next).step) &&
+        goesOn(step, (chain[i + 1] ?? next).step) &&
         !step.votes.some(({ nodeId }) => voters.has(nodeId)),
     );
   return chains.find(fits) ?? chains[0] ?? [];
@@ -217,8 +220,15 @@ function* chainsBetween(
   }
 }
 
-/** Whether the later commit's counts are the earlier one's and its own votes. */
-function countsOn(earlier: CommitStep, later: CommitStep): boolean {
+/** Whether the later commit has the earlier one's times, and its counts with its own votes added. */
+function goesOn(earlier: CommitStep, later: CommitStep): boolean {
+  if (earlier.record !== null && later.record !== null) {
+    const { openedAtMs, deadlineAtMs } = earlier.record;
+    if (openedAtMs !== later.record.openedAtMs) return false;
+    if (deadlineAtMs !== null && deadlineAtMs !== later.record.deadlineAtMs) return false;
+  }
+  // A claim writes no counts.
+  if (later.status === "SUBMITTED" && earlier.status === "COLLECTING") return false;
   return later.counts.every(({ value, count }) => {
     const before = earlier.counts.find((one) => one.value === value);
     const own = later.votes.filter((vote) => vote.value === value).length;
