@@ -15,6 +15,7 @@ import { SPAN_NAMES } from "@quorate/ports";
 import { traceShareOf } from "@quorate/telemetry";
 import { txIdOf } from "@quorate/testkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
 import { type ReceivedSpan, startOtlpReceiver } from "./otlp-receiver.ts";
 
 const CLUSTER_ID = unwrap(parseClusterId("traced"));
@@ -115,6 +116,10 @@ test("a transaction's trace has the ten spans, from the nodes that were asked ov
     pollMs: 50,
     what: "all spans to be exported",
   });
+  // A node that reads a vote in etcd first ignores its frame. Each vote that it took has a span.
+  const isHeard = (span: ReceivedSpan) => span.attributes["quorate.source"] === "gossip";
+  const taken = await metricOf(cluster.nodes, "votes_received_total", { source: "gossip" });
+  await expect.poll(() => receiver.spans.filter(isHeard).length).toBe(taken);
   const ways = new Set<string>();
   for (const txId of TRACED) {
     const trace = traceOf(txId);
@@ -150,14 +155,17 @@ test("a transaction's trace has the ten spans, from the nodes that were asked ov
       { name: "vote.receive", instance: "trustee-1", attributes: published },
       { name: "vote.receive", instance: "trustee-2", attributes: published },
     ]);
-    // Each trustee heard of the other's vote by gossip.
-    const heard = byInstance((s) => s.attributes["quorate.source"] === "gossip");
-    expect(
-      heard.map((s) => [s.instance, parentOf(trace, s)?.instance, s.attributes["quorate.outcome"]]),
-    ).toEqual([
+    const hops = trace
+      .filter(isHeard)
+      .map((s) => [s.instance, parentOf(trace, s)?.instance, s.attributes["quorate.outcome"]]);
+    expect([
       ["trustee-1", "trustee-2", "accepted"],
       ["trustee-2", "trustee-1", "accepted"],
-    ]);
+    ]).toEqual(expect.arrayContaining(hops));
+    // A node writes the other trustee's vote only after it heard it by gossip.
+    for (const { instance, name, attributes } of trace)
+      if (name === "vote.store" && attributes["quorate.voter"] !== instance)
+        expect(hops).toContainEqual([instance, attributes["quorate.voter"], "accepted"]);
     const committed = trace.filter(
       ({ attributes }) =>
         attributes["quorate.outcome"] === "committed" &&
