@@ -8,8 +8,8 @@ const ssr = { resolve: { conditions, externalConditions: conditions } };
 
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
-/** Real servers, real processes: two cores carry one file at a time. */
-const ONE_AT_A_TIME = { ...POLL, maxWorkers: 1, testTimeout: 120_000, hookTimeout: 120_000 };
+/** Real servers, real processes: they wait much, and two cores carry two files at a time. */
+const REAL = { ...POLL, maxWorkers: 2, testTimeout: 120_000, hookTimeout: 120_000 };
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
 const WORLDS = ["test/{fuzz,integration,outages,simulation,tla,trace}/**/*.test.ts"];
@@ -18,6 +18,11 @@ const SERVERS = [
   "packages/chain-evm/src/recorder/recorder.integration.test.ts",
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/localcluster/src/local-cluster.integration.test.ts",
+];
+/** Clusters under load, and the compose stack: each has the machine to itself. */
+const ALONE = [
+  "test/scenarios/scenarios.integration.test.ts",
+  "test/compose/**/*.integration.test.ts",
 ];
 const NEVER = ["**/node_modules/**", "**/dist/**"];
 
@@ -43,7 +48,7 @@ export default defineConfig({
       {
         resolve,
         ssr,
-        test: { name: "servers", include: SERVERS, ...ONE_AT_A_TIME },
+        test: { name: "servers", include: SERVERS, ...REAL },
       },
       {
         resolve,
@@ -51,19 +56,14 @@ export default defineConfig({
         test: {
           name: "long",
           include: [INTEGRATION, ...WORLDS],
-          exclude: [...SERVERS, "test/compose/**", ...NEVER],
-          ...ONE_AT_A_TIME,
+          exclude: [...SERVERS, ...ALONE, ...NEVER],
+          ...REAL,
         },
       },
       {
         resolve,
         ssr,
-        test: {
-          // Apart, because it has the machine to itself: engine, images and a whole stack.
-          name: "containers",
-          include: ["test/compose/**/*.integration.test.ts"],
-          maxWorkers: 1,
-        },
+        test: { name: "alone", include: ALONE, maxWorkers: 1 },
       },
     ],
   },

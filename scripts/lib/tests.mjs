@@ -13,7 +13,7 @@ const STATIC_CHECKS = [
 
 /** Projects of vitest.config.ts, in order: those of `npm test`, and those that `npm run test:all` adds. */
 const QUICK = ["unit", "servers"];
-const LONG = ["long", "containers"];
+const LONG = ["long", "alone"];
 /** Programs that `npm run test:all` adds; each counts as one test. */
 const PROGRAMS = [{ name: "browser", file: "test/browser/main.ts" }];
 /** Their exit code when this machine lacks what they need; they say what. */

@@ -11,9 +11,9 @@ const PORT_MIN = 20_000;
 const PORT_MAX_EXCLUSIVE = 32_000;
 const ATTEMPTS_MAX = 200;
 
-// Two servers started side by side must not be given the same port before
-// either has bound it.
-const givenOut = new Set<number>();
+// Two servers started side by side must not be given the same port before either has bound it.
+// So a process counts up from a random port, and two processes meet only where their runs overlap.
+let last = randomInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
 
 /**
  * Finds a TCP port on 127.0.0.1 that no process listens on and that this process was not given before.
@@ -28,9 +28,8 @@ export async function freePort({
 } = {}): Promise<number> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     signal?.throwIfAborted();
-    const port = randomInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
-    if (givenOut.has(port)) continue;
-    givenOut.add(port);
+    const port = last + 1 < PORT_MAX_EXCLUSIVE ? last + 1 : PORT_MIN;
+    last = port;
     if (await canBind(port)) return port;
   }
   throw new DevkitError("PORT_TAKEN", `no free TCP port found in ${ATTEMPTS_MAX} attempts`, {
