@@ -15,7 +15,7 @@ SET search_path TO :"schema";
 GRANT INSERT, UPDATE ON sender, submission, slot, attempt TO :"submitter";
 GRANT INSERT, UPDATE ON aborted TO :"submitter";
 GRANT INSERT ON certificate, tombstone, slot_history, submission_former_slot TO :"submitter";
-GRANT INSERT ON chain_record, operator_log, submission_archive TO :"submitter";
+GRANT INSERT ON operator_log, submission_archive TO :"submitter";
 -- Retention: the triggers let only what is final go.
 GRANT DELETE ON submission, slot, attempt TO :"submitter";
 

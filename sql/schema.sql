@@ -44,12 +44,6 @@ CREATE TABLE sender (
   frozen boolean NOT NULL DEFAULT false,
   frozen_reason text,
   frozen_at timestamptz,
-  -- The contract's events were compared with the submissions through this block.
-  imported_through_block u64,
-  -- These two outlast a freeze and its reason. No nonce is taken before the history is checked.
-  history_checked boolean NOT NULL DEFAULT false,
-  -- An import found what the database did not know, and no operator has accepted it since.
-  history_differs boolean NOT NULL DEFAULT false,
   PRIMARY KEY (chain_id, address),
   CONSTRAINT sender_frozen_whole CHECK (
     frozen = (frozen_reason IS NOT NULL) AND frozen = (frozen_at IS NOT NULL))
@@ -73,10 +67,6 @@ CREATE FUNCTION guard_sender() RETURNS trigger
       WHERE chain_id = NEW.chain_id AND sender = NEW.address AND nonce >= NEW.next_nonce)) THEN
       RAISE EXCEPTION 'next_nonce of a sender goes down only while it is frozen, under a new epoch, and past no slot'
         USING ERRCODE = 'QU001';
-    END IF;
-    IF OLD.imported_through_block IS NOT NULL AND (
-      NEW.imported_through_block IS NULL OR NEW.imported_through_block < OLD.imported_through_block) THEN
-      RAISE EXCEPTION 'imported_through_block of a sender never goes down' USING ERRCODE = 'QU001';
     END IF;
     RETURN NEW;
   END
@@ -397,15 +387,13 @@ CREATE FUNCTION submission_may_move(from_state text, to_state text) RETURNS bool
       ('QUEUED', 'CERTIFIED'), ('QUEUED', 'FINALIZED'), ('QUEUED', 'ABORTED'), ('QUEUED', 'QUARANTINED'),
       ('CERTIFIED', 'ASSIGNED'), ('CERTIFIED', 'QUEUED'), ('CERTIFIED', 'FINALIZED'), ('CERTIFIED', 'QUARANTINED'),
       ('ASSIGNED', 'INCLUDED'), ('ASSIGNED', 'CERTIFIED'), ('ASSIGNED', 'FINALIZED'), ('ASSIGNED', 'QUARANTINED'),
-      ('INCLUDED', 'FINALIZED'), ('INCLUDED', 'ASSIGNED'), ('INCLUDED', 'QUARANTINED'),
+      ('INCLUDED', 'FINALIZED'), ('INCLUDED', 'ASSIGNED'), ('INCLUDED', 'CERTIFIED'), ('INCLUDED', 'QUARANTINED'),
       ('QUARANTINED', 'QUEUED'))
   $$;
 
 CREATE FUNCTION guard_submission() RETURNS trigger
   LANGUAGE plpgsql SET search_path FROM CURRENT
   AS $$
-  DECLARE
-    slot_state text;
   BEGIN
     IF TG_OP = 'INSERT' THEN
       IF NEW.state <> 'QUEUED' THEN
@@ -449,18 +437,10 @@ CREATE FUNCTION guard_submission() RETURNS trigger
       RAISE EXCEPTION 'submission % may not get a nonce and be %', OLD.tx_id, NEW.state
         USING ERRCODE = 'QU002';
     END IF;
-    IF OLD.nonce IS NOT NULL AND (NEW.sender, NEW.nonce) IS DISTINCT FROM (OLD.sender, OLD.nonce) THEN
-      IF NEW.state NOT IN ('QUEUED', 'CERTIFIED') THEN
-        RAISE EXCEPTION 'submission % keeps its nonce until it goes again', OLD.tx_id
-          USING ERRCODE = 'QU002';
-      END IF;
-      -- A slot that is final never moves again, so this needs no lock on it.
-      SELECT state INTO slot_state FROM slot
-        WHERE chain_id = OLD.chain_id AND sender = OLD.sender AND nonce = OLD.nonce;
-      IF slot_is_live(slot_state) THEN
-        RAISE EXCEPTION 'submission % may not go again: its nonce % is still %',
-          OLD.tx_id, OLD.nonce, slot_state USING ERRCODE = 'QU001';
-      END IF;
+    IF OLD.nonce IS NOT NULL AND (NEW.sender, NEW.nonce) IS DISTINCT FROM (OLD.sender, OLD.nonce)
+      AND NEW.state NOT IN ('QUEUED', 'CERTIFIED') THEN
+      RAISE EXCEPTION 'submission % keeps its nonce until it goes again', OLD.tx_id
+        USING ERRCODE = 'QU002';
     END IF;
     RETURN NEW;
   END
@@ -510,22 +490,6 @@ CREATE TABLE submission_archive (
 CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON submission_archive
   FOR EACH ROW EXECUTE FUNCTION refuse_change();
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON submission_archive EXECUTE FUNCTION refuse_change();
-
--- What the contract was found to hold and no submission explained when it was found: a
--- decision for such a key that comes later is not sent.
-CREATE TABLE chain_record (
-  chain_id u64 NOT NULL,
-  key bytea NOT NULL CHECK (octet_length(key) = 32),
-  value u64 NOT NULL,
-  block_number u64 NOT NULL,
-  tx_hash bytea NOT NULL CHECK (octet_length(tx_hash) = 32),
-  imported_at timestamptz NOT NULL DEFAULT now(),
-  PRIMARY KEY (chain_id, key)
-);
-
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON chain_record
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON chain_record EXECUTE FUNCTION refuse_change();
 
 -- What people decided, and every freeze.
 CREATE TABLE operator_log (

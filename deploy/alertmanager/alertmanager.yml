@@ -26,7 +26,7 @@ inhibit_rules:
   - source_matchers: [alertname = SubmitterWithoutMoney]
     target_matchers: [alertname =~ "SubmitterLowBalance|SubmissionsWaiting|NonceStuck"]
   - source_matchers: [alertname = SenderFrozen]
-    target_matchers: [alertname =~ "SubmissionsWaiting|HistoryDifferences"]
+    target_matchers: [alertname = SubmissionsWaiting]
   # A node that is down fails no checks of its own.
   - source_matchers: [alertname = NodeDown]
     target_matchers: [alertname = NodeNotReady]

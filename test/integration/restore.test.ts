@@ -3,15 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
-import {
-  DIFFERS_REASON,
-  HISTORY_REASON,
-  parseClusterId,
-  parseTxId,
-  RESTORED_REASON,
-  recordKeyOf,
-  unwrap,
-} from "@quorate/core";
+import { parseClusterId, parseTxId, recordKeyOf, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
   type LocalCluster,
@@ -20,8 +12,7 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import type { Sender } from "@quorate/ports";
-import { createPool, createSubmissionStore, schemaOf } from "@quorate/store-postgres";
+import { createPool, schemaOf } from "@quorate/store-postgres";
 import { memoryLogger } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { toEventSelector } from "viem";
@@ -37,7 +28,6 @@ let directory: string;
 let servers: LocalServers;
 let cluster: LocalCluster;
 let pool: Pool;
-let sender: Sender;
 /** Taken when only the first transactions were there. */
 let backup: string;
 /** All that was ever voted on, with its value. */
@@ -61,7 +51,6 @@ beforeAll(async () => {
   undo.push(() => cluster.stop());
   pool = createPool({ url: servers.postgres.url, schema, logger: memoryLogger() });
   undo.push(() => pool.end());
-  sender = { chainId: servers.anvil.chainId, address: cluster.submitterAddress };
   await vote("a-1", "a-2", "a-3");
   await allOnChain();
   await projected("a-3", "CONFIRMED");
@@ -149,9 +138,14 @@ async function projected(txId: string, status: string): Promise<void> {
   );
 }
 
-async function frozenBecause(): Promise<string | null> {
-  const state = await createSubmissionStore(pool).senderState(sender);
-  return state?.frozen?.reason ?? null;
+/** Waits until the database has found in the contract what it had lost. */
+async function allFinal(): Promise<void> {
+  const final = "SELECT 1 FROM submission WHERE state = 'FINALIZED'";
+  await waitUntil(async () => (await pool.query(final)).rowCount === voted.size, {
+    timeoutMs: 30_000,
+    what: "all submissions to be final",
+    pollMs: 100,
+  });
 }
 
 async function restoreDatabase(): Promise<void> {
@@ -176,60 +170,18 @@ async function quorate(...argv: readonly string[]): Promise<unknown> {
   return argv.includes("--json") ? JSON.parse(data.join("\n")) : null;
 }
 
-/** Starts the submitter, which is not ready before somebody unfreezes its sender, and waits until it has looked at the chain. */
-async function startFrozen(): Promise<{ readonly unfreeze: () => Promise<void> }> {
-  const starting = cluster.submitter.start();
-  // Reported by whoever unfreezes.
-  starting.catch(() => {});
-  await waitUntil(async () => (await frozenBecause())?.startsWith(DIFFERS_REASON) === true, {
-    timeoutMs: 45_000,
-    what: "the submitter to find what differs",
-    pollMs: 100,
-  });
-  return {
-    unfreeze: async () => {
-      await createSubmissionStore(pool).unfreeze(sender, "ada");
-      await starting;
-    },
-  };
-}
-
-test("a restored dump of yesterday sends nothing again, and nothing at all before somebody has looked", async () => {
+test("a restored dump of yesterday sends nothing again, and goes on without an operator", async () => {
   await cluster.submitter.stop();
   // Decided while it is away, so that the restored submitter finds work at once.
   await vote("c-1");
   await restoreDatabase();
-  expect(await frozenBecause()).toMatch(new RegExp(`^${RESTORED_REASON}`));
-  const { unfreeze } = await startFrozen();
-  await blocksPass(servers.anvil.rpcUrl, 2n);
-  expect((await onChain()).recorded.has("c-1")).toBe(false);
-  await unfreeze();
+  await cluster.submitter.start();
   await vote("c-2");
   await allOnChain();
   await projected("c-2", "CONFIRMED");
   // What was decided after the backup is in history again, out of etcd.
   await projected("b-3", "CONFIRMED");
-  const { rows } = await pool.query(
-    "SELECT count(*)::int AS submissions FROM submission WHERE state <> 'FINALIZED'",
-  );
-  expect(rows).toEqual([{ submissions: 0 }]);
-});
-
-test("a dump that was put back by hand, without a word, is noticed by the nonces on the chain", async () => {
-  await cluster.submitter.stop();
-  await vote("d-1");
-  const lineage = await pool.query("SELECT lineage_id FROM projector_position");
-  await restoreDatabase();
-  // As pg_dump and psql would leave it.
-  await pool.query("UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL");
-  await pool.query("UPDATE projector_position SET lineage_id = $1", [lineage.rows[0]?.lineage_id]);
-  const { unfreeze } = await startFrozen();
-  const log = await pool.query("SELECT reason FROM operator_log ORDER BY id");
-  const reasons = log.rows.map(({ reason }: { reason: string }) => reason);
-  expect(reasons.filter((reason) => reason.startsWith(HISTORY_REASON))).toHaveLength(1);
-  expect((await onChain()).recorded.has("d-1")).toBe(false);
-  await unfreeze();
-  await allOnChain();
+  await allFinal();
 });
 
 test("an etcd restored from an older snapshot leads to no second record, and history goes on", async () => {
@@ -284,9 +236,7 @@ test("both restored lead to no second record either", async () => {
   await Promise.all(cluster.nodes.map((app) => app.start()));
   // Recorded long ago, and known neither to etcd nor to the database.
   await vote("b-2", "f-1");
-  const { unfreeze } = await startFrozen();
-  expect((await onChain()).recorded.has("f-1")).toBe(false);
-  await unfreeze();
+  await cluster.submitter.start();
   await allOnChain();
   for (const txId of ["b-2", "f-1"]) await projected(txId, "CONFIRMED");
   expectOnce(await onChain());

@@ -95,7 +95,6 @@ export class SubmitterOverRpc {
           requeuesMax: 5,
         },
         finality,
-        history: { deployedAtBlock: 0n },
       },
       {
         store,

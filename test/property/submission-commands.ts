@@ -22,7 +22,6 @@ interface ByLeader {
 
 export type SubmissionCommand =
   | { readonly kind: "lead"; readonly sender: SenderName; readonly floor: number }
-  | ({ readonly kind: "checked" } & ByLeader)
   | ({ readonly kind: "floor"; readonly floor: number } & ByLeader)
   | { readonly kind: "enqueue"; readonly items: readonly Item[] }
   | ({ readonly kind: "certify"; readonly items: readonly Item[] } & ByLeader)
@@ -62,12 +61,7 @@ export type SubmissionCommand =
   | ({ readonly kind: "abort"; readonly txs: readonly SubmissionTx[] } & ByLeader)
   | { readonly kind: "release" | "archive"; readonly tx: SubmissionTx }
   | { readonly kind: "freeze"; readonly sender: SenderName; readonly reason: string }
-  | { readonly kind: "unfreeze"; readonly sender: SenderName; readonly onlyIf: string | null }
-  | ({
-      readonly kind: "import";
-      readonly records: readonly Item[];
-      readonly through: number;
-    } & ByLeader)
+  | { readonly kind: "unfreeze"; readonly sender: SenderName }
   | { readonly kind: "confirm"; readonly txs: readonly SubmissionTx[] }
   | ({ readonly kind: "sent"; readonly pick: number; readonly attempt: number } & ByLeader);
 
@@ -81,8 +75,7 @@ export function isLed(command: SubmissionCommand): command is LedCommand {
   return "age" in command && command.kind !== "sent";
 }
 
-/** The first kind may go on without a person, the second may not. */
-export const FREEZE_REASONS = ["restored from a backup", "somebody looks into it"] as const;
+const FREEZE_REASONS = ["maintenance", "somebody looks into it"] as const;
 
 const COMMANDS_MAX = 24;
 
@@ -98,8 +91,7 @@ const block = fc.integer({ min: 1, max: 2 });
 const of = <K extends string>(...kinds: readonly K[]): fc.Arbitrary<K> => fc.constantFrom(...kinds);
 
 const weighted: readonly (readonly [number, fc.Arbitrary<SubmissionCommand>])[] = [
-  [1, fc.record({ kind: of("lead"), sender, floor: fc.nat(6) })],
-  [3, fc.record({ kind: of("checked"), sender, age })],
+  [2, fc.record({ kind: of("lead"), sender, floor: fc.nat(6) })],
   [1, fc.record({ kind: of("floor"), sender, age, floor: fc.nat(8) })],
   // Also the same id more than once, with either value.
   [5, fc.record({ kind: of("enqueue"), items: fc.array(item, { minLength: 1, maxLength: 3 }) })],
@@ -166,24 +158,7 @@ const weighted: readonly (readonly [number, fc.Arbitrary<SubmissionCommand>])[] 
   [4, fc.record({ kind: of("release"), tx })],
   [2, fc.record({ kind: of("archive"), tx })],
   [1, fc.record({ kind: of("freeze"), sender, reason: fc.constantFrom(...FREEZE_REASONS) })],
-  [
-    2,
-    fc.record({
-      kind: of("unfreeze"),
-      sender,
-      onlyIf: fc.constantFrom(null, null, ...FREEZE_REASONS),
-    }),
-  ],
-  [
-    2,
-    fc.record({
-      kind: of("import"),
-      sender,
-      age,
-      records: fc.array(item, { maxLength: 2 }),
-      through: fc.nat(9),
-    }),
-  ],
+  [2, fc.record({ kind: of("unfreeze"), sender })],
   [2, fc.record({ kind: of("confirm"), txs })],
   [1, fc.record({ kind: of("sent"), sender, age, pick, attempt: fc.nat(2) })],
 ];
@@ -206,10 +181,7 @@ const opening: fc.Arbitrary<readonly SubmissionCommand[]> = fc
     if (empty) return [];
     const leaders: readonly SenderName[] = rival ? ["ann", "bob"] : ["ann"];
     return [
-      ...leaders.flatMap((name): SubmissionCommand[] => [
-        { kind: "lead", sender: name, floor },
-        { kind: "checked", sender: name, age: 0 },
-      ]),
+      ...leaders.map((name): SubmissionCommand => ({ kind: "lead", sender: name, floor })),
       { kind: "enqueue", items: SUBMISSION_TXS.map((each) => ({ tx: each, value: 7 })) },
       ...takes.flatMap(({ kind, txs: some }, batch): SubmissionCommand[] => [
         {

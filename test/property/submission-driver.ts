@@ -18,7 +18,6 @@ import {
   type EnqueueOutcome,
   type Hex,
   type NewSubmission,
-  type RecordedEvent,
   type Sender,
   type SenderLease,
   type Slot,
@@ -125,14 +124,8 @@ export class SubmissionDriver {
         return await this.#archive(command.tx, model);
       case "freeze":
         return await store.freeze(senderOf(command.sender), command.reason);
-      case "unfreeze": {
-        const { sender, onlyIf } = command;
-        return await store.unfreeze(
-          senderOf(sender),
-          "a person",
-          onlyIf === null ? {} : { onlyIf },
-        );
-      }
+      case "unfreeze":
+        return await store.unfreeze(senderOf(command.sender), "a person");
       case "confirm":
         await store.markConfirmed(command.txs.map(txIdOf));
         return "done";
@@ -153,8 +146,6 @@ export class SubmissionDriver {
     const nonceOf = (each: { readonly sender: SenderName; readonly pick: number }): bigint =>
       BigInt(model.nonceOf(each));
     switch (command.kind) {
-      case "checked":
-        return await store.markHistoryChecked(lease);
       case "floor":
         return await store.raiseFloor(lease, BigInt(command.floor));
       case "certify": {
@@ -227,12 +218,6 @@ export class SubmissionDriver {
         const outcome = await store.abort(lease, command.txs.map(txIdOf), "by its votes");
         return outcome.kind === "fenced" ? outcome.kind : outcome;
       }
-      case "import": {
-        const records = command.records.map(eventOf);
-        const outcome = await store.importRecords(lease, records, BigInt(command.through));
-        if (outcome.kind === "fenced") return outcome.kind;
-        return { ...outcome, unknownKeys: outcome.unknownKeys.map(nameOf) };
-      }
       default:
         return command satisfies never;
     }
@@ -297,11 +282,10 @@ export class SubmissionDriver {
 
   async #sender(name: SenderName): Promise<unknown> {
     const { store } = this.world;
-    const [state, live, gaps, stranded] = await Promise.all([
+    const [state, live, gaps] = await Promise.all([
       store.senderState(senderOf(name)),
       store.liveSlots(senderOf(name)),
       store.gaps(senderOf(name), 0n, ALL),
-      store.strandedSlots(senderOf(name)),
     ]);
     return {
       state:
@@ -311,14 +295,9 @@ export class SubmissionDriver {
               epoch: Number(state.leaderEpoch),
               next: Number(state.nextNonce),
               frozen: state.frozen?.reason ?? null,
-              checked: state.historyChecked,
-              differs: state.historyDiffers,
-              imported:
-                state.importedThroughBlock === null ? null : Number(state.importedThroughBlock),
             },
       live: live.map(slotView),
       gaps: gaps.map(Number),
-      stranded,
     };
   }
 
@@ -350,16 +329,6 @@ function recordItem({ tx, value }: Item): ResultItem {
   return { txId: txIdOf(tx), value: valueOf(value) };
 }
 
-function eventOf({ tx, value }: Item): RecordedEvent {
-  return {
-    key: keyOf(tx),
-    value: valueOf(value),
-    blockNumber: 5n,
-    txHash: hexOf(`mined ${tx}`),
-    logIndex: 0,
-  };
-}
-
 function signed(name: string): { readonly hash: Hex; readonly raw: Uint8Array } & typeof FEES {
   return { hash: hexOf(name), raw: utf8(name), ...FEES };
 }
@@ -371,7 +340,6 @@ function wordsOf(outcome: EnqueueOutcome): string {
   switch (outcome.kind) {
     case "queued":
     case "aborted":
-    case "recorded":
       return outcome.kind;
     case "exists":
       return `exists ${outcome.state}`;

@@ -1,6 +1,5 @@
 import type { SubmissionState } from "@quorate/core";
 import {
-  FREEZE_REASONS,
   isLed,
   type LedCommand,
   SENDERS,
@@ -37,8 +36,6 @@ export class SubmissionModel {
   readonly batches = new Map<string, readonly SubmissionTx[]>();
   /** Aborted ids, and whether trustees have signed that. */
   readonly aborted = new Map<SubmissionTx, boolean>();
-  /** What the contract was found to hold and no submission explained. */
-  readonly records = new Map<SubmissionTx, 7 | 8>();
 
   /** @returns the leader's number that the command is given under; 0 when nobody ever led. */
   leaseOf({ sender, age }: { readonly sender: SenderName; readonly age: number }): number {
@@ -81,9 +78,6 @@ export class SubmissionModel {
 
   #led(command: LedCommand, sender: ModelSender): unknown {
     switch (command.kind) {
-      case "checked":
-        sender.checked = true;
-        return "done";
       case "floor":
         sender.next = Math.max(sender.next, command.floor);
         return "done";
@@ -141,8 +135,6 @@ export class SubmissionModel {
         }
         return { kind: "done", aborted: command.txs.filter((tx) => this.aborted.has(tx)) };
       }
-      case "import":
-        return this.#import(command, sender);
       default:
         return command satisfies never;
     }
@@ -158,25 +150,19 @@ export class SubmissionModel {
         const row = this.submissions.get(command.tx);
         if (row === undefined) return "unknown";
         if (row.archived || row.state !== "QUARANTINED") return "not-quarantined";
-        if (row.slot !== null && isLive(row.slot)) return "slot-live";
         queueAgain(row);
         return "released";
       }
       case "freeze": {
         const sender = this.senders.get(command.sender);
         if (sender === undefined) return false;
-        const [byItself] = FREEZE_REASONS;
-        if (command.reason === byItself) sender.checked = false;
-        if (sender.frozen === null || sender.frozen === byItself) sender.frozen = command.reason;
+        sender.frozen ??= command.reason;
         return true;
       }
       case "unfreeze": {
         const sender = this.senders.get(command.sender);
         if (sender === undefined) return false;
-        const { onlyIf } = command;
-        if (onlyIf !== null && (sender.differs || onlyIf !== sender.frozen)) return true;
         sender.frozen = null;
-        sender.differs = false;
         return true;
       }
       case "confirm":
@@ -203,13 +189,15 @@ export class SubmissionModel {
       epoch: 0,
       next: floor,
       frozen: null,
-      checked: false,
-      differs: false,
-      imported: null,
     };
     row.epoch += 1;
     row.next = Math.max(row.next, floor);
     this.senders.set(sender, row);
+    for (const other of this.submissions.values()) {
+      if (other.slot === null || other.slot.sender === sender || !isOpen(other.state)) continue;
+      other.state = "CERTIFIED";
+      other.slot = null;
+    }
     return row.epoch;
   }
 
@@ -217,12 +205,9 @@ export class SubmissionModel {
     const row = this.submissions.get(tx);
     if (row === undefined) {
       if (this.aborted.has(tx)) return "aborted";
-      const record = this.records.get(tx);
-      const state =
-        record === undefined ? "QUEUED" : record === value ? "FINALIZED" : "QUARANTINED";
       const fresh = { batch: null, slot: null, tries: 0, confirmed: false, archived: false };
-      this.submissions.set(tx, { value, state, ...fresh });
-      return record === undefined ? "queued" : record === value ? "recorded" : `conflict ${record}`;
+      this.submissions.set(tx, { value, state: "QUEUED", ...fresh });
+      return "queued";
     }
     if (row.archived) return `archived ${row.value}`;
     if (row.value === value) return `exists ${row.state}`;
@@ -233,7 +218,7 @@ export class SubmissionModel {
   #take(command: Of<"assign" | "reserve">, sender: ModelSender): unknown {
     const { sender: name, windowMax } = command;
     const batch = this.batchOf(command.batch);
-    if (sender.frozen !== null || !sender.checked) return "frozen";
+    if (sender.frozen !== null) return "frozen";
     const unmined = this.#slotsOf(name).filter(({ state }) => /^(RESERVED|SIGNED)$/.test(state));
     if (unmined.length >= windowMax) return "window-full";
     const claimed = [...this.submissions.values()].filter(
@@ -353,43 +338,6 @@ export class SubmissionModel {
     return all;
   }
 
-  #import({ records, through }: Of<"import">, sender: ModelSender): unknown {
-    const report = {
-      kind: "done",
-      known: 0,
-      inFlight: 0,
-      settled: new Array<string>(),
-      contradicted: new Array<string>(),
-      unknownKeys: new Array<string>(),
-    };
-    const held = new Map(this.records);
-    for (const { tx, value } of records) {
-      const before = held.get(tx);
-      if (before !== undefined && before !== value) return REFUSED;
-      const row = this.submissions.get(tx);
-      if (before !== undefined) report.known += 1;
-      else if (row === undefined) report.unknownKeys.push(tx);
-      else if (row.value !== value || row.state === "ABORTED") report.contradicted.push(tx);
-      else if (row.state === "QUEUED" || row.state === "CERTIFIED") report.settled.push(tx);
-      else if (row.state === "ASSIGNED" || row.state === "INCLUDED") report.inFlight += 1;
-      else report.known += 1;
-      const { settled, contradicted, unknownKeys } = report;
-      if ([settled, contradicted, unknownKeys].some((each) => each.includes(tx)))
-        held.set(tx, value);
-    }
-    for (const [tx, value] of held) this.records.set(tx, value);
-    for (const tx of SUBMISSION_TXS) {
-      if (report.settled.includes(tx)) this.#move(tx, "FINALIZED");
-      const row = this.#active(tx);
-      if (report.contradicted.includes(tx) && row !== null && isOpen(row.state))
-        row.state = "QUARANTINED";
-    }
-    sender.imported = Math.max(sender.imported ?? 0, through);
-    const { settled, contradicted, unknownKeys } = report;
-    if (settled.length + contradicted.length + unknownKeys.length > 0) sender.differs = true;
-    return report;
-  }
-
   #active(tx: SubmissionTx): ModelSubmission | null {
     const row = this.submissions.get(tx);
     return row === undefined || row.archived ? null : row;
@@ -427,12 +375,10 @@ export class SubmissionModel {
       senders: SENDERS.map((name) => {
         const row = this.senders.get(name);
         const live = this.#slotsOf(name).filter(isLive);
-        const others = this.slots.filter((slot) => slot.sender !== name && isLive(slot));
         return {
           state: row ?? null,
           live: live.map(viewOf),
           gaps: this.gapsOf(name),
-          stranded: others.length,
         };
       }),
       submissions: SUBMISSION_TXS.map((tx) => {

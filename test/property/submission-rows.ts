@@ -8,9 +8,6 @@ export interface ModelSender {
   epoch: number;
   next: number;
   frozen: string | null;
-  checked: boolean;
-  differs: boolean;
-  imported: number | null;
 }
 
 export interface ModelSlot {

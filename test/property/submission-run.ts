@@ -60,11 +60,8 @@ class SubmissionLaws {
       if (before !== undefined) {
         expect(submission.value, `${this.#name} changes the value of ${tx}`).toBe(before.value);
         const { state: from } = before;
-        // What was mined goes again by way of ASSIGNED, in one step.
-        const direct = submissionMayMove(from, submission.state);
-        const back = from === "INCLUDED" && submission.state === "CERTIFIED";
         expect(
-          direct || back,
+          submissionMayMove(from, submission.state),
           `${this.#name} moves ${tx} from ${from} to ${submission.state}`,
         ).toBe(true);
       }

@@ -39,7 +39,7 @@ const EMPTY = `
   SET LOCAL session_replication_role = replica;
   DELETE FROM sender; DELETE FROM slot; DELETE FROM attempt; DELETE FROM slot_history;
   DELETE FROM tombstone; DELETE FROM certificate; DELETE FROM aborted; DELETE FROM submission; DELETE FROM submission_former_slot;
-  DELETE FROM submission_archive; DELETE FROM chain_record; DELETE FROM operator_log`;
+  DELETE FROM submission_archive; DELETE FROM operator_log`;
 
 async function postgresDriver(): Promise<SubmissionDriver> {
   await pool.query(`BEGIN; ${EMPTY}; COMMIT`);

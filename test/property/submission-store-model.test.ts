@@ -7,7 +7,7 @@ import { runSubmissions } from "./submission-run.ts";
 
 describe("the submitter's memory, over random commands", () => {
   it(
-    "answers and holds after each step what the port promises, with one live nonce an id",
+    "answers and holds after each step what the port promises",
     async () => {
       await fc.assert(
         fc.asyncProperty(submissionCommands, async (commands) => {

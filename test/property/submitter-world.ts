@@ -88,7 +88,6 @@ export class SubmitterWorld {
           requeuesMax: 50,
         },
         finality: { kind: "confirmations", blocks: FINAL_DEPTH },
-        history: { deployedAtBlock: 0n },
       },
       {
         ...ports,

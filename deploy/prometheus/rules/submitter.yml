@@ -81,7 +81,7 @@ groups:
           severity: critical
         annotations:
           summary: "The sender is frozen"
-          description: "Nothing new is signed: history differs from the chain, a backup was restored, or a person froze it."
+          description: "Nothing new is signed: a final block left the chain, or an operator froze it."
           runbook_url: deploy/runbooks/SenderFrozen.md
       - alert: SubmissionsQuarantined
         expr: max(submissions{state="QUARANTINED"}) > 0
@@ -99,15 +99,6 @@ groups:
           summary: "A decided value has no backing: {{ $labels.outcome }}"
           description: "The submitter found a transaction that claims a threshold and lacks the signatures (unbacked), or that was queued before with another value (conflict): somebody with write access to etcd forged it, or a store was restored."
           runbook_url: deploy/runbooks/ClaimsUnbacked.md
-      - alert: HistoryDifferences
-        expr: max(submitter_history_differences) > 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: "The chain holds records that the database did not know"
-          description: "{{ $value }} records differ since the two were last held against each other."
-          runbook_url: deploy/runbooks/HistoryDifferences.md
       - alert: ChainUnreachable
         expr: min(chain_endpoints_up) == 0
         for: 1m

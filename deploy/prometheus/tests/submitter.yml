@@ -27,8 +27,6 @@ tests:
       - { series: 'submissions{state="QUARANTINED"}', values: '1x20' }
       # ClaimsUnbacked
       - { series: 'submission_claims_total{outcome="unbacked"}', values: '0x10 1x30' }
-      # HistoryDifferences
-      - { series: 'submitter_history_differences', values: '2x40' }
       # ChainUnreachable
       - { series: 'chain_endpoints_up', values: '0x40' }
       - { series: 'chain_endpoints', values: '2x40' }
@@ -72,10 +70,6 @@ tests:
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="ClaimsUnbacked", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="HistoryDifferences", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="HistoryDifferences", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="ChainUnreachable", alertstate="firing"})
         eval_time: 5m
         exp_samples:
@@ -143,7 +137,7 @@ tests:
       - { series: 'submissions_oldest_pending_seconds', values: '500x60' }
       # FeeCapReached: none
       - { series: 'submitter_fee_cap_reached', values: '0x40' }
-      # SenderFrozen: a leader that looks at its history first
+      # SenderFrozen: an operator who looks for a moment
       - { series: 'submitter_frozen', values: '1x2 0x40' }
       # SubmissionsQuarantined: others wait
       - { series: 'submissions{state="QUARANTINED"}', values: '0x20' }
@@ -152,8 +146,6 @@ tests:
       - { series: 'submission_claims_total{outcome="dissent"}', values: '0x10 1x30' }
       - { series: 'submission_claims_total{outcome="overtaken"}', values: '0x10 1x30' }
       - { series: 'submission_claims_total{outcome="claim"}', values: '0+1x40' }
-      # HistoryDifferences: none
-      - { series: 'submitter_history_differences', values: '0x40' }
       # ChainUnreachable: one answers
       - { series: 'chain_endpoints_up', values: '1x40' }
       - { series: 'chain_endpoints', values: '2x40' }
@@ -187,9 +179,6 @@ tests:
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ClaimsUnbacked", alertstate="firing"})
         eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="HistoryDifferences", alertstate="firing"})
-        eval_time: 5m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ChainUnreachable", alertstate="firing"})
         eval_time: 5m

@@ -124,11 +124,6 @@ const SUBMITTER = {
     message:
       "{address} has never led on chain {chainId}: there is nothing to freeze or unfreeze yet",
   },
-  SLOT_LIVE: {
-    status: 409,
-    message:
-      "{txId} was signed under nonce {nonce}, which is not final: that transaction may still be mined, and a second one could not be told from it. It can be retried once the nonce is final.",
-  },
   NOT_QUARANTINED: {
     status: 409,
     message: "{txId} is {state}; only what is QUARANTINED can be retried",

@@ -114,12 +114,7 @@ export const sender = z.object({
   known: flag.describe("False when no submitter has ever led with this account."),
   leaderEpoch: decimal.nullable(),
   nextNonce: decimal.nullable(),
-  importedThroughBlock: decimal.nullable(),
   frozen: z.object({ reason: text, since: time }).nullable(),
-  history: z
-    .object({ checked: flag, differs: flag })
-    .nullable()
-    .describe("Whether the database was compared with the chain, and whether they differed."),
   liveNonces: z.array(decimal),
   gaps: z.array(decimal),
   counts,

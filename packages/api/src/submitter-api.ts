@@ -92,13 +92,7 @@ export const SUBMITTER_API = {
       params,
       bodyRefusal: "RETRY_INVALID",
       answer: answers.released,
-      refusals: [
-        "TX_ID_INVALID",
-        "NEVER_QUEUED",
-        "SLOT_LIVE",
-        "NOT_QUARANTINED",
-        ...POSTGRES_REFUSALS,
-      ],
+      refusals: ["TX_ID_INVALID", "NEVER_QUEUED", "NOT_QUARANTINED", ...POSTGRES_REFUSALS],
     },
     sender: {
       ...READ,

@@ -104,7 +104,6 @@ async function makeHistory(): Promise<void> {
   await castVotes(store, cluster.set, epochVersion, { txId: txIdOf("tx-1"), votes });
   const submissions = createSubmissionStore(pool);
   const lease = await submissions.becomeLeader(sender, 5n);
-  await submissions.markHistoryChecked(lease);
   const items = ["aa", "bb"].map((byte, i) => ({
     txId: txIdOf(`tx-${i + 1}`),
     key: `0x${byte.repeat(32)}` as const,
@@ -208,23 +207,22 @@ test("a backup is whole, tells what is in it, and reads back as good", async () 
   );
 });
 
-test("a restore holds every row as it was, and every sender frozen", async () => {
+test("a restore holds every row as it was, under a new leader epoch", async () => {
   const into = "quorate_restored";
   const report = await restorePostgres(
     { directory: good, env, url: postgres.url, schema: into, clusterId },
     { clock },
   );
   const reason = `restored from the backup of ${manifest.createdAt}`;
-  expect(report).toMatchObject({ schema: into, senders: 1, keptAs: null, reason });
+  expect(report).toMatchObject({ schema: into, keptAs: null });
   const restored = createPool({ url: postgres.url, schema: into, logger });
   try {
-    const frozen = await createSubmissionStore(restored).senderState(sender);
-    expect(frozen).toMatchObject({ nextNonce: 6n, leaderEpoch: 1_000_001n, frozen: { reason } });
-    expect(frozen).toMatchObject({ historyChecked: false, historyDiffers: false });
+    const state = await createSubmissionStore(restored).senderState(sender);
+    expect(state).toMatchObject({ nextNonce: 6n, leaderEpoch: 1_000_001n, frozen: null });
     const before = await contentOf(pool);
     const after = await contentOf(restored);
-    // Who is frozen, that history is to be folded again, and the backup itself.
-    const own = ["sender", "projector_position", "operator_log", "backup_made"];
+    // The leader epoch, that history is to be folded again, and the backup itself.
+    const own = ["sender", "projector_position", "backup_made"];
     for (const content of [before, after])
       for (const table of own) delete (content as Record<string, unknown>)[table];
     expect(after).toEqual(before);
@@ -262,18 +260,11 @@ test("what a person froze is not unfrozen by a restore", async () => {
   const leases = await Promise.all(
     [sender, other].map((each) => submissions.becomeLeader(each, 0n)),
   );
-  for (const lease of leases) await submissions.markHistoryChecked(lease);
-  await old.query("UPDATE sender SET history_differs = true");
   await submissions.freeze(sender, "ada looks into it");
-  await submissions.freeze(other, "restored from another backup");
   await backUpAndReplace(into);
   const byHand = await submissions.senderState(sender);
   expect(byHand?.frozen?.reason).toBe("ada looks into it");
-  const byRestore = await submissions.senderState(other);
-  expect(byRestore?.frozen?.reason).toContain("the backup of 2");
-  // Either way the chain may know more than the backup: no nonce before it was asked.
-  for (const state of [byHand, byRestore])
-    expect(state).toMatchObject({ historyChecked: false, historyDiffers: true });
+  expect((await submissions.senderState(other))?.frozen).toBeNull();
   // Whoever led before the backup, or after it in the life that it does not know, leads no more.
   for (const { leaderEpoch, ...whose } of leases)
     for (const later of [0n, 1n, 1_000n])

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 
-import { type ClusterId, RESTORED_REASON } from "@quorate/core";
+import type { ClusterId } from "@quorate/core";
 import type { AbortOptions, Clock, ServerSecurity } from "@quorate/ports";
 import { loadPostgres, schemaOf } from "@quorate/store-postgres";
 import { BackupError } from "./errors.ts";
@@ -24,11 +24,8 @@ export interface RestorePostgresParameters extends AbortOptions {
 export interface RestoreReport {
   readonly schema: string;
   readonly rows: number;
-  readonly senders: number;
   /** The schema that was there before, under its new name. */
   readonly keptAs: string | null;
-  /** Why no sender takes a nonce until history was held against the chain. */
-  readonly reason: string;
 }
 
 /** A backup that is good and of the cluster that is meant. @throws BackupError NOT_GOOD, WRONG_CLUSTER */
@@ -51,8 +48,8 @@ export async function goodBackup(
 }
 
 /**
- * Makes the database's schema anew out of a backup, every sender frozen: what was sent since then is on the chain and not
- * in it. Nothing is changed before all of the backup was checked.
+ * Makes the database's schema anew out of a backup. Nothing is changed before all of the backup
+ * was verified. The submitter finds in the contract what was sent since then.
  * @throws BackupError, StoreError
  */
 export async function restorePostgres(
@@ -63,7 +60,6 @@ export async function restorePostgres(
   const manifest = await goodBackup(directory, parameters.clusterId, { signal });
   const { postgres, clusterId, createdAt } = manifest;
   const schema = parameters.schema ?? schemaOf(clusterId);
-  const reason = `${RESTORED_REASON}the backup of ${createdAt}`;
   const keptAs = await loadPostgres({
     url,
     security,
@@ -71,12 +67,12 @@ export async function restorePostgres(
     env,
     archive: resolve(directory, postgres.file),
     facts: postgres,
-    reason,
+    reason: `restored from the backup of ${createdAt}`,
     keepAs: parameters.replace === true ? asideName(schema, clock.nowMs()) : null,
     signal,
   });
   const rows = postgres.tables.reduce((sum, table) => sum + table.rows, 0);
-  return { schema, rows, senders: postgres.senders.length, keptAs, reason };
+  return { schema, rows, keptAs };
 }
 
 /** PostgreSQL cuts names at 63 bytes in silence. */

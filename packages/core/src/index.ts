@@ -119,12 +119,6 @@ export {
   mayRaise,
   ordinaryCap,
 } from "./chain/fees.ts";
-export {
-  DIFFERS_REASON,
-  HISTORY_REASON,
-  mayUnfreezeItself,
-  RESTORED_REASON,
-} from "./chain/freeze-reason.ts";
 export { hostOf } from "./host-of.ts";
 export {
   type Bytes32,

@@ -85,7 +85,6 @@ class Outage {
           requeuesMax: 5,
         },
         finality,
-        history: { deployedAtBlock: 0n },
       },
       {
         store,

@@ -23,7 +23,7 @@ import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts"
 import { readChangedConfig } from "./contract/changed-config.ts";
 import { transactionPages } from "./tally/current-snapshot.ts";
 import { Finality } from "./sending/finality.ts";
-import { HistoryCheck, type HistoryCheckOptions } from "./sending/history-check.ts";
+import { leadAccount, refreshAccount } from "./sending/account.ts";
 import { Job, runTogether, untilDone } from "./util/job.ts";
 import { Muted } from "./byzantine/muted.ts";
 import { overriding } from "./util/port-overrides.ts";
@@ -47,7 +47,6 @@ export interface SubmitterOptions extends WiringOptions {
   /** Results in one chain transaction. */
   readonly batchMax: number;
   readonly finality: FinalityMode;
-  readonly history: HistoryCheckOptions;
 }
 
 export interface SubmitterDependencies {
@@ -258,16 +257,14 @@ export class SubmitterService {
       problems: this.problems,
       spans,
     };
-    const history = new HistoryCheck(account, this.#options.history, shared);
-    const lease = await untilDone("taking the lead", (o) => history.lead(o), shared, { signal });
-    this.problems.set("history", history.problem);
+    const lead = (o: Options) => leadAccount(account, shared, o);
+    const lease = await untilDone("taking the lead", lead, shared, { signal });
     logger.info("this process leads", { leaderEpoch: lease.leaderEpoch.toString() });
     const job = (name: string, work: (options: Options) => Promise<void>): Job =>
       new Job({ name, everyMs: () => EVERY_MS, work }, shared);
     const confirm = job("confirming in etcd", (options) => this.#confirmAll(options));
-    const check = job("holding the database against the chain", async (options) => {
-      await history.refresh(options);
-      this.problems.set("history", history.problem);
+    const check = job("reading the account's nonce", async (options) => {
+      await refreshAccount(lease, shared, options);
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));

@@ -78,7 +78,6 @@ export type {
   EnqueueOutcome,
   FencedOutcome,
   FinalizedItem,
-  ImportReport,
   NewSubmission,
   ReleaseOutcome,
   Sender,

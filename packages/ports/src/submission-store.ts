@@ -11,7 +11,7 @@ import type {
   TxId,
   Value,
 } from "@quorate/core";
-import type { Hex, RecordedEvent, SignedTransaction } from "./chain.ts";
+import type { Hex, SignedTransaction } from "./chain.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 export interface Sender {
@@ -31,15 +31,6 @@ export interface SenderState extends Sender {
   readonly nextNonce: bigint;
   /** While set, no nonce is taken; what was signed before goes on to finality. */
   readonly frozen: { readonly reason: string; readonly sinceMs: number } | null;
-  /** The contract's events were imported through this block; null when they never were. */
-  readonly importedThroughBlock: bigint | null;
-  /**
-   * Whether the database was held against the chain since it last had reason to be: false for a new sender, and again after
-   * a freeze whose reason `mayUnfreezeItself` (a restore, a lost history). Until then no nonce is taken, frozen or not.
-   */
-  readonly historyChecked: boolean;
-  /** Whether an import since the last `unfreeze` by a person found records that the database did not know. */
-  readonly historyDiffers: boolean;
 }
 
 export interface NewSubmission {
@@ -96,20 +87,6 @@ export interface SubmissionsPage {
   readonly next: string | null;
 }
 
-/** What an import of the contract's events came to. Counted by event; all but `known` is a difference from what the database said. */
-export interface ImportReport {
-  /** The submission is FINALIZED with this value, or archived, or the event was imported before. */
-  readonly known: number;
-  /** A live nonce of ours holds it: following the chain will find it. */
-  readonly inFlight: number;
-  /** It was QUEUED or CERTIFIED and is FINALIZED now. */
-  readonly settled: readonly TxId[];
-  /** The submission has another value: it is QUARANTINED now, unless it was final. */
-  readonly contradicted: readonly TxId[];
-  /** No submission has this key: it is remembered, and one that comes is not sent. */
-  readonly unknownKeys: readonly Hex[];
-}
-
 export interface Attempt {
   readonly hash: Hex;
   /** The signed bytes as committed. Only these are ever sent. */
@@ -155,22 +132,15 @@ export type EnqueueOutcome =
   | { readonly kind: "queued" }
   /** The same decision is already there, in whatever state. */
   | { readonly kind: "exists"; readonly state: SubmissionState }
-  /** The contract holds it with this value already (found by an import): FINALIZED at once, nothing will be sent. */
-  | { readonly kind: "recorded"; readonly blockNumber: bigint }
   /** The submitter found it aborted before: refused for ever. */
   | { readonly kind: "aborted" }
   /** It was submitted long ago and is archived: refused, whatever its value. */
   | { readonly kind: "archived"; readonly storedValue: Value }
-  /** The same id with another value, or the contract holds another: the row is quarantined and a person must look. */
+  /** The same id with another value: the row is quarantined and a person must look. */
   | { readonly kind: "conflict"; readonly storedValue: Value };
 
 /** A person puts a quarantined submission back. */
-export type ReleaseOutcome =
-  | "released"
-  | "unknown"
-  | "not-quarantined"
-  /** The nonce it was signed under is not final: its transaction may still be mined. */
-  | "slot-live";
+export type ReleaseOutcome = "released" | "unknown" | "not-quarantined";
 
 /** A nonce taken under the window's rules, or why not. */
 export type TakeRefusal =
@@ -198,7 +168,12 @@ export interface FinalizedItem {
  * @see spec §8.1
  */
 export interface SubmissionStore {
-  /** Makes this process the leader for the sender: `epoch = epoch + 1`. Creates the sender row with `nextNonceFloor` or raises it to that; never lowers. Rejects with REFUSED when that is more than LIMITS.nonceJumpMax at once. */
+  /**
+   * Makes this process the leader for the sender: `epoch = epoch + 1`. Creates the sender row with
+   * `nextNonceFloor`, or raises it to that. Open results under nonces of other accounts on this
+   * chain become CERTIFIED again: those accounts may be empty or lost.
+   * Rejects with REFUSED when the nonce would rise by more than LIMITS.nonceJumpMax.
+   */
   becomeLeader(
     sender: Sender,
     nextNonceFloor: bigint,
@@ -366,8 +341,6 @@ export interface SubmissionStore {
   peekAborted(limit: number, options?: AbortOptions): Promise<readonly TxId[]>;
   /** A person's decision: QUARANTINED to QUEUED. Kept in the operator's log of the database. Idempotent. */
   release(txId: TxId, by: string, reason: string, options?: AbortOptions): Promise<ReleaseOutcome>;
-  /** Notes that everything up to a final block was held against the chain: `historyChecked` becomes true. Idempotent. */
-  markHistoryChecked(lease: SenderLease, options?: AbortOptions): Promise<FencedOutcome>;
   /** Raises the next nonce to `floor`, never lowers it: somebody else used what lies below. Bounded as in `becomeLeader`. */
   raiseFloor(lease: SenderLease, floor: bigint, options?: AbortOptions): Promise<FencedOutcome>;
   /**
@@ -382,32 +355,11 @@ export interface SubmissionStore {
     by: string,
     options?: AbortOptions,
   ): Promise<bigint | null>;
-  /** Live slots of other senders on the same chain: nobody follows those while this one leads. */
-  strandedSlots(sender: Sender, options?: AbortOptions): Promise<number>;
   senderState(sender: Sender, options?: AbortOptions): Promise<SenderState | null>;
-  /** Stops the taking of nonces; with a reason that `mayUnfreezeItself`, `historyChecked` becomes false whatever reason stands already. Needs no lease: an operator, a restore and a leader that finds its history lost all may. @returns false when there is no such sender. */
+  /** Stops the taking of nonces. An earlier reason stays. @returns false when there is no such sender */
   freeze(sender: Sender, reason: string, options?: AbortOptions): Promise<boolean>;
-  /**
-   * Resumes it. By a person (without `onlyIf`) it also accepts what differed: `historyDiffers` becomes false; `historyChecked` stays. Kept in the operator's log with who did it. @returns false when there is no such sender.
-   * @param options `onlyIf`: nothing happens unless it is frozen for this very reason (a program must not undo a person's freeze)
-   */
-  unfreeze(
-    sender: Sender,
-    by: string,
-    options?: AbortOptions & { readonly onlyIf?: string },
-  ): Promise<boolean>;
-  /**
-   * Holds the contract's own events against the submissions, and remembers what is unknown, so that nothing on the chain
-   * is ever sent again. Moves `importedThroughBlock` up to `throughBlock`, never down, and sets `historyDiffers` when
-   * anything but `known` and `inFlight` was found, in the same transaction.
-   * @param records all events of final blocks after the block imported last, in chain order
-   */
-  importRecords(
-    lease: SenderLease,
-    records: readonly RecordedEvent[],
-    throughBlock: bigint,
-    options?: AbortOptions,
-  ): Promise<({ readonly kind: "done" } & ImportReport) | { readonly kind: "fenced" }>;
+  /** Kept in the operator's log. @returns false when there is no such sender */
+  unfreeze(sender: Sender, by: string, options?: AbortOptions): Promise<boolean>;
   /** Active submissions of the sender's chain, oldest first. @param page `after` is the `next` of the page before */
   list(
     page: {

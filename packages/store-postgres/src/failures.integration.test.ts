@@ -91,7 +91,6 @@ describe("a commit whose outcome is unknown", () => {
     cut = createPool({ url: proxy.url, schema, logger: silentLogger });
     throughProxy = createSubmissionStore(cut);
     lease = await store.becomeLeader(SENDER, 0n);
-    await store.markHistoryChecked(lease);
     await enqueue(lease);
     return () => cut.end();
   });
@@ -218,7 +217,6 @@ describe("bounds", () => {
     const strict = server.pool(schema, { idleInTransactionTimeoutMs: 100 });
     try {
       const lease = await store.becomeLeader(SENDER, 0n);
-      await store.markHistoryChecked(lease);
       await enqueue(lease);
       const call = createSubmissionStore(strict).assign(lease, {
         ...REQUEST,
@@ -251,7 +249,6 @@ describe("the server", () => {
 
   test("that crashes and comes back has all that was committed, and the pool works on", async () => {
     const lease = await store.becomeLeader(SENDER, 0n);
-    await store.markHistoryChecked(lease);
     await enqueue(lease);
     const assigned = await store.assign(lease, REQUEST);
     await server.postgres.kill();

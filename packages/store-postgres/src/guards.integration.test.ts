@@ -45,8 +45,6 @@ const FIXTURE = `
   INSERT INTO aborted (tx_id, reason) VALUES ('tx-no', 'dissent');
   INSERT INTO submission (tx_id, key, value, trustee_epoch, decision_revision, chain_id)
     VALUES ('tx-a', ${HASH}, 7, 1, 1, 1);
-  INSERT INTO chain_record (chain_id, key, value, block_number, tx_hash)
-    VALUES (1, ${HASH}, 7, 1, ${HASH});
   INSERT INTO operator_log (action, subject, by, reason) VALUES ('UNFREEZE', '1/0x', 'ada', 'why');
   INSERT INTO submission_former_slot (tx_id, chain_id, sender, nonce)
     VALUES ('tx-old', 1, ${ADDRESS}, 0);
@@ -166,36 +164,21 @@ describe("moves", () => {
     },
   );
 
-  test.each(["RESERVED", "SIGNED", "INCLUDED"] as const)(
-    "a submission does not go again while its slot is %s, only once it is final",
-    async (live) => {
-      await inFixture(async (client) => {
-        await client.query(RESERVED_SLOT);
-        await client.query(`UPDATE submission SET ${submissionSet("CERTIFIED")}`);
-        await client.query(`UPDATE submission SET ${submissionSet("ASSIGNED", 1)}`);
-        const [way] = pairsOf(SLOT_MOVES, "RESERVED").filter(([from]) => from === live);
-        for (const step of way?.[2] ?? []) {
-          await client.query(`UPDATE slot SET ${slotSet(step)} WHERE nonce = 1`);
-        }
-        const queue = `UPDATE submission SET ${submissionSet("QUEUED")}`;
-        for (const [before, goes] of [
-          ["ASSIGNED", `UPDATE submission SET ${submissionSet("CERTIFIED")}`],
-          ["QUARANTINED", queue],
-        ] as const) {
-          const reason = before === "QUARANTINED" ? "'why'" : "NULL";
-          await client.query(`UPDATE submission SET state = '${before}', reason = ${reason}`);
-          expect(await refusalOf(client, `SAVEPOINT live; ${goes}`)).toBe("QU001");
-          await client.query("ROLLBACK TO live");
-        }
-        await client.query(`UPDATE slot SET ${slotSet("FINALIZED_FOREIGN")} WHERE nonce = 1`);
-        expect(await refusalOf(client, queue)).toBeNull();
-        const { rows } = await client.query(
-          "SELECT tx_id, nonce FROM submission_former_slot WHERE tx_id <> 'tx-old'",
-        );
-        expect(rows).toEqual([{ tx_id: "tx-a", nonce: 1n }]);
-      });
-    },
-  );
+  test("a slot that a submission leaves is remembered", async () => {
+    await inFixture(async (client) => {
+      await client.query(RESERVED_SLOT);
+      for (const set of [
+        submissionSet("CERTIFIED"),
+        submissionSet("ASSIGNED", 1),
+        submissionSet("CERTIFIED"),
+      ])
+        await client.query(`UPDATE submission SET ${set}`);
+      const { rows } = await client.query(
+        "SELECT tx_id, nonce FROM submission_former_slot WHERE tx_id <> 'tx-old'",
+      );
+      expect(rows).toEqual([{ tx_id: "tx-a", nonce: 1n }]);
+    });
+  });
 
   test("every slot transition is in the history, with epoch, block and reason", async () => {
     await inFixture(async (client) => {
@@ -284,9 +267,6 @@ describe("what is refused", () => {
     ["history is never deleted", "DELETE FROM slot_history", "QU002"],
     ["history is never rewritten", "UPDATE slot_history SET reason = 'x'", "QU002"],
     ["history is never truncated", "TRUNCATE slot_history", "QU002"],
-    ["a chain record is never deleted", "DELETE FROM chain_record", "QU002"],
-    ["a chain record is never rewritten", "UPDATE chain_record SET value = 8", "QU002"],
-    ["chain records are never truncated", "TRUNCATE chain_record", "QU002"],
     ["what an operator did is never deleted", "DELETE FROM operator_log", "QU002"],
     ["what an operator did is never rewritten", "UPDATE operator_log SET by = 'x'", "QU002"],
     ["what operators did is never truncated", "TRUNCATE operator_log", "QU002"],
@@ -310,16 +290,6 @@ describe("what is refused", () => {
     ["a former slot is never forgotten", "DELETE FROM submission_former_slot", "QU002"],
     ["a former slot is never rewritten", "UPDATE submission_former_slot SET nonce = 5", "QU002"],
     ["former slots are never truncated", "TRUNCATE submission_former_slot", "QU002"],
-    [
-      "an import is never taken back",
-      "UPDATE sender SET imported_through_block = 5; UPDATE sender SET imported_through_block = 4",
-      "QU001",
-    ],
-    [
-      "an import is never forgotten",
-      "UPDATE sender SET imported_through_block = 5; UPDATE sender SET imported_through_block = NULL",
-      "QU001",
-    ],
     ["a freeze has a reason", "UPDATE sender SET frozen = true", "23514"],
     [
       "a submission keeps its nonce until it goes again",

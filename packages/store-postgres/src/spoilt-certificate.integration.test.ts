@@ -33,7 +33,6 @@ beforeEach(async () => {
   ({ pool } = await server.world());
   store = createSubmissionStore(pool);
   lease = await store.becomeLeader(SENDER, 0n);
-  await store.markHistoryChecked(lease);
   await store.enqueue([rowOf(FIRST, 1), rowOf(SECOND, 2)], SENDER);
   await pool.query(`INSERT INTO certificate (id, body) VALUES (sha256('${JUNK}'), '${JUNK}');
     UPDATE submission SET state = 'CERTIFIED', certificate = sha256('${JUNK}') WHERE tx_id = 'first'`);

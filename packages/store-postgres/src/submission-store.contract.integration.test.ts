@@ -34,7 +34,7 @@ const EMPTY = `
   SET LOCAL session_replication_role = replica;
   DELETE FROM sender; DELETE FROM slot; DELETE FROM attempt; DELETE FROM slot_history;
   DELETE FROM tombstone; DELETE FROM aborted; DELETE FROM certificate; DELETE FROM submission; DELETE FROM submission_former_slot;
-  DELETE FROM submission_archive; DELETE FROM chain_record; DELETE FROM operator_log`;
+  DELETE FROM submission_archive; DELETE FROM operator_log`;
 const ARCHIVE = `INSERT INTO submission_archive SELECT * FROM submission WHERE tx_id = $1`;
 const READ_OPERATOR_LOG = `SELECT at, action, subject, by, reason FROM operator_log ORDER BY id`;
 

@@ -13,20 +13,13 @@ import {
   peekCertified,
   uncertify,
 } from "./submission/certificates.ts";
-import { importRecords } from "./submission/chain-records.ts";
 import { markAlreadyRecorded, markFinalized, quarantine } from "./submission/finality.ts";
 import { markIncluded, markReorged } from "./submission/inclusion.ts";
-import {
-  becomeLeader,
-  isLeader,
-  markHistoryChecked,
-  raiseFloor,
-  senderState,
-} from "./submission/lease.ts";
+import { becomeLeader, isLeader, raiseFloor, senderState } from "./submission/lease.ts";
 import { freeze, lowerNonce, release, unfreeze } from "./submission/operator.ts";
 import { counts, enqueue, markConfirmed, peekQueued } from "./submission/queue.ts";
 import { detail, get, list, unconfirmed } from "./submission/read.ts";
-import { gaps, liveSlots, strandedSlots } from "./submission/slots.ts";
+import { gaps, liveSlots } from "./submission/slots.ts";
 
 /**
  * The submitter's durable memory in PostgreSQL, in the schema that the pool was
@@ -71,15 +64,11 @@ export function createSubmissionStore(pool: Pool): SubmissionStore {
     knownAmong: (txIds, options = {}) => knownAmong(pool, txIds, options),
     peekAborted: (limit, options = {}) => peekAborted(pool, limit, options),
     release: (txId, by, reason, options = {}) => release(pool, txId, by, reason, options),
-    markHistoryChecked: (lease, options = {}) => markHistoryChecked(pool, lease, options),
     raiseFloor: (lease, floor, options = {}) => raiseFloor(pool, lease, floor, options),
     lowerNonce: (sender, floor, by, options = {}) => lowerNonce(pool, sender, floor, by, options),
-    strandedSlots: (sender, options = {}) => strandedSlots(pool, sender, options),
     senderState: (sender, options = {}) => senderState(pool, sender, options),
     freeze: (sender, reason, options = {}) => freeze(pool, sender, reason, options),
     unfreeze: (sender, by, options = {}) => unfreeze(pool, sender, by, options),
-    importRecords: (lease, records, throughBlock, options = {}) =>
-      importRecords(pool, lease, records, throughBlock, options),
     list: (page, options = {}) => list(pool, page, options),
     detail: (txId, options = {}) => detail(pool, txId, options),
     get: (txId, options = {}) => get(pool, txId, options),

@@ -96,7 +96,6 @@ const sender = () => ({ chainId: chain.chainId, address: ADDRESS });
 
 async function lead(): Promise<void> {
   lease = await store.becomeLeader(sender(), 0n);
-  await store.markHistoryChecked(lease);
 }
 
 async function enqueue(...names: readonly string[]): Promise<void> {
@@ -225,17 +224,6 @@ describe("POST /v1/submissions/{tx}/retry", () => {
     ]);
   });
 
-  it("refuses while the nonce it had may still be mined, and says which", async () => {
-    await lead();
-    await enqueue("a");
-    await assign("a");
-    await store.quarantine(lease, txIdOf("a"), "looked odd");
-    const answer = await ask("POST", "/v1/submissions/a/retry", WHO);
-    expect([answer.status, codeOf(answer)]).toEqual([409, "SLOT_LIVE"]);
-    expect(messageOf(answer)).toContain("nonce 0");
-    expect((await store.get(txIdOf("a")))?.state).toBe("QUARANTINED");
-  });
-
   it("refuses what is not quarantined, and what is unknown", async () => {
     await lead();
     await enqueue("a");
@@ -309,17 +297,6 @@ describe("the sender", () => {
     ]);
   });
 
-  it("frozen by a person is never unfrozen by a program, whatever the person writes", async () => {
-    await lead();
-    const reason = "restored from the backup of yesterday";
-    const { body } = await ask("POST", "/v1/sender/freeze", {
-      operator: "history lost: x",
-      reason,
-    });
-    const { mayUnfreezeItself } = await import("@quorate/core");
-    expect(mayUnfreezeItself((body["frozen"] as { reason: string }).reason)).toBe(false);
-  });
-
   it("that never led can't be frozen", async () => {
     const answer = await ask("POST", "/v1/sender/freeze", WHO);
     expect([answer.status, codeOf(answer)]).toEqual([404, "SENDER_UNKNOWN"]);
@@ -366,7 +343,7 @@ describe("POST /v1/sender/lower-nonce", () => {
     await lead();
     await store.raiseFloor(lease, 900_000n);
     expect(codeOf(await ask("POST", "/v1/sender/lower-nonce", WHO))).toBe("NOT_FROZEN");
-    await store.freeze(sender(), "history lost");
+    await store.freeze(sender(), "an endpoint lied");
     chain.takeNonce(ADDRESS);
     const lowered = await ask("POST", "/v1/sender/lower-nonce", WHO);
     expect(lowered).toMatchObject({ status: 200, body: { nextNonce: "1", gaps: [] } });

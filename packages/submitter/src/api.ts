@@ -179,14 +179,11 @@ async function retry(
   if (outcome === "released") return { txId: name, outcome, by: operator, reason };
   if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId: name });
   const found = await submissions.get(txId.value, within());
-  if (outcome === "slot-live")
-    return refuse("SLOT_LIVE", { txId: name, nonce: found?.nonce ?? "unknown" });
   const state = found === null ? "gone" : found.archivedAtMs === null ? found.state : "archived";
   return refuse("NOT_QUARANTINED", { txId: name, state });
 }
 
 async function freeze(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {
-  // Begins as no reason of the program's own does, after which a leader may unfreeze by itself.
   const frozen = `by ${operator}: ${reason}`;
   if (!(await context.submissions.freeze(senderOf(context), frozen, within())))
     return unknownSender(context);
@@ -249,11 +246,7 @@ async function senderJson(context: SubmitterApiContext): Promise<SenderView> {
     known: state !== null,
     leaderEpoch: state?.leaderEpoch.toString() ?? null,
     nextNonce: state?.nextNonce.toString() ?? null,
-    importedThroughBlock: state?.importedThroughBlock?.toString() ?? null,
     frozen: frozen === null ? null : { reason: frozen.reason, since: isoTime(frozen.sinceMs) },
-    // Whether the database was held against the chain since it last had reason to be; until then nothing is signed.
-    history:
-      state === null ? null : { checked: state.historyChecked, differs: state.historyDiffers },
     liveNonces: live.map(({ nonce }) => nonce.toString()),
     gaps: gaps.map(String),
     counts,

@@ -180,7 +180,6 @@ export async function composeSubmitter(
         feeCapWei: weiOfGwei(feeCapGwei),
       },
       finality,
-      history: { deployedAtBlock: BigInt(chainSettings.deployedAtBlock) },
     },
     {
       ...ports,

@@ -101,7 +101,6 @@ test("what is signed inside a call is told before the call ends", async () => {
   const { log, told } = noting();
   const store = recordedSubmissions(createMemorySubmissionStore({ nowMs: () => 0 }), log);
   const lease = await store.becomeLeader(SENDER, 0n);
-  await store.markHistoryChecked(lease);
   const cluster = testCluster({ trustees: 1, threshold: 1 });
   const item = { txId: txIdOf("tx"), value: valueOf(7) };
   const { epoch } = cluster.set;

@@ -196,28 +196,6 @@ export function recordedSubmissions(store: SubmissionStore, log: StepLog): Submi
         () => store.raiseFloor(lease, floor, options),
         fencedOr,
       ),
-    markHistoryChecked: (lease, options) =>
-      recordedCall(
-        log,
-        [{ op: "pg.checked", lease: leaseOf(lease) }],
-        () => store.markHistoryChecked(lease, options),
-        fencedOr,
-      ),
-    importRecords: (lease, records, throughBlock, options) =>
-      recordedCall(
-        log,
-        [{ op: "pg.import", lease: leaseOf(lease), throughBlock: throughBlock.toString() }],
-        () => store.importRecords(lease, records, throughBlock, options),
-        (outcome) => [
-          outcome.kind === "fenced"
-            ? { kind: "fenced" }
-            : {
-                kind: "imported",
-                settled: outcome.settled,
-                contradicted: outcome.contradicted,
-              },
-        ],
-      ),
     freeze: (sender, reason, options) =>
       recordedCall(
         log,

@@ -98,7 +98,6 @@ export class SubmitterSeat {
           requeuesMax: 50,
         },
         finality,
-        history: { deployedAtBlock: 0n },
       },
       {
         ...ports,

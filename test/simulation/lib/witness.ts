@@ -293,7 +293,6 @@ const QUIET: ReadonlySet<string> = new Set([
   "abortedAmong",
   "gaps",
   "liveSlots",
-  "strandedSlots",
   "unconfirmed",
   "counts",
   "list",

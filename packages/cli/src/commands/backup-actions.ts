@@ -248,8 +248,7 @@ function renderRestored(report: RestoreReport): string {
   return [
     `PostgreSQL: ${report.rows} rows restored into ${report.schema}`,
     ...(report.keptAs === null ? [] : [`what was there is kept as ${report.keptAs}`]),
-    `${report.senders} senders are frozen: ${report.reason}`,
-    "Start the submitter: it holds the chain's own record against the database, and unfreezes when nothing differs.",
+    "Start the submitter: it finds in the contract what was sent since the backup.",
   ].join("\n");
 }
 

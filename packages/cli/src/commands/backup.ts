@@ -49,7 +49,7 @@ Examples:
     );
   program
     .command("restore")
-    .description("restore PostgreSQL, etcd or both from a backup; all senders begin frozen")
+    .description("restore PostgreSQL, etcd or both from a backup")
     .requiredOption("-f, --from <dir>", "the backup")
     .option("--postgres <url>", "restore PostgreSQL here")
     .option("--schema <name>", "into this schema (default: that of the backup's cluster)")

@@ -120,12 +120,6 @@ export function renderSender(sender: SenderView, style: Style): string {
     ["not final", sender.liveNonces.length === 0 ? null : sender.liveNonces.join(", ")],
     ["gaps", sender.gaps.length === 0 ? null : style.bad(sender.gaps.join(", "))],
     [
-      "events held",
-      sender.importedThroughBlock === null
-        ? "never"
-        : `through block ${sender.importedThroughBlock}`,
-    ],
-    [
       "submissions",
       Object.entries(counts)
         .map(([state, n]) => `${n} ${state}`)

@@ -28,17 +28,19 @@ export const PENDING_STATES = [...WAITING_STATES, "INCLUDED"] as const;
 export type AttemptKind = "ORIGINAL" | "BUMP" | "CANCEL" | "GAPFILL";
 
 /**
- * The moves a submission may make. CERTIFIED: t trustees have signed it, and it may have a nonce. When that nonce ends
- * without it, the same certificate goes again. It is QUEUED again, to be signed anew, when its batch must be smaller or its
- * charter counts no more. FINALIZED: the contract holds it at a final block, whoever brought it there, so every open state
- * leads there. FINALIZED and ABORTED are terminal; QUARANTINED is for the program, and a person may release it to QUEUED,
- * once the nonce it had, if any, is final.
+ * The moves a submission may make.
+ * - CERTIFIED: t trustees have signed it, and it may get a nonce. It returns here when that nonce
+ *   ends without it, or when another account takes over: the contract records a key only once.
+ * - QUEUED again, to be signed anew: its batch must be smaller, or its charter has expired.
+ * - FINALIZED: the contract holds it at a final block, whoever delivered it. Terminal.
+ * - ABORTED: its charter expired before t trustees signed it. Terminal.
+ * - QUARANTINED: only an operator moves it on.
  */
 export const SUBMISSION_MOVES: Readonly<Record<SubmissionState, readonly SubmissionState[]>> = {
   QUEUED: ["CERTIFIED", "FINALIZED", "ABORTED", "QUARANTINED"],
   CERTIFIED: ["ASSIGNED", "QUEUED", "FINALIZED", "QUARANTINED"],
   ASSIGNED: ["INCLUDED", "CERTIFIED", "FINALIZED", "QUARANTINED"],
-  INCLUDED: ["FINALIZED", "ASSIGNED", "QUARANTINED"],
+  INCLUDED: ["FINALIZED", "ASSIGNED", "CERTIFIED", "QUARANTINED"],
   FINALIZED: [],
   ABORTED: [],
   QUARANTINED: ["QUEUED"],

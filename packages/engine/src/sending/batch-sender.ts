@@ -107,14 +107,14 @@ export class BatchSender {
     const { submissions, chain, signer, signing } = this.#deps;
     // Asked again under the lock.
     const state = await submissions.senderState(this.#lease, options);
-    if (state === null || state.frozen !== null || !state.historyChecked) return null;
+    if (state === null || state.frozen !== null) return null;
     const unmined = live.filter(({ state: at }) => at !== "INCLUDED");
     const waiting = await this.#withoutMined(unmined, options);
     if (waiting.length >= this.#options.windowMax) return null;
     // The database counts the others too.
     const windowMax = this.#options.windowMax + unmined.length - waiting.length;
     const next = await this.#nextSendable(options);
-    if (next === null) return null;
+    if (next === null || (await this.#isOutOfReach(state.nextNonce, options))) return null;
     const { id: batch, delivery, gasLimit } = next;
     const fees = capFees(await chain.suggestFees(options), ordinaryCap(this.#options.feeCapWei));
     const inFlightWei = waiting.reduce(
@@ -131,6 +131,22 @@ export class BatchSender {
         : await submissions.assign(this.#lease, { ...request, sign }, options);
     if (outcome.kind === "fenced") throw new FencedError();
     return "slot" in outcome ? outcome.slot : null;
+  }
+
+  /**
+   * Whether an endpoint has lied, so that more nonces below this one are unused than are ever filled.
+   * A slot up there would never be mined, and `lower-nonce` passes no slot. The repricer reports it.
+   */
+  async #isOutOfReach(nonce: bigint, options: Options): Promise<boolean> {
+    const { submissions, chain, signer } = this.#deps;
+    const { pooledNoncesMax } = LIMITS;
+    if (nonce <= pooledNoncesMax) return false;
+    const hasJumped = (await submissions.gaps(this.#lease, nonce - 1n, 1, options)).length > 0;
+    if (!hasJumped) return false;
+    const agreed = { ...options, agreed: true };
+    const used = await chain.transactionCount(signer.address, "latest", agreed);
+    const gaps = await submissions.gaps(this.#lease, used, pooledNoncesMax + 1, options);
+    return gaps.length > pooledNoncesMax;
   }
 
   /** Those that take a place in the endpoints' pools: others may be mined although their receipts can't be read. */

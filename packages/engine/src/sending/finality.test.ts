@@ -1,4 +1,3 @@
-import { RESTORED_REASON } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
@@ -45,23 +44,6 @@ describe("on a chain whose endpoints have no state of final blocks", () => {
     expect(detail?.slots.map(({ nonce, state }) => [nonce, state])).toEqual([[0n, "FINALIZED_OK"]]);
   });
 
-  test("a restored database is held against it, and unfreezes", async () => {
-    world.chain.takeNonce(world.sender.address);
-    await world.submissions.becomeLeader(world.sender, 0n);
-    await world.submissions.freeze(world.sender, `${RESTORED_REASON}the backup`);
-    const check = world.history();
-    const sender = world.senderWith(await check.lead({ signal: world.signal }));
-    await world.queue("a");
-    for (let i = 0; i < 2 * FINAL_DEPTH; i++) {
-      await world.heads(1);
-      await check.refresh({ signal: world.signal });
-    }
-    expect(check.problem).toBeNull();
-    sender.resume();
-    await world.heads(FINAL_DEPTH + 2);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
-  });
-
   test.each([
     ["the block's own", null],
     ["that of a chain below, far behind", 5n],
@@ -80,6 +62,45 @@ describe("on a chain whose endpoints have no state of final blocks", () => {
       expect(world.chain.sent).toEqual([]);
     },
   );
+});
+
+describe("a final block that leaves the chain", () => {
+  const frozen = async () => (await world.submissions.senderState(world.sender))?.frozen?.reason;
+  beforeEach(async () => {
+    world = new SenderWorld();
+    world.senderWith(await world.lead());
+    world.chain.mine(10);
+    await world.queue("a", "b", "c", "d", "e", "f", "g", "h");
+    await world.heads(3);
+    expect(await world.states("a")).toEqual(["FINALIZED"]);
+  });
+
+  test("freezes the sender until an operator looks", async () => {
+    world.chain.poolHeld = true;
+    world.chain.reorg(4);
+    await world.heads(5);
+    expect(await frozen()).toContain("is no longer on the chain");
+  });
+
+  test("freezes it at the next look when the freeze could not be stored", async () => {
+    world.chain.poolHeld = true;
+    world.chain.reorg(4);
+    let failures = 0;
+    world.storeFault = (operation, when) => {
+      if (operation !== "freeze" || when !== "before" || failures > 0) return;
+      failures++;
+      throw new Error("away");
+    };
+    await world.heads(8);
+    expect(failures).toBe(1);
+    expect(await frozen()).toContain("is no longer on the chain");
+  });
+
+  test("by the word of one lying endpoint freezes nothing", async () => {
+    world.chainFault = () => ({ disagree: true });
+    await world.heads(5);
+    expect(await frozen()).toBeUndefined();
+  });
 });
 
 describe("what a chain owes", () => {

@@ -6,10 +6,7 @@ import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 
 export interface SettlementDependencies {
-  readonly submissions: Pick<
-    SubmissionStore,
-    "list" | "senderState" | "markAlreadyRecorded" | "quarantine"
-  >;
+  readonly submissions: Pick<SubmissionStore, "list" | "markAlreadyRecorded" | "quarantine">;
   readonly finality: Finality;
   readonly stages: StageClock;
   readonly clock: Clock;
@@ -49,9 +46,6 @@ export class Settlement {
 
   async settle(options: { readonly signal: AbortSignal }): Promise<void> {
     const { submissions, clock } = this.#deps;
-    // What a restored database did not know would else be settled before anybody saw that it differs.
-    const state = await submissions.senderState(this.#lease, options);
-    if (state?.historyChecked !== true) return;
     for (let pages = 0; pages < PAGES_AT_ONCE; pages++) {
       const page = { states: WAITING_STATES, after: this.#after, limit: LIMITS.chainBatchMax };
       const { submissions: waiting, next } = await submissions.list(page, options);

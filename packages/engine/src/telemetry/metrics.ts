@@ -140,7 +140,6 @@ export interface SubmitterMetrics {
   readonly frozen: Gauge;
   readonly headOfLineAge: Gauge;
   readonly feeCapReached: Gauge;
-  readonly differences: Gauge;
   readonly queue: Gauge<"state">;
   readonly projectorRevision: Gauge;
   readonly projectorLag: Gauge;
@@ -214,7 +213,7 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
     leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
     frozen: factory.gauge({
       name: "submitter_frozen",
-      help: "1 while the sender is frozen: nothing new is signed until its history is checked or a person unfreezes it.",
+      help: "1 while the sender is frozen: nothing new is signed until an operator unfreezes it.",
     }),
     headOfLineAge: factory.gauge({
       name: "submitter_head_of_line_seconds",
@@ -223,10 +222,6 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
     feeCapReached: factory.gauge({
       name: "submitter_fee_cap_reached",
       help: "1 while a transaction waits that can't be replaced without going over the fee cap: a person must decide.",
-    }),
-    differences: factory.gauge({
-      name: "submitter_history_differences",
-      help: "Records on the chain that the database did not know when it was last held against it.",
     }),
     queue: factory.gauge({
       name: "submissions",

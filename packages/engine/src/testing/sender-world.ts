@@ -31,7 +31,6 @@ import {
 import { BatchSize } from "../certificates/batch-size.ts";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import { Finality } from "../sending/finality.ts";
-import { HistoryCheck } from "../sending/history-check.ts";
 import { Problems } from "../util/problems.ts";
 import { type SenderOptions, SubmissionSender } from "../sending/submission-sender.ts";
 
@@ -110,14 +109,11 @@ export class SenderWorld {
     });
   }
 
-  /** Leads with its history checked, as a leader soon is. */
   async lead(floor?: bigint): Promise<SenderLease> {
-    const lease = await this.submissions.becomeLeader(
+    return this.submissions.becomeLeader(
       this.sender,
       floor ?? (await this.chain.nonceFloor(address)),
     );
-    await this.submissions.markHistoryChecked(lease);
-    return lease;
   }
 
   /** Starts one; it runs as long as the test. */
@@ -154,22 +150,6 @@ export class SenderWorld {
     void this.certify();
     void sender.run({ signal }).catch((error: unknown) => void this.ends.push(error));
     return sender;
-  }
-
-  history(): HistoryCheck {
-    const { chain, submissions, logger } = this;
-    const metrics = submitterMetrics(this.metrics);
-    return new HistoryCheck(
-      this.sender,
-      { deployedAtBlock: 0n },
-      {
-        chain,
-        submissions,
-        finality: new Finality(this.#finality, address, chain),
-        logger,
-        metrics,
-      },
-    );
   }
 
   /** Trustees sign all that is queued, for whoever leads. */

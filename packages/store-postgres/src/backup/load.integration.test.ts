@@ -26,7 +26,7 @@ import { type LoadParameters, loadPostgres } from "./load.ts";
 
 const REASON = "restored from the backup of a test";
 const BEFORE = { epoch: 3n, frozen: false, lineage: "before" };
-const RESTORED = { epoch: 1_000_003n, frozen: true, lineage: REASON };
+const RESTORED = { epoch: 1_000_003n, frozen: false, lineage: REASON };
 const env = await postgresClientEnvironment();
 let directory: string;
 let server: TestServer<PostgresServer>;
@@ -94,7 +94,7 @@ test("the dump is of the moment at which its facts were read", async () => {
 
 test("a restore that is stopped with all rows loaded has shown nothing, and leaves nothing", async () => {
   const parameters = await backedUp();
-  // The restore waits here, between the rows and the freeze.
+  // The restore waits here, between the rows and the commit.
   const waiting = await envWith(
     "pg_restore",
     `${REAL_VERSION}\n$REAL "$@"\necho 'SELECT pg_advisory_xact_lock(7);'`,
@@ -135,7 +135,7 @@ test("a pg_restore that fails changes nothing, however far it came", async () =>
   await expectUntouched(parameters);
 });
 
-test("a restore whose COMMIT is lost is undone, and one whose reply is lost is whole and frozen", async () => {
+test("a restore whose COMMIT is lost is undone, and one whose reply is lost is whole", async () => {
   const parameters = await backedUp();
   const proxy = await startCutProxy(server.url);
   proxy.cutNext("request", "COMMIT;");

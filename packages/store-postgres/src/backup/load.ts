@@ -1,6 +1,5 @@
 import { text } from "node:stream/consumers";
 
-import { HISTORY_REASON, RESTORED_REASON } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import { escapeLiteral } from "pg";
 import { withConnection } from "../connect/one-connection.ts";
@@ -23,7 +22,7 @@ export interface LoadParameters extends ProgramParameters {
   /** The file that `dumpPostgres` wrote, and what it said of it. */
   readonly archive: string;
   readonly facts: DumpFacts;
-  /** Why all senders stay frozen until the history is checked, at most 200 characters. */
+  /** Why the projector copies the history again, at most 200 characters. */
   readonly reason: string;
   /** A name for a schema that holds tables already; null refuses to touch it. */
   readonly keepAs: string | null;
@@ -43,9 +42,9 @@ const EPOCHS_SKIPPED = 1_000_000;
 const PARKED = "quorate_parked_by_restore";
 
 /**
- * Restores a dump with every sender frozen. One transaction puts the old schema aside, creates
- * this release's, loads the rows, verifies their counts and freezes. So other sessions see the old
- * schema or the frozen new one, also after a failure or a crash.
+ * Restores a dump. One transaction puts the old schema aside, creates this release's, loads the
+ * rows, verifies their counts and deposes all leaders. So other sessions see the old schema or the
+ * whole new one, also after a failure or a crash.
  *
  * psql runs that transaction, because pg_restore can't add statements to its own.
  * @returns the new name of the schema that was there before, or null
@@ -82,7 +81,7 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           `SET search_path TO "${schema}"`,
           ...triggers("ENABLE"),
           ...tables.map((name) => verifyRows(name, facts)),
-          ...freeze(parameters.reason),
+          ...markRestored(parameters.reason),
           "COMMIT",
         ]);
       }
@@ -179,20 +178,13 @@ function verifyRows(name: string, { tables }: DumpFacts): string {
   END`)}`;
 }
 
-function freeze(reason: string): readonly string[] {
-  const why = escapeLiteral(reason);
+function markRestored(reason: string): readonly string[] {
   return [
-    // An operator's freeze keeps its reason: with that of a restore it would end by itself.
-    `UPDATE sender SET frozen = true, frozen_reason = ${why}, frozen_at = now()
-     WHERE NOT frozen OR starts_with(frozen_reason, ${escapeLiteral(RESTORED_REASON)})
-       OR starts_with(frozen_reason, ${escapeLiteral(HISTORY_REASON)})`,
-    // The chain may know more than the backup. A leader elected since then may still run, with an
-    // epoch that this database would give out again.
-    `UPDATE sender SET history_checked = false, epoch = epoch + ${EPOCHS_SKIPPED}`,
+    // A leader elected since the backup may still run, with an epoch that this database would
+    // give out again.
+    `UPDATE sender SET epoch = epoch + ${EPOCHS_SKIPPED}`,
     // No etcd has this id, so the projector copies the history again.
-    `UPDATE projector_position SET lineage_id = ${why}`,
-    `INSERT INTO operator_log (action, subject, reason)
-     SELECT 'FREEZE', chain_id || '/0x' || encode(address, 'hex'), ${why} FROM sender`,
+    `UPDATE projector_position SET lineage_id = ${escapeLiteral(reason)}`,
   ];
 }
 

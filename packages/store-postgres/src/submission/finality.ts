@@ -39,17 +39,13 @@ const FINALIZE_SUBMISSIONS = `
   FROM unnest($1::text[], $2::bytea[]) AS item (tx_id, hash)
   WHERE s.tx_id = item.tx_id`;
 
-const BACK_TO_ASSIGNED = `
-  UPDATE submission SET state = 'ASSIGNED'
-  WHERE tx_id = ANY ($1::text[]) AND state = 'INCLUDED'`;
-
 // seq stays: who waited longest is first again.
 const SEND_AGAIN = `
   UPDATE submission
   SET state = 'CERTIFIED', sender = NULL, nonce = NULL, tries = tries + $2
-  WHERE tx_id = ANY ($1::text[]) AND state = 'ASSIGNED'`;
+  WHERE tx_id = ANY ($1::text[]) AND state IN ('ASSIGNED', 'INCLUDED')`;
 
-// Before the others go again: what it leaves ASSIGNED may.
+// Before the others go again: what it leaves open may.
 const QUARANTINE_EXHAUSTED = `
   UPDATE submission
   SET state = 'QUARANTINED', reason = $3 || ', after ' || tries || ' earlier tries'
@@ -160,8 +156,6 @@ async function sendAgain(
 ): Promise<void> {
   const ids = idsOf(items, "again");
   if (ids.length === 0) return;
-  // The state machine has no way from INCLUDED to CERTIFIED but through ASSIGNED.
-  await tx.query("taking back an inclusion", BACK_TO_ASSIGNED, [ids]);
   await tx.query("letting certificates go again", SEND_AGAIN, [ids, tries]);
 }
 

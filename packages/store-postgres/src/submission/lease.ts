@@ -2,14 +2,13 @@ import { LIMITS } from "@quorate/core";
 import type { AbortOptions, FencedOutcome, Sender, SenderLease, SenderState } from "@quorate/ports";
 import type { Pool } from "pg";
 
-import { bigintOf, bigintOrNull, booleanOf, bytesOfHex, textOf, timeMsOf } from "../row.ts";
+import { bigintOf, booleanOf, bytesOfHex, textOf, timeMsOf } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
 import { refused } from "../store-error.ts";
 
 /** The sender row as locked by the current transaction. */
 export interface LockedSender {
   readonly nextNonce: bigint;
-  /** Also before its history is checked: either way no nonce is taken. */
   readonly frozen: boolean;
 }
 
@@ -22,10 +21,20 @@ const BECOME_LEADER = `
     WHERE excluded.next_nonce <= sender.next_nonce + $4::numeric
   RETURNING epoch`;
 
+// In the order of ids, as every statement that locks several of them.
+const TAKE_OVER = `
+  WITH others AS (
+    SELECT tx_id FROM submission
+    WHERE chain_id = $1 AND sender <> $2 AND state IN ('ASSIGNED', 'INCLUDED')
+    ORDER BY tx_id FOR UPDATE
+  )
+  UPDATE submission s SET state = 'CERTIFIED', sender = NULL, nonce = NULL
+  FROM others WHERE s.tx_id = others.tx_id`;
+
 const IS_LEADER = `SELECT 1 FROM sender WHERE chain_id = $1 AND address = $2 AND epoch = $3`;
 
 const LOCK_SENDER = `
-  SELECT next_nonce, frozen OR NOT history_checked AS frozen FROM sender
+  SELECT next_nonce, frozen FROM sender
   WHERE chain_id = $1 AND address = $2 AND epoch = $3
   FOR UPDATE`;
 
@@ -34,12 +43,8 @@ const RAISE_FLOOR = `
   UPDATE sender SET next_nonce = GREATEST(next_nonce, $3::numeric)
   WHERE chain_id = $1 AND address = $2`;
 
-const HISTORY_CHECKED = `
-  UPDATE sender SET history_checked = true WHERE chain_id = $1 AND address = $2`;
-
 const SENDER_STATE = `
-  SELECT epoch, next_nonce, frozen, frozen_reason, frozen_at, imported_through_block,
-    history_checked, history_differs
+  SELECT epoch, next_nonce, frozen, frozen_reason, frozen_at
   FROM sender WHERE chain_id = $1 AND address = $2`;
 
 export async function becomeLeader(
@@ -56,6 +61,7 @@ export async function becomeLeader(
         LIMITS.nonceJumpMax,
       ]);
       if (row === undefined) throw jumpRefused(nextNonceFloor);
+      await tx.query("taking over from other accounts", TAKE_OVER, accountOf(sender));
       const { chainId, address } = sender;
       return { chainId, address, leaderEpoch: bigintOf(row, "epoch") };
     }),
@@ -91,16 +97,6 @@ function jumpRefused(floor: bigint): Error {
   );
 }
 
-export async function markHistoryChecked(
-  pool: Pool,
-  lease: SenderLease,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  return fenced(pool, lease, options, async (tx) => {
-    await tx.query("noting the checked history", HISTORY_CHECKED, accountOf(lease));
-  });
-}
-
 export async function senderState(
   pool: Pool,
   sender: Sender,
@@ -117,9 +113,6 @@ export async function senderState(
       frozen: booleanOf(row, "frozen")
         ? { reason: textOf(row, "frozen_reason"), sinceMs: timeMsOf(row, "frozen_at") }
         : null,
-      importedThroughBlock: bigintOrNull(row, "imported_through_block"),
-      historyChecked: booleanOf(row, "history_checked"),
-      historyDiffers: booleanOf(row, "history_differs"),
     };
   });
 }

@@ -1,4 +1,4 @@
-import { DIFFERS_REASON, mayUnfreezeItself, type TxId } from "@quorate/core";
+import type { TxId } from "@quorate/core";
 import type { AbortOptions, ReleaseOutcome, Sender } from "@quorate/ports";
 import type { Pool } from "pg";
 
@@ -8,18 +8,15 @@ import { accountOf } from "./lease.ts";
 
 // Under the sender's lock: what a leader committed before has its nonce, and none comes after.
 const LOCK_FROZEN = `
-  SELECT frozen, frozen_reason, history_differs FROM sender
+  SELECT frozen, frozen_reason FROM sender
   WHERE chain_id = $1 AND address = $2 FOR UPDATE`;
-
-const HISTORY_UNCHECKED = `
-  UPDATE sender SET history_checked = false WHERE chain_id = $1 AND address = $2`;
 
 const FREEZE = `
   UPDATE sender SET frozen = true, frozen_reason = $3, frozen_at = now()
   WHERE chain_id = $1 AND address = $2`;
 
 const UNFREEZE = `
-  UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL, history_differs = false
+  UPDATE sender SET frozen = false, frozen_reason = NULL, frozen_at = NULL
   WHERE chain_id = $1 AND address = $2`;
 
 // The trigger lets the nonce go down only so: frozen, under a new epoch, and past no slot.
@@ -29,11 +26,7 @@ const LOWER_NONCE = `
   WHERE chain_id = $1 AND address = $2 AND frozen
   RETURNING next_nonce`;
 
-const LOCK_FOR_RELEASE = `
-  SELECT s.state, slot_is_live(l.state) AS slot_live
-  FROM submission s LEFT JOIN slot l
-    ON l.chain_id = s.chain_id AND l.sender = s.sender AND l.nonce = s.nonce
-  WHERE s.tx_id = $1 FOR UPDATE OF s`;
+const LOCK_FOR_RELEASE = `SELECT state FROM submission WHERE tx_id = $1 FOR UPDATE`;
 
 const IS_ARCHIVED = `SELECT 1 FROM submission_archive WHERE tx_id = $1`;
 
@@ -54,14 +47,7 @@ export async function freeze(
     session.transaction(async (tx) => {
       const row = await lockFrozen(tx, sender);
       if (row === undefined) return false;
-      if (mayUnfreezeItself(reason)) {
-        await tx.query("asking for a check", HISTORY_UNCHECKED, accountOf(sender));
-      }
-      if (booleanOf(row, "frozen")) {
-        // The reason stays, but for one that needs a person in place of one that does not.
-        if (!mayUnfreezeItself(textOf(row, "frozen_reason")) || mayUnfreezeItself(reason))
-          return true;
-      }
+      if (booleanOf(row, "frozen")) return true;
       await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
       await log(tx, "FREEZE", subjectOf(sender), null, reason);
       return true;
@@ -73,21 +59,15 @@ export async function unfreeze(
   pool: Pool,
   sender: Sender,
   by: string,
-  options: AbortOptions & { readonly onlyIf?: string },
+  options: AbortOptions,
 ): Promise<boolean> {
   return withSession(pool, options, (session) =>
     session.transaction(async (tx) => {
       const row = await lockFrozen(tx, sender);
       if (row === undefined) return false;
-      const reason = booleanOf(row, "frozen") ? textOf(row, "frozen_reason") : null;
-      const differs = booleanOf(row, "history_differs");
-      const { onlyIf } = options;
-      // Only a person accepts what differed, and may do so before anybody froze for it.
-      if (onlyIf !== undefined && (differs || onlyIf !== reason)) return true;
-      if (reason === null && !differs) return true;
+      if (!booleanOf(row, "frozen")) return true;
       await tx.query("unfreezing the sender", UNFREEZE, accountOf(sender));
-      const ended = reason ?? `${DIFFERS_REASON}not frozen for it yet`;
-      await log(tx, "UNFREEZE", subjectOf(sender), by, ended);
+      await log(tx, "UNFREEZE", subjectOf(sender), by, textOf(row, "frozen_reason"));
       return true;
     }),
   );
@@ -135,8 +115,6 @@ export async function release(
         return archived.length > 0 ? "not-quarantined" : "unknown";
       }
       if (textOf(row, "state") !== "QUARANTINED") return "not-quarantined";
-      // NULL when it never had a nonce. One that becomes final just now is seen at the next call.
-      if (row["slot_live"] === true) return "slot-live";
       await tx.query("releasing a submission", RELEASE, [txId]);
       await log(tx, "RELEASE", txId, by, reason);
       return "released";

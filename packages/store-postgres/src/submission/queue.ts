@@ -2,10 +2,9 @@ import type { ResultItem, SubmissionState, TxId } from "@quorate/core";
 import type { AbortOptions, EnqueueOutcome, NewSubmission, Sender } from "@quorate/ports";
 import type { Pool } from "pg";
 
-import { bigintOf, bytesOfHex, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
+import { bytesOfHex, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
 import { type Queries, withSession } from "../session.ts";
 import { refused } from "../store-error.ts";
-import { contradictByRecord, lockAgainstImport, settleByRecord } from "./chain-records.ts";
 import { recordItemOf, submissionStateOf } from "./submission-row.ts";
 
 // In the order of ids: two processes that enqueue the same ids lock them in the same order.
@@ -16,20 +15,13 @@ const INSERT_TOMBSTONES = `
   ON CONFLICT (tx_id) DO NOTHING
   RETURNING tx_id`;
 
-// In the order given: seq, the order of arrival, comes from it. Gives those that the contract
-// was found to hold already.
+// In the order given: seq, the order of arrival, comes from it.
 const INSERT_SUBMISSIONS = `
-  WITH inserted AS (
-    INSERT INTO submission (tx_id, key, value, trustee_epoch, decision_revision, chain_id)
-    SELECT tx_id, key, value, trustee_epoch, decision_revision, $6
-    FROM unnest($1::text[], $2::bytea[], $3::numeric[], $4::bigint[], $5::bigint[])
-      WITH ORDINALITY AS new (tx_id, key, value, trustee_epoch, decision_revision, position)
-    ORDER BY position
-    RETURNING tx_id, chain_id, key
-  )
-  SELECT i.tx_id, record.value, record.block_number
-  FROM inserted i JOIN chain_record record
-    ON record.chain_id = i.chain_id AND record.key = i.key`;
+  INSERT INTO submission (tx_id, key, value, trustee_epoch, decision_revision, chain_id)
+  SELECT tx_id, key, value, trustee_epoch, decision_revision, $6
+  FROM unnest($1::text[], $2::bytea[], $3::numeric[], $4::bigint[], $5::bigint[])
+    WITH ORDINALITY AS new (tx_id, key, value, trustee_epoch, decision_revision, position)
+  ORDER BY position`;
 
 const ARCHIVED_KEYS = `SELECT tx_id FROM submission_archive WHERE key = ANY ($1::bytea[]) LIMIT 1`;
 
@@ -97,7 +89,6 @@ async function enqueueIn(
   submissions: readonly NewSubmission[],
   sender: Sender,
 ): Promise<readonly EnqueueOutcome[]> {
-  await lockAgainstImport(tx);
   // Of two inputs with one id the first is new, the second is judged against it.
   const firsts = new Map<TxId, NewSubmission>();
   for (const item of submissions) if (!firsts.has(item.txId)) firsts.set(item.txId, item);
@@ -108,7 +99,7 @@ async function enqueueIn(
   ]);
   const isNew = new Set(inserted.map((row) => txIdOf(row, "tx_id")));
   const fresh = candidates.filter(({ txId }) => isNew.has(txId));
-  const records = await insertSubmissions(tx, fresh, sender);
+  await insertSubmissions(tx, fresh, sender);
 
   const stored = new Map<TxId, Row>();
   const rows = await tx.query("reading tombstones", READ_TOMBSTONES, [[...firsts.keys()]]);
@@ -118,8 +109,8 @@ async function enqueueIn(
   const conflicts = new Map<TxId, NewSubmission>();
   const outcomes = submissions.map((item) => {
     const isFirst = isNew.has(item.txId) && firsts.get(item.txId) === item;
-    const outcome = isFirst
-      ? newOutcome(item, records.get(item.txId))
+    const outcome: EnqueueOutcome = isFirst
+      ? { kind: "queued" }
       : repeatedOutcome(item, stored.get(item.txId) ?? {}, conflicts.has(item.txId));
     if (outcome.kind === "conflict" && !conflicts.has(item.txId)) conflicts.set(item.txId, item);
     return outcome;
@@ -132,14 +123,6 @@ async function enqueueIn(
     ]);
   }
   return outcomes;
-}
-
-function newOutcome({ value }: NewSubmission, record: Row | undefined): EnqueueOutcome {
-  if (record === undefined) return { kind: "queued" };
-  const storedValue = valueOf(record, "value");
-  return storedValue === value
-    ? { kind: "recorded", blockNumber: bigintOf(record, "block_number") }
-    : { kind: "conflict", storedValue };
 }
 
 /** @param contradicted an earlier input of the call has another value: what was not final is QUARANTINED */
@@ -157,15 +140,14 @@ function repeatedOutcome(
   return { kind: "exists", state: contradicted && !isFinal ? "QUARANTINED" : state };
 }
 
-/** @returns for those that the contract was found to hold, what it holds: they are settled or quarantined. */
 async function insertSubmissions(
   tx: Queries,
   fresh: readonly NewSubmission[],
   sender: Sender,
-): Promise<ReadonlyMap<TxId, Row>> {
-  if (fresh.length === 0) return new Map();
+): Promise<void> {
+  if (fresh.length === 0) return;
   const keys = fresh.map(({ key }) => bytesOfHex(key));
-  const rows = await tx.query("enqueueing", INSERT_SUBMISSIONS, [
+  await tx.query("enqueueing", INSERT_SUBMISSIONS, [
     fresh.map(({ txId }) => txId),
     keys,
     fresh.map(({ value }) => value),
@@ -177,21 +159,6 @@ async function insertSubmissions(
   if (other !== undefined) {
     throw refused(`a key belongs to another transaction id, ${txIdOf(other, "tx_id")}`);
   }
-  const records = new Map(rows.map((row) => [txIdOf(row, "tx_id"), row]));
-  const agrees = ({ txId, value }: NewSubmission): boolean => {
-    const row = records.get(txId);
-    return row !== undefined && valueOf(row, "value") === value;
-  };
-  const found = fresh.filter(({ txId }) => records.has(txId));
-  await settleByRecord(
-    tx,
-    found.filter(agrees).map(({ txId }) => txId),
-  );
-  await contradictByRecord(
-    tx,
-    found.filter((item) => !agrees(item)).map(({ txId }) => txId),
-  );
-  return records;
 }
 
 export async function peekQueued(

@@ -38,7 +38,6 @@ export async function corePath(pool: Pool, run: number): Promise<unknown> {
   const txId = unwrap(parseTxId(`tx-${run}`));
   const value = unwrap(parseValue(2n ** 64n - 1n));
   const lease = await store.becomeLeader(sender, 0n);
-  await store.markHistoryChecked(lease);
   const key = `0x${run.toString(16).padStart(64, "0")}` as const;
   const submission = { txId, key, value, epoch: EPOCH, decisionRevision: 1n };
   const [queued] = await store.enqueue([submission], lease);

@@ -20,7 +20,6 @@ import {
 import {
   type Hex,
   type NewSubmission,
-  type RecordedEvent,
   type Sender,
   type SenderLease,
   type Slot,
@@ -74,17 +73,6 @@ export function submission(name: string, value: bigint = 7n): NewSubmission {
     value: unwrap(parseValue(value)),
     epoch: unwrap(parseEpoch(1)),
     decisionRevision: 42n,
-  };
-}
-
-/** A final record of the contract for it. */
-export function eventOf(name: string, value: bigint = 7n, blockNumber: bigint = 5n): RecordedEvent {
-  return {
-    key: submission(name).key,
-    value: unwrap(parseValue(value)),
-    blockNumber,
-    txHash: hexOf("mined", name),
-    logIndex: 0,
   };
 }
 
@@ -163,7 +151,6 @@ export async function expectLost(call: Promise<unknown>): Promise<void> {
 }
 
 export interface SubmissionSteps {
-  /** Becomes the leader of a sender whose history is checked, as it must be before a nonce is taken. */
   lead(floor: bigint): Promise<SenderLease>;
   enqueue(...names: readonly string[]): Promise<readonly ResultItem[]>;
   /** The same, signed by trustees in one batch. */
@@ -191,11 +178,7 @@ export interface SubmissionSteps {
 export function submissionSteps(store: SubmissionStore): SubmissionSteps {
   const request = { windowMax: WINDOW_MAX, gasLimit: GAS_LIMIT };
   const steps: SubmissionSteps = {
-    lead: async (floor) => {
-      const lease = await store.becomeLeader(SENDER, floor);
-      await store.markHistoryChecked(lease);
-      return lease;
-    },
+    lead: (floor) => store.becomeLeader(SENDER, floor),
     enqueue: async (...names) => {
       const submissions = names.map((each) => submission(each));
       await store.enqueue(submissions, SENDER);

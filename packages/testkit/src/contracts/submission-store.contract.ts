@@ -25,7 +25,7 @@ import {
   txIdOf,
   WINDOW_MAX,
 } from "./submission-fixture.ts";
-import { historyLaws } from "./submission-history.contract.ts";
+import { accountLaws } from "./submission-account.contract.ts";
 import { recoveryLaws } from "./submission-recovery.contract.ts";
 import { reservationLaws } from "./submission-reservation.contract.ts";
 
@@ -687,7 +687,7 @@ export function submissionStoreContract(
 
     certificateLaws(() => world);
     reservationLaws(() => world);
-    historyLaws(() => world);
+    accountLaws(() => world);
     recoveryLaws(() => world);
   });
 }

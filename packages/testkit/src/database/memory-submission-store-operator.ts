@@ -1,4 +1,4 @@
-import { DIFFERS_REASON, isLiveSlot, LIMITS, mayUnfreezeItself } from "@quorate/core";
+import { LIMITS } from "@quorate/core";
 import type { SubmissionStore } from "@quorate/ports";
 
 import { refused, type SubmissionTables, senderKey } from "./memory-submission-store-tables.ts";
@@ -12,7 +12,6 @@ export function operatorCalls(
   | "isLeader"
   | "raiseFloor"
   | "lowerNonce"
-  | "markHistoryChecked"
   | "senderState"
   | "freeze"
   | "unfreeze"
@@ -25,14 +24,17 @@ export function operatorCalls(
           epoch: 0n,
           nextNonce: nextNonceFloor,
           frozen: null,
-          importedThroughBlock: null,
-          historyChecked: false,
-          historyDiffers: false,
         };
         checkJump(row.nextNonce, nextNonceFloor);
         row.epoch += 1n;
         if (nextNonceFloor > row.nextNonce) row.nextNonce = nextNonceFloor;
         tables.senders.set(senderKey(sender), row);
+        for (const other of tables.submissions.values()) {
+          const { state, chainId, slot } = other;
+          const isSent =
+            (state === "ASSIGNED" || state === "INCLUDED") && chainId === sender.chainId;
+          if (isSent && slot?.sender.address !== sender.address) tables.sendAgain(other);
+        }
         return { chainId: sender.chainId, address: sender.address, leaderEpoch: row.epoch };
       }),
 
@@ -58,11 +60,6 @@ export function operatorCalls(
         return row.nextNonce;
       }),
 
-    markHistoryChecked: (lease, options = {}) =>
-      tables.fenced("markHistoryChecked", lease, options, (sender) => {
-        sender.historyChecked = true;
-      }),
-
     senderState: (sender, options = {}) =>
       tables.run("senderState", options, () => {
         const row = tables.senders.get(senderKey(sender));
@@ -76,14 +73,7 @@ export function operatorCalls(
       tables.run("freeze", options, () => {
         const row = tables.senders.get(senderKey(sender));
         if (row === undefined) return false;
-        if (mayUnfreezeItself(reason)) row.historyChecked = false;
-        // The reason stays, but for one that needs a person in place of one that does not.
-        if (
-          row.frozen !== null &&
-          !(mayUnfreezeItself(row.frozen.reason) && !mayUnfreezeItself(reason))
-        ) {
-          return true;
-        }
+        if (row.frozen !== null) return true;
         row.frozen = { reason, sinceMs: tables.options.nowMs() };
         tables.log({ action: "FREEZE", subject: senderKey(sender), by: null, reason });
         return true;
@@ -93,14 +83,9 @@ export function operatorCalls(
       tables.run("unfreeze", options, () => {
         const row = tables.senders.get(senderKey(sender));
         if (row === undefined) return false;
-        const { onlyIf } = options;
-        // Only a person accepts what differed, and may do so before anybody froze for it.
-        if (onlyIf !== undefined && (row.historyDiffers || onlyIf !== row.frozen?.reason))
-          return true;
-        if (row.frozen === null && !row.historyDiffers) return true;
-        const reason = row.frozen?.reason ?? `${DIFFERS_REASON}not frozen for it yet`;
+        if (row.frozen === null) return true;
+        const { reason } = row.frozen;
         row.frozen = null;
-        row.historyDiffers = false;
         tables.log({ action: "UNFREEZE", subject: senderKey(sender), by, reason });
         return true;
       }),
@@ -110,7 +95,6 @@ export function operatorCalls(
         const row = tables.submissions.get(txId);
         if (row === undefined) return tables.archive.has(txId) ? "not-quarantined" : "unknown";
         if (row.state !== "QUARANTINED") return "not-quarantined";
-        if (row.slot !== null && isLiveSlot(row.slot.state)) return "slot-live";
         tables.requeue(row);
         tables.log({ action: "RELEASE", subject: txId, by, reason });
         return "released";

@@ -1,13 +1,5 @@
 import { isOpenSubmission, type SubmissionState, type TxId } from "@quorate/core";
-import type {
-  EnqueueOutcome,
-  Hex,
-  ImportReport,
-  NewSubmission,
-  RecordedEvent,
-  Sender,
-  SubmissionStore,
-} from "@quorate/ports";
+import type { EnqueueOutcome, Hex, NewSubmission, Sender, SubmissionStore } from "@quorate/ports";
 
 import {
   refused,
@@ -26,7 +18,6 @@ export function queueCalls(
   | "peekQueued"
   | "markAlreadyRecorded"
   | "quarantine"
-  | "importRecords"
   | "list"
   | "detail"
   | "get"
@@ -64,21 +55,6 @@ export function queueCalls(
         if (!isOpenSubmission(row.state)) throw refused(`submission ${txId} is ${row.state}`);
         tables.move(row, "QUARANTINED", reason);
       }),
-
-    importRecords: (lease, records, throughBlock, options = {}) =>
-      tables.run<Awaited<ReturnType<SubmissionStore["importRecords"]>>>(
-        "importRecords",
-        options,
-        () => {
-          const sender = tables.held(lease);
-          if (sender === null) return { kind: "fenced" };
-          const report = importAll(tables, lease, records);
-          const before = sender.importedThroughBlock;
-          if (before === null || throughBlock > before) sender.importedThroughBlock = throughBlock;
-          if (differs(report)) sender.historyDiffers = true;
-          return { kind: "done", ...report };
-        },
-      ),
 
     list: ({ states, after, limit }, options = {}) =>
       tables.run("list", options, () => {
@@ -201,89 +177,5 @@ function insert(tables: SubmissionTables, item: NewSubmission, sender: Sender): 
   tables.tombstones.set(item.txId, item.value);
   tables.keys.set(item.key, row);
   tables.submissions.set(item.txId, row);
-  const record = tables.chainRecords.get(recordKey(sender, item.key));
-  if (record === undefined) return { kind: "queued" };
-  if (record.value === item.value) {
-    tables.finalize(row, record.blockNumber, record.txHash);
-    return { kind: "recorded", blockNumber: record.blockNumber };
-  }
-  tables.move(row, "QUARANTINED", contradiction(record));
-  return { kind: "conflict", storedValue: record.value };
-}
-
-function recordKey({ chainId }: Sender, key: Hex): string {
-  return `${chainId}/${key}`;
-}
-
-function contradiction({ value, blockNumber }: RecordedEvent): string {
-  return `the contract holds value ${value} for it, since block ${blockNumber}`;
-}
-
-function differs({ settled, contradicted, unknownKeys }: ImportReport): boolean {
-  return settled.length + contradicted.length + unknownKeys.length > 0;
-}
-
-/** What one event comes to, judged before anything changes. */
-type Finding =
-  | { readonly kind: "known" }
-  | { readonly kind: "in-flight" }
-  | { readonly kind: "unknown"; readonly key: Hex }
-  | { readonly kind: "settle"; readonly row: SubmissionRow; readonly record: RecordedEvent }
-  | { readonly kind: "contradict"; readonly row: SubmissionRow; readonly record: RecordedEvent };
-
-function importAll(tables: SubmissionTables, sender: Sender, records: readonly RecordedEvent[]) {
-  const report = {
-    known: 0,
-    inFlight: 0,
-    settled: new Array<TxId>(),
-    contradicted: new Array<TxId>(),
-    unknownKeys: new Array<Hex>(),
-  };
-  const imported = new Map(tables.chainRecords);
-  for (const found of records.map((record) => judge(tables, sender, record, imported))) {
-    if (found.kind === "known") report.known += 1;
-    else if (found.kind === "in-flight") report.inFlight += 1;
-    else if (found.kind === "unknown") report.unknownKeys.push(found.key);
-    else if (found.kind === "settle") {
-      const { row, record } = found;
-      tables.finalize(row, record.blockNumber, record.txHash);
-      report.settled.push(row.txId);
-    } else {
-      const { row, record } = found;
-      if (isOpenSubmission(row.state)) tables.move(row, "QUARANTINED", contradiction(record));
-      report.contradicted.push(row.txId);
-    }
-  }
-  for (const [key, record] of imported) tables.chainRecords.set(key, record);
-  return report;
-}
-
-/** @param imported gets what is to be remembered: all that no submission explained when it came. */
-function judge(
-  tables: SubmissionTables,
-  sender: Sender,
-  record: RecordedEvent,
-  imported: Map<string, RecordedEvent>,
-): Finding {
-  const key = recordKey(sender, record.key);
-  const before = imported.get(key);
-  if (before !== undefined) {
-    if (before.value === record.value) return { kind: "known" };
-    throw refused(`key ${record.key} held value ${before.value} when it was imported before`);
-  }
-  const row = tables.keys.get(record.key);
-  if (row === undefined || row.chainId !== sender.chainId) {
-    imported.set(key, record);
-    return { kind: "unknown", key: record.key };
-  }
-  if (row.value !== record.value || row.state === "ABORTED") {
-    imported.set(key, record);
-    return { kind: "contradict", row, record };
-  }
-  if (row.state === "QUEUED" || row.state === "CERTIFIED") {
-    imported.set(key, record);
-    return { kind: "settle", row, record };
-  }
-  // FINALIZED, or QUARANTINED: a person looks at that one already.
-  return { kind: isOpenSubmission(row.state) ? "in-flight" : "known" };
+  return { kind: "queued" };
 }

@@ -29,7 +29,6 @@ export function slotCalls(
   | "addAttempt"
   | "gaps"
   | "liveSlots"
-  | "strandedSlots"
   | "noteSent"
   | "markIncluded"
   | "markReorged"
@@ -84,14 +83,6 @@ export function slotCalls(
 
     liveSlots: (sender, options = {}) =>
       tables.run("liveSlots", options, () => liveSlotsOf(tables, sender).map(slotOf)),
-
-    strandedSlots: ({ chainId, address }, options = {}) =>
-      tables.run("strandedSlots", options, () => {
-        const live = [...tables.slots.values()].filter(({ state }) => isLiveSlot(state));
-        return live.filter(({ sender: other }) => {
-          return other.chainId === chainId && other.address !== address;
-        }).length;
-      }),
 
     noteSent: (hash, _outcome, options = {}) =>
       tables.run("noteSent", options, () => {
@@ -164,7 +155,7 @@ function claimed(
 ): Claim | Refusal {
   const sender = tables.held(lease);
   if (sender === null) return { kind: "fenced" };
-  if (sender.frozen !== null || !sender.historyChecked) return { kind: "frozen" };
+  if (sender.frozen !== null) return { kind: "frozen" };
   const unmined = liveSlotsOf(tables, lease).filter(({ state }) => state !== "INCLUDED");
   if (unmined.length >= request.windowMax) return { kind: "window-full" };
   const rows = [...tables.submissions.values()].filter(
@@ -279,8 +270,6 @@ function sendAgain(
     tables.move(row, "QUARANTINED", reason);
     return;
   }
-  // The state machine has no way from INCLUDED to CERTIFIED but through ASSIGNED.
-  tables.move(row, "ASSIGNED");
   tables.sendAgain(row);
   if (requeuesMax !== null) row.tries += 1;
 }

@@ -3,7 +3,6 @@ import {
   assert,
   type Bytes32,
   type Certificate,
-  isLiveSlot,
   type SlotState,
   type SubmissionState,
   slotMayMove,
@@ -18,7 +17,6 @@ import {
   type FencedOutcome,
   type Hex,
   type NewSubmission,
-  type RecordedEvent,
   type Sender,
   type SenderLease,
   type SignedTransaction,
@@ -59,9 +57,6 @@ export interface SenderRow {
   epoch: bigint;
   nextNonce: bigint;
   frozen: { readonly reason: string; readonly sinceMs: number } | null;
-  importedThroughBlock: bigint | null;
-  historyChecked: boolean;
-  historyDiffers: boolean;
 }
 
 export interface SubmissionRow extends NewSubmission {
@@ -125,8 +120,6 @@ export class SubmissionTables {
   readonly aborted = new Map<TxId, { certificate: Bytes32 | null }>();
   /** Of active and archived submissions. */
   readonly keys = new Map<Hex, SubmissionRow>();
-  /** What the contract holds and no submission explains, by chain and key. */
-  readonly chainRecords = new Map<string, RecordedEvent>();
   readonly slots = new Map<string, SlotRow>();
   readonly attempts = new Map<Hex, SlotRow>();
   readonly operatorLog: OperatorLogEntry[] = [];
@@ -189,10 +182,6 @@ export class SubmissionTables {
   /** @param reason of QUARANTINED and ABORTED only */
   move(row: SubmissionRow, to: SubmissionState, reason: string | null = null): void {
     assert(submissionMayMove(row.state, to), `submission may not move from ${row.state} to ${to}`);
-    assert(
-      (to !== "QUEUED" && to !== "CERTIFIED") || row.slot === null || !isLiveSlot(row.slot.state),
-      "a submission goes again only when the nonce it had is final",
-    );
     assert(
       (to === "QUARANTINED" || to === "ABORTED") === (reason !== null),
       "a reason is given exactly when a submission is quarantined or aborted",

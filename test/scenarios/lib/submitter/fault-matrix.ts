@@ -2,7 +2,13 @@ import type { SeededRandom } from "@quorate/testkit";
 import { FAULT_POINTS } from "../../../hooks/faults/faulty-ports.ts";
 
 /** No run of a submitter that does its duty passes these: a person's decision, or an abort against a claim, would be needed. */
-const NOT_PROVOKED = ["pg.quarantine", "pg.uncertify", "pg.abort", "pg.mark-already-recorded"];
+const NOT_PROVOKED = [
+  "pg.quarantine",
+  "pg.uncertify",
+  "pg.abort",
+  "pg.mark-already-recorded",
+  "pg.freeze",
+];
 export const PROVOKED_POINTS: readonly string[] = FAULT_POINTS.filter(
   (point) => !NOT_PROVOKED.some((name) => point.startsWith(`${name}.`)),
 );
@@ -26,15 +32,7 @@ export interface Combination {
 }
 
 /** Reached only when something else happens first, so it is armed in every process until it was met. */
-const RARE = [
-  "pg.add-attempt",
-  "pg.mark-reorged",
-  "pg.reserve",
-  "pg.freeze",
-  "pg.import-records",
-  "chain.events",
-  "chain.transfer-gas",
-];
+const RARE = ["pg.add-attempt", "pg.mark-reorged", "pg.reserve", "chain.transfer-gas"];
 const isRare = ({ point }: Combination): boolean =>
   RARE.some((name) => point.startsWith(`${name}.`));
 

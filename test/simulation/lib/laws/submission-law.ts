@@ -21,8 +21,6 @@ const LEADERS_CALLS: ReadonlySet<string> = new Set([
   "certify",
   "uncertify",
   "raiseFloor",
-  "importRecords",
-  "markHistoryChecked",
 ]);
 
 /** Holds what PostgreSQL committed, and what reached the chain, against the laws of exactly once. */

@@ -166,19 +166,18 @@ export async function unfreezeAction(
     terminal.data(jsonDocument({ outcome: "unfrozen", differences, sender }));
   else {
     terminal.data(renderSender(sender, terminal.dataStyle));
-    // A leader that finds its history lost freezes again at once.
+    // A leader that finds finality broken may have frozen it again.
     if (sender.frozen !== null) terminal.note(`frozen again: ${sender.frozen.reason}`);
   }
   return sender.frozen === null ? EXIT.ok : EXIT.failed;
 }
 
-function factsOf({ nextNonce, history, gaps, counts, chain }: SenderView): SenderFacts {
+function factsOf({ nextNonce, gaps, counts, chain }: SenderView): SenderFacts {
   const number = (text: string | null): bigint | null => (text === null ? null : BigInt(text));
   return {
     nextNonce: number(nextNonce),
     latestNonce: number(chain.latestNonce),
     pendingNonce: number(chain.pendingNonce),
-    history,
     finalizedBlock: number(chain.finalizedBlock),
     gaps: gaps.map(BigInt),
     quarantined: counts.QUARANTINED,

@@ -72,9 +72,7 @@ const SENDER: SenderView = {
   known: true,
   leaderEpoch: "2",
   nextNonce: "5",
-  importedThroughBlock: "70",
   frozen: { reason: "the chain holds 3 results more", since: "2026-01-15T12:00:00.000Z" },
-  history: { checked: true, differs: false },
   liveNonces: ["4"],
   gaps: [],
   counts: {
@@ -222,7 +220,6 @@ describe("submissions retry", () => {
   });
 
   it.each([
-    [409, "SLOT_LIVE"],
     [409, "NOT_QUARANTINED"],
     [404, "TX_UNKNOWN"],
   ])("explains the refusal %d %s", async (status, name) => {
@@ -255,13 +252,7 @@ describe("submissions unfreeze", () => {
 
   it.each([
     ["unknown transactions", { chain: { ...SENDER.chain, pendingNonce: "7" } }, "2 transactions"],
-    [
-      "a restore that no leader has looked into",
-      { history: { checked: false, differs: false } },
-      "not held against the chain yet",
-    ],
     ["gaps", { gaps: ["4"] }, "nonces 4"],
-    ["records it did not know", { history: { checked: true, differs: true } }, "did not know"],
     ["quarantined ones", { counts: { ...SENDER.counts, QUARANTINED: 3 } }, "3 submissions"],
     [
       "a chain that does not answer",

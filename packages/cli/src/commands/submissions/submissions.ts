@@ -62,7 +62,7 @@ Examples:
 Examples:
   quorate submissions retry tx-1 --reason "the account has money again"
 
-Refused while the nonce it had may still be mined (SLOT_LIVE), and for what is not quarantined.`,
+Refused for what is not quarantined.`,
     )
     .action(
       done(async (tx: string, options: OperatorOptions) =>
@@ -87,7 +87,7 @@ Examples:
       "after",
       `
 Examples:
-  quorate submissions unfreeze --reason "restored and compared"`,
+  quorate submissions unfreeze --reason "the new key is in use"`,
     )
     .action(
       done(async (options: UnfreezeOptions) => (await actions()).unfreezeAction(options, terminal)),

@@ -67,8 +67,7 @@ export function checkSender(facts: {
   readonly gaps: readonly bigint[];
 }): readonly DoctorCheck[] {
   const { state, reports, gaps } = facts;
-  if (!state.ok)
-    return ["nonces", "history", "frozen"].map((name) => notChecked(name, state.problem));
+  if (!state.ok) return ["nonces", "frozen"].map((name) => notChecked(name, state.problem));
   const latest = highestOf(reports.map(({ countLatest }) => countLatest));
   const pending = highestOf(reports.flatMap((r) => [r.countPending, r.countLatest]));
   if (state.value === null)
@@ -83,7 +82,6 @@ export function checkSender(facts: {
   const { nextNonce, frozen } = state.value;
   return [
     checkNonces({ nextNonce, latest, pending, gaps }),
-    checkHistory(state.value),
     frozen === null
       ? check("frozen", "ok", "no")
       : check(
@@ -93,25 +91,6 @@ export function checkSender(facts: {
           "look into the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)",
         ),
   ];
-}
-
-/** What the database remembers of this account against what the chain holds. */
-function checkHistory({ historyChecked, historyDiffers }: SenderState): DoctorCheck {
-  if (historyDiffers)
-    return check(
-      "history",
-      "fail",
-      "it differed from what the contract holds, and nobody has accepted that yet",
-      "look at the submitter's log and at quorate submissions list, then: quorate submissions unfreeze --reason TEXT",
-    );
-  return historyChecked
-    ? check("history", "ok", "held against the chain")
-    : check(
-        "history",
-        "warn",
-        "not yet held against the chain; until then no nonce is taken",
-        "a leading submitter does so by itself, once the blocks it needs are final",
-      );
 }
 
 function checkNonces(facts: {
@@ -124,14 +103,13 @@ function checkNonces(facts: {
   if (latest === null || pending === null)
     return notChecked("nonces", "no endpoint tells the account's nonce");
   const detail = `next ${nextNonce}, on the chain ${latest}, with the pools ${pending}`;
-  // Quarantined ones and imports have checks of their own.
+  // Quarantined ones have a check of their own.
   const [difference] = differencesOf({
     ...facts,
     gaps: [],
     latestNonce: latest,
     pendingNonce: pending,
     finalizedBlock: 0n,
-    history: null,
     quarantined: 0,
   });
   if (difference !== undefined)

@@ -114,9 +114,6 @@ async function lead(): Promise<SenderLease> {
     .catch(() => {});
   await leads.promise;
   const lease = await store.becomeLeader({ chainId: chain.chainId, address: ADDRESS }, 0n);
-  await store.markHistoryChecked(lease);
-  // A nonce is taken only after that.
-  await store.markHistoryChecked(lease);
   return lease;
 }
 
@@ -161,7 +158,6 @@ describe("submitter doctor", () => {
       "fees",
       "balance",
       "nonces",
-      "history",
       "frozen",
       "queue",
       "quarantine",
@@ -283,16 +279,6 @@ describe("submitter doctor", () => {
       level: "warn",
       detail: expect.stringContaining("in no pool"),
     });
-  });
-
-  it("warns of a history that no leader has held against the chain yet", async () => {
-    await store.becomeLeader({ chainId: chain.chainId, address: ADDRESS }, 0n);
-    expect(await levelOf("history")).toMatchObject({
-      level: "warn",
-      detail: expect.stringContaining("no nonce is taken"),
-    });
-    await lead();
-    expect(await levelOf("history")).toMatchObject({ level: "ok" });
   });
 
   it("fails for a frozen sender, and tells why and how it resumes", async () => {

@@ -1,0 +1,70 @@
+import type { Chain, Logger, Sender, SenderLease, SubmissionStore } from "@quorate/ports";
+import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import { throwIfFenced } from "../util/fenced-error.ts";
+import type { Problems } from "../util/problems.ts";
+
+/**
+ * Keeps the account's next nonce above those that the chain knows. The database is behind after a
+ * restore, or when another program uses the key. That needs no operator: the contract records a
+ * key only once, and the submitter reads the contract before it sends.
+ */
+
+export interface AccountDependencies {
+  readonly chain: Pick<Chain, "nonceFloor" | "transactionCount">;
+  readonly submissions: Pick<SubmissionStore, "senderState" | "becomeLeader" | "raiseFloor">;
+  readonly logger: Logger;
+  readonly metrics: SubmitterMetrics;
+  readonly problems: Problems;
+}
+
+type Options = { readonly signal: AbortSignal };
+
+/** Becomes the leader, above every nonce that the chain or an endpoint's pool knows. */
+export async function leadAccount(
+  sender: Sender,
+  deps: AccountDependencies,
+  options: Options,
+): Promise<SenderLease> {
+  const floor = await deps.chain.nonceFloor(sender.address, options);
+  const nextNonce = await readNextNonce(sender, deps, options);
+  if (nextNonce !== null && floor > nextNonce) reportBehind(floor, nextNonce, deps);
+  return deps.submissions.becomeLeader(sender, floor, options);
+}
+
+/** Reports whether the sender is frozen, and skips nonces that were used without this database. */
+export async function refreshAccount(
+  lease: SenderLease,
+  deps: AccountDependencies,
+  options: Options,
+): Promise<void> {
+  const { chain, submissions } = deps;
+  const before = await readNextNonce(lease, deps, options);
+  if (before === null) return;
+  if ((await chain.transactionCount(lease.address, "latest", options)) <= before) return;
+  const used = await chain.transactionCount(lease.address, "latest", { ...options, agreed: true });
+  // Nonces may have been taken since the first read.
+  const nextNonce = await readNextNonce(lease, deps, options);
+  if (nextNonce === null || used <= nextNonce) return;
+  reportBehind(used, nextNonce, deps);
+  throwIfFenced(await submissions.raiseFloor(lease, used, options));
+}
+
+/** Also reports a freeze. Null before the account's first leader. */
+async function readNextNonce(
+  sender: Sender,
+  { submissions, metrics, problems }: AccountDependencies,
+  options: Options,
+): Promise<bigint | null> {
+  const { frozen = null, nextNonce = null } =
+    (await submissions.senderState(sender, options)) ?? {};
+  metrics.frozen.set({}, frozen === null ? 0 : 1);
+  problems.set("frozen", frozen && `the sender is frozen: ${frozen.reason}`);
+  return nextNonce;
+}
+
+function reportBehind(used: bigint, nextNonce: bigint, { logger }: AccountDependencies): void {
+  logger.error(
+    "the chain knows nonces that the database does not; they are skipped. Unless the database was restored, another program uses the key: replace it",
+    { chain: used.toString(), database: nextNonce.toString() },
+  );
+}
