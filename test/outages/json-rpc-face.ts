@@ -135,13 +135,6 @@ export class JsonRpcFace {
       const receipt = await this.chain.receipt(hexOf(hash));
       return receipt === null ? null : this.#receiptJson(receipt);
     },
-    eth_getLogs: async ([filter]) => {
-      const from = BigInt(String(fieldOf(filter, "fromBlock")));
-      const to = BigInt(String(fieldOf(filter, "toBlock")));
-      return (await this.chain.recordedEvents(from, to)).map((event) =>
-        this.#logJson({ kind: "recorded", ...event }, event),
-      );
-    },
   };
 
   #decode(raw: Uint8Array): MemoryTransaction {

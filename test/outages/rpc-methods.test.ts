@@ -11,7 +11,6 @@ const UNDER_WAY = 3;
 const METHODS = {
   eth_chainId: "queued",
   eth_getCode: "queued",
-  eth_getLogs: "queued",
   eth_getBalance: "confirmed",
   eth_getTransactionCount: "confirmed",
   eth_feeHistory: "confirmed",
@@ -26,7 +25,7 @@ const METHODS = {
 } as const satisfies Readonly<Record<string, "confirmed" | "recorded" | "queued">>;
 
 /** Asked for by a submitter that starts, and never again: it starts while they fail. */
-const AT_START: readonly string[] = ["eth_chainId", "eth_getCode", "eth_getLogs"];
+const AT_START: readonly string[] = ["eth_chainId", "eth_getCode"];
 /** Asked for only where another one fails. */
 const INSTEAD_OF: Readonly<Record<string, string>> = { eth_gasPrice: "eth_maxPriorityFeePerGas" };
 

@@ -29,7 +29,6 @@ const METHODS = {
   transactionCount: "confirmed",
   nonceFloor: "confirmed",
   balanceWei: "confirmed",
-  recordedEvents: "confirmed",
   emptyTransferGas: "confirmed",
   charterInForce: "confirmed",
   finalizedHead: "recorded",

@@ -179,7 +179,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const recorder = await prepare(plan, parameters);
   const apis = [ports.submitterApi];
   while (apis.length < (parameters.submitters ?? 1)) apis.push(await freePort({ signal }));
-  await writeCluster({ files: filesOf(plan, recorder, apis, placeOf) }, directory, { signal });
+  await writeCluster({ files: filesOf(plan, apis, placeOf) }, directory, { signal });
   onProgress?.(`contract ${recorder.address} deployed, first charter written to etcd`);
 
   const nodes = plan.charter.trustees.map(({ nodeId, peerId }): LocalNode & Managed => {
@@ -275,14 +275,12 @@ async function prepare(
 const submitterName = (index: number): string =>
   index === 0 ? "submitter" : `submitter-${index + 1}`;
 
-/** The planned files with the contract's block, the standbys, and what differs for each app. */
+/** The planned files with the standbys, and what differs for each app. */
 function filesOf(
   plan: ClusterPlan,
-  { blockNumber }: Deployment,
   apis: readonly number[],
   placeOf: (name: string) => AppPlace,
 ): readonly PlannedFile[] {
-  const chain = { deployedAtBlock: Number(blockNumber) };
   return plan.files.flatMap((file): readonly PlannedFile[] => {
     const [folder = "", name = ""] = file.path.split("/");
     if (name === "node.json") return [withSettings(file, placeOf(folder).settings)];
@@ -291,7 +289,7 @@ function filesOf(
       const own = { ...file, path: `${submitterName(i)}/${name}` };
       if (name !== "submitter.json") return own;
       const { settings = [] } = placeOf(submitterName(i));
-      return withSettings(own, [{ chain, api: { port } }, ...settings]);
+      return withSettings(own, [{ api: { port } }, ...settings]);
     });
   });
 }

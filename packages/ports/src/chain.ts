@@ -54,15 +54,6 @@ export interface ChainRecord {
   readonly blockNumber: bigint;
 }
 
-/** One `Recorded` event of the contract: the only trace of an effect that counts. */
-export interface RecordedEvent {
-  readonly key: Hex;
-  readonly value: Value;
-  readonly blockNumber: bigint;
-  readonly txHash: Hex;
-  readonly logIndex: number;
-}
-
 /** What one endpoint says of itself and of an account, asked at one moment. */
 export interface EndpointReport {
   /** Host and port; safe to show. */
@@ -212,12 +203,6 @@ export interface Chain extends Lifecycle {
     at: "latest" | bigint,
     options?: ReadOptions,
   ): Promise<readonly (ChainRecord | null)[]>;
-  /** All `Recorded` events of the contract in a range of blocks (both included), in chain order. Ask up to a final block. */
-  recordedEvents(
-    fromBlock: bigint,
-    toBlock: bigint,
-    options?: ReadOptions,
-  ): Promise<readonly RecordedEvent[]>;
   /** What each endpoint says, for a person who looks for trouble. Never rejects for an endpoint. */
   endpointReports(
     address: EvmAddress,

@@ -28,7 +28,6 @@ export {
   type Hex,
   type ReadOptions,
   type RecordEvent,
-  type RecordedEvent,
   type SendOutcome,
   type SignedTerms,
   type SignedTransaction,

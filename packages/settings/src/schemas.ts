@@ -360,9 +360,6 @@ export const submitterSchema = z
     postgres,
     chain: z.strictObject({
       ...chain,
-      deployedAtBlock: whole(0, Number.MAX_SAFE_INTEGER).default(0).meta({
-        help: "the block of its deployment: nothing before it is read when its events are imported",
-      }),
       leastTipGwei: z.number().min(0).max(1_000_000).optional().meta({
         help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
       }),

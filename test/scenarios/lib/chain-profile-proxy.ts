@@ -140,8 +140,6 @@ export class ProfileProxy {
     switch (call.method) {
       case "eth_sendRawTransaction":
         return await this.#send(String(call.params[0]) as Hex);
-      case "eth_getLogs":
-        return await this.#logs(call, node);
       case "eth_getTransactionReceipt":
         return await this.#receipt(call, node);
       case "eth_feeHistory":
@@ -198,19 +196,6 @@ export class ProfileProxy {
     if ("ageMs" in finalized) return this.#blocks.finalByAge(finalized.ageMs);
     const number = head - BigInt(finalized.blocksBack);
     return number > 0n ? number : 0n;
-  }
-
-  /** A node that is behind has no events of later blocks, and does not say so. */
-  async #logs({ method, params }: Call, node: Node): Promise<Answer> {
-    const { logBlocksMax = Number.POSITIVE_INFINITY } = this.#profile;
-    const filter = Object(params[0]);
-    const [from, to] = [BigInt(filter.fromBlock), BigInt(filter.toBlock)];
-    if (Number(to - from) >= logBlocksMax)
-      return this.#refuse("logRange", this.#words.logRange(from, to, logBlocksMax));
-    const head = this.#headOf(node);
-    if (node.behind === undefined || to <= head) return await this.#forward({ method, params });
-    if (from > head) return { result: [] };
-    return await this.#forward({ method, params: [{ ...filter, toBlock: quantity(head) }] });
   }
 
   async #receipt(call: Call, node: Node): Promise<Answer> {

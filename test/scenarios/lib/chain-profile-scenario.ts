@@ -50,7 +50,6 @@ async function play(
     submitterSettings: {
       chain: {
         rpcUrls: [proxy.url],
-        deployedAtBlock: 0,
         finality: "finalized",
         ...profile.settings,
       },

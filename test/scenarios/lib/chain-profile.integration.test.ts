@@ -21,7 +21,6 @@ const PROFILE: ChainProfile = {
   dataGas: 500n,
   feeCapWei: 10n ** 16n,
   statesKept: 3,
-  logBlocksMax: 10,
   keepsLaterNonces: false,
 };
 
@@ -102,15 +101,12 @@ test("an isolated node takes a transaction, replaces it by the same rule, and fo
   expect(await send(lost)).toContain("nonce too high");
 });
 
-test("old state and wide ranges of events are refused, and fees are told as others pay them", async () => {
+test("old state is refused, and fees are told as others pay them", async () => {
   const { address } = account;
   const at = (back: bigint): string => quantity(blocks.head - back);
   expect(await ask("eth_getBalance", [address, at(2n)])).toMatch(/^"0x/);
   expect(await ask("eth_getBalance", [address, at(3n)])).toContain("missing trie node");
   expect(await ask("eth_getBalance", [address, "finalized"])).toContain("missing trie node");
-  const events = (back: bigint) => ask("eth_getLogs", [{ fromBlock: at(back), toBlock: at(0n) }]);
-  expect(await events(9n)).toBe("[]");
-  expect(await events(10n)).toContain("exceed maximum block range: 10");
   const history = JSON.parse(await ask("eth_feeHistory", ["0x2", "latest", [50]]));
   const tip = [quantity(GWEI)];
   expect(history).toMatchObject({

@@ -35,8 +35,6 @@ export interface ChainProfile {
   readonly feeCapWei?: bigint;
   /** Blocks whose state can be read. Default: all. */
   readonly statesKept?: number;
-  /** eth_getLogs over more blocks is refused. */
-  readonly logBlocksMax?: number;
   /** Whether transactions wait for the ones before them. Default true. */
   readonly keepsLaterNonces?: boolean;
   /** Requests a second; beyond them it refuses in one of `words.busy`. */
@@ -78,7 +76,6 @@ export interface Words {
   readonly alreadyKnown: () => Refusal;
   readonly noState: (block: bigint) => Refusal;
   readonly noFinalBlock: () => Refusal | null;
-  readonly logRange: (from: bigint, to: bigint, most: number) => Refusal;
   readonly busy: readonly Refusal[];
 }
 
@@ -103,6 +100,5 @@ export const GETH_WORDS: Words = {
     message: `missing trie node ${block.toString(16).padStart(64, "0")} (path ) state 0x${block.toString(16)} is not available`,
   }),
   noFinalBlock: () => ({ message: "finalized block not found" }),
-  logRange: (_from, _to, most) => ({ message: `exceed maximum block range: ${most}` }),
   busy: [{ status: 429 }],
 };

@@ -1,6 +1,6 @@
 import { profileScenario } from "../lib/chain-profile-scenario.ts";
 
-// Heads that go back: ethereum/go-ethereum#27353. No events instead of an error past a node's own head: #24078. Receipts while a
+// Heads that go back: ethereum/go-ethereum#27353. Receipts while a
 // node builds its index: #29956.
 export const scenario = profileScenario("load-balanced", {
   summary: "Nodes behind one URL: heads that go back, receipts that some do not have yet",

@@ -40,7 +40,7 @@ const LIES: readonly ((world: World, random: SeededRandom) => Lie)[] = [
   () => (operation, answer) => {
     if (operation === "recordOf") return null;
     if (operation === "recordsOf") return (answer as readonly unknown[]).map(() => null);
-    return operation === "recordedEvents" ? [] : answer;
+    return answer;
   },
   // Wants absurd fees.
   () => (operation, answer) =>

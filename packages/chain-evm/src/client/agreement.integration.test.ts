@@ -42,7 +42,6 @@ describe("against a node and a proxy that lies", () => {
     const { txId, value } = item("lied-about", 5n);
     const { hash, blockNumber } = await world.record([{ txId, value }]);
     const { submitter } = world;
-    const { number: to } = await world.chain.head();
     const lies: readonly [Alter, (chain: typeof world.chain) => Promise<unknown>, unknown][] = [
       [
         changing("eth_getTransactionReceipt", (honest) =>
@@ -67,11 +66,6 @@ describe("against a node and a proxy that lies", () => {
         (chain) => chain.recordsOf([txId], blockNumber, AGREED),
         [{ value, blockNumber }],
       ],
-      [
-        changing("eth_getLogs", () => []),
-        async (chain) => (await chain.recordedEvents(blockNumber, to, AGREED)).length,
-        1,
-      ],
     ];
     for (const [alter, read, truth] of lies) {
       const liar = await proxy(alter);
@@ -84,7 +78,7 @@ describe("against a node and a proxy that lies", () => {
     }
   });
 
-  test("the final block is the lagging one's, and events above it are not taken from it", async () => {
+  test("the final block is the lagging one's", async () => {
     const { blockNumber } = await world.record([item("lagged", 1n)]);
     const behindBy = 3n;
     const hex = (number: bigint): string => `0x${number.toString(16)}`;
@@ -100,10 +94,6 @@ describe("against a node and a proxy that lies", () => {
     const chain = world.connect({ rpcUrls: [world.anvil.rpcUrl, server.url] });
     const newest = { kind: "confirmations", blocks: 0 } as const;
     expect((await chain.finalizedHead(newest, AGREED))?.number).toBe(end);
-    expect((await failure(chain.recordedEvents(end, blockNumber, AGREED))).message).toContain(
-      `no block ${blockNumber} yet`,
-    );
-    expect(await chain.recordedEvents(end, end, AGREED)).toEqual([]);
     await chain.stop();
   });
 });

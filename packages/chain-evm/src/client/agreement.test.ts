@@ -163,29 +163,6 @@ describe("an agreed read", () => {
     const error = await failure(chain.transactionCount(CONTRACT, 5n, AGREED));
     expect(`${error.message} ${error.stack}`).not.toMatch(/s3cr3t|t0ken/);
   });
-
-  test("of events is not taken from endpoints that lack the last block", async () => {
-    const logs = [log()];
-    const full = () => serve({ eth_getLogs: logs });
-    // Two that lag would else agree that there is nothing.
-    const behind = () => serve({ eth_getLogs: [], eth_getBlockByNumber: null });
-    const chain = chainOf([await behind(), await full(), await behind(), await full()]);
-    expect(await chain.recordedEvents(5n, 5n, AGREED)).toHaveLength(1);
-    const lagging = chainOf([await behind(), await behind(), await full()]);
-    expect((await failure(lagging.recordedEvents(5n, 5n, AGREED))).code).toBe("RPC_DISAGREE");
-    expect(await failure(chainOf([await behind()]).recordedEvents(5n, 5n))).toMatchObject({
-      code: "RPC_ERROR",
-      retryable: true,
-    });
-  });
-
-  test("of events is none when one endpoint hides one of them", async () => {
-    const chain = chainOf([
-      await serve({ eth_getLogs: [log()] }),
-      await serve({ eth_getLogs: [] }),
-    ]);
-    expect((await failure(chain.recordedEvents(5n, 5n, AGREED))).code).toBe("RPC_DISAGREE");
-  });
 });
 
 describe("an agreed final block", () => {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 
 import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
 import { readRecordedEvents } from "../recorder/read-events.ts";
-import { item, items, startScriptedRpc, systemClock } from "../testing/test-world.ts";
+import { item, items, systemClock } from "../testing/test-world.ts";
 
 let world: AnvilWorld;
 beforeAll(async () => {
@@ -299,73 +299,17 @@ describe("reading from a real node", () => {
   });
 });
 
-describe("reading events independently", () => {
-  test("finds each record once, in order, whatever the size of the steps", async () => {
-    const from = (await world.chain.head()).number + 1n;
-    await world.record([item("event-0", 0n), item("event-1", 1n)]);
-    await world.rpc("anvil_mine", "0x5");
-    await world.record([item("event-1", 7n), item("event-2", 2n)]);
-    const to = (await world.chain.head()).number;
-    const read = (blocksPerCall: number) =>
-      readRecordedEvents(
-        {
-          rpcUrl: world.anvil.rpcUrl,
-          contractAddress: world.recorder.address,
-          fromBlock: from,
-          toBlock: to,
-          blocksPerCall,
-        },
-        { clock: systemClock },
-      );
-    const events = await read(2_000);
-    expect(events.map(({ key, value }) => [key, value])).toEqual(
-      [0n, 1n, 2n].map((n) => [world.keyOf(`event-${n}`), n]),
-    );
-    expect(await read(1)).toEqual(events);
-    expect(await read(3)).toEqual(events);
-    for (const { txHash, blockNumber } of events) {
-      expect((await world.chain.receipt(txHash))?.blockNumber).toBe(blockNumber);
-    }
-  });
-
-  test("narrows its steps when an endpoint refuses the range", async () => {
-    const from = (await world.chain.head()).number + 1n;
-    await world.record([item("narrow", 1n)]);
-    await world.rpc("anvil_mine", "0xa");
-    const picky = await startScriptedRpc(async (method, params) => {
-      const [filter] = params;
-      if (typeof filter !== "object" || filter === null) throw new Error("no filter");
-      const { fromBlock, toBlock } = { fromBlock: "", toBlock: "", ...filter };
-      return Number(toBlock) - Number(fromBlock) >= 3
-        ? { error: { code: -32_005, message: "block range is too wide" } }
-        : { result: await world.rpc(method, ...params) };
-    });
-    try {
-      const events = await readRecordedEvents(
-        {
-          rpcUrl: picky.url,
-          contractAddress: world.recorder.address,
-          fromBlock: from,
-          toBlock: (await world.chain.head()).number,
-        },
-        { clock: systemClock },
-      );
-      expect(events.map(({ value }) => value)).toEqual([1n]);
-    } finally {
-      await picky.close();
-    }
-  });
-
-  test("fails with the endpoint's name when it cannot read", async () => {
-    const rpcUrl = `http://127.0.0.1:${await freePort()}/s3cr3t-key`;
-    const error = await failure(
-      readRecordedEvents(
-        { rpcUrl, contractAddress: world.recorder.address, fromBlock: 0n, toBlock: 1n },
-        { clock: systemClock },
-      ),
-    );
-    expect(error).toMatchObject({ code: "RPC_UNREACHABLE", retryable: true });
-    expect(error.message).toContain(new URL(rpcUrl).host);
-    expect(error.message).not.toContain("s3cr3t");
-  });
+test("the events of a range are each record once, in order", async () => {
+  const fromBlock = (await world.chain.head()).number + 1n;
+  const one = await world.record([item("event-0", 0n), item("event-1", 1n)]);
+  const two = await world.record([item("event-1", 7n), item("event-2", 2n)]);
+  const where = { rpcUrl: world.anvil.rpcUrl, contractAddress: world.recorder.address };
+  const range = { ...where, fromBlock, toBlock: two.blockNumber };
+  expect(await readRecordedEvents(range, { clock: systemClock })).toEqual(
+    [one, one, two].map(({ hash }, i) => ({
+      key: world.keyOf(`event-${i}`),
+      value: BigInt(i),
+      txHash: hash,
+    })),
+  );
 });

@@ -16,7 +16,6 @@ import {
   type Hex,
   type Logger,
   type ReadOptions,
-  type RecordedEvent,
 } from "@quorate/ports";
 import { bytesToHex } from "viem";
 
@@ -36,7 +35,6 @@ import {
 } from "./chain-reads.ts";
 import { createEndpointPool, type EndpointTrouble, summarize, type Work } from "./endpoint-pool.ts";
 import { reportEndpoints } from "./endpoint-reports.ts";
-import { EventStep, scanRecordedEvents } from "../recorder/event-scan.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
 import { TipMemory } from "./tip-memory.ts";
 import {
@@ -112,7 +110,6 @@ export function createEvmChain(
   const contract = addressHex(options.contractAddress);
   const stopped = new AbortController();
   const tips = new TipMemory({ clock });
-  const eventSteps = new Map<string, EventStep>();
   const pool = createEndpointPool(
     {
       rpcUrls: options.rpcUrls,
@@ -279,25 +276,6 @@ export function createEvmChain(
       const decode = (answer: Hex) => decodeRecordsOf(answer, txIds.length);
       const records = await view("records", { data, at, decode }, readOptions);
       return records ?? txIds.map(() => null);
-    },
-
-    recordedEvents: async (fromBlock, toBlock, readOptions = {}) => {
-      const { signal } = readOptions;
-      signal?.throwIfAborted();
-      if (toBlock < fromBlock) return [];
-      const work: Work<{ readonly events: readonly RecordedEvent[]; readonly hash: Hex }> = async (
-        call,
-        label,
-      ) => {
-        // One that is not that far yet would answer without the events it lacks. The hash is part of what is agreed on.
-        const last = await blockByNumber(call, toBlock, { signal });
-        if (last === null) throw new RpcFailure("error", `it has no block ${toBlock} yet`);
-        const step = eventSteps.get(label) ?? new EventStep();
-        eventSteps.set(label, step);
-        const range = { address: contract, from: fromBlock, to: toBlock };
-        return { events: await scanRecordedEvents(call, range, step, { signal }), hash: last.hash };
-      };
-      return (await read("events", keptBy(work, fromBlock), readOptions)).events;
     },
 
     endpointReports: (address, mode, { signal } = {}) =>

@@ -33,7 +33,6 @@ const [DUPLICATE_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Dupl
 const NO_CHARTER: Hex = `0x${"0".repeat(64)}`;
 
 /** First topic of `Recorded`, for log filters. */
-export const recordedTopic: Hex = RECORDED_TOPIC;
 
 /** A charter as the contract reads it. */
 export function charterStruct(charter: Charter) {

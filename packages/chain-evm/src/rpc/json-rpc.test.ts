@@ -243,7 +243,7 @@ describe("an endpoint that means harm", () => {
         "/",
         method,
       );
-      expect(error).toMatchObject({ kind: "malformed", tooLong: true });
+      expect(error).toMatchObject({ kind: "malformed" });
       expect(error.text).toContain(`longer than ${most} bytes`);
     },
   );

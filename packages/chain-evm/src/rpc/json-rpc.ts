@@ -12,7 +12,7 @@ const KIB = 1_024;
  * answers come at once.
  */
 const RESPONSE_BYTES_MAX: Readonly<Record<string, number>> = {
-  // About 7,000 of our events. Where there are more, smaller ranges are asked for.
+  // About 7,000 of our events.
   eth_getLogs: 4_096 * KIB,
   // A full batch has 200 events, which is 120 kB; some chains add logs of their own.
   eth_getTransactionReceipt: 1_024 * KIB,
@@ -42,8 +42,6 @@ export class RpcFailure extends Error {
   /** Of an answer that was refused for its HTTP status. */
   readonly httpStatus: number | null;
   readonly data: unknown;
-  /** The answer was larger than what is read: to ask for less may help. */
-  readonly tooLong: boolean;
   constructor(
     kind: RpcFailure["kind"],
     text: string,
@@ -52,7 +50,6 @@ export class RpcFailure extends Error {
       readonly rpcCode?: number | null;
       readonly httpStatus?: number | null;
       readonly data?: unknown;
-      readonly tooLong?: boolean;
       readonly cause?: unknown;
     } = {},
   ) {
@@ -63,7 +60,6 @@ export class RpcFailure extends Error {
     this.rpcCode = details.rpcCode ?? null;
     this.httpStatus = details.httpStatus ?? null;
     this.data = details.data ?? null;
-    this.tooLong = details.tooLong ?? false;
   }
 }
 
@@ -176,9 +172,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<string
   for await (const chunk of response.body) {
     size += chunk.byteLength;
     if (size > bytesMax) {
-      throw new RpcFailure("malformed", `the answer is longer than ${bytesMax} bytes`, {
-        tooLong: true,
-      });
+      throw new RpcFailure("malformed", `the answer is longer than ${bytesMax} bytes`);
     }
     text += decoder.decode(chunk, { stream: true });
   }
@@ -210,7 +204,6 @@ function readAnswer(
       rpcCode,
       httpStatus: response.ok ? null : status,
       data: isRecord(error) ? error["data"] : null,
-      tooLong: status === 413,
     };
     // Some endpoints send JSON-RPC errors with an HTTP error: the body says more than the status.
     const refused =

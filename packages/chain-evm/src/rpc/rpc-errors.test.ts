@@ -1,13 +1,11 @@
 import { describe, expect, test } from "vitest";
 
 import {
-  blocksNamed,
   classifySendError,
   isBlockMissing,
   isGasCapped,
   isMethodMissing,
   isPruned,
-  isRangeRefused,
   isRevert,
   leastTipNamed,
   type SendErrorClass,
@@ -345,71 +343,5 @@ describe("text of a failed read", () => {
       expect(isGasCapped(words)).toBe(true);
     for (const words of ["execution reverted", "insufficient funds for transfer", "intrinsic gas"])
       expect(isGasCapped(words)).toBe(false);
-  });
-});
-
-// [who, what it says, how many blocks it would answer for when it was asked for 2,000 from block 5,000 on]
-const RANGES: readonly (readonly [string, string, bigint | null])[] = [
-  [
-    "alchemy",
-    "Log response size exceeded. You can make eth_getLogs requests with up to a 2K block range and no limit on the response size, or you can request any block range with a cap of 10K logs in the response. Based on your parameters and the response size limit, this block range should work: [0x1388, 0x139b]",
-    20n,
-  ],
-  [
-    "alchemy, free",
-    "You can make eth_getLogs requests with up to a 500 block range. Based on your parameters, this block range should work: [0x1388, 0x157b]",
-    500n,
-  ],
-  [
-    "infura",
-    "query returned more than 10000 results. Try with this block range [0x1388, 0x1770].",
-    1_001n,
-  ],
-  ["infura", "range 1000000 exceeds limit of 1000", 1_000n],
-  ["quicknode", "eth_getLogs is limited to a 1,000 range", 1_000n],
-  ["ankr", "block range is too wide", null],
-  ["ankr", "query exceeds max results 20000, retry with the range 5000-5499", 500n],
-  ["ankr", "maximum [from, to] blocks distance: 1000", 1_000n],
-  ["chainstack", "Block range limit exceeded. See more details at the page of limits", null],
-  ["drpc", "ranges over 1000 blocks are not supported on freetier", 1_000n],
-  ["cloudflare", "Requested toBlock is out of range. Max range: 800", 800n],
-  ["bsc nodes", "exceed maximum block range: 500", 500n],
-  ["bsc nodes", "limit exceeded", null],
-  ["besu", "Requested range exceeds maximum range limit", null],
-  ["reth", "query exceeds max block range 1000", 1_000n],
-  ["erigon", "query timeout exceeded", null],
-  ["tenderly", "invalid params\nrange 9009594 is bigger than range limit 1500", 1_500n],
-  ["blast", "block range exceeds the range allowed for your plan (2000 > 500)", 500n],
-  ["avalanche", "requested too many blocks from 5000 to 7000, maximum is set to 1024", 1_024n],
-  ["arbitrum", "logs matched by query exceeds limit of 10000", null],
-  ["optimism", "backend response too large", null],
-  ["merkle", "eth_getLogs range is too large, max is 1k blocks", 1_000n],
-  ["thirdweb", "Maximum allowed number of requested blocks is 1000", 1_000n],
-  ["harmony", "query must be smaller than size 1024", 1_024n],
-  ["a gateway", "invalid params", null],
-  ["a gateway", "internal error", null],
-];
-
-describe("a refused range of eth_getLogs", () => {
-  test.each(RANGES)("%s: %j is asked for in smaller steps", (_who, text, blocks) => {
-    const words = text.toLowerCase();
-    expect(isRangeRefused(-32_000, words)).toBe(true);
-    expect(blocksNamed(words, 5_000n, 2_000n)).toBe(blocks);
-  });
-
-  test("is not what fails for any range", () => {
-    for (const words of [
-      "method not found",
-      "old data not available due to pruning",
-      "header not found",
-      "too many requests",
-      "unauthorized",
-    ])
-      expect(isRangeRefused(-32_000, words)).toBe(false);
-  });
-
-  test("never proposes more than was asked for, nor nothing", () => {
-    expect(blocksNamed("try 2000 or 5000 or 0", 1n, 2_000n)).toBeNull();
-    expect(blocksNamed("should work: [0x1, 0x7d0]", 1n, 2_000n)).toBeNull();
   });
 });

@@ -16,9 +16,7 @@ export interface EventShape {
 
 /** An event, and where it is. */
 export interface LogShape extends EventShape {
-  readonly blockNumber: bigint;
   readonly transactionHash: Hex;
-  readonly logIndex: number;
 }
 
 export interface ReceiptShape {
@@ -90,9 +88,7 @@ function readLog(value: unknown): LogShape {
   if (!isRecord(value)) throw malformed("log");
   return {
     ...readEvent(value),
-    blockNumber: readQuantity(value["blockNumber"], "log blockNumber"),
     transactionHash: readBytes(value["transactionHash"], 32, "log transactionHash"),
-    logIndex: Number(readQuantity(value["logIndex"], "log logIndex")),
   };
 }
 
@@ -100,7 +96,7 @@ function listOfLogs(value: unknown): readonly unknown[] {
   if (!Array.isArray(value)) throw malformed("list of logs");
   if (value.length > LOGS_MAX) {
     const text = `the answer has more than ${LOGS_MAX} logs`;
-    throw new RpcFailure("malformed", text, { tooLong: true });
+    throw new RpcFailure("malformed", text);
   }
   return value;
 }

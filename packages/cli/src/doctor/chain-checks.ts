@@ -17,8 +17,6 @@ const COST_CAP_WEI = 10n ** 18n;
 /** Providers count requests: so many looks at a head that has not changed are waste. */
 const LOOKS_PER_BLOCK_WARN = 10;
 const POLL_WARN_MS = 1_000;
-/** An import of events reads so many blocks in a minute or two. */
-const UNBOUNDED_IMPORT_WARN_BLOCKS = 100_000n;
 
 /** Anvil's and Hardhat's, and the one of older tools. They end with their process: anything may count as final there, at any pace. */
 export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
@@ -195,41 +193,6 @@ export function checkFees(facts: {
       "the submitter sends smaller batches then; on your own node raise --rpc.txfeecap",
     );
   return check("fees", "ok", detail);
-}
-
-/** Whether the contract's events can be read: what a new or restored database is compared with. */
-export function checkEvents(facts: {
-  /** In the newest final blocks, how many blocks that were. */
-  readonly recent: Probe<bigint>;
-  /** In the block of the deployment. */
-  readonly oldest: Probe<unknown>;
-  readonly deployedAtBlock: bigint;
-  readonly final: BlockRef | null;
-}): DoctorCheck {
-  const { recent, oldest, deployedAtBlock, final } = facts;
-  if (final === null) return notChecked("events", "no block is final yet");
-  if (!recent.ok)
-    return check(
-      "events",
-      "fail",
-      recent.problem,
-      "a new or restored database needs eth_getLogs: add an endpoint to chain.rpcUrls that answers it",
-    );
-  if (!oldest.ok)
-    return check(
-      "events",
-      "fail",
-      `of the deployment in block ${deployedAtBlock} none can be read: ${oldest.problem}`,
-      "a new or restored database reads them all: add an endpoint to chain.rpcUrls that keeps old blocks",
-    );
-  if (deployedAtBlock === 0n && final.number > UNBOUNDED_IMPORT_WARN_BLOCKS)
-    return check(
-      "events",
-      "warn",
-      `a new or restored database would read all ${final.number} blocks`,
-      "set chain.deployedAtBlock to the block of the contract's deployment",
-    );
-  return check("events", "ok", `read in the last ${recent.value} final blocks`);
 }
 
 export function checkBalance(

@@ -42,7 +42,6 @@ async function checksOf(
     {
       finality: { kind: "finalized" },
       pollMs: 1_000,
-      deployedAtBlock: 1n,
       batchMax: 200,
       feeCapWei: 500n * GWEI,
       chain,
@@ -63,7 +62,7 @@ const confirmations = (blocks: number) => ({ kind: "confirmations", blocks }) as
 
 test("a main network with its own finality is well, and shows fees and finality", async () => {
   const look = await checksOf(await chainWith({ chainId: MAINNET }));
-  for (const name of ["finality", "polling", "events", "fees", "balance"])
+  for (const name of ["finality", "polling", "fees", "balance"])
     expect(look(name)).toMatchObject({ level: "ok", advice: null });
   expect(look("finality").detail).toBe("finalized: block 36, 64 behind the head");
   expect(look("polling").detail).toContain("a block takes 12 s");
@@ -134,48 +133,4 @@ test("gas above the fee cap is a failure, and a batch above geth's cap a warning
     level: "fail",
     advice: expect.stringContaining("sender.feeCapGwei"),
   });
-});
-
-test("events that can't be read are a failure, recent ones and those of the deployment", async () => {
-  const chain = await chainWith();
-  const refusing = (refused: (from: bigint, to: bigint) => boolean): Partial<ChainWorld> => ({
-    chain: Object.assign(Object.create(chain), {
-      recordedEvents: async (from: bigint, to: bigint) => {
-        if (refused(from, to)) throw new Error("pruned history unavailable");
-        return await chain.recordedEvents(from, to);
-      },
-    }) as MemoryChain,
-    deployedAtBlock: 5n,
-  });
-  expect(
-    (
-      await checksOf(
-        chain,
-        refusing(() => true),
-      )
-    )("events"),
-  ).toMatchObject({
-    level: "fail",
-    advice: expect.stringContaining("eth_getLogs"),
-  });
-  expect(
-    (
-      await checksOf(
-        chain,
-        refusing((from, to) => from === to),
-      )
-    )("events"),
-  ).toMatchObject({
-    level: "fail",
-    detail: expect.stringContaining("of the deployment in block 5"),
-    advice: expect.stringContaining("keeps old blocks"),
-  });
-  expect(
-    (
-      await checksOf(
-        chain,
-        refusing(() => false),
-      )
-    )("events").level,
-  ).toBe("ok");
 });

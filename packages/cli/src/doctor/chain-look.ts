@@ -5,7 +5,6 @@ import {
   checkAgreement,
   checkBalance,
   checkEndpoints,
-  checkEvents,
   checkFees,
   checkFinality,
   checkPolling,
@@ -16,14 +15,13 @@ import { type DoctorCheck, type Probe, probe } from "./check.ts";
 export interface ChainWorld {
   readonly finality: FinalityMode;
   readonly pollMs: number;
-  readonly deployedAtBlock: bigint;
   /** Results in a full batch. */
   readonly batchMax: number;
   readonly feeCapWei: bigint;
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
     Chain,
-    "chainId" | "contractAddress" | "suggestFees" | "finalizedHead" | "blockAt" | "recordedEvents"
+    "chainId" | "contractAddress" | "suggestFees" | "finalizedHead" | "blockAt"
   >;
   /** One each, in the order of the configuration. */
   readonly endpoints: readonly Pick<Chain, "endpointReports" | "blockAt">[];
@@ -34,7 +32,7 @@ export interface ChainWorld {
 const GAS_PER_RESULT = 30_000n;
 /** The longest one part may take, in ms. */
 const PART_TIMEOUT_MS = 10_000;
-/** Blocks over which the time of one is taken, and in which events are looked for. */
+/** Blocks over which the time of one is taken. */
 const RECENT_BLOCKS = 1_000n;
 
 /** Looks at the chain as the submitter's settings have it; nothing is sent. */
@@ -45,7 +43,7 @@ export async function lookAtChain(
   readonly checks: readonly DoctorCheck[];
   readonly reports: readonly EndpointReport[];
 }> {
-  const { chain, clock, endpoints, finality, deployedAtBlock } = world;
+  const { chain, clock, endpoints, finality } = world;
   const { chainId, contractAddress } = chain;
   const nowMs = clock.nowMs();
   // Without a key the contract's own address is asked for: heads are told all the same.
@@ -61,13 +59,11 @@ export async function lookAtChain(
   const isUp = reports.some(({ problem }) => problem === null);
   const asked = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<Probe<T>> =>
     isUp ? probe(ask) : Promise.resolve({ ok: false, problem: "no endpoint can be used" });
-  const [common, fees, ownFinal, blockMs, recent, oldest] = await Promise.all([
+  const [common, fees, ownFinal, blockMs] = await Promise.all([
     commonHeight(world, reports),
     asked((signal) => chain.suggestFees({ signal })),
     asked((signal) => chain.finalizedHead({ kind: "finalized" }, { signal })),
     asked((signal) => blockTime(world, head, signal)),
-    asked((signal) => recentEvents(world, final, signal)),
-    asked((signal) => chain.recordedEvents(deployedAtBlock, deployedAtBlock, { signal })),
   ]);
   const balanceWei = highestOf(reports.map((report) => report.balanceWei));
   const balance: Probe<bigint> =
@@ -80,7 +76,6 @@ export async function lookAtChain(
     checkAgreement(common, endpoints.length),
     checkFinality({ chainId, finality, head, final, ownFinal, nowMs }),
     checkPolling(chainId, world.pollMs, blockMs),
-    checkEvents({ recent, oldest, deployedAtBlock, final }),
     checkFees({ fees, batchGas, head, feeCapWei: world.feeCapWei }),
     checkBalance(balance, fees, batchGas),
   ];
@@ -121,19 +116,6 @@ async function blockTime(
   return earlier === null
     ? null
     : (Number(head.timestampSeconds - earlier.timestampSeconds) * 1_000) / Number(blocks);
-}
-
-/** @returns in how many blocks events were looked for */
-async function recentEvents(
-  { chain, deployedAtBlock }: ChainWorld,
-  final: BlockRef | null,
-  signal: AbortSignal,
-): Promise<bigint> {
-  if (final === null || final.number < deployedAtBlock) return 0n;
-  const since = final.number - RECENT_BLOCKS + 1n;
-  const from = since > deployedAtBlock ? since : deployedAtBlock;
-  await chain.recordedEvents(from, final.number, { signal });
-  return final.number - from + 1n;
 }
 
 async function commonHeight(

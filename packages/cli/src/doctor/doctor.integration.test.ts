@@ -153,7 +153,7 @@ describe("quorate doctor, on real parts", () => {
   it("names a contract that is not there", async () => {
     const found = await ofSubmitter([`chain.contractAddress=0x${"de".repeat(20)}`]);
     const rpc = `rpc ${new URL(servers.anvil.rpcUrl).host}`;
-    expect(found.failed).toEqual(["contract", rpc, "events"]);
+    expect(found.failed).toEqual(["contract", rpc]);
     expect(found.text(rpc)).toContain("contract");
     expect(found.text("contract")).toContain("chain.contractAddress");
   });

@@ -62,7 +62,6 @@ export async function withSubmitterWorld<T>(
       schemaName,
       finality: chainSettings.finality,
       pollMs: chainSettings.pollMs,
-      deployedAtBlock: BigInt(chainSettings.deployedAtBlock),
       batchMax: settings.sender.batchMax,
       feeCapWei: weiOfGwei(settings.sender.feeCapGwei),
       address: async () => {

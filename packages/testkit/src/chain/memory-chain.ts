@@ -31,7 +31,6 @@ import {
   type FinalityMode,
   type Hex,
   type ReadOptions,
-  type RecordedEvent,
   type SendOutcome,
 } from "@quorate/ports";
 import type { ChainFault, ChainOperation } from "./memory-chain-fault.ts";
@@ -50,6 +49,15 @@ import {
   refusalBy,
 } from "./memory-chain-terms.ts";
 import { MemoryRecorder } from "./memory-recorder.ts";
+
+/** One `Recorded` event of the contract: the only trace of an effect that counts. */
+interface RecordedEvent {
+  readonly key: Hex;
+  readonly value: Value;
+  readonly blockNumber: bigint;
+  readonly txHash: Hex;
+  readonly logIndex: number;
+}
 
 export type { ChainFault, ChainOperation } from "./memory-chain-fault.ts";
 export {

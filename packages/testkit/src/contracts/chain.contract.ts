@@ -592,33 +592,6 @@ function manyReadsLaws(current: () => Steps): void {
     await expect(async () => await chain.recordsOf(ids, "latest")).rejects.toThrow();
   });
 
-  test("the events of a range are each record once, in chain order, without duplicates and reverts", async () => {
-    const steps = current();
-    const { chain, mine } = steps.world;
-    const from = (await chain.head()).number + 1n;
-    const one = await steps.record(item("ev-a", 1n), item("ev-b", 2n));
-    await mine(3);
-    const two = await steps.record(item("ev-a", 9n), item("ev-c", 3n));
-    const { number: to } = await chain.head();
-    for (const agreed of [false, true]) {
-      const events = await chain.recordedEvents(from, to, { agreed });
-      expect(events.map(({ key, value, txHash }) => [key, value, txHash])).toEqual([
-        [steps.keyOf("ev-a"), 1n, one.hash],
-        [steps.keyOf("ev-b"), 2n, one.hash],
-        [steps.keyOf("ev-c"), 3n, two.hash],
-      ]);
-      expect(events.map(({ logIndex }) => logIndex)).toEqual([0, 1, 1]);
-      expect(events.map(({ blockNumber }) => blockNumber)).toEqual([
-        one.blockNumber,
-        one.blockNumber,
-        two.blockNumber,
-      ]);
-    }
-    expect(await chain.recordedEvents(one.blockNumber + 1n, to)).toHaveLength(1);
-    expect(await chain.recordedEvents(from, one.blockNumber)).toHaveLength(2);
-    expect(await chain.recordedEvents(to + 1n, to)).toEqual([]);
-  });
-
   test("no nonce below the floor is free: it counts what is mined and what waits", async () => {
     const steps = current();
     const { chain, mine, signer } = steps.world;
@@ -684,7 +657,6 @@ function transferLaws(current: () => Steps): void {
   test("a transfer of nothing to oneself takes a nonce and records nothing", async () => {
     const steps = current();
     const { chain, mine, signer } = steps.world;
-    const from = (await chain.head()).number + 1n;
     const nonce = await steps.latestCount();
     const gap = await steps.sign([item("instead", 1n)], {
       nonce,
@@ -703,8 +675,6 @@ function transferLaws(current: () => Steps): void {
     });
     expect((await steps.receiptOf(behind.hash)).events).toMatchObject([{ kind: "recorded" }]);
     expect(await steps.latestCount()).toBe(nonce + 2n);
-    const { number } = await chain.head();
-    expect(await chain.recordedEvents(from, number)).toHaveLength(1);
   });
 
   test("a call that is not the contract's records nothing, though it carries a batch", async () => {
@@ -836,7 +806,6 @@ function lifeLaws(current: () => Steps): void {
       () => chain.charterInForce("latest", { ...options, agreed: true }),
       () => chain.charterAt(cluster.set.epoch, "latest", options),
       () => chain.recordsOf([txId], "latest", options),
-      () => chain.recordedEvents(0n, 1n, options),
       () => chain.nonceFloor(signer.address, options),
       () => chain.endpointReports(signer.address, { kind: "confirmations", blocks: 0 }, options),
       () => chain.suggestFees(options),

@@ -42,10 +42,6 @@ export async function deployContractAction(
   if (factory !== WELL_KNOWN_FACTORY)
     for (const file of configs.values())
       await updateConfig(file, "chain", { contractAddress: address, factoryAddress: factory });
-  if (made !== null)
-    await updateConfig(configs.get("submitter") ?? "", "chain", {
-      deployedAtBlock: Number(made.blockNumber),
-    });
   terminal.note(made === null ? "it was there already" : `in block ${made.blockNumber}`);
   if (json === true) terminal.data(jsonDocument({ chainId, address, factory, ...made }));
   else terminal.data(address);

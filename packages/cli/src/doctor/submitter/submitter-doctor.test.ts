@@ -72,7 +72,6 @@ beforeEach(async () => {
     finality: { kind: "confirmations", blocks: 1 },
     batchMax: LIMITS.chainBatchMax,
     pollMs: 1_000,
-    deployedAtBlock: 0n,
     feeCapWei: 500n * 10n ** 9n,
     address: async () => ADDRESS,
     etcd: tally,
@@ -154,7 +153,6 @@ describe("submitter doctor", () => {
       "agreement",
       "finality",
       "polling",
-      "events",
       "fees",
       "balance",
       "nonces",
@@ -176,7 +174,7 @@ describe("submitter doctor", () => {
   it.each([
     ["etcd", ["etcd"]],
     ["postgres", ["postgres"]],
-    ["chain", ["rpc memory", "events"]],
+    ["chain", ["rpc memory"]],
   ] as const)("without %s it fails for that alone, and says all the rest", async (part, failed) => {
     await lead();
     away.add(part);
