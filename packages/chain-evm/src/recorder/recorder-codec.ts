@@ -32,8 +32,6 @@ const [DUPLICATE_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Dupl
 
 const NO_CHARTER: Hex = `0x${"0".repeat(64)}`;
 
-/** First topic of `Recorded`, for log filters. */
-
 /** A charter as the contract reads it. */
 export function charterStruct(charter: Charter) {
   const { epoch, previous, threshold, signers, document, validUntilSeconds } = charter;
