@@ -24,10 +24,6 @@ const LONG_FILES: Readonly<Record<string, { readonly linesMax: number; readonly 
     linesMax: 600,
     why: "stands for a whole chain: blocks, pool, balances and records change together",
   },
-  "packages/engine/src/voting/vote-pipeline.ts": {
-    linesMax: 600,
-    why: "one queue, whose steps share their bookkeeping",
-  },
 };
 
 const limitOf = (file: string): number =>

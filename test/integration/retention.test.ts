@@ -203,7 +203,7 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
   };
   const votes = [fixture.vote(3, first, SEVEN)];
   expect(decide(snapshot, { votes, nowMs: 0, deadlinePassed: false }, context).outcomes).toEqual([
-    { kind: "REFUSED", code: "ARCHIVED" },
+    { kind: "ARCHIVED" },
   ]);
   expect(await submissions.enqueue(rows.slice(0, 1), SENDER)).toEqual([
     { kind: "archived", storedValue: SEVEN },

@@ -11,7 +11,7 @@ describe("[rule 6] votes that may not count", () => {
   it("of a trustee banned for something else are refused, and the transaction goes on", () => {
     const s = five();
     s.castIn("earlier", [4, 1], [4, 2]);
-    expect(outcomesOf(s.cast([4, 9], [0, 1]))).toEqual(["REFUSED BANNED", "RECORDED"]);
+    expect(outcomesOf(s.cast([4, 9], [0, 1]))).toEqual(["BANNED", "RECORDED"]);
     expect(s.snapshot().votes.size).toBe(1);
     expect(s.outcome()).toBe("COLLECTING");
   });
@@ -62,11 +62,7 @@ describe("[rule 6] votes that may not count", () => {
       },
       context,
     );
-    expect(outcomesOf(decision)).toEqual([
-      "REFUSED WRONG_EPOCH",
-      "REFUSED WRONG_EPOCH",
-      "RECORDED",
-    ]);
+    expect(outcomesOf(decision)).toEqual(["WRONG_EPOCH", "WRONG_EPOCH", "RECORDED"]);
   });
 
   it("are a bug when they are another transaction's", () => {

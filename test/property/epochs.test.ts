@@ -43,7 +43,7 @@ describe("a vote of the next epoch on a transaction of this one", () => {
   it("for the same value is refused and held against nobody", () => {
     const s = opened();
     const decision = s.fold.commit(txIdOf("tx"), { votes: [vote(nextEpoch, 0, "tx", 1)] });
-    expect(outcomesOf(decision)).toEqual(["REFUSED WRONG_EPOCH"]);
+    expect(outcomesOf(decision)).toEqual(["WRONG_EPOCH"]);
     expect([s.violations(), s.bans()]).toEqual([[], []]);
   });
 
@@ -53,7 +53,7 @@ describe("a vote of the next epoch on a transaction of this one", () => {
     const late = vote(newKeys, 0, "tx", 2);
     expect(late.vote.nodeId).toBe(nodeAt(s.cluster, 0).nodeId);
     const decision = s.fold.commit(txIdOf("tx"), { votes: [late] });
-    expect(outcomesOf(decision)).toEqual(["REFUSED WRONG_EPOCH"]);
+    expect(outcomesOf(decision)).toEqual(["WRONG_EPOCH"]);
     expect([s.violations(), s.bans()]).toEqual([[], []]);
   });
 

@@ -2,7 +2,6 @@ import {
   type EnvelopeJson,
   type Evidence,
   encodeFrame,
-  evidenceHash,
   onlySet,
   signFrame,
   unwrap,
@@ -99,7 +98,6 @@ describe("good evidence", () => {
     for (const evidence of [doubleVoting, minority, invalidSignature]) {
       const read = JSON.parse(JSON.stringify(evidence)) as Evidence;
       expect(judge(read)).toEqual(judge(evidence));
-      expect(evidenceHash(read)).toBe(evidenceHash(evidence));
     }
   });
 

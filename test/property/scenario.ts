@@ -113,4 +113,4 @@ export class Scenario {
 
 /** What became of each vote, as words. */
 export const outcomesOf = (decision: Decision): readonly string[] =>
-  decision.outcomes.map((o) => (o.kind === "REFUSED" ? `REFUSED ${o.code}` : o.kind));
+  decision.outcomes.map(({ kind }) => kind);

@@ -35,13 +35,8 @@ export interface ParseError {
   readonly message: string;
 }
 
-const TX_ID = /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/;
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
-// Ed25519 peer ids are an identity multihash and always begin with 12D3KooW.
-const PEER_ID = /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/;
 const DECIMAL = /^(?:0|[1-9][0-9]{0,19})$/;
-const ADDRESS = /^0x[0-9a-fA-F]{40}$/;
-const BYTES_32 = /^0x[0-9a-fA-F]{64}$/;
 
 // Only this file may brand: everything else goes through a parser.
 const branded = <T>(value: unknown): T => value as T;
@@ -56,41 +51,61 @@ function shown(input: unknown): string {
   return input.length > 40 ? `${printable}… (${input.length} characters)` : printable;
 }
 
-/** Reads a transaction id. @see spec §7.1 */
-export function parseTxId(input: unknown): Result<TxId, ParseError> {
-  if (typeof input === "string" && TX_ID.test(input)) return ok(branded<TxId>(input));
-  return err({
-    code: "TX_ID_INVALID",
-    message: `transaction id must be 1 to ${LIMITS.txIdCharsMax} characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit, but got ${shown(input)}`,
-  });
+/** A parser of the texts that a pattern allows. @param rule what the error says of them */
+function textParser<T>(
+  pattern: RegExp,
+  code: ParseError["code"],
+  rule: string,
+  spell = (text: string) => text,
+) {
+  return (input: unknown): Result<T, ParseError> =>
+    typeof input === "string" && pattern.test(input)
+      ? ok(branded<T>(spell(input)))
+      : err({ code, message: `${rule}, but got ${shown(input)}` });
 }
 
-/** Reads a node id. */
-export function parseNodeId(input: unknown): Result<NodeId, ParseError> {
-  if (typeof input === "string" && DNS_LABEL.test(input)) return ok(branded<NodeId>(input));
-  return err({
-    code: "NODE_ID_INVALID",
-    message: `node id must be 1 to ${LIMITS.nodeIdCharsMax} characters of a-z 0-9 - and begin and end with a letter or digit, but got ${shown(input)}`,
-  });
-}
+const LABEL_RULE = "characters of a-z 0-9 - and begin and end with a letter or digit";
+const lowerCase = (text: string): string => text.toLowerCase();
 
-/** Reads the text form of an Ed25519 libp2p peer id. */
-export function parsePeerId(input: unknown): Result<PeerId, ParseError> {
-  if (typeof input === "string" && PEER_ID.test(input)) return ok(branded<PeerId>(input));
-  return err({
-    code: "PEER_ID_INVALID",
-    message: `peer id must be the base58 text of an Ed25519 peer id (12D3KooW…), but got ${shown(input)}`,
-  });
-}
+/** @see spec §7.1 */
+export const parseTxId = textParser<TxId>(
+  /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/,
+  "TX_ID_INVALID",
+  `transaction id must be 1 to ${LIMITS.txIdCharsMax} characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit`,
+);
 
-/** Reads a cluster id. */
-export function parseClusterId(input: unknown): Result<ClusterId, ParseError> {
-  if (typeof input === "string" && DNS_LABEL.test(input)) return ok(branded<ClusterId>(input));
-  return err({
-    code: "CLUSTER_ID_INVALID",
-    message: `cluster id must be 1 to ${LIMITS.clusterIdCharsMax} characters of a-z 0-9 - and begin and end with a letter or digit, but got ${shown(input)}`,
-  });
-}
+export const parseNodeId = textParser<NodeId>(
+  DNS_LABEL,
+  "NODE_ID_INVALID",
+  `node id must be 1 to ${LIMITS.nodeIdCharsMax} ${LABEL_RULE}`,
+);
+
+export const parseClusterId = textParser<ClusterId>(
+  DNS_LABEL,
+  "CLUSTER_ID_INVALID",
+  `cluster id must be 1 to ${LIMITS.clusterIdCharsMax} ${LABEL_RULE}`,
+);
+
+/** Ed25519 peer ids are an identity multihash and always begin with 12D3KooW. */
+export const parsePeerId = textParser<PeerId>(
+  /^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/,
+  "PEER_ID_INVALID",
+  "peer id must be the base58 text of an Ed25519 peer id (12D3KooW…)",
+);
+
+export const parseEvmAddress = textParser<EvmAddress>(
+  /^0x[0-9a-fA-F]{40}$/,
+  "ADDRESS_INVALID",
+  "EVM address must be 0x and 40 hexadecimal digits",
+  lowerCase,
+);
+
+export const parseBytes32 = textParser<Bytes32>(
+  /^0x[0-9a-fA-F]{64}$/,
+  "HASH_INVALID",
+  "hash must be 0x and 64 hexadecimal digits",
+  lowerCase,
+);
 
 /**
  * Reads a value: a bigint, or its canonical decimal text. Numbers are refused,
@@ -119,25 +134,5 @@ export function parseEpoch(input: unknown): Result<Epoch, ParseError> {
   return err({
     code: "EPOCH_INVALID",
     message: `epoch must be a whole number from 1 up, but got ${typeof input === "number" ? input : shown(input)}`,
-  });
-}
-
-/** Reads an EVM address and lower-cases it. */
-export function parseEvmAddress(input: unknown): Result<EvmAddress, ParseError> {
-  if (typeof input === "string" && ADDRESS.test(input))
-    return ok(branded<EvmAddress>(input.toLowerCase()));
-  return err({
-    code: "ADDRESS_INVALID",
-    message: `EVM address must be 0x and 40 hexadecimal digits, but got ${shown(input)}`,
-  });
-}
-
-/** Reads a hash of 32 bytes and lower-cases it. */
-export function parseBytes32(input: unknown): Result<Bytes32, ParseError> {
-  if (typeof input === "string" && BYTES_32.test(input))
-    return ok(branded<Bytes32>(input.toLowerCase()));
-  return err({
-    code: "HASH_INVALID",
-    message: `hash must be 0x and 64 hexadecimal digits, but got ${shown(input)}`,
   });
 }

@@ -2,7 +2,6 @@ export {
   bytesToHex,
   concatBytes,
   equalBytes,
-  fromBase58,
   fromBase64,
   hash,
   hexToBytes,
@@ -11,18 +10,11 @@ export {
   toBase64,
   utf8,
 } from "./bytes.ts";
-export {
-  type Card,
-  type CardJson,
-  type CardKeys,
-  makeCard,
-  parseCardFile,
-} from "./governance/card.ts";
+export { type Card, makeCard, parseCardFile } from "./governance/card.ts";
 export {
   type Batch,
   batchIdOf,
   type Certificate,
-  type CertificateJson,
   certificateIdOf,
   certificateText,
   certificateToJson,
@@ -42,7 +34,6 @@ export {
   type Charter,
   type Charters,
   type CharterTerms,
-  type FaultBounds,
   faultBounds,
   makeCharter,
   peerIdBytesOf,
@@ -62,7 +53,6 @@ export {
   renewCharter,
 } from "./governance/charter-change.ts";
 export {
-  type CharterJson,
   charterToJson,
   parseCharterFile,
   readCharter,
@@ -87,22 +77,18 @@ export {
   type DecideStep,
   type Decision,
   decide,
-  type VoteOutcome,
+  type RefusedByRules,
 } from "./tally/decide.ts";
 export {
   doubleVotingEvidence,
   type EnvelopeJson,
   type Evidence,
   envelopeSigningBytes,
-  evidenceHash,
-  type Finding,
-  namedVote,
   onlySet,
   verifyEvidence,
 } from "./evidence/evidence.ts";
 export {
   type EvidenceFileInput,
-  type EvidenceId,
   type EvidenceVerdict,
   evidenceIdText,
   evidenceTxId,
@@ -119,6 +105,8 @@ export {
   mayRaise,
   ordinaryCap,
 } from "./chain/fees.ts";
+export { backoffMs } from "./backoff.ts";
+export { recordFromJson, recordToJson } from "./tally/record-json.ts";
 export { hostOf } from "./host-of.ts";
 export {
   type Bytes32,
@@ -142,7 +130,7 @@ export {
 export { isExposed } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
-export { leafHash, merklePaths, merkleRoot, merkleTree, rootFromPath } from "./vote/merkle.ts";
+export { leafHash, merkleRoot, merkleTree } from "./vote/merkle.ts";
 export {
   checkProposal,
   type ProposalProgress,
@@ -153,8 +141,6 @@ export {
   isAuthorVerified,
   REFUSAL_REASONS,
   type Receipt,
-  type ReceiptFields,
-  type ReceiptJson,
   type RefusalReason,
   receiptFromJson,
   receiptSigningBytes,
@@ -179,23 +165,11 @@ export {
   decisionOf,
   isArchived,
   type RetentionOptions,
-  type RetentionProblem,
 } from "./tally/retention.ts";
+export { DEFAULT_RULES, type DissentPolicy, type Rules } from "./charter/rules.ts";
+export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";
 export {
-  DEFAULT_RULES,
-  type DissentPolicy,
-  RULES_VERSION,
-  type Rules,
-  rulesProblems,
-} from "./charter/rules.ts";
-export {
-  checkSignatures,
-  orderSignatures,
-  parseSignature,
-  type Recover,
-  type Signature,
-} from "./signature.ts";
-export {
+  isRecord,
   listOf,
   nullable,
   objectOf,
@@ -263,24 +237,10 @@ export {
   type VerifiedVote,
   type Verify,
   type Vote,
-  type VoteError,
   type VoteFrame,
-  type VoteProof,
-  type VoteRefusal,
   verifyFrame,
   verifyOpenedFrame,
   verifyVote,
 } from "./vote/vote.ts";
-export {
-  isSettled,
-  stateOf,
-  statusOf,
-  TX_STATUSES,
-  type TxStatus,
-  transition,
-  VOTE_EVENTS,
-  VOTE_STATES,
-  type VoteEvent,
-  type VoteState,
-} from "./tally/vote-fsm.ts";
+export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
 export { isoTime, type VoteJson, voteFromJson, voteToJson } from "./vote/vote-json.ts";

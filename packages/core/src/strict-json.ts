@@ -1,4 +1,6 @@
 import { err, ok, type Result } from "./result.ts";
+import { LIMITS } from "./limits.ts";
+import { type Epoch, parseEpoch } from "./ids.ts";
 
 /**
  * Reads a parsed JSON value as exactly what it should be and rebuilds it from the parts that were read, so that
@@ -17,29 +19,39 @@ export function parseJson<T>(text: string, at: string, reader: Reader<T>): Resul
   return reader(json, at);
 }
 
-/** An object with exactly these keys, in this order. */
-export function objectOf<T extends object>(
-  fields: {
-    readonly [K in keyof T]: Reader<T[K]>;
-  },
-): Reader<T> {
+/** What a reader gives. */
+export type ReadBy<R> = R extends Reader<infer T> ? Readonly<T> : never;
+
+type Readers<T> = { readonly [K in keyof T]: Reader<T[K]> };
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** These fields of an object, in any order. Other keys are left out. */
+export function fieldsOf<T extends object>(fields: Readers<T>): Reader<T> {
   const readers = Object.entries<Reader<unknown>>(fields);
-  const expected = readers.map(([key]) => key).join(", ");
   return (input, at) => {
-    if (typeof input !== "object" || input === null || Array.isArray(input))
-      return err(`${at} is not an object`);
-    if (Object.keys(input).join(", ") !== expected)
-      return err(`${at} must have the keys ${expected}, in this order and no others`);
-    const values = new Map<string, unknown>(Object.entries(input));
+    if (!isRecord(input)) return err(`${at} is not an object`);
     const read: Record<string, unknown> = {};
     for (const [key, reader] of readers) {
-      const value = reader(values.get(key), `${at}.${key}`);
+      const value = reader(input[key], `${at}.${key}`);
       if (!value.ok) return value;
       read[key] = value.value;
     }
     // Each key of T was read by T's own reader for it.
     return ok(read as T);
   };
+}
+
+/** An object with exactly these keys, in this order. */
+export function objectOf<T extends object>(fields: Readers<T>): Reader<T> {
+  const expected = Object.keys(fields).join(", ");
+  const read = fieldsOf(fields);
+  return (input, at) =>
+    isRecord(input) && Object.keys(input).join(", ") !== expected
+      ? err(`${at} must have the keys ${expected}, in this order and no others`)
+      : read(input, at);
 }
 
 export function listOf<T>(item: Reader<T>, countMax: number): Reader<readonly T[]> {
@@ -72,7 +84,7 @@ export function parsedBy<T>(
   };
 }
 
-export function wordOf<T extends string>(words: readonly T[]): Reader<T> {
+export function wordOf<const T extends string>(words: readonly T[]): Reader<T> {
   return (input, at) => {
     const word = words.find((w) => w === input);
     return word === undefined ? err(`${at} must be one of ${words.join(", ")}`) : ok(word);
@@ -92,3 +104,15 @@ export const wholeNumber: Reader<number> = (input, at) =>
 
 export const trueOrFalse: Reader<boolean> = (input, at) =>
   typeof input === "boolean" ? ok(input) : err(`${at} is neither true nor false`);
+
+/** Beyond the bound there are no dates, and to print one would throw. */
+export const timeMs: Reader<number> = (input, at) => {
+  const ms = wholeNumber(input, at);
+  return ms.ok && ms.value > LIMITS.issuedAtMsMax ? err(`${at} is not a time`) : ms;
+};
+
+export const epochNumber: Reader<Epoch> = (input, at) =>
+  typeof input === "number" ? parsedBy(parseEpoch)(input, at) : err(`${at} is not a number`);
+
+/** Ed25519. */
+export const publicKeyHex = textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits");

@@ -48,13 +48,12 @@ import { Muted } from "./byzantine/muted.ts";
 import { completeJournal } from "./voting/own-votes.ts";
 import { type Check, readinessOf } from "./health/readiness.ts";
 import { ReceiptBook } from "./receipts/receipt-book.ts";
-import { refusalByNetwork } from "./receipts/refusal.ts";
+import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
 import { StoreProbe } from "./health/store-probe.ts";
 import { TallyView } from "./tally/tally-view.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { TrusteeBoard } from "./health/trustee-metrics.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
-import type { CastOutcome } from "./voting/vote-publisher.ts";
 import { VoteSpans } from "./telemetry/vote-spans.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 
@@ -94,7 +93,7 @@ export interface TrusteeNodeDependencies {
 /** How often it is looked whether an earlier epoch's trustees still have open transactions, and who is connected, in ms. */
 const AUTHORS_INTERVAL_MS = 5_000;
 
-/** A trustee: hears votes, judges them, records them, casts its own, and shuts out who is banned. */
+/** A trustee: hears votes, judges them, records them, casts its own, and disconnects banned peers. */
 export class TrusteeNode {
   readonly view = new TallyView();
   /** The tally, without forged violations. */
@@ -241,25 +240,21 @@ export class TrusteeNode {
     this.#run("bans", this.#response.run(this.#running));
     this.#run("cosigner", this.#cosigner.run(this.#running));
     this.#run("confirmations", this.#confirmations.run(this.#running));
-    this.#run("receipts", this.receipts.run({ signal: this.#running.signal }));
+    this.#run("receipts", this.receipts.run(this.#running));
     this.#run("authors", this.#keepAuthors());
     this.#run("probe", this.#probe.run(this.#running));
     await gossip.start(options);
-    this.#run("deadlines", parts.deadlines.run({ signal: this.#running.signal }));
+    this.#run("deadlines", parts.deadlines.run(this.#running));
     this.#run("presence", this.#announcer.run(gossip.status().listening, this.#running));
     parts.publisher.onView(this.view.withStatus("COLLECTING"));
     const { epoch, threshold, trustees } = this.#config.set;
-    logger.info("node started", {
-      peerId: gossip.localPeerId,
-      epoch,
-      threshold,
-      trustees: trustees.length,
-    });
+    const peerId = gossip.localPeerId;
+    logger.info("node started", { peerId, epoch, threshold, trustees: trustees.length });
   }
 
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value): Promise<CastOutcome> {
-    if (this.#parts === null) return Promise.resolve({ kind: "REFUSED", code: "STOPPED" });
+    if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
     return this.#parts.publisher.cast(txId, value);
   }
 
@@ -342,9 +337,7 @@ export class TrusteeNode {
   async #watch(after: bigint): Promise<void> {
     this.#streaming = true;
     try {
-      await this.#deps.store.watch(after, (set) => this.#onChanges(set), {
-        signal: this.#running.signal,
-      });
+      await this.#deps.store.watch(after, (set) => this.#onChanges(set), this.#running);
     } finally {
       this.#streaming = false;
     }
@@ -386,10 +379,7 @@ export class TrusteeNode {
     else if (change.kind === "presence")
       this.#authors.locate(this.view.presence.get(change.peerId));
     else if (change.kind === "unreadable")
-      logger.error("etcd holds what no node of this version wrote", {
-        key: change.key,
-        problem: change.problem,
-      });
+      logger.error("unreadable etcd key ignored", { key: change.key, problem: change.problem });
   }
 
   #refreshAuthors(): void {

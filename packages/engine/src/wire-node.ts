@@ -1,4 +1,4 @@
-import type { NodeId, SignedVote, VerifiedVote } from "@quorate/core";
+import type { NodeId, RefusedByRules, SignedVote, VerifiedVote } from "@quorate/core";
 import type { AccusationJournal, ClusterConfig, TallyStore } from "@quorate/ports";
 import type { Absences } from "./byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
@@ -6,7 +6,7 @@ import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-monitor.ts";
 import type { HeardVotes } from "./voting/heard-votes.ts";
 import { LoneTransactions } from "./voting/lone-transactions.ts";
-import { type RecordOutcome, type RefusedByRules, refusalByRules } from "./receipts/refusal.ts";
+import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
 import { VotePipeline } from "./voting/vote-pipeline.ts";
 import type { PipelineOptions } from "./voting/vote-pipeline-options.ts";
 import {
@@ -68,9 +68,9 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   });
   return { publisher, admission, lone, pipeline, deadlines, accusations };
 
-  function onOwnVote(vote: VerifiedVote): Promise<RecordOutcome> {
+  function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
     heardVotes.note(vote);
-    if (!lone.take(vote)) return Promise.resolve({ kind: "REFUSED", code: "QUOTA" });
+    if (!lone.take(vote)) return Promise.resolve({ kind: "QUOTA" });
     return pipeline.record(vote);
   }
 

@@ -42,7 +42,7 @@ export interface TxCommit {
   /** The revision of the snapshot; default 0. A key in the place of a new vote is overwritten, unless it is newer: that voids the commit. */
   readonly votesSeen?: bigint;
   /** Takes away the claim and the decision that stand there, which no votes support. Only the submitter's user may. */
-  readonly strikes?: boolean;
+  readonly removes?: boolean;
 }
 
 export type CommitOutcome =
@@ -91,7 +91,7 @@ export type Change =
       readonly peerId: PeerId;
     }
   | { readonly kind: "count"; readonly txId: TxId; readonly value: Value; readonly count: number }
-  /** Null when it was struck. */
+  /** Null when it was removed. */
   | { readonly kind: "decision"; readonly txId: TxId; readonly decision: FinalDecision | null }
   /** Votes of a decided transaction were purged: it takes none any more. May come more than once in a set. */
   | { readonly kind: "archived"; readonly txId: TxId }
@@ -103,7 +103,7 @@ export type Change =
       readonly ban: StandaloneViolation["ban"] | null;
     }
   | { readonly kind: "receipts"; readonly receipts: readonly Receipt[] }
-  /** The submitter has claimed the transaction for this value: no abort of it can be recorded any more. Null when it was struck. */
+  /** The submitter has claimed the transaction for this value: no abort of it can be recorded any more. Null when it was removed. */
   | { readonly kind: "claim"; readonly txId: TxId; readonly value: Value | null }
   /** The submitter asks for signatures; null when it does so no longer. */
   | { readonly kind: "batch"; readonly id: Bytes32; readonly batch: Batch | null }

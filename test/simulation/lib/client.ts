@@ -63,18 +63,14 @@ export class Client {
     };
     const told = (outcome: CastOutcome): void => {
       // Who was told nothing in time has asked again, and yet was told: the promise counts.
-      witness.answered(this.#seat.name, this.#plan.txId, value, textOf(outcome));
+      witness.answered(this.#seat.name, this.#plan.txId, value, outcome.kind);
       if (!open) return;
-      if (outcome.kind === "REFUSED" && PASSING.has(outcome.code)) return again(1_000);
+      if (PASSING.has(outcome.kind)) return again(1_000);
       open = false;
-      done(textOf(outcome));
+      done(outcome.kind);
     };
     process.enter(() => void node.cast(this.#txId, value).then(told, () => again(1_000)));
     // A dead process never answers.
     clock.schedule(PATIENCE_MS, () => again(0));
   }
-}
-
-function textOf(outcome: CastOutcome): string {
-  return outcome.kind === "REFUSED" ? `REFUSED ${outcome.code}` : outcome.kind;
 }

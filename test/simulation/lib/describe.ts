@@ -16,7 +16,7 @@ function describe(change: Change, nameOf: (peer: string) => string): string {
     case "record":
       return `record ${change.txId} absent ${change.record.absent?.join() ?? "unjudged"}`;
     case "decision":
-      return `decision ${change.txId}=${change.decision?.kind ?? "struck"}`;
+      return `decision ${change.txId}=${change.decision?.kind ?? "removed"}`;
     case "violation":
       return `violation ${change.violation.txId}/${nameOf(change.violation.peerId)}=${change.violation.type}`;
     case "ban":

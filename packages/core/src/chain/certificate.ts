@@ -13,7 +13,16 @@ import {
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
 import { checkSignatures, parseSignature, type Recover, type Signature } from "../signature.ts";
-import { listOf, objectOf, parsedBy, parseJson, type Reader, wordOf } from "../strict-json.ts";
+import {
+  listOf,
+  objectOf,
+  parsedBy,
+  parseJson,
+  type ReadBy,
+  type Reader,
+  textLike,
+  wordOf,
+} from "../strict-json.ts";
 import {
   bytes32Of,
   hashOfWords,
@@ -166,14 +175,7 @@ export function checkSuccessor(
 const FORMAT = "quorate-certificate/1";
 
 /** A batch with its signatures as JSON: in files, in etcd and in PostgreSQL. */
-export interface CertificateJson {
-  readonly format: typeof FORMAT;
-  readonly kind: Batch["kind"];
-  readonly charter: Bytes32;
-  /** `[id, value in decimal digits]`, or `[id]` in a batch of aborts. */
-  readonly items: readonly (readonly string[])[];
-  readonly signatures: readonly Signature[];
-}
+export type CertificateJson = ReadBy<typeof certificateJson>;
 
 export function certificateToJson({ batch, signatures }: Certificate): CertificateJson {
   return {
@@ -201,18 +203,12 @@ export function certificateIdOf(certificate: Certificate): Bytes32 {
   return bytes32Of(sha256(utf8(certificateText(certificate))));
 }
 
-const certificateJson = objectOf<CertificateJson>({
+const certificateJson = objectOf({
   format: wordOf([FORMAT]),
   kind: wordOf(["results", "aborts"]),
   charter: parsedBy(parseBytes32),
-  items: listOf(
-    listOf(
-      (input, at) =>
-        typeof input === "string" ? { ok: true, value: input } : err(`${at} is no text`),
-      2,
-    ),
-    LIMITS.chainBatchMax,
-  ),
+  /** `[id, value in decimal digits]`, or `[id]` in a batch of aborts. */
+  items: listOf(listOf(textLike(/^/, "text"), 2), LIMITS.chainBatchMax),
   signatures: listOf(parsedBy(parseSignature), LIMITS.trusteesMax),
 });
 

@@ -8,6 +8,9 @@ export interface FeeOffer {
 const BUMP_NUMERATOR = 9n;
 const BUMP_DENOMINATOR = 8n;
 
+const larger = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+const smaller = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
 /** An eighth more, rounded up: never less than 12.5 %, and more than nothing. */
 function raised(wei: bigint): bigint {
   return wei === 0n ? 1n : (wei * BUMP_NUMERATOR + BUMP_DENOMINATOR - 1n) / BUMP_DENOMINATOR;
@@ -22,19 +25,11 @@ function raised(wei: bigint): bigint {
  */
 export function bumpFees(previous: FeeOffer, market: FeeOffer, capWei: bigint): FeeOffer | null {
   if (previous.maxFeePerGasWei === 0n && market.maxFeePerGasWei === 0n) return market;
-  const leastMaxWei = raised(previous.maxFeePerGasWei);
   const leastTipWei = raised(previous.maxPriorityFeePerGasWei);
-  const leastWei = leastMaxWei > leastTipWei ? leastMaxWei : leastTipWei;
+  const leastWei = larger(raised(previous.maxFeePerGasWei), leastTipWei);
   if (leastWei > capWei) return null;
-  const wantedWei = leastWei > market.maxFeePerGasWei ? leastWei : market.maxFeePerGasWei;
-  const maxFeePerGasWei = wantedWei < capWei ? wantedWei : capWei;
-  const tipWei =
-    leastTipWei > market.maxPriorityFeePerGasWei ? leastTipWei : market.maxPriorityFeePerGasWei;
-  return {
-    maxFeePerGasWei,
-    // A tip above the max fee would make the transaction invalid.
-    maxPriorityFeePerGasWei: tipWei < maxFeePerGasWei ? tipWei : maxFeePerGasWei,
-  };
+  const least = { maxFeePerGasWei: leastWei, maxPriorityFeePerGasWei: leastTipWei };
+  return capFees(highestOffer([least, market]), capWei);
 }
 
 /**
@@ -52,17 +47,12 @@ export function mayRaise(offered: FeeOffer, market: FeeOffer, times: number): bo
 
 /** The highest of each field: what a replacement must outbid, whichever attempt a pool holds. */
 export function highestOffer(offers: readonly FeeOffer[]): FeeOffer {
-  return offers.reduce<FeeOffer>(
-    (high, offer) => ({
-      maxFeePerGasWei:
-        offer.maxFeePerGasWei > high.maxFeePerGasWei ? offer.maxFeePerGasWei : high.maxFeePerGasWei,
-      maxPriorityFeePerGasWei:
-        offer.maxPriorityFeePerGasWei > high.maxPriorityFeePerGasWei
-          ? offer.maxPriorityFeePerGasWei
-          : high.maxPriorityFeePerGasWei,
-    }),
-    { maxFeePerGasWei: 0n, maxPriorityFeePerGasWei: 0n },
-  );
+  const highest = (field: keyof FeeOffer): bigint =>
+    offers.map((offer) => offer[field]).reduce(larger, 0n);
+  return {
+    maxFeePerGasWei: highest("maxFeePerGasWei"),
+    maxPriorityFeePerGasWei: highest("maxPriorityFeePerGasWei"),
+  };
 }
 
 /**
@@ -75,10 +65,8 @@ export function ordinaryCap(capWei: bigint): bigint {
 
 /** Cuts an offer at a cap. */
 export function capFees(fees: FeeOffer, capWei: bigint): FeeOffer {
-  const maxFeePerGasWei = fees.maxFeePerGasWei < capWei ? fees.maxFeePerGasWei : capWei;
-  const tipWei = fees.maxPriorityFeePerGasWei;
-  return {
-    maxFeePerGasWei,
-    maxPriorityFeePerGasWei: tipWei < maxFeePerGasWei ? tipWei : maxFeePerGasWei,
-  };
+  const maxFeePerGasWei = smaller(fees.maxFeePerGasWei, capWei);
+  // A tip above the max fee would make the transaction invalid.
+  const maxPriorityFeePerGasWei = smaller(fees.maxPriorityFeePerGasWei, maxFeePerGasWei);
+  return { maxFeePerGasWei, maxPriorityFeePerGasWei };
 }

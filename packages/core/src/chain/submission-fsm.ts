@@ -9,14 +9,14 @@ export type SubmissionState =
   | "QUARANTINED";
 
 /** Where one nonce of one sender stands. RESERVED: taken for a batch, and nothing signed for it is known yet (a remote signer is asked outside the database transaction). */
-export type SlotState =
-  | "RESERVED"
-  | "SIGNED"
-  | "INCLUDED"
-  | "FINALIZED_OK"
-  | "FINALIZED_REVERTED"
-  | "FINALIZED_FOREIGN"
-  | "FINALIZED_CANCEL";
+export type SlotState = "RESERVED" | "SIGNED" | "INCLUDED" | (typeof FINAL_SLOTS)[number];
+
+const FINAL_SLOTS = [
+  "FINALIZED_OK",
+  "FINALIZED_REVERTED",
+  "FINALIZED_FOREIGN",
+  "FINALIZED_CANCEL",
+] as const;
 
 /** The states of what is in no block yet. */
 export const WAITING_STATES = ["QUEUED", "CERTIFIED", "ASSIGNED"] as const;
@@ -50,20 +50,8 @@ export const SUBMISSION_MOVES: Readonly<Record<SubmissionState, readonly Submiss
 export const SLOT_MOVES: Readonly<Record<SlotState, readonly SlotState[]>> = {
   // Never sent, so only somebody else's transaction can use it.
   RESERVED: ["SIGNED", "FINALIZED_FOREIGN"],
-  SIGNED: [
-    "INCLUDED",
-    "FINALIZED_OK",
-    "FINALIZED_REVERTED",
-    "FINALIZED_FOREIGN",
-    "FINALIZED_CANCEL",
-  ],
-  INCLUDED: [
-    "SIGNED",
-    "FINALIZED_OK",
-    "FINALIZED_REVERTED",
-    "FINALIZED_FOREIGN",
-    "FINALIZED_CANCEL",
-  ],
+  SIGNED: ["INCLUDED", ...FINAL_SLOTS],
+  INCLUDED: ["SIGNED", ...FINAL_SLOTS],
   FINALIZED_OK: [],
   FINALIZED_REVERTED: [],
   FINALIZED_FOREIGN: [],

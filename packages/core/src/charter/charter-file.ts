@@ -1,33 +1,19 @@
 import { hexToBytes } from "../bytes.ts";
-import {
-  type Charter,
-  type CharterDocument,
-  documentOf,
-  makeCharter,
-  peerIdOf,
-} from "./charter.ts";
-import {
-  type Bytes32,
-  type Epoch,
-  type EvmAddress,
-  type NodeId,
-  parseBytes32,
-  parseClusterId,
-  parseEpoch,
-  parseEvmAddress,
-  parseNodeId,
-} from "../ids.ts";
+import { type Charter, documentOf, makeCharter, peerIdOf } from "./charter.ts";
+import { parseBytes32, parseClusterId, parseEvmAddress, parseNodeId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
 import type { Rules } from "./rules.ts";
 import { parseSignature, type Signature } from "../signature.ts";
 import {
+  epochNumber,
   listOf,
   objectOf,
   parsedBy,
   parseJson,
+  publicKeyHex,
+  type ReadBy,
   type Reader,
-  textLike,
   wholeNumber,
   wordOf,
 } from "../strict-json.ts";
@@ -42,16 +28,7 @@ export interface SignedCharter {
 const FORMAT = "quorate-charter/1";
 
 /** A charter as JSON: in files, in etcd, and inside evidence. */
-export interface CharterJson {
-  readonly format: typeof FORMAT;
-  readonly epoch: Epoch;
-  readonly previous: Bytes32;
-  readonly threshold: number;
-  /** In seconds since the Unix epoch. */
-  readonly validUntil: number;
-  readonly document: CharterDocument;
-  readonly signatures: readonly Signature[];
-}
+export type CharterJson = ReadBy<typeof charterJson>;
 
 export function charterToJson({ charter, signatures }: SignedCharter): CharterJson {
   const { epoch, previous, threshold, validUntilSeconds } = charter;
@@ -66,13 +43,10 @@ export function charterToJson({ charter, signatures }: SignedCharter): CharterJs
   };
 }
 
-const epoch: Reader<Epoch> = (input, at) =>
-  typeof input === "number" ? parsedBy(parseEpoch)(input, at) : err(`${at} is not a number`);
-
-const trusteeJson = objectOf<CharterDocument["trustees"][number]>({
-  nodeId: parsedBy<NodeId>(parseNodeId),
-  publicKey: textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits"),
-  evmAddress: parsedBy<EvmAddress>(parseEvmAddress),
+const trusteeJson = objectOf({
+  nodeId: parsedBy(parseNodeId),
+  publicKey: publicKeyHex,
+  evmAddress: parsedBy(parseEvmAddress),
 });
 
 /** The exact shape; whether they are possible is `rulesProblems`' matter. */
@@ -85,13 +59,14 @@ export const rulesJson: Reader<Rules> = objectOf<Rules>({
 });
 
 /** The exact shape; whether it can be a charter is `charterFromJson`'s matter. */
-export const charterJson: Reader<CharterJson> = objectOf<CharterJson>({
+export const charterJson = objectOf({
   format: wordOf([FORMAT]),
-  epoch,
+  epoch: epochNumber,
   previous: parsedBy(parseBytes32),
   threshold: wholeNumber,
+  /** In seconds since the Unix epoch. */
   validUntil: wholeNumber,
-  document: objectOf<CharterDocument>({
+  document: objectOf({
     clusterId: parsedBy(parseClusterId),
     chainId: wholeNumber,
     trustees: listOf(trusteeJson, LIMITS.trusteesMax),

@@ -71,7 +71,7 @@ const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
 
 /** The peer id that belongs to an Ed25519 public key. @param publicKey 32 bytes. */
 export function peerIdOf(publicKey: Uint8Array): PeerId {
-  return unwrap(parsePeerId(toBase58(concatBytes(PEER_ID_PREFIX, publicKey))));
+  return unwrap(parsePeerId(toBase58(peerIdBytesOf(publicKey))));
 }
 
 /** The Ed25519 public key (32 bytes) that lies inside a peer id; null when what lies there is none. */
@@ -128,39 +128,12 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
     wordOfHash(document),
     wordOfNumber(validUntilSeconds),
   );
-  const { clusterId } = terms;
-  return ok({
-    clusterId,
-    chainId,
-    epoch,
-    previous,
-    threshold,
-    trustees,
-    rules,
-    validUntilSeconds,
-    byNodeId,
-    byPeerId,
-    signers,
-    document,
-    fingerprint,
-  });
-}
-
-/** The part of a charter that the contract does not read. */
-export interface CharterDocument {
-  readonly clusterId: ClusterId;
-  readonly chainId: number;
-  readonly trustees: readonly {
-    readonly nodeId: NodeId;
-    /** Ed25519, 64 hexadecimal digits. */
-    readonly publicKey: string;
-    readonly evmAddress: EvmAddress;
-  }[];
-  readonly rules: Rules;
+  const said = { clusterId: terms.clusterId, chainId, epoch, previous, threshold, trustees, rules };
+  return ok({ ...said, validUntilSeconds, byNodeId, byPeerId, signers, document, fingerprint });
 }
 
 /** What the contract holds only the hash of, in the one order and spelling in which it is hashed. */
-export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms): CharterDocument {
+export function documentOf({ clusterId, chainId, trustees, rules }: CharterTerms) {
   const { version, policy, settleMs, deadlineMs } = rules;
   return {
     clusterId,

@@ -30,16 +30,11 @@ import {
   parseTxId,
   type TxId,
 } from "../ids.ts";
-import { assert, assertNever, err, ok, type Result } from "../result.ts";
+import { assert, err, ok, type Result } from "../result.ts";
 import type { TxSnapshot, Violation } from "../tally/tally.ts";
-import {
-  type EvidenceGrade,
-  gradeOf,
-  VIOLATION_TYPES,
-  type ViolationType,
-} from "../evidence/violation.ts";
-import type { Verify } from "../vote/vote.ts";
-import { isoTime, voteFromJson } from "../vote/vote-json.ts";
+import { gradeOf, VIOLATION_TYPES, type ViolationType } from "../evidence/violation.ts";
+import type { Verify, Vote } from "../vote/vote.ts";
+import { isoTime, voteFromJson, type VoteJson } from "../vote/vote-json.ts";
 
 const SIGNATURE_DOMAIN = "quorate/evidence-file/v1";
 
@@ -71,7 +66,7 @@ export function parseEvidenceId(
   text: string,
 ): Result<
   EvidenceId,
-  ParseError | { readonly code: "EVIDENCE_ID_INVALID"; readonly message: string }
+  { readonly code: ParseError["code"] | "EVIDENCE_ID_INVALID"; readonly message: string }
 > {
   const [tx, peer, word, ...rest] = text.split("/");
   const type = VIOLATION_TYPES.find((t) => t === word);
@@ -88,25 +83,19 @@ export function parseEvidenceId(
 
 /** Which transaction the evidence itself names; null when it names none (an absence) or is not readable. */
 export function evidenceTxId(evidence: Evidence): TxId | null {
-  switch (evidence.type) {
-    case "DOUBLE_VOTING":
-      return voteTxId(evidence.second);
-    case "MINORITY_VOTE":
-      return voteTxId(evidence.vote);
-    case "INVALID_SIGNATURE": {
-      const data = fromBase64(evidence.envelope.data);
-      return data === null ? null : (namedVote(data)?.txId ?? null);
-    }
-    case "SILENT_FAILURE":
-      return null;
-    default:
-      return assertNever(evidence);
-  }
+  return namedVotes(evidence).at(-1)?.txId ?? null;
 }
 
-function voteTxId(json: unknown): TxId | null {
-  const read = voteFromJson(json);
-  return read.ok ? read.value.vote.txId : null;
+/** What the accused's votes claim to be, as far as they can be read. Believes nothing. */
+function namedVotes(evidence: Evidence): readonly (Pick<Vote, "txId" | "epoch"> | null)[] {
+  const named = (json: VoteJson): Vote | null => {
+    const read = voteFromJson(json);
+    return read.ok ? read.value.vote : null;
+  };
+  if (evidence.type === "DOUBLE_VOTING") return [evidence.first, evidence.second].map(named);
+  if (evidence.type === "MINORITY_VOTE") return [named(evidence.vote)];
+  const data = evidence.type === "INVALID_SIGNATURE" ? fromBase64(evidence.envelope.data) : null;
+  return data === null ? [] : [namedVote(data)];
 }
 
 export interface EvidenceFileInput {
@@ -173,16 +162,13 @@ export function makeEvidenceFile(
 }
 
 /** What a good file says, and under which charters it holds: nobody vouches for those inside the file. */
-export interface EvidenceVerdict {
-  readonly id: string;
-  readonly clusterId: ClusterId;
+export interface EvidenceVerdict
+  extends Pick<
+    EvidenceFile,
+    "id" | "clusterId" | "type" | "grade" | "rule" | "finding" | "detectedAt" | "exportedBy"
+  > {
   readonly txId: TxId;
   readonly accused: { readonly nodeId: NodeId; readonly peerId: PeerId };
-  readonly type: ViolationType;
-  readonly grade: EvidenceGrade;
-  readonly rule: string;
-  readonly finding: string;
-  readonly detectedAt: string;
   /** Every set that the file holds, oldest first. */
   readonly sets: readonly {
     readonly epoch: Epoch;
@@ -190,7 +176,6 @@ export interface EvidenceVerdict {
     readonly trustees: number;
     readonly fingerprint: string;
   }[];
-  readonly exportedBy: { readonly nodeId: NodeId; readonly peerId: PeerId; readonly at: string };
 }
 
 /**
@@ -215,17 +200,13 @@ export function verifyEvidenceFile(
   if (!needed.ok) return needed;
   if (needed.value.length !== sets.value.size)
     return err("the file holds a charter that it has no use for");
-  const claim: Claim = {
-    id: id.value,
-    evidence,
-    tally,
-    exporter: exportedBy.nodeId,
-    sets: sets.value,
-  };
+  const claim = { id: id.value, evidence, tally, exporter: exportedBy.nodeId, sets: sets.value };
   const statement = prove(claim, verify);
   if (!statement.ok) return statement;
-  const lie = differenceOf(content, statement.value);
-  if (lie !== null) return err(`the file's ${lie} is not what its evidence proves`);
+  const lie = STATED.find(
+    (key) => JSON.stringify(content[key]) !== JSON.stringify(statement.value[key]),
+  );
+  if (lie !== undefined) return err(`the file's ${lie} is not what its evidence proves`);
   return ok({
     id: content.id,
     clusterId: content.clusterId,
@@ -300,7 +281,9 @@ function neededSets(
   available: Charters,
 ): Result<readonly Charter[], string> {
   const needed = new Map<Epoch, Charter>();
-  for (const epoch of epochsOf(evidence, tally)) {
+  const epochs = namedVotes(evidence).flatMap((vote) => vote?.epoch ?? []);
+  if (tally !== null && needsTally(evidence.type)) epochs.push(tally.record.epoch);
+  for (const epoch of epochs) {
     const set = available.get(epoch);
     if (set === undefined) return err(`the charter of epoch ${epoch} is not there`);
     needed.set(epoch, set);
@@ -323,21 +306,6 @@ function neededSets(
   return ok([...needed.values()].sort((a, b) => a.epoch - b.epoch));
 }
 
-function epochsOf(evidence: Evidence, tally: TallyJson | null): readonly Epoch[] {
-  const ofVotes = (votes: readonly unknown[]): readonly Epoch[] =>
-    votes.flatMap((json) => {
-      const read = voteFromJson(json);
-      return read.ok ? [read.value.vote.epoch] : [];
-    });
-  const ofTally = tally === null ? [] : [tally.record.epoch];
-  if (evidence.type === "DOUBLE_VOTING") return ofVotes([evidence.first, evidence.second]);
-  if (evidence.type === "MINORITY_VOTE") return [...ofVotes([evidence.vote]), ...ofTally];
-  if (evidence.type !== "INVALID_SIGNATURE") return ofTally;
-  const data = fromBase64(evidence.envelope.data);
-  const named = data === null ? null : namedVote(data);
-  return named === null ? [] : [named.epoch];
-}
-
 interface Claim {
   readonly id: EvidenceId;
   readonly evidence: Evidence;
@@ -347,7 +315,8 @@ interface Claim {
 }
 
 /** All that a file says of its evidence: nothing else may stand there. */
-type Statement = Pick<EvidenceFile, "id" | "accused" | "type" | "grade" | "rule" | "finding">;
+const STATED = ["id", "type", "grade", "rule", "finding", "accused"] as const;
+type Statement = Pick<EvidenceFile, (typeof STATED)[number]>;
 
 function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   const { evidence, tally, sets } = claim;
@@ -361,7 +330,7 @@ function prove(claim: Claim, verify: Verify): Result<Statement, string> {
   }
   const found =
     evidence.type === "SILENT_FAILURE" && tally !== null
-      ? silenceFinding(evidence, tally, claim)
+      ? silenceFinding(evidence, tally, claim.id, claim.exporter, sets)
       : verifyEvidence(evidence, sets, verify);
   if (!found.ok) return found;
   const { nodeId, peerId, txId, sentence } = found.value;
@@ -378,18 +347,4 @@ function prove(claim: Claim, verify: Verify): Result<Statement, string> {
     rule: RULES[type],
     finding: sentence,
   });
-}
-
-function differenceOf(content: Content, statement: Statement): string | null {
-  const { accused } = content;
-  if (content.id !== statement.id) return "id";
-  if (content.type !== statement.type) return "type";
-  if (content.grade !== statement.grade) return "grade";
-  if (content.rule !== statement.rule) return "rule";
-  if (content.finding !== statement.finding) return "finding";
-  const same =
-    accused.nodeId === statement.accused.nodeId &&
-    accused.peerId === statement.accused.peerId &&
-    accused.publicKey === statement.accused.publicKey;
-  return same ? null : "accused";
 }

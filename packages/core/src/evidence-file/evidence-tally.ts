@@ -1,12 +1,13 @@
-import type { Charter, Charters } from "../charter/charter.ts";
+import type { Charters } from "../charter/charter.ts";
 import type { Evidence, Finding } from "../evidence/evidence.ts";
-import type { RecordJson, TallyJson } from "./evidence-file-shape.ts";
+import type { TallyJson } from "./evidence-file-shape.ts";
 import type { NodeId, TxId } from "../ids.ts";
 import { assert, err, ok, type Result } from "../result.ts";
 import { isArchived } from "../tally/retention.ts";
-import type { TxRecord, TxSnapshot } from "../tally/tally.ts";
+import type { TxSnapshot } from "../tally/tally.ts";
 import { type Verify, verifyVote } from "../vote/vote.ts";
-import { isoTime, type VoteJson, voteFromJson, voteToJson } from "../vote/vote-json.ts";
+import { isoTime, voteFromJson, voteToJson } from "../vote/vote-json.ts";
+import { recordJson, recordToJson } from "../tally/record-json.ts";
 
 /** The tally as a file carries it: votes that somebody has put into the store without their trustees' signatures are left out. */
 export function tallyOf(
@@ -26,26 +27,9 @@ export function tallyOf(
       if (!good.ok || good.value.vote.nodeId !== nodeId || good.value.vote.txId !== txId) return [];
       return [{ nodeId, vote: voteToJson(good.value, good.value.peerId) }];
     });
-  return ok({ revision: revision.toString(), status, record: recordToJson(record), votes });
-}
-
-/** With its keys in the file's order, wherever the record comes from. */
-function recordToJson(record: TxRecord): RecordJson {
-  const { epoch, excluded, openedAtMs, deadlineAtMs, value } = record;
-  const { unanimous, thresholdAtMs, reason, offenders, absent, chain } = record;
-  return {
-    epoch,
-    excluded,
-    openedAtMs,
-    deadlineAtMs,
-    value: value === null ? null : value.toString(),
-    unanimous,
-    thresholdAtMs,
-    reason,
-    offenders,
-    absent,
-    chain: chain === null ? null : { txHash: chain.txHash, blockNumber: chain.blockNumber },
-  };
+  const json = recordJson(recordToJson(record), "the tally's record");
+  if (!json.ok) return json;
+  return ok({ revision: revision.toString(), status, record: json.value, votes });
 }
 
 /** Whether every vote of the tally is its trustee's, one each, and those that the evidence names are among them. */
@@ -63,8 +47,13 @@ export function checkTally(
   for (const { nodeId, vote } of tally.votes) {
     if (nodeId <= last) return err("the tally's votes are not one a trustee, sorted by name");
     last = nodeId;
-    const good = checkVote(nodeId, vote, txId, set, verify);
-    if (!good.ok) return good;
+    const read = voteFromJson(vote);
+    const good = read.ok ? verifyVote(read.value, set, verify) : read;
+    if (!good.ok) return err(`the tally's vote of ${nodeId}: ${good.error.message}`);
+    if (good.value.vote.nodeId !== nodeId || good.value.peerId !== vote.peer_id)
+      return err(`the tally's vote of ${nodeId} is another trustee's`);
+    if (good.value.vote.txId !== txId)
+      return err(`the tally's vote of ${nodeId} is for another transaction`);
   }
   if (evidence.type !== "MINORITY_VOTE") return ok(null);
   const recorded = new Set(tally.votes.map(({ vote }) => JSON.stringify(vote)));
@@ -74,24 +63,6 @@ export function checkTally(
     : err("the tally does not hold the votes that the evidence is made of");
 }
 
-function checkVote(
-  nodeId: NodeId,
-  vote: VoteJson,
-  txId: TxId,
-  set: Charter,
-  verify: Verify,
-): Result<null, string> {
-  const read = voteFromJson(vote);
-  if (!read.ok) return err(`the tally's vote of ${nodeId}: ${read.error.message}`);
-  const good = verifyVote(read.value, set, verify);
-  if (!good.ok) return err(`the tally's vote of ${nodeId}: ${good.error.message}`);
-  if (good.value.vote.nodeId !== nodeId || good.value.peerId !== vote.peer_id)
-    return err(`the tally's vote of ${nodeId} is another trustee's`);
-  if (good.value.vote.txId !== txId)
-    return err(`the tally's vote of ${nodeId} is for another transaction`);
-  return ok(null);
-}
-
 /**
  * What can be said of an absence. Its votes are genuine and the record fits the accusation; that nothing else was
  * in the tally is the exporting node's word, and the sentence says so.
@@ -99,15 +70,9 @@ function checkVote(
 export function silenceFinding(
   evidence: Extract<Evidence, { readonly type: "SILENT_FAILURE" }>,
   tally: TallyJson,
-  {
-    id,
-    exporter,
-    sets,
-  }: {
-    readonly id: { readonly txId: TxId };
-    readonly exporter: NodeId;
-    readonly sets: Charters;
-  },
+  { txId }: { readonly txId: TxId },
+  exporter: NodeId,
+  sets: Charters,
 ): Result<Finding, string> {
   const { record } = tally;
   const set = sets.get(record.epoch);
@@ -116,7 +81,6 @@ export function silenceFinding(
   if (accused === undefined)
     return err(`${evidence.nodeId} is not a trustee of epoch ${record.epoch}`);
   const { nodeId, peerId } = accused;
-  const { txId } = id;
   const { absent } = record;
   if (evidence.openedAtMs !== record.openedAtMs || evidence.deadlineAtMs !== record.deadlineAtMs)
     return err("the evidence and the decision record differ in the transaction's times");

@@ -1,7 +1,6 @@
-import { concatBytes, equalBytes, fromBase64, hash, toBase64, utf8 } from "../bytes.ts";
+import { concatBytes, equalBytes, fromBase64, utf8 } from "../bytes.ts";
 import { type Charter, type Charters, peerIdBytesOf, type Trustee } from "../charter/charter.ts";
-import type { Epoch, NodeId, PeerId, TxId } from "../ids.ts";
-import { LIMITS } from "../limits.ts";
+import type { NodeId, PeerId, TxId } from "../ids.ts";
 import { assert, assertNever, err, ok, type Result } from "../result.ts";
 import {
   decodeFrame,
@@ -11,6 +10,7 @@ import {
   type Verify,
   verifyFrame,
   verifyVote,
+  type Vote,
 } from "../vote/vote.ts";
 import { type VoteJson, voteFromJson, voteToJson } from "../vote/vote-json.ts";
 
@@ -51,13 +51,9 @@ const json = (signed: SignedVote, set: Charter): VoteJson =>
   voteToJson(signed, set.byNodeId.get(signed.vote.nodeId)?.peerId ?? "");
 
 /** @param first by the same key as the second, in whatever epoch. */
-export function doubleVotingEvidence(first: SignedVote, second: VerifiedVote): Evidence {
-  const { peerId } = second;
-  return {
-    type: "DOUBLE_VOTING",
-    first: voteToJson(first, peerId),
-    second: voteToJson(second, peerId),
-  };
+export function doubleVotingEvidence(first: SignedVote, second: VerifiedVote) {
+  const [one, other] = [voteToJson(first, second.peerId), voteToJson(second, second.peerId)];
+  return { type: "DOUBLE_VOTING", first: one, second: other } as const satisfies Evidence;
 }
 
 /** Where t is at most half of N, t votes are no majority: to vote against them convicts nobody. */
@@ -76,11 +72,6 @@ export function minorityEvidence(
     threshold: set.threshold,
     majority: majority.slice(0, set.threshold).map((v) => json(v, set)),
   };
-}
-
-/** Names a piece of evidence: BLAKE3 of its JSON text, base64. */
-export function evidenceHash(evidence: Evidence): string {
-  return toBase64(hash(utf8(JSON.stringify(evidence))));
 }
 
 /** What verified evidence proves, in one sentence, and against whom. */
@@ -153,11 +144,7 @@ function verifyDoubleVoting(
 }
 
 function verifyMinority(
-  evidence: {
-    readonly vote: VoteJson;
-    readonly threshold: number;
-    readonly majority: readonly VoteJson[];
-  },
+  evidence: Extract<Evidence, { readonly type: "MINORITY_VOTE" }>,
   sets: Charters,
   verify: Verify,
 ): Result<Finding, string> {
@@ -265,15 +252,10 @@ function authorOf(from: Uint8Array, set: Charter, sets: Charters): Trustee | und
 }
 
 /** Whose vote, and on what, a frame claims to be; null when it is no frame. Believes nothing. */
-export function namedVote(
-  frameBytes: Uint8Array,
-): { readonly nodeId: NodeId; readonly txId: TxId; readonly epoch: Epoch } | null {
-  if (frameBytes.length > LIMITS.voteFrameBytesMax) return null;
+export function namedVote(frameBytes: Uint8Array): Vote | null {
   const frame = decodeFrame(frameBytes);
   const leaf = frame.ok ? frame.value.leaves[0] : undefined;
   if (leaf === undefined) return null;
   const vote = decodeVote(leaf);
-  if (!vote.ok) return null;
-  const { nodeId, txId, epoch } = vote.value;
-  return { nodeId, txId, epoch };
+  return vote.ok ? vote.value : null;
 }

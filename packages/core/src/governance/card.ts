@@ -1,9 +1,18 @@
 import { bytesToHex, concatBytes, hexToBytes, keccak256, lengthPrefixed, utf8 } from "../bytes.ts";
 import { peerIdOf, type Trustee } from "../charter/charter.ts";
-import { type EvmAddress, type NodeId, parseEvmAddress, parseNodeId } from "../ids.ts";
+import { type EvmAddress, parseEvmAddress, parseNodeId } from "../ids.ts";
 import { err, ok, type Result } from "../result.ts";
 import { parseSignature, type Recover, type Signature } from "../signature.ts";
-import { nullable, objectOf, parsedBy, parseJson, textLike, wordOf } from "../strict-json.ts";
+import {
+  nullable,
+  objectOf,
+  parsedBy,
+  parseJson,
+  publicKeyHex,
+  type ReadBy,
+  textLike,
+  wordOf,
+} from "../strict-json.ts";
 import type { Verify } from "../vote/vote.ts";
 
 const FORMAT = "quorate-card/1";
@@ -13,18 +22,7 @@ const DOMAIN = "quorate/card/v1";
  * What a trustee hands to the others, so that they can put it into a charter. Both of its keys sign: nobody can bring in a
  * key or an account that is not its own.
  */
-export interface CardJson {
-  readonly format: typeof FORMAT;
-  readonly nodeId: NodeId;
-  /** Ed25519, 64 hexadecimal digits. */
-  readonly publicKey: string;
-  readonly evmAddress: EvmAddress;
-  /** TCP multiaddr under which the others reach its node, without its peer id; null when that is not known yet. */
-  readonly address: string | null;
-  /** By the Ed25519 key, 128 hexadecimal digits. */
-  readonly nodeSignature: string;
-  readonly evmSignature: Signature;
-}
+export type CardJson = ReadBy<typeof cardJson>;
 
 /** What a card says, once both signatures are checked. */
 export interface Card {
@@ -63,11 +61,12 @@ export function makeCard(
   };
 }
 
-const cardJson = objectOf<CardJson>({
+const cardJson = objectOf({
   format: wordOf([FORMAT]),
-  nodeId: parsedBy<NodeId>(parseNodeId),
-  publicKey: textLike(/^[0-9a-f]{64}$/, "64 hexadecimal digits"),
-  evmAddress: parsedBy<EvmAddress>(parseEvmAddress),
+  nodeId: parsedBy(parseNodeId),
+  publicKey: publicKeyHex,
+  evmAddress: parsedBy(parseEvmAddress),
+  /** TCP multiaddr under which the others reach its node, without its peer id; null when that is not known yet. */
   address: nullable(
     textLike(/^\/(ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/, "like /dns4/node.example/tcp/4001"),
   ),

@@ -1,9 +1,9 @@
 import type { Charter } from "../charter/charter.ts";
 import type { Value } from "../ids.ts";
-import { ok, unwrap } from "../result.ts";
+import { ok } from "../result.ts";
 import { countVotes, statusWrites, type TxSnapshot, type TxWrites, withClaim } from "./tally.ts";
 import { type SignedVote, type Verify, type Vote, verifyVote } from "../vote/vote.ts";
-import { stateOf, statusOf, transition } from "./vote-fsm.ts";
+import { transition } from "./vote-fsm.ts";
 
 /** What the stored votes themselves say, whatever the status key claims. */
 export type Backing =
@@ -106,8 +106,7 @@ export function decideClaim(snapshot: TxSnapshot, set: Charter, verify: Verify):
   if (withClaim(snapshot).status !== "THRESHOLD_REACHED") return { kind: "not-ready" };
   const backed = backing(snapshot, set, verify);
   if (backed.kind !== "backed") return backed;
-  const state = unwrap(transition(stateOf(snapshot.status), "SubmitSuccess"));
-  const writes = statusWrites(snapshot.txId, statusOf(state) ?? "SUBMITTED", {
+  const writes = statusWrites(snapshot.txId, transition(snapshot.status, "SubmitSuccess"), {
     // Written again though it stays the same: history learns of a status by its record.
     record: snapshot.record,
     decision: { kind: "SUBMIT", value: backed.value },
@@ -122,8 +121,7 @@ export function decideConfirm(
 ): TxWrites | null {
   const snapshot = withClaim(stored);
   if (snapshot.status !== "SUBMITTED" || snapshot.record === null) return null;
-  const state = unwrap(transition(stateOf(snapshot.status), "ConfirmationReceived"));
-  return statusWrites(snapshot.txId, statusOf(state) ?? "CONFIRMED", {
+  return statusWrites(snapshot.txId, transition(snapshot.status, "ConfirmationReceived"), {
     record: { ...snapshot.record, chain },
     decision: null,
   });

@@ -1,4 +1,4 @@
-import type { Charter } from "../charter/charter.ts";
+import type { Charter, Trustee } from "../charter/charter.ts";
 import { hasClock, withDeadline } from "./clock.ts";
 import {
   convictsMinority,
@@ -6,38 +6,27 @@ import {
   type Evidence,
   minorityEvidence,
 } from "../evidence/evidence.ts";
-import type { NodeId, PeerId, TxId, Value } from "../ids.ts";
+import type { NodeId, PeerId, Value } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
-import { assert, unwrap } from "../result.ts";
+import { assert } from "../result.ts";
 import { isArchived } from "./retention.ts";
 import { judgeSilence } from "./silence.ts";
 import { isGenuine, isSameVote } from "../vote/stored-votes.ts";
 import {
   type AbortReason,
+  addViolation,
   type Ban,
   countVotes,
   sameRecord,
   type TxRecord,
   type TxSnapshot,
   type TxWrites,
-  type Violation,
   withClaim,
 } from "./tally.ts";
-import {
-  type EvidenceGrade,
-  gradeOf,
-  outweighs,
-  type ViolationType,
-} from "../evidence/violation.ts";
+import { type EvidenceGrade, gradeOf, outweighs } from "../evidence/violation.ts";
 import type { SignedVote, VerifiedVote, Verify } from "../vote/vote.ts";
-import {
-  isSettled,
-  stateOf,
-  statusOf,
-  transition,
-  type VoteEvent,
-  type VoteState,
-} from "./vote-fsm.ts";
+import { isSettled, transition, type TxStatus, type VoteEvent } from "./vote-fsm.ts";
+import type { Draft } from "./draft.ts";
 
 export interface DecideInput {
   /** Verified votes for this transaction, in any order, repetitions allowed. */
@@ -62,24 +51,25 @@ export interface DecideContext {
 /** The steps of a decision: votes taken, a value's majority looked for, dissent looked for, the status moved on. */
 export type DecideStep = "count" | "threshold" | "byzantine" | "aggregate";
 
-/** What became of each vote that was put in, in order. */
-export type VoteOutcome =
-  | { readonly kind: "RECORDED" }
-  /** The same trustee's same value is recorded already: nothing to do. */
-  | { readonly kind: "DUPLICATE" }
-  /** Another value of the same trustee is recorded already: both votes are the proof. */
-  | { readonly kind: "EQUIVOCATION" }
-  | {
-      readonly kind: "REFUSED";
-      readonly code:
-        | "BANNED"
-        | "WRONG_EPOCH"
-        | "UNKNOWN_TRUSTEE"
-        /** The transaction was decided long ago and its votes are archived: nothing about it changes any more. */
-        | "ARCHIVED";
-    };
+/**
+ * Why the rules refuse a vote. The API's table of refusals has a row under each of these names.
+ * EQUIVOCATION: another value of the same trustee is recorded, and both votes are the proof.
+ * ARCHIVED: the transaction was decided long ago, and nothing about it changes any more.
+ */
+export type RefusedByRules =
+  | "EQUIVOCATION"
+  | "BANNED"
+  | "WRONG_EPOCH"
+  | "UNKNOWN_TRUSTEE"
+  | "ARCHIVED";
+
+/** What became of a vote. DUPLICATE: the same trustee's same value is recorded already. */
+export interface VoteOutcome {
+  readonly kind: "RECORDED" | "DUPLICATE" | RefusedByRules;
+}
 
 export interface Decision {
+  /** Of each vote that was put in, in order. */
   readonly outcomes: readonly VoteOutcome[];
   /** The one commit that follows; null when nothing changes. */
   readonly writes: TxWrites | null;
@@ -87,16 +77,6 @@ export interface Decision {
   readonly more: boolean;
   /** Silence was judged and held against nobody: too many were absent, or the tally was in trouble. */
   readonly outage: boolean;
-}
-
-/** Everything that is being put together for the commit. */
-interface Draft {
-  readonly txId: TxId;
-  readonly votes: Map<NodeId, SignedVote>;
-  readonly newVotes: VerifiedVote[];
-  readonly violations: Violation[];
-  /** Recorded and new, by node. */
-  readonly guilty: Map<NodeId, Set<ViolationType>>;
 }
 
 /**
@@ -109,55 +89,51 @@ interface Draft {
  */
 export function decide(stored: TxSnapshot, input: DecideInput, context: DecideContext): Decision {
   const snapshot = withClaim(stored);
-  const { set, onStep } = context;
-  const { nowMs } = input;
+  const { set, bans, verify, onStep } = context;
+  const { nowMs, deadlinePassed, storeTrouble = false } = input;
   assert(
     snapshot.record === null || snapshot.record.epoch === set.epoch,
     "the set is the transaction's",
   );
   if (isArchived(snapshot)) {
     // Without its votes nothing can be judged: a late vote would look like the first, and all others silent.
-    const outcomes = input.votes.map(() => ({ kind: "REFUSED", code: "ARCHIVED" }) as const);
+    const outcomes = input.votes.map(() => ({ kind: "ARCHIVED" }) as const);
     return { outcomes, writes: null, outage: false, more: false };
   }
   const draft: Draft = {
     txId: snapshot.txId,
+    snapshot,
+    set,
+    bans,
+    verify,
+    nowMs,
+    deadlinePassed,
+    storeTrouble,
     votes: standingVotes(snapshot, input, context),
     newVotes: [],
     violations: [],
     guilty: new Map([...snapshot.violations].map(([node, types]) => [node, new Set(types)])),
   };
-  const outcomes = input.votes.map((vote) => takeVote(vote, draft, input, context));
+  const outcomes = input.votes.map((vote) => takeVote(vote, draft));
   // What somebody has opened without a vote is nobody's: silence would end it before anybody could vote.
   if (draft.votes.size === 0) return { outcomes, writes: null, outage: false, more: false };
   onStep?.("count");
-  const opened = withDeadline(snapshot.record ?? openRecord(input, context), draft, set, nowMs);
+  const opened = withDeadline(snapshot.record ?? openRecord(draft), draft, set, nowMs);
   const effective = effectiveVotes(draft);
-  const winner = winningValue(snapshot, effective, set.threshold);
+  const winner = winningValue(draft, effective);
   onStep?.("threshold");
-  const more = judgeMinority(winner, effective, draft, input, context);
+  const more = judgeMinority(draft, effective, winner);
   onStep?.("byzantine");
 
-  const verdict = nextState(snapshot, opened, draft, effective, winner, input, context);
+  const verdict = nextStatus(draft, opened, effective, winner);
   onStep?.("aggregate");
-  const silence = judgeSilence(
-    {
-      snapshot,
-      record: opened,
-      state: verdict.state,
-      votes: draft.votes,
-      nowMs,
-      storeTrouble: input.storeTrouble === true,
-    },
-    input.deadlinePassed && hasClock(draft, set, context.verify),
-    context,
-  );
+  if (verdict === null) return { outcomes, writes: null, outage: false, more: false };
+  const silence = judgeSilence(draft, opened, deadlinePassed && hasClock(draft, set, verify));
   draft.violations.push(...silence.violations);
 
-  const status = statusOf(verdict.state);
+  const { status } = verdict;
   const { outage } = silence;
-  if (status === null) return { outcomes, writes: null, outage, more: false };
-  const record = nextRecord(opened, verdict, draft, effective, silence.absent, input, context);
+  const record = { ...nextRecord(draft, opened, effective, verdict), absent: silence.absent };
   const recordChanged = snapshot.record === null || !sameRecord(record, snapshot.record);
   const changed =
     draft.newVotes.length > 0 ||
@@ -166,29 +142,24 @@ export function decide(stored: TxSnapshot, input: DecideInput, context: DecideCo
     status !== stored.status ||
     recordChanged;
   if (!changed) return { outcomes, writes: null, outage, more: false };
-  const abortedNow = verdict.state === "Aborted" && snapshot.status !== "ABORTED_BYZANTINE";
+  const abortedNow = status === "ABORTED_BYZANTINE" && snapshot.status !== "ABORTED_BYZANTINE";
   const writes: TxWrites = {
     txId: snapshot.txId,
     newVotes: draft.newVotes,
-    counts: changedCounts(snapshot, draft),
+    counts: changedCounts(draft),
     status,
     record: recordChanged ? record : null,
     decision:
       abortedNow && record.reason !== null ? { kind: "ABORT", reason: record.reason } : null,
     violations: draft.violations,
-    bans: bansFor(draft.violations, context),
+    bans: bansFor(draft),
   };
-  checkWrites(snapshot, writes, draft, context);
+  checkWrites(draft, writes);
   return { outcomes, writes, outage, more };
 }
 
-function takeVote(
-  vote: VerifiedVote,
-  draft: Draft,
-  input: DecideInput,
-  context: DecideContext,
-): VoteOutcome {
-  const { set, bans } = context;
+function takeVote(vote: VerifiedVote, draft: Draft): VoteOutcome {
+  const { set, bans } = draft;
   const { nodeId, value } = vote.vote;
   assert(vote.vote.txId === draft.txId, "a vote is judged in its own transaction");
   const member = set.byNodeId.get(nodeId);
@@ -197,14 +168,14 @@ function takeVote(
   if (recorded !== undefined && member?.peerId === vote.peerId && recorded.vote.value !== value) {
     // [spec §3.1 Type 1] Whatever the epochs, for an honest node signs one value a transaction; and also
     // against a trustee that is banned already: an OPINION ban becomes a PROOF.
-    accuse(draft, vote, "DOUBLE_VOTING", doubleVotingEvidence(recorded, vote), input.nowMs);
+    accuse(draft, { nodeId, peerId: vote.peerId }, doubleVotingEvidence(recorded, vote));
     return { kind: "EQUIVOCATION" };
   }
   // By its fingerprint: of one epoch there may be rivals.
-  if (vote.vote.charter !== set.fingerprint) return { kind: "REFUSED", code: "WRONG_EPOCH" };
-  if (member === undefined) return { kind: "REFUSED", code: "UNKNOWN_TRUSTEE" };
+  if (vote.vote.charter !== set.fingerprint) return { kind: "WRONG_EPOCH" };
+  if (member === undefined) return { kind: "UNKNOWN_TRUSTEE" };
   if (recorded !== undefined) return { kind: "DUPLICATE" };
-  if (bans.has(vote.peerId)) return { kind: "REFUSED", code: "BANNED" };
+  if (bans.has(vote.peerId)) return { kind: "BANNED" };
   draft.votes.set(nodeId, vote);
   draft.newVotes.push(vote);
   return { kind: "RECORDED" };
@@ -235,33 +206,22 @@ function standingVotes(
 
 function accuse(
   draft: Draft,
-  offender: { readonly vote: SignedVote["vote"]; readonly peerId: PeerId },
-  type: ViolationType,
+  { nodeId, peerId }: Pick<Trustee, "nodeId" | "peerId">,
   evidence: Evidence,
-  detectedAtMs: number,
 ): void {
-  const { nodeId, txId } = offender.vote;
-  const types = draft.guilty.get(nodeId) ?? new Set();
-  if (types.has(type)) return;
-  types.add(type);
-  draft.guilty.set(nodeId, types);
-  draft.violations.push({
-    txId,
-    peerId: offender.peerId,
-    nodeId,
-    type,
-    grade: gradeOf(type),
-    evidence,
-    detectedAtMs,
-  });
+  const { txId, guilty, nowMs: detectedAtMs } = draft;
+  const { type } = evidence;
+  if (guilty.get(nodeId)?.has(type) === true) return;
+  addViolation(guilty, nodeId, type);
+  const grade = gradeOf(type);
+  draft.violations.push({ txId, peerId, nodeId, type, grade, evidence, detectedAtMs });
 }
 
-function openRecord(input: DecideInput, context: DecideContext): TxRecord {
-  const { set, bans } = context;
+function openRecord({ set, bans, nowMs }: Draft): TxRecord {
   return {
     epoch: set.epoch,
     excluded: set.trustees.filter((t) => bans.has(t.peerId)).map((t) => t.nodeId),
-    openedAtMs: input.nowMs,
+    openedAtMs: nowMs,
     deadlineAtMs: null,
     value: null,
     unanimous: false,
@@ -286,16 +246,12 @@ type Winner =
   /** Possible only when t is at most half of N. */
   | { readonly kind: "several" };
 
-function winningValue(
-  snapshot: TxSnapshot,
-  effective: readonly SignedVote[],
-  threshold: number,
-): Winner {
+function winningValue({ snapshot, set }: Draft, effective: readonly SignedVote[]): Winner {
   // What has been submitted is the majority, whatever is found out about its voters later.
   const submitted = snapshot.status === "SUBMITTED" || snapshot.status === "CONFIRMED";
   const value = snapshot.record?.value ?? null;
   if (submitted && value !== null) return { kind: "one", value };
-  const winners = [...countVotes(effective)].filter(([, count]) => count >= threshold);
+  const winners = [...countVotes(effective)].filter(([, count]) => count >= set.threshold);
   const first = winners[0];
   if (first === undefined) return { kind: "none" };
   return winners.length === 1 ? { kind: "one", value: first[0] } : { kind: "several" };
@@ -305,14 +261,8 @@ function winningValue(
  * [spec §3.1 Type 2] Whoever voted against a value that has t votes, no matter who was first.
  * @returns whether dissenters are left for the next commit
  */
-function judgeMinority(
-  winner: Winner,
-  effective: readonly SignedVote[],
-  draft: Draft,
-  input: DecideInput,
-  context: DecideContext,
-): boolean {
-  const { set } = context;
+function judgeMinority(draft: Draft, effective: readonly SignedVote[], winner: Winner): boolean {
+  const { set } = draft;
   if (winner.kind !== "one" || !convictsMinority(set)) return false;
   const dissenters = effective.filter((v) => v.vote.value !== winner.value);
   const unjudged = dissenters.filter(
@@ -323,86 +273,71 @@ function judgeMinority(
   // After the submission an equivocation may have taken a vote out of the majority: then there is no proof of it any more.
   if (majority.length < set.threshold) return false;
   const room = Math.max(1, Math.floor(LIMITS.evidenceVotesPerCommitMax / (2 * set.threshold)));
-  let accused = 0;
-  for (const dissent of unjudged) {
+  for (const dissent of unjudged.slice(0, room)) {
     const trustee = set.byNodeId.get(dissent.vote.nodeId);
     assert(trustee !== undefined, "recorded votes are by trustees");
-    if (accused === room) return true;
-    accused++;
-    const evidence = minorityEvidence(dissent, majority, set);
-    accuse(
-      draft,
-      { vote: dissent.vote, peerId: trustee.peerId },
-      "MINORITY_VOTE",
-      evidence,
-      input.nowMs,
-    );
+    accuse(draft, trustee, minorityEvidence(dissent, majority, set));
   }
-  return false;
+  return unjudged.length > room;
 }
 
 interface Verdict {
-  readonly state: VoteState;
+  readonly status: TxStatus;
   readonly value: Value | null;
   readonly abort: AbortReason | null;
 }
 
-function nextState(
-  snapshot: TxSnapshot,
-  record: TxRecord,
+/** @returns null when the transaction has not opened */
+function nextStatus(
   draft: Draft,
+  record: TxRecord,
   effective: readonly SignedVote[],
   winner: Winner,
-  input: DecideInput,
-  context: DecideContext,
-): Verdict {
-  let state = stateOf(snapshot.status);
-  const step = (event: VoteEvent): void => {
-    state = unwrap(transition(state, event));
-  };
-  if (draft.newVotes.length > 0) step("VoteReceived");
-  if (state === "Idle") return { state, value: null, abort: null };
-  const abort = (reason: AbortReason, event: VoteEvent): Verdict => {
-    step(event);
-    return { state, value: null, abort: reason };
-  };
-  if (isSettled(snapshot.status)) {
-    if (draft.violations.length > 0) step("ByzantineDetected");
-    return { state, value: record.value, abort: record.reason };
+): Verdict | null {
+  const { snapshot, set, verify } = draft;
+  const opened =
+    draft.newVotes.length > 0 ? transition(snapshot.status, "VoteReceived") : snapshot.status;
+  if (opened === null) return null;
+  let status = opened;
+  const abort = (reason: AbortReason, event: VoteEvent): Verdict => ({
+    status: transition(status, event),
+    value: null,
+    abort: reason,
+  });
+  if (isSettled(status)) {
+    if (draft.violations.length > 0) status = transition(status, "ByzantineDetected");
+    return { status, value: record.value, abort: record.reason };
   }
-  if (context.set.rules.policy === "strict-abort") {
+  if (set.rules.policy === "strict-abort") {
     const crimes = new Set([...draft.guilty.values()].flatMap((types) => [...types]));
     if (crimes.has("DOUBLE_VOTING")) return abort("DOUBLE_VOTING", "ByzantineDetected");
     const isDisputed =
       winner.kind === "one" &&
-      !convictsMinority(context.set) &&
+      !convictsMinority(set) &&
       effective.some((v) => v.vote.value !== winner.value);
     if (crimes.has("MINORITY_VOTE") || isDisputed)
       return abort("MINORITY_VOTE", "ByzantineDetected");
   }
   if (winner.kind === "several") return abort("SPLIT_VOTE", "QuorumImpossible");
   if (winner.kind === "one") {
-    if (state === "Collecting") step("ThresholdReached");
-    return { state, value: winner.value, abort: null };
+    if (status === "COLLECTING") status = transition(status, "ThresholdReached");
+    return { status, value: winner.value, abort: null };
   }
-  const hopeless = unreachable(draft, effective, context);
-  const mayEnd = (): boolean => hasClock(draft, context.set, context.verify);
+  const hopeless = unreachable(draft, effective);
+  const mayEnd = (): boolean => hasClock(draft, set, verify);
   if (hopeless !== null && mayEnd()) return abort(hopeless, "QuorumImpossible");
   // A threshold without t votes behind it: an equivocator's was taken out, or the status was forged.
-  if (state === "Threshold") step("ThresholdLost");
-  if (input.deadlinePassed && mayEnd()) return abort("SILENT_FAILURE", "DeadlinePassed");
-  return { state, value: null, abort: null };
+  if (status === "THRESHOLD_REACHED") status = transition(status, "ThresholdLost");
+  if (draft.deadlinePassed && mayEnd()) return abort("SILENT_FAILURE", "DeadlinePassed");
+  return { status, value: null, abort: null };
 }
 
 /** Rule 4: whether no value can reach t any more, even if all who may still vote agreed. */
 function unreachable(
-  draft: Draft,
+  { set, bans, votes }: Draft,
   effective: readonly SignedVote[],
-  { set, bans }: DecideContext,
 ): AbortReason | null {
-  const pending = set.trustees.filter(
-    (t) => !draft.votes.has(t.nodeId) && !bans.has(t.peerId),
-  ).length;
+  const pending = set.trustees.filter((t) => !votes.has(t.nodeId) && !bans.has(t.peerId)).length;
   const counts = countVotes(effective);
   const best = Math.max(0, ...counts.values());
   if (best + pending >= set.threshold) return null;
@@ -410,14 +345,12 @@ function unreachable(
 }
 
 function nextRecord(
-  before: TxRecord,
-  verdict: Verdict,
   draft: Draft,
+  before: TxRecord,
   effective: readonly SignedVote[],
-  absent: readonly NodeId[] | null,
-  input: DecideInput,
-  { set, bans }: DecideContext,
+  verdict: Verdict,
 ): TxRecord {
+  const { set, bans, nowMs } = draft;
   const offenders = [...draft.guilty]
     .filter(([, types]) => types.has("DOUBLE_VOTING") || types.has("MINORITY_VOTE"))
     .map(([node]) => node)
@@ -431,28 +364,22 @@ function nextRecord(
     offenders.length === 0 &&
     expected.every((t) => draft.votes.get(t.nodeId)?.vote.value === verdict.value) &&
     effective.length >= expected.length;
-  return {
-    ...before,
-    value: verdict.value,
-    unanimous,
-    thresholdAtMs: reached ? (before.thresholdAtMs ?? input.nowMs) : null,
-    reason: verdict.abort,
-    offenders,
-    absent,
-  };
+  const thresholdAtMs = reached ? (before.thresholdAtMs ?? nowMs) : null;
+  const { value, abort: reason } = verdict;
+  return { ...before, value, unanimous, thresholdAtMs, reason, offenders };
 }
 
-function changedCounts(snapshot: TxSnapshot, draft: Draft): ReadonlyMap<Value, number> {
-  const all = countVotes(draft.votes.values());
-  const touched = new Set(draft.newVotes.map((v) => v.vote.value));
+function changedCounts({ snapshot, votes, newVotes }: Draft): ReadonlyMap<Value, number> {
+  const all = countVotes(votes.values());
+  const touched = new Set(newVotes.map((v) => v.vote.value));
   const counts = new Map([...all].filter(([value]) => touched.has(value)));
-  for (const { vote } of draft.newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
+  for (const { vote } of newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
     counts.set(vote.value, all.get(vote.value) ?? 0);
   return counts;
 }
 
 /** Who is out after this commit, one ban a peer, for the strongest reason. */
-function bansFor(violations: readonly Violation[], { bans }: DecideContext): readonly Ban[] {
+function bansFor({ violations, bans }: Draft): readonly Ban[] {
   const result = new Map<PeerId, Ban>();
   for (const v of violations) {
     if (v.type === "SILENT_FAILURE") continue;
@@ -471,12 +398,8 @@ function bansFor(violations: readonly Violation[], { bans }: DecideContext): rea
 }
 
 /** What a commit must never break, whatever the rules above say. */
-function checkWrites(
-  snapshot: TxSnapshot,
-  writes: TxWrites,
-  draft: Draft,
-  { set, verify }: DecideContext,
-): void {
+function checkWrites(draft: Draft, writes: TxWrites): void {
+  const { snapshot, set, verify } = draft;
   for (const old of writes.newVotes.flatMap((v) => snapshot.votes.get(v.vote.nodeId) ?? []))
     assert(!isGenuine(old, set, verify), "a genuine vote is never overwritten");
   for (const [value, count] of writes.counts) {

@@ -1,8 +1,6 @@
-import type { Charter } from "../charter/charter.ts";
 import type { NodeId } from "../ids.ts";
-import type { TxRecord, TxSnapshot, Violation } from "./tally.ts";
-import type { SignedVote } from "../vote/vote.ts";
-import type { VoteState } from "./vote-fsm.ts";
+import type { TxRecord, Violation } from "./tally.ts";
+import type { Draft } from "./draft.ts";
 
 export interface SilenceJudgement {
   /** Who had not voted at the deadline; null while it has not been judged. */
@@ -18,37 +16,20 @@ export interface SilenceJudgement {
  * the network or of the cluster's own servers, and is held against nobody. A transaction that was
  * aborted before its deadline is not judged: there was nothing left to vote on.
  */
-export function judgeSilence(
-  tx: {
-    readonly snapshot: TxSnapshot;
-    readonly record: TxRecord;
-    readonly state: VoteState;
-    readonly votes: ReadonlyMap<NodeId, SignedVote>;
-    readonly nowMs: number;
-    /** The tally could not be written for a part of the transaction's life: its votes may be late through no fault of theirs. */
-    readonly storeTrouble: boolean;
-  },
-  deadlinePassed: boolean,
-  context: {
-    readonly set: Charter;
-    readonly bans: ReadonlyMap<string, unknown>;
-  },
-): SilenceJudgement {
+export function judgeSilence(tx: Draft, record: TxRecord, isDue: boolean): SilenceJudgement {
   const none = { violations: [], outage: false };
-  const { record, snapshot } = tx;
-  const judgedBefore = record.absent !== null;
-  const abortedBefore = snapshot.status === "ABORTED_BYZANTINE";
-  if (!deadlinePassed || judgedBefore || abortedBefore || tx.state === "Idle")
+  const { snapshot } = tx;
+  if (!isDue || record.absent !== null || snapshot.status === "ABORTED_BYZANTINE")
     return { absent: record.absent, ...none };
 
-  const expected = context.set.trustees.filter((t) => !context.bans.has(t.peerId));
+  const expected = tx.set.trustees.filter((t) => !tx.bans.has(t.peerId));
   // The last vote was recorded while this judgement waited: there is nothing left to write.
   const isAgreed = record.unanimous && snapshot.violations.size === 0;
   if (isAgreed && expected.every((t) => snapshot.votes.has(t.nodeId)))
     return { absent: null, ...none };
   const missing = expected.filter((t) => !tx.votes.has(t.nodeId));
   const absent = missing.map((t) => t.nodeId);
-  const outage = expected.length - missing.length < context.set.threshold;
+  const outage = expected.length - missing.length < tx.set.threshold;
   if (outage || (tx.storeTrouble && missing.length > 0)) return { absent, ...none, outage: true };
 
   const voted = [...tx.votes.keys()].sort();

@@ -1,7 +1,18 @@
-import { assertNever, err, ok, type Result } from "../result.ts";
+import { assert } from "../result.ts";
 
-/** The states of one transaction's vote. @see spec §6.2 Table 3 */
-export type VoteState = "Idle" | "Collecting" | "Threshold" | "Submitted" | "Confirmed" | "Aborted";
+/**
+ * The states of one transaction's vote, as etcd holds them under `/transaction_status/{tx}`.
+ * Null, the absent key, is the specification's Idle. @see spec §6.2 Table 3 and §7.1
+ */
+export type TxStatus = (typeof TX_STATUSES)[number];
+
+export const TX_STATUSES = [
+  "COLLECTING",
+  "THRESHOLD_REACHED",
+  "SUBMITTED",
+  "CONFIRMED",
+  "ABORTED_BYZANTINE",
+] as const;
 
 /**
  * What moves it. The specification's five, and those that its rules need but its
@@ -18,124 +29,46 @@ export type VoteEvent =
   | "SubmitSuccess"
   | "ConfirmationReceived";
 
-export const VOTE_STATES: readonly VoteState[] = [
-  "Idle",
-  "Collecting",
-  "Threshold",
-  "Submitted",
-  "Confirmed",
-  "Aborted",
-];
-export const VOTE_EVENTS: readonly VoteEvent[] = [
-  "VoteReceived",
-  "ThresholdReached",
-  "ThresholdLost",
-  "ByzantineDetected",
-  "QuorumImpossible",
-  "DeadlinePassed",
-  "SubmitSuccess",
-  "ConfirmationReceived",
-];
+type Moves = Readonly<Partial<Record<VoteEvent, TxStatus>>>;
+
+/** Nothing is taken back: late votes are recorded and judged, no more. */
+const stays = (status: TxStatus): Moves => ({
+  VoteReceived: status,
+  ByzantineDetected: status,
+  DeadlinePassed: status,
+});
+
+const OPENING: Moves = { VoteReceived: "COLLECTING" }; // [spec eq. 17]
 
 /** The whole table; a pair that is not here is refused. */
-const MOVES: Readonly<Record<VoteState, Partial<Readonly<Record<VoteEvent, VoteState>>>>> = {
-  Idle: { VoteReceived: "Collecting" }, // [spec eq. 17]
-  Collecting: {
-    VoteReceived: "Collecting", // [spec eq. 18]
-    ThresholdReached: "Threshold", // [spec eq. 18]
-    ByzantineDetected: "Aborted", // [spec eq. 19]
-    QuorumImpossible: "Aborted",
-    DeadlinePassed: "Aborted",
+const MOVES: Readonly<Record<TxStatus, Moves>> = {
+  COLLECTING: {
+    VoteReceived: "COLLECTING", // [spec eq. 18]
+    ThresholdReached: "THRESHOLD_REACHED", // [spec eq. 18]
+    ByzantineDetected: "ABORTED_BYZANTINE", // [spec eq. 19]
+    QuorumImpossible: "ABORTED_BYZANTINE",
+    DeadlinePassed: "ABORTED_BYZANTINE",
   },
-  Threshold: {
+  THRESHOLD_REACHED: {
     // Votes go on being recorded; whether they change anything is another event.
-    VoteReceived: "Threshold",
-    ThresholdLost: "Collecting",
+    VoteReceived: "THRESHOLD_REACHED",
+    ThresholdLost: "COLLECTING",
     // Dissent inside the settle window still aborts (§3.4); the specification's table has no such edge.
-    ByzantineDetected: "Aborted",
-    QuorumImpossible: "Aborted",
-    DeadlinePassed: "Threshold",
-    SubmitSuccess: "Submitted", // [spec eq. 20]
+    ByzantineDetected: "ABORTED_BYZANTINE",
+    QuorumImpossible: "ABORTED_BYZANTINE",
+    DeadlinePassed: "THRESHOLD_REACHED",
+    SubmitSuccess: "SUBMITTED", // [spec eq. 20]
   },
-  // From here on nothing is taken back: late votes are recorded and judged, no more.
-  Submitted: {
-    VoteReceived: "Submitted",
-    ByzantineDetected: "Submitted",
-    DeadlinePassed: "Submitted",
-    ConfirmationReceived: "Confirmed", // [spec eq. 21]
-  },
-  Confirmed: {
-    VoteReceived: "Confirmed",
-    ByzantineDetected: "Confirmed",
-    DeadlinePassed: "Confirmed",
-  },
-  Aborted: { VoteReceived: "Aborted", ByzantineDetected: "Aborted", DeadlinePassed: "Aborted" },
+  SUBMITTED: { ...stays("SUBMITTED"), ConfirmationReceived: "CONFIRMED" }, // [spec eq. 21]
+  CONFIRMED: stays("CONFIRMED"),
+  ABORTED_BYZANTINE: stays("ABORTED_BYZANTINE"),
 };
 
-export interface IllegalMove {
-  readonly code: "ILLEGAL_MOVE";
-  readonly state: VoteState;
-  readonly event: VoteEvent;
-}
-
-/** One step. An undefined pair is refused, never ignored. @see spec §6.3 */
-export function transition(state: VoteState, event: VoteEvent): Result<VoteState, IllegalMove> {
-  const next = MOVES[state][event];
-  return next === undefined ? err({ code: "ILLEGAL_MOVE", state, event }) : ok(next);
-}
-
-/** The words that etcd holds under `/transaction_status/{tx}`; Idle is the absent key. @see spec §7.1 */
-export type TxStatus =
-  | "COLLECTING"
-  | "THRESHOLD_REACHED"
-  | "SUBMITTED"
-  | "CONFIRMED"
-  | "ABORTED_BYZANTINE";
-
-export const TX_STATUSES: readonly TxStatus[] = [
-  "COLLECTING",
-  "THRESHOLD_REACHED",
-  "SUBMITTED",
-  "CONFIRMED",
-  "ABORTED_BYZANTINE",
-];
-
-export function stateOf(status: TxStatus | null): VoteState {
-  switch (status) {
-    case null:
-      return "Idle";
-    case "COLLECTING":
-      return "Collecting";
-    case "THRESHOLD_REACHED":
-      return "Threshold";
-    case "SUBMITTED":
-      return "Submitted";
-    case "CONFIRMED":
-      return "Confirmed";
-    case "ABORTED_BYZANTINE":
-      return "Aborted";
-    default:
-      return assertNever(status);
-  }
-}
-
-export function statusOf(state: VoteState): TxStatus | null {
-  switch (state) {
-    case "Idle":
-      return null;
-    case "Collecting":
-      return "COLLECTING";
-    case "Threshold":
-      return "THRESHOLD_REACHED";
-    case "Submitted":
-      return "SUBMITTED";
-    case "Confirmed":
-      return "CONFIRMED";
-    case "Aborted":
-      return "ABORTED_BYZANTINE";
-    default:
-      return assertNever(state);
-  }
+/** One step. @throws AssertionError for a pair that the table lacks. @see spec §6.3 */
+export function transition(status: TxStatus | null, event: VoteEvent): TxStatus {
+  const next = (status === null ? OPENING : MOVES[status])[event];
+  assert(next !== undefined, `illegal move: ${event} in ${status}`);
+  return next;
 }
 
 /** Whether the outcome can no longer change. */

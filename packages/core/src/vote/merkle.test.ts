@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, concatBytes, hash, utf8 } from "../bytes.ts";
-import { leafHash, merklePaths, merkleRoot, rootFromPath } from "./merkle.ts";
+import { leafHash, merkleTree, merkleRoot, rootFromPath } from "./merkle.ts";
 
 const SIZES = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 31, 33, 63, 64, 65, 100, 127, 129, 255, 256];
 
@@ -11,7 +11,7 @@ const leavesOf = (size: number): Uint8Array[] =>
 function treeOf(size: number) {
   const leaves = leavesOf(size);
   const hashes = leaves.map(leafHash);
-  return { leaves, root: bytesToHex(merkleRoot(hashes)), paths: merklePaths(hashes) };
+  return { leaves, root: bytesToHex(merkleRoot(hashes)), paths: merkleTree(hashes).paths };
 }
 
 const rootHex = (...args: Parameters<typeof rootFromPath>): string | null => {

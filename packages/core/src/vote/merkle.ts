@@ -19,26 +19,16 @@ export function merkleRoot(leafHashes: readonly Uint8Array[]): Uint8Array {
   return hash(NODE, merkleRoot(leafHashes.slice(0, split)), merkleRoot(leafHashes.slice(split)));
 }
 
-/** All inclusion paths at once, one per leaf, bottom up. */
-export function merklePaths(leafHashes: readonly Uint8Array[]): readonly (readonly Uint8Array[])[] {
-  assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
-  return walk(leafHashes).paths;
-}
-
-/** Root and all inclusion paths in one pass over the tree. */
+/** Root and all inclusion paths, one per leaf and bottom up, in one pass over the tree. */
 export function merkleTree(leafHashes: readonly Uint8Array[]): {
-  readonly root: Uint8Array;
-  readonly paths: readonly (readonly Uint8Array[])[];
+  root: Uint8Array;
+  paths: Uint8Array[][];
 } {
   assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
-  return walk(leafHashes);
-}
-
-function walk(leafHashes: readonly Uint8Array[]): { root: Uint8Array; paths: Uint8Array[][] } {
   if (leafHashes.length === 1) return { root: leafHashes[0] as Uint8Array, paths: [[]] };
   const split = splitOf(leafHashes.length);
-  const left = walk(leafHashes.slice(0, split));
-  const right = walk(leafHashes.slice(split));
+  const left = merkleTree(leafHashes.slice(0, split));
+  const right = merkleTree(leafHashes.slice(split));
   for (const path of left.paths) path.push(right.root);
   for (const path of right.paths) path.push(left.root);
   return { root: hash(NODE, left.root, right.root), paths: [...left.paths, ...right.paths] };

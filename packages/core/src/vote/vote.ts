@@ -110,20 +110,15 @@ export function encodeVote(vote: Vote): Uint8Array {
   return leaf;
 }
 
+type Bytes = Uint8Array;
+type LeafFields = [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes];
+
 /** Reads canonical vote bytes. Exactly one byte string decodes to a given vote. */
 export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   if (leaf.length > LIMITS.voteLeafBytesMax) return refuse("TOO_LARGE", "vote is too large");
-  const fields = readFields(leaf, 7);
+  const fields = readFields(leaf, 7) as LeafFields | null;
   if (fields === null) return refuse("MALFORMED", "vote fields do not fit its length");
-  const [domain, charter, epochBytes, tx, valueBytes, node, issuedBytes] = fields as [
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-    Uint8Array,
-  ];
+  const [domain, charter, epochBytes, tx, valueBytes, node, issuedBytes] = fields;
   if (textOf(domain) !== VOTE_DOMAIN) return refuse("MALFORMED", "not a vote");
   // Ids are ASCII by their grammars, so any other byte fails the parser below.
   const txId = parseTxId(textOf(tx));

@@ -1,3 +1,4 @@
+import { isRecord } from "@quorate/core";
 import { access, mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -190,8 +191,4 @@ export function parseAnvilAccounts(text: string): readonly AnvilAccount[] {
 
 function isHex(value: unknown): value is Hex {
   return typeof value === "string" && /^0x[0-9a-fA-F]+$/.test(value);
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,3 +1,5 @@
+import { isRecord } from "@quorate/core";
+
 const REQUEST_TIMEOUT_MS = 1_000;
 
 /** What one member says about the cluster. Ids are decimal strings (u64). */
@@ -82,8 +84,4 @@ async function fetchJson(
     // Not up yet, paused, or not JSON: all mean "no answer".
     return null;
   }
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -175,7 +175,7 @@ describe("across epochs", () => {
     await world.advance(next);
     const outcome = first().pipeline.record(vote(world.cluster, 1, "tx", 7));
     await world.clock.advance(1_000);
-    expect(await outcome).toEqual({ kind: "REFUSED", code: "WRONG_EPOCH" });
+    expect(await outcome).toEqual({ kind: "WRONG_EPOCH" });
     expect((await world.snapshot("tx")).status).toBeNull();
     expect(first().refusals.map((r) => r.code)).toEqual(["WRONG_EPOCH"]);
   });
@@ -217,7 +217,6 @@ describe("a crash", () => {
     await world.clock.advance(5_000);
     expect(doubles()).toEqual(["tx node-002"]);
     expect(bansOf(1)).toEqual(["PROOF"]);
-    expect(again.underWay).toBe(0);
     expect(node.accusationJournal.entries).toEqual([]);
     await restarted(node).load();
     await world.clock.advance(1_000);

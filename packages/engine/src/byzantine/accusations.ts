@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type Charters,
   doubleVotingEvidence,
   LIMITS,
@@ -22,7 +23,8 @@ import {
 import { LRUCache } from "lru-cache";
 import type { NodeMetrics } from "../telemetry/metrics.ts";
 import type { TallyView } from "../tally/tally-view.ts";
-import type { RecordOutcome } from "../receipts/refusal.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
+import { provenOffence } from "./verify-violation.ts";
 
 export interface AccusationDependencies {
   readonly store: Pick<TallyRecorder, "recordViolation">;
@@ -34,7 +36,7 @@ export interface AccusationDependencies {
   readonly sets: () => Charters;
   readonly verify: Verify;
   /** Has a vote decided on in its transaction. */
-  readonly record: (vote: VerifiedVote) => Promise<RecordOutcome>;
+  readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
   /** Called for a ban that was recorded here outside any transaction's commit. */
   readonly onBan: (ban: BanEntry, committedAtMs: number) => void;
 }
@@ -65,13 +67,6 @@ export class Accusations {
 
   constructor(dependencies: AccusationDependencies) {
     this.#deps = dependencies;
-  }
-
-  /** Accusations that are not in the tally yet. */
-  get underWay(): number {
-    let count = 0;
-    for (const keys of this.#underWay.values()) count += keys.size;
-    return count;
   }
 
   /** Takes up what an earlier run left undone. Before the network port opens; must come before any other call. */
@@ -213,17 +208,12 @@ export class Accusations {
     const { record, view, clock } = this.#deps;
     const outcomes = await Promise.all([record(first), record(second)]);
     if (outcomes.some((o) => o.kind === "EQUIVOCATION")) return;
-    if (outcomes.some((o) => o.kind === "REFUSED" && o.code === "STOPPED"))
-      throw new Error("the node stops");
+    if (outcomes.some((o) => o.kind === "STOPPED")) throw new Error("the node stops");
     const { txId, nodeId } = second.vote;
     if (view.violations(txId).get(nodeId)?.has("DOUBLE_VOTING") === true) return;
-    const at = clock.nowMs();
+    const who = { txId, nodeId, peerId: second.peerId };
     const evidence = doubleVotingEvidence(first, second);
-    const who = { peerId: second.peerId, nodeId, grade: "PROOF", evidence } as const;
-    await this.#recordViolation({
-      violation: { ...who, txId, type: "DOUBLE_VOTING", detectedAtMs: at },
-      ban: { ...who, reason: "DOUBLE_VOTING", bannedAtMs: at },
-    });
+    await this.#recordViolation(provenOffence(who, evidence, clock.nowMs()));
   }
 
   /** Tries until the store has it: the offender may never do such a thing again. */
@@ -238,7 +228,7 @@ export class Accusations {
       } catch (error) {
         if (signal.aborted || !(error instanceof StoreError) || !error.retryable) throw error;
         logger.warn("violation is not recorded yet, it is tried again", { error });
-        await clock.sleep(Math.min(5_000, 100 * 2 ** Math.min(attempt, 6)), { signal });
+        await clock.sleep(backoffMs(attempt, 100, 5_000), { signal });
       }
     // Also when the key was there already: the offender may have put something in its place.
     this.#deps.onBan(entry.ban, clock.monotonicMs());

@@ -97,7 +97,7 @@ test("a ban that is written anew, with evidence of a later id, has not moved", a
   expect(queued).toEqual(["next"]);
 });
 
-test("an abort that only its dissent supports is struck", async () => {
+test("an abort that only its dissent supports is removed", async () => {
   await ban();
   const { queued } = await stage.start();
   await write("tx", 8);

@@ -1,4 +1,4 @@
-import { type NodeId, SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
+import { SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
 import type { AbortOptions, AuditLog, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
 import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import type { Problems } from "../util/problems.ts";
@@ -52,11 +52,6 @@ export class ReputationKeeper {
 
 /** Every trustee of the epochs that are kept, under the key that its name has in the newest: a closed set of labels. */
 function newestOfEach(config: ClusterConfig): readonly Trustee[] {
-  const newest = new Map<NodeId, Trustee>();
-  const epochs = [...config.sets.keys()].sort((a, b) => a - b);
-  for (const epoch of epochs)
-    for (const trustee of config.sets.get(epoch)?.trustees ?? [])
-      newest.set(trustee.nodeId, trustee);
-  for (const trustee of config.set.trustees) newest.set(trustee.nodeId, trustee);
-  return [...newest.values()];
+  const sets = [...config.sets.values()].sort((a, b) => a.epoch - b.epoch);
+  return [...new Map([...sets, config.set].flatMap(({ byNodeId }) => [...byNodeId])).values()];
 }

@@ -1,6 +1,7 @@
 import {
   type Charters,
   type Epoch,
+  type Evidence,
   evidenceTxId,
   gradeOf,
   type PeerId,
@@ -11,17 +12,15 @@ import {
 } from "@quorate/core";
 import type { BanEntry, ClusterConfig, StandaloneViolation } from "@quorate/ports";
 
+type Violation = StandaloneViolation["violation"];
+
 /**
  * Whether a violation found in the tally is backed by its own evidence: genuine signatures, against this peer,
  * in this transaction. Whoever can write to etcd can put any violation there, and copy a genuine one to
  * other transactions, so none lowers a score unless this holds (I6). Silence leaves no signature: it is taken from
  * whoever recorded it, if it names a trustee. Pure.
  */
-export function verifyViolation(
-  violation: StandaloneViolation["violation"],
-  sets: Charters,
-  verify: Verify,
-): boolean {
+export function verifyViolation(violation: Violation, sets: Charters, verify: Verify): boolean {
   const { evidence, type, grade, peerId, nodeId, txId } = violation;
   if (evidence.type !== type || grade !== gradeOf(type)) return false;
   // The name stands beside the evidence, unsigned: an offender could put another trustee's there.
@@ -40,7 +39,7 @@ export function everyCharter({ signed }: Pick<ClusterConfig, "signed">): Charter
 /** Whether a violation is backed, and by the key that its name has in this epoch: a transaction knows its voters by name. */
 export function countsIn(
   epoch: Epoch | undefined,
-  violation: StandaloneViolation["violation"],
+  violation: Violation,
   config: ClusterConfig,
   verify: Verify,
 ): boolean {
@@ -55,7 +54,7 @@ export function violationBehind(
   { reason: type, bannedAtMs: detectedAtMs, ...rest }: BanEntry,
   sets: Charters,
   verify: Verify,
-): StandaloneViolation["violation"] | null {
+): Violation | null {
   const txId = evidenceTxId(rest.evidence);
   if (txId === null) return null;
   const violation = { ...rest, txId, type, detectedAtMs };
@@ -90,4 +89,17 @@ export function bansInForce(
       ([, ban]) => violationBehind(ban, sets, verify) !== null && !hasEnded(ban, config),
     ),
   );
+}
+
+/** A violation that its offender's own signatures prove, with the ban for it. */
+export function provenOffence(
+  { txId, peerId, nodeId }: Pick<Violation, "txId" | "peerId" | "nodeId">,
+  evidence: Extract<Evidence, { readonly type: "DOUBLE_VOTING" | "INVALID_SIGNATURE" }>,
+  atMs: number,
+): StandaloneViolation {
+  const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
+  return {
+    violation: { ...who, txId, type: evidence.type, detectedAtMs: atMs },
+    ban: { ...who, reason: evidence.type, bannedAtMs: atMs },
+  };
 }

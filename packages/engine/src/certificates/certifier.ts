@@ -1,13 +1,14 @@
 import {
   type Batch,
-  type Bytes32,
   batchIdOf,
+  type Bytes32,
   type Charter,
   type EvmAddress,
   LIMITS,
   orderSignatures,
   type PeerId,
   type Recover,
+  type ResultItem,
   type Signature,
   signaturesNeeded,
   signingDigest,
@@ -115,22 +116,11 @@ export class Certifier implements Running {
     this.#lease = lease;
     this.#options = options;
     this.#deps = dependencies;
-    const job = (
-      name: string,
-      everyMs: () => number,
-      work: (options: Options) => Promise<void>,
-    ): Job => new Job({ name, everyMs, work }, dependencies);
+    const ask = { name: "asking trustees for signatures", everyMs: () => this.#untilDueMs() };
+    const store = { name: "storing certificates", everyMs: () => EVERY_MS };
     this.#jobs = {
-      ask: job(
-        "asking trustees for signatures",
-        () => this.#untilDueMs(),
-        (o) => this.#ask(o),
-      ),
-      store: job(
-        "storing certificates",
-        () => EVERY_MS,
-        (o) => this.#store(o),
-      ),
+      ask: new Job({ ...ask, work: (call) => this.#ask(call) }, dependencies),
+      store: new Job({ ...store, work: (call) => this.#store(call) }, dependencies),
     };
   }
 
@@ -322,7 +312,7 @@ export class Certifier implements Running {
   /** Asks for what the contract does not hold already. An endpoint that is away holds up no signature. */
   async #askUnrecorded(
     charter: Bytes32,
-    items: Extract<Batch, { readonly kind: "results" }>["items"],
+    items: readonly ResultItem[],
     options: Options,
   ): Promise<void> {
     const { chain, onRecorded } = this.#deps;

@@ -1,6 +1,5 @@
 import {
   type Charters,
-  isSettled,
   LIMITS,
   LogPace,
   type TxId,
@@ -113,13 +112,13 @@ export class Confirmations {
     const { view } = this.#deps;
     for (const txId of touched) {
       const status = view.status(txId);
-      if (status === "SUBMITTED" || status === "CONFIRMED") this.#await(txId, isSettled(status));
+      if (status === "SUBMITTED" || status === "CONFIRMED") this.#await(txId);
     }
   }
 
   /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
   look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
-    this.#await(txId, true);
+    this.#await(txId);
     if (!this.#awaited.has(txId)) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
@@ -141,16 +140,14 @@ export class Confirmations {
     return this.#awaited.size === 0 && isSure;
   }
 
-  #await(txId: TxId, soon: boolean): void {
+  #await(txId: TxId): void {
     if (this.#confirmed.has(txId)) return;
     this.#awaited.add(txId);
     forgetOldest(this.#awaited);
-    if (soon) {
-      this.#waitMs = WAIT_MS_MIN;
-      // Not at once: what comes together is read together.
-      this.#dueMs = Math.min(this.#dueMs, this.#deps.clock.monotonicMs() + WAIT_MS_MIN);
-    }
-    if (soon || this.#awaited.size === 1) this.#job.wake();
+    this.#waitMs = WAIT_MS_MIN;
+    // Not at once: what comes together is read together.
+    this.#dueMs = Math.min(this.#dueMs, this.#deps.clock.monotonicMs() + WAIT_MS_MIN);
+    this.#job.wake();
   }
 
   async #readWhenDue({ signal }: { readonly signal: AbortSignal }): Promise<void> {
@@ -192,7 +189,7 @@ export class Confirmations {
       if (found.size > 0) onConfirmed(found, final.number);
     }
     metrics.confirmationsWait.set({}, this.#awaited.size);
-    this.#tellMissing(clock.monotonicMs());
+    this.#reportMissing(clock.monotonicMs());
   }
 
   /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */
@@ -221,7 +218,7 @@ export class Confirmations {
   }
 
   /** Somebody has written so to etcd, or the submitter was deceived: nothing else delivers the value any more. */
-  #tellMissing(nowMs: number): void {
+  #reportMissing(nowMs: number): void {
     const { metrics, logger } = this.#deps;
     const lasting = [...this.#missing].filter(([, sinceMs]) => nowMs - sinceMs >= MISSING_MS);
     metrics.confirmationsMissing.set({}, lasting.length);

@@ -120,14 +120,9 @@ export class Cosigner {
     this.#options = options;
     this.#deps = dependencies;
     this.#seen = new SeenVotes(dependencies);
-    this.#job = new Job(
-      {
-        name: "signing outcomes",
-        everyMs: () => this.#untilDueMs(),
-        work: (call) => this.#signDue(call),
-      },
-      { ...dependencies, problems: new Problems(dependencies) },
-    );
+    const work = (call: Call): Promise<void> => this.#signDue(call);
+    const plan = { name: "signing outcomes", everyMs: () => this.#untilDueMs(), work };
+    this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
   }
 
   /** Whether enough trustees have signed the abort, and there will never be a result. */
@@ -148,7 +143,8 @@ export class Cosigner {
   onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
     this.#seen.onView(touched);
     for (const change of set.changes) {
-      if (change.kind === "signature") this.#noteSignature(change);
+      if (change.kind === "signature")
+        this.#noteSignature(change.batchId, change.signer, change.signature);
       else if (change.kind !== "batch") continue;
       else if (change.batch === null) this.#asked.delete(change.id);
       else this.#take({ id: change.id, batch: change.batch, signatures: new Map() });
@@ -186,8 +182,7 @@ export class Cosigner {
       dueMs: 0,
       waitMs: WAIT_MS_MIN,
     });
-    for (const [signer, signature] of signatures)
-      this.#noteSignature({ batchId: id, signer, signature });
+    for (const [signer, signature] of signatures) this.#noteSignature(id, signer, signature);
   }
 
   #waiting(): readonly Asked[] {
@@ -305,11 +300,8 @@ export class Cosigner {
     options: Call,
   ): Promise<Judgement> {
     const { journal, verify, heard } = this.#deps;
-    const unsigned = items.filter(({ txId }) => journal.get(txId) === undefined);
-    const snapshots = await this.#snapshotsOf(
-      unsigned.map(({ txId }) => txId),
-      options,
-    );
+    const unsigned = items.map(({ txId }) => txId).filter((id) => journal.get(id) === undefined);
+    const snapshots = await this.#snapshotsOf(unsigned, options);
     const entries: OutcomeEntry[] = [];
     for (const { txId, value } of items) {
       const signed = journal.get(txId);
@@ -378,15 +370,7 @@ export class Cosigner {
     return new Map((await Promise.all(read)).map(({ snapshot }) => [snapshot.txId, snapshot]));
   }
 
-  #noteSignature({
-    batchId,
-    signer,
-    signature,
-  }: {
-    readonly batchId: Bytes32;
-    readonly signer: EvmAddress;
-    readonly signature: Signature;
-  }): void {
+  #noteSignature(batchId: Bytes32, signer: EvmAddress, signature: Signature): void {
     const { charters, chain, recover, journal, logger } = this.#deps;
     const asked = this.#asked.get(batchId);
     if (asked?.batch.kind !== "aborts" || asked.signers.has(signer)) return;

@@ -109,7 +109,7 @@ test("votes that come after the deadline undo no abort", async () => {
   expect(await isKept("tx")).toBe(true);
 });
 
-test("an abort of what t trustees voted in time is struck, though the database was away until the deadline had passed", async () => {
+test("an abort of what t trustees voted in time is removed, though the database was away until the deadline had passed", async () => {
   const { queued } = await stage.start();
   stage.storeFault = failing;
   await stage.votes("early", [7, 7, 7, 7, null]);
@@ -138,7 +138,7 @@ test("who votes long before the others, and calls it aborted as they come, ends 
   expect(queued).toEqual(["tx"]);
 });
 
-test("an abort of what one trustee alone voted on is struck, however long it has waited", async () => {
+test("an abort of what one trustee alone voted on is removed, however long it has waited", async () => {
   await stage.start();
   await stage.votes("tx", [7, null, null, null, null]);
   await stage.forge("tx", { status: "ABORTED_BYZANTINE", value: 7 });

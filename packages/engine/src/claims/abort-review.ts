@@ -31,14 +31,14 @@ type Options = { readonly signal: AbortSignal };
 
 /** So many are looked at in one go. */
 const AT_ONCE = 100;
-/** What was struck is looked at again after so long, in ms. */
-const STRUCK_MS = 10_000;
+/** What was removed is looked at again after so long, in ms. */
+const REMOVED_MS = 10_000;
 const REASON = "it is aborted in etcd, and the votes or the time that passed support that";
 
 /**
  * Looks whether what is aborted in etcd is so by right: anybody who writes there can say it. Somebody must have voted
  * against the value, or t votes must be missing when the charter's deadline has passed since this process saw the
- * clock start. What is not so by right is struck. That is stored before trustees are asked to sign it, and no such id is ever claimed.
+ * clock start. What is not so by right is removed. That is stored before trustees are asked to sign it, and no such id is ever claimed.
  */
 export class AbortReview implements Running {
   readonly #deps: AbortReviewDependencies;
@@ -48,7 +48,7 @@ export class AbortReview implements Running {
   /** When what is aborted is to be looked at. */
   readonly #dueMs = new Map<TxId, number>();
   /** What t trustees voted in time, though it was aborted in etcd, and when it is looked at again. */
-  readonly #struckMs = new Map<TxId, number>();
+  readonly #removedMs = new Map<TxId, number>();
   /** Aborted before this process led: their votes may have been purged since. */
   readonly #listed = new Set<TxId>();
   readonly #job: Job;
@@ -83,7 +83,7 @@ export class AbortReview implements Running {
     const nowMs = this.#deps.clock.monotonicMs();
     if (status === "ABORTED_BYZANTINE") {
       // Also when it is known: votes go on coming.
-      this.#dueMs.set(txId, Math.max(nowMs, this.#struckMs.get(txId) ?? nowMs));
+      this.#dueMs.set(txId, Math.max(nowMs, this.#removedMs.get(txId) ?? nowMs));
       this.#job.wake();
     } else if (status !== "COLLECTING" && status !== "THRESHOLD_REACHED") this.#forget(txId);
   }
@@ -91,7 +91,7 @@ export class AbortReview implements Running {
   #forget(txId: TxId): void {
     this.#seenMs.delete(txId);
     this.#dueMs.delete(txId);
-    this.#struckMs.delete(txId);
+    this.#removedMs.delete(txId);
     this.#listed.delete(txId);
   }
 
@@ -129,7 +129,7 @@ export class AbortReview implements Running {
       return false;
     }
     if (this.#repair.isAhead(read.snapshot)) {
-      this.#dueMs.set(txId, nowMs + STRUCK_MS);
+      this.#dueMs.set(txId, nowMs + REMOVED_MS);
       return false;
     }
     const isVoted = isVotedOn(seen.complete(read.snapshot), this.#deps);
@@ -141,7 +141,7 @@ export class AbortReview implements Running {
     const said = await this.#repair.votesSay(read.snapshot, options);
     if (said.backing.kind === "dissent") return true;
     if (!said.mayEnd) {
-      await this.#strike(read, said, options);
+      await this.#remove(read, said, options);
       this.#seenMs.delete(txId);
       return false;
     }
@@ -153,18 +153,18 @@ export class AbortReview implements Running {
     // Votes that come after the deadline undo no abort.
     const isBacked =
       said.backing.kind === "backed" &&
-      (this.#struckMs.has(txId) || seen.wereInTime(txId, said.charter, deadlineMs));
+      (this.#removedMs.has(txId) || seen.wereInTime(txId, said.charter, deadlineMs));
     // They are purged only long after an abort that the database knows: somebody else took them away, or there were none.
     const isEmptied = read.snapshot.votes.size === 0;
     if (isBacked || isEmptied) {
-      await this.#strike(read, said, options);
+      await this.#remove(read, said, options);
       return false;
     }
     this.#dueMs.set(txId, atMs);
     return atMs <= nowMs;
   }
 
-  async #strike(read: VersionedSnapshot, said: VotesSay, options: Options): Promise<void> {
+  async #remove(read: VersionedSnapshot, said: VotesSay, options: Options): Promise<void> {
     const { metrics, logger, clock } = this.#deps;
     const { txId } = read.snapshot;
     metrics.claims.inc({ outcome: "unfounded-abort" });
@@ -176,8 +176,8 @@ export class AbortReview implements Running {
     // Nobody could vote meanwhile.
     this.#seenMs.set(txId, nowMs);
     // Whoever writes it again and again is answered at this pace.
-    this.#struckMs.set(txId, nowMs + STRUCK_MS);
-    this.#dueMs.set(txId, nowMs + STRUCK_MS);
+    this.#removedMs.set(txId, nowMs + REMOVED_MS);
+    this.#dueMs.set(txId, nowMs + REMOVED_MS);
     await this.#repair.putRight(read, said, options);
   }
 }

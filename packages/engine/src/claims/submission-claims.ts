@@ -226,7 +226,7 @@ export class SubmissionClaims {
       version: base.version,
       writes,
       // With this status nobody has decided it: a decision that stands there would keep it from being claimed for ever.
-      strikes: base.snapshot.decision !== null,
+      removes: base.snapshot.decision !== null,
     }));
     const outcomes =
       commits.length === 0

@@ -119,7 +119,7 @@ export class TallyRepair {
       counts: new Map(touched.map(({ vote }) => [vote.value, all.get(vote.value) ?? 0])),
     };
     // These votes were recorded before: no ban key holds them back.
-    const commits = [{ version, writes, bansSeen: revision, votesSeen: revision, strikes: true }];
+    const commits = [{ version, writes, bansSeen: revision, votesSeen: revision, removes: true }];
     const [outcome] = await store.commit(commits, config().epochVersion, options);
     if (outcome?.kind === "conflict") view.adopt(outcome.fresh);
     return outcome?.kind === "committed";

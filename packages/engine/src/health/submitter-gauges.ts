@@ -4,32 +4,17 @@ import type {
   Chain,
   ChainSigner,
   Clock,
-  Counter,
   FinalityMode,
-  Gauge,
   Logger,
   MetricsFactory,
   SubmissionStore,
 } from "@quorate/ports";
 import type { Need, Problems } from "../util/problems.ts";
 
-/** What a submitter looks at on its own account; each process does, leading or not. */
-export interface SubmitterWatchMetrics {
-  readonly balance: Gauge;
-  readonly nonceGap: Gauge;
-  readonly oldestPending: Gauge;
-  readonly headAge: Gauge;
-  readonly endpoints: Gauge;
-  readonly endpointsUp: Gauge;
-  readonly postgresUp: Gauge;
-  readonly lastBackup: Gauge;
-  readonly failures: Counter<"what">;
-}
-
 const WATCHED = ["chain", "postgres", "backup"] as const;
 
-/** @see spec §13.1 */
-export function submitterWatchMetrics(factory: MetricsFactory): SubmitterWatchMetrics {
+/** What a submitter looks at on its own account; each process does, leading or not. @see spec §13.1 */
+export function submitterWatchMetrics(factory: MetricsFactory) {
   return {
     balance: factory.gauge({
       name: "submitter_balance_ether",
@@ -99,7 +84,7 @@ const GAS_OF_ANY = 50_000n;
 export class SubmitterGauges {
   readonly #finality: FinalityMode;
   readonly #deps: SubmitterGaugesDependencies;
-  readonly #metrics: SubmitterWatchMetrics;
+  readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
     this.#finality = finality;

@@ -1,27 +1,14 @@
-import { type Charter, LIMITS, type NodeId, type TxStatus } from "@quorate/core";
-import type { ChangeSet, Counter, Gauge, GossipStatus, MetricsFactory } from "@quorate/ports";
+import { type Charter, isSettled, LIMITS, type NodeId } from "@quorate/core";
+import type { ChangeSet, GossipStatus, MetricsFactory } from "@quorate/ports";
 import { NODE_CHECKS } from "./readiness.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
 /**
  * What this node sees of each trustee. The label `node` is a trustee's node id: a closed set, at most
  * `LIMITS.trusteesMax` at a time. All nodes see the same votes, so take the maximum over nodes, not the sum.
+ * @see spec §13.1
  */
-export interface TrusteeMetrics {
-  readonly votes: Counter<"node">;
-  readonly lateVotes: Counter<"node">;
-  readonly absentSince: Gauge<"node">;
-  readonly connected: Gauge<"node">;
-  readonly roundTrip: Gauge<"node">;
-  readonly clockOffset: Gauge<"node">;
-  readonly threshold: Gauge;
-  readonly trustees: Gauge;
-  readonly voting: Gauge;
-  readonly check: Gauge<"check">;
-}
-
-/** @see spec §13.1 */
-export function trusteeMetrics(factory: MetricsFactory): TrusteeMetrics {
+export function trusteeMetrics(factory: MetricsFactory) {
   const labels = ["node"] as const;
   return {
     votes: factory.counter({
@@ -75,16 +62,11 @@ export function trusteeMetrics(factory: MetricsFactory): TrusteeMetrics {
   };
 }
 
-const DECIDED: ReadonlySet<TxStatus | null> = new Set([
-  "SUBMITTED",
-  "CONFIRMED",
-  "ABORTED_BYZANTINE",
-]);
 const MS_PER_SECOND = 1_000;
 
 /** Keeps the metrics of the trustees up to date. Synchronous and without effects of its own. */
 export class TrusteeBoard {
-  readonly #metrics: TrusteeMetrics;
+  readonly #metrics: ReturnType<typeof trusteeMetrics>;
   readonly #known = new Set<NodeId>();
   readonly #offsetsMs = new Map<NodeId, number>();
   readonly #absentSinceMs: (nodeId: NodeId) => number | null;
@@ -100,15 +82,15 @@ export class TrusteeBoard {
       if (change.kind === "vote") {
         const { nodeId } = change.vote.vote;
         // After a reconnection the stream may bring again what is in view.
-        if (view.votes(change.txId).has(nodeId) || !this.#isKnown(nodeId)) continue;
+        if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
         this.#metrics.votes.inc({ node: nodeId });
-        if (DECIDED.has(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
+        if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
       }
   }
 
   /** A vote came straight from its trustee. Both times in ms since the Unix epoch. */
   heard(nodeId: NodeId, issuedAtMs: number, nowMs: number): void {
-    if (!this.#isKnown(nodeId)) return;
+    if (!this.#known.has(nodeId)) return;
     this.#offsetsMs.set(nodeId, nowMs - issuedAtMs);
     this.#metrics.clockOffset.set({ node: nodeId }, (nowMs - issuedAtMs) / MS_PER_SECOND);
   }
@@ -150,10 +132,6 @@ export class TrusteeBoard {
     metrics.trustees.set({}, set.trustees.length);
     metrics.voting.set({}, voting);
     for (const { name, ok } of checks) metrics.check.set({ check: name }, ok ? 1 : 0);
-  }
-
-  #isKnown(nodeId: NodeId): boolean {
-    return this.#known.has(nodeId);
   }
 
   /** From the first moment at 0, so that the first vote is an increase. */

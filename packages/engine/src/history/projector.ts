@@ -1,4 +1,4 @@
-import { type Charters, LIMITS, type PeerId, type Verify } from "@quorate/core";
+import { backoffMs, type Charters, LIMITS, type PeerId, type Verify } from "@quorate/core";
 import {
   type AbortOptions,
   type AuditBatch,
@@ -288,7 +288,7 @@ export class Projector {
       } catch (error) {
         if (options.signal?.aborted === true || !(error instanceof Error)) throw error;
         problems.noteTask(TASK, error);
-        await clock.sleep(Math.min(5_000, 100 * 2 ** Math.min(attempt, 6)), options);
+        await clock.sleep(backoffMs(attempt, 100, 5_000), options);
       }
     }
   }

@@ -1,4 +1,5 @@
 import {
+  backoffMs,
   type ClusterId,
   LIMITS,
   type NodeId,
@@ -163,8 +164,8 @@ export class ReceiptBook implements RefusalSink {
 
   #putOff(error: unknown): void {
     const { clock, logger } = this.#deps;
-    const pauseMs = RECEIPT_BOUNDS.flushMs * 2 ** this.#failures;
-    this.#retryAtMs = clock.monotonicMs() + Math.min(pauseMs, RECEIPT_BOUNDS.retryMsMax);
+    const pauseMs = backoffMs(this.#failures, RECEIPT_BOUNDS.flushMs, RECEIPT_BOUNDS.retryMsMax);
+    this.#retryAtMs = clock.monotonicMs() + pauseMs;
     // Once an outage, not once an attempt.
     if (this.#failures === 0)
       logger.warn("receipts can't be written; they are kept here and tried again", { error });

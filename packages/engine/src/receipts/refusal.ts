@@ -1,4 +1,12 @@
-import type { NodeId, PeerId, RefusalReason, TxId, VerifiedVote, VoteOutcome } from "@quorate/core";
+import type {
+  NodeId,
+  PeerId,
+  RefusalReason,
+  RefusedByRules,
+  TxId,
+  Value,
+  VerifiedVote,
+} from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 
 /** A message or a vote that was not taken, as far as it could be read. */
@@ -18,31 +26,14 @@ export interface RefusalSink {
   refuse(refusal: Refusal): unknown;
 }
 
-/** How a vote ended for whoever handed it in. */
-export type RecordOutcome =
-  /** It is in etcd, written by this node or another. */
-  | { readonly kind: "RECORDED" }
-  /** The trustee's other value stands; both signatures are recorded as evidence. */
-  | { readonly kind: "EQUIVOCATION" }
-  | {
-      readonly kind: "REFUSED";
-      readonly code:
-        | "BANNED"
-        | "WRONG_EPOCH"
-        | "UNKNOWN_TRUSTEE"
-        /** Decided long ago: its votes are archived, and the id is never open again. */
-        | "ARCHIVED"
-        | "QUEUE_FULL"
-        /** It would open one lone id too many. */
-        | "QUOTA"
-        | "STOPPED"
-        | "JOURNAL_FAILED";
-    };
-
-/** Why the rules refuse a vote, in their own words. */
-export type RefusedByRules =
-  | Extract<VoteOutcome, { kind: "REFUSED" }>["code"]
-  | Extract<VoteOutcome, { kind: "EQUIVOCATION" }>["kind"];
+/** How a vote ended for whoever handed it in. The API's table of refusals has a row for each kind but RECORDED. */
+export type CastOutcome =
+  /** RECORDED: it is in etcd, written by this node or another. */
+  | { readonly kind: "RECORDED" | RefusedByRules }
+  /** QUOTA: it would open one lone id too many. */
+  | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
+  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
+  | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 
 const BY_RULES: Readonly<Record<RefusedByRules, RefusalReason>> = {
   BANNED: "trustee_banned",

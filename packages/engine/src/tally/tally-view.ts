@@ -2,8 +2,8 @@ import {
   addViolation,
   assert,
   claimOf,
-  type EvidenceGrade,
   emptySnapshot,
+  type EvidenceGrade,
   type FinalDecision,
   isArchived,
   isSettled,
@@ -13,6 +13,7 @@ import {
   type SignedVote,
   type TxId,
   type TxRecord,
+  type TxSnapshot,
   type TxStatus,
   type TxWrites,
   type Value,
@@ -142,12 +143,9 @@ export class TallyView {
     // Of an archived one there is nothing but its decision, and that must be known: it would look like a new one.
     if (fresh.version === 0n && entry === undefined && !isArchived(fresh.snapshot)) return;
     this.#put(txId, {
-      status: fresh.snapshot.status,
-      record: fresh.snapshot.record,
+      ...fresh.snapshot,
       votes: new Map(fresh.snapshot.votes),
-      violations: new Map([...fresh.snapshot.violations].map(([n, t]) => [n, new Set(t)])),
-      claim: fresh.snapshot.claim,
-      decision: fresh.snapshot.decision,
+      violations: copyOf(fresh.snapshot.violations),
       version: fresh.version,
       asOf: fresh.revision,
       complete: true,
@@ -158,9 +156,7 @@ export class TallyView {
   adoptCommit(base: VersionedSnapshot, writes: TxWrites, revision: bigint): void {
     const votes = new Map(base.snapshot.votes);
     for (const v of writes.newVotes) votes.set(v.vote.nodeId, v);
-    const violations = new Map<NodeId, Set<ViolationType>>(
-      [...base.snapshot.violations].map(([n, t]) => [n, new Set(t)]),
-    );
+    const violations = copyOf(base.snapshot.violations);
     for (const v of writes.violations) addViolation(violations, v.nodeId, v.type);
     const { txId } = writes;
     // One that was recorded by itself meanwhile fails no guard of ours, and is not in what we decided on.
@@ -193,8 +189,10 @@ export class TallyView {
     const skip = new Set<TxId>();
     for (const change of changes) {
       if (change.kind === "ban") this.setBan(change.peerId, change.ban);
-      else if (change.kind === "presence") this.#setPresence(change.peerId, change.presence);
-      else if ("txId" in change) {
+      else if (change.kind === "presence") {
+        if (change.presence === null) this.#presence.delete(change.peerId);
+        else this.#presence.set(change.peerId, change.presence);
+      } else if ("txId" in change) {
         touched.add(change.txId);
         if (change.kind === "status" && !this.#openOrAdvance(change, set.revision))
           skip.add(change.txId);
@@ -235,21 +233,12 @@ export class TallyView {
       this.#put(change.txId, { ...newEntry(), decision, complete, asOf: revision });
       return false;
     }
-    const foretold = entry !== undefined && entry.status === null && entry.violations.size > 0;
-    if ((change.created && !foretold) || entry === undefined)
-      this.#put(change.txId, {
-        ...newEntry(),
-        complete: change.created,
-        version: revision,
-        asOf: revision,
-      });
-    else {
-      entry.version = revision;
-      entry.asOf = revision;
-      // Moved to the end: eviction takes what has been quiet longest.
-      this.#entries.delete(change.txId);
-      this.#entries.set(change.txId, entry);
-    }
+    const at = { version: revision, asOf: revision };
+    const isAccused = entry !== undefined && entry.status === null && entry.violations.size > 0;
+    if ((change.created && !isAccused) || entry === undefined)
+      this.#put(change.txId, { ...newEntry(), complete: change.created, ...at });
+    // Put again, at the end: eviction takes what has been quiet longest.
+    else this.#put(change.txId, Object.assign(entry, at));
     return true;
   }
 
@@ -298,11 +287,6 @@ export class TallyView {
       this.#grades.set(peer, ban.grade);
     }
   }
-
-  #setPresence(peer: PeerId, presence: Presence | null): void {
-    if (presence === null) this.#presence.delete(peer);
-    else this.#presence.set(peer, presence);
-  }
 }
 
 function newEntry(): Entry {
@@ -319,6 +303,7 @@ function newEntry(): Entry {
   };
 }
 
-function orderOf(change: Change): number {
-  return change.kind === "status" ? 0 : 1;
-}
+const orderOf = (change: Change): number => (change.kind === "status" ? 0 : 1);
+
+const copyOf = (violations: TxSnapshot["violations"]): Entry["violations"] =>
+  new Map([...violations].map(([nodeId, types]) => [nodeId, new Set(types)]));

@@ -1,12 +1,6 @@
-import { ABORT_REASONS, REFUSAL_REASONS, SUBMISSION_MOVES } from "@quorate/core";
+import { ABORT_REASONS, REFUSAL_REASONS, SUBMISSION_MOVES, VIOLATION_TYPES } from "@quorate/core";
 import type { Counter, Gauge, Histogram, MetricsFactory } from "@quorate/ports";
 
-const VIOLATIONS = [
-  "DOUBLE_VOTING",
-  "MINORITY_VOTE",
-  "INVALID_SIGNATURE",
-  "SILENT_FAILURE",
-] as const;
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 /** The metrics of a trustee node. Names as the specification prints them. @see spec §13.1 */
@@ -55,7 +49,7 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
       name: "votes_rejected_byzantine_total",
       help: "Violations this node committed to the record, by type.",
       labels: ["type"],
-      initial: VIOLATIONS.map((type) => ({ type })),
+      initial: VIOLATION_TYPES.map((type) => ({ type })),
     }),
     thresholdReached: factory.counter({
       name: "threshold_reached_total",

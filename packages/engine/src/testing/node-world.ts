@@ -4,6 +4,7 @@ import {
   makeCharter,
   onlySet,
   parseEpoch,
+  type RefusedByRules,
   type Rules,
   type TxId,
   type TxSnapshot,
@@ -33,7 +34,6 @@ import {
 import { Accusations } from "../byzantine/accusations.ts";
 import { nodeMetrics } from "../telemetry/metrics.ts";
 import { Muted } from "../byzantine/muted.ts";
-import type { RefusedByRules } from "../receipts/refusal.ts";
 import { rendezvousRank } from "../voting/rendezvous.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import { type TrustDependencies, TrustedCharters } from "../contract/trusted-charters.ts";

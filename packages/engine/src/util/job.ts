@@ -1,3 +1,4 @@
+import { backoffMs } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { FencedError } from "./fenced-error.ts";
 import type { Problems } from "./problems.ts";
@@ -80,7 +81,7 @@ export class Job implements Running {
   /** News may come in a stream, so the first moment passes in any case. */
   async #waitAfter(failures: number, options: Options): Promise<void> {
     await this.#deps.clock.sleep(RETRY_MS.first, options).catch(() => {});
-    const retryMs = Math.min(RETRY_MS.most, RETRY_MS.first * 2 ** Math.min(failures, 10));
+    const retryMs = backoffMs(failures, RETRY_MS.first, RETRY_MS.most);
     if (!options.signal.aborted) await this.#wait(retryMs - RETRY_MS.first);
   }
 

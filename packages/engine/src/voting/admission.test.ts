@@ -10,7 +10,6 @@ import {
 import type { GossipMessage, StandaloneViolation } from "@quorate/ports";
 import {
   MemoryNetwork,
-  memoryLogger,
   memoryMetrics,
   nodeAt,
   nodeEd25519,
@@ -80,7 +79,6 @@ class Door {
       },
     },
     clock: this.clock,
-    logger: memoryLogger(),
     metrics: nodeMetrics(this.metrics),
     offer: this.#offer,
     onBadSignature: (entry) => void this.blamed.push(entry),

@@ -26,7 +26,6 @@ import type {
   GossipEnvelope,
   GossipMessage,
   GossipVerdict,
-  Logger,
   StandaloneViolation,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
@@ -36,6 +35,7 @@ import type { RefusalSink } from "../receipts/refusal.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import { TokenBucket } from "../util/token-bucket.ts";
 import type { VoteSpans } from "../telemetry/vote-spans.ts";
+import { provenOffence } from "../byzantine/verify-violation.ts";
 
 /** Why a message was not let in; closed, for it is a metric label. A duplicate is no refusal: its vote has been taken. */
 export type AdmissionReason = RefusalReason | "duplicate";
@@ -47,7 +47,6 @@ export interface AdmissionDependencies {
   readonly view: TallyView;
   readonly ed25519: Ed25519;
   readonly clock: Clock;
-  readonly logger: Logger;
   readonly metrics: NodeMetrics;
   readonly receipts: RefusalSink;
   /** Takes verified votes; false when its queue is full. */
@@ -61,6 +60,8 @@ export interface AdmissionDependencies {
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
   readonly spans?: VoteSpans | undefined;
 }
+
+type Refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict;
 
 /** A frame that decoded well. */
 interface Heard {
@@ -88,8 +89,18 @@ export class Admission {
   /** Epoch and value of the votes that were taken: a new time or sequence number makes no new vote. */
   readonly #seen = new LRUCache<TxId, Map<NodeId, string>>({ max: LIMITS.viewTransactionsMax });
   /** What each peer may still pass on of each author. */
-  readonly #passed = new LRUCache<string, TokenBucket>({ max: 10 * LIMITS.authorAllowancesMax });
-  readonly #allowances = new LRUCache<PeerId, Allowance>({ max: LIMITS.authorAllowancesMax });
+  readonly #passed = new LRUCache<string, TokenBucket>({
+    max: 10 * LIMITS.authorAllowancesMax,
+    memoMethod: () => new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs()),
+  });
+  readonly #allowances = new LRUCache<PeerId, Allowance>({
+    max: LIMITS.authorAllowancesMax,
+    memoMethod: () => ({
+      votes: new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs()),
+      held: new TokenBucket(LIMITS.authorSpareVotes, this.#deps.clock.monotonicMs()),
+      stale: new TokenBucket(LIMITS.authorSpareVotes, this.#deps.clock.monotonicMs()),
+    }),
+  });
 
   constructor(dependencies: AdmissionDependencies) {
     this.#deps = dependencies;
@@ -108,19 +119,18 @@ export class Admission {
     // [REJECT] nothing: an unknown author may be a trustee of an epoch this node has not heard of yet.
     if (!isAuthor(author)) return this.#refuse("IGNORE", "author_not_trustee", message);
     if (view.bans.has(author)) return this.#refuse("IGNORE", "author_banned", message);
-    const allowance = this.#allowanceOf(author);
+    const allowance = this.#allowances.memo(author);
     const nowMs = clock.monotonicMs();
     const frame = decodeFrame(message.data);
     const cost = Math.max(LIMITS.frameCostVotesMin, frame.ok ? frame.value.leaves.length : 0);
     // By who brings it too: old messages of the author, replayed by others, must not use up its own allowance.
-    if (!this.#passingOn(message).take(cost, nowMs))
+    if (!this.#passed.memo(`${message.forwarder} ${author}`).take(cost, nowMs))
       return this.#refuse("IGNORE", "rate_limited", message);
     // [REJECT] the frame must decode within its limits.
     const read = frame.ok ? readFrame(frame.value) : frame;
     if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
     const votes = read.value;
-    const refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason): GossipVerdict =>
-      this.#refuse(verdict, reason, message, votes);
+    const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
     const news = votes.filter((vote) => !this.#isRepeated(vote));
     if (news.length === 0) return refuse("IGNORE", "duplicate");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
@@ -143,11 +153,7 @@ export class Admission {
     return this.#seen.peek(txId)?.get(nodeId) === wordOf(vote);
   }
 
-  #checkSignature(
-    message: GossipMessage,
-    heard: Heard,
-    refuse: (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict,
-  ): GossipVerdict {
+  #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
     const { ed25519, view, sets, spans } = this.#deps;
     const { opened, stale } = heard;
     const checkingAtMs = spans?.now() ?? 0;
@@ -164,7 +170,7 @@ export class Admission {
     );
     if (!verified.ok) {
       if (verified.error.code !== "BAD_SIGNATURE") return refuse("IGNORE", "wrong_cluster");
-      this.#blameAuthor(message, opened.votes);
+      this.#blameAuthor(message, named);
       return refuse("REJECT", "bad_signature");
     }
     // What others pass on may be old; what a trustee publishes is not older than it wants it to seem.
@@ -200,53 +206,18 @@ export class Admission {
     return held === votes.length ? "quota" : null;
   }
 
-  #passingOn({ forwarder, author }: GossipMessage): TokenBucket {
-    const key = `${forwarder} ${author}`;
-    const known = this.#passed.get(key);
-    if (known !== undefined) return known;
-    const bucket = new TokenBucket(LIMITS.authorVotes, this.#deps.clock.monotonicMs());
-    this.#passed.set(key, bucket);
-    return bucket;
-  }
-
-  #allowanceOf(author: PeerId): Allowance {
-    const known = this.#allowances.get(author);
-    if (known !== undefined) return known;
-    const now = this.#deps.clock.monotonicMs();
-    const allowance: Allowance = {
-      votes: new TokenBucket(LIMITS.authorVotes, now),
-      held: new TokenBucket(LIMITS.authorSpareVotes, now),
-      stale: new TokenBucket(LIMITS.authorSpareVotes, now),
-    };
-    this.#allowances.set(author, allowance);
-    return allowance;
-  }
-
   #isStale(vote: Vote): boolean {
     const skewMs = Math.abs(this.#deps.clock.nowMs() - vote.issuedAtMs);
     return skewMs > LIMITS.clockSkewRejectedMs;
   }
 
   /** [spec §3.1 Type 3] The outer signature proves who published it. */
-  #blameAuthor(message: GossipMessage, votes: readonly SignedVote[]): void {
-    const named = votes[0]?.vote;
-    if (named === undefined || !this.#isSealed(message)) return;
-    const evidence = {
-      type: "INVALID_SIGNATURE",
-      envelope: envelopeJson(message.envelope),
-    } as const;
-    const who = {
-      peerId: message.author,
-      nodeId: this.#nameOf(message.author, named.epoch),
-      grade: "PROOF",
-      evidence,
-    } as const;
-    const detectedAtMs = this.#deps.clock.nowMs();
-    const { txId } = named;
-    this.#deps.onBadSignature({
-      violation: { ...who, txId, type: "INVALID_SIGNATURE", detectedAtMs },
-      ban: { ...who, reason: "INVALID_SIGNATURE", bannedAtMs: detectedAtMs },
-    });
+  #blameAuthor(message: GossipMessage, named: Vote): void {
+    if (!this.#isSealed(message)) return;
+    const { author: peerId, envelope } = message;
+    const who = { txId: named.txId, peerId, nodeId: this.#nameOf(peerId, named.epoch) };
+    const evidence = { type: "INVALID_SIGNATURE", envelope: envelopeJson(envelope) } as const;
+    this.#deps.onBadSignature(provenOffence(who, evidence, this.#deps.clock.nowMs()));
   }
 
   /** The network has verified the envelope with another library; evidence must hold before the one that judges it. */
@@ -257,7 +228,7 @@ export class Admission {
   }
 
   /** The author's name in the vote's epoch, or else in the newest that knows it. */
-  #nameOf(author: PeerId, epoch: Epoch): VerifiedVote["vote"]["nodeId"] | null {
+  #nameOf(author: PeerId, epoch: Epoch): NodeId | null {
     const sets = this.#deps.sets();
     const own = sets.get(epoch)?.byPeerId.get(author);
     const others = [...sets.values()].map((set) => set.byPeerId.get(author));

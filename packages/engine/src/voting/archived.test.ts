@@ -64,7 +64,7 @@ test("a vote on an archived transaction is refused for that reason, by a node th
       for (const node of world.nodes) {
         const late = peek(node.pipeline.record(vote(world.cluster, 4, "tx", 7)));
         await world.clock.advance(2_000);
-        expect(late.value()).toEqual({ kind: "REFUSED", code: "ARCHIVED" });
+        expect(late.value()).toEqual({ kind: "ARCHIVED" });
         expect(node.refusals.at(-1)).toMatchObject({ code: "ARCHIVED" });
         expect(node.pipeline.pendingVotes).toBe(0);
       }
@@ -156,7 +156,7 @@ test("decide takes nothing from votes on an archived transaction, whatever else 
   expect(decide(whole, input, context).writes).not.toBeNull();
   for (const snapshot of [bare, gone])
     expect(decide(snapshot, input, context)).toEqual({
-      outcomes: [0, 1].map(() => ({ kind: "REFUSED", code: "ARCHIVED" })),
+      outcomes: [0, 1].map(() => ({ kind: "ARCHIVED" })),
       writes: null,
       outage: false,
       more: false,
@@ -213,12 +213,12 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
   await purge("tx", "votes");
   await clock.advance(100);
   expect(node.view.isArchived(tx("tx"))).toBe(true);
-  expect(await castOwn()).toEqual({ kind: "REFUSED", code: "ARCHIVED" });
+  expect(await castOwn()).toEqual({ kind: "ARCHIVED" });
   expect(node.operations).not.toContain("read");
   await purge("tx", "all");
   // Out of view: only etcd knows.
   node.view.distrust(tx("tx"));
   expect(node.view.isArchived(tx("tx"))).toBe(false);
-  expect(await castOwn()).toEqual({ kind: "REFUSED", code: "ARCHIVED" });
+  expect(await castOwn()).toEqual({ kind: "ARCHIVED" });
   expect(signed).toEqual([tx("tx")]);
 });

@@ -132,19 +132,13 @@ export class DeadlineMonitor {
 
   #sweep(): void {
     const { view, pipeline, clock } = this.#deps;
-    const due: TxId[] = [];
     const nowMs = clock.monotonicMs();
     const live = [...view.presence.values()].map((p) => p.nodeId);
-    for (const [txId, { dueMs }] of this.#open) {
+    for (const [txId, open] of this.#open) {
       // A rank costs hashes, and most open transactions are not due.
-      if (nowMs < dueMs) continue;
+      if (nowMs < open.dueMs) continue;
       const rank = rendezvousRank(txId, this.#options.nodeId, live);
-      if (nowMs >= dueMs + rank * this.#options.staggerMs) due.push(txId);
-    }
-    if (due.length === 0) return;
-    for (const txId of due) {
-      const open = this.#open.get(txId);
-      if (open === undefined) continue;
+      if (nowMs < open.dueMs + rank * this.#options.staggerMs) continue;
       // The pipeline reads what the view has dropped; it comes back into view by that, and is then known to be judged.
       if (view.record(txId) === null || this.#needsJudging(txId)) {
         open.dueMs = nowMs + REJUDGE_MS;

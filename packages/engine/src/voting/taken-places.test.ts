@@ -73,7 +73,7 @@ test("an id that names an unknown charter opens anew, but not by a node that is 
   pipeline.setConfig({ ...(await world.config()), isBehind: true });
   const outcome = peek(pipeline.record(vote(world.cluster, 0, "a", 7)));
   await world.clock.advance(20);
-  expect(outcome.value()).toEqual({ kind: "REFUSED", code: "WRONG_EPOCH" });
+  expect(outcome.value()).toEqual({ kind: "WRONG_EPOCH" });
   pipeline.setConfig(await world.config());
   await expectHeard();
 });

@@ -1,9 +1,8 @@
-import type { Ban, NodeId, SignedVote, VerifiedVote } from "@quorate/core";
+import type { Ban, NodeId, RefusedByRules, SignedVote, VerifiedVote } from "@quorate/core";
 import type { Clock, Logger, TallyStore } from "@quorate/ports";
 import type { NodeMetrics } from "../telemetry/metrics.ts";
 import type { CharterForDependencies } from "../contract/charter-for.ts";
 import type { Muted } from "../byzantine/muted.ts";
-import type { RefusedByRules } from "../receipts/refusal.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { VoteSpans } from "../telemetry/vote-spans.ts";
 

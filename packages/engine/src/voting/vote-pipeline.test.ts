@@ -193,7 +193,7 @@ describe("races", () => {
     // The ban may be forged; nobody here has looked at its evidence yet.
     expect(outcome.value()).toBeNull();
     await world.clock.advance(12_000);
-    expect(outcome.value()).toEqual({ kind: "REFUSED", code: "BANNED" });
+    expect(outcome.value()).toEqual({ kind: "BANNED" });
     expect((await world.snapshot("tx")).votes.size).toBe(0);
   });
 
@@ -352,7 +352,7 @@ describe("bounds and the end", () => {
       if (!pipeline.offer(named(i))) throw new Error(`refused after ${i}`);
     expect(pipeline.offer(named(LIMITS.pendingVotesMax))).toBe(false);
     const refused = await pipeline.record(vote(world.cluster, 1, "more", 1));
-    expect(refused).toEqual({ kind: "REFUSED", code: "QUEUE_FULL" });
+    expect(refused).toEqual({ kind: "QUEUE_FULL" });
     // What it holds already it still answers for.
     expect(pipeline.offer(named(0))).toBe(true);
   });
@@ -365,7 +365,7 @@ describe("bounds and the end", () => {
     const waiting = nodeOf(0).pipeline.record(vote(world.cluster, 0, "b", 7));
     nodeOf(0).pipeline.stop();
     const later = nodeOf(0).pipeline.record(vote(world.cluster, 0, "c", 7));
-    const stopped = { kind: "REFUSED", code: "STOPPED" };
+    const stopped = { kind: "STOPPED" };
     expect(await Promise.all([underWay, waiting, later])).toEqual([stopped, stopped, stopped]);
     await world.clock.advance(5_000);
     expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
@@ -447,7 +447,7 @@ describe("epochs", () => {
     nodeOf(0).pipeline.judgeDeadline(tx("old"), 0);
     await world.clock.advance(1_000);
     expect(fresh.value()).toEqual({ kind: "RECORDED" });
-    expect(old.value()).toEqual({ kind: "REFUSED", code: "WRONG_EPOCH" });
+    expect(old.value()).toEqual({ kind: "WRONG_EPOCH" });
     expect(nodeOf(0).pipeline.failingSinceMs).toBeNull();
     expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
   });

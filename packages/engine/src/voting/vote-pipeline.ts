@@ -1,16 +1,11 @@
 import {
-  type Charter,
+  backoffMs,
   type Decision,
-  decide,
   isSameVote,
-  isSettled,
   LIMITS,
-  type NodeId,
   type TxId,
-  type TxSnapshot,
   type TxWrites,
   type VerifiedVote,
-  withClaim,
 } from "@quorate/core";
 import {
   type ClusterConfig,
@@ -19,38 +14,58 @@ import {
   type TxCommit,
   type VersionedSnapshot,
 } from "@quorate/ports";
-import { charterFor } from "../contract/charter-for.ts";
 import { DueQueue } from "./due-queue.ts";
-import { MovingAverage } from "../util/moving-average.ts";
-import type { RecordOutcome } from "../receipts/refusal.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
 import type { VoteTurn } from "../telemetry/vote-turn.ts";
+import { decideTurn } from "./decide-turn.ts";
+import { currentSnapshot } from "../tally/current-snapshot.ts";
+import { CommitPace } from "./commit-pace.ts";
+
+/**
+ * Where a transaction stands in the pipeline.
+ *
+ *     first vote or deadline → WAITING ⇄ COMMITTING
+ *                                 └→ DONE ←┘
+ *
+ * WAITING → COMMITTING  its turn has come, or its owner has every vote
+ * WAITING → DONE        other nodes have recorded all its work
+ * COMMITTING → WAITING  the commit failed, or work is left
+ * COMMITTING → DONE     no work is left
+ *
+ * Work is added in both live states. `stop` ends them both. DONE is final: new work makes a new entry.
+ */
+type State = "WAITING" | "COMMITTING" | "DONE";
+
+/** What the next decision has to take in. */
+interface Work {
+  readonly votes: PendingVote[];
+  /** Its deadline has passed: since when this node saw it open, by the monotonic clock. */
+  overdueSinceMs: number | null;
+  /** The last commit had no room for all dissenters. */
+  hasDissenters: boolean;
+}
+
+interface PendingTx extends Work {
+  readonly txId: TxId;
+  readonly rank: number;
+  state: State;
+  dueMs: number;
+  /** Failed turns in a row. */
+  failures: number;
+}
+
+type Waiter = (outcome: CastOutcome) => void;
 
 interface PendingVote {
   readonly vote: VerifiedVote;
   readonly sinceMs: number;
-  readonly waiters: ((outcome: RecordOutcome) => void)[];
+  readonly waiters: Waiter[];
 }
 
-interface PendingTx {
-  readonly txId: TxId;
-  readonly rank: number;
-  readonly votes: PendingVote[];
-  dueMs: number;
-  inFlight: boolean;
-  attempts: number;
-  deadlinePassed: boolean;
-  /** Since when this node has seen it open, by its monotonic clock; told with the deadline. */
-  openSinceMs: number;
-  /** The last commit left something to be judged. */
-  more: boolean;
-}
-
-/** A slow store must not make votes wait for ever to meet. */
-const WINDOW_MS_MAX = 100;
-/** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes after 4 s. */
-const STAGGER_MS_MAX = 1_000;
+const hasWork = (work: Work): boolean =>
+  work.votes.length > 0 || work.overdueSinceMs !== null || work.hasDissenters;
 
 /** One transaction's part in one round trip. */
 interface Turn {
@@ -88,15 +103,14 @@ export class VotePipeline {
   #batches = 0;
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
-  #idle: (() => void)[] = [];
+  readonly #idle: (() => void)[] = [];
   #failingSinceMs: number | null = null;
-  /** Moving averages: of own commit calls, and of how long others took to record what was pending here. */
-  readonly #commitMs = new MovingAverage();
-  readonly #othersMs = new MovingAverage();
+  readonly #pace: CommitPace;
 
   constructor(config: ClusterConfig, options: PipelineOptions, dependencies: PipelineDependencies) {
     this.#config = config;
     this.#options = options;
+    this.#pace = new CommitPace(options);
     this.#deps = dependencies;
   }
 
@@ -119,7 +133,7 @@ export class VotePipeline {
   }
 
   /** Takes a verified vote. Resolves when its fate is known; repeating it is harmless. */
-  record(vote: VerifiedVote): Promise<RecordOutcome> {
+  record(vote: VerifiedVote): Promise<CastOutcome> {
     return new Promise((resolve) => this.#take(vote, resolve));
   }
 
@@ -128,25 +142,29 @@ export class VotePipeline {
     return this.#take(vote, null);
   }
 
-  #take(vote: VerifiedVote, waiter: ((outcome: RecordOutcome) => void) | null): boolean {
+  #take(vote: VerifiedVote, waiter: Waiter | null): boolean {
     const { txId, nodeId, value } = vote.vote;
     if (this.#isRecorded(vote, waiter !== null)) {
       waiter?.({ kind: "RECORDED" });
       return true;
     }
-    const same = this.#pending
-      .get(txId)
-      ?.votes.find((p) => p.vote.vote.nodeId === nodeId && p.vote.vote.value === value);
+    const waiting = this.#pending.get(txId)?.votes ?? [];
+    const same = waiting.find((p) => p.vote.vote.nodeId === nodeId && p.vote.vote.value === value);
     if (same !== undefined) {
       if (waiter !== null) same.waiters.push(waiter);
       return true;
     }
     if (this.#stopping.signal.aborted || this.#votes >= LIMITS.pendingVotesMax) {
-      waiter?.({ kind: "REFUSED", code: this.#stopping.signal.aborted ? "STOPPED" : "QUEUE_FULL" });
+      waiter?.({ kind: this.#stopping.signal.aborted ? "STOPPED" : "QUEUE_FULL" });
       return false;
     }
-    this.#lookForConflict(vote);
-    if (this.#isTwiceOtherwise(vote)) {
+    // Other values of its signer that wait here.
+    const others = waiting.filter((p) => p.vote.peerId === vote.peerId);
+    const recorded = this.#deps.view.votes(txId).get(nodeId);
+    const rival = recorded ?? others.find((p) => p.vote.vote.value !== value)?.vote;
+    if (rival !== undefined) this.#deps.onConflict(rival, vote);
+    // Two values of one trustee are the proof; any more of them would only fill the queue.
+    if (others.length >= 2) {
       // As a decision would say it: after the message was judged.
       queueMicrotask(() => this.#deps.onRefused(vote, "EQUIVOCATION"));
       waiter?.({ kind: "EQUIVOCATION" });
@@ -157,10 +175,10 @@ export class VotePipeline {
     // A backup gives each trustee's vote its time: the owner may be at work on the earlier ones.
     // A second value of the same trustee gets none, or an equivocator could put it off for ever.
     const first = !tx.votes.some((p) => p.vote.vote.nodeId === nodeId);
-    if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#windowMs() + tx.rank * this.#staggerMs();
+    if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#count(1);
-    if (tx.rank === 0 && !tx.inFlight && this.#hasAllVotes(tx)) {
+    if (tx.rank === 0 && tx.state === "WAITING" && this.#hasAllVotes(tx)) {
       // It waits for nothing more.
       this.#queue.pushUrgent(tx);
       this.#arm(sinceMs);
@@ -179,23 +197,6 @@ export class VotePipeline {
     return stored?.vote.value === value && (!isAwaited || isSameVote(stored, vote));
   }
 
-  #lookForConflict(vote: VerifiedVote): void {
-    const { txId, nodeId, value } = vote.vote;
-    const recorded = this.#deps.view.votes(txId).get(nodeId);
-    if (recorded !== undefined) return this.#deps.onConflict(recorded, vote);
-    const pending = this.#pending.get(txId)?.votes;
-    const other = pending?.find(
-      (p) => p.vote.peerId === vote.peerId && p.vote.vote.value !== value,
-    );
-    if (other !== undefined) this.#deps.onConflict(other.vote, vote);
-  }
-
-  /** Two values of one trustee are the proof; any more of them would only fill the queue. */
-  #isTwiceOtherwise({ vote, peerId }: VerifiedVote): boolean {
-    const pending = this.#pending.get(vote.txId)?.votes ?? [];
-    return pending.filter((p) => p.vote.peerId === peerId).length >= 2;
-  }
-
   #hasAllVotes(tx: PendingTx): boolean {
     const { view } = this.#deps;
     const set = this.#config.sets.get((view.record(tx.txId) ?? this.#config.set).epoch);
@@ -208,17 +209,14 @@ export class VotePipeline {
    * @param sinceMs since when this node has seen it open, by its monotonic clock
    */
   judgeDeadline(txId: TxId, sinceMs: number): void {
-    if (this.#stopping.signal.aborted) return;
-    const tx = this.#pendingTx(txId);
-    tx.deadlinePassed = true;
-    tx.openSinceMs = sinceMs;
+    if (!this.#stopping.signal.aborted) this.#pendingTx(txId).overdueSinceMs = sinceMs;
   }
 
   /** Tells that the view moved: what is recorded need not be written any more. */
   onView(touched: Iterable<TxId>): void {
     for (const txId of touched) {
       const tx = this.#pending.get(txId);
-      if (tx !== undefined && !tx.inFlight) this.#dropRecorded(tx);
+      if (tx?.state === "WAITING") this.#dropRecorded(tx);
     }
   }
 
@@ -233,47 +231,32 @@ export class VotePipeline {
     this.#stopping.abort(new Error("the vote pipeline stops"));
     this.#cancelTimer?.();
     for (const cancel of this.#retries) cancel();
-    for (const tx of this.#pending.values())
-      for (const p of tx.votes.slice()) this.#settle(tx, p, { kind: "REFUSED", code: "STOPPED" });
+    for (const tx of this.#pending.values()) {
+      tx.state = "DONE";
+      for (const p of tx.votes.slice()) this.#settle(tx, p, { kind: "STOPPED" });
+    }
     this.#pending.clear();
-    this.#wakeIdle();
+    for (const wake of this.#idle.splice(0)) wake();
   }
 
   #pendingTx(txId: TxId): PendingTx {
     const existing = this.#pending.get(txId);
     if (existing !== undefined) return existing;
     const rank = this.#rank(txId);
-    const dueMs = this.#deps.clock.monotonicMs() + this.#windowMs() + rank * this.#staggerMs();
-    const tx = {
-      txId,
-      rank,
-      votes: [],
-      dueMs,
-      inFlight: false,
-      attempts: 0,
-      deadlinePassed: false,
-      openSinceMs: Number.POSITIVE_INFINITY,
-      more: false,
-    };
+    const dueMs = this.#deps.clock.monotonicMs() + this.#pace.waitMs(rank);
+    const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
+    const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
     this.#pending.set(txId, tx);
     this.#queue.push(tx);
     this.#arm(dueMs);
     return tx;
   }
 
-  #windowMs(): number {
-    return Math.max(this.#options.windowMs, Math.min(this.#commitMs.value, WINDOW_MS_MAX));
-  }
-
-  #staggerMs(): number {
-    return Math.max(this.#options.staggerMs, Math.min(3 * this.#othersMs.value, STAGGER_MS_MAX));
-  }
-
   #rank(txId: TxId): number {
-    const { view } = this.#deps;
-    const live: NodeId[] = [];
-    for (const p of view.presence.values())
-      if (this.#config.set.byPeerId.has(p.peerId) && !view.bans.has(p.peerId)) live.push(p.nodeId);
+    const { presence, bans } = this.#deps.view;
+    const live = [...presence.values()]
+      .filter(({ peerId }) => this.#config.set.byPeerId.has(peerId) && !bans.has(peerId))
+      .map(({ nodeId }) => nodeId);
     return rendezvousRank(txId, this.#options.nodeId, live);
   }
 
@@ -308,8 +291,8 @@ export class VotePipeline {
 
   /** A transaction may wait in two places, and a place is stale when somebody else has recorded it. */
   #accept(tx: PendingTx): boolean {
-    if (this.#pending.get(tx.txId) !== tx || tx.inFlight) return false;
-    tx.inFlight = true;
+    if (tx.state !== "WAITING") return false;
+    tx.state = "COMMITTING";
     return true;
   }
 
@@ -331,7 +314,7 @@ export class VotePipeline {
       else this.#deps.logger.error("commit failed", fields);
       for (const tx of open) {
         // Those that needed no commit are done, whatever became of the others.
-        if (!tx.inFlight) continue;
+        if (tx.state !== "COMMITTING") continue;
         this.#deps.view.distrust(tx.txId);
         this.#retryLater(tx, "commit failed");
       }
@@ -340,7 +323,7 @@ export class VotePipeline {
 
   /** One round trip. @returns the transactions that must be decided again. */
   async #commitOnce(batch: readonly PendingTx[]): Promise<readonly PendingTx[]> {
-    const { store, view, metrics, spans } = this.#deps;
+    const { store, view, metrics, spans, clock } = this.#deps;
     const commits: TxCommit[] = [];
     const sent: Turn[] = [];
     const signal = this.#stopping.signal;
@@ -348,13 +331,10 @@ export class VotePipeline {
     const bases = await Promise.all(batch.map((tx) => this.#base(tx)));
     for (const [i, tx] of batch.entries()) {
       const base = bases[i] as VersionedSnapshot;
-      const votes = [...tx.votes];
-      const judged = tx.deadlinePassed;
-      const spanned = spans?.turn(votes, startMs, batch.length) ?? null;
-      const decision = this.#tryDecide(tx, base, votes, spanned);
-      if (decision === null) continue;
+      const entry = this.#decide(tx, base, spans?.turn(tx.votes, startMs, batch.length) ?? null);
+      if (entry === null) continue;
+      const { decision, spanned } = entry;
       spanned?.decided(decision, base.snapshot);
-      const entry = { tx, base, decision, votes, judged, spanned };
       if (decision.writes === null) {
         spanned?.ended("nothing_to_write");
         this.#finish(entry);
@@ -365,13 +345,13 @@ export class VotePipeline {
       }
     }
     if (commits.length === 0) return [];
-    const sentMs = this.#deps.clock.monotonicMs();
+    const sentMs = clock.monotonicMs();
     const committing = store.commit(commits, this.#config.epochVersion, { signal });
     const outcomes = await committing.catch((error: unknown) => {
       for (const { spanned } of sent) spanned?.ended("unknown");
       throw error;
     });
-    this.#commitMs.add(this.#deps.clock.monotonicMs() - sentMs);
+    this.#pace.commitMs.add(clock.monotonicMs() - sentMs);
     const again: PendingTx[] = [];
     for (const [i, entry] of sent.entries()) {
       const outcome = outcomes[i] as CommitOutcome;
@@ -396,70 +376,25 @@ export class VotePipeline {
   }
 
   /** @returns null when what is stored breaks the rules' own assumptions: that transaction waits, its batch goes on. */
-  #tryDecide(
-    tx: PendingTx,
-    base: VersionedSnapshot,
-    votes: readonly PendingVote[],
-    spanned: VoteTurn | null,
-  ): Decision | null {
+  #decide(tx: PendingTx, base: VersionedSnapshot, spanned: VoteTurn | null): Turn | null {
+    const votes = [...tx.votes];
+    const judged = tx.overdueSinceMs !== null;
+    const input = {
+      votes: votes.map((p) => p.vote),
+      nowMs: this.#deps.clock.nowMs(),
+      deadlinePassed: judged,
+      storeTrouble: tx.overdueSinceMs !== null && this.#troubleAtMs >= tx.overdueSinceMs,
+      onStep: spanned?.onStep,
+    };
     try {
-      return this.#decide(tx, base, votes, spanned);
+      const decision = decideTurn(base.snapshot, input, this.#config, this.#deps);
+      return { tx, base, decision, votes, judged, spanned };
     } catch (error) {
       spanned?.ended("undecidable");
       this.#deps.logger.error("transaction can't be decided", { txId: tx.txId, error });
       this.#retryLater(tx, "undecidable");
       return null;
     }
-  }
-
-  #decide(
-    tx: PendingTx,
-    base: VersionedSnapshot,
-    votes: readonly PendingVote[],
-    spanned: VoteTurn | null,
-  ): Decision {
-    const { clock, view, verify, muted } = this.#deps;
-    const { record, status } = withClaim(base.snapshot);
-    const set = this.#setOf(base.snapshot);
-    if (set === undefined)
-      return {
-        outcomes: votes.map(() => ({ kind: "REFUSED", code: "WRONG_EPOCH" }) as const),
-        writes: null,
-        outage: false,
-        more: false,
-      };
-    const storeTrouble = tx.deadlinePassed && this.#troubleAtMs >= tx.openSinceMs;
-    const nowMs = clock.nowMs();
-    const coming = votes.map((p) => p.vote);
-    // Unclaimed at its deadline: a submitter that started later may hear who is muted here. If not, it strikes the abort.
-    const hearsAll = isSettled(status) || (tx.deadlinePassed && status === "THRESHOLD_REACHED");
-    const reopens = record !== null && record.epoch !== set.epoch;
-    const snapshot: TxSnapshot = reopens
-      ? { ...base.snapshot, status: "COLLECTING", record: null }
-      : base.snapshot;
-    return decide(
-      hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, coming),
-      {
-        votes: coming,
-        nowMs,
-        deadlinePassed: tx.deadlinePassed,
-        storeTrouble,
-      },
-      {
-        set,
-        bans: view.bans,
-        verify,
-        onStep: spanned?.onStep,
-      },
-    );
-  }
-
-  /** What is decided is never reopened, nor what others have opened under a charter that this node has yet to adopt. */
-  #setOf(snapshot: TxSnapshot): Charter | undefined {
-    const { set, sets, isBehind = false } = this.#config;
-    const { epoch } = snapshot.record ?? set;
-    const stays = isSettled(withClaim(snapshot).status) || (isBehind && epoch > set.epoch);
-    return stays ? sets.get(epoch) : charterFor(snapshot, this.#config, this.#deps);
   }
 
   #effects(writes: TxWrites, base: VersionedSnapshot): void {
@@ -474,15 +409,11 @@ export class VotePipeline {
       metrics.transactionsAborted.inc({ reason: writes.decision.reason });
   }
 
-  async #base({ txId, deadlinePassed }: PendingTx): Promise<VersionedSnapshot> {
-    const { store, view } = this.#deps;
-    const known = view.snapshot(txId);
+  async #base({ txId, overdueSinceMs }: PendingTx): Promise<VersionedSnapshot> {
     // Out of view may mean dropped from view. A commit's guard notices that, but a deadline
     // judged on the empty snapshot would commit nothing, and so never be judged.
-    if (known !== null && (known.version > 0n || !deadlinePassed)) return known;
-    const read = await store.read(txId, { signal: this.#stopping.signal });
-    view.adopt(read);
-    return read;
+    const known = overdueSinceMs === null ? this.#deps.view.snapshot(txId) : null;
+    return known ?? currentSnapshot(txId, this.#deps, { signal: this.#stopping.signal });
   }
 
   #finish({ tx, votes, decision, judged }: Turn): void {
@@ -494,10 +425,10 @@ export class VotePipeline {
         metrics.recordLatency.observe({}, (clock.monotonicMs() - pending.sinceMs) / 1_000);
       // This backup's turn came too early: the vote was being recorded by another.
       else if (outcome.kind === "DUPLICATE" && tx.rank > 0)
-        this.#othersMs.add(clock.monotonicMs() - pending.sinceMs);
-      if (outcome.kind === "REFUSED") this.#deps.onRefused(pending.vote, outcome.code);
-      else if (outcome.kind === "EQUIVOCATION") this.#deps.onRefused(pending.vote, "EQUIVOCATION");
-      this.#settle(tx, pending, outcome.kind === "DUPLICATE" ? { kind: "RECORDED" } : outcome);
+        this.#pace.othersMs.add(clock.monotonicMs() - pending.sinceMs);
+      const kind = outcome.kind === "DUPLICATE" ? "RECORDED" : outcome.kind;
+      if (kind !== "RECORDED") this.#deps.onRefused(pending.vote, kind);
+      this.#settle(tx, pending, { kind });
     }
     if (judged && decision.outage && decision.writes !== null) {
       metrics.outages.inc({});
@@ -506,34 +437,29 @@ export class VotePipeline {
         absent: decision.writes.record?.absent ?? [],
       });
     }
-    if (judged) tx.deadlinePassed = false;
-    tx.more = decision.more;
-    tx.inFlight = false;
-    tx.attempts = 0;
-    if (tx.votes.length === 0 && !tx.deadlinePassed && !tx.more) this.#forget(tx);
-    // Votes came in while the commit was under way: they have their own turn.
-    else this.#requeue(tx, this.#windowMs());
+    if (judged) tx.overdueSinceMs = null;
+    tx.hasDissenters = decision.more;
+    tx.failures = 0;
+    // What came in while the commit was under way has its own turn.
+    if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
+    else this.#end(tx);
   }
 
   #retryLater(tx: PendingTx, why: string): void {
-    tx.inFlight = false;
-    if (this.#stopping.signal.aborted) return;
-    tx.attempts++;
-    const delayMs = Math.min(2_000, 25 * 2 ** Math.min(tx.attempts, 7));
-    this.#deps.logger.debug("transaction waits to be committed again", {
-      txId: tx.txId,
-      why,
-      delayMs,
-    });
-    this.#requeue(tx, delayMs);
+    const delayMs = backoffMs(++tx.failures, 25, 2_000);
+    const { txId } = tx;
+    this.#deps.logger.debug("transaction waits to be committed again", { txId, why, delayMs });
+    this.#wait(tx, delayMs);
   }
 
-  #requeue(tx: PendingTx, delayMs: number): void {
+  #wait(tx: PendingTx, delayMs: number): void {
+    if (tx.state === "DONE") return;
+    tx.state = "WAITING";
     tx.dueMs = this.#deps.clock.monotonicMs() + delayMs;
     // Retries have delays of their own, so they must not block a rank's queue: each goes by its own timer.
     const cancel = this.#deps.clock.schedule(delayMs, () => {
       this.#retries.delete(cancel);
-      if (this.#pending.get(tx.txId) !== tx) return;
+      if (tx.state === "DONE") return;
       this.#queue.pushFirst(tx, this.#deps.clock.monotonicMs());
       this.#flush();
     });
@@ -543,13 +469,13 @@ export class VotePipeline {
   #dropRecorded(tx: PendingTx): void {
     for (const pending of tx.votes.slice()) {
       if (!this.#isRecorded(pending.vote, pending.waiters.length > 0)) continue;
-      if (tx.rank > 0) this.#othersMs.add(this.#deps.clock.monotonicMs() - pending.sinceMs);
+      if (tx.rank > 0) this.#pace.othersMs.add(this.#deps.clock.monotonicMs() - pending.sinceMs);
       this.#settle(tx, pending, { kind: "RECORDED" });
     }
-    if (tx.votes.length === 0 && !tx.deadlinePassed && !tx.more) this.#forget(tx);
+    if (!hasWork(tx)) this.#end(tx);
   }
 
-  #settle(tx: PendingTx, pending: PendingVote, outcome: RecordOutcome): void {
+  #settle(tx: PendingTx, pending: PendingVote, outcome: CastOutcome): void {
     const at = tx.votes.indexOf(pending);
     if (at < 0) return;
     tx.votes.splice(at, 1);
@@ -557,18 +483,14 @@ export class VotePipeline {
     for (const waiter of pending.waiters) waiter(outcome);
   }
 
-  #forget(tx: PendingTx): void {
-    if (this.#pending.get(tx.txId) === tx) this.#pending.delete(tx.txId);
+  #end(tx: PendingTx): void {
+    if (tx.state === "DONE") return;
+    tx.state = "DONE";
+    this.#pending.delete(tx.txId);
     if (this.#pending.size > 0) return;
     // Others have written what this node could not: nothing is failing any more.
     this.#failingSinceMs = null;
-    this.#wakeIdle();
-  }
-
-  #wakeIdle(): void {
-    const idle = this.#idle;
-    this.#idle = [];
-    for (const wake of idle) wake();
+    for (const wake of this.#idle.splice(0)) wake();
   }
 
   #count(by: number): void {

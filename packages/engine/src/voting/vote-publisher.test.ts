@@ -30,7 +30,7 @@ import { nodeMetrics } from "../telemetry/metrics.ts";
 import { completeJournal } from "./own-votes.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import { nextOf, peek, World } from "../testing/node-world.ts";
-import type { RecordOutcome } from "../receipts/refusal.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
 import { VotePublisher } from "./vote-publisher.ts";
 import { recordOf } from "../byzantine/votes-say.ts";
 
@@ -84,7 +84,7 @@ async function desk({
     recorded,
     journaled,
     looked: [] as string[],
-    outcome: { kind: "RECORDED" } as RecordOutcome,
+    outcome: { kind: "RECORDED" } as CastOutcome,
   };
   const publisher = new VotePublisher(
     { nodeId: nodeAt(cluster, 0).nodeId, windowMs: 4, intervalMs, frameVotesMax },
@@ -279,10 +279,10 @@ describe("one value a transaction", () => {
 
   test("a value that was refused may be tried again, another one may not", async () => {
     const { publisher, clock, world } = await desk();
-    world.outcome = { kind: "REFUSED", code: "QUEUE_FULL" };
+    world.outcome = { kind: "QUEUE_FULL" };
     const refused = cast(publisher, "a");
     await clock.advance(10);
-    expect(await refused).toEqual({ kind: "REFUSED", code: "QUEUE_FULL" });
+    expect(await refused).toEqual({ kind: "QUEUE_FULL" });
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
     world.outcome = { kind: "RECORDED" };
     const again = cast(publisher, "a");
@@ -347,7 +347,7 @@ describe("persist, then emit", () => {
     });
     const outcome = cast(publisher, "a");
     await clock.advance(10);
-    expect(await outcome).toEqual({ kind: "REFUSED", code: "JOURNAL_FAILED" });
+    expect(await outcome).toEqual({ kind: "JOURNAL_FAILED" });
     expect([heard.length, recorded.length]).toEqual([0, 0]);
   });
 
@@ -359,7 +359,7 @@ describe("persist, then emit", () => {
     await clock.advance(0);
     expect(await waiting).toEqual({ kind: "RECORDED" });
     expect(heard).toHaveLength(1);
-    expect(await cast(publisher, "b")).toEqual({ kind: "REFUSED", code: "STOPPED" });
+    expect(await cast(publisher, "b")).toEqual({ kind: "STOPPED" });
   });
 });
 

@@ -24,7 +24,7 @@ import { type CharterForDependencies, charterFor } from "../contract/charter-for
 import { MovingAverage } from "../util/moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "../tally/tally-view.ts";
-import type { RecordOutcome } from "../receipts/refusal.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
 import type { VoteSpans } from "../telemetry/vote-spans.ts";
 
 export interface PublisherOptions {
@@ -47,15 +47,9 @@ export interface PublisherDependencies extends OwnVoteDependencies, CharterForDe
   readonly view: TallyView;
   readonly clock: Clock;
   readonly metrics: NodeMetrics;
-  readonly record: (vote: VerifiedVote) => Promise<RecordOutcome>;
+  readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
   readonly spans?: VoteSpans | undefined;
 }
-
-export type CastOutcome =
-  | RecordOutcome
-  /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
-  | { readonly kind: "ALREADY_VOTED"; readonly value: Value }
-  | { readonly kind: "NOT_A_TRUSTEE" };
 
 /** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
 const LATENESS_FACTOR = 4;
@@ -67,17 +61,17 @@ interface Waiting {
   readonly value: Value;
   /** Of a vote that no client asked for. */
   readonly onlyUnder: Charter | undefined;
-  readonly resolve: (outcome: RecordOutcome) => void;
+  readonly resolve: (outcome: CastOutcome) => void;
 }
 
 interface Signing {
   readonly vote: Vote;
-  readonly resolve: (outcome: RecordOutcome) => void;
+  readonly resolve: (outcome: CastOutcome) => void;
 }
 
 interface UnderWay {
   readonly value: Value;
-  readonly outcome: Promise<RecordOutcome>;
+  readonly outcome: Promise<CastOutcome>;
 }
 
 /**
@@ -115,8 +109,8 @@ export class VotePublisher {
     const { nodeId } = this.#options;
     let set = this.#setFor(txId);
     if (!this.#isMember(set)) return { kind: "NOT_A_TRUSTEE" };
-    if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
-    if (view.isArchived(txId)) return { kind: "REFUSED", code: "ARCHIVED" };
+    if (this.#stopped) return { kind: "STOPPED" };
+    if (view.isArchived(txId)) return { kind: "ARCHIVED" };
     let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
     let earlier = this.#underWay.get(txId) ?? journal.get(txId);
     // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
@@ -126,9 +120,8 @@ export class VotePublisher {
         if (earlier === undefined) throw error;
       });
       // Meanwhile this may have stopped, or another request for the transaction may have come.
-      if (this.#stopped) return { kind: "REFUSED", code: "STOPPED" };
-      if (read !== undefined && isArchived(read.snapshot))
-        return { kind: "REFUSED", code: "ARCHIVED" };
+      if (this.#stopped) return { kind: "STOPPED" };
+      if (read !== undefined && isArchived(read.snapshot)) return { kind: "ARCHIVED" };
       recorded = ownVote(read?.snapshot.votes.get(nodeId), this.#deps);
       set = this.#setFor(txId, read?.snapshot);
       earlier = this.#underWay.get(txId) ?? journal.get(txId);
@@ -164,10 +157,10 @@ export class VotePublisher {
     return ownVote(stored, this.#deps) !== undefined;
   }
 
-  #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<RecordOutcome> {
+  #enqueue(txId: TxId, value: Value, onlyUnder?: Charter): Promise<CastOutcome> {
     this.#deps.metrics.votesReceived.inc({ source: "local" });
     this.#deps.spans?.cast(txId);
-    const { promise: outcome, resolve } = Promise.withResolvers<RecordOutcome>();
+    const { promise: outcome, resolve } = Promise.withResolvers<CastOutcome>();
     this.#waiting.push({ txId, value, onlyUnder, resolve });
     this.#underWay.set(txId, { value, outcome });
     void outcome.then(() => this.#underWay.delete(txId));
@@ -190,19 +183,18 @@ export class VotePublisher {
   /** Publishes what waits and takes no more. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#cancelTimer?.();
-    this.#cancelTimer = null;
-    this.#flush();
+    this.#flushNow();
     while (this.#publishing) await this.#lastFlush;
   }
 
+  #flushNow(): void {
+    this.#cancelTimer?.();
+    this.#cancelTimer = null;
+    this.#flush();
+  }
+
   #arm(): void {
-    if (this.#waiting.length >= this.#options.frameVotesMax) {
-      this.#cancelTimer?.();
-      this.#cancelTimer = null;
-      this.#flush();
-      return;
-    }
+    if (this.#waiting.length >= this.#options.frameVotesMax) return this.#flushNow();
     const { clock } = this.#deps;
     const sinceLastMs = clock.monotonicMs() - this.#flushedAtMs;
     const delayMs = Math.max(this.#options.windowMs, this.#intervalMs() - sinceLastMs);
@@ -247,7 +239,7 @@ export class VotePublisher {
       await this.#deps.journal.append(entries);
     } catch (error) {
       this.#deps.logger.error("the vote journal can't be written, so nothing is signed", { error });
-      for (const w of waiting) w.resolve({ kind: "REFUSED", code: "JOURNAL_FAILED" });
+      for (const w of waiting) w.resolve({ kind: "JOURNAL_FAILED" });
       return;
     }
     this.#sign(entries);
@@ -257,22 +249,19 @@ export class VotePublisher {
     const { nodeId } = this.#options;
     const issuedAtMs = Math.floor(this.#deps.clock.nowMs());
     // Votes of one frame are of one epoch; more than one is in use only after a change of trustees.
-    const byEpoch = new Map<Charter, Signing[]>();
-    for (const one of waiting) {
-      const { txId, value, set } = one;
+    for (const [set, some] of Map.groupBy(waiting, (one) => one.set)) {
       const { fingerprint: charter, epoch } = set;
-      const vote: Vote = { charter, epoch, txId, value, nodeId, issuedAtMs };
-      const signing = byEpoch.get(set) ?? [];
-      signing.push({ vote, resolve: (outcome) => this.#settle(vote, outcome, one) });
-      byEpoch.set(set, signing);
-    }
-    for (const [set, signing] of byEpoch)
+      const signing = some.map((one): Signing => {
+        const vote = { charter, epoch, txId: one.txId, value: one.value, nodeId, issuedAtMs };
+        return { vote, resolve: (outcome) => this.#settle(vote, outcome, one) };
+      });
       for (const frame of this.#split(signing)) this.#publish(frame, set);
+    }
   }
 
   /** The transaction may have opened under another epoch just then: the same value is signed for that one. */
-  #settle(vote: Vote, outcome: RecordOutcome, waiting: Waiting): void {
-    const moved = outcome.kind === "REFUSED" && outcome.code === "WRONG_EPOCH";
+  #settle(vote: Vote, outcome: CastOutcome, waiting: Waiting): void {
+    const moved = outcome.kind === "WRONG_EPOCH";
     const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
     if (moved && set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
       this.#waiting.push(waiting);
@@ -308,7 +297,7 @@ export class VotePublisher {
     if (!verified.ok) {
       // The trustee set changed between the request and now.
       logger.error("own votes do not verify", { reason: verified.error.code });
-      for (const w of waiting) w.resolve({ kind: "REFUSED", code: "UNKNOWN_TRUSTEE" });
+      for (const w of waiting) w.resolve({ kind: "UNKNOWN_TRUSTEE" });
       return;
     }
     metrics.framesPublished.inc({});

@@ -1,4 +1,4 @@
-import type { PeerId } from "@quorate/core";
+import { backoffMs, type PeerId } from "@quorate/core";
 import type { Clock, Logger, Random } from "@quorate/ports";
 
 export interface RedialerDeps {
@@ -140,7 +140,7 @@ export class Redialer {
 
   /** Doubling, capped, and spread over half its length, so that peers do not all come back at one instant. */
   #pauseMs(failures: number): number {
-    const full = Math.min(this.#maxMs, this.#firstMs * 2 ** Math.min(failures, 30));
+    const full = backoffMs(failures, this.#firstMs, this.#maxMs);
     return full * (0.5 + this.#deps.random.next() / 2);
   }
 }

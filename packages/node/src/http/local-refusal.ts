@@ -1,26 +1,22 @@
 import { type Refusal, refuse } from "@quorate/api";
 import {
+  assert,
   LIMITS,
   type NodeId,
   type PeerId,
   type Receipt,
-  type ReceiptJson,
-  type RefusalReason,
   receiptToJson,
+  type RefusalReason,
   type TxId,
   utf8,
 } from "@quorate/core";
 import type { CastOutcome, ReceiptBook } from "@quorate/engine";
 
 /** The refusal of a vote that was not recorded. @param whyNoSay explains it when this node is no trustee for it */
-export function refusalOf(
-  outcome: Exclude<CastOutcome, { kind: "RECORDED" }>,
-  txId: TxId,
-  whyNoSay: string,
-): Refusal {
+export function refusalOf(outcome: CastOutcome, txId: TxId, whyNoSay: string): Refusal {
   if (outcome.kind === "ALREADY_VOTED") return refuse(outcome.kind, { txId, value: outcome.value });
-  const name = outcome.kind === "REFUSED" ? outcome.code : outcome.kind;
-  return refuse(name, { txId, why: whyNoSay, quota: LIMITS.authorLoneTransactionsMax });
+  assert(outcome.kind !== "RECORDED", "a recorded vote is not refused");
+  return refuse(outcome.kind, { txId, why: whyNoSay, quota: LIMITS.authorLoneTransactionsMax });
 }
 
 /**
@@ -33,7 +29,7 @@ export function refuseRequest(
   reason: RefusalReason,
   request: unknown,
   who: { readonly txId: TxId | null; readonly nodeId: NodeId; readonly peerId: PeerId },
-): ReceiptJson | null {
+): Receipt | null {
   const { txId, nodeId, peerId } = who;
   // Of a body that is missing there is nothing to hash.
   const bytes = utf8(JSON.stringify(request) ?? "");

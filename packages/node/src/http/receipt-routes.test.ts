@@ -211,11 +211,11 @@ describe("a refused request to vote", () => {
     [{ kind: "EQUIVOCATION" }, 409, "EQUIVOCATION", "equivocation"],
     [{ kind: "ALREADY_VOTED", value: valueOf(1) }, 409, "ALREADY_VOTED", "already_voted"],
     [{ kind: "NOT_A_TRUSTEE" }, 403, "NOT_A_TRUSTEE", "not_a_trustee"],
-    [{ kind: "REFUSED", code: "UNKNOWN_TRUSTEE" }, 403, "NOT_A_TRUSTEE", "unknown_trustee"],
-    [{ kind: "REFUSED", code: "BANNED" }, 403, "BANNED", "trustee_banned"],
-    [{ kind: "REFUSED", code: "ARCHIVED" }, 410, "TX_ARCHIVED", "archived"],
-    [{ kind: "REFUSED", code: "QUOTA" }, 503, "QUOTA", "quota"],
-    [{ kind: "REFUSED", code: "STOPPED" }, 503, "STOPPED", "stopped"],
+    [{ kind: "UNKNOWN_TRUSTEE" }, 403, "NOT_A_TRUSTEE", "unknown_trustee"],
+    [{ kind: "BANNED" }, 403, "BANNED", "trustee_banned"],
+    [{ kind: "ARCHIVED" }, 410, "TX_ARCHIVED", "archived"],
+    [{ kind: "QUOTA" }, 503, "QUOTA", "quota"],
+    [{ kind: "STOPPED" }, 503, "STOPPED", "stopped"],
   ] as const)("as %o is %i %s, with the reason %s", (outcome, status, code, reason) => {
     const refusal = refusalOf(outcome, txIdOf("tx"), "it is no trustee");
     expect(refusal).toMatchObject({ status, reason, body: { error: { code } } });

@@ -3,23 +3,24 @@ import {
   BAN_REASONS,
   type Batch,
   certificateToJson,
-  type EvidenceGrade,
   err,
+  type EvidenceGrade,
   evidenceOf,
-  LIMITS,
   type FinalDecision,
   isoTime,
+  isRecord,
+  LIMITS,
   type NodeId,
   ok,
-  type PeerId,
-  parseBytes32,
-  parseEpoch,
   parseNodeId,
   parsePeerId,
   parseSignature,
   parseValue,
-  type Result,
+  type PeerId,
   readCertificate,
+  recordFromJson,
+  recordToJson,
+  type Result,
   type Signature,
   type SignedVote,
   TX_STATUSES,
@@ -39,9 +40,7 @@ type Fields = Readonly<Record<string, unknown>>;
 export function parseObject(text: string): Read<Fields> {
   try {
     const json: unknown = JSON.parse(text);
-    if (typeof json === "object" && json !== null && !Array.isArray(json))
-      return ok(json as Fields);
-    return err("value is not a JSON object");
+    return isRecord(json) ? ok(json) : err("value is not a JSON object");
   } catch {
     return err("value is not JSON");
   }
@@ -105,67 +104,12 @@ export function readDecision(text: string): Read<FinalDecision> {
 }
 
 export function writeRecord(record: TxRecord): string {
-  const value = record.value === null ? null : `${record.value}`;
-  return JSON.stringify({ ...record, value });
+  return JSON.stringify(recordToJson(record));
 }
 
 export function readRecord(text: string): Read<TxRecord> {
   const object = parseObject(text);
-  if (!object.ok) return object;
-  const f = object.value;
-  const epoch = parseEpoch(f["epoch"]);
-  const excluded = nodeList(f["excluded"]);
-  const offenders = nodeList(f["offenders"]);
-  const absent = f["absent"] === null ? null : nodeList(f["absent"]);
-  const value = f["value"] === null ? ok(null) : parseValue(f["value"]);
-  const reason = f["reason"] === null ? null : ABORT_REASONS.find((word) => word === f["reason"]);
-  const chain = readChain(f["chain"]);
-  const { openedAtMs, deadlineAtMs, thresholdAtMs, unanimous } = f;
-  if (!epoch.ok) return err(epoch.error.message);
-  if (!value.ok) return err(value.error.message);
-  if (excluded === undefined || offenders === undefined || absent === undefined)
-    return err("record names no valid nodes");
-  if (!isTime(openedAtMs) || (deadlineAtMs !== null && !isTime(deadlineAtMs)))
-    return err("record has no times");
-  if (thresholdAtMs !== null && !isTime(thresholdAtMs)) return err("record has no threshold time");
-  if (typeof unanimous !== "boolean") return err("record does not say whether it is unanimous");
-  if (reason === undefined) return err("record has an unknown reason");
-  if (chain === undefined) return err("record has an unreadable chain part");
-  return ok({
-    epoch: epoch.value,
-    excluded,
-    openedAtMs,
-    deadlineAtMs,
-    value: value.value,
-    unanimous,
-    thresholdAtMs,
-    reason,
-    offenders,
-    absent,
-    chain,
-  });
-}
-
-function nodeList(input: unknown): readonly NodeId[] | undefined {
-  if (!Array.isArray(input)) return undefined;
-  const nodes: NodeId[] = [];
-  for (const item of input) {
-    const node = parseNodeId(item);
-    if (!node.ok) return undefined;
-    nodes.push(node.value);
-  }
-  return nodes;
-}
-
-function readChain(input: unknown): TxRecord["chain"] | undefined {
-  if (input === null) return null;
-  if (typeof input !== "object" || input === undefined) return undefined;
-  const { txHash, blockNumber } = input as Fields;
-  // Empty when the submitter found the value there and no transaction of its own.
-  const hash = txHash === "" ? ok("") : parseBytes32(txHash);
-  if (!hash.ok || typeof blockNumber !== "string" || !/^[0-9]{1,20}$/.test(blockNumber))
-    return undefined;
-  return { txHash: hash.value, blockNumber };
+  return object.ok ? recordFromJson(object.value, "record") : object;
 }
 
 /**

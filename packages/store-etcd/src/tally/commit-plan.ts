@@ -60,18 +60,18 @@ interface Put {
 /** @param index the commit's place in the caller's list. */
 export function planCommit(
   keys: Keys,
-  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
+  { version, writes, removes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   index: number,
 ): PlannedCommit {
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
   const failure = snapshotOps(keys, txId, unbanned);
-  const compare = guards(keys, { version, writes, strikes, bansSeen, votesSeen }, unbanned);
+  const compare = guards(keys, { version, writes, removes, bansSeen, votesSeen }, unbanned);
   const success = puts.map(({ key, value }) => put(key, value));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
-  if (strikes)
+  if (removes)
     for (const key of [keys.claim(txId), keys.decision(txId)])
       if (!isPut(key)) success.push(remove(key));
   const fixed = Math.max(compare.length, snapshotOpCount(unbanned));
@@ -103,17 +103,17 @@ export function planCommit(
 /** What must still be true. All are judged against the state before the whole outer Txn. */
 function guards(
   keys: Keys,
-  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
+  { version, writes, removes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   unbanned: readonly PeerId[],
 ): ICompare[] {
   const { txId } = writes;
   const compare = [unchanged(keys.status(txId), version)];
   for (const peer of unbanned) compare.push(notAfter(keys.banned(peer), bansSeen));
   // What opens must not have been decided before: of a purged transaction only the decision is left.
-  if (!strikes && (writes.decision !== null || version === 0n))
+  if (!removes && (writes.decision !== null || version === 0n))
     compare.push(absent(keys.decision(txId)));
   // Whatever somebody has made of the status: a claimed transaction is never aborted.
-  if (!strikes && needsNoClaim(writes)) compare.push(absent(keys.claim(txId)));
+  if (!removes && needsNoClaim(writes)) compare.push(absent(keys.claim(txId)));
   if (compare.length + writes.newVotes.length < LIMITS.etcdTxnOpsMax / 2) {
     for (const { vote } of writes.newVotes)
       compare.push(notAfter(keys.vote(txId, vote.nodeId), votesSeen));

@@ -220,7 +220,7 @@ export function tallyPurgeContract(name: string, makeWorld: () => Promise<TallyW
       );
       expect(again).toMatchObject({
         writes: null,
-        outcomes: [{ kind: "REFUSED", code: "ARCHIVED" }],
+        outcomes: [{ kind: "ARCHIVED" }],
       });
       expect((await store.read(txId)).snapshot.votes.size).toBe(0);
     });

@@ -119,19 +119,19 @@ export function tallySigningContract(name: string, makeWorld: () => Promise<Tall
         expect(silent).toBe(true);
       });
 
-      test("is struck with its decision, and the transaction can be claimed again", async () => {
-        const txId = txIdOf("tx-strike");
+      test("is removed with its decision, and the transaction can be claimed again", async () => {
+        const txId = txIdOf("tx-remove");
         await reach(txId);
         const claim = await claimOn(txId);
         await store.commit([claim], epochVersion);
         const watched = new Watched(store, await store.revision());
         const { version } = await store.read(txId);
         const writes = { ...claim.writes, status: "THRESHOLD_REACHED", decision: null } as const;
-        const [outcome] = await store.commit([{ version, writes, strikes: true }], epochVersion);
+        const [outcome] = await store.commit([{ version, writes, removes: true }], epochVersion);
         expect(outcome?.kind).toBe("committed");
-        const struck = { status: "THRESHOLD_REACHED", claim: null, decision: null };
-        expect((await store.read(txId)).snapshot).toMatchObject(struck);
-        await watched.until(({ sets }) => sets.length === 1, "the strike");
+        const removed = { status: "THRESHOLD_REACHED", claim: null, decision: null };
+        expect((await store.read(txId)).snapshot).toMatchObject(removed);
+        await watched.until(({ sets }) => sets.length === 1, "the removal");
         await watched.stop();
         expect(watched.changes).toContainEqual({ kind: "claim", txId, value: null });
         expect(watched.changes).toContainEqual({ kind: "decision", txId, decision: null });
@@ -139,14 +139,14 @@ export function tallySigningContract(name: string, makeWorld: () => Promise<Tall
         expect(again?.kind).toBe("committed");
       });
 
-      test("takes the place of what is struck in the same step", async () => {
+      test("takes the place of what is removed in the same step", async () => {
         const txId = txIdOf("tx-replace");
         await reach(txId);
         const claim = await claimOn(txId);
         await store.commit([claim], epochVersion);
         const { version } = await store.read(txId);
         const writes = { ...claim.writes, decision: { kind: "SUBMIT", value: EIGHT } } as const;
-        await store.commit([{ version, writes, strikes: true }], epochVersion);
+        await store.commit([{ version, writes, removes: true }], epochVersion);
         expect((await store.read(txId)).snapshot).toMatchObject({
           claim: EIGHT,
           decision: { kind: "SUBMIT", value: EIGHT },

@@ -58,16 +58,16 @@ export function commitAll(
 function guardsHold(
   shared: SharedTally,
   forgets: ReadonlySet<TallyGuard> | undefined,
-  { version, writes, strikes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
+  { version, writes, removes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
   epochVersion: bigint,
 ): boolean {
   const tx = shared.transactions.get(writes.txId);
   const guards: readonly (readonly [TallyGuard, boolean])[] = [
     ["epoch", (shared.config?.epochVersion ?? 0n) === epochVersion],
     ["status", (tx?.version ?? 0n) === version],
-    ["decision", strikes || tx !== undefined || !shared.tombstones.has(writes.txId)],
-    ["decision", strikes || writes.decision === null || (tx?.decision ?? null) === null],
-    ["claim", strikes || !needsNoClaim(writes) || (tx?.claim ?? null) === null],
+    ["decision", removes || tx !== undefined || !shared.tombstones.has(writes.txId)],
+    ["decision", removes || writes.decision === null || (tx?.decision ?? null) === null],
+    ["claim", removes || !needsNoClaim(writes) || (tx?.claim ?? null) === null],
     [
       "vote",
       writes.newVotes.every(
@@ -82,7 +82,7 @@ function guardsHold(
   return guards.every(([guard, holds]) => holds || forgets?.has(guard) === true);
 }
 
-function apply(shared: SharedTally, { writes, strikes = false }: TxCommit): readonly Change[] {
+function apply(shared: SharedTally, { writes, removes = false }: TxCommit): readonly Change[] {
   const { txId } = writes;
   const revision = shared.nextRevision;
   const before = shared.transactions.get(txId);
@@ -112,7 +112,7 @@ function apply(shared: SharedTally, { writes, strikes = false }: TxCommit): read
     changes.push({ kind: "record", txId, record: writes.record });
   }
   const claim = claimOf(writes);
-  if (strikes) {
+  if (removes) {
     if (tx.claim !== null && claim === null) changes.push({ kind: "claim", txId, value: null });
     const decided = tx.decision !== null || shared.tombstones.delete(txId);
     if (decided && writes.decision === null)

@@ -1,7 +1,7 @@
 import {
   encodeVote,
   leafHash,
-  merklePaths,
+  merkleTree,
   merkleRoot,
   openFrame,
   parseBytes32,
@@ -67,7 +67,7 @@ test("a vote of a frame of any size verifies, and no other word does", () => {
 test("a root is RFC 6962's", () => {
   const leaves = Array.from({ length: 7 }, (_, n) => encodeVote(vote(n)));
   const hashes = leaves.map(leafHash);
-  for (const [n, path] of merklePaths(hashes).entries()) {
+  for (const [n, path] of merkleTree(hashes).paths.entries()) {
     const root = rootOver(
       Buffer.from(leaves[n] ?? []),
       n,

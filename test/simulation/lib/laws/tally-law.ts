@@ -159,7 +159,7 @@ export class TallyLaw {
 
   #decision({ txId, decision }: Extract<Change, { kind: "decision" }>): void {
     const tx = this.fold(txId);
-    // Struck by the submitter: the votes spoke against it.
+    // Removed by the submitter: the votes spoke against it.
     if (decision === null) {
       tx.decision = null;
       tx.isTampered = true;

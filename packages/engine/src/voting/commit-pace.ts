@@ -1,0 +1,26 @@
+import { MovingAverage } from "../util/moving-average.ts";
+import type { PipelineOptions } from "./vote-pipeline-options.ts";
+
+/** The longest batching window, when etcd is slow. */
+const WINDOW_MS_MAX = 100;
+/** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes after 4 s. */
+const STAGGER_MS_MAX = 1_000;
+
+/** How long a node waits before it commits. It waits longer while etcd or the other nodes are slow. */
+export class CommitPace {
+  /** Of own commit calls. */
+  readonly commitMs = new MovingAverage();
+  /** Of how long others took to record what was pending here. */
+  readonly othersMs = new MovingAverage();
+  readonly #least: PipelineOptions;
+
+  constructor(least: PipelineOptions) {
+    this.#least = least;
+  }
+
+  waitMs(rank: number): number {
+    const windowMs = Math.max(this.#least.windowMs, Math.min(this.commitMs.value, WINDOW_MS_MAX));
+    const staggerMs = Math.min(3 * this.othersMs.value, STAGGER_MS_MAX);
+    return windowMs + rank * Math.max(this.#least.staggerMs, staggerMs);
+  }
+}
