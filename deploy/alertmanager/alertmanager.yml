@@ -16,21 +16,15 @@ route:
 # What follows from something worse is not told as well.
 inhibit_rules:
   - source_matchers: [alertname = QuorumLost]
-    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent|OutageJudged"]
-  - source_matchers: [alertname = EtcdAlarm]
-    target_matchers: [alertname =~ "EtcdQuotaNearlyFull|EtcdSlow|ProjectorStuck|NodeNotReady"]
+    target_matchers: [alertname =~ "QuorumAtRisk|NetworkPartitionSuspected|TrusteeAbsent"]
+  - source_matchers: [alertname = EtcdClusterUnhealthy, cause = alarm]
+    target_matchers: [alertname =~ "EtcdQuotaNearlyFull|ProjectorStuck"]
   - source_matchers: [alertname = PostgreSQLDown]
-    target_matchers: [alertname =~ "ProjectorStuck|SubmissionsWaiting|SubmitterWithoutLeader|GarbageCollectionFailed|GarbageCollectionOverdue"]
-  - source_matchers: [alertname = ChainUnreachable]
-    target_matchers: [alertname =~ "ChainEndpointDown|ChainHeadOld|NonceStuck|SubmissionsWaiting"]
-  - source_matchers: [alertname = SubmitterWithoutMoney]
-    target_matchers: [alertname =~ "SubmitterLowBalance|SubmissionsWaiting|NonceStuck"]
-  - source_matchers: [alertname = SenderFrozen]
-    target_matchers: [alertname = SubmissionsWaiting]
-  # A node that is down fails no checks of its own.
-  - source_matchers: [alertname = NodeDown]
-    target_matchers: [alertname = NodeNotReady]
-    equal: [instance]
+    target_matchers: [alertname =~ "ProjectorStuck|SubmissionsStuck|GarbageCollectionFailed"]
+  - source_matchers: [alertname = SubmissionsStuck, cause = "no endpoint"]
+    target_matchers: [alertname = ChainEndpointDown]
+  - source_matchers: [alertname = SubmissionsStuck, cause = "no money"]
+    target_matchers: [alertname = SubmitterLowBalance]
 
 receivers:
   - name: page

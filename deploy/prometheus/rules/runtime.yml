@@ -2,33 +2,16 @@
 groups:
   - name: quorate-runtime
     rules:
-      - alert: SubmitterDown
-        expr: up{job="quorate-submitter"} == 0
-        for: 1m
+      - alert: ProcessUnhealthy
+        expr: |
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check == 0
+        for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "Submitter {{ $labels.instance }} does not answer"
-          description: "Prometheus could not scrape it for a minute. Another one takes over when there is one."
-          runbook_url: deploy/runbooks/SubmitterDown.md
-      - alert: EventLoopBlocked
-        expr: nodejs_eventloop_lag_p99_seconds > 0.5
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} stalls for {{ $value | humanizeDuration }}"
-          description: "The event loop is blocked: the process has too little CPU or too much to do."
-          runbook_url: deploy/runbooks/EventLoopBlocked.md
-      - alert: FileDescriptorsLow
-        expr: process_open_fds / process_max_fds > 0.8
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its file descriptors"
-          description: "At 100 % it takes no connection any more."
-          runbook_url: deploy/runbooks/FileDescriptorsLow.md
+          summary: "{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
+          description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer."
+          runbook_url: deploy/runbooks/ProcessUnhealthy.md
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024

@@ -4,13 +4,16 @@ groups:
     rules:
       # [spec §13.3]
       - alert: EtcdClusterUnhealthy
-        expr: up{job="etcd"} == 0 or etcd_server_has_leader{job="etcd"} == 0
+        expr: |
+          label_replace(up{job="etcd"} == 0, "cause", "no answer", "", "")
+          or label_replace(etcd_server_has_leader{job="etcd"} == 0, "cause", "no leader", "", "")
+          or label_replace(max(etcd_alarms) > 0, "cause", "alarm", "", "")
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "etcd member {{ $labels.instance }} is down or without a leader"
-          description: "One member of three may be lost. With two down nothing is decided any more."
+          summary: "etcd {{ $labels.instance }}: {{ $labels.cause }}"
+          description: "One member of three may be lost. With two down, or with the alarm NOSPACE, no vote is recorded."
           runbook_url: deploy/runbooks/EtcdClusterUnhealthy.md
       - alert: EtcdQuotaNearlyFull
         expr: |
@@ -23,23 +26,6 @@ groups:
           summary: "etcd is {{ $value | humanizePercentage }} full"
           description: "At 100 % etcd takes nothing any more until it is compacted, defragmented and its alarm disarmed."
           runbook_url: deploy/runbooks/EtcdQuotaNearlyFull.md
-      - alert: EtcdAlarm
-        expr: max(etcd_alarms) > 0
-        labels:
-          severity: critical
-        annotations:
-          summary: "etcd has raised an alarm"
-          description: "With NOSPACE every write is refused: no vote is recorded."
-          runbook_url: deploy/runbooks/EtcdAlarm.md
-      - alert: EtcdSlow
-        expr: histogram_quantile(0.99, sum by (le) (rate(etcd_operation_duration_seconds_bucket{operation="commit"}[5m]))) > 0.5
-        for: 5m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Commits to etcd take {{ $value | humanizeDuration }} (p99)"
-          description: "Slow disks or an overloaded member. Deadlines may pass that would not have."
-          runbook_url: deploy/runbooks/EtcdSlow.md
       # [spec §13.3]
       - alert: PostgreSQLDown
         expr: min(postgres_up) == 0
@@ -70,23 +56,6 @@ groups:
           summary: "A garbage collection failed"
           description: "{{ $value | printf \"%.0f\" }} collections failed within an hour."
           runbook_url: deploy/runbooks/GarbageCollectionFailed.md
-      - alert: GarbageCollectionOverdue
-        expr: time() - (max(gc_last_success_timestamp_seconds) > 0) > 3 * 3600
-        for: 10m
-        labels:
-          severity: warning
-        annotations:
-          summary: "No garbage collection for 3 hours"
-          description: "The last collection that went through was {{ $value | humanizeDuration }} ago; one is due every hour."
-          runbook_url: deploy/runbooks/GarbageCollectionOverdue.md
-      - alert: HistoryRestarted
-        expr: sum(increase(history_restarts_total[10m])) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "etcd is another one than history was written from"
-          description: "The projector found another etcd lineage: a snapshot was restored, or the members were replaced."
-          runbook_url: deploy/runbooks/HistoryRestarted.md
       # A cluster that was never backed up says 0, which is long ago. What no submitter can read is not a number:
       # that is never greater than anything, only unequal to itself, and the second half rings where the first is silent.
       - alert: LastBackupTooOld
@@ -98,3 +67,15 @@ groups:
           summary: "No backup within 26 hours, or nobody can tell"
           description: "The newest backup that PostgreSQL knows of was taken {{ $value | humanizeDuration }} ago; more than 20000 days mean never, NaN that no submitter can read it."
           runbook_url: deploy/runbooks/LastBackupTooOld.md
+      - alert: StoreTampered
+        expr: |
+          label_replace(sum(increase(bans_tampered_total[10m])) > 0, "cause", "ban", "", "")
+          or label_replace(sum(increase(submission_claims_total{outcome=~"unbacked|conflict"}[10m])) > 0, "cause", "claim", "", "")
+          or label_replace(max(min_over_time(confirmations_missing[1m])) > 0, "cause", "confirmation", "", "")
+          or label_replace(sum(increase(history_restarts_total[10m])) > 0, "cause", "history", "", "")
+        labels:
+          severity: critical
+        annotations:
+          summary: "etcd holds a {{ $labels.cause }} that does not verify"
+          description: "A writer of etcd forged or removed it, or a store was restored."
+          runbook_url: deploy/runbooks/StoreTampered.md

@@ -63,24 +63,6 @@ groups:
           summary: "Too few trustees to decide anything"
           description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted."
           runbook_url: deploy/runbooks/QuorumLost.md
-      - alert: NodeDown
-        expr: up{job="quorate-node"} == 0
-        for: 1m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Node {{ $labels.instance }} does not answer"
-          description: "Prometheus could not scrape the node for a minute."
-          runbook_url: deploy/runbooks/NodeDown.md
-      - alert: NodeNotReady
-        expr: node_check == 0
-        for: 2m
-        labels:
-          severity: warning
-        annotations:
-          summary: "Node {{ $labels.instance }} fails its check {{ $labels.check }}"
-          description: "The node runs and is not fit for work: {{ $labels.check }}."
-          runbook_url: deploy/runbooks/NodeNotReady.md
       - alert: TrusteeAbsent
         expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))
         labels:
@@ -89,14 +71,6 @@ groups:
           summary: "{{ $labels.node }} is absent since {{ $value | humanizeTimestamp }}"
           description: "It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence."
           runbook_url: deploy/runbooks/TrusteeAbsent.md
-      - alert: OutageJudged
-        expr: sum(increase(outage_judgements_total[10m])) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "A deadline passed in an outage"
-          description: "So many trustees were absent at once, or the tally so troubled, that nobody was blamed."
-          runbook_url: deploy/runbooks/OutageJudged.md
       - alert: ClockSkew
         expr: max by (node) (abs(trustee_clock_offset_seconds)) > 2
         for: 2m
@@ -106,28 +80,3 @@ groups:
           summary: "The clock of {{ $labels.node }} is off"
           description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later."
           runbook_url: deploy/runbooks/ClockSkew.md
-      - alert: BanTampered
-        expr: sum(increase(bans_tampered_total[10m])) > 0
-        labels:
-          severity: critical
-        annotations:
-          summary: "A ban in etcd was forged or removed"
-          description: "etcd held a ban whose evidence does not verify, or lacked a verified one. Nodes ignore the first and write the second back."
-          runbook_url: deploy/runbooks/BanTampered.md
-      - alert: ConfirmedNotInContract
-        expr: max(confirmations_missing) > 0
-        for: 1m
-        labels:
-          severity: critical
-        annotations:
-          summary: "The contract does not hold what etcd calls confirmed"
-          description: "{{ $value }} transactions are confirmed by etcd's word, and a node does not find them in the contract."
-          runbook_url: deploy/runbooks/ConfirmedNotInContract.md
-      - alert: ReceiptsLost
-        expr: sum(increase(receipts_lost_total[10m])) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "Refusals were not put on record"
-          description: "Nodes ended, or could not reach etcd for long, with receipts that were not written."
-          runbook_url: deploy/runbooks/ReceiptsLost.md

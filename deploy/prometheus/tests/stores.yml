@@ -11,12 +11,8 @@ tests:
       # EtcdQuotaNearlyFull
       - { series: 'etcd_mvcc_db_total_size_in_bytes{instance="e1"}', values: '900x60' }
       - { series: 'etcd_server_quota_backend_bytes{instance="e1"}', values: '1000x60' }
-      # EtcdAlarm
+      # EtcdClusterUnhealthy, alarm
       - { series: 'etcd_alarms', values: '1x20' }
-      # EtcdSlow
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="0.5"}', values: '0x80' }
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="1"}', values: '0+10x80' }
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="+Inf"}', values: '0+10x80' }
       # PostgreSQLDown
       - { series: 'postgres_up{instance="s1"}', values: '1x8 0x40' }
       - { series: 'postgres_up{instance="s2"}', values: '1x40' }
@@ -25,14 +21,10 @@ tests:
       - { series: 'trustee_votes_total{node="t1",instance="a"}', values: '0+1x100' }
       # GarbageCollectionFailed
       - { series: 'gc_runs_total{outcome="failed",instance="s"}', values: '0x10 1x30' }
-      # GarbageCollectionOverdue
-      - { series: 'gc_last_success_timestamp_seconds', values: '1x1000' }
-      # HistoryRestarted
-      - { series: 'history_restarts_total', values: '0x10 1x30' }
       # LastBackupTooOld: it was 26 hours and 40 minutes old when the test began
       - { series: 'backup_last_success_timestamp_seconds{instance="s1"}', values: '-96000x400' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause!="alarm", alertstate="firing"})
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="EtcdClusterUnhealthy", severity="critical"}', value: 1 }
@@ -40,14 +32,10 @@ tests:
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="EtcdQuotaNearlyFull", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdAlarm", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause="alarm", alertstate="firing"})
         eval_time: 2m
         exp_samples:
-          - { labels: '{alertname="EtcdAlarm", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdSlow", alertstate="firing"})
-        eval_time: 15m
-        exp_samples:
-          - { labels: '{alertname="EtcdSlow", severity="warning"}', value: 1 }
+          - { labels: '{alertname="EtcdClusterUnhealthy", severity="critical"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="PostgreSQLDown", alertstate="firing"})
         eval_time: 5m
         exp_samples:
@@ -60,14 +48,6 @@ tests:
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="GarbageCollectionFailed", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="GarbageCollectionOverdue", alertstate="firing"})
-        eval_time: 4h
-        exp_samples:
-          - { labels: '{alertname="GarbageCollectionOverdue", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="HistoryRestarted", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="HistoryRestarted", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="LastBackupTooOld", alertstate="firing"})
         eval_time: 90m
         exp_samples:
@@ -86,7 +66,7 @@ tests:
       - { series: 'projector_revision{instance="s2"}', values: '0x100' }
       - { series: 'trustee_votes_total{node="t1",instance="a"}', values: '0+1x100' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause!="alarm", alertstate="firing"})
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="EtcdClusterUnhealthy", severity="critical"}', value: 1 }
@@ -118,12 +98,8 @@ tests:
       # EtcdQuotaNearlyFull: 70 %
       - { series: 'etcd_mvcc_db_total_size_in_bytes{instance="e1"}', values: '700x60' }
       - { series: 'etcd_server_quota_backend_bytes{instance="e1"}', values: '1000x60' }
-      # EtcdAlarm: none
+      # EtcdClusterUnhealthy, alarm: none
       - { series: 'etcd_alarms', values: '0x20' }
-      # EtcdSlow: under 100 ms
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="0.1"}', values: '0+10x80' }
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="1"}', values: '0+10x80' }
-      - { series: 'etcd_operation_duration_seconds_bucket{operation="commit",le="+Inf"}', values: '0+10x80' }
       # PostgreSQLDown: it had not looked yet
       - { series: 'postgres_up{instance="s1"}', values: '0x2 1x40' }
       # ProjectorStuck: nobody votes
@@ -132,24 +108,17 @@ tests:
       # GarbageCollectionFailed: all went through
       - { series: 'gc_runs_total{outcome="failed",instance="s"}', values: '0x40' }
       - { series: 'gc_runs_total{outcome="done",instance="s"}', values: '0+1x40' }
-      # GarbageCollectionOverdue: this one never led
-      - { series: 'gc_last_success_timestamp_seconds', values: '0x1000' }
-      # HistoryRestarted: none
-      - { series: 'history_restarts_total', values: '0x40' }
       # LastBackupTooOld: made within a day
       - { series: 'backup_last_success_timestamp_seconds{instance="s1"}', values: '-72000x400' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause!="alarm", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="EtcdQuotaNearlyFull", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdAlarm", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause="alarm", alertstate="firing"})
         eval_time: 2m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdSlow", alertstate="firing"})
-        eval_time: 15m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="PostgreSQLDown", alertstate="firing"})
         eval_time: 5m
@@ -158,12 +127,6 @@ tests:
         eval_time: 20m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="GarbageCollectionFailed", alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="GarbageCollectionOverdue", alertstate="firing"})
-        eval_time: 4h
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="HistoryRestarted", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="LastBackupTooOld", alertstate="firing"})
@@ -182,7 +145,7 @@ tests:
       - { series: 'projector_revision{instance="s2"}', values: '0x100' }
       - { series: 'trustee_votes_total{node="t1",instance="a"}', values: '0+1x100' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="EtcdClusterUnhealthy", cause!="alarm", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="EtcdQuotaNearlyFull", alertstate="firing"})
@@ -200,4 +163,32 @@ tests:
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="LastBackupTooOld", alertstate="firing"})
         eval_time: 90m
+        exp_samples: []
+  - name: 'each kind of tampering'
+    interval: 15s
+    input_series:
+      - { series: 'bans_tampered_total', values: '0x10 1x30' }
+      - { series: 'submission_claims_total{outcome="unbacked"}', values: '0x10 1x30' }
+      - { series: 'confirmations_missing', values: '0x10 1x30' }
+      - { series: 'history_restarts_total', values: '0x10 1x30' }
+    promql_expr_test:
+      - expr: min by (cause, severity) (ALERTS{alertname="StoreTampered", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{cause="ban", severity="critical"}', value: 1 }
+          - { labels: '{cause="claim", severity="critical"}', value: 1 }
+          - { labels: '{cause="confirmation", severity="critical"}', value: 1 }
+          - { labels: '{cause="history", severity="critical"}', value: 1 }
+  - name: 'dissent, a lost race and an endpoint that lags for a moment are no tampering'
+    interval: 15s
+    input_series:
+      - { series: 'bans_tampered_total', values: '0x40' }
+      - { series: 'submission_claims_total{outcome="dissent"}', values: '0x10 1x30' }
+      - { series: 'submission_claims_total{outcome="overtaken"}', values: '0x10 1x30' }
+      - { series: 'submission_claims_total{outcome="claim"}', values: '0+1x40' }
+      - { series: 'confirmations_missing', values: '0x21 1x2 0x30' }
+      - { series: 'history_restarts_total', values: '0x40' }
+    promql_expr_test:
+      - expr: min by (cause) (ALERTS{alertname="StoreTampered", alertstate="firing"})
+        eval_time: 6m
         exp_samples: []

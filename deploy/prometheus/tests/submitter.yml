@@ -10,92 +10,73 @@ tests:
       - { series: 'submission_latency_seconds_bucket{stage="broadcast",le="5"}', values: '0x80' }
       - { series: 'submission_latency_seconds_bucket{stage="broadcast",le="10"}', values: '0+5x80' }
       - { series: 'submission_latency_seconds_bucket{stage="broadcast",le="+Inf"}', values: '0+5x80' }
-      # SubmitterWithoutLeader
+      # SubmissionsStuck, no leader
       - { series: 'submitter_leader{instance="s1"}', values: '0x40' }
       - { series: 'submitter_leader{instance="s2"}', values: '0x40' }
       # SubmitterLowBalance
       - { series: 'submitter_balance_ether', values: '0.05x60' }
-      # NonceStuck
+      # SubmissionsStuck, unmined nonce
       - { series: 'submitter_head_of_line_seconds', values: '400+15x40' }
-      # SubmissionsWaiting
+      # SubmissionsStuck, old value
       - { series: 'submissions_oldest_pending_seconds', values: '700+15x60' }
-      # FeeCapReached
-      - { series: 'submitter_fee_cap_reached', values: '1x40' }
-      # SenderFrozen
+      # SubmissionsStuck, frozen
       - { series: 'submitter_frozen', values: '1x40' }
       # SubmissionsQuarantined
       - { series: 'submissions{state="QUARANTINED"}', values: '1x20' }
-      # ClaimsUnbacked
-      - { series: 'submission_claims_total{outcome="unbacked"}', values: '0x10 1x30' }
-      # ChainUnreachable
+      # SubmissionsStuck, no endpoint
       - { series: 'chain_endpoints_up', values: '0x40' }
       - { series: 'chain_endpoints', values: '2x40' }
-      # ChainHeadOld
-      - { series: 'chain_head_age_seconds', values: '130+15x40' }
-      - { series: 'submitter_nonce_gap', values: '1x40' }
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighSubmissionLatency", alertstate="firing"})
         eval_time: 15m
         exp_samples:
           - { labels: '{alertname="HighSubmissionLatency", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutLeader", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no leader", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="SubmitterWithoutLeader", severity="critical"}', value: 1 }
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterLowBalance", alertstate="firing"})
         eval_time: 10m
         exp_samples:
           - { labels: '{alertname="SubmitterLowBalance", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="NonceStuck", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="unmined nonce", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="NonceStuck", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsWaiting", alertstate="firing"})
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="old value", alertstate="firing"})
         eval_time: 10m
         exp_samples:
-          - { labels: '{alertname="SubmissionsWaiting", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="FeeCapReached", alertstate="firing"})
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="frozen", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="FeeCapReached", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="SenderFrozen", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="SenderFrozen", severity="critical"}', value: 1 }
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsQuarantined", alertstate="firing"})
         eval_time: 2m
         exp_samples:
           - { labels: '{alertname="SubmissionsQuarantined", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ClaimsUnbacked", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="ClaimsUnbacked", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ChainUnreachable", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no endpoint", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="ChainUnreachable", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ChainHeadOld", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="ChainHeadOld", severity="warning"}', value: 1 }
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
   - name: 'fires, 2'
     interval: 15s
     input_series:
-      # SubmitterWithoutLeader: nothing at all
-      # SubmitterWithoutMoney
+      # SubmissionsStuck, no leader: nothing at all
+      # SubmissionsStuck, no money
       - { series: 'submitter_balance_ether', values: '0.001x20' }
       # ChainEndpointDown
       - { series: 'chain_endpoints_up', values: '1x60' }
       - { series: 'chain_endpoints', values: '2x60' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutLeader", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no leader", alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - { labels: '{alertname="SubmitterWithoutLeader", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutMoney", alertstate="firing"})
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no money", alertstate="firing"})
         eval_time: 2m
         exp_samples:
-          - { labels: '{alertname="SubmitterWithoutMoney", severity="critical"}', value: 1 }
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="ChainEndpointDown", alertstate="firing"})
         eval_time: 10m
         exp_samples:
@@ -103,20 +84,13 @@ tests:
   - name: 'fires, 3'
     interval: 15s
     input_series:
-      # SubmitterTwoLeaders
-      - { series: 'submitter_leader{instance="s1"}', values: '1x40' }
-      - { series: 'submitter_leader{instance="s2"}', values: '1x40' }
-      # SubmitterWithoutMoney
+      # SubmissionsStuck, no money
       - { series: 'submission_sends_total{outcome="insufficient-funds"}', values: '0x10 1x30' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterTwoLeaders", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="SubmitterTwoLeaders", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutMoney", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no money", alertstate="firing"})
         eval_time: 6m
         exp_samples:
-          - { labels: '{alertname="SubmitterWithoutMoney", severity="critical"}', value: 1 }
+          - { labels: '{alertname="SubmissionsStuck", severity="critical"}', value: 1 }
   - name: 'stays quiet, 1'
     interval: 15s
     input_series:
@@ -126,81 +100,63 @@ tests:
       - { series: 'submission_latency_seconds_bucket{stage="finalized",le="+Inf"}', values: '0+5x80' }
       - { series: 'submission_latency_seconds_bucket{stage="broadcast",le="1"}', values: '0+5x80' }
       - { series: 'submission_latency_seconds_bucket{stage="broadcast",le="+Inf"}', values: '0+5x80' }
-      # SubmitterWithoutLeader: the standby leads
+      # SubmissionsStuck, no leader: the standby leads
       - { series: 'submitter_leader{instance="s1"}', values: '0x40' }
       - { series: 'submitter_leader{instance="s2"}', values: '1x40' }
-      # SubmitterLowBalance: nobody knows: ChainUnreachable tells
+      # SubmitterLowBalance: unknown
       - { series: 'submitter_balance_ether', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN NaN' }
-      # NonceStuck: blocks come
+      # SubmissionsStuck, unmined nonce: blocks come
       - { series: 'submitter_head_of_line_seconds', values: '0+13x10 0+13x20' }
-      # SubmissionsWaiting: under ten minutes
+      # SubmissionsStuck, old value: under ten minutes
       - { series: 'submissions_oldest_pending_seconds', values: '500x60' }
-      # FeeCapReached: none
-      - { series: 'submitter_fee_cap_reached', values: '0x40' }
-      # SenderFrozen: an operator who looks for a moment
+      # SubmissionsStuck, frozen: an operator who looks for a moment
       - { series: 'submitter_frozen', values: '1x2 0x40' }
       # SubmissionsQuarantined: others wait
       - { series: 'submissions{state="QUARANTINED"}', values: '0x20' }
       - { series: 'submissions{state="QUEUED"}', values: '9x20' }
-      # ClaimsUnbacked: neither dissent nor a lost race is a forgery
-      - { series: 'submission_claims_total{outcome="dissent"}', values: '0x10 1x30' }
-      - { series: 'submission_claims_total{outcome="overtaken"}', values: '0x10 1x30' }
-      - { series: 'submission_claims_total{outcome="claim"}', values: '0+1x40' }
-      # ChainUnreachable: one answers
+      # SubmissionsStuck, no endpoint: one answers
       - { series: 'chain_endpoints_up', values: '1x40' }
       - { series: 'chain_endpoints', values: '2x40' }
-      # ChainHeadOld: a chain that makes blocks for transactions only has none to make
-      - { series: 'chain_head_age_seconds', values: '130+15x40' }
-      - { series: 'submitter_nonce_gap', values: '0x40' }
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighSubmissionLatency", alertstate="firing"})
         eval_time: 15m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutLeader", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no leader", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterLowBalance", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="NonceStuck", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="unmined nonce", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsWaiting", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="old value", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="FeeCapReached", alertstate="firing"})
-        eval_time: 5m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="SenderFrozen", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="frozen", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsQuarantined", alertstate="firing"})
         eval_time: 2m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ClaimsUnbacked", alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ChainUnreachable", alertstate="firing"})
-        eval_time: 5m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ChainHeadOld", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no endpoint", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
   - name: 'stays quiet, 2'
     interval: 15s
     input_series:
-      # SubmitterWithoutLeader: a change of leaders
+      # SubmissionsStuck, no leader: a change of leaders
       - { series: 'submitter_leader{instance="s1"}', values: '1x10 0x2 1x40' }
-      # SubmitterWithoutMoney: low, not empty
+      # SubmissionsStuck, no money: low, not empty
       - { series: 'submitter_balance_ether', values: '0.05x20' }
       # ChainEndpointDown: both answer
       - { series: 'chain_endpoints_up', values: '2x60' }
       - { series: 'chain_endpoints', values: '2x60' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutLeader", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no leader", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutMoney", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no money", alertstate="firing"})
         eval_time: 2m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ChainEndpointDown", alertstate="firing"})
@@ -209,16 +165,10 @@ tests:
   - name: 'stays quiet, 3'
     interval: 15s
     input_series:
-      # SubmitterTwoLeaders: one
-      - { series: 'submitter_leader{instance="s1"}', values: '1x40' }
-      - { series: 'submitter_leader{instance="s2"}', values: '0x40' }
-      # SubmitterWithoutMoney: long ago
+      # SubmissionsStuck, no money: long ago
       - { series: 'submission_sends_total{outcome="insufficient-funds"}', values: '1x40' }
       - { series: 'submission_sends_total{outcome="accepted"}', values: '0+1x40' }
     promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterTwoLeaders", alertstate="firing"})
-        eval_time: 5m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterWithoutMoney", alertstate="firing"})
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no money", alertstate="firing"})
         eval_time: 6m
         exp_samples: []

@@ -23,21 +23,11 @@ tests:
       - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'quorum_trustees', values: '5x40' }
-      # NodeNotReady
-      - { series: 'node_check{check="peers",instance="a"}', values: '0x40' }
       # TrusteeAbsent
       - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="a"}', values: '0x10 1767225600.5x30' }
       - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="b"}', values: '0x40' }
-      # OutageJudged
-      - { series: 'outage_judgements_total{instance="a"}', values: '0x10 1x30' }
       # ClockSkew
       - { series: 'trustee_clock_offset_seconds{node="t1",instance="a"}', values: '-3x40' }
-      # BanTampered
-      - { series: 'bans_tampered_total{instance="a"}', values: '0x10 1x30' }
-      # ConfirmedNotInContract
-      - { series: 'confirmations_missing{instance="a"}', values: '0x10 1x30' }
-      # ReceiptsLost
-      - { series: 'receipts_lost_total{instance="a"}', values: '0x10 4x30' }
     alert_rule_test:
       - alertname: TrusteeAbsent
         eval_time: 6m
@@ -68,34 +58,14 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="QuorumAtRisk", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="NodeNotReady", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="NodeNotReady", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeAbsent", alertstate="firing"})
         eval_time: 6m
         exp_samples:
           - { labels: '{alertname="TrusteeAbsent", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="OutageJudged", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="OutageJudged", severity="warning"}', value: 1 }
       - expr: min by (alertname, severity) (ALERTS{alertname="ClockSkew", alertstate="firing"})
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="ClockSkew", severity="warning"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="BanTampered", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="BanTampered", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ConfirmedNotInContract", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="ConfirmedNotInContract", severity="critical"}', value: 1 }
-      - expr: min by (alertname, severity) (ALERTS{alertname="ReceiptsLost", alertstate="firing"})
-        eval_time: 6m
-        exp_samples:
-          - { labels: '{alertname="ReceiptsLost", severity="warning"}', value: 1 }
   - name: 'fires, 2'
     interval: 15s
     input_series:
@@ -119,16 +89,6 @@ tests:
         eval_time: 5m
         exp_samples:
           - { labels: '{alertname="QuorumLost", severity="critical"}', value: 1 }
-  - name: 'fires, 4'
-    interval: 15s
-    input_series:
-      # NodeDown
-      - { series: 'up{job="quorate-node",instance="a"}', values: '1x4 0x40' }
-    promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="NodeDown", alertstate="firing"})
-        eval_time: 5m
-        exp_samples:
-          - { labels: '{alertname="NodeDown", severity="warning"}', value: 1 }
   - name: 'all five nodes run, two trustees become absent one after the other, and vote again'
     interval: 1m
     input_series:
@@ -168,20 +128,10 @@ tests:
       - { series: 'quorum_trustees_voting', values: '4x40' }
       - { series: 'quorum_threshold', values: '4x40' }
       - { series: 'quorum_trustees', values: '4x40' }
-      # NodeNotReady: it was starting
-      - { series: 'node_check{check="peers",instance="a"}', values: '0x4 1x40' }
       # TrusteeAbsent: it has voted again
       - { series: 'trustee_absent_since_timestamp_seconds{node="t1",instance="a"}', values: '1767225600x10 0x30' }
-      # OutageJudged: long ago
-      - { series: 'outage_judgements_total{instance="a"}', values: '1x40' }
       # ClockSkew: within what passes
       - { series: 'trustee_clock_offset_seconds{node="t1",instance="a"}', values: '-1.5x40' }
-      # BanTampered: none
-      - { series: 'bans_tampered_total{instance="a"}', values: '0x40' }
-      # ConfirmedNotInContract: an endpoint was behind for a moment
-      - { series: 'confirmations_missing{instance="a"}', values: '0x10 1x2 0x30' }
-      # ReceiptsLost: none
-      - { series: 'receipts_lost_total{instance="a"}', values: '0x40' }
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighByzantineRate", alertstate="firing"})
         eval_time: 10m
@@ -198,26 +148,11 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="QuorumAtRisk", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="NodeNotReady", alertstate="firing"})
-        eval_time: 5m
-        exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="TrusteeAbsent", alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="OutageJudged", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
       - expr: min by (alertname, severity) (ALERTS{alertname="ClockSkew", alertstate="firing"})
         eval_time: 5m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="BanTampered", alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ConfirmedNotInContract", alertstate="firing"})
-        eval_time: 6m
-        exp_samples: []
-      - expr: min by (alertname, severity) (ALERTS{alertname="ReceiptsLost", alertstate="firing"})
-        eval_time: 6m
         exp_samples: []
   - name: 'stays quiet, 2'
     interval: 15s
@@ -238,15 +173,5 @@ tests:
       - { series: 'up{job="quorate-node",instance="b"}', values: '0x40' }
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="QuorumLost", alertstate="firing"})
-        eval_time: 5m
-        exp_samples: []
-  - name: 'stays quiet, 4'
-    interval: 15s
-    input_series:
-      # NodeDown: half a minute, and another job
-      - { series: 'up{job="quorate-node",instance="a"}', values: '1x16 0x2 1x20' }
-      - { series: 'up{job="other",instance="b"}', values: '0x40' }
-    promql_expr_test:
-      - expr: min by (alertname, severity) (ALERTS{alertname="NodeDown", alertstate="firing"})
         eval_time: 5m
         exp_samples: []

@@ -11,8 +11,8 @@ export interface Condition {
 /** What rings for a check of the submitter that fails. */
 const ALERTS: Readonly<Record<string, string>> = {
   postgres: "PostgreSQLDown",
-  "chain endpoint": "ChainUnreachable",
-  account: "SubmitterWithoutMoney",
+  "chain endpoint": "SubmissionsStuck",
+  account: "SubmissionsStuck",
 };
 /** As the alert ClockSkew has it. */
 const CLOCK_OFFSET_MS = 2_000;
@@ -64,7 +64,7 @@ export function conditionsOf({ status, submitter }: State): readonly Condition[]
   if (quarantined > 0)
     add("SubmissionsQuarantined", "bad", `${quarantined} submissions wait for a person`);
   const frozen = submitter?.sender?.frozen ?? null;
-  if (frozen !== null) add("SenderFrozen", "bad", `nothing new is signed: ${frozen.reason}`);
+  if (frozen !== null) add("SubmissionsStuck", "bad", `nothing new is signed: ${frozen.reason}`);
   for (const { name, ok, detail } of submitter?.status?.checks ?? []) {
     const alert = ALERTS[name];
     if (!ok && alert !== undefined) add(alert, "bad", detail);

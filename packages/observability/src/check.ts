@@ -22,7 +22,7 @@ const LOAD = { forMs: 30_000, everyMs: 500 };
 // Longer than the submitter and the collector wait between two looks.
 const SETTLE_MS = 6_000;
 /** What a person must be told when one of four nodes and the only submitter are gone. */
-const RING_WHEN_STOPPED = ["NodeDown", "QuorumAtRisk", "SubmitterDown", "SubmitterWithoutLeader"];
+const RING_WHEN_STOPPED = ["ProcessUnhealthy", "QuorumAtRisk", "SubmissionsStuck"];
 // A node's presence ends with its lease.
 const RINGING = { timeoutMs: 60_000, everyMs: 1_000 };
 const INTERRUPTED = 130;

@@ -1,4 +1,4 @@
-import type { Counter, Gauge, Histogram, MetricsFactory } from "@quorate/ports";
+import type { MetricsFactory } from "@quorate/ports";
 
 /** What a collector takes away, by where it was. */
 export const GARBAGE_KINDS = [
@@ -14,22 +14,9 @@ export const GARBAGE_KINDS = [
 export type GarbageKind = (typeof GARBAGE_KINDS)[number];
 
 /** @see spec §9.2 Algorithm 7 step 5 */
-export interface GarbageMetrics {
-  readonly lastSuccess: Gauge;
-  readonly runs: Counter<"outcome">;
-  readonly duration: Histogram;
-  readonly purged: Counter<"kind">;
-  readonly kept: Gauge;
-  readonly activeTransactions: Gauge;
-  readonly dbSize: Gauge;
-  readonly dbSizeInUse: Gauge;
-  readonly quota: Gauge;
-  readonly alarms: Gauge;
-  readonly activeSubmissions: Gauge;
-  readonly archivedSubmissions: Gauge;
-}
+export type GarbageMetrics = ReturnType<typeof garbageMetrics>;
 
-export function garbageMetrics(factory: MetricsFactory): GarbageMetrics {
+export function garbageMetrics(factory: MetricsFactory) {
   return {
     lastSuccess: factory.gauge({
       name: "gc_last_success_timestamp_seconds",

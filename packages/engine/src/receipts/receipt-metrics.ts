@@ -1,14 +1,10 @@
 import { REFUSAL_REASONS } from "@quorate/core";
-import type { Counter, MetricsFactory } from "@quorate/ports";
+import type { MetricsFactory } from "@quorate/ports";
 
-export interface ReceiptMetrics {
-  readonly issued: Counter<"reason">;
-  readonly aggregated: Counter;
-  readonly lost: Counter;
-}
+export type ReceiptMetrics = ReturnType<typeof receiptMetrics>;
 
 /** @param unwritten receipts that wait at present */
-export function receiptMetrics(factory: MetricsFactory, unwritten: () => number): ReceiptMetrics {
+export function receiptMetrics(factory: MetricsFactory, unwritten: () => number) {
   factory.gauge({
     name: "receipts_unwritten",
     help: "Signed receipts that are not in the store yet.",
@@ -24,12 +20,10 @@ export function receiptMetrics(factory: MetricsFactory, unwritten: () => number)
     aggregated: factory.counter({
       name: "receipts_aggregated_total",
       help: "Refused messages that were counted into a receipt with others.",
-      initial: [{}],
     }),
     lost: factory.counter({
       name: "receipts_lost_total",
       help: "Refused messages whose receipt could not be written before this process ended.",
-      initial: [{}],
     }),
   };
 }

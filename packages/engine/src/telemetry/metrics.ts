@@ -1,32 +1,12 @@
 import { ABORT_REASONS, REFUSAL_REASONS, SUBMISSION_MOVES, VIOLATION_TYPES } from "@quorate/core";
-import type { Counter, Gauge, Histogram, MetricsFactory } from "@quorate/ports";
+import type { MetricsFactory } from "@quorate/ports";
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
 /** The metrics of a trustee node. Names as the specification prints them. @see spec §13.1 */
-export interface NodeMetrics {
-  readonly votesReceived: Counter<"source">;
-  readonly framesPublished: Counter;
-  readonly votesRejected: Counter<"reason">;
-  readonly votesRejectedByzantine: Counter<"type">;
-  readonly thresholdReached: Counter;
-  readonly transactionsAborted: Counter<"reason">;
-  readonly activeVotes: Gauge;
-  readonly bannedPeers: Gauge;
-  readonly pendingVotes: Gauge;
-  readonly outages: Counter;
-  readonly banTampering: Counter;
-  readonly commitConflicts: Counter;
-  readonly commitTransactions: Histogram;
-  readonly recordLatency: Histogram;
-  readonly banLatency: Histogram;
-  readonly cosigned: Counter<"kind">;
-  readonly cosigningWaits: Gauge;
-  readonly confirmationsWait: Gauge;
-  readonly confirmationsMissing: Gauge;
-}
+export type NodeMetrics = ReturnType<typeof nodeMetrics>;
 
-export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
+export function nodeMetrics(factory: MetricsFactory) {
   return {
     votesReceived: factory.counter({
       name: "votes_received_total",
@@ -37,7 +17,6 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
     framesPublished: factory.counter({
       name: "vote_frames_published_total",
       help: "Gossip messages with own votes, each under one signature.",
-      initial: [{}],
     }),
     votesRejected: factory.counter({
       name: "votes_rejected_total",
@@ -54,7 +33,6 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
     thresholdReached: factory.counter({
       name: "threshold_reached_total",
       help: "Transactions this node brought to THRESHOLD_REACHED.",
-      initial: [{}],
     }),
     transactionsAborted: factory.counter({
       name: "transactions_aborted_byzantine_total",
@@ -74,17 +52,14 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
     outages: factory.counter({
       name: "outage_judgements_total",
       help: "Deadlines at which so many were absent, or the tally so troubled, that nobody was blamed.",
-      initial: [{}],
     }),
     banTampering: factory.counter({
       name: "bans_tampered_total",
       help: "Bans in etcd whose evidence did not verify, and verified bans that this node had to write back.",
-      initial: [{}],
     }),
     commitConflicts: factory.counter({
       name: "commit_conflicts_total",
       help: "Commits that lost the race for a transaction and were decided again.",
-      initial: [{}],
     }),
     commitTransactions: factory.histogram({
       name: "commit_batch_transactions",
@@ -123,25 +98,9 @@ export function nodeMetrics(factory: MetricsFactory): NodeMetrics {
 }
 
 /** The metrics of the submitter. @see spec §13.1 */
-export interface SubmitterMetrics {
-  readonly submissions: Counter<"outcome">;
-  readonly latency: Histogram<"stage">;
-  readonly claims: Counter<"outcome">;
-  readonly certificates: Counter<"kind">;
-  readonly attempts: Counter<"kind">;
-  readonly sends: Counter<"outcome">;
-  readonly leader: Gauge;
-  readonly frozen: Gauge;
-  readonly headOfLineAge: Gauge;
-  readonly feeCapReached: Gauge;
-  readonly queue: Gauge<"state">;
-  readonly projectorRevision: Gauge;
-  readonly projectorLag: Gauge;
-  readonly historyRestarts: Counter;
-  readonly peerReputation: Gauge<"node">;
-}
+export type SubmitterMetrics = ReturnType<typeof submitterMetrics>;
 
-export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
+export function submitterMetrics(factory: MetricsFactory) {
   return {
     submissions: factory.counter({
       name: "blockchain_submissions_total",
@@ -234,7 +193,6 @@ export function submitterMetrics(factory: MetricsFactory): SubmitterMetrics {
     historyRestarts: factory.counter({
       name: "history_restarts_total",
       help: "Times that history began again here: another etcd than it was projected from (a restored snapshot), or one compacted beyond it.",
-      initial: [{}],
     }),
     peerReputation: factory.gauge({
       name: "peer_reputation",
