@@ -12,7 +12,7 @@ const [endpoint = "", clusterName = "", postgresUrl = "", schema = "", until = "
 
 const clock = systemClock();
 const logger = createLogger({ level: "error", pretty: false, base: {} });
-const metrics = createMetrics({});
+const metrics = createMetrics();
 const clusterId = unwrap(parseClusterId(clusterName));
 const store = createEtcdTallyStore(
   { hosts: [endpoint], clusterId, requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 },

@@ -179,7 +179,12 @@ interface UnknownTransaction {
 
 /** One change in a message of the WebSocket `/v1/events`. */
 export type CommittedEvent =
-  | { readonly type: "transaction"; readonly transaction: TransactionUpdate | UnknownTransaction }
+  | {
+      readonly type: "transaction";
+      readonly transaction: TransactionUpdate | UnknownTransaction;
+      /** How many of its votes this revision has recorded. */
+      readonly newVotes: number;
+    }
   | ({ readonly type: "ban" } & Omit<BanView, "evidenceId">)
   | { readonly type: "unban"; readonly peerId: string }
   | ({ readonly type: "violation"; readonly violation: EvidenceSummary["type"] } & Omit<

@@ -19,35 +19,32 @@ export function takeLinkedToken(): boolean {
 }
 
 export class ApiError extends Error {
-  readonly code: string;
+  /** Of HTTP; 0 when nothing answers. */
   readonly status: number;
-  constructor(status: number, code: string, message: string) {
+  constructor(status: number, message: string) {
     super(message);
     this.status = status;
-    this.code = code;
   }
 }
 
 const TIMEOUT_MS = 10_000;
 
-/** @throws ApiError, with the code UNREACHABLE when nothing answers */
-export async function read<T>(path: string): Promise<T> {
+/** Never rejects. */
+export async function read<T>(path: string): Promise<T | ApiError> {
   const own = token.get();
-  let response: Response;
-  let body: unknown;
   try {
-    response = await fetch(path, {
+    const response = await fetch(path, {
       headers: own === null ? {} : { authorization: `Bearer ${own}` },
       signal: AbortSignal.timeout(TIMEOUT_MS),
       cache: "no-store",
     });
-    body = await response.json();
+    const body: unknown = await response.json();
+    if (response.ok) return body as T;
+    const { error } = (body ?? {}) as { error?: { message?: string } };
+    return new ApiError(response.status, error?.message ?? "it was refused");
   } catch {
-    throw new ApiError(0, "UNREACHABLE", "it does not answer");
+    return new ApiError(0, "it does not answer");
   }
-  if (response.ok) return body as T;
-  const { error } = (body ?? {}) as { error?: { code?: string; message?: string } };
-  throw new ApiError(response.status, error?.code ?? "UNKNOWN", error?.message ?? "it was refused");
 }
 
 export type FeedState = "connecting" | "live" | "lost";

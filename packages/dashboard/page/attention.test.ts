@@ -28,6 +28,7 @@ test("while PostgreSQL is away the page names it, and makes no count of 0", () =
     transactions: [],
     bans: [],
     samples: [],
+    counted: { votes: 0, decided: 0 },
     nowMs: 0,
     submitter: {
       problem: null,

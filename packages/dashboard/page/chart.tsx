@@ -1,9 +1,11 @@
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
+import type { Sample } from "./state.ts";
 
 export interface Line {
   readonly label: string;
+  readonly field: keyof Sample;
   /** Name of the colour in the style sheet. */
   readonly color: string;
 }
@@ -15,24 +17,21 @@ function timeOf(seconds: number): string {
 }
 
 /** Lines over time. The colours are the page's, and change with its theme. */
-export function Chart(props: {
-  title: string;
-  lines: readonly Line[];
-  /** Times in seconds, then each line's values. */
-  data: readonly (readonly (number | null)[])[];
-  theme: string;
-}) {
+export function Chart(props: { title: string; lines: readonly Line[]; samples: readonly Sample[]; theme: string }) {
   const host = useRef<HTMLDivElement>(null);
   const plot = useRef<uPlot | null>(null);
-  const { title, lines, data, theme } = props;
-  const latest = useRef(data);
-  latest.current = data;
+  const { title, lines, samples, theme } = props;
 
   useEffect(() => {
     const element = host.current;
     if (element === null) return;
-    const style = getComputedStyle(document.documentElement);
-    const color = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+    // A canvas does not understand light-dark(), so the browser resolves each colour first.
+    const color = (name: string): string => {
+      element.style.color = `var(--${name})`;
+      const resolved = getComputedStyle(element).color;
+      element.style.color = "";
+      return resolved;
+    };
     const axis = { stroke: color("quiet"), grid: { stroke: color("line"), width: 1 }, ticks: { show: false } };
     const made = new uPlot(
       {
@@ -55,7 +54,7 @@ export function Chart(props: {
           })),
         ],
       },
-      latest.current as unknown as uPlot.AlignedData,
+      [[], ...lines.map(() => [])],
       element,
     );
     plot.current = made;
@@ -71,8 +70,9 @@ export function Chart(props: {
   }, [theme, lines]);
 
   useEffect(() => {
-    plot.current?.setData(data as unknown as uPlot.AlignedData);
-  }, [data]);
+    const times = samples.map(({ atSeconds }) => atSeconds);
+    plot.current?.setData([times, ...lines.map(({ field }) => samples.map((one) => one[field]))]);
+  }, [samples, theme]);
 
   return (
     <figure>

@@ -6,25 +6,18 @@ import { Badge, Dialog, Facts, Status } from "./parts.tsx";
 
 /** What a path answers, read again when `version` changes. */
 function useAnswer<T>(path: string, version: unknown): { answer: T | null; problem: ApiError | null } {
-  const [answer, setAnswer] = useState<T | null>(null);
-  const [problem, setProblem] = useState<ApiError | null>(null);
+  const [state, setState] = useState({ answer: null as T | null, problem: null as ApiError | null });
   useEffect(() => {
     let isOver = false;
-    read<T>(path).then(
-      (found) => {
-        if (isOver) return;
-        setAnswer(found);
-        setProblem(null);
-      },
-      (error: unknown) => {
-        if (error instanceof ApiError && !isOver) setProblem(error);
-      },
-    );
+    void read<T>(path).then((found) => {
+      if (isOver) return;
+      setState(({ answer }) => (found instanceof ApiError ? { answer, problem: found } : { answer: found, problem: null }));
+    });
     return () => {
       isOver = true;
     };
   }, [path, version]);
-  return { answer, problem };
+  return state;
 }
 
 interface Moment {
@@ -82,7 +75,7 @@ export function TransactionDetail(props: {
           {(evidence.answer?.evidence ?? []).length > 0 && (
             <>
               <h3>Evidence</h3>
-              <ul class="plain">
+              <ul>
                 {evidence.answer?.evidence.map((found) => (
                   <li key={found.id}>
                     <Badge tone={found.grade === "PROOF" ? "bad" : "warn"}>{words(found.type)}</Badge>{" "}

@@ -30,19 +30,14 @@ export function short(id: string, ends = 6): string {
 
 export type Tone = "good" | "warn" | "bad" | "busy" | "quiet";
 
-export function toneOf(status: string): Tone {
-  switch (status) {
-    case "CONFIRMED":
-    case "FINALIZED":
-      return "good";
-    case "ABORTED_BYZANTINE":
-    case "ABORTED":
-    case "QUARANTINED":
-      return "bad";
-    case "COLLECTING":
-    case "QUEUED":
-      return "quiet";
-    default:
-      return "busy";
-  }
-}
+const TONES: Readonly<Record<string, Tone>> = {
+  CONFIRMED: "good",
+  FINALIZED: "good",
+  ABORTED_BYZANTINE: "bad",
+  ABORTED: "bad",
+  QUARANTINED: "bad",
+  COLLECTING: "quiet",
+  QUEUED: "quiet",
+};
+
+export const toneOf = (status: string): Tone => TONES[status] ?? "busy";

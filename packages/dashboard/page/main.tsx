@@ -4,18 +4,18 @@ import { type ApiError, takeLinkedToken, token } from "./api.ts";
 import { conditionsOf, isVoting } from "./attention.ts";
 import { Chart } from "./chart.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
-import { Badge, Dialog, Section, Tile } from "./parts.tsx";
+import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
 import { Bans, Submissions, Submitter, Transactions, Trustees } from "./sections.tsx";
 import { onTheWay, type State, useCluster } from "./state.ts";
 import "./page.css";
 
 const RATE_LINES = [
-  { label: "votes/s", color: "busy" },
-  { label: "decided/s", color: "good" },
+  { label: "votes/s", field: "votesPerSecond", color: "busy" },
+  { label: "decided/s", field: "decidedPerSecond", color: "good" },
 ] as const;
 const OPEN_LINES = [
-  { label: "awaiting votes", color: "busy" },
-  { label: "on the way to the chain", color: "warn" },
+  { label: "awaiting votes", field: "open", color: "busy" },
+  { label: "on the way to the chain", field: "toChain", color: "warn" },
 ] as const;
 const THEMES = ["auto", "light", "dark"] as const;
 const THEME_KEY = "quorate-theme";
@@ -74,15 +74,6 @@ function Page() {
   const { status, problem, submitter, samples } = state;
   const needsToken = problem !== null && problem.status === 401;
   const close = (): void => setOpen(null);
-  const times = useMemo(() => samples.map((s) => s.atSeconds), [samples]);
-  const rates = useMemo(
-    () => [times, samples.map((s) => s.votesPerSecond), samples.map((s) => s.decidedPerSecond)],
-    [times],
-  );
-  const opens = useMemo(
-    () => [times, samples.map((s) => s.open), samples.map((s) => s.toChain)],
-    [times],
-  );
   return (
     <>
       <Heading state={state} theme={theme} onTheme={nextTheme} onKeys={() => setOpen({ kind: "keys" })} />
@@ -99,7 +90,6 @@ function Page() {
                 totalNodes={status.totalNodes}
                 filter={filter}
                 selected={selected}
-                feed={state.feed}
                 onFilter={setFilter}
                 onOpen={(id) => setOpen({ kind: "tx", id })}
               />
@@ -107,8 +97,8 @@ function Page() {
             <div>
               <Bans bans={state.bans} onEvidence={(id) => setOpen({ kind: "evidence", id })} />
               <Section id="charts" title="Last ten minutes" aside="since this page was opened">
-                <Chart title="Votes and decisions a second" lines={RATE_LINES} data={rates} theme={theme} />
-                <Chart title="Transactions under way" lines={OPEN_LINES} data={opens} theme={theme} />
+                <Chart title="Votes and decisions a second" lines={RATE_LINES} samples={samples} theme={theme} />
+                <Chart title="Transactions under way" lines={OPEN_LINES} samples={samples} theme={theme} />
               </Section>
               {submitter !== null && <Submitter view={submitter} />}
             </div>
@@ -137,16 +127,7 @@ function Page() {
       {open?.kind === "evidence" && <EvidenceDetail key={open.id} id={open.id} onClose={close} />}
       {open?.kind === "keys" && (
         <Dialog title="Keys" onClose={close}>
-          <dl class="facts">
-            {KEYS.map(([key, what]) => (
-              <div key={key}>
-                <dt>
-                  <kbd>{key}</kbd>
-                </dt>
-                <dd>{what}</dd>
-              </div>
-            ))}
-          </dl>
+          <Facts facts={KEYS.map(([key, what]) => [<kbd>{key}</kbd>, what])} />
         </Dialog>
       )}
     </>
@@ -205,7 +186,7 @@ function Banner({ state }: { state: State }) {
       <div class="banner" role="alert">
         <strong>No answer</strong>
         <p>
-          {problem.code === "UNREACHABLE"
+          {problem.status === 0
             ? `This ${kind === "submitter" ? "submitter" : "node"} does not answer. What is shown is what it last said.`
             : problem.message}
         </p>

@@ -1,5 +1,5 @@
 import type { Check } from "@quorate/api";
-import type { ComponentChildren } from "preact";
+import type { ComponentChildren, JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { type Tone, toneOf, words } from "./format.ts";
 
@@ -35,6 +35,36 @@ export function Section(props: {
       </header>
       {props.children}
     </section>
+  );
+}
+
+/** On a phone, `cards` shows each row as a card, and `feed` leaves out the last column. */
+export function Table<Row>(props: {
+  kind: "cards" | "feed";
+  rows: readonly Row[];
+  /** Shown in place of a table without rows. */
+  empty?: string;
+  /** Each heading, with what stands below it. The first column names the row. */
+  columns: Readonly<Record<string, (row: Row) => ComponentChildren>>;
+  attributesOf: (row: Row, index: number) => JSX.IntrinsicElements["tr"] & { key: string };
+}) {
+  if (props.rows.length === 0) return <p class="empty">{props.empty}</p>;
+  const columns = Object.entries(props.columns);
+  return (
+    <table class={props.kind}>
+      <thead>
+        <tr>{columns.map(([name]) => <th key={name} scope="col">{name}</th>)}</tr>
+      </thead>
+      <tbody>
+        {props.rows.map((row, index) => (
+          <tr {...props.attributesOf(row, index)}>
+            {columns.map(([name, cell], at) =>
+              at === 0 ? <th key={name} scope="row">{cell(row)}</th> : <td key={name} data-label={name}>{cell(row)}</td>,
+            )}
+          </tr>
+        ))}
+      </tbody>
+    </table>
   );
 }
 
@@ -89,11 +119,11 @@ export function Dialog(props: { title: string; onClose: () => void; children: Co
   );
 }
 
-export function Facts({ facts }: { facts: readonly (readonly [string, ComponentChildren])[] }) {
+export function Facts({ facts }: { facts: readonly (readonly [ComponentChildren, ComponentChildren])[] }) {
   return (
     <dl class="facts">
-      {facts.map(([name, fact]) => (
-        <div key={name}>
+      {facts.map(([name, fact], index) => (
+        <div key={index}>
           <dt>{name}</dt>
           <dd>{fact}</dd>
         </div>

@@ -1,9 +1,8 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
 import { isClockOff } from "./attention.ts";
 import { ago, clockTime, short, words } from "./format.ts";
-import { Badge, Bar, Checks, Facts, Section, Status } from "./parts.tsx";
-import type { State } from "./state.ts";
-import type { Ban, SubmitterView } from "./types.ts";
+import { Badge, Bar, Checks, Facts, Section, Status, Table } from "./parts.tsx";
+import type { Ban, State, SubmitterView } from "./state.ts";
 
 export function Trustees({ state }: { state: State }) {
   const { status, submitter, nowMs } = state;
@@ -11,58 +10,31 @@ export function Trustees({ state }: { state: State }) {
   const scores = new Map(submitter?.reputations.map((r) => [r.peerId, r]));
   return (
     <Section id="trustees" title="Trustees" aside={`${status.threshold} of ${status.totalNodes} must agree`}>
-      <table class="cards">
-        <thead>
-          <tr>
-            {["Trustee", "State", "Reputation", "Participation", "Version", "Up since", "Last vote", "Clock"].map(
-              (name) => (
-                <th key={name} scope="col">
-                  {name}
-                </th>
-              ),
-            )}
-          </tr>
-        </thead>
-        <tbody>
-          {status.trustees.map((trustee) => {
-            const { votes, transactions } = trustee.participation;
-            const score = scores.get(trustee.peerId)?.score ?? (trustee.banned ? 0 : null);
-            return (
-              <tr key={trustee.peerId} data-trustee={trustee.nodeId}>
-                <th scope="row" title={trustee.peerId}>
-                  {trustee.nodeId}
-                  {trustee.nodeId === status.nodeId && <small> this node</small>}
-                </th>
-                <td data-label="State">
-                  <TrusteeState trustee={trustee} />
-                </td>
-                <td data-label="Reputation">
-                  {score === null ? (
-                    <span class="note">
-                      {submitter === null ? "not known here" : "no history yet"}
-                    </span>
-                  ) : (
-                    <Bar share={score} label={score.toFixed(2)} />
-                  )}
-                </td>
-                <td data-label="Participation">
-                  {transactions === 0 ? (
-                    "–"
-                  ) : (
-                    <Bar share={votes / transactions} label={`${votes}/${transactions}`} />
-                  )}
-                </td>
-                <td data-label="Version">{trustee.version ?? "–"}</td>
-                <td data-label="Up since">{clockTime(trustee.upSince)}</td>
-                <td data-label="Last vote">{ago(trustee.lastVoteAt, nowMs)}</td>
-                <td data-label="Clock">
-                  {trustee.nodeId === status.nodeId ? "–" : <ClockOffset offsetMs={trustee.clockOffsetMs} />}
-                </td>
-              </tr>
-            );
-          })}
-        </tbody>
-      </table>
+      <Table
+        kind="cards"
+        rows={status.trustees}
+        attributesOf={({ peerId, nodeId }) => ({ key: peerId, "data-trustee": nodeId })}
+        columns={{
+          Trustee: ({ nodeId, peerId }) => (
+            <span title={peerId}>
+              {nodeId}
+              {nodeId === status.nodeId && <small> this node</small>}
+            </span>
+          ),
+          State: (trustee) => <TrusteeState trustee={trustee} />,
+          Reputation: ({ peerId, banned }) => {
+            const score = scores.get(peerId)?.score ?? (banned ? 0 : null);
+            if (score !== null) return <Bar share={score} label={score.toFixed(2)} />;
+            return <span class="note">{submitter === null ? "not known here" : "no history yet"}</span>;
+          },
+          Participation: ({ participation: { votes, transactions } }) =>
+            transactions === 0 ? "–" : <Bar share={votes / transactions} label={`${votes}/${transactions}`} />,
+          Version: ({ version }) => version ?? "–",
+          "Up since": ({ upSince }) => clockTime(upSince),
+          "Last vote": ({ lastVoteAt }) => ago(lastVoteAt, nowMs),
+          Clock: ({ nodeId, clockOffsetMs }) => (nodeId === status.nodeId ? "–" : <ClockOffset offsetMs={clockOffsetMs} />),
+        }}
+      />
     </Section>
   );
 }
@@ -86,7 +58,6 @@ export function Transactions(props: {
   totalNodes: number;
   filter: string;
   selected: number;
-  feed: State["feed"];
   onFilter: (text: string) => void;
   onOpen: (txId: string) => void;
 }) {
@@ -106,48 +77,28 @@ export function Transactions(props: {
         />
       }
     >
-      {transactions.length === 0 ? (
-        <p class="empty">{filter === "" ? "Nobody has voted yet." : "None of the newest is like that."}</p>
-      ) : (
-        <table class="feed">
-          <thead>
-            <tr>
-              <th scope="col">Transaction</th>
-              <th scope="col">Status</th>
-              <th scope="col">Value</th>
-              <th scope="col">Votes</th>
-              <th scope="col">Opened</th>
-            </tr>
-          </thead>
-          <tbody>
-            {transactions.map((tx, index) => (
-              <tr
-                key={tx.txId}
-                class={index === selected ? "selected" : ""}
-                data-tx={tx.txId}
-                onClick={() => onOpen(tx.txId)}
-              >
-                <td>
-                  <button type="button" class="link" title={tx.txId}>
-                    {short(tx.txId, 14)}
-                  </button>
-                </td>
-                <td>
-                  <Status code={tx.status} />
-                  {tx.violations !== undefined && tx.violations.length > 0 && (
-                    <small class="bad"> {words(tx.violations[0]?.type ?? "")}</small>
-                  )}
-                </td>
-                <td class="number">{tx.value ?? "–"}</td>
-                <td class="number">
-                  {tx.votes?.length ?? "?"}/{props.totalNodes}
-                </td>
-                <td>{clockTime(tx.openedAt)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
+      <Table
+        kind="feed"
+        rows={transactions}
+        empty={filter === "" ? "Nobody has voted yet." : "None of the newest is like that."}
+        attributesOf={({ txId }, index) => ({
+          key: txId,
+          class: index === selected ? "selected" : "",
+          "data-tx": txId,
+          onClick: () => onOpen(txId),
+        })}
+        columns={{
+          Transaction: ({ txId }) => <button type="button" class="link" title={txId}>{short(txId, 14)}</button>,
+          Status: ({ status, violations }) => (
+            <>
+              <Status code={status} /> <small class="bad">{words(violations?.[0]?.type ?? "")}</small>
+            </>
+          ),
+          Value: ({ value }) => value ?? "–",
+          Votes: ({ votes }) => `${votes?.length ?? "?"}/${props.totalNodes}`,
+          Opened: ({ openedAt }) => clockTime(openedAt),
+        }}
+      />
     </Section>
   );
 }
@@ -155,44 +106,19 @@ export function Transactions(props: {
 export function Bans({ bans, onEvidence }: { bans: readonly Ban[]; onEvidence: (id: string) => void }) {
   return (
     <Section id="bans" title="Bans" aside={bans.length === 0 ? "" : `${bans.length}`}>
-      {bans.length === 0 ? (
-        <p class="empty">Nobody is banned.</p>
-      ) : (
-        <table class="cards">
-          <thead>
-            <tr>
-              <th scope="col">Who</th>
-              <th scope="col">Why</th>
-              <th scope="col">Grade</th>
-              <th scope="col">When</th>
-              <th scope="col">Evidence</th>
-            </tr>
-          </thead>
-          <tbody>
-            {bans.map((ban) => (
-              <tr key={ban.peerId} data-ban={ban.nodeId ?? ban.peerId}>
-                <th scope="row" title={ban.peerId}>
-                  {ban.nodeId ?? short(ban.peerId)}
-                </th>
-                <td data-label="Why">{words(ban.reason)}</td>
-                <td data-label="Grade">
-                  <Badge tone={ban.grade === "PROOF" ? "bad" : "warn"}>{words(ban.grade)}</Badge>
-                </td>
-                <td data-label="When">{clockTime(ban.bannedAt)}</td>
-                <td data-label="Evidence">
-                  {typeof ban.evidenceId === "string" ? (
-                    <button type="button" onClick={() => onEvidence(ban.evidenceId ?? "")}>
-                      Show
-                    </button>
-                  ) : (
-                    "–"
-                  )}
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
+      <Table
+        kind="cards"
+        rows={bans}
+        empty="Nobody is banned."
+        attributesOf={({ peerId, nodeId }) => ({ key: peerId, "data-ban": nodeId ?? peerId })}
+        columns={{
+          Who: ({ peerId, nodeId }) => <span title={peerId}>{nodeId ?? short(peerId)}</span>,
+          Why: ({ reason }) => words(reason),
+          Grade: ({ grade }) => <Badge tone={grade === "PROOF" ? "bad" : "warn"}>{words(grade)}</Badge>,
+          When: ({ bannedAt }) => clockTime(bannedAt),
+          Evidence: ({ evidenceId: id }) => (id ? <button type="button" onClick={() => onEvidence(id)}>Show</button> : "–"),
+        }}
+      />
     </Section>
   );
 }
@@ -255,34 +181,23 @@ export function Submissions({ submissions, total }: { submissions: readonly Subm
   const aside = total > submissions.length ? `the ${submissions.length} oldest of ${total}; quorate submissions list has all` : "";
   return (
     <Section id="submissions" title="Submissions" aside={aside}>
-      {submissions.length === 0 ? (
-        <p class="empty">Nothing was decided yet.</p>
-      ) : (
-        <table class="feed">
-          <thead>
-            <tr>
-              <th scope="col">Transaction</th>
-              <th scope="col">State</th>
-              <th scope="col">Value</th>
-              <th scope="col">Nonce</th>
-              <th scope="col">Queued</th>
-            </tr>
-          </thead>
-          <tbody>
-            {submissions.map((one) => (
-              <tr key={one.txId}>
-                <td title={one.txId}>{short(one.txId, 14)}</td>
-                <td>
-                  <Status code={one.state} /> <small>{one.reason ?? ""}</small>
-                </td>
-                <td class="number">{one.value}</td>
-                <td class="number">{one.nonce ?? "–"}</td>
-                <td>{clockTime(one.queuedAt)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      )}
+      <Table
+        kind="feed"
+        rows={submissions}
+        empty="Nothing was decided yet."
+        attributesOf={({ txId }) => ({ key: txId })}
+        columns={{
+          Transaction: ({ txId }) => <span title={txId}>{short(txId, 14)}</span>,
+          State: ({ state, reason }) => (
+            <>
+              <Status code={state} /> <small>{reason}</small>
+            </>
+          ),
+          Value: ({ value }) => value,
+          Nonce: ({ nonce }) => nonce ?? "–",
+          Queued: ({ queuedAt }) => clockTime(queuedAt),
+        }}
+      />
     </Section>
   );
 }

@@ -1,20 +1,25 @@
 import type {
+  BanView,
   CommittedEvent,
   NodeStatus,
-  ReputationView,
-  SenderView,
-  SubmissionView,
+  SubmitterOverview,
   SubmitterStatusView,
   TransactionUpdate,
 } from "@quorate/api";
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useEffect, useState } from "preact/hooks";
 import { ApiError, type FeedState, follow, read } from "./api.ts";
-import type { Ban, SubmitterView } from "./types.ts";
+
+/** An event tells a ban without its evidence. */
+export type Ban = Omit<BanView, "evidenceId"> & Partial<BanView>;
+
+/** The submitter, asked by the node for the page, or asked directly. */
+export type SubmitterView = Omit<SubmitterOverview, "configured">;
 
 /** Transactions that are kept: some screens. */
 const FEED_MAX = 200;
 const STATUS_INTERVAL_MS = 2_000;
 const SUBMITTER_INTERVAL_MS = 3_000;
+const BANS_INTERVAL_MS = 10_000;
 /** How often what has come is drawn, however much it is. */
 const DRAW_INTERVAL_MS = 150;
 /** One point of the charts, and how many are kept: ten minutes. */
@@ -40,6 +45,8 @@ export interface State {
   readonly bans: readonly Ban[];
   readonly submitter: SubmitterView | null;
   readonly samples: readonly Sample[];
+  /** Since the last sample. */
+  readonly counted: { readonly votes: number; readonly decided: number };
   readonly nowMs: number;
 }
 
@@ -52,159 +59,127 @@ const EMPTY: State = {
   bans: [],
   submitter: null,
   samples: [],
+  counted: { votes: 0, decided: 0 },
   nowMs: Date.now(),
 };
+
+type Change = (update: (before: State) => Partial<State>) => void;
 
 /** All the page shows, kept up to date. `again` asks for everything anew, as with another token. */
 export function useCluster(): { readonly state: State; readonly again: () => void } {
   const [state, setState] = useState<State>(EMPTY);
   const [round, setRound] = useState(0);
-  const again = useCallback(() => setRound((n) => n + 1), []);
-  const counters = useRef({ votes: 0, decided: 0 });
-  const waiting = useRef<CommittedEvent[]>([]);
-
   useEffect(() => {
-    let isOver = false;
-    const timers: number[] = [];
-    const every = (ms: number, work: () => void): void => {
-      timers.push(window.setInterval(work, ms));
+    const over = new AbortController();
+    const change: Change = (update) => {
+      if (!over.signal.aborted)
+        setState((before) => ({ ...before, ...update(before), nowMs: Date.now() }));
     };
-    const change = (update: (before: State) => Partial<State>): void => {
-      if (!isOver) setState((before) => ({ ...before, ...update(before) }));
-    };
-    const asked = async <T>(path: string, take: (answer: T) => Partial<State>): Promise<void> => {
-      try {
-        const answer = await read<T>(path);
-        change(() => ({ ...take(answer), nowMs: Date.now() }));
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        if (path === "/v1/status") change(() => ({ problem: error, nowMs: Date.now() }));
-      }
-    };
-    const readBans = (): Promise<void> =>
-      asked<{ bans: Ban[] }>("/v1/bans", ({ bans }) => ({
-        bans: bans.toSorted((a, b) => (a.bannedAt < b.bannedAt ? 1 : -1)),
-      }));
-
-    const asNode = (): void => {
-      const readStatus = (): Promise<void> =>
-        asked<NodeStatus>("/v1/status", (status) => ({ status, problem: null }));
-      const readSubmitter = (): Promise<void> =>
-        asked<SubmitterView & { configured: boolean }>("/v1/submitter", (submitter) => ({
-          submitter: submitter.configured ? submitter : null,
-        }));
-      every(STATUS_INTERVAL_MS, () => void readStatus());
-      every(SUBMITTER_INTERVAL_MS, () => void readSubmitter());
-      every(10_000, () => void readBans());
-      void readSubmitter();
-      const end = follow({
-        onState: (feed) => change(() => ({ feed })),
-        onHello: () => {
-          waiting.current = [];
-          void readStatus();
-          void readBans();
-          void asked<{ transactions: TransactionUpdate[] }>(
-            "/v1/transactions?limit=100",
-            (answer) => ({
-              transactions: answer.transactions,
-            }),
-          );
-        },
-        onEvents: (events) => {
-          waiting.current.push(...events);
-          // While the tab sleeps nothing is drawn: only what would still be shown is kept.
-          if (waiting.current.length > 10 * FEED_MAX) waiting.current.splice(0, 5 * FEED_MAX);
-        },
-      });
-      ends.push(end);
-      every(DRAW_INTERVAL_MS, () => {
-        const events = waiting.current;
-        if (events.length === 0) return;
-        waiting.current = [];
-        if (events.some((e) => e.type === "ban" || e.type === "unban")) void readBans();
-        if (events.some((e) => e.type !== "transaction" && e.type !== "violation"))
-          void readStatus();
-        change((before) => ({
-          transactions: merged(before.transactions, events, counters.current),
-          bans: events.reduce(withBan, before.bans),
-        }));
-      });
-      every(SAMPLE_INTERVAL_MS, () => {
-        const { votes, decided } = counters.current;
-        counters.current = { votes: 0, decided: 0 };
-        change((before) => ({
-          samples: [...before.samples.slice(1 - SAMPLES_MAX), sampleOf(before, votes, decided)],
-          nowMs: Date.now(),
-        }));
-      });
-    };
-
-    const asSubmitter = (): void => {
-      const look = async (): Promise<void> => {
-        const view = await readSubmitterDirectly();
-        change(() => ({
-          submitter: view,
-          problem: view.status === null ? new ApiError(0, "UNREACHABLE", view.problem ?? "") : null,
-          feed: view.status === null ? "lost" : "live",
-          nowMs: Date.now(),
-        }));
-      };
-      every(SUBMITTER_INTERVAL_MS, () => void look());
-      void look();
-    };
-
-    const ends: (() => void)[] = [];
-    const begin = async (): Promise<void> => {
-      try {
-        const first = await read<NodeStatus | SubmitterStatusView>("/v1/status");
-        if (isOver) return;
-        if ("trustees" in first) {
-          change(() => ({ kind: "node", status: first, problem: null }));
-          asNode();
-        } else {
-          change(() => ({ kind: "submitter", problem: null }));
-          asSubmitter();
-        }
-      } catch (error) {
-        if (!(error instanceof ApiError)) throw error;
-        change(() => ({ problem: error }));
-        // Without the right token asking again would be of no use.
-        if (error.status !== 401 && error.status !== 403)
-          timers.push(window.setTimeout(begin, 2_000));
-      }
-    };
-    void begin();
-    return () => {
-      isOver = true;
-      for (const timer of timers) window.clearInterval(timer);
-      for (const end of ends) end();
-    };
+    void begin(change, over.signal);
+    return () => over.abort();
   }, [round]);
-  return { state, again };
+  return { state, again: () => setRound(round + 1) };
+}
+
+/** Finds out whether a node or a submitter serves this page. */
+async function begin(change: Change, signal: AbortSignal): Promise<void> {
+  const first = await read<NodeStatus | SubmitterStatusView>("/v1/status");
+  if (signal.aborted) return;
+  if (first instanceof ApiError) {
+    change(() => ({ problem: first }));
+    // Without the right token asking again would be of no use.
+    if (first.status !== 401 && first.status !== 403)
+      setTimeout(() => void begin(change, signal), STATUS_INTERVAL_MS);
+  } else if ("trustees" in first) {
+    change(() => ({ kind: "node", status: first, problem: null }));
+    watchNode(change, signal);
+  } else {
+    change(() => ({ kind: "submitter", problem: null }));
+    every(SUBMITTER_INTERVAL_MS, signal, () => readSubmitter(change));
+  }
+}
+
+/** Now, and then at each interval. */
+function every(ms: number, signal: AbortSignal, work: () => unknown): void {
+  const timer = setInterval(work, ms);
+  signal.addEventListener("abort", () => clearInterval(timer));
+  work();
+}
+
+function watchNode(change: Change, signal: AbortSignal): void {
+  const take = async <T>(path: string, update: (answer: T) => Partial<State>): Promise<void> => {
+    const answer = await read<T>(path);
+    if (!(answer instanceof ApiError)) change(() => update(answer));
+    else if (path === "/v1/status") change(() => ({ problem: answer }));
+  };
+  const readStatus = () =>
+    void take<NodeStatus>("/v1/status", (status) => ({ status, problem: null }));
+  const readBans = () =>
+    void take<{ bans: Ban[] }>("/v1/bans", ({ bans }) => ({
+      bans: bans.toSorted((a, b) => (a.bannedAt < b.bannedAt ? 1 : -1)),
+    }));
+  let waiting: CommittedEvent[] = [];
+  const end = follow({
+    onState: (feed) => change(() => ({ feed })),
+    onHello: () => {
+      waiting = [];
+      readStatus();
+      readBans();
+      void take<Pick<State, "transactions">>("/v1/transactions?limit=100", (answer) => answer);
+    },
+    onEvents: (events) => {
+      waiting.push(...events);
+      // While the tab sleeps nothing is drawn: only what would still be shown is kept.
+      if (waiting.length > 10 * FEED_MAX) waiting.splice(0, 5 * FEED_MAX);
+    },
+  });
+  signal.addEventListener("abort", end);
+  every(STATUS_INTERVAL_MS, signal, readStatus);
+  every(BANS_INTERVAL_MS, signal, readBans);
+  every(SUBMITTER_INTERVAL_MS, signal, () =>
+    take<SubmitterOverview>("/v1/submitter", (view) => ({
+      submitter: view.configured ? view : null,
+    })),
+  );
+  every(DRAW_INTERVAL_MS, signal, () => {
+    const events = waiting.splice(0);
+    if (events.length === 0) return;
+    if (events.some((e) => e.type === "ban" || e.type === "unban")) readBans();
+    if (events.some((e) => e.type !== "transaction" && e.type !== "violation")) readStatus();
+    change((before) => ({ ...merged(before, events), bans: events.reduce(withBan, before.bans) }));
+  });
+  every(SAMPLE_INTERVAL_MS, signal, () =>
+    change((before) => ({
+      samples: [...before.samples.slice(1 - SAMPLES_MAX), sampleOf(before)],
+      counted: EMPTY.counted,
+    })),
+  );
 }
 
 /** The newest first; what changed moves to the top. */
-function merged(
-  before: readonly TransactionUpdate[],
+export function merged(
+  before: Pick<State, "transactions" | "counted" | "status">,
   events: readonly CommittedEvent[],
-  counters: { votes: number; decided: number },
-): readonly TransactionUpdate[] {
-  const byId = new Map(before.toReversed().map((tx) => [tx.txId, tx]));
+): Pick<State, "transactions" | "counted"> {
+  const byId = new Map(before.transactions.toReversed().map((tx) => [tx.txId, tx]));
+  let { votes, decided } = before.counted;
   for (const event of events) {
     if (event.type !== "transaction") continue;
-    const { transaction: tx } = event;
+    const { transaction: tx, newVotes } = event;
     const known = byId.get(tx.txId);
     byId.delete(tx.txId);
     if (tx.status === null) continue;
-    counters.votes += Math.max(0, (tx.votes?.length ?? 0) - (known?.votes?.length ?? 0));
-    if (isDecided(tx.status) && !isDecided(known?.status ?? "")) counters.decided++;
+    votes += newVotes;
+    // One that is not in the feed may be old. It was decided now only if the new votes completed the threshold.
+    const oldVotes = (tx.votes?.length ?? Number.POSITIVE_INFINITY) - newVotes;
+    const isCompleted =
+      tx.status === "THRESHOLD_REACHED" && oldVotes < (before.status?.threshold ?? 0);
+    if (known ? known.status === "COLLECTING" && tx.status !== "COLLECTING" : isCompleted)
+      decided++;
     byId.set(tx.txId, { ...known, ...tx });
   }
-  return [...byId.values()].slice(-FEED_MAX).reverse();
-}
-
-function isDecided(status: string): boolean {
-  return status !== "" && status !== "COLLECTING";
+  const transactions = [...byId.values()].slice(-FEED_MAX).reverse();
+  return { transactions, counted: { votes, decided } };
 }
 
 function withBan(bans: readonly Ban[], event: CommittedEvent): readonly Ban[] {
@@ -213,7 +188,7 @@ function withBan(bans: readonly Ban[], event: CommittedEvent): readonly Ban[] {
   return event.type === "ban" ? [event, ...others] : others;
 }
 
-function sampleOf({ status, submitter }: State, votes: number, decided: number): Sample {
+function sampleOf({ status, submitter, counted: { votes, decided } }: State): Sample {
   const seconds = SAMPLE_INTERVAL_MS / 1_000;
   return {
     atSeconds: Date.now() / 1_000,
@@ -231,27 +206,22 @@ export function onTheWay(counts: SubmitterStatusView["counts"]): number | null {
   return counts === null ? null : ON_THE_WAY.reduce((n, state) => n + counts[state], 0);
 }
 
-async function readSubmitterDirectly(): Promise<SubmitterView> {
+async function readSubmitter(change: Change): Promise<void> {
   const part = async <T>(path: string): Promise<T | null> => {
-    try {
-      return await read<T>(path);
-    } catch (error) {
-      if (error instanceof ApiError) return null;
-      throw error;
-    }
+    const answer = await read<T>(path);
+    return answer instanceof ApiError ? null : answer;
   };
-  const [status, sender, reputations, submissions] = await Promise.all([
-    part<SubmitterStatusView>("/v1/status"),
-    part<SenderView>("/v1/sender"),
-    part<{ reputations: ReputationView[] }>("/v1/reputations"),
-    part<{ submissions: SubmissionView[] }>("/v1/submissions?limit=50"),
+  const [status, sender, scores, page] = await Promise.all([
+    part<SubmitterView["status"]>("/v1/status"),
+    part<SubmitterView["sender"]>("/v1/sender"),
+    part<Pick<SubmitterView, "reputations">>("/v1/reputations"),
+    part<Pick<SubmitterView, "submissions">>("/v1/submissions?limit=50"),
   ]);
-  return {
-    problem: status === null ? "the submitter does not answer" : null,
-    explorerUrl: null,
-    status,
-    sender,
-    reputations: reputations?.reputations ?? [],
-    submissions: submissions?.submissions ?? [],
-  };
+  const problem = status === null ? "the submitter does not answer" : null;
+  const lists = { reputations: scores?.reputations ?? [], submissions: page?.submissions ?? [] };
+  change(() => ({
+    submitter: { problem, explorerUrl: null, status, sender, ...lists },
+    problem: problem === null ? null : new ApiError(0, problem),
+    feed: problem === null ? "live" : "lost",
+  }));
 }

@@ -1,5 +1,4 @@
 import { existsSync } from "node:fs";
-import { dirname } from "node:path";
 import { NODE_API } from "@quorate/api";
 import {
   createCertificateSigner,
@@ -7,7 +6,6 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { LIMITS } from "@quorate/core";
 import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
@@ -37,11 +35,10 @@ import {
   createMetrics,
   createOpsServer,
   createTracing,
-  DiskWatch,
-  readyWhenAllPass,
   roleOfToken,
   systemClock,
   tokensOf,
+  watchDisks,
 } from "@quorate/telemetry";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
@@ -51,6 +48,12 @@ import { readSeed } from "./read-seed.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
+
+/** Lower bounds: the engine widens the waits under load. */
+const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
+const PUBLISHER = { windowMs: 4, intervalMs: 30 };
+/** For so long a crashed node still counts as online. */
+const PRESENCE_TTL_SECONDS = 10;
 
 /** Where a node writes what must survive a crash. */
 export interface NodePorts {
@@ -72,8 +75,8 @@ export function composeNode(
   const submitter = linkOf(settings);
   const clock = systemClock();
   const base = { clusterId, nodeId };
-  const logger = createLogger({ level: log.level, pretty: log.pretty, base });
-  const metrics = createMetrics({});
+  const logger = createLogger({ ...log, base });
+  const metrics = createMetrics();
   const tracing = createTracing({
     serviceName: "quorate-node",
     instanceId: nodeId,
@@ -128,16 +131,15 @@ export function composeNode(
   );
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
-  const startedMs = clock.monotonicMs();
   const startUp = new StartUp({ clock, logger });
   const node = new TrusteeNode(
     {
       clusterId,
       nodeId,
       chain: { finality, endpoints: rpcUrls.length },
-      pipeline: settings.pipeline,
-      publisher: settings.publisher,
-      presenceTtlSeconds: settings.presenceTtlSeconds,
+      pipeline: PIPELINE,
+      publisher: { ...PUBLISHER, ...settings.publisher },
+      presenceTtlSeconds: PRESENCE_TTL_SECONDS,
       apiUrl: api.port === 0 ? null : `http://${api.host}:${api.port}`,
       version,
     },
@@ -163,32 +165,16 @@ export function composeNode(
       tracer: tracing.tracer,
     },
   );
-  const disks = new DiskWatch(
-    {
-      directories: new Map([
-        ["journal", dirname(settings.journalFile)],
-        ["outcomes", dirname(settings.outcomesFile)],
-        ["accusations", dirname(settings.accusationsFile)],
-      ]),
-    },
-    { clock, logger, metrics },
-  );
   const watching = new AbortController();
-  let watched: Promise<void> = Promise.resolve();
   const server = createOpsServer({
     ...api,
     metrics,
     logger,
-    bodyLimitBytes: LIMITS.httpBodyBytesMax,
     tokens: tokensOf(api.tokensFile, logger),
     api: NODE_API,
-    health: () => ({
-      status: "ok",
-      uptimeSeconds: (clock.monotonicMs() - startedMs) / 1_000,
-      version,
-    }),
+    version,
     starting: () => startUp.problem,
-    ready: () => readyWhenAllPass(startUp.problem === null ? node.checks() : [startUp.check()]),
+    checks: () => node.checks(),
   });
   const peerId = gossip.localPeerId;
   const routes = {
@@ -223,7 +209,9 @@ export function composeNode(
       // First, so that others can ask what this one waits for.
       await server.start(options);
       logger.info("api listening", { ...server.address() });
-      watched = disks.run(watching);
+      const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;
+      const files = { journal, outcomes, accusations: accusationsFile };
+      watchDisks(files, { clock, metrics, signal: watching.signal });
       await startUp.reach(() => node.start(options ?? {}), options ?? {});
       startUp.done();
     },
@@ -234,7 +222,6 @@ export function composeNode(
       endFeed();
       feed.close();
       await emptyAcceptQueue(server.app.server, { clock });
-      await watched;
       await server.stop(options);
       await tracing.shutdown();
     },

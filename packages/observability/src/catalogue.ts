@@ -95,7 +95,7 @@ export function catalogue(): readonly MetricEntry[] {
 
 /** Names of the process metrics that each app has besides. */
 export async function processMetricNames(): Promise<readonly string[]> {
-  const text = await createMetrics({}).text();
+  const text = await createMetrics().text();
   return [...text.matchAll(/^# TYPE (\S+) \S+$/gm)].map(([, name]) => name ?? "");
 }
 

@@ -23,7 +23,7 @@ export interface MetricOptions<Name extends string> {
   readonly initial?: readonly Labels<Name>[];
 }
 
-/** Makes metrics. A name is made once; making it twice with other labels is a bug and throws. */
+/** Makes metrics. A process makes each name once. */
 export interface MetricsFactory {
   counter<Name extends string = never>(options: MetricOptions<Name>): Counter<Name>;
   gauge<Name extends string = never>(

@@ -19,7 +19,7 @@ test.each([
   ["[", "it is not JSON"],
   ["{}", "charters are no list"],
   ['{"charters":[],"approved":[{}]}', "approved charter 1"],
-  ["[{}]", "charter 1"],
+  ['{"charters":[{}],"approved":[]}', "charter 1"],
 ])("a damaged one is refused with what to do: %s", async (text, why) => {
   writeFileSync(path, text);
   const loading = createCharterFile(path).load();

@@ -1,20 +1,17 @@
-import { readFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
 import { charterToJson, readCharter, type SignedCharter } from "@quorate/core";
 import type { CharterFile, KeptCharters } from "@quorate/ports";
-import { replaceFile } from "./replace-file.ts";
+import { readExisting, replaceFile } from "./replace-file.ts";
 import { SettingFileError } from "./setting-file.ts";
+
+const NONE: KeptCharters = { charters: [], approved: [] };
 
 /** The charters in a JSON file. `load` throws SettingFileError when it holds anything else. */
 export function createCharterFile(path: string): CharterFile {
   return {
-    load: async (options) => {
-      const text = await readFile(path, { encoding: "utf8", ...options }).catch(
-        (error: unknown) => {
-          if (error instanceof Error && "code" in error && error.code === "ENOENT") return "[]";
-          throw error;
-        },
-      );
-      return chartersIn(text, path);
+    load: async () => {
+      const text = await readExisting(path);
+      return text === "" && !existsSync(path) ? NONE : chartersIn(text, path);
     },
     save: ({ charters, approved }) => {
       const kept = { charters: charters.map(charterToJson), approved: approved.map(charterToJson) };
@@ -43,11 +40,6 @@ function chartersIn(text: string, path: string): KeptCharters {
       return charter.value;
     });
   };
-  // Earlier releases wrote the verified ones only.
-  const { charters, approved = [] }: { charters?: unknown; approved?: unknown } = Array.isArray(
-    json,
-  )
-    ? { charters: json }
-    : json;
+  const { charters, approved }: { charters?: unknown; approved?: unknown } = json;
   return { charters: listOf(charters, "charter"), approved: listOf(approved, "approved charter") };
 }

@@ -6,7 +6,7 @@ export {
   loadSettings,
 } from "./load-settings.ts";
 export type { Problem } from "./problem.ts";
-export { replaceFile } from "./replace-file.ts";
+export { readExisting, replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";
 export {
   chainSchema,

@@ -208,20 +208,8 @@ export const nodeSchema = z.strictObject({
       help: "multiaddrs that other trustees dial instead of those: behind NAT, in a container",
     }),
   }),
-  pipeline: z
-    .strictObject({
-      windowMs: ms(1_000).default(4).meta({ help: "how long votes of a transaction gather" }),
-      staggerMs: ms(10_000).default(150).meta({ help: "how much later each further rank writes" }),
-      batchMax: whole(1, 1_000).default(100).meta({ help: "transactions in one commit" }),
-      batchesInFlightMax: whole(1, 64).default(4).meta({ help: "commits at once" }),
-    })
-    .prefault({}),
   publisher: z
     .strictObject({
-      windowMs: ms(1_000).default(4).meta({ help: "how long own votes gather for one signature" }),
-      intervalMs: ms(10_000)
-        .default(30)
-        .meta({ help: "least time between two frames that are not full" }),
       frameVotesMax: whole(1, LIMITS.votesPerFrameMax)
         .default(LIMITS.votesPerFrameMax)
         .meta({ help: "votes under one signature; 1 turns batching off" }),
@@ -238,7 +226,6 @@ export const nodeSchema = z.strictObject({
         .meta({ help: "where people look transactions up, before /tx/{hash}" }),
     })
     .prefault({}),
-  presenceTtlSeconds: whole(2, 3_600).default(10).meta({ help: "life of the presence lease" }),
 });
 
 const kindOfSigner = <Kind extends string>(kind: Kind) =>
@@ -292,20 +279,6 @@ const retention = z.strictObject({
     .enum(["delete", "archive"])
     .default(DEFAULT_RETENTION.voteHistory)
     .meta({ help: "what becomes of older votes" }),
-  earlyAfterMs: ageMs.default(DEFAULT_RETENTION.earlyAfterMs).meta({
-    help: "least age of what is purged early because etcd is full; nothing is purged before its deadline",
-  }),
-  highMark: z
-    .number()
-    .default(DEFAULT_RETENTION.highMark)
-    .meta({ help: "share of etcd.quotaBytes above which purging is early" }),
-  lowMark: z
-    .number()
-    .default(DEFAULT_RETENTION.lowMark)
-    .meta({ help: "share of it below which that ends" }),
-  compactionMarginRevisions: whole(0, 10_000_000)
-    .default(DEFAULT_RETENTION.compactionMarginRevisions)
-    .meta({ help: "newest revisions that a compaction leaves for watchers that are behind" }),
 });
 
 /** True as soon as it is known where the key is, whatever else is wrong: all problems are told at once. */
@@ -364,12 +337,6 @@ export const submitterSchema = z
         help: "no lower tip is offered, in gwei per gas; without it the chain says what is enough",
       }),
     }),
-    claims: z
-      .strictObject({
-        windowMs: ms(10_000).default(10).meta({ help: "how long decided results gather" }),
-        batchMax: whole(1, 1_000).default(100).meta({ help: "results claimed at once" }),
-      })
-      .prefault({}),
     sender: z
       .strictObject({
         batchMax: whole(1, LIMITS.chainBatchMax)
@@ -410,7 +377,7 @@ export const submitterSchema = z
     when: whenSignerIsKnown,
   })
   .superRefine(({ retention }, context) => {
-    const checked = checkRetention(retention);
+    const checked = checkRetention({ ...DEFAULT_RETENTION, ...retention });
     if (checked.ok) return;
     const { option, message } = checked.error;
     context.addIssue({ code: "custom", path: ["retention", option], message });

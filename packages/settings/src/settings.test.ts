@@ -391,7 +391,6 @@ test("retention rules that contradict each other are refused by the setting's na
   expect(problem({})).toBeUndefined();
   expect(problem({ recordsMs: 1_000 })).toEqual(["retention.recordsMs"]);
   expect(problem({ votesMs: 1_000 })).toEqual(["retention.votesMs"]);
-  expect(problem({ highMark: 0.5 })).toEqual(["retention.lowMark"]);
 });
 
 describe("PostgreSQL's user", () => {

@@ -23,11 +23,6 @@ export class StartUp {
     return this.#waitsFor;
   }
 
-  /** The same, as a condition of readiness. */
-  check(): { readonly name: string; readonly ok: boolean; readonly detail: string } {
-    return { name: "started", ok: this.#waitsFor === null, detail: this.#waitsFor ?? "started" };
-  }
-
   /** Everything is there. */
   done(): void {
     this.#waitsFor = null;

@@ -11,11 +11,10 @@ it("the submitter serves the routes of its contract and no others, and tells tha
   const server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
-    metrics: createMetrics({}),
+    metrics: createMetrics(),
     logger: memoryLogger(),
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 1,
+    version: "0",
+    checks: () => [],
     tokens: () => [caller.entry],
     api: SUBMITTER_API,
   });

@@ -71,11 +71,10 @@ beforeEach(async () => {
   server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
-    metrics: createMetrics({}),
+    metrics: createMetrics(),
     logger: memoryLogger(),
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 8_192,
+    version: "0",
+    checks: () => [],
     tokens: () => [caller.entry],
   });
   addSubmitterRoutes(server.app, {

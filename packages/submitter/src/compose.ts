@@ -2,7 +2,7 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { SUBMITTER_API } from "@quorate/api";
 import { createEvmChain, openSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
-import { LIMITS } from "@quorate/core";
+import { DEFAULT_RETENTION } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
@@ -47,9 +47,7 @@ import {
   createMetrics,
   createOpsServer,
   createTracing,
-  readyWhenAllPass,
   systemClock,
-  systemRandom,
   tokensOf,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
@@ -69,6 +67,8 @@ export interface SubmitterPorts {
 
 /** How often etcd's size and alarms are looked at, in ms. */
 const STORAGE_WATCH_INTERVAL_MS = 15_000;
+/** Decided results gather for a moment, and fill one etcd Txn at most. */
+const CLAIMS = { windowMs: 10, batchMax: 100 };
 
 /**
  * Puts a submitter together. Nothing is opened before `start`.
@@ -82,8 +82,8 @@ export async function composeSubmitter(
 ): Promise<App> {
   const { clusterId, log, api, chain: chainSettings } = settings;
   const clock = systemClock();
-  const logger = createLogger({ level: log.level, pretty: log.pretty, base: { clusterId } });
-  const metrics = createMetrics({});
+  const logger = createLogger({ ...log, base: { clusterId } });
+  const metrics = createMetrics();
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;
   const tracing = createTracing({
     serviceName: "quorate-submitter",
@@ -149,7 +149,7 @@ export async function composeSubmitter(
   const ed25519 = createEd25519();
   const collector = new GarbageCollector(
     {
-      retention: settings.retention,
+      retention: { ...DEFAULT_RETENTION, ...settings.retention },
       candidate,
       leaseTtlSeconds: settings.leaseTtlSeconds,
       watchIntervalMs: STORAGE_WATCH_INTERVAL_MS,
@@ -164,7 +164,7 @@ export async function composeSubmitter(
       clock,
       logger,
       metrics,
-      random: systemRandom(),
+      random: { next: Math.random },
     },
   );
   const service = new SubmitterService(
@@ -172,7 +172,7 @@ export async function composeSubmitter(
       clusterId,
       candidate,
       leaseTtlSeconds: settings.leaseTtlSeconds,
-      claims: settings.claims,
+      claims: CLAIMS,
       certifier: { batchWindowMs },
       batchMax,
       sender: {
@@ -208,22 +208,16 @@ export async function composeSubmitter(
   });
   const watching = new AbortController();
   let watched: Promise<void> = Promise.resolve();
-  const startedMs = clock.monotonicMs();
   const startUp = new StartUp({ clock, logger });
   const server = createOpsServer({
     ...api,
     metrics,
     logger,
-    bodyLimitBytes: LIMITS.httpBodyBytesMax,
     tokens: tokensOf(api.tokensFile, logger),
     api: SUBMITTER_API,
-    health: () => ({
-      status: "ok",
-      uptimeSeconds: (clock.monotonicMs() - startedMs) / 1_000,
-      version,
-    }),
+    version,
     starting: () => startUp.problem,
-    ready: () => readyWhenAllPass(startUp.problem === null ? service.checks() : [startUp.check()]),
+    checks: () => service.checks(),
   });
   const routes = {
     clusterId,

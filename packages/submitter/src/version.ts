@@ -1,12 +1,4 @@
-import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 
-// Beside src/ as beside dist/.
-const manifest: unknown = JSON.parse(
-  readFileSync(new URL("../package.json", import.meta.url), "utf8"),
-);
-
-/** The release, as in package.json. */
-export const VERSION: string =
-  typeof manifest === "object" && manifest !== null && "version" in manifest
-    ? String(manifest.version)
-    : "unknown";
+/** The release. package.json is beside src/ as beside dist/. */
+export const VERSION: string = createRequire(import.meta.url)("../package.json").version;

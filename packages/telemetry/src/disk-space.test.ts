@@ -1,67 +1,39 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { memoryLogger, memoryMetrics, SimClock } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
-import { type DiskSpace, DiskWatch } from "./disk-space.ts";
+import { memoryMetrics, SimClock } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { type DiskSpace, watchDisks } from "./disk-space.ts";
 
-let metrics: ReturnType<typeof memoryMetrics>;
-let clock: SimClock;
-const logger = memoryLogger();
-const free = (): number | null => metrics.value("disk_free_bytes", { volume: "journal" });
-const size = (): number | null => metrics.value("disk_size_bytes", { volume: "journal" });
-
-function watchOf(directory: string, read?: (directory: string) => Promise<DiskSpace>): DiskWatch {
-  return new DiskWatch(
-    { directories: new Map([["journal", directory]]) },
-    { clock, logger, metrics, ...(read === undefined ? {} : { read }) },
-  );
+function watch(journal: string, read?: () => Promise<DiskSpace>) {
+  const [clock, metrics, stop] = [new SimClock(), memoryMetrics(), new AbortController()];
+  watchDisks({ journal }, { clock, metrics, signal: stop.signal }, read);
+  const value = (name: string) => metrics.value(name, { volume: "journal" }) ?? 0;
+  return { clock, stop, shown: () => [value("disk_free_bytes"), value("disk_size_bytes")] };
 }
 
-beforeEach(() => {
-  metrics = memoryMetrics();
-  clock = new SimClock();
-});
-
 test("the room on a disk is the operating system's own figure", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "quorate-disk-"));
-  const watch = watchOf(directory);
-  expect(free()).toBeNaN();
-  await watch.look();
-  expect(free()).toBeGreaterThan(0);
-  expect(size()).toBeGreaterThanOrEqual(free() ?? Number.NaN);
-  await rm(directory, { recursive: true });
-  await watch.look();
-  expect(free()).toBeNaN();
-  expect(size()).toBeNaN();
+  const { shown } = watch(import.meta.filename);
+  expect(shown()).toEqual([Number.NaN, Number.NaN]);
+  await expect.poll(() => shown()[0]).toBeGreaterThan(0);
+  expect(shown()[1]).toBeGreaterThanOrEqual(shown()[0] ?? Number.NaN);
 });
 
-test("a disk that hangs is unknown, not full, and is asked once and not again and again", async () => {
-  const answer = Promise.withResolvers<DiskSpace>();
+test("a disk that hangs or fails is unknown, not full, and one that hangs is asked once", async () => {
+  const hanging = Promise.withResolvers<DiskSpace>();
   let asked = 0;
-  const watch = watchOf("/data", async () => {
+  const { clock, stop, shown } = watch("/data/journal", async () => {
     asked += 1;
-    return asked === 1 ? { freeBytes: 5, sizeBytes: 10 } : await answer.promise;
+    if (asked === 3) throw new Error("ENOENT");
+    return asked === 1 ? { bavail: 5, blocks: 10, bsize: 2 } : await hanging.promise;
   });
-  await watch.look();
-  expect([free(), size()]).toEqual([5, 10]);
-  const hanging = watch.look();
-  await clock.advance(5_000);
-  await hanging;
-  expect(free()).toBeNaN();
-  await watch.look();
-  expect(asked).toBe(2);
-  answer.resolve({ freeBytes: 4, sizeBytes: 10 });
   await clock.advance(1);
-  await watch.look();
-  expect([asked, free()]).toEqual([3, 4]);
-});
-
-test("the watch ends when it is told to", async () => {
-  const stop = new AbortController();
-  const running = watchOf("/data", async () => ({ freeBytes: 1, sizeBytes: 2 })).run(stop);
-  await clock.advance(40_000);
+  expect(shown()).toEqual([10, 20]);
+  await clock.advance(60_000);
+  expect([asked, ...shown()]).toEqual([2, Number.NaN, Number.NaN]);
+  hanging.resolve({ bavail: 4, blocks: 10, bsize: 2 });
+  await clock.advance(1);
+  expect(shown()).toEqual([8, 20]);
+  await clock.advance(15_000);
+  expect([asked, ...shown()]).toEqual([3, Number.NaN, Number.NaN]);
   stop.abort();
-  await running;
-  expect(free()).toBe(1);
+  await clock.advance(60_000);
+  expect(asked).toBe(3);
 });

@@ -1,23 +1,10 @@
-/** Logs, metrics, traces or the operations server could not do their work. */
+/** The log or the HTTP server could not do its work. Trying again does not help. */
 export class TelemetryError extends Error {
   override readonly name = "TelemetryError";
-  readonly code:
-    | "ADDRESS_IN_USE"
-    | "LISTEN_FAILED"
-    | "STOPPED"
-    | "LOG_DESTINATION"
-    | "LOG_FLUSH"
-    | "OTLP_URL"
-    | "TOKENS_FILE";
-  readonly retryable: boolean;
-  constructor(
-    code: TelemetryError["code"],
-    message: string,
-    options: { readonly retryable: boolean; readonly cause?: unknown },
-  ) {
-    super(message, { cause: options.cause });
+  readonly code: "ADDRESS_IN_USE" | "LISTEN_FAILED" | "STOPPED" | "LOG_FLUSH" | "TOKENS_FILE";
+  constructor(code: TelemetryError["code"], message: string, cause?: unknown) {
+    super(message, { cause });
     this.code = code;
-    this.retryable = options.retryable;
   }
 }
 

@@ -2,7 +2,7 @@ import { LIMITS } from "@quorate/core";
 
 /** Every bound of this package, each with the reason for its number. */
 export const TELEMETRY_LIMITS = {
-  /** Log bytes waiting for a slow reader. Beyond it lines are dropped and counted: logs must never stop the node. */
+  /** Log bytes waiting for a slow reader. Beyond it lines are dropped: logs must never stop the node. */
   logBufferBytesMax: 16 * 1024 * 1024,
   /** One string in a log line, in characters: a stack fits, a message dump does not. */
   logStringCharsMax: 8_192,

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { createMetrics } from "./metrics.ts";
 
 test("a metric counts, and its text is what Prometheus reads", async () => {
-  const metrics = createMetrics({ prefix: "quorate_" });
+  const metrics = createMetrics();
   const votes = metrics.counter({ name: "votes_total", help: "Votes.", labels: ["result"] });
   votes.inc({ result: "accepted" });
   votes.inc({ result: "accepted" }, 2);
@@ -12,12 +12,13 @@ test("a metric counts, and its text is what Prometheus reads", async () => {
   size.observe({}, 50);
   const text = await metrics.text();
   expect(metrics.contentType).toBe("text/plain; version=0.0.4; charset=utf-8");
-  expect(text).toContain("# TYPE quorate_votes_total counter\n");
-  expect(text).toContain('\nquorate_votes_total{result="accepted"} 3\n');
-  expect(text).toContain("\nquorate_peers 7\n");
-  expect(text).toContain('\nquorate_frame_bytes_bucket{le="10"} 0\n');
-  expect(text).toContain('\nquorate_frame_bytes_bucket{le="100"} 1\n');
-  expect(text).toContain("\nquorate_frame_bytes_sum 50\n");
+  expect(text).toContain("# TYPE votes_total counter\n");
+  expect(text).toContain('\nvotes_total{result="accepted"} 3\n');
+  expect(text).toContain("\npeers 7\n");
+  expect(text).toContain('\nframe_bytes_bucket{le="10"} 0\n');
+  expect(text).toContain('\nframe_bytes_bucket{le="100"} 1\n');
+  expect(text).toContain("\nframe_bytes_sum 50\n");
+  expect(text).toMatch(/\nnodejs_heap_size_used_bytes \d/);
 });
 
 test("initial label sets and metrics without labels are born at 0", async () => {
@@ -37,28 +38,6 @@ test("initial label sets and metrics without labels are born at 0", async () => 
   expect(text).toContain("\nbare_total 0\n");
 });
 
-test("the same name with the same shape is the same metric, and is not reset", async () => {
-  const metrics = createMetrics();
-  const options = { name: "c_total", help: "c", labels: ["a", "b"] as const };
-  const first = metrics.counter(options);
-  first.inc({ a: "1", b: "2" });
-  const second = metrics.counter({ ...options, labels: ["b", "a"], initial: [{ a: "1", b: "2" }] });
-  expect(second).toBe(first);
-  expect(await metrics.text()).toContain('\nc_total{a="1",b="2"} 1\n');
-});
-
-test("the same name with other labels, kind, buckets or collect throws", () => {
-  const metrics = createMetrics();
-  metrics.counter({ name: "c_total", help: "c", labels: ["a"] });
-  metrics.histogram({ name: "h_seconds", help: "h", buckets: [1] });
-  metrics.gauge({ name: "g", help: "g", collect: () => 1 });
-  expect(() => metrics.counter({ name: "c_total", help: "c", labels: ["b"] })).toThrow("before");
-  expect(() => metrics.counter({ name: "c_total", help: "c" })).toThrow("before");
-  expect(() => metrics.gauge({ name: "c_total", help: "c", labels: ["a"] })).toThrow("before");
-  expect(() => metrics.histogram({ name: "h_seconds", help: "h", buckets: [2] })).toThrow("before");
-  expect(() => metrics.gauge({ name: "g", help: "g", collect: () => 2 })).toThrow("before");
-});
-
 test("a collected gauge is read at each scrape, and one that fails does not blank the rest", async () => {
   const metrics = createMetrics();
   let value = 0;
@@ -76,27 +55,15 @@ test("a collected gauge is read at each scrape, and one that fails does not blan
   expect(text).toContain("\nbroken Nan\n");
 });
 
-test("a collected gauge with labels is a bug", () => {
-  expect(() =>
-    createMetrics().gauge({ name: "g", help: "g", labels: ["a"], collect: () => 1 }),
-  ).toThrow("collect");
-});
-
-test("a label that was not declared, a lowered counter and a bad name are bugs", () => {
+test("a name made twice, a bad name, an undeclared label, a lowered counter and a collected gauge with labels are bugs", () => {
   const metrics = createMetrics();
   const counter = metrics.counter<string>({ name: "c_total", help: "c", labels: ["a"] });
+  expect(() => metrics.gauge({ name: "c_total", help: "c" })).toThrow("already");
+  expect(() => metrics.counter({ name: "not a name", help: "c" })).toThrow("name");
   expect(() => counter.inc({ b: "1" })).toThrow("b");
   expect(() => counter.inc({ a: "1" }, -1)).toThrow("decrease");
-  expect(() => metrics.counter({ name: "not a name", help: "c" })).toThrow("name");
-});
-
-test("process metrics keep their usual names and all series carry the default labels", async () => {
-  const metrics = createMetrics({ prefix: "quorate_", defaultLabels: { node: "n1" } });
-  metrics.counter({ name: "c_total", help: "c" }).inc({});
-  const text = await metrics.text();
-  expect(text).toMatch(/\nnodejs_eventloop_lag_p99_seconds\{node="n1"\} /);
-  expect(text).toMatch(/\nnodejs_heap_size_used_bytes\{node="n1"\} \d/);
-  expect(text).toContain('\nquorate_c_total{node="n1"} 1\n');
+  const collected = { name: "g", help: "g", labels: ["a"], collect: () => 1 };
+  expect(() => metrics.gauge(collected)).toThrow("collect");
 });
 
 test("two factories share nothing, and the global registry stays empty", async () => {

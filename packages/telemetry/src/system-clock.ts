@@ -1,4 +1,3 @@
-import { setTimeout as sleepMs } from "node:timers/promises";
 import { assert } from "@quorate/core";
 import type { AbortOptions, Clock } from "@quorate/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
@@ -14,24 +13,20 @@ export function systemClock(): Clock {
 }
 
 async function sleep(ms: number, { signal }: AbortOptions = {}): Promise<void> {
-  assertDuration(ms);
   signal?.throwIfAborted();
-  const endMs = performance.now() + ms;
-  let restMs = ms;
-  do {
-    const pieceMs = Math.min(Math.max(restMs, 0), TELEMETRY_LIMITS.timerMsMax);
-    try {
-      await sleepMs(pieceMs, undefined, signal === undefined ? {} : { signal });
-    } catch (error) {
-      // Node rejects with its own AbortError; the port promises the signal's reason.
-      throw signal?.aborted === true ? signal.reason : error;
-    }
-    restMs = endMs - performance.now();
-  } while (restMs > 0);
+  const { promise, resolve, reject } = Promise.withResolvers<void>();
+  const cancel = schedule(ms, resolve);
+  const abort = (): void => {
+    cancel();
+    reject(signal?.reason);
+  };
+  signal?.addEventListener("abort", abort, { once: true });
+  await promise;
+  signal?.removeEventListener("abort", abort);
 }
 
 function schedule(ms: number, callback: () => void): () => void {
-  assertDuration(ms);
+  assert(Number.isFinite(ms), "a duration is a finite number of milliseconds");
   const endMs = performance.now() + ms;
   const arm = (restMs: number): NodeJS.Timeout =>
     setTimeout(
@@ -45,8 +40,4 @@ function schedule(ms: number, callback: () => void): () => void {
     );
   let timer = arm(ms);
   return () => clearTimeout(timer);
-}
-
-function assertDuration(ms: number): void {
-  assert(Number.isFinite(ms), "a duration is a finite number of milliseconds");
 }

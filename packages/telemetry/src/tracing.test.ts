@@ -1,10 +1,10 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
-import { createServer, type IncomingMessage } from "node:http";
+import { createServer } from "node:http";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { logs } from "@opentelemetry/api";
-import { parseTxId, type TxId, unwrap } from "@quorate/core";
-import type { Logger } from "@quorate/ports";
+import { memoryLogger, txIdOf as tx } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { createTracing, type TracingOptions } from "./tracing.ts";
 
@@ -14,8 +14,9 @@ const NODE: TracingOptions = {
   clusterId: "test",
   version: "9.8.7",
   sampleRatio: 1,
+  clock: { nowMs: () => Date.now(), monotonicMs: () => performance.now() },
+  logger: memoryLogger(),
 };
-const tx = (id: string): TxId => unwrap(parseTxId(id));
 
 /** A span that is of no interest. */
 function begin({ tracer }: ReturnType<typeof createTracing>, atMs = performance.now()) {
@@ -23,18 +24,12 @@ function begin({ tracer }: ReturnType<typeof createTracing>, atMs = performance.
   return tracer.start("vote.receive", { parent: null, startMs: atMs, attributes });
 }
 
-async function textOf(message: IncomingMessage): Promise<string> {
-  let text = "";
-  for await (const chunk of message) text += String(chunk);
-  return text;
-}
-
 /** A collector that keeps what it is sent; one that does not answer holds its clients. */
 async function collector(options: { readonly answers: boolean }) {
   const received: { readonly path: string | undefined; readonly body: string }[] = [];
   const arrived = Promise.withResolvers<void>();
   const server = createServer(async (incoming, outgoing) => {
-    received.push({ path: incoming.url, body: await textOf(incoming) });
+    received.push({ path: incoming.url, body: await text(incoming) });
     arrived.resolve();
     if (options.answers) outgoing.writeHead(200, { "content-type": "application/json" }).end("{}");
   });
@@ -52,19 +47,6 @@ async function collector(options: { readonly answers: boolean }) {
       await once(server, "close");
     },
   };
-}
-
-/** A logger that tells its first warning. */
-function warnings() {
-  const first = Promise.withResolvers<string>();
-  const logger: Logger = {
-    error: () => {},
-    warn: (message) => first.resolve(message),
-    info: () => {},
-    debug: () => {},
-    child: () => logger,
-  };
-  return { logger, warned: first.promise };
 }
 
 test("without a URL, or with a ratio of 0, nothing is traced or started", async () => {
@@ -104,7 +86,8 @@ test("without a URL the SDK is not even loaded", async () => {
       },
     });
     const { createTracing } = await import(${JSON.stringify(new URL("./tracing.ts", import.meta.url).href)});
-    const common = { serviceName: "n", instanceId: "i", clusterId: "c", version: "1", sampleRatio: 1 };
+    const clock = { nowMs: Date.now, monotonicMs: Date.now };
+    const common = { serviceName: "n", instanceId: "i", clusterId: "c", version: "1", sampleRatio: 1, clock, logger: console };
     const off = createTracing(common);
     await off.start();
     await off.shutdown();
@@ -129,7 +112,7 @@ test("spans reach the collector with who made them, where they belong and when t
   const tracing = createTracing({ ...NODE, otlpUrl: sink.url, clock });
   const { tracer } = tracing;
   begin(tracing).end(500);
-  await Promise.all([tracing.start(), tracing.start()]);
+  await tracing.start();
   const outer = tracer.start("vote.receive", {
     parent: "threshold",
     knownAs: "claim",
@@ -190,33 +173,16 @@ test("spans reach the collector with who made them, where they belong and when t
   await sink.close();
 });
 
-test("a collector that does not answer holds the shutdown only until the signal aborts", async () => {
+test("a collector that goes away loses the spans with a warning, and fails no shutdown", async () => {
   const sink = await collector({ answers: false });
-  const { logger, warned } = warnings();
-  const tracing = createTracing({
-    ...NODE,
-    logger,
-    otlpUrl: `${sink.url}/custom/path`,
-  });
+  const logger = memoryLogger();
+  const tracing = createTracing({ ...NODE, logger, otlpUrl: `${sink.url}/custom/path` });
   await tracing.start();
   begin(tracing).end(performance.now());
-  const reason = new Error("no more time");
-  const controller = new AbortController();
-  const ended = tracing.shutdown({ signal: controller.signal });
+  const ended = tracing.shutdown();
   await sink.arrived;
-  controller.abort(reason);
-  await expect(ended).rejects.toBe(reason);
   expect(sink.received[0]?.path).toBe("/custom/path");
   await sink.close();
-  // The export then fails for good, which loses the span but is no failure of the shutdown.
-  await tracing.shutdown();
-  expect(await warned).toContain("spans");
-});
-
-test("a URL that is not http is refused at once", () => {
-  for (const otlpUrl of ["collector:4318", "grpc://collector:4317", ""]) {
-    expect(() => createTracing({ ...NODE, otlpUrl })).toThrow(
-      expect.objectContaining({ code: "OTLP_URL" }),
-    );
-  }
+  await ended;
+  expect(logger.records[0]?.message).toContain("spans");
 });

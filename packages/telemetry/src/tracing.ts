@@ -1,164 +1,156 @@
-import {
-  context,
-  DiagLogLevel,
-  diag,
-  logs,
-  propagation,
-  SamplingDecision,
-  trace,
-} from "@opentelemetry/api";
-import { type AbortOptions, type Clock, type Logger, noTracer, type Tracer } from "@quorate/ports";
-import { TelemetryError } from "./errors.ts";
+import * as otel from "@opentelemetry/api";
+import type { Clock, Logger, SpanName, StartSpanOptions, Tracer } from "@quorate/ports";
+import { noTracer } from "@quorate/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
-import { systemClock } from "./system-clock.ts";
-import { createSpans, type NextIds } from "./tracing-spans.ts";
-import { untilAborted } from "./until-aborted.ts";
+import { spanIdOf, traceIdOf, traceShareOf } from "./trace-ids.ts";
 
 export interface TracingOptions {
   readonly serviceName: string;
-  /** Which process of the service it is, as `service.instance.id`. */
+  /** Which process of the service it is. */
   readonly instanceId: string;
   readonly clusterId: string;
-  /** Version of the service, as `service.version`. */
   readonly version: string;
   /** OTLP collector over HTTP, e.g. `http://collector:4318`; `/v1/traces` is added to a bare address. Absent: no tracing. */
   readonly otlpUrl?: string | undefined;
   /** Share of transactions that are traced, 0 to 1; chosen by their ids, so the same ones in all processes. */
   readonly sampleRatio: number;
-  /** The one whose times are given to spans. Default: the system's. */
-  readonly clock?: Pick<Clock, "nowMs" | "monotonicMs">;
+  readonly clock: Pick<Clock, "nowMs" | "monotonicMs">;
   /** Told when spans are lost because the collector does not take them. */
-  readonly logger?: Logger;
+  readonly logger: Logger;
 }
 
 export interface Tracing {
-  /** Makes spans; not `enabled` where they would go nowhere, for want of a collector or with a ratio of 0. Until `start` they are lost. */
+  /** Not `enabled` without a collector, or with a ratio of 0. Spans before `start` are lost. */
   readonly tracer: Tracer;
-  /** Loads the SDK and begins to export. Idempotent; nothing happens when tracing is off. */
-  start(options?: AbortOptions): Promise<void>;
-  /** Exports what is left and ends. Idempotent. Spans that the collector does not take are lost, with a warning. */
-  shutdown(options?: AbortOptions): Promise<void>;
+  /** Loads the SDK and begins to export. Call it once. */
+  start(): Promise<void>;
+  /** Exports what is left. Idempotent. Spans that the collector does not take are lost, with a warning. */
+  shutdown(): Promise<void>;
 }
 
-interface Running {
-  stop(): Promise<void>;
-}
+/** The ids of the span that is being started. OpenTelemetry takes ids only from a generator, which reads them here. */
+type NextIds = Record<"traceId" | "spanId", string>;
 
-/**
- * Sends spans to an OTLP collector. OpenTelemetry's registration is global, so one process has one tracing.
- * @throws TelemetryError OTLP_URL when the URL is not http or https.
- */
+/** Sends spans to an OTLP collector. OpenTelemetry's registration is global, so one process has one tracing. */
 export function createTracing(options: TracingOptions): Tracing {
-  const given = options.otlpUrl === undefined ? undefined : tracesUrl(options.otlpUrl);
-  const url = options.sampleRatio > 0 ? given : undefined;
-  const nextIds: NextIds = { traceId: "", spanId: "" };
-  let running: Promise<Running> | undefined;
-  let ended: Promise<void> | undefined;
+  const url = options.sampleRatio > 0 ? options.otlpUrl : undefined;
+  const next: NextIds = { traceId: "", spanId: "" };
+  let sdk: Awaited<ReturnType<typeof startSdk>> | undefined;
   return {
-    tracer: url === undefined ? noTracer : spansOf(options, nextIds),
-    start: async ({ signal } = {}) => {
-      signal?.throwIfAborted();
-      if (url === undefined || ended !== undefined) return;
-      running ??= startSdk(options, url, nextIds);
-      await untilAborted(running, signal);
+    tracer: url === undefined ? noTracer : createTracer(options, next),
+    start: async () => {
+      if (url !== undefined) sdk = await startSdk(options, new URL(url), next);
     },
-    shutdown: async ({ signal } = {}) => {
-      ended ??= endSdk(running);
-      await untilAborted(ended, signal);
+    shutdown: async () => {
+      if (sdk === undefined) return;
+      await sdk.shutdown().catch((error: unknown) => {
+        options.logger.warn("the last spans could not be exported", { error });
+      });
+      for (const api of [otel.trace, otel.context, otel.propagation, otel.logs, otel.diag])
+        api.disable();
     },
   };
 }
 
-function spansOf(
-  { serviceName, clusterId, version, sampleRatio, clock = systemClock() }: TracingOptions,
-  nextIds: NextIds,
-): Tracer {
-  return createSpans(trace.getTracer(serviceName, version), {
-    clusterId,
-    nextIds,
-    sampleRatio,
-    nowMs: () => clock.nowMs(),
-    monotonicMs: () => clock.monotonicMs(),
-  });
-}
-
-async function endSdk(running: Promise<Running> | undefined): Promise<void> {
-  // A failed start was reported by `start`; there is nothing to end then.
-  const sdk = await running?.catch(() => undefined);
-  await sdk?.stop();
-}
-
-async function startSdk(options: TracingOptions, url: string, nextIds: NextIds): Promise<Running> {
+async function startSdk(options: TracingOptions, url: URL, next: NextIds) {
   // Loaded here because the SDK takes about half a second to load, which only those who trace should pay.
   const [{ NodeSDK }, { OTLPTraceExporter }] = await Promise.all([
     import("@opentelemetry/sdk-node"),
     import("@opentelemetry/exporter-trace-otlp-http"),
   ]);
-  reportTo(options.logger);
+  // The SDK reports failed exports through its own diagnostics only, which are silent by default.
+  const silent = (): void => {};
+  const warn = (detail: string): void =>
+    options.logger.warn("tracing lost spans or is misconfigured", { detail });
+  otel.diag.setLogger(
+    { error: warn, warn, info: silent, debug: silent, verbose: silent },
+    { logLevel: otel.DiagLogLevel.WARN, suppressOverrideMessage: true },
+  );
+  if (url.pathname === "/") url.pathname = "/v1/traces";
+  const attributes = {
+    "service.version": options.version,
+    "service.namespace": "quorate",
+    "service.instance.id": options.instanceId,
+    "quorate.cluster_id": options.clusterId,
+  };
+  const timeoutMillis = TELEMETRY_LIMITS.otlpTimeoutMs;
   const sdk = new NodeSDK({
     serviceName: options.serviceName,
-    resourceDetectors: [{ detect: () => ({ attributes: resourceOf(options) }) }],
-    sampler: EVERYTHING,
-    idGenerator: { generateTraceId: () => nextIds.traceId, generateSpanId: () => nextIds.spanId },
-    traceExporter: new OTLPTraceExporter({ url, timeoutMillis: TELEMETRY_LIMITS.otlpTimeoutMs }),
+    resourceDetectors: [{ detect: () => ({ attributes }) }],
+    // What is not to be traced is never started. A second sampler, by the environment, would tear traces apart.
+    sampler: { shouldSample: () => ({ decision: otel.SamplingDecision.RECORD_AND_SAMPLED }) },
+    idGenerator: { generateTraceId: () => next.traceId, generateSpanId: () => next.spanId },
+    traceExporter: new OTLPTraceExporter({ url: url.href, timeoutMillis }),
     // Empty lists, because left out the SDK exports logs to an OTLP collector on localhost by itself.
     logRecordProcessors: [],
     metricReaders: [],
     instrumentations: [],
   });
   sdk.start();
+  return sdk;
+}
+
+const { SERVER, CLIENT, CONSUMER, INTERNAL } = otel.SpanKind;
+/** The spans that are not INTERNAL. A vote that came by gossip is a CONSUMER. */
+const KINDS: Partial<Record<SpanName, otel.SpanKind>> = {
+  "vote.receive": SERVER,
+  "vote.store": CLIENT,
+  "submission.lock": CLIENT,
+  "submission.submit": CLIENT,
+  "submission.persist": CLIENT,
+};
+
+/** A difference of the two clocks beyond this is a step of the wall clock, and no delay between two readings, in ms. */
+const CLOCK_STEP_MS = 5;
+
+/**
+ * The wall clock may be set while the process runs. So spans are timed by the monotonic clock, and reported in the wall
+ * clock's time as it is when they begin.
+ */
+function createTracer(options: TracingOptions, next: NextIds): Tracer {
+  const { clusterId, sampleRatio, clock } = options;
+  const tracer = otel.trace.getTracer(options.serviceName, options.version);
+  let offsetMs = clock.nowMs() - clock.monotonicMs();
   return {
-    stop: async () => {
-      try {
-        await sdk.shutdown();
-      } catch (error) {
-        // Nothing that a caller could do: the work the spans tell of is done, and the process is about to end.
-        options.logger?.warn("the last spans could not be exported", { error });
-      } finally {
-        trace.disable();
-        context.disable();
-        propagation.disable();
-        logs.disable();
-        diag.disable();
-      }
+    enabled: true,
+    samples: (txId) => sampleRatio >= 1 || traceShareOf(txId) < sampleRatio,
+    start: (name, { parent, knownAs, startMs, attributes }) => {
+      const presentMs = clock.nowMs() - clock.monotonicMs();
+      if (Math.abs(presentMs - offsetMs) > CLOCK_STEP_MS) offsetMs = presentMs;
+      const timeOf = hrTimeFrom(offsetMs);
+      const traceId = traceIdOf(clusterId, attributes["quorate.tx_id"]);
+      const id = spanIdOf(traceId, knownAs);
+      Object.assign(next, { traceId, spanId: id });
+      const kind = attributes["quorate.source"] === "gossip" ? CONSUMER : (KINDS[name] ?? INTERNAL);
+      const span = tracer.startSpan(
+        name,
+        { kind, startTime: timeOf(startMs), attributes: { ...attributes } },
+        contextOf(traceId, parent),
+      );
+      return {
+        id,
+        end: (endMs, more, failed) => {
+          span.setAttributes({ ...more });
+          if (failed) span.setStatus({ code: otel.SpanStatusCode.ERROR });
+          span.end(timeOf(endMs));
+        },
+      };
     },
   };
 }
 
-function resourceOf(options: TracingOptions): Readonly<Record<string, string>> {
-  return {
-    "service.version": options.version,
-    "service.namespace": "quorate",
-    "service.instance.id": options.instanceId,
-    "quorate.cluster_id": options.clusterId,
+function contextOf(traceId: string, parent: StartSpanOptions["parent"]): otel.Context {
+  if (parent === null) return otel.ROOT_CONTEXT;
+  const isRemote = typeof parent === "string";
+  const spanId = isRemote ? spanIdOf(traceId, parent) : parent.id;
+  const traceFlags = otel.TraceFlags.SAMPLED;
+  return otel.trace.setSpanContext(otel.ROOT_CONTEXT, { traceId, spanId, traceFlags, isRemote });
+}
+
+const hrTimeFrom =
+  (offsetMs: number) =>
+  (monotonicMs: number): otel.HrTime => {
+    const atMs = offsetMs + monotonicMs;
+    const seconds = Math.floor(atMs / 1_000);
+    return [seconds, Math.round((atMs - seconds * 1_000) * 1_000_000)];
   };
-}
-
-/** What is not to be traced is never started; a second sampler, by the environment, would tear traces apart. */
-const EVERYTHING = {
-  shouldSample: () => ({ decision: SamplingDecision.RECORD_AND_SAMPLED }),
-  toString: () => "everything that is started",
-};
-
-/** The SDK reports failed exports through its own diagnostics only, which are silent by default. */
-function reportTo(logger: Logger | undefined): void {
-  if (logger === undefined) return;
-  const silent = (): void => {};
-  const warn = (detail: string): void =>
-    logger.warn("tracing lost spans or is misconfigured", { detail });
-  diag.setLogger(
-    { error: warn, warn, info: silent, debug: silent, verbose: silent },
-    { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
-  );
-}
-
-function tracesUrl(otlpUrl: string): string {
-  const url = URL.parse(otlpUrl);
-  if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) {
-    throw new TelemetryError("OTLP_URL", "the OTLP address is not an http or https URL", {
-      retryable: false,
-    });
-  }
-  if (url.pathname === "/") url.pathname = "/v1/traces";
-  return url.href;
-}

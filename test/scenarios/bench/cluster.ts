@@ -22,7 +22,7 @@ export const scenario: Scenario = {
   short: false,
   play: async (context) => {
     const batched = await measure(context, {});
-    const single = await measure(context, { publisher: { windowMs: 4, frameVotesMax: 1 } });
+    const single = await measure(context, { publisher: { frameVotesMax: 1 } });
     return { problems: [], detail: { batched, single, ...(await platform()) } };
   },
 };

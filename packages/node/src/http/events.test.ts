@@ -1,7 +1,8 @@
-import { decide, type TxStatus } from "@quorate/core";
+import type { TxStatus } from "@quorate/core";
 import { TallyView } from "@quorate/engine";
 import type { ChangeSet } from "@quorate/ports";
 import {
+  castVotes,
   MemoryTallyStore,
   nodeAt,
   SharedTally,
@@ -35,24 +36,15 @@ it("a revision is told as what is committed: the transaction as it is now, and e
   news();
   const { epochVersion } = await store.readConfig();
   const cast = async (index: number, value: number): Promise<void> => {
-    const { snapshot, version } = await store.read(txIdOf("a"));
-    const { writes } = decide(
-      snapshot,
-      { votes: [vote(cluster, index, "a", value)], nowMs: 0, deadlinePassed: false },
-      {
-        set,
-        bans: new Map(),
-        verify: cluster.verify,
-      },
-    );
-    if (writes === null) throw new Error("nothing to commit");
-    await store.commit([{ version, writes }], epochVersion);
+    const votes = [vote(cluster, index, "a", value)];
+    await castVotes(store, set, epochVersion, { txId: txIdOf("a"), votes });
   };
   await cast(0, 7);
   expect(news()).toMatchObject([
     {
       type: "transaction",
       transaction: { txId: "a", status: "COLLECTING", votes: [{ value: "7" }] },
+      newVotes: 1,
     },
   ]);
   await cast(0, 8);
@@ -73,6 +65,7 @@ it("a revision is told as what is committed: the transaction as it is now, and e
   expect(told[0]).toMatchObject({
     type: "transaction",
     transaction: { status: "ABORTED_BYZANTINE" },
+    newVotes: 0,
   });
   expect(() => JSON.stringify(told)).not.toThrow();
 });

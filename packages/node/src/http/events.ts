@@ -37,13 +37,14 @@ export function eventsOf(
 ): readonly CommittedEvent[] {
   const { view, set: trustees } = node;
   const events: CommittedEvent[] = [];
+  const votes = Map.groupBy(set.changes, (change) => (change.kind === "vote" ? change.txId : null));
   for (const txId of touched) {
     const snapshot = knownIn(view, txId);
     // In part only: who wants the rest asks for it.
     const standing = node.standingOf(snapshot ?? { txId, status: view.status(txId), claim: null });
     const transaction =
       snapshot === null ? partOf(txId, standing) : transactionJson(snapshot, standing);
-    events.push({ type: "transaction", transaction });
+    events.push({ type: "transaction", transaction, newVotes: votes.get(txId)?.length ?? 0 });
   }
   for (const change of set.changes) {
     if (change.kind === "ban") events.push(banEvent(change.peerId, change.ban));

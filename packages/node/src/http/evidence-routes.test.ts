@@ -1,4 +1,3 @@
-import { NODE_API } from "@quorate/api";
 import {
   type PeerId,
   parseTxId,
@@ -8,12 +7,9 @@ import {
   verifyEvidenceFile,
 } from "@quorate/core";
 import type { BanEntry } from "@quorate/ports";
-import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
-  assertDocumented,
   castVotes,
   MemoryTallyStore,
-  memoryLogger,
   minorityOffence,
   nodeAt,
   nodeEd25519,
@@ -25,11 +21,8 @@ import {
   vote,
 } from "@quorate/testkit";
 import { beforeEach, describe, expect, it } from "vitest";
-import { addBanRoutes } from "./ban-routes.ts";
 import { addEvidenceRoutes } from "./evidence-routes.ts";
-
-const caller = createApiToken("test", "operate");
-const headers = { authorization: `Bearer ${caller.token}` };
+import { type TestServer, testServer } from "../testing/test-server.ts";
 
 const cluster = testCluster({
   trustees: 5,
@@ -39,7 +32,7 @@ const cluster = testCluster({
 const { set } = cluster;
 const verify: Verify = (key, message, signature) => nodeEd25519.verify(key, message, signature);
 
-let server: OpsServer;
+let server: TestServer;
 let shared: SharedTally;
 let store: MemoryTallyStore;
 let bans: ReadonlyMap<PeerId, BanEntry>;
@@ -51,16 +44,7 @@ beforeEach(async () => {
   shared = new SharedTally({ clock });
   store = new MemoryTallyStore(shared, { clock }, { fault: () => fault });
   await store.initCluster(set);
-  server = createOpsServer({
-    host: "127.0.0.1",
-    port: 0,
-    metrics: createMetrics({}),
-    logger: memoryLogger(),
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 8_192,
-    tokens: () => [caller.entry],
-  });
+  server = testServer();
   const { peerId, signer } = nodeAt(cluster, 0);
   const node = {
     config: { set, signed: [{ charter: set, signatures: [] }] },
@@ -71,15 +55,10 @@ beforeEach(async () => {
     },
   };
   addEvidenceRoutes(server.app, { node, store, peerId, signer, ed25519: nodeEd25519, clock });
-  addBanRoutes(server.app, { node });
   bans = new Map();
 });
 
-async function ask(url: string) {
-  const response = await server.app.inject({ headers, url });
-  assertDocumented(NODE_API, "GET", url, response);
-  return { status: response.statusCode, text: response.body, json: response.json() as never };
-}
+const ask = (url: string) => server.ask(url);
 
 /** Node 5 (by index 4) signs two values for each of these. */
 async function doubleVotes(...txIds: readonly string[]): Promise<void> {

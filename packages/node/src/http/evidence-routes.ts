@@ -1,4 +1,5 @@
 import {
+  type BanView,
   type Checked,
   type EvidenceDetail,
   type EvidencePage,
@@ -9,6 +10,7 @@ import {
 } from "@quorate/api";
 import {
   evidenceIdText,
+  evidenceTxId,
   isoTime,
   makeEvidenceFile,
   type PeerId,
@@ -22,6 +24,7 @@ import {
 } from "@quorate/core";
 import { everyCharter } from "@quorate/engine";
 import {
+  type BanEntry,
   type Clock,
   type ClusterConfig,
   type Ed25519,
@@ -47,7 +50,10 @@ const READ_TIMEOUT_MS = 5_000;
 export interface EvidenceContext {
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read">;
   /** Not the store's word: whoever writes there could make genuine evidence look forged. */
-  readonly node: { readonly config: Pick<ClusterConfig, "set" | "signed"> };
+  readonly node: {
+    readonly config: Pick<ClusterConfig, "set" | "signed">;
+    readonly view: { readonly banRecords: ReadonlyMap<PeerId, BanEntry> };
+  };
   /** Of this node, which signs what it exports. */
   readonly peerId: PeerId;
   readonly signer: VoteSigner;
@@ -55,13 +61,22 @@ export interface EvidenceContext {
   readonly clock: Clock;
 }
 
-/** `GET /v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
+/** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
 export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContext): void {
-  serve(app, routes.evidence, ({ query }) => list(context, query).catch(storeRefusal));
+  serve(app, routes.bans, () => ({
+    bans: [...context.node.view.banRecords.values()].map(banJson),
+  }));
+  serve(app, routes.evidence, ({ query }) => listed(context, query).catch(listRefusal));
   serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told).catch(storeRefusal));
   serve(app, routes.evidenceFile, ({ params }) =>
     withOne(context, params, fileOf).catch(storeRefusal),
   );
+}
+
+function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEntry): BanView {
+  const txId = evidenceTxId(evidence);
+  const evidenceId = txId === null ? null : evidenceIdText({ txId, peerId, type: reason });
+  return { peerId, nodeId, reason, grade, bannedAt: isoTime(bannedAtMs), evidenceId };
 }
 
 /** A store that can't be reached is no bug of ours, and the caller may try again. */
@@ -78,14 +93,10 @@ const verifyOf =
   (key, message, signature) =>
     ed25519.verify(key, message, signature);
 
-async function list(context: EvidenceContext, query: Query): Promise<EvidencePage | Refusal> {
-  try {
-    return await listed(context, query);
-  } catch (error) {
-    // A place that the store has never given out.
-    if (!(error instanceof StoreError) || error.code !== "REFUSED") throw error;
-    return refuse("QUERY_INVALID", { why: error.message });
-  }
+/** The store refuses a place that it has never given out. */
+function listRefusal(error: unknown): Refusal {
+  const isRefused = error instanceof StoreError && error.code === "REFUSED";
+  return isRefused ? refuse("QUERY_INVALID", { why: error.message }) : storeRefusal(error);
 }
 
 /** One violation with what its evidence proves, or why it proves nothing. */

@@ -1,4 +1,3 @@
-import { NODE_API } from "@quorate/api";
 import {
   onlySet,
   type Receipt,
@@ -8,9 +7,7 @@ import {
   utf8,
 } from "@quorate/core";
 import { ReceiptBook } from "@quorate/engine";
-import { createApiToken, createMetrics, createOpsServer, type OpsServer } from "@quorate/telemetry";
 import {
-  assertDocumented,
   MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
@@ -26,9 +23,7 @@ import {
 import { beforeEach, describe, expect, it } from "vitest";
 import { refusalOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes } from "./receipt-routes.ts";
-
-const caller = createApiToken("test", "read");
-const headers = { authorization: `Bearer ${caller.token}` };
+import { type TestServer, testServer } from "../testing/test-server.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set } = cluster;
@@ -38,7 +33,7 @@ let shared: SharedTally;
 let store: MemoryTallyStore;
 let fault: TallyFault | null;
 let own: ReceiptBook;
-let server: OpsServer;
+let server: TestServer;
 
 function bookOf(index: number): ReceiptBook {
   const { nodeId, peerId, signer } = nodeAt(cluster, index);
@@ -55,16 +50,7 @@ beforeEach(async () => {
   store = new MemoryTallyStore(shared, { clock }, { fault: () => fault });
   await store.initCluster(set);
   own = bookOf(0);
-  server = createOpsServer({
-    host: "127.0.0.1",
-    port: 0,
-    metrics: createMetrics({}),
-    logger: memoryLogger(),
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 8_192,
-    tokens: () => [caller.entry],
-  });
+  server = testServer();
   const node = { receipts: own, config: { sets: onlySet(set) } };
   addReceiptRoutes(server.app, { node, store, ed25519: nodeEd25519 });
 });
@@ -91,10 +77,8 @@ interface Listed {
 }
 
 async function ask(query = ""): Promise<{ status: number; json: Listed }> {
-  const url = `/v1/receipts${query}`;
-  const response = await server.app.inject({ method: "GET", headers, url });
-  assertDocumented(NODE_API, "GET", url, response);
-  return { status: response.statusCode, json: response.json() };
+  const { status, json } = await server.ask(`/v1/receipts${query}`);
+  return { status, json };
 }
 
 const sequences = (listed: Listed): readonly string[] =>

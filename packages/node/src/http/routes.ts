@@ -14,7 +14,6 @@ import {
 import type { CastOutcome, Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
-import { addBanRoutes, type BanContext } from "./ban-routes.ts";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes, type ReceiptContext } from "./receipt-routes.ts";
@@ -29,7 +28,7 @@ const LONG_POLL_MS_MAX = 60_000;
 /** How long an answer waits for the contract at most, in ms. */
 const LOOK_MS = 3_000;
 
-export interface RouteContext extends BanContext, EvidenceContext, ReceiptContext {
+export interface RouteContext extends EvidenceContext, ReceiptContext {
   readonly node: TrusteeNode;
   readonly store: TallyStore;
   readonly clusterId: string;
@@ -78,7 +77,6 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
   serve(app, routes.status, () => statusJson(context));
 
-  addBanRoutes(app, context);
   addEvidenceRoutes(app, context);
   addReceiptRoutes(app, context);
 }

@@ -1,18 +1,9 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import {
-  addStaticPage,
-  createApiToken,
-  createMetrics,
-  createOpsServer,
-  type OpsServer,
-} from "@quorate/telemetry";
-import { memoryLogger } from "@quorate/testkit";
+import { addStaticPage } from "@quorate/telemetry";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
-
-const caller = createApiToken("test", "read");
-const headers = { authorization: `Bearer ${caller.token}` };
+import { type TestServer, testServer } from "../testing/test-server.ts";
 
 let answer: (request: IncomingMessage, response: ServerResponse) => void;
 let asked: string[];
@@ -21,7 +12,7 @@ const submitter = createServer((request, response) => {
   asked.push(`${request.url} ${request.headers.authorization ?? "-"}`);
   answer(request, response);
 });
-let server: OpsServer;
+let server: TestServer;
 
 beforeEach(async () => {
   asked = [];
@@ -35,18 +26,9 @@ afterEach(async () => {
   await new Promise((done) => submitter.close(done));
 });
 
-function serve(link: Partial<SubmitterLink> = {}): OpsServer {
+function serve(link: Partial<SubmitterLink> = {}): TestServer {
   const { port } = submitter.address() as AddressInfo;
-  server = createOpsServer({
-    host: "127.0.0.1",
-    port: 0,
-    metrics: createMetrics({}),
-    logger: memoryLogger(),
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 100,
-    tokens: () => [caller.entry],
-  });
+  server = testServer();
   const url = `http://127.0.0.1:${port}`;
   server.addRoutes((app) => {
     addSubmitterRoutes(app, {
@@ -59,7 +41,7 @@ function serve(link: Partial<SubmitterLink> = {}): OpsServer {
 }
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
-  const { app } = serve();
+  const { app, headers } = serve();
   const ask = async () =>
     (await app.inject({ url: "/v1/submitter", headers })).json<Record<string, unknown>>();
   expect(await ask()).toMatchObject({
@@ -80,7 +62,7 @@ it("passes on what the submitter says, with the token, and asks it once a second
 });
 
 it("says that the submitter refuses or does not answer, and is led nowhere else with the token", async () => {
-  const { app } = serve();
+  const { app, headers } = serve();
   const problem = async () => {
     nowMs += 10_000;
     return (await app.inject({ url: "/v1/submitter", headers })).json<{ problem: string }>()
@@ -106,7 +88,7 @@ it("says that the submitter refuses or does not answer, and is led nowhere else 
 });
 
 it("asks for a submission by its id only, and tells unknown from unavailable", async () => {
-  const { app } = serve();
+  const { app, headers } = serve();
   const ask = async (id: string) => {
     const response = await app.inject({ url: `/v1/submitter/submissions/${id}`, headers });
     return [response.statusCode, response.json<{ error?: { code: string } }>().error?.code];
@@ -121,7 +103,7 @@ it("asks for a submission by its id only, and tells unknown from unavailable", a
 });
 
 it("without a submitter it says so", async () => {
-  const { app } = serve({ url: null });
+  const { app, headers } = serve({ url: null });
   expect((await app.inject({ url: "/v1/submitter", headers })).json()).toMatchObject({
     configured: false,
     problem: null,

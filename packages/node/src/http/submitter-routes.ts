@@ -6,7 +6,6 @@ import {
   type SubmitterOverview,
 } from "@quorate/api";
 import { parseTxId } from "@quorate/core";
-import type { AbortOptions } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
 /** The longest that the submitter is waited for, in ms: a web page waits for the answer. */
@@ -49,10 +48,9 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterLink
 
 async function view(link: SubmitterLink): Promise<SubmitterOverview> {
   const { url, explorerUrl } = link;
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const paths = ["/v1/status", "/v1/sender", "/v1/reputations", "/v1/submissions?limit=50"];
   const [status, sender, reputations, submissions] =
-    url === null ? [] : await Promise.all(paths.map((path) => ask(link, url + path, { signal })));
+    url === null ? [] : await Promise.all(paths.map((path) => ask(link, url + path)));
   const part = (answer: Answered | undefined): unknown =>
     answer?.ok === true ? answer.body : null;
   const rows = (answer: Answered | undefined, name: string): unknown => {
@@ -77,9 +75,8 @@ async function submission(
   if (link.url === null) return refuse("NO_SUBMITTER");
   const txId = parseTxId(name);
   if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const path = `/v1/submissions/${encodeURIComponent(txId.value)}`;
-  const answer = await ask(link, link.url + path, { signal });
+  const answer = await ask(link, link.url + path);
   if (answer.ok && typeof answer.body === "object" && answer.body !== null)
     return answer.body as SubmissionDetailView;
   if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
@@ -91,17 +88,13 @@ type Answered =
   | { readonly ok: true; readonly httpStatus: number; readonly body: unknown }
   | { readonly ok: false; readonly httpStatus: number | null; readonly problem: string };
 
-async function ask(
-  { token }: SubmitterLink,
-  url: string,
-  { signal }: AbortOptions,
-): Promise<Answered> {
+async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
   try {
     const response = await fetch(url, {
       headers: token === null ? {} : { authorization: `Bearer ${token}` },
       // Not to be led elsewhere, with a token.
       redirect: "error",
-      signal: signal ?? null,
+      signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     const { status: httpStatus } = response;
     const text = await bounded(response);

@@ -1,6 +1,6 @@
 import { closeSync, fdatasyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import type { Accusation, AccusationJournal } from "@quorate/ports";
-import { readExisting } from "./read-existing.ts";
+import { readExisting } from "@quorate/settings";
 
 /**
  * An accusation journal in a text file: a JSON line each, synced before `append` returns, cut to

@@ -1,8 +1,7 @@
 import { type FileHandle, open } from "node:fs/promises";
 import { type Bytes32, parseEpoch, parseTxId, parseValue, type TxId } from "@quorate/core";
 import type { Outcome, OutcomeJournal } from "@quorate/ports";
-import { replaceFile } from "@quorate/settings";
-import { readExisting } from "./read-existing.ts";
+import { readExisting, replaceFile } from "@quorate/settings";
 
 /** Whose journal it is. */
 export interface JournalOwner {

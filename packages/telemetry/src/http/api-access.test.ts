@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from "node:
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Logger } from "@quorate/ports";
+import { memoryLogger } from "@quorate/testkit";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { TOKEN_SUBPROTOCOL, type TokenSource, tokensOf } from "./api-access.ts";
 import { EVENTS_SUBPROTOCOL } from "./api-plugins.ts";
@@ -14,13 +14,7 @@ import { createMetrics } from "../metrics.ts";
 import { createOpsServer, type OpsServer } from "./ops-server.ts";
 
 const silent = (): void => undefined;
-const logger: Logger = {
-  error: silent,
-  warn: silent,
-  info: silent,
-  debug: silent,
-  child: () => logger,
-};
+const logger = memoryLogger();
 const directory = mkdtempSync(join(tmpdir(), "quorate-tokens-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 const servers: OpsServer[] = [];
@@ -32,11 +26,10 @@ function serve(tokens: TokenSource): OpsServer {
   const server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
-    metrics: createMetrics({}),
+    metrics: createMetrics(),
     logger,
-    health: () => ({ status: "ok", uptimeSeconds: 1, version: "0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 100,
+    version: "0",
+    checks: () => [],
     tokens,
   });
   server.addRoutes((app) => {
@@ -276,7 +269,7 @@ describe("the event feed", () => {
   });
 
   it("cuts off who does not take in what it is sent, and nobody else", () => {
-    const feed = createEventFeed({ hello: () => ({}), logger, bufferBytesMax: 100, clientsMax: 2 });
+    const feed = createEventFeed({ hello: () => ({}), logger });
     const fake = (bufferedAmount: number) => {
       const said: unknown[] = [];
       const socket = {
@@ -291,9 +284,10 @@ describe("the event feed", () => {
       return { socket, said };
     };
     const [quick, slow, third] = [fake(0), fake(0), fake(0)];
-    for (const { socket } of [quick, slow, third]) feed.add(socket);
+    const others = Array.from({ length: TELEMETRY_LIMITS.feedClientsMax - 2 }, () => fake(0));
+    for (const { socket } of [quick, slow, ...others, third]) feed.add(socket);
     expect(third.said).toEqual([1013]);
-    slow.socket.bufferedAmount = 95;
+    slow.socket.bufferedAmount = TELEMETRY_LIMITS.feedBufferBytesMax - 5;
     feed.publish({ a: 1 });
     feed.publish({ a: 2 });
     expect(slow.said).toEqual(["{}", 1013]);

@@ -97,7 +97,7 @@ function readEntry(item: unknown): ApiToken | string {
  */
 export function readTokensFile(path: string): readonly ApiToken[] {
   const refuse = (why: string, cause?: unknown): TelemetryError =>
-    new TelemetryError("TOKENS_FILE", `token file ${path} ${why}`, { retryable: false, cause });
+    new TelemetryError("TOKENS_FILE", `token file ${path} ${why}`, cause);
   let file: number;
   try {
     file = openSync(path, "r");

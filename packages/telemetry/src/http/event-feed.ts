@@ -29,8 +29,6 @@ export interface EventFeedOptions {
   /** What a new listener is told first: where the feed begins. */
   readonly hello: () => object;
   readonly logger: Logger;
-  readonly clientsMax?: number;
-  readonly bufferBytesMax?: number;
 }
 
 const OPEN = 1;
@@ -40,13 +38,7 @@ const POLICY = 1008;
 const TRY_LATER = 1013;
 
 /** Events for many listeners at once. */
-export function createEventFeed(options: EventFeedOptions): EventFeed {
-  const {
-    hello,
-    logger,
-    clientsMax = TELEMETRY_LIMITS.feedClientsMax,
-    bufferBytesMax = TELEMETRY_LIMITS.feedBufferBytesMax,
-  } = options;
+export function createEventFeed({ hello, logger }: EventFeedOptions): EventFeed {
   const answered = new Map<FeedSocket, boolean>();
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
     answered.delete(socket);
@@ -54,7 +46,7 @@ export function createEventFeed(options: EventFeedOptions): EventFeed {
   };
   const send = (socket: FeedSocket, text: string): void => {
     if (socket.readyState !== OPEN) return;
-    if (socket.bufferedAmount + text.length > bufferBytesMax) {
+    if (socket.bufferedAmount + text.length > TELEMETRY_LIMITS.feedBufferBytesMax) {
       logger.warn("an event listener is too slow and is cut off", {
         waitingBytes: socket.bufferedAmount,
       });
@@ -84,7 +76,7 @@ export function createEventFeed(options: EventFeedOptions): EventFeed {
     },
     add: (socket) => {
       socket.on("error", () => undefined);
-      if (answered.size >= clientsMax) {
+      if (answered.size >= TELEMETRY_LIMITS.feedClientsMax) {
         socket.close(TRY_LATER, "too many listeners");
         return;
       }

@@ -1,17 +1,14 @@
 import { once } from "node:events";
-import { Agent, type IncomingMessage, request } from "node:http";
+import { Agent, request } from "node:http";
 import { connect } from "node:net";
+import { text as textOf } from "node:stream/consumers";
 import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
-import type { LogFields, Logger } from "@quorate/ports";
+import { LIMITS } from "@quorate/core";
+import { memoryLogger } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
 import { createApiToken } from "./api-tokens.ts";
 import { createMetrics } from "../metrics.ts";
-import {
-  createOpsServer,
-  type OpsServer,
-  type OpsServerOptions,
-  readyWhenAllPass,
-} from "./ops-server.ts";
+import { createOpsServer, type OpsServer, type OpsServerOptions } from "./ops-server.ts";
 import { serve } from "./serve-route.ts";
 
 const caller = createApiToken("test", "operate");
@@ -25,34 +22,14 @@ afterEach(async () => {
   }
 });
 
-interface Line {
-  readonly message: string;
-  readonly fields: LogFields | undefined;
-}
-
-function capture(lines: Line[]): Logger {
-  const write = (message: string, fields?: LogFields): void => {
-    lines.push({ message, fields });
-  };
-  const logger: Logger = {
-    error: write,
-    warn: write,
-    info: write,
-    debug: write,
-    child: () => logger,
-  };
-  return logger;
-}
-
 function makeServer(options: Partial<OpsServerOptions> = {}): OpsServer {
   const server = createOpsServer({
     host: "127.0.0.1",
     port: 0,
     metrics: createMetrics(),
-    logger: capture([]),
-    health: () => ({ status: "ok", uptimeSeconds: 1.5, version: "0.1.0" }),
-    ready: () => ({ ready: true, checks: [] }),
-    bodyLimitBytes: 64,
+    logger: memoryLogger(),
+    version: "0.1.0",
+    checks: () => [],
     tokens: () => [caller.entry],
     ...options,
   });
@@ -65,12 +42,6 @@ function portOf(server: OpsServer): number {
   const address = server.address();
   if (address === undefined) throw new Error("the server does not listen");
   return address.port;
-}
-
-async function textOf(response: IncomingMessage): Promise<string> {
-  let text = "";
-  for await (const chunk of response) text += String(chunk);
-  return text;
 }
 
 /** Sends a GET whose handler the test holds open until `release`. */
@@ -96,44 +67,42 @@ async function inFlight(server: OpsServer) {
   return { release: () => gate.resolve("done"), answered, agent };
 }
 
+const good = { name: "etcd", ok: true, detail: "watching" };
+const bad = { name: "peers", ok: false, detail: "1 of 3" };
+
 test("health answers 200 while the process serves, even when it is not ready", async () => {
-  const { app } = makeServer({ ready: () => ({ ready: false, reasons: ["x"], checks: [] }) });
-  const response = await app.inject("/health");
-  expect(response.statusCode).toBe(200);
-  expect(response.json()).toEqual({ status: "ok", uptimeSeconds: 1.5, version: "0.1.0" });
+  const response = await makeServer({ checks: () => [bad] }).app.inject("/health");
+  expect([response.statusCode, response.json()]).toEqual([
+    200,
+    { status: "ok", uptimeSeconds: expect.any(Number), version: "0.1.0" },
+  ]);
 });
 
-test("ready answers 200 with its checks", async () => {
-  const checks = [{ name: "etcd", ok: true, detail: "3 ms" }];
-  const response = await makeServer({ ready: () => ({ ready: true, checks }) }).app.inject(
-    "/ready",
-  );
-  expect(response.statusCode).toBe(200);
-  expect(response.json()).toEqual({ ready: true, checks });
-});
-
-test("not ready answers 503 with the reasons and checks", async () => {
-  const report = {
-    ready: false,
-    reasons: ["etcd is not reachable"],
-    checks: [{ name: "etcd", ok: false, detail: "timeout" }],
-  } as const;
-  const response = await makeServer({ ready: () => report }).app.inject("/ready");
-  expect(response.statusCode).toBe(503);
-  expect(response.json()).toEqual(report);
+test("ready means started, and that every check passes; otherwise 503 names each reason", async () => {
+  const ask = async (checks: (typeof good)[], why: string | null = null) => {
+    const { app } = makeServer({ checks: () => checks, starting: () => why });
+    const response = await app.inject("/ready");
+    return [response.statusCode, response.json()];
+  };
+  expect(await ask([good])).toEqual([200, { ready: true, checks: [good] }]);
+  expect(await ask([good, bad])).toEqual([
+    503,
+    { ready: false, reasons: ["peers: 1 of 3"], checks: [good, bad] },
+  ]);
+  expect(await ask([good], "waiting")).toMatchObject([503, { reasons: ["started: waiting"] }]);
 });
 
 test("a readiness check that throws means not ready, and is logged", async () => {
-  const lines: Line[] = [];
+  const logger = memoryLogger();
   const failing = (): never => {
     throw new Error("inner detail");
   };
-  const { app } = makeServer({ ready: failing, logger: capture(lines) });
+  const { app } = makeServer({ checks: failing, logger });
   const response = await app.inject("/ready");
   expect(response.statusCode).toBe(503);
   expect(response.json()).toMatchObject({ ready: false, checks: [] });
   expect(response.body).not.toContain("inner detail");
-  expect(lines).toHaveLength(1);
+  expect(logger.records).toHaveLength(1);
 });
 
 test("metrics answers in Prometheus' format", async () => {
@@ -158,7 +127,7 @@ test("a request that is at fault is told why, in JSON and without a stack", asyn
     [await app.inject("/health?a=1&a=2"), 400, "QUERY_INVALID"],
     [await post(""), 400, "INVALID_JSON"],
     [await post('{"__proto__":{}}'), 400, "INVALID_JSON"],
-    [await post(`"${"x".repeat(100)}"`), 413, "BODY_TOO_LARGE"],
+    [await post(`"${"x".repeat(LIMITS.httpBodyBytesMax)}"`), 413, "BODY_TOO_LARGE"],
     [await post("<a/>", { "content-type": "text/xml" }), 415, "UNSUPPORTED_MEDIA_TYPE"],
   ] as const;
   for (const [response, status, code] of cases) {
@@ -172,15 +141,17 @@ test("a request that is at fault is told why, in JSON and without a stack", asyn
 });
 
 test("an added route's failure is logged by its pattern and answers nothing but internal error", async () => {
-  const lines: Line[] = [];
-  const { app } = makeServer({ logger: capture(lines) });
+  const logger = memoryLogger();
+  const { app } = makeServer({ logger });
   app.get("/broken/:id", () => {
     throw new Error("password is hush");
   });
   const response = await app.inject({ url: "/broken/abc", headers });
   expect(response.statusCode).toBe(500);
   expect(response.json()).toEqual({ error: { code: "INTERNAL", message: "internal error" } });
-  expect(lines).toMatchObject([{ message: "request failed", fields: { route: "/broken/:id" } }]);
+  expect(logger.records).toMatchObject([
+    { message: "request failed", fields: { route: "/broken/:id" } },
+  ]);
 });
 
 test("a route of a contract sees checked requests only, and its refusal is sent as the table says", async () => {
@@ -225,8 +196,7 @@ test("bytes that are no HTTP are answered with 400 in the same shape", async () 
   await server.start();
   const socket = connect(portOf(server), "127.0.0.1");
   socket.end("nonsense\r\n\r\n");
-  let text = "";
-  for await (const chunk of socket) text += String(chunk);
+  const text = await textOf(socket);
   expect(text).toMatch(/^HTTP\/1\.1 400 /);
   expect(text).toContain('{"error":{"code":"INVALID_REQUEST"');
 });
@@ -337,23 +307,11 @@ test("while stopping, a new request on an open connection is refused in the comm
   const stopped = server.stop({ signal: AbortSignal.timeout(DEADLINE_MS) });
   await expect.poll(() => server.address()).toBeUndefined();
   socket.write("\r\n");
-  let text = "";
-  for await (const chunk of socket) text += String(chunk);
+  const text = await textOf(socket);
   expect(text).toMatch(/^HTTP\/1\.1 503 /);
   expect(text).toContain('"code":"STOPPING"');
   release();
   expect(JSON.parse(await answered)).toEqual({ answer: "done" });
   await stopped;
   agent.destroy();
-});
-
-test("ready means that every check passes; each that does not is named with its detail", () => {
-  const good = { name: "etcd", ok: true, detail: "watching" };
-  const bad = { name: "peers", ok: false, detail: "1 of 3" };
-  expect(readyWhenAllPass([good])).toEqual({ ready: true, checks: [good] });
-  expect(readyWhenAllPass([good, bad])).toEqual({
-    ready: false,
-    reasons: ["peers: 1 of 3"],
-    checks: [good, bad],
-  });
 });

@@ -1,13 +1,8 @@
+import { addAbortListener } from "node:events";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import {
-  type Api,
-  type Check,
-  type HealthReport,
-  openApiDocument,
-  type ReadyReport,
-  refuse,
-} from "@quorate/api";
+import { type Api, type Check, openApiDocument, type ReadyReport, refuse } from "@quorate/api";
+import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
@@ -19,13 +14,6 @@ import { TELEMETRY_LIMITS } from "../limits.ts";
 import type { MetricsText } from "../metrics.ts";
 import { refuseOddShapes } from "./request-shape.ts";
 import { sendRefusal } from "./serve-route.ts";
-import { untilAborted } from "../until-aborted.ts";
-
-/** Ready when every check is; otherwise each failed one is a reason. */
-export function readyWhenAllPass(checks: readonly Check[]): ReadyReport {
-  const reasons = checks.filter((c) => !c.ok).map((c) => `${c.name}: ${c.detail}`);
-  return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
-}
 
 export interface OpsServerOptions {
   /** Address to listen on. */
@@ -34,14 +22,11 @@ export interface OpsServerOptions {
   readonly port: number;
   readonly metrics: MetricsText;
   readonly logger: Logger;
-  /** Answers GET /health: the process serves. */
-  readonly health: () => HealthReport;
-  /** Answers GET /ready: 200 when work may be sent here, 503 with the reasons otherwise. */
-  readonly ready: () => ReadyReport;
+  readonly version: string;
+  /** The conditions of GET /ready. It answers 503 while one fails. */
+  readonly checks: () => readonly Check[];
   /** Why nothing else can be served yet; null once it can, which is the default. */
   readonly starting?: () => string | null;
-  /** Largest request body, in bytes; a larger one is refused with 413. */
-  readonly bodyLimitBytes: number;
   /** Who may do what. */
   readonly tokens: TokenSource;
   /** The contract that `/v1/openapi.json` describes. */
@@ -53,8 +38,6 @@ export interface OpsServer {
   readonly app: FastifyInstance;
   /** Adds routes that also have rate limits and WebSockets. Before `start`. */
   addRoutes(add: (app: FastifyInstance) => void): void;
-  /** Resolves when all routes are there, without listening. */
-  ready(): Promise<void>;
   /** Listens. Idempotent. @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop` */
   start(options?: AbortOptions): Promise<void>;
   /**
@@ -72,10 +55,9 @@ export interface OpsServer {
  * has no token. All other routes are guarded.
  */
 export function createOpsServer(options: OpsServerOptions): OpsServer {
-  const { bodyLimitBytes } = options;
   const app = fastify({
     logger: false,
-    bodyLimit: bodyLimitBytes,
+    bodyLimit: LIMITS.httpBodyBytesMax,
     requestTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
     http: {
       headersTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
@@ -91,7 +73,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     onConstructorPoisoning: "error",
     routerOptions: { maxParamLength: TELEMETRY_LIMITS.httpParamCharsMax },
     frameworkErrors: (error, _request, reply) => {
-      const { status, body } = refusalOf(error, { bodyLimitBytes });
+      const { status, body } = refusalOf(error);
       // Sent raw, because this hook is generic over every route and so has no reply type to send.
       reply.raw.writeHead(status, {
         "content-type": "application/json; charset=utf-8",
@@ -124,28 +106,23 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
     stopping = true;
     closed ??= close();
-    await untilAborted(closed, signal, () => connections.closeAll());
+    const aborted = Promise.withResolvers<never>();
+    const cut = (): void => {
+      connections.closeAll();
+      aborted.reject(signal?.reason);
+    };
+    const listener = signal && addAbortListener(signal, cut);
+    await Promise.race([aborted.promise, closed]).finally(() => listener?.[Symbol.dispose]());
   };
   return {
     app,
     addRoutes: addAfterPlugins,
-    ready: async () => {
-      await app.ready();
-    },
+    // Given to Fastify, the signal would stop the server whenever it aborts later.
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
-      if (stopping) {
-        throw new TelemetryError("STOPPED", "a stopped server is not started again", {
-          retryable: false,
-        });
-      }
+      if (stopping) throw new TelemetryError("STOPPED", "a stopped server is not started again");
       started ??= listen(app, options);
       await started;
-      // The signal bounds the start only: given to Fastify it would stop the server whenever it aborts later.
-      if (signal?.aborted === true) {
-        await stop();
-        throw signal.reason;
-      }
     },
     stop,
     address: () => {
@@ -157,31 +134,21 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   };
 }
 
-async function listen(
-  app: FastifyInstance,
-  { host, port }: { readonly host: string; readonly port: number },
-): Promise<void> {
+async function listen(app: FastifyInstance, { host, port }: OpsServerOptions): Promise<void> {
   try {
     await app.listen({ host, port, backlog: TELEMETRY_LIMITS.httpBacklog });
   } catch (cause) {
-    const where = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
-    if (systemErrorCode(cause) === "EADDRINUSE") {
-      throw new TelemetryError(
-        "ADDRESS_IN_USE",
-        `cannot listen on ${where}: the address is in use`,
-        { retryable: false, cause },
-      );
-    }
-    throw new TelemetryError("LISTEN_FAILED", `cannot listen on ${where}`, {
-      retryable: false,
-      cause,
-    });
+    const failed = `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}`;
+    throw systemErrorCode(cause) === "EADDRINUSE"
+      ? new TelemetryError("ADDRESS_IN_USE", `${failed}: the address is in use`, cause)
+      : new TelemetryError("LISTEN_FAILED", failed, cause);
   }
 }
 
 function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
+  const { api, version } = options;
   const open = { config: { access: "open", rateLimit: false } } as const;
-  app.get("/health", open, () => options.health());
+  app.get("/health", open, () => ({ status: "ok", uptimeSeconds: process.uptime(), version }));
   app.get("/ready", open, (_request, reply) => {
     const report = readyReport(options);
     return reply.code(report.ready ? 200 : 503).send(report);
@@ -191,10 +158,9 @@ function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
     const text = await render();
     return reply.header("content-type", options.metrics.contentType).send(text);
   });
-  const { api } = options;
   if (api === undefined) return;
   let document: object | undefined;
-  app.get("/v1/openapi.json", () => (document ??= openApiDocument(api, options.health().version)));
+  app.get("/v1/openapi.json", () => (document ??= openApiDocument(api, version)));
 }
 
 /** Requests that come close together wait for one rendering. No answer is older than its request. */
@@ -212,9 +178,12 @@ function sharedRendering(metrics: MetricsText): () => Promise<Buffer> {
 }
 
 /** A check that cannot even be made is a reason not to be ready. */
-function readyReport({ ready, logger }: OpsServerOptions): ReadyReport {
+function readyReport({ starting, checks: check, logger }: OpsServerOptions): ReadyReport {
   try {
-    return ready();
+    const detail = starting?.() ?? null;
+    const checks = detail === null ? check() : [{ name: "started", ok: false, detail }];
+    const reasons = checks.filter((c) => !c.ok).map((c) => `${c.name}: ${c.detail}`);
+    return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
   } catch (error) {
     logger.error("readiness check failed", { error });
     return { ready: false, reasons: ["the readiness check itself failed"], checks: [] };
@@ -224,7 +193,7 @@ function readyReport({ ready, logger }: OpsServerOptions): ReadyReport {
 function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
   app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
   app.setErrorHandler((error, request, reply) => {
-    const { status, body } = refusalOf(error, options);
+    const { status, body } = refusalOf(error);
     if (status >= 500) {
       // The route's pattern, not the URL: what a client sends does not belong in the log.
       const route = request.routeOptions.url ?? "none";
