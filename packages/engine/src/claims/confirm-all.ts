@@ -9,6 +9,7 @@ import type {
 } from "@quorate/ports";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import type { TallyView } from "../tally/tally-view.ts";
+import type { ClaimStates } from "./claim-states.ts";
 
 export interface ConfirmDependencies {
   readonly submissions: Pick<SubmissionStore, "markConfirmed">;
@@ -20,12 +21,11 @@ export interface ConfirmDependencies {
 
 /**
  * Writes CONFIRMED to etcd for what is final in PostgreSQL. Idempotent.
- * @param queued what the change stream will tell of
  * @returns how many were confirmed
  */
 export async function confirmAll(
   final: readonly Submission[],
-  queued: Set<TxId>,
+  states: ClaimStates,
   dependencies: ConfirmDependencies,
   options: { readonly signal: AbortSignal },
 ): Promise<number> {
@@ -49,7 +49,7 @@ export async function confirmAll(
     if (writes !== null) turns.push({ base, writes });
     else {
       done.push(base.snapshot.txId);
-      queued.delete(base.snapshot.txId);
+      states.move(base.snapshot.txId, "queued", null);
       if (base.snapshot.status !== "CONFIRMED")
         dependencies.logger.error("a value is final on the chain, but etcd says otherwise", {
           txId: base.snapshot.txId,
@@ -59,7 +59,8 @@ export async function confirmAll(
   }
   if (turns.length > 0) {
     const commits = turns.map((t) => ({ version: t.base.version, writes: t.writes }));
-    for (const { writes } of turns) queued.add(writes.txId);
+    // So that the change stream's CONFIRMED is known as this process's own.
+    for (const { writes } of turns) states.move(writes.txId, null, { kind: "queued" });
     const outcomes = await store.commit(commits, dependencies.config().epochVersion, options);
     for (const [i, turn] of turns.entries()) {
       const outcome = outcomes[i];

@@ -94,6 +94,26 @@ describe("the settle window", () => {
   });
 });
 
+test.each(["COLLECTING", "THRESHOLD_REACHED"] as const)(
+  "a list that still says %s does not undo what the change stream has reported",
+  async (status) => {
+    stage.storeFault = (operation) => {
+      if (operation === "enqueue") throw new Error("away");
+    };
+    const { claims, queued } = await stage.start();
+    await stage.votes("tx", [7, 7, 7, 7, null]);
+    const listed = await stage.world.store.listTransactions({ after: null, limit: 10 });
+    const old = listed.map((open) => ({ ...open, status }));
+    claims.onListed(old);
+    await stage.world.clock.advance(SETTLE_MS + 50);
+    expect(await stage.status("tx")).toBe("SUBMITTED");
+    claims.onListed(old);
+    stage.storeFault = () => {};
+    await stage.world.clock.advance(10_000);
+    expect(queued).toEqual(["tx"]);
+  },
+);
+
 describe("a tally is never trusted", () => {
   test.each([
     ["THRESHOLD_REACHED", null],

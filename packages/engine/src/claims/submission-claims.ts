@@ -31,6 +31,7 @@ import type {
 } from "@quorate/ports";
 import { BarredIds } from "./barred-ids.ts";
 import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import { ClaimStates, firstOf } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
@@ -71,13 +72,8 @@ export interface ClaimsDependencies {
   readonly spans?: SubmissionSpans | undefined;
 }
 
-/** A decided transaction that is open for dissent. */
-interface Settling {
-  /** When its charter's settle window ends, by the monotonic clock. Null after a refusal: news begin another. */
-  readonly untilMs: number | null;
-  /** When it is looked at: at once when everybody seems to have voted. */
-  dueMs: number;
-}
+type Options = { readonly signal: AbortSignal };
+type Decided = { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal };
 
 /** What is to be queued. */
 interface Claimed {
@@ -95,13 +91,28 @@ const RETRY_MS = 5_000;
 const ENDED_AT_ONCE = 1_000;
 
 /**
- * Takes decided transactions: waits out the settle window, verifies the votes under one charter that counts,
- * writes the claim (status SUBMITTED, the write-once claim and decision), and queues it
- * in PostgreSQL, in this order. A crash in between is made good at the next start,
- * by queueing every SUBMITTED transaction again, which is harmless.
+ * Takes decided transactions: waits out the settle window, verifies the votes, writes the claim to
+ * etcd, and then queues the result in PostgreSQL. After a crash every claim is queued again, which
+ * is harmless. Each transaction has one state, or none:
  *
- * The settle window is the charter's, timed by this process from when it saw the threshold: no record and no other node's
- * clock can shorten it (R5). Only the genuine votes of all trustees end it early.
+ *     settling  open for dissent, until the window ends
+ *     claimed   taken, as etcd says. PostgreSQL may lack it
+ *     queued    PostgreSQL has it, and the change stream has yet to report CONFIRMED
+ *     ended     finished, as etcd says, but not by this process
+ *
+ *     any            → settling  etcd says THRESHOLD_REACHED
+ *     settling       → claimed   the claim is committed
+ *     settling       → none      dissent, or etcd says another status
+ *     settling       → settling  unbacked, expired or barred: retried in a minute
+ *     all but queued → claimed   etcd says SUBMITTED
+ *     claimed        → queued    t votes are verified, and the row is stored
+ *     claimed        → none      the claim was forged and is removed, or PostgreSQL knows the id
+ *     queued         → none      etcd says CONFIRMED
+ *     none, settling → ended     etcd says CONFIRMED, or holds only a decision
+ *     ended          → claimed   PostgreSQL has never heard of it. Else → none
+ *
+ * This process times the charter's settle window from when it saw the threshold. No record and no
+ * other clock can shorten it (R5). Only the genuine votes of all trustees end it early.
  */
 export class SubmissionClaims {
   readonly #options: ClaimsOptions;
@@ -109,16 +120,9 @@ export class SubmissionClaims {
   readonly #repair: TallyRepair;
   readonly #barred: BarredIds;
   readonly #paid: PaidRows;
-  readonly #due = new Map<TxId, Settling>();
-  /** SUBMITTED by an earlier run or another process: to be verified and queued. */
-  readonly #recover = new Set<TxId>();
-  /** To be recovered later, and when, by the monotonic clock. */
-  readonly #postponed = new Map<TxId, number>();
-  /** Ended, as etcd says, and not by this process: what the database has never heard of was ended by nobody. */
-  readonly #ended = new Set<TxId>();
-  readonly #queued = new Set<TxId>();
-  /** Not in view, which is bounded: to be read. */
-  readonly #unknown = new Set<TxId>();
+  readonly #states = new ClaimStates();
+  /** Changed, and not in the view, which is bounded: the news are yet to be read. */
+  readonly #unread = new Set<TxId>();
   readonly #job: Job;
   /** Of the repairs in this round. They are thrown at its end, so that they hold up no claim. */
   #failures: unknown[] = [];
@@ -146,47 +150,51 @@ export class SubmissionClaims {
 
   /** What was listed from the store itself: more than a view holds. */
   onListed(open: Iterable<OpenTransaction>): void {
-    for (const { txId, status, record } of open) this.#consider(txId, status, record);
+    // The change stream may be ahead of the list.
+    for (const { txId, status, record } of open)
+      if (this.#states.get(txId) === null) this.#consider(txId, status, record);
     this.#job.wake();
   }
 
   #refreshStatus(txId: TxId): void {
     const { view } = this.#deps;
     const status = view.status(txId);
-    if (status === null) this.#unknown.add(txId);
+    if (status === null) this.#unread.add(txId);
     else this.#consider(txId, status, view.record(txId));
   }
 
   #consider(txId: TxId, status: TxStatus | null, record: TxRecord | null): void {
-    const { clock } = this.#deps;
-    if (status === "SUBMITTED") {
-      this.#due.delete(txId);
-      if (!this.#queued.has(txId)) this.#recover.add(txId);
-      return;
-    }
-    if (status !== "THRESHOLD_REACHED") {
-      this.#due.delete(txId);
-      // Forgotten when the stream tells what `#confirm` wrote.
-      if (status === "CONFIRMED" && !this.#queued.delete(txId)) this.#ended.add(txId);
-      return;
-    }
-    const now = clock.monotonicMs();
-    const { set, sets } = this.#deps.config();
-    const { rules } = (record === null ? undefined : sets.get(record.epoch)) ?? set;
-    const untilMs = this.#due.get(txId)?.untilMs ?? now + rules.settleMs;
-    this.#due.set(txId, { untilMs, dueMs: record?.unanimous === true ? now : untilMs });
+    const states = this.#states;
+    const state = states.get(txId);
+    const now = this.#deps.clock.monotonicMs();
+    if (status === "THRESHOLD_REACHED") {
+      const { set, sets } = this.#deps.config();
+      const { rules } = (record === null ? undefined : sets.get(record.epoch)) ?? set;
+      const untilMs = (state?.kind === "settling" ? state.untilMs : null) ?? now + rules.settleMs;
+      const dueMs = record?.unanimous === true ? now : untilMs;
+      states.set(txId, { kind: "settling", untilMs, dueMs });
+    } else if (status === "SUBMITTED") {
+      if (state?.kind !== "queued") states.set(txId, { kind: "claimed", dueMs: now });
+    } else if (status !== "CONFIRMED") states.move(txId, "settling", null);
+    else if (state?.kind === "queued") states.set(txId, null);
+    else this.#noteEnded(txId);
+  }
+
+  /** A claim is verified and queued all the same: the end may be forged. */
+  #noteEnded(txId: TxId): void {
+    if (this.#states.get(txId)?.kind !== "claimed") this.#states.set(txId, { kind: "ended" });
   }
 
   /** Runs until aborted. Failures of a store are waited out. */
-  run(options: { readonly signal: AbortSignal }): Promise<void> {
+  run(options: Options): Promise<void> {
     return this.#job.run(options);
   }
 
-  async #claimAll(options: { readonly signal: AbortSignal }): Promise<void> {
+  async #claimAll(options: Options): Promise<void> {
     // A moment for more of them to meet in one commit.
     await this.#deps.clock.sleep(this.#options.windowMs, options);
     this.#failures = [];
-    await this.#readUnknown(options);
+    await this.#readNews(options);
     await this.#reviewEnded(options);
     await this.#recoverOnce(options);
     await this.#claimOnce(options);
@@ -195,14 +203,11 @@ export class SubmissionClaims {
 
   /** Null when none waits. */
   #untilDueMs(): number | null {
-    if (this.#due.size + this.#postponed.size === 0) return null;
-    let nextMs = Number.POSITIVE_INFINITY;
-    for (const { dueMs } of this.#due.values()) nextMs = Math.min(nextMs, dueMs);
-    for (const dueMs of this.#postponed.values()) nextMs = Math.min(nextMs, dueMs);
-    return Math.max(0, nextMs - this.#deps.clock.monotonicMs());
+    const nextMs = this.#states.nextDueMs();
+    return nextMs === null ? null : Math.max(0, nextMs - this.#deps.clock.monotonicMs());
   }
 
-  async #claimOnce(options: { readonly signal: AbortSignal }): Promise<void> {
+  async #claimOnce(options: Options): Promise<void> {
     const { clock, store, view, spans } = this.#deps;
     const now = clock.monotonicMs();
     const ready = await this.#ready(now, options);
@@ -217,7 +222,7 @@ export class SubmissionClaims {
       else {
         if (claim.kind === "unbacked" || claim.kind === "dissent")
           spans?.locked(txId, now, claim.kind);
-        this.#refuse(txId, claim);
+        this.#refuse(base.snapshot, claim);
         if ((view.snapshot(txId)?.version ?? 0n) > base.version) this.#refreshStatus(txId);
         await this.#redress(base, claim, options).catch((error) => this.#failures.push(error));
       }
@@ -243,8 +248,7 @@ export class SubmissionClaims {
       spans?.locked(turn.txId, now, outcome?.kind === "committed" ? "claimed" : "conflict");
       if (outcome?.kind === "committed") {
         view.adoptCommit(turn.base, turn.writes, outcome.revision);
-        this.#due.delete(turn.txId);
-        this.#recover.add(turn.txId);
+        this.#states.set(turn.txId, { kind: "claimed", dueMs: now });
         const epoch = turn.base.snapshot.record?.epoch ?? this.#deps.config().set.epoch;
         claimed.push({ txId: turn.txId, value: turn.value, revision: outcome.revision, epoch });
         this.#deps.metrics.claims.inc({ outcome: "claim" });
@@ -258,23 +262,19 @@ export class SubmissionClaims {
   }
 
   /** What is due, without what the database calls aborted: that is looked at again later. */
-  async #ready(now: number, options: { readonly signal: AbortSignal }): Promise<readonly TxId[]> {
-    const due = [...this.#due].flatMap(([txId, { dueMs }]) => (dueMs <= now ? [txId] : []));
-    const some = due.slice(0, this.#options.batchMax);
-    const aborted = await this.#barred.among(some, (txId) => this.#due.has(txId), options);
+  async #ready(now: number, options: Options): Promise<readonly TxId[]> {
+    const some = this.#states.due("settling", now, this.#options.batchMax);
+    const isOpen = (txId: TxId): boolean => this.#states.get(txId)?.kind === "settling";
+    const aborted = await this.#barred.among(some, isOpen, options);
     for (const txId of aborted) {
-      const settling = this.#due.get(txId);
-      if (settling !== undefined) settling.dueMs = now + AGAIN_MS;
+      const state = this.#states.get(txId);
+      if (state?.kind === "settling") this.#states.set(txId, { ...state, dueMs: now + AGAIN_MS });
     }
     return some.filter((txId) => !aborted.has(txId));
   }
 
   /** What is refused goes on in another way, if there is one. */
-  async #redress(
-    base: VersionedSnapshot,
-    { kind }: Refusal,
-    options: { readonly signal: AbortSignal },
-  ): Promise<void> {
+  async #redress(base: VersionedSnapshot, { kind }: Refusal, options: Options): Promise<void> {
     const { config, charters } = this.#deps;
     const { snapshot } = base;
     if (kind !== "unbacked" && kind !== "expired") return;
@@ -291,26 +291,22 @@ export class SubmissionClaims {
 
   /** Whether nobody can vote against it any more: the window has passed, or all trustees have voted for it. */
   #isSettled(snapshot: TxSnapshot, now: number): boolean {
-    const settling = this.#due.get(snapshot.txId);
-    if (settling === undefined || settling.untilMs === null || settling.untilMs <= now) return true;
+    const state = this.#states.get(snapshot.txId);
+    if (state?.kind !== "settling") return false;
+    if (state.untilMs === null || state.untilMs <= now) return true;
     const charter = this.#charterOf(snapshot);
     const value = snapshot.record?.value ?? null;
     if (charter === null || value === null) return true;
     const everybody = { ...charter, threshold: charter.trustees.length };
     if (votedUnder(snapshot, value, [everybody], this.#deps.verify) !== null) return true;
-    settling.dueMs = settling.untilMs;
+    this.#states.set(snapshot.txId, { ...state, dueMs: state.untilMs });
     return false;
   }
 
   /** From the view, for speed; but what refuses a claim is said only of what the store itself holds. */
-  async #decide(
-    seen: VersionedSnapshot,
-    options: { readonly signal: AbortSignal },
-  ): Promise<{ readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal }> {
+  async #decide(seen: VersionedSnapshot, options: Options): Promise<Decided> {
     const { store, view, verify, muted } = this.#deps;
-    const decide = (
-      base: VersionedSnapshot,
-    ): { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal } => {
+    const decide = (base: VersionedSnapshot): Decided => {
       const charter = this.#charterOf(base.snapshot);
       if (charter === null) return { base, claim: { kind: "expired" } };
       return { base, claim: decideClaim(muted.sift(base.snapshot, charter), charter, verify) };
@@ -322,35 +318,46 @@ export class SubmissionClaims {
     return decide(fresh);
   }
 
-  async #readUnknown(options: { readonly signal: AbortSignal }): Promise<void> {
-    while (this.#unknown.size > 0) {
-      const some = firstOf(this.#unknown, this.#options.batchMax);
+  async #readNews(options: Options): Promise<void> {
+    while (this.#unread.size > 0) {
+      const some = firstOf(this.#unread, this.#options.batchMax);
       const reads = await Promise.all(some.map((txId) => this.#deps.store.read(txId, options)));
       for (const { snapshot } of reads) {
-        this.#unknown.delete(snapshot.txId);
-        if (snapshot.status === null && snapshot.decision !== null) this.#ended.add(snapshot.txId);
+        this.#unread.delete(snapshot.txId);
+        if (snapshot.status === null && snapshot.decision !== null) this.#noteEnded(snapshot.txId);
         else this.#consider(snapshot.txId, snapshot.status, snapshot.record);
       }
     }
   }
 
-  async #reviewEnded(options: { readonly signal: AbortSignal }): Promise<void> {
-    const some = firstOf(this.#ended, ENDED_AT_ONCE);
+  async #reviewEnded(options: Options): Promise<void> {
+    const now = this.#deps.clock.monotonicMs();
+    const some = this.#states.due("ended", now, ENDED_AT_ONCE);
     if (some.length === 0) return;
     const known = await this.#deps.submissions.knownAmong(some, options);
-    for (const txId of some) {
-      this.#ended.delete(txId);
-      if (!known.has(txId)) this.#recover.add(txId);
-    }
+    for (const txId of some)
+      this.#states.move(txId, "ended", known.has(txId) ? null : { kind: "claimed", dueMs: now });
     // A new leader finds a week of them: claims go in between.
-    if (this.#ended.size > 0) this.#job.wake();
+    if (some.length === ENDED_AT_ONCE) this.#job.wake();
   }
 
-  #refuse(txId: TxId, claim: Refusal): void {
+  #refuse(snapshot: TxSnapshot, claim: Refusal): void {
+    const { txId } = snapshot;
+    const now = this.#deps.clock.monotonicMs();
     // These stay due: a repair may fail, and the charter before may turn out to count.
     if (claim.kind === "expired" || claim.kind === "unbacked")
-      this.#due.set(txId, { untilMs: null, dueMs: this.#deps.clock.monotonicMs() + AGAIN_MS });
-    else this.#due.delete(txId);
+      this.#states.move(txId, "settling", {
+        kind: "settling",
+        untilMs: null,
+        dueMs: now + AGAIN_MS,
+      });
+    // Old news or a forged status may have hidden a claim.
+    else
+      this.#states.move(
+        txId,
+        "settling",
+        isTaken(snapshot) ? { kind: "claimed", dueMs: now } : null,
+      );
     reportRefusedClaim(txId, claim, this.#deps);
   }
 
@@ -358,34 +365,36 @@ export class SubmissionClaims {
    * Queues what is claimed in etcd and perhaps not in PostgreSQL. Verifies the votes again: neither status nor claim prove
    * anything. Dissent after the claim changes nothing (R5), but t votes under one charter must stand behind the value.
    */
-  async #recoverOnce(options: { readonly signal: AbortSignal }): Promise<void> {
+  async #recoverOnce(options: Options): Promise<void> {
     const { store, view, clock } = this.#deps;
-    for (const [txId, dueMs] of this.#postponed) {
-      if (dueMs > clock.monotonicMs()) continue;
-      this.#postponed.delete(txId);
-      this.#recover.add(txId);
-    }
-    while (this.#recover.size > 0) {
-      const some = firstOf(this.#recover, this.#options.batchMax);
+    for (;;) {
+      const some = this.#states.due("claimed", clock.monotonicMs(), this.#options.batchMax);
+      if (some.length === 0) return;
       const rows: Claimed[] = [];
       for (const seen of await this.#bases(some, options)) {
-        const { txId } = seen.snapshot;
         let claimed = this.#claimedIn(seen);
         if (claimed === null) {
-          const fresh = await store.read(txId, options);
+          const fresh = await store.read(seen.snapshot.txId, options);
           view.adopt(fresh);
           claimed = this.#claimedIn(fresh);
-          if (claimed === null) {
-            this.#recover.delete(txId);
-            const isDone = await this.#removeForged(fresh, options).catch(
-              (error) => void this.#failures.push(error),
-            );
-            if (isDone !== true) this.#postponed.set(txId, clock.monotonicMs() + RETRY_MS);
-          }
+          if (claimed === null) await this.#dropClaim(fresh, options);
         }
         if (claimed !== null) rows.push(claimed);
       }
       await this.#queue(rows, options);
+    }
+  }
+
+  /** Forgets a claim that no votes back. It is retried later while it can't be removed. */
+  async #dropClaim(fresh: VersionedSnapshot, options: Options): Promise<void> {
+    const { txId } = fresh.snapshot;
+    const later = { kind: "claimed", dueMs: this.#deps.clock.monotonicMs() + RETRY_MS } as const;
+    this.#states.move(txId, "claimed", later);
+    try {
+      const isDone = await this.#removeForged(fresh, options);
+      if (isDone && this.#states.get(txId) === later) this.#states.set(txId, null);
+    } catch (error) {
+      this.#failures.push(error);
     }
   }
 
@@ -399,10 +408,7 @@ export class SubmissionClaims {
   }
 
   /** Removes a claim or decision that neither votes nor the database back. @returns false when it is to be tried again */
-  async #removeForged(
-    fresh: VersionedSnapshot,
-    options: { readonly signal: AbortSignal },
-  ): Promise<boolean> {
+  async #removeForged(fresh: VersionedSnapshot, options: Options): Promise<boolean> {
     const { snapshot } = fresh;
     const { txId, claim, status } = snapshot;
     if (!isTaken(snapshot)) return true;
@@ -414,10 +420,7 @@ export class SubmissionClaims {
     return this.#repair.putRight(fresh, await this.#repair.votesSay(snapshot, options), options);
   }
 
-  async #queue(
-    claimed: readonly Claimed[],
-    options: { readonly signal: AbortSignal },
-  ): Promise<void> {
+  async #queue(claimed: readonly Claimed[], options: Options): Promise<void> {
     if (claimed.length === 0) return;
     const { submissions, lease, clusterId } = this.#deps;
     const rows: NewSubmission[] = claimed.map(({ txId, value, revision, epoch }) => ({
@@ -432,8 +435,7 @@ export class SubmissionClaims {
     for (const [i, outcome] of outcomes.entries()) {
       const row = rows[i];
       if (row === undefined) continue;
-      this.#recover.delete(row.txId);
-      this.#queued.add(row.txId);
+      this.#states.move(row.txId, "claimed", { kind: "queued" });
       reportRefusedRow(row, outcome, this.#deps);
       const done =
         outcome.kind === "archived"
@@ -448,9 +450,9 @@ export class SubmissionClaims {
   }
 
   /** Writes CONFIRMED to etcd for what is final in PostgreSQL and in the contract. Idempotent. @returns how many were confirmed. */
-  async confirmOnce(options: { readonly signal: AbortSignal }): Promise<number> {
+  async confirmOnce(options: Options): Promise<number> {
     this.#paid.note(await this.#deps.submissions.unconfirmed(this.#options.batchMax, options));
-    return confirmAll(await this.#paid.take(options), this.#queued, this.#deps, options);
+    return confirmAll(await this.#paid.take(options), this.#states, this.#deps, options);
   }
 
   /** The charter that it was opened under, if that still counts. */
@@ -460,19 +462,7 @@ export class SubmissionClaims {
     return charters.counting().find((charter) => charter.epoch === epoch) ?? null;
   }
 
-  #bases(
-    txIds: readonly TxId[],
-    options: { readonly signal: AbortSignal },
-  ): Promise<readonly VersionedSnapshot[]> {
+  #bases(txIds: readonly TxId[], options: Options): Promise<readonly VersionedSnapshot[]> {
     return Promise.all(txIds.map((txId) => currentSnapshot(txId, this.#deps, options)));
   }
-}
-
-function firstOf<T>(items: Iterable<T>, count: number): readonly T[] {
-  const first: T[] = [];
-  for (const item of items) {
-    if (first.length === count) break;
-    first.push(item);
-  }
-  return first;
 }

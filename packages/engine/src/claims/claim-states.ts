@@ -1,0 +1,77 @@
+import type { TxId } from "@quorate/core";
+
+/** Where a transaction stands for `SubmissionClaims`, which lists the transitions. Times are monotonic. */
+export type ClaimState =
+  | {
+      readonly kind: "settling";
+      /** When the settle window ends. Null after a refusal: news begin another window. */
+      readonly untilMs: number | null;
+      /** When it is looked at: at once when all trustees seem to have voted. */
+      readonly dueMs: number;
+    }
+  | { readonly kind: "claimed"; readonly dueMs: number }
+  | { readonly kind: "queued" }
+  | { readonly kind: "ended" };
+
+type Kind = ClaimState["kind"];
+
+/** One state for each transaction. */
+export class ClaimStates {
+  readonly #states = new Map<TxId, ClaimState>();
+  /** Only an index: a round must not walk the many that are queued or ended. */
+  readonly #ids: Readonly<Record<Kind, Set<TxId>>> = {
+    settling: new Set(),
+    claimed: new Set(),
+    queued: new Set(),
+    ended: new Set(),
+  };
+
+  get(txId: TxId): ClaimState | null {
+    return this.#states.get(txId) ?? null;
+  }
+
+  /** @param to null forgets it */
+  set(txId: TxId, to: ClaimState | null): void {
+    const from = this.get(txId);
+    if (from !== null && from.kind !== to?.kind) this.#ids[from.kind].delete(txId);
+    if (to === null) return void this.#states.delete(txId);
+    this.#states.set(txId, to);
+    this.#ids[to.kind].add(txId);
+  }
+
+  /** Moves it only if it is still in `from`: news may have moved it while a store was asked. */
+  move(txId: TxId, from: Kind | null, to: ClaimState | null): void {
+    if ((this.get(txId)?.kind ?? null) === from) this.set(txId, to);
+  }
+
+  /** The first `count` of a kind that are due, oldest first. */
+  due(kind: Kind, nowMs: number, count: number): readonly TxId[] {
+    return firstOf(this.#ids[kind], count, (txId) => this.#dueMs(txId) <= nowMs);
+  }
+
+  /** When the next one is due; null when none waits for the clock. */
+  nextDueMs(): number | null {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const ids of [this.#ids.settling, this.#ids.claimed])
+      for (const txId of ids) nextMs = Math.min(nextMs, this.#dueMs(txId));
+    return Number.isFinite(nextMs) ? nextMs : null;
+  }
+
+  #dueMs(txId: TxId): number {
+    const state = this.get(txId);
+    return state !== null && "dueMs" in state ? state.dueMs : Number.NEGATIVE_INFINITY;
+  }
+}
+
+export function firstOf<T>(
+  items: Iterable<T>,
+  count: number,
+  isWanted = (_: T) => true,
+): readonly T[] {
+  const first: T[] = [];
+  for (const item of items) {
+    if (first.length === count) break;
+    if (isWanted(item)) first.push(item);
+  }
+  return first;
+}
