@@ -181,7 +181,11 @@ export {
   wordOf,
 } from "./strict-json.ts";
 export {
+  ATTEMPT_KINDS,
   type AttemptKind,
+  carriesBatch,
+  SLOT_STATES,
+  SUBMISSION_STATES,
   isLiveSlot,
   isOpenSubmission,
   PENDING_STATES,

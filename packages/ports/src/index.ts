@@ -77,6 +77,7 @@ export type {
   EnqueueOutcome,
   FencedOutcome,
   FinalizedItem,
+  NewAttempt,
   NewSubmission,
   ReleaseOutcome,
   Sender,
@@ -89,6 +90,7 @@ export type {
   SubmissionStore,
   SubmissionsPage,
   TakeRefusal,
+  TakeRequest,
   UnreadableBatch,
 } from "./submission-store.ts";
 export type {

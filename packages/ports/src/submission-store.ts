@@ -142,6 +142,17 @@ export type EnqueueOutcome =
 /** A person puts a quarantined submission back. */
 export type ReleaseOutcome = "released" | "unknown" | "not-quarantined";
 
+/** A signed transaction with what it offers, as it is stored. */
+export type NewAttempt = SignedTransaction &
+  Pick<Attempt, "kind" | "maxFeePerGasWei" | "maxPriorityFeePerGasWei">;
+
+export interface TakeRequest {
+  /** The certificate of the batch. */
+  readonly batch: Bytes32;
+  readonly windowMax: number;
+  readonly gasLimit: bigint;
+}
+
 /** A nonce taken under the window's rules, or why not. */
 export type TakeRefusal =
   | { readonly kind: "window-full" }
@@ -218,18 +229,7 @@ export interface SubmissionStore {
    */
   assign(
     lease: SenderLease,
-    request: {
-      /** The certificate of the batch. */
-      readonly batch: Bytes32;
-      readonly windowMax: number;
-      readonly gasLimit: bigint;
-      readonly sign: (nonce: bigint) => Promise<
-        SignedTransaction & {
-          readonly maxFeePerGasWei: bigint;
-          readonly maxPriorityFeePerGasWei: bigint;
-        }
-      >;
-    },
+    request: TakeRequest & { readonly sign: (nonce: bigint) => Promise<Omit<NewAttempt, "kind">> },
     options?: AbortOptions,
   ): Promise<{ readonly kind: "assigned"; readonly slot: Slot } | TakeRefusal>;
   /**
@@ -238,11 +238,7 @@ export interface SubmissionStore {
    */
   reserve(
     lease: SenderLease,
-    request: {
-      readonly batch: Bytes32;
-      readonly windowMax: number;
-      readonly gasLimit: bigint;
-    },
+    request: TakeRequest,
     options?: AbortOptions,
   ): Promise<{ readonly kind: "reserved"; readonly slot: Slot } | TakeRefusal>;
   /**
@@ -253,11 +249,7 @@ export interface SubmissionStore {
   addAttempt(
     lease: SenderLease,
     nonce: bigint,
-    attempt: SignedTransaction & {
-      readonly kind: AttemptKind;
-      readonly maxFeePerGasWei: bigint;
-      readonly maxPriorityFeePerGasWei: bigint;
-    },
+    attempt: NewAttempt,
     options?: AbortOptions,
   ): Promise<FencedOutcome>;
   /** Nonces from `from` (included) below the sender's next one that have no slot at all, lowest first, at most `limit`. */

@@ -1,25 +1,14 @@
 import type { SubmissionStore } from "@quorate/ports";
 import type { Pool } from "pg";
 
-import { assign, reserve } from "./submission/assign.ts";
-import { addAttempt, noteSent } from "./submission/attempts.ts";
-import {
-  abort,
-  abortedAmong,
-  certificateOf,
-  certify,
-  knownAmong,
-  peekAborted,
-  peekCertified,
-  uncertify,
-} from "./submission/certificates.ts";
-import { markAlreadyRecorded, markFinalized, quarantine } from "./submission/finality.ts";
-import { markIncluded, markReorged } from "./submission/inclusion.ts";
-import { becomeLeader, isLeader, raiseFloor, senderState } from "./submission/lease.ts";
-import { freeze, lowerNonce, release, unfreeze } from "./submission/operator.ts";
-import { counts, enqueue, markConfirmed, peekQueued } from "./submission/queue.ts";
-import { detail, get, list, unconfirmed } from "./submission/read.ts";
-import { gaps, liveSlots } from "./submission/slots.ts";
+import { Calls } from "./submission/calls.ts";
+import { certificateCalls } from "./submission/certificates.ts";
+import { finalityCalls } from "./submission/finality.ts";
+import { nonceCalls } from "./submission/nonces.ts";
+import { operatorCalls } from "./submission/operator.ts";
+import { queueCalls } from "./submission/queue.ts";
+import { readCalls } from "./submission/read.ts";
+import { senderCalls } from "./submission/sender.ts";
 
 /**
  * The submitter's durable memory in PostgreSQL, in the schema that the pool was
@@ -33,47 +22,14 @@ import { gaps, liveSlots } from "./submission/slots.ts";
  * @see spec §7.3, §8.1
  */
 export function createSubmissionStore(pool: Pool): SubmissionStore {
+  const db = new Calls(pool);
   return {
-    becomeLeader: (sender, floor, options = {}) => becomeLeader(pool, sender, floor, options),
-    isLeader: (lease, options = {}) => isLeader(pool, lease, options),
-    enqueue: (submissions, sender, options = {}) => enqueue(pool, submissions, sender, options),
-    peekQueued: (sender, limit, options = {}) => peekQueued(pool, sender, limit, options),
-    certify: (lease, certificate, options = {}) => certify(pool, lease, certificate, options),
-    peekCertified: (sender, limit, options = {}) => peekCertified(pool, sender, limit, options),
-    uncertify: (lease, id, options = {}) => uncertify(pool, lease, id, options),
-    certificateOf: (txId, options = {}) => certificateOf(pool, txId, options),
-    assign: (lease, request, options = {}) => assign(pool, lease, request, options),
-    reserve: (lease, request, options = {}) => reserve(pool, lease, request, options),
-    addAttempt: (lease, nonce, attempt, options = {}) =>
-      addAttempt(pool, lease, nonce, attempt, options),
-    gaps: (sender, from, limit, options = {}) => gaps(pool, sender, from, limit, options),
-    liveSlots: (sender, options = {}) => liveSlots(pool, sender, options),
-    noteSent: (hash, outcome, options = {}) => noteSent(pool, hash, outcome, options),
-    markIncluded: (lease, nonce, inclusion, options = {}) =>
-      markIncluded(pool, lease, nonce, inclusion, options),
-    markReorged: (lease, nonce, reason, options = {}) =>
-      markReorged(pool, lease, nonce, reason, options),
-    markFinalized: (lease, nonce, final, options = {}) =>
-      markFinalized(pool, lease, nonce, final, options),
-    markAlreadyRecorded: (lease, txId, blockNumber, options = {}) =>
-      markAlreadyRecorded(pool, lease, txId, blockNumber, options),
-    quarantine: (lease, txId, reason, options = {}) =>
-      quarantine(pool, lease, txId, reason, options),
-    abort: (lease, txIds, reason, options = {}) => abort(pool, lease, txIds, reason, options),
-    abortedAmong: (txIds, options = {}) => abortedAmong(pool, txIds, options),
-    knownAmong: (txIds, options = {}) => knownAmong(pool, txIds, options),
-    peekAborted: (limit, options = {}) => peekAborted(pool, limit, options),
-    release: (txId, by, reason, options = {}) => release(pool, txId, by, reason, options),
-    raiseFloor: (lease, floor, options = {}) => raiseFloor(pool, lease, floor, options),
-    lowerNonce: (sender, floor, by, options = {}) => lowerNonce(pool, sender, floor, by, options),
-    senderState: (sender, options = {}) => senderState(pool, sender, options),
-    freeze: (sender, reason, options = {}) => freeze(pool, sender, reason, options),
-    unfreeze: (sender, by, options = {}) => unfreeze(pool, sender, by, options),
-    list: (page, options = {}) => list(pool, page, options),
-    detail: (txId, options = {}) => detail(pool, txId, options),
-    get: (txId, options = {}) => get(pool, txId, options),
-    unconfirmed: (limit, options = {}) => unconfirmed(pool, limit, options),
-    markConfirmed: (txIds, options = {}) => markConfirmed(pool, txIds, options),
-    counts: (options = {}) => counts(pool, options),
+    ...senderCalls(db),
+    ...queueCalls(db),
+    ...certificateCalls(db),
+    ...nonceCalls(db),
+    ...finalityCalls(db),
+    ...operatorCalls(db),
+    ...readCalls(db),
   };
 }

@@ -1,15 +1,17 @@
 /** Where one transaction id stands on its way to the chain. @see spec §8.1 */
-export type SubmissionState =
-  | "QUEUED"
-  | "CERTIFIED"
-  | "ASSIGNED"
-  | "INCLUDED"
-  | "FINALIZED"
-  | "ABORTED"
-  | "QUARANTINED";
+export type SubmissionState = (typeof SUBMISSION_STATES)[number];
+export const SUBMISSION_STATES = [
+  "QUEUED",
+  "CERTIFIED",
+  "ASSIGNED",
+  "INCLUDED",
+  "FINALIZED",
+  "ABORTED",
+  "QUARANTINED",
+] as const;
 
 /** Where one nonce of one sender stands. RESERVED: taken for a batch, and nothing signed for it is known yet (a remote signer is asked outside the database transaction). */
-export type SlotState = "RESERVED" | "SIGNED" | "INCLUDED" | (typeof FINAL_SLOTS)[number];
+export type SlotState = (typeof SLOT_STATES)[number];
 
 const FINAL_SLOTS = [
   "FINALIZED_OK",
@@ -17,6 +19,7 @@ const FINAL_SLOTS = [
   "FINALIZED_FOREIGN",
   "FINALIZED_CANCEL",
 ] as const;
+export const SLOT_STATES = ["RESERVED", "SIGNED", "INCLUDED", ...FINAL_SLOTS] as const;
 
 /** The states of what is in no block yet. */
 export const WAITING_STATES = ["QUEUED", "CERTIFIED", "ASSIGNED"] as const;
@@ -25,7 +28,13 @@ export const WAITING_STATES = ["QUEUED", "CERTIFIED", "ASSIGNED"] as const;
 export const PENDING_STATES = [...WAITING_STATES, "INCLUDED"] as const;
 
 /** Why a signed transaction exists for a nonce. */
-export type AttemptKind = "ORIGINAL" | "BUMP" | "CANCEL" | "GAPFILL";
+export type AttemptKind = (typeof ATTEMPT_KINDS)[number];
+export const ATTEMPT_KINDS = ["ORIGINAL", "BUMP", "CANCEL", "GAPFILL"] as const;
+
+/** Whether an attempt of this kind carries the slot's batch; the others carry nothing. */
+export function carriesBatch(kind: AttemptKind): boolean {
+  return kind === "ORIGINAL" || kind === "BUMP";
+}
 
 /**
  * The moves a submission may make.

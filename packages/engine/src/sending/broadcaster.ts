@@ -1,3 +1,4 @@
+import { carriesBatch } from "@quorate/core";
 import type {
   Attempt,
   Chain,
@@ -13,7 +14,6 @@ import type { BatchSize } from "../certificates/batch-size.ts";
 import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { FencedError } from "../util/fenced-error.ts";
 import type { Problems } from "../util/problems.ts";
-import { carriesBatch } from "./slot-signing.ts";
 import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 
 export interface BroadcasterDependencies {

@@ -2,6 +2,7 @@ import {
   type AttemptKind,
   bumpFees,
   capFees,
+  carriesBatch,
   LIMITS,
   mayRaise,
   ordinaryCap,
@@ -26,7 +27,7 @@ import { throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
 import type { Problems } from "../util/problems.ts";
 import { newestRecords } from "../contract/recent-records.ts";
-import { carriesBatch, type SignedOffer, type SlotSigning } from "./slot-signing.ts";
+import type { SignedOffer, SlotSigning } from "./slot-signing.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface RepricerOptions {

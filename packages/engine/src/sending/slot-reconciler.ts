@@ -1,5 +1,6 @@
 import {
   type ClusterId,
+  carriesBatch,
   type ResultItem,
   recordKeyOf,
   type SlotState,
@@ -20,7 +21,6 @@ import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import { eachAlone } from "../util/job.ts";
-import { carriesBatch } from "./slot-signing.ts";
 import type { StageClock } from "./stage-clock.ts";
 
 export interface ReconcilerOptions {

@@ -1,4 +1,4 @@
-import { type AttemptKind, type FeeOffer, highestOffer } from "@quorate/core";
+import { type FeeOffer, highestOffer } from "@quorate/core";
 import type {
   Chain,
   ChainSigner,
@@ -72,9 +72,4 @@ export class SlotSigning {
     const signed = await this.#signer.sign({ chainId, valueWei: 0n, ...transaction }, options);
     return { ...signed, ...transaction.fees };
   }
-}
-
-/** Whether an attempt of this kind carries the slot's batch; the others carry nothing. */
-export function carriesBatch(kind: AttemptKind): boolean {
-  return kind === "ORIGINAL" || kind === "BUMP";
 }

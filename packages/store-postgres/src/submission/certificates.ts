@@ -1,30 +1,15 @@
 import {
-  type Bytes32,
-  type Certificate,
   certificateIdOf,
   certificateText,
-  parseTxId,
-  parseValue,
-  type ResultItem,
   readCertificate,
   type TxId,
   txIdsOf,
 } from "@quorate/core";
-import type {
-  AbortOptions,
-  CertifiedBatch,
-  FencedOutcome,
-  Sender,
-  SenderLease,
-  SubmissionStore,
-  UnreadableBatch,
-} from "@quorate/ports";
-import { StoreError } from "@quorate/ports";
-import type { Pool } from "pg";
+import { StoreError, type SubmissionStore } from "@quorate/ports";
 
-import { bytes32Of, bytesOfHex, type Row, txIdOf } from "../row.ts";
-import { withSession } from "../session.ts";
-import { fenced, underLease } from "./lease.ts";
+import { bytesOfHex, type Row, txIdOf } from "../row.ts";
+import type { Calls } from "./calls.ts";
+import { certifiedIn } from "./rows.ts";
 
 // Its id is made of its text: what is there already is the same.
 const INSERT = `
@@ -98,141 +83,62 @@ const KNOWN_AMONG = `SELECT tx_id FROM tombstone WHERE tx_id = ANY ($1::text[])`
 const PEEK_ABORTED = `
   SELECT tx_id FROM aborted WHERE certificate IS NULL ORDER BY created_at, tx_id LIMIT $1`;
 
-export async function certify(
-  pool: Pool,
-  lease: SenderLease,
-  certificate: Certificate,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  const { batch } = certificate;
-  const key = bytesOfHex(certificateIdOf(certificate));
-  return fenced(pool, lease, options, async (tx) => {
-    await tx.query("storing a certificate", INSERT, [key, certificateText(certificate)]);
-    if (batch.kind === "aborts")
-      await tx.query("noting certified aborts", CERTIFY_ABORTS, [key, txIdsOf(batch)]);
-    else
-      await tx.query("certifying submissions", CERTIFY_RESULTS, [
-        lease.chainId,
-        key,
-        batch.items.map(({ txId }) => txId),
-        batch.items.map(({ value }) => value),
-      ]);
-  });
+/** What trustees sign: results and aborts. */
+export function certificateCalls(db: Calls) {
+  return {
+    certify: (lease, certificate, options) =>
+      db.fenced(lease, options, async (tx) => {
+        const { batch } = certificate;
+        const id = bytesOfHex(certificateIdOf(certificate));
+        const txIds = txIdsOf(batch);
+        await tx.query("storing a certificate", INSERT, [id, certificateText(certificate)]);
+        if (batch.kind === "aborts")
+          return tx.query("noting certified aborts", CERTIFY_ABORTS, [id, txIds]);
+        const parameters = [lease.chainId, id, txIds, batch.items.map(({ value }) => value)];
+        return tx.query("certifying submissions", CERTIFY_RESULTS, parameters);
+      }),
+
+    peekCertified: async ({ chainId }, limit, options) => {
+      const rows = await db.rows(options, "reading batches", PEEK_CERTIFIED, [chainId, limit]);
+      return rows.map((row) => certifiedIn(row, "id"));
+    },
+
+    uncertify: (lease, id, options) =>
+      db.fenced(lease, options, (tx) =>
+        tx.query("queueing a batch to be signed anew", UNCERTIFY, [lease.chainId, bytesOfHex(id)]),
+      ),
+
+    certificateOf: async (txId, options) => {
+      const [row] = await db.rows(options, "reading a certificate", CERTIFICATE_OF, [txId]);
+      if (row === undefined) return null;
+      const certificate = readCertificate(row["body"], "a stored certificate");
+      if (certificate.ok) return certificate.value;
+      throw new StoreError("CORRUPT", certificate.error, { retryable: false });
+    },
+
+    abort: (lease, txIds, reason, options) =>
+      db.underLease(lease, options, async (tx) => {
+        // First: an id that is being enqueued at this moment is waited for here.
+        await tx.query("writing tombstones", INSERT_TOMBSTONES, [txIds]);
+        await tx.query("aborting submissions", ABORT_QUEUED, [txIds, reason]);
+        await tx.query("keeping aborts", INSERT_ABORTED, [txIds, reason]);
+        const kept = idsIn(await tx.query("reading aborts", ABORTED_AMONG, [txIds]));
+        const aborted = [...new Set(txIds)].filter((txId) => kept.has(txId));
+        return { kind: "done", aborted } as const;
+      }),
+
+    abortedAmong: async (txIds, options) =>
+      idsIn(await db.rows(options, "reading aborts", ABORTED_AMONG, [txIds])),
+
+    knownAmong: async (txIds, options) =>
+      idsIn(await db.rows(options, "reading tombstones", KNOWN_AMONG, [txIds])),
+
+    peekAborted: async (limit, options) => [
+      ...idsIn(await db.rows(options, "reading unsigned aborts", PEEK_ABORTED, [limit])),
+    ],
+  } satisfies Partial<SubmissionStore>;
 }
 
-export async function peekCertified(
-  pool: Pool,
-  sender: Sender,
-  limit: number,
-  options: AbortOptions,
-): Promise<readonly (CertifiedBatch | UnreadableBatch)[]> {
-  return withSession(pool, options, async (session) => {
-    const parameters = [sender.chainId, limit];
-    const rows = await session.query("reading certified batches", PEEK_CERTIFIED, parameters);
-    return rows.map((row) => certifiedIn(row, "id"));
-  });
-}
-
-export async function uncertify(
-  pool: Pool,
-  lease: SenderLease,
-  id: Bytes32,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  return fenced(pool, lease, options, async (tx) => {
-    const parameters = [lease.chainId, bytesOfHex(id)];
-    await tx.query("queueing a batch to be signed anew", UNCERTIFY, parameters);
-  });
-}
-
-export async function certificateOf(
-  pool: Pool,
-  txId: TxId,
-  options: AbortOptions,
-): Promise<Certificate | null> {
-  return withSession(pool, options, async (session) => {
-    const [row] = await session.query("reading a certificate", CERTIFICATE_OF, [txId]);
-    return row === undefined ? null : certificateIn(row, "body");
-  });
-}
-
-export async function abort(
-  pool: Pool,
-  lease: SenderLease,
-  txIds: readonly TxId[],
-  reason: string,
-  options: AbortOptions,
-): ReturnType<SubmissionStore["abort"]> {
-  const outcome = await underLease(pool, lease, options, async (tx) => {
-    // First: an id that is being enqueued at this moment is waited for here.
-    await tx.query("writing tombstones", INSERT_TOMBSTONES, [txIds]);
-    await tx.query("aborting submissions", ABORT_QUEUED, [txIds, reason]);
-    await tx.query("keeping aborts", INSERT_ABORTED, [txIds, reason]);
-    const rows = await tx.query("reading aborts", ABORTED_AMONG, [txIds]);
-    const aborted = new Set(rows.map((row) => txIdOf(row, "tx_id")));
-    return [...new Set(txIds)].filter((txId) => aborted.has(txId));
-  });
-  return outcome === "fenced" ? { kind: "fenced" } : { kind: "done", aborted: outcome };
-}
-
-export async function abortedAmong(
-  pool: Pool,
-  txIds: readonly TxId[],
-  options: AbortOptions,
-): Promise<ReadonlySet<TxId>> {
-  return withSession(pool, options, async (session) => {
-    const rows = await session.query("reading aborts", ABORTED_AMONG, [txIds]);
-    return new Set(rows.map((row) => txIdOf(row, "tx_id")));
-  });
-}
-
-export async function knownAmong(
-  pool: Pool,
-  txIds: readonly TxId[],
-  options: AbortOptions,
-): Promise<ReadonlySet<TxId>> {
-  return withSession(pool, options, async (session) => {
-    const rows = await session.query("reading tombstones", KNOWN_AMONG, [txIds]);
-    return new Set(rows.map((row) => txIdOf(row, "tx_id")));
-  });
-}
-
-export async function peekAborted(
-  pool: Pool,
-  limit: number,
-  options: AbortOptions,
-): Promise<readonly TxId[]> {
-  return withSession(pool, options, async (session) => {
-    const rows = await session.query("reading unsigned aborts", PEEK_ABORTED, [limit]);
-    return rows.map((row) => txIdOf(row, "tx_id"));
-  });
-}
-
-/** The certificate of results in `body`. @param column has its id */
-export function certifiedIn(row: Row, column: string): CertifiedBatch | UnreadableBatch {
-  const id = bytes32Of(row, column);
-  const read = readCertificate(row["body"], "a stored certificate");
-  if (!read.ok || read.value.batch.kind !== "results") return { id, certificate: null };
-  const { batch, signatures } = read.value;
-  return { id, certificate: { batch, signatures } };
-}
-
-/**
- * The results that a `body` names, also where the rest of it can't be read: by the guards of the tables, whatever has its nonce
- * is among them, and must go again.
- */
-export function itemsIn({ body }: Row): readonly ResultItem[] {
-  const isBatch = typeof body === "object" && body !== null && "items" in body;
-  const items: readonly unknown[] = isBatch && Array.isArray(body.items) ? body.items : [];
-  return items.flatMap((item) => {
-    const [id, digits]: readonly unknown[] = Array.isArray(item) ? item : [];
-    const [txId, value] = [parseTxId(id), parseValue(digits)];
-    return txId.ok && value.ok ? [{ txId: txId.value, value: value.value }] : [];
-  });
-}
-
-function certificateIn(row: Row, column: string): Certificate {
-  const certificate = readCertificate(row[column], "a stored certificate");
-  if (certificate.ok) return certificate.value;
-  throw new StoreError("CORRUPT", certificate.error, { retryable: false });
+function idsIn(rows: readonly Row[]): ReadonlySet<TxId> {
+  return new Set(rows.map((row) => txIdOf(row, "tx_id")));
 }

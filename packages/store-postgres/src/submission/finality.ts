@@ -1,22 +1,47 @@
-import { isLiveSlot, isOpenSubmission, type SubmissionState, type TxId } from "@quorate/core";
-import type {
-  AbortOptions,
-  FencedOutcome,
-  FinalizedItem,
-  SenderLease,
-  SubmissionStore,
-} from "@quorate/ports";
-import type { Pool } from "pg";
+import {
+  carriesBatch,
+  isLiveSlot,
+  isOpenSubmission,
+  type SubmissionState,
+  type TxId,
+} from "@quorate/core";
+import type { FinalizedItem, SenderLease, SubmissionStore } from "@quorate/ports";
 
-import { bytesOfHex, txIdOf } from "../row.ts";
+import { bytesOfHex, hexOf, hexOrNull, type Row, txIdOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { refused } from "../store-error.ts";
-import { lockSlot, slotKey } from "./inclusion.ts";
-import { fenced } from "./lease.ts";
-import { slotStateOf } from "./slots.ts";
-import { submissionStateOf } from "./submission-row.ts";
+import { type Calls, slotKey } from "./calls.ts";
+import { attemptKindOf, slotStateOf, submissionStateOf } from "./rows.ts";
 
-type Final = Parameters<SubmissionStore["markFinalized"]>[2];
+const LOCK_SLOT = `
+  SELECT state, receipt_hash, certificate FROM slot
+  WHERE chain_id = $1 AND sender = $2 AND nonce = $3
+  FOR UPDATE`;
+
+const SLOT_ATTEMPTS = `
+  SELECT hash, kind FROM attempt WHERE chain_id = $1 AND sender = $2 AND nonce = $3`;
+
+const INCLUDE_SLOT = `
+  UPDATE slot
+  SET state = 'INCLUDED', receipt_hash = $4, block_number = $5, block_hash = $6,
+    receipt_status = $7, epoch = $8, reason = 'receipt in a canonical block'
+  WHERE chain_id = $1 AND sender = $2 AND nonce = $3
+    AND (state, receipt_hash, block_hash) IS DISTINCT FROM ('INCLUDED', $4::bytea, $6::bytea)`;
+
+const REORG_SLOT = `
+  UPDATE slot
+  SET state = 'SIGNED', receipt_hash = NULL, block_number = NULL, block_hash = NULL,
+    receipt_status = NULL, epoch = $4, reason = $5
+  WHERE chain_id = $1 AND sender = $2 AND nonce = $3`;
+
+// In the order of ids, as every statement that locks several of them.
+const MOVE_SUBMISSIONS = `
+  WITH moving AS (
+    SELECT tx_id FROM submission
+    WHERE chain_id = $1 AND sender = $2 AND nonce = $3 AND state = $4
+    ORDER BY tx_id FOR UPDATE
+  )
+  UPDATE submission s SET state = $5 FROM moving WHERE s.tx_id = moving.tx_id`;
 
 const FINALIZE_SLOT = `
   UPDATE slot
@@ -57,46 +82,94 @@ const QUARANTINE = `
 
 const LOCK_SUBMISSION = `SELECT state FROM submission WHERE tx_id = $1 FOR UPDATE`;
 
-export async function markFinalized(
-  pool: Pool,
-  lease: SenderLease,
-  nonce: bigint,
-  final: Final,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  return fenced(pool, lease, options, async (tx) => {
-    const slot = await lockSlot(tx, lease, nonce);
-    const state = slotStateOf(slot, "state");
-    // Slot and items moved in one transaction, so a slot that is final needs nothing more.
-    if (state === final.state) return;
-    if (!isLiveSlot(state)) {
-      throw refused(`slot ${nonce} is ${state} and cannot become ${final.state}`);
-    }
-    if (state === "RESERVED" && final.state !== "FINALIZED_FOREIGN") {
-      throw refused(`slot ${nonce} was never signed and cannot become ${final.state}`);
-    }
-    const moving = await settle(tx, lease, nonce, final.items, slot["certificate"]);
-    await tx.query("finalizing the slot", FINALIZE_SLOT, [
-      ...slotKey(lease, nonce),
-      final.state,
-      final.blockNumber,
-      lease.leaderEpoch,
-    ]);
-    await finalizeItems(tx, moving, final.blockNumber);
-    const became = `nonce ${nonce} became ${final.state}`;
-    const { requeuesMax } = final;
-    if (requeuesMax !== null)
-      await quarantineExhausted(tx, moving, requeuesMax, `${became} without recording it`);
-    await sendAgain(tx, moving, requeuesMax === null ? 0 : 1);
-    await quarantineItems(tx, moving, `found when ${became}`);
-  });
+/** What the chain has made of a nonce or a result. */
+export function finalityCalls(db: Calls) {
+  return {
+    markIncluded: (lease, nonce, { hash, blockNumber, blockHash, status }, options) =>
+      db.fenced(lease, options, async (tx) => {
+        const slot = await lockSlot(tx, lease, nonce);
+        const state = slotStateOf(slot, "state");
+        if (!isLiveSlot(state)) {
+          // Repeated after finality: the same transaction is no news, another one cannot be.
+          if (hexOrNull(slot, "receipt_hash") === hash) return;
+          throw refused(`slot ${nonce} is ${state} and cannot be included by ${hash}`);
+        }
+        const key = slotKey(lease, nonce);
+        const attempts = await tx.query("reading attempts", SLOT_ATTEMPTS, key);
+        const mined = attempts.find((row) => hexOf(row, "hash") === hash);
+        if (mined === undefined)
+          throw refused(`transaction ${hash} is no attempt of nonce ${nonce}`);
+        const receipt = [bytesOfHex(hash), blockNumber, bytesOfHex(blockHash), status];
+        await tx.query("including the slot", INCLUDE_SLOT, [...key, ...receipt, lease.leaderEpoch]);
+        // A reverted or cancelling transaction takes the nonce but records nothing; its
+        // items wait, ASSIGNED, until that is final.
+        const records = carriesBatch(attemptKindOf(mined, "kind")) && status === "success";
+        const [from, to] = records ? ["ASSIGNED", "INCLUDED"] : ["INCLUDED", "ASSIGNED"];
+        await tx.query("moving submissions", MOVE_SUBMISSIONS, [...key, from, to]);
+      }),
+
+    markReorged: (lease, nonce, reason, options) =>
+      db.fenced(lease, options, async (tx) => {
+        const state = slotStateOf(await lockSlot(tx, lease, nonce), "state");
+        if (state === "SIGNED" || state === "RESERVED") return;
+        if (state !== "INCLUDED") throw refused(`slot ${nonce} is ${state}, which no reorg undoes`);
+        const key = slotKey(lease, nonce);
+        await tx.query("marking the slot reorged", REORG_SLOT, [...key, lease.leaderEpoch, reason]);
+        await tx.query("moving submissions", MOVE_SUBMISSIONS, [...key, "INCLUDED", "ASSIGNED"]);
+      }),
+
+    markFinalized: (lease, nonce, { state: to, blockNumber, items, requeuesMax }, options) =>
+      db.fenced(lease, options, async (tx) => {
+        const slot = await lockSlot(tx, lease, nonce);
+        const state = slotStateOf(slot, "state");
+        // Slot and items moved in one transaction, so a slot that is final needs nothing more.
+        if (state === to) return;
+        if (!isLiveSlot(state)) throw refused(`slot ${nonce} is ${state} and cannot become ${to}`);
+        if (state === "RESERVED" && to !== "FINALIZED_FOREIGN")
+          throw refused(`slot ${nonce} was never signed and cannot become ${to}`);
+        const moving = await itemsToMove(tx, lease, nonce, items, slot["certificate"]);
+        const final = [...slotKey(lease, nonce), to, blockNumber, lease.leaderEpoch];
+        await tx.query("finalizing the slot", FINALIZE_SLOT, final);
+        await finalizeItems(tx, moving, blockNumber);
+        const became = `nonce ${nonce} became ${to}`;
+        const again = idsOf(moving, "again");
+        if (again.length > 0) {
+          // What has gone again that often will not be helped by another nonce.
+          const exhausted = [again, requeuesMax, `${became} without recording it`];
+          if (requeuesMax !== null) await tx.query("giving up", QUARANTINE_EXHAUSTED, exhausted);
+          await tx.query("sending again", SEND_AGAIN, [again, requeuesMax === null ? 0 : 1]);
+        }
+        const wrong = idsOf(moving, "quarantine");
+        if (wrong.length > 0)
+          await tx.query("quarantining", QUARANTINE, [wrong, `found when ${became}`]);
+      }),
+
+    markAlreadyRecorded: (lease, txId, blockNumber, options) =>
+      db.fenced(lease, options, async (tx) => {
+        if (await isAlready(tx, txId, "FINALIZED")) return;
+        await finalizeItems(tx, [{ txId, outcome: "finalized", txHash: null }], blockNumber);
+      }),
+
+    quarantine: (lease, txId, reason, options) =>
+      db.fenced(lease, options, async (tx) => {
+        if (await isAlready(tx, txId, "QUARANTINED")) return;
+        await tx.query("quarantining", QUARANTINE, [[txId], reason]);
+      }),
+  } satisfies Partial<SubmissionStore>;
+}
+
+/** Locks one slot inside the caller's transaction. A nonce without one is the caller's bug. */
+async function lockSlot(tx: Queries, lease: SenderLease, nonce: bigint): Promise<Row> {
+  const [row] = await tx.query("locking the slot", LOCK_SLOT, slotKey(lease, nonce));
+  if (row === undefined) throw refused(`nonce ${nonce} has no slot`);
+  return row;
 }
 
 /**
  * The items that are to move. One that was settled or quarantined meanwhile stays
  * as it is; one of the slot that `items` forgets would wait for ever, so that is refused.
  */
-async function settle(
+async function itemsToMove(
   tx: Queries,
   lease: SenderLease,
   nonce: bigint,
@@ -133,75 +206,15 @@ async function finalizeItems(
   ]);
 }
 
-/** What has gone again that often will not be helped by another nonce. */
-async function quarantineExhausted(
-  tx: Queries,
-  items: readonly FinalizedItem[],
-  requeuesMax: number,
-  reason: string,
-): Promise<void> {
-  const ids = idsOf(items, "again");
-  if (ids.length === 0) return;
-  await tx.query("giving up on submissions", QUARANTINE_EXHAUSTED, [ids, requeuesMax, reason]);
-}
-
 function idsOf(items: readonly FinalizedItem[], wanted: FinalizedItem["outcome"]): readonly TxId[] {
   return items.filter(({ outcome }) => outcome === wanted).map(({ txId }) => txId);
 }
 
-async function sendAgain(
-  tx: Queries,
-  items: readonly FinalizedItem[],
-  tries: 0 | 1,
-): Promise<void> {
-  const ids = idsOf(items, "again");
-  if (ids.length === 0) return;
-  await tx.query("letting certificates go again", SEND_AGAIN, [ids, tries]);
-}
-
-async function quarantineItems(
-  tx: Queries,
-  items: readonly FinalizedItem[],
-  reason: string,
-): Promise<void> {
-  const ids = idsOf(items, "quarantine");
-  if (ids.length === 0) return;
-  await tx.query("quarantining", QUARANTINE, [ids, reason]);
-}
-
-export async function markAlreadyRecorded(
-  pool: Pool,
-  lease: SenderLease,
-  txId: TxId,
-  blockNumber: bigint,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  return fenced(pool, lease, options, async (tx) => {
-    const state = await lockSubmission(tx, txId);
-    if (state === "FINALIZED") return;
-    if (!isOpenSubmission(state)) throw refused(`submission ${txId} is ${state}`);
-    const item = { txId, outcome: "finalized", txHash: null } as const;
-    await finalizeItems(tx, [item], blockNumber);
-  });
-}
-
-export async function quarantine(
-  pool: Pool,
-  lease: SenderLease,
-  txId: TxId,
-  reason: string,
-  options: AbortOptions,
-): Promise<FencedOutcome> {
-  return fenced(pool, lease, options, async (tx) => {
-    const state = await lockSubmission(tx, txId);
-    if (state === "QUARANTINED") return;
-    if (!isOpenSubmission(state)) throw refused(`submission ${txId} is ${state}`);
-    await quarantineItems(tx, [{ txId, outcome: "quarantine", txHash: null }], reason);
-  });
-}
-
-async function lockSubmission(tx: Queries, txId: TxId): Promise<SubmissionState> {
+/** Locks a submission. Refuses one that is neither open nor in this state. */
+async function isAlready(tx: Queries, txId: TxId, wanted: SubmissionState): Promise<boolean> {
   const [row] = await tx.query("locking a submission", LOCK_SUBMISSION, [txId]);
   if (row === undefined) throw refused(`there is no submission ${txId}`);
-  return submissionStateOf(row, "state");
+  const state = submissionStateOf(row, "state");
+  if (state !== wanted && !isOpenSubmission(state)) throw refused(`submission ${txId} is ${state}`);
+  return state === wanted;
 }

@@ -1,10 +1,8 @@
-import type { TxId } from "@quorate/core";
-import type { AbortOptions, ReleaseOutcome, Sender } from "@quorate/ports";
-import type { Pool } from "pg";
+import type { Sender, SubmissionStore } from "@quorate/ports";
 
 import { bigintOf, booleanOf, type Row, textOf } from "../row.ts";
-import { type Queries, withSession } from "../session.ts";
-import { accountOf } from "./lease.ts";
+import type { Queries } from "../session.ts";
+import { accountOf, type Calls } from "./calls.ts";
 
 // Under the sender's lock: what a leader committed before has its nonce, and none comes after.
 const LOCK_FROZEN = `
@@ -37,89 +35,56 @@ const RELEASE = `
 
 const LOG = `INSERT INTO operator_log (action, subject, by, reason) VALUES ($1, $2, $3, $4)`;
 
-export async function freeze(
-  pool: Pool,
-  sender: Sender,
-  reason: string,
-  options: AbortOptions,
-): Promise<boolean> {
-  return withSession(pool, options, (session) =>
-    session.transaction(async (tx) => {
-      const row = await lockFrozen(tx, sender);
-      if (row === undefined) return false;
-      if (booleanOf(row, "frozen")) return true;
-      await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
-      await log(tx, "FREEZE", subjectOf(sender), null, reason);
-      return true;
-    }),
-  );
-}
+/** What an operator decides. Each decision is logged in the same transaction. */
+export function operatorCalls(db: Calls) {
+  return {
+    freeze: (sender, reason, options) =>
+      db.transaction(options, async (tx) => {
+        const row = await lockFrozen(tx, sender);
+        if (row === undefined || booleanOf(row, "frozen")) return row !== undefined;
+        await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
+        await log(tx, "FREEZE", subjectOf(sender), null, reason);
+        return true;
+      }),
 
-export async function unfreeze(
-  pool: Pool,
-  sender: Sender,
-  by: string,
-  options: AbortOptions,
-): Promise<boolean> {
-  return withSession(pool, options, (session) =>
-    session.transaction(async (tx) => {
-      const row = await lockFrozen(tx, sender);
-      if (row === undefined) return false;
-      if (!booleanOf(row, "frozen")) return true;
-      await tx.query("unfreezing the sender", UNFREEZE, accountOf(sender));
-      await log(tx, "UNFREEZE", subjectOf(sender), by, textOf(row, "frozen_reason"));
-      return true;
-    }),
-  );
-}
+    unfreeze: (sender, by, options) =>
+      db.transaction(options, async (tx) => {
+        const row = await lockFrozen(tx, sender);
+        if (row === undefined || !booleanOf(row, "frozen")) return row !== undefined;
+        await tx.query("unfreezing the sender", UNFREEZE, accountOf(sender));
+        await log(tx, "UNFREEZE", subjectOf(sender), by, textOf(row, "frozen_reason"));
+        return true;
+      }),
 
-export async function lowerNonce(
-  pool: Pool,
-  sender: Sender,
-  floor: bigint,
-  by: string,
-  options: AbortOptions,
-): Promise<bigint | null> {
-  return withSession(pool, options, (session) =>
-    session.transaction(async (tx) => {
-      // Before the slots are read: none is added meanwhile.
-      await lockFrozen(tx, sender);
-      const [row] = await tx.query("lowering the nonce", LOWER_NONCE, [
-        ...accountOf(sender),
-        floor,
-      ]);
-      if (row === undefined) return null;
-      const next = bigintOf(row, "next_nonce");
-      await log(tx, "LOWER", subjectOf(sender), by, `the next nonce is ${next}`);
-      return next;
-    }),
-  );
+    lowerNonce: (sender, floor, by, options) =>
+      db.transaction(options, async (tx) => {
+        // Before the slots are read: none is added meanwhile.
+        await lockFrozen(tx, sender);
+        const parameters = [...accountOf(sender), floor];
+        const [row] = await tx.query("lowering the nonce", LOWER_NONCE, parameters);
+        if (row === undefined) return null;
+        const next = bigintOf(row, "next_nonce");
+        await log(tx, "LOWER", subjectOf(sender), by, `the next nonce is ${next}`);
+        return next;
+      }),
+
+    release: (txId, by, reason, options) =>
+      db.transaction(options, async (tx) => {
+        const [row] = await tx.query("locking a submission", LOCK_FOR_RELEASE, [txId]);
+        if (row === undefined) {
+          const archived = await tx.query("looking into the archive", IS_ARCHIVED, [txId]);
+          return archived.length > 0 ? "not-quarantined" : "unknown";
+        }
+        if (textOf(row, "state") !== "QUARANTINED") return "not-quarantined";
+        await tx.query("releasing a submission", RELEASE, [txId]);
+        await log(tx, "RELEASE", txId, by, reason);
+        return "released";
+      }),
+  } satisfies Partial<SubmissionStore>;
 }
 
 async function lockFrozen(tx: Queries, sender: Sender): Promise<Row | undefined> {
   return (await tx.query("locking the sender", LOCK_FROZEN, accountOf(sender)))[0];
-}
-
-export async function release(
-  pool: Pool,
-  txId: TxId,
-  by: string,
-  reason: string,
-  options: AbortOptions,
-): Promise<ReleaseOutcome> {
-  return withSession(pool, options, (session) =>
-    session.transaction(async (tx) => {
-      const [row] = await tx.query("locking a submission", LOCK_FOR_RELEASE, [txId]);
-      if (row === undefined) {
-        const archived = await tx.query("looking into the archive", IS_ARCHIVED, [txId]);
-        return archived.length > 0 ? "not-quarantined" : "unknown";
-      }
-      if (textOf(row, "state") !== "QUARANTINED") return "not-quarantined";
-      await tx.query("releasing a submission", RELEASE, [txId]);
-      await log(tx, "RELEASE", txId, by, reason);
-      return "released";
-    }),
-  );
 }
 
 async function log(

@@ -1,11 +1,11 @@
-import type { ResultItem, SubmissionState, TxId } from "@quorate/core";
-import type { AbortOptions, EnqueueOutcome, NewSubmission, Sender } from "@quorate/ports";
-import type { Pool } from "pg";
+import type { SubmissionState, TxId } from "@quorate/core";
+import type { EnqueueOutcome, NewSubmission, Sender, SubmissionStore } from "@quorate/ports";
 
 import { bytesOfHex, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
-import { type Queries, withSession } from "../session.ts";
+import type { Queries } from "../session.ts";
 import { refused } from "../store-error.ts";
-import { recordItemOf, submissionStateOf } from "./submission-row.ts";
+import type { Calls } from "./calls.ts";
+import { submissionStateOf } from "./rows.ts";
 
 // In the order of ids: two processes that enqueue the same ids lock them in the same order.
 const INSERT_TOMBSTONES = `
@@ -72,16 +72,39 @@ const COUNTS = `
       - (SELECT COALESCE(sum(count), 0)::bigint FROM few)) END
   FROM finalized`;
 
-export async function enqueue(
-  pool: Pool,
-  submissions: readonly NewSubmission[],
-  sender: Sender,
-  options: AbortOptions,
-): Promise<readonly EnqueueOutcome[]> {
-  if (submissions.length === 0) return [];
-  return withSession(pool, options, (session) =>
-    session.transaction((tx) => enqueueIn(tx, submissions, sender)),
-  );
+/** Where results come in, and where they end. */
+export function queueCalls(db: Calls) {
+  return {
+    enqueue: async (submissions, sender, options) =>
+      submissions.length === 0
+        ? []
+        : db.transaction(options, (tx) => enqueueIn(tx, submissions, sender)),
+
+    peekQueued: async ({ chainId }, limit, options) => {
+      const rows = await db.rows(options, "reading the queue", PEEK_QUEUED, [chainId, limit]);
+      return rows.map((row) => ({ txId: txIdOf(row, "tx_id"), value: valueOf(row, "value") }));
+    },
+
+    markConfirmed: async (txIds, options) => {
+      if (txIds.length === 0) return;
+      await db.transaction(options, (tx) => tx.query("marking confirmed", MARK_CONFIRMED, [txIds]));
+    },
+
+    counts: async (options) => {
+      const rows = await db.rows(options, "counting submissions", COUNTS, [FINALIZED_COUNTED_MAX]);
+      const counts: Record<SubmissionState, number> = {
+        QUEUED: 0,
+        CERTIFIED: 0,
+        ASSIGNED: 0,
+        INCLUDED: 0,
+        FINALIZED: 0,
+        ABORTED: 0,
+        QUARANTINED: 0,
+      };
+      for (const row of rows) counts[submissionStateOf(row, "state")] = numberOf(row, "count");
+      return counts;
+    },
+  } satisfies Partial<SubmissionStore>;
 }
 
 async function enqueueIn(
@@ -159,51 +182,4 @@ async function insertSubmissions(
   if (other !== undefined) {
     throw refused(`a key belongs to another transaction id, ${txIdOf(other, "tx_id")}`);
   }
-}
-
-export async function peekQueued(
-  pool: Pool,
-  sender: Sender,
-  limit: number,
-  options: AbortOptions,
-): Promise<readonly ResultItem[]> {
-  return withSession(pool, options, async (session) => {
-    const rows = await session.query("reading the queue", PEEK_QUEUED, [sender.chainId, limit]);
-    return rows.map(recordItemOf);
-  });
-}
-
-export async function markConfirmed(
-  pool: Pool,
-  txIds: readonly TxId[],
-  options: AbortOptions,
-): Promise<void> {
-  if (txIds.length === 0) return;
-  await withSession(pool, options, (session) =>
-    session.transaction((tx) => tx.query("marking confirmed", MARK_CONFIRMED, [txIds])),
-  );
-}
-
-/** Exact but for FINALIZED, which is an estimate beyond ten thousand. Archived ones are not counted. */
-export async function counts(
-  pool: Pool,
-  options: AbortOptions,
-): Promise<Readonly<Record<SubmissionState, number>>> {
-  return withSession(pool, options, async (session) => {
-    const result: Record<SubmissionState, number> = {
-      QUEUED: 0,
-      CERTIFIED: 0,
-      ASSIGNED: 0,
-      INCLUDED: 0,
-      FINALIZED: 0,
-      ABORTED: 0,
-      QUARANTINED: 0,
-    };
-    for (const row of await session.query("counting submissions", COUNTS, [
-      FINALIZED_COUNTED_MAX,
-    ])) {
-      result[submissionStateOf(row, "state")] = numberOf(row, "count");
-    }
-    return result;
-  });
 }

@@ -1,19 +1,17 @@
-import { SUBMISSION_MOVES, type TxId } from "@quorate/core";
-import type {
-  AbortOptions,
-  SlotTransition,
-  Submission,
-  SubmissionDetail,
-  SubmissionStore,
-  SubmissionsPage,
-} from "@quorate/ports";
-import type { Pool } from "pg";
+import { SUBMISSION_MOVES } from "@quorate/core";
+import type { SubmissionStore } from "@quorate/ports";
 
-import { bigintOf, bigintOrNull, type Row, textOf, timeMsOf } from "../row.ts";
-import { type Queries, withSession } from "../session.ts";
+import { bigintOf } from "../row.ts";
 import { refused } from "../store-error.ts";
-import { SLOT_WITH_ATTEMPTS, slotStateOf, slotsOf } from "./slots.ts";
-import { JOIN_SLOT, SUBMISSION_COLUMNS, submissionOf } from "./submission-row.ts";
+import { accountOf, type Calls } from "./calls.ts";
+import {
+  JOIN_SLOT,
+  SLOT_WITH_ATTEMPTS,
+  SUBMISSION_COLUMNS,
+  slotsOf,
+  submissionOf,
+  transitionOf,
+} from "./rows.ts";
 
 // The active one first, for the moment in which both are seen: none is ever in neither.
 const GET = `
@@ -58,47 +56,69 @@ const HISTORY = `
     ON held.chain_id = h.chain_id AND held.sender = h.sender AND held.nonce = h.nonce
   ORDER BY h.id`;
 
-export async function get(
-  pool: Pool,
-  txId: TxId,
-  options: AbortOptions,
-): Promise<Submission | null> {
-  return withSession(pool, options, (session) => read(session, txId));
-}
+const LIVE_SLOTS = `${SLOT_WITH_ATTEMPTS}
+  WHERE l.chain_id = $1 AND l.sender = $2 AND l.state IN ('RESERVED', 'SIGNED', 'INCLUDED')
+  ORDER BY l.nonce, a.seq`;
 
-async function read(queries: Queries, txId: TxId): Promise<Submission | null> {
-  const [row] = await queries.query("reading a submission", GET, [txId]);
-  return row === undefined ? null : submissionOf(row);
-}
+// Ranges without a slot, each from `first` to before `taken`: a floor can jump over any number of nonces.
+const GAPS = `
+  WITH taken AS (
+    SELECT nonce::numeric FROM slot WHERE chain_id = $1 AND sender = $2 AND nonce >= $3
+    UNION ALL
+    SELECT next_nonce::numeric FROM sender WHERE chain_id = $1 AND address = $2
+  ), ranges AS (
+    SELECT COALESCE(lag(nonce) OVER (ORDER BY nonce) + 1, $3::numeric) AS first, nonce AS taken
+    FROM taken
+  )
+  SELECT first, taken FROM ranges WHERE first < taken ORDER BY first LIMIT $4`;
 
-export async function unconfirmed(
-  pool: Pool,
-  limit: number,
-  options: AbortOptions,
-): Promise<readonly Submission[]> {
-  return withSession(pool, options, async (session) => {
-    const rows = await session.query("reading unconfirmed submissions", UNCONFIRMED, [limit]);
-    return rows.map(submissionOf);
-  });
-}
+/** What is read of submissions and slots. */
+export function readCalls(db: Calls) {
+  const get: SubmissionStore["get"] = async (txId, options) => {
+    const [row] = await db.rows(options, "reading a submission", GET, [txId]);
+    return row === undefined ? null : submissionOf(row);
+  };
+  return {
+    get,
 
-export async function list(
-  pool: Pool,
-  { states, after, limit }: Parameters<SubmissionStore["list"]>[0],
-  options: AbortOptions,
-): Promise<SubmissionsPage> {
-  const from = positionOf(after);
-  const wanted: readonly string[] = [...new Set(states ?? Object.keys(SUBMISSION_MOVES))];
-  return withSession(pool, options, async (session) => {
-    // One more, which tells whether there is another page.
-    const rows = await session.query("listing submissions", LIST, [wanted, from, limit + 1]);
-    const page = rows.slice(0, limit);
-    const last = rows.length > limit ? page.at(-1) : undefined;
-    return {
-      submissions: page.map(submissionOf),
-      next: last === undefined ? null : bigintOf(last, "seq").toString(),
-    };
-  });
+    unconfirmed: async (limit, options) =>
+      (await db.rows(options, "reading what is unconfirmed", UNCONFIRMED, [limit])).map(
+        submissionOf,
+      ),
+
+    list: async ({ states, after, limit }, options) => {
+      const wanted = [...new Set(states ?? Object.keys(SUBMISSION_MOVES))];
+      // One more, which tells whether there is another page.
+      const parameters = [wanted, positionOf(after), limit + 1];
+      const rows = await db.rows(options, "listing submissions", LIST, parameters);
+      const page = rows.slice(0, limit);
+      const last = rows.length > limit ? page.at(-1) : undefined;
+      const next = last === undefined ? null : bigintOf(last, "seq").toString();
+      return { submissions: page.map(submissionOf), next };
+    },
+
+    detail: async (txId, options) => {
+      const submission = await get(txId, options);
+      if (submission === null) return null;
+      const slots = slotsOf(await db.rows(options, "reading its slots", SLOTS, [txId]));
+      const history = await db.rows(options, "reading their history", HISTORY, [txId]);
+      return { submission, slots, history: history.map(transitionOf) };
+    },
+
+    liveSlots: async (sender, options) =>
+      slotsOf(await db.rows(options, "reading live slots", LIVE_SLOTS, accountOf(sender))),
+
+    gaps: async (sender, from, limit, options) => {
+      const parameters = [...accountOf(sender), from, limit];
+      const free: bigint[] = [];
+      for (const row of await db.rows(options, "looking for gaps", GAPS, parameters)) {
+        const end = bigintOf(row, "taken");
+        for (let nonce = bigintOf(row, "first"); nonce < end && free.length < limit; nonce++)
+          free.push(nonce);
+      }
+      return free;
+    },
+  } satisfies Partial<SubmissionStore>;
 }
 
 /** Where a page begins: after this number of arrival. */
@@ -107,30 +127,4 @@ function positionOf(after: string | null): bigint {
   // Within a bigint of PostgreSQL.
   if (!/^[0-9]{1,18}$/.test(after)) throw refused(`"${after}" is where no page begins`);
   return BigInt(after);
-}
-
-export async function detail(
-  pool: Pool,
-  txId: TxId,
-  options: AbortOptions,
-): Promise<SubmissionDetail | null> {
-  return withSession(pool, options, async (session) => {
-    const submission = await read(session, txId);
-    if (submission === null) return null;
-    const slots = slotsOf(await session.query("reading its slots", SLOTS, [txId]));
-    const history = await session.query("reading their history", HISTORY, [txId]);
-    return { submission, slots, history: history.map(transitionOf) };
-  });
-}
-
-function transitionOf(row: Row): SlotTransition {
-  return {
-    nonce: bigintOf(row, "nonce"),
-    from: row["from_state"] === null ? null : slotStateOf(row, "from_state"),
-    to: slotStateOf(row, "to_state"),
-    leaderEpoch: bigintOf(row, "epoch"),
-    blockNumber: bigintOrNull(row, "block_number"),
-    reason: row["reason"] === null ? null : textOf(row, "reason"),
-    atMs: timeMsOf(row, "at"),
-  };
 }

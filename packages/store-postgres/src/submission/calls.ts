@@ -1,0 +1,76 @@
+import type { AbortOptions, FencedOutcome, Sender, SenderLease } from "@quorate/ports";
+import type { Pool } from "pg";
+
+import { bigintOf, booleanOf, bytesOfHex, type Row } from "../row.ts";
+import { type Queries, withSession } from "../session.ts";
+
+type Options = AbortOptions | undefined;
+
+/** The sender row as locked by the current transaction. */
+export interface LockedSender {
+  readonly nextNonce: bigint;
+  readonly frozen: boolean;
+}
+
+const LOCK_SENDER = `
+  SELECT next_nonce, frozen FROM sender
+  WHERE chain_id = $1 AND address = $2 AND epoch = $3
+  FOR UPDATE`;
+
+/** The ways in which a call of the store reaches the database. */
+export class Calls {
+  readonly #pool: Pool;
+
+  constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  /** One statement. */
+  rows(options: Options, ...statement: Parameters<Queries["query"]>): Promise<readonly Row[]> {
+    return withSession(this.#pool, options ?? {}, (session) => session.query(...statement));
+  }
+
+  transaction<T>(options: Options, body: (tx: Queries) => Promise<T>): Promise<T> {
+    return withSession(this.#pool, options ?? {}, (session) => session.transaction(body));
+  }
+
+  /**
+   * One transaction under the sender's lock. Every write that moves a nonce begins here.
+   * For a deposed leader `body` does not run.
+   */
+  underLease<T>(
+    lease: SenderLease,
+    options: Options,
+    body: (tx: Queries, sender: LockedSender) => Promise<T>,
+  ): Promise<T | { readonly kind: "fenced" }> {
+    return this.transaction(options, async (tx) => {
+      const parameters = [...accountOf(lease), lease.leaderEpoch];
+      const [row] = await tx.query("locking the sender", LOCK_SENDER, parameters);
+      if (row === undefined) return { kind: "fenced" };
+      return body(tx, { nextNonce: bigintOf(row, "next_nonce"), frozen: booleanOf(row, "frozen") });
+    });
+  }
+
+  /** The same for a call without a result. */
+  async fenced(
+    lease: SenderLease,
+    options: Options,
+    body: (tx: Queries, sender: LockedSender) => Promise<unknown>,
+  ): Promise<FencedOutcome> {
+    const { kind } = await this.underLease(lease, options, async (tx, sender) => {
+      await body(tx, sender);
+      return { kind: "done" } as const;
+    });
+    return kind;
+  }
+}
+
+/** The first two parameters of every statement that names a sender. */
+export function accountOf(sender: Sender): readonly unknown[] {
+  return [sender.chainId, bytesOfHex(sender.address)];
+}
+
+/** The first three parameters of every statement that names a slot. */
+export function slotKey(sender: Sender, nonce: bigint): readonly unknown[] {
+  return [...accountOf(sender), nonce];
+}

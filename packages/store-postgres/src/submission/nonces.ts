@@ -1,0 +1,213 @@
+import { type AttemptKind, assert, equalBytes, isLiveSlot } from "@quorate/core";
+import {
+  type AbortOptions,
+  type NewAttempt,
+  type SenderLease,
+  type Slot,
+  StoreError,
+  type SubmissionStore,
+  type TakeRefusal,
+  type TakeRequest,
+} from "@quorate/ports";
+
+import { bigintOf, booleanOf, bytesOf, bytesOfHex, numberOf } from "../row.ts";
+import type { Queries } from "../session.ts";
+import { refused } from "../store-error.ts";
+import { accountOf, type Calls, type LockedSender, slotKey } from "./calls.ts";
+import { SLOT_WITH_ATTEMPTS, slotStateOf, slotsOf } from "./rows.ts";
+
+/** Gas of a plain transfer, which is what fills a gap. */
+const GAPFILL_GAS_LIMIT = 21_000n;
+/** The endpoint's own words, cut as the port promises. */
+const OUTCOME_CHARS_MAX = 300;
+
+// What is mined waits for finality, which takes minutes; only what waits in the
+// endpoints' pools takes one of the few places an account has there.
+const COUNT_UNMINED = `
+  SELECT count(*) AS unmined FROM slot
+  WHERE chain_id = $1 AND sender = $2 AND state IN ('RESERVED', 'SIGNED')`;
+
+// In the order of ids, as every statement that locks several of them.
+const CLAIM = `
+  SELECT tx_id FROM submission
+  WHERE chain_id = $1 AND certificate = $2 AND state = 'CERTIFIED'
+  ORDER BY tx_id FOR UPDATE`;
+
+const INSERT_SLOT = `
+  INSERT INTO slot (chain_id, sender, nonce, certificate, state, gas_limit, epoch, reason)
+  VALUES ($1, $2, $3, $4, $5, $6, $7, $8)`;
+
+const ASSIGN_SUBMISSIONS = `
+  UPDATE submission SET state = 'ASSIGNED', sender = $2, nonce = $3
+  WHERE chain_id = $1 AND certificate = $4 AND state = 'CERTIFIED'
+  RETURNING tx_id`;
+
+const TAKE_NONCE = `
+  UPDATE sender SET next_nonce = next_nonce + 1
+  WHERE chain_id = $1 AND address = $2 AND epoch = $4 AND next_nonce = $3
+  RETURNING next_nonce`;
+
+const ONE_SLOT = `${SLOT_WITH_ATTEMPTS}
+  WHERE l.chain_id = $1 AND l.sender = $2 AND l.nonce = $3
+  ORDER BY a.seq`;
+
+const INSERT_ATTEMPT = `
+  INSERT INTO attempt (chain_id, sender, nonce, hash, kind, raw, max_fee, tip, epoch)
+  VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9)`;
+
+const FIND_ATTEMPT = `
+  SELECT nonce, raw FROM attempt WHERE chain_id = $1 AND sender = $2 AND hash = $3`;
+
+const FIND_SLOT = `
+  SELECT state, certificate IS NOT NULL AS carries_batch
+  FROM slot WHERE chain_id = $1 AND sender = $2 AND nonce = $3`;
+
+const SIGN_SLOT = `
+  UPDATE slot SET state = 'SIGNED', epoch = $4, reason = 'signed'
+  WHERE chain_id = $1 AND sender = $2 AND nonce = $3`;
+
+const NOTE_SENT = `
+  UPDATE attempt
+  SET sent_count = sent_count + 1, last_sent_at = now(), last_outcome = $2
+  WHERE hash = $1`;
+
+/** What takes a nonce, and stores what is signed for it: the durable steps before any send. [spec §8.1] */
+export function nonceCalls(db: Calls) {
+  return {
+    assign: async (lease, request, options) => {
+      const taken = await take(db, lease, request, options, request.sign);
+      return "kind" in taken ? taken : { kind: "assigned", slot: taken };
+    },
+
+    reserve: async (lease, request, options) => {
+      const taken = await take(db, lease, request, options, null);
+      return "kind" in taken ? taken : { kind: "reserved", slot: taken };
+    },
+
+    addAttempt: (lease, nonce, attempt, options) =>
+      db.fenced(lease, options, async (tx, sender) => {
+        if (await isStored(tx, lease, nonce, attempt)) return;
+        await prepareSlot(tx, lease, sender, nonce, attempt);
+        await insertAttempt(tx, lease, nonce, attempt);
+      }),
+
+    noteSent: async (hash, outcome, options) => {
+      const parameters = [bytesOfHex(hash), outcome.slice(0, OUTCOME_CHARS_MAX)];
+      await db.rows(options, "noting a send", NOTE_SENT, parameters);
+    },
+  } satisfies Partial<SubmissionStore>;
+}
+
+/**
+ * A retry after a lost reply is safe: if the first try was committed, its results are no longer
+ * CERTIFIED and the slot is among the live ones.
+ * @param sign null for a signer that no transaction should wait for
+ */
+async function take(
+  db: Calls,
+  lease: SenderLease,
+  { batch, windowMax, gasLimit }: TakeRequest,
+  options: AbortOptions | undefined,
+  sign: ((nonce: bigint) => Promise<Omit<NewAttempt, "kind">>) | null,
+): Promise<Slot | TakeRefusal> {
+  const certificate = bytesOfHex(batch);
+  const done = await db.underLease(lease, options, async (tx, { frozen, nextNonce: nonce }) => {
+    if (frozen) return { kind: "frozen" } as const;
+    const [window = {}] = await tx.query("counting unmined slots", COUNT_UNMINED, accountOf(lease));
+    if (numberOf(window, "unmined") >= windowMax) return { kind: "window-full" } as const;
+    const claimed = await tx.query("claiming a batch", CLAIM, [lease.chainId, certificate]);
+    if (claimed.length === 0) return { kind: "nothing-certified" } as const;
+    const signed = sign === null ? null : await sign(nonce);
+    const key = slotKey(lease, nonce);
+    const [state, reason] = signed === null ? ["RESERVED", "reserved"] : ["SIGNED", "assigned"];
+    const slot = [...key, certificate, state, gasLimit, lease.leaderEpoch, reason];
+    await tx.query("inserting the slot", INSERT_SLOT, slot);
+    const moved = await tx.query("assigning submissions", ASSIGN_SUBMISSIONS, [
+      ...key,
+      certificate,
+    ]);
+    assert(moved.length === claimed.length, "every claimed row is locked and so still CERTIFIED");
+    const taken = await tx.query("taking the nonce", TAKE_NONCE, [...key, lease.leaderEpoch]);
+    assert(taken.length === 1, "the sender row is locked and so still ours");
+    if (signed !== null) await insertAttempt(tx, lease, nonce, { ...signed, kind: "ORIGINAL" });
+    return { kind: "committed", nonce, raw: signed?.raw } as const;
+  });
+  if (done.kind !== "committed") return done;
+  // Only what is read back after the commit may be sent, never what we meant to write.
+  const { nonce, raw } = done;
+  const [slot] = slotsOf(await db.rows(options, "reading a slot", ONE_SLOT, slotKey(lease, nonce)));
+  const stored = slot?.attempts[0]?.raw;
+  const isSame = raw === undefined || (stored !== undefined && equalBytes(stored, raw));
+  if (slot !== undefined && isSame) return slot;
+  const text = `slot ${nonce} reads back other than committed`;
+  throw new StoreError("CORRUPT", text, { retryable: false });
+}
+
+/** Whether this very attempt is there already: then the call is a repetition. */
+async function isStored(
+  tx: Queries,
+  lease: SenderLease,
+  nonce: bigint,
+  attempt: NewAttempt,
+): Promise<boolean> {
+  const parameters = [...accountOf(lease), bytesOfHex(attempt.hash)];
+  const [row] = await tx.query("looking for the attempt", FIND_ATTEMPT, parameters);
+  if (row === undefined) return false;
+  if (bigintOf(row, "nonce") === nonce && equalBytes(bytesOf(row, "raw"), attempt.raw)) return true;
+  throw refused(`attempt ${attempt.hash} is stored with other bytes or another nonce`);
+}
+
+/** Makes the slot ready for the attempt, or refuses: a slot that is RESERVED becomes SIGNED by its ORIGINAL. */
+async function prepareSlot(
+  tx: Queries,
+  lease: SenderLease,
+  sender: LockedSender,
+  nonce: bigint,
+  { kind }: NewAttempt,
+): Promise<void> {
+  const key = slotKey(lease, nonce);
+  const [slot] = await tx.query("looking for the slot", FIND_SLOT, key);
+  if (slot === undefined) return openGap(tx, lease, sender, nonce, kind);
+  const state = slotStateOf(slot, "state");
+  if (!isLiveSlot(state)) throw refused(`slot ${nonce} is final and takes no more attempts`);
+  if ((kind === "ORIGINAL") !== (state === "RESERVED")) {
+    throw refused(`slot ${nonce} is ${state} and takes no ${kind}`);
+  }
+  if (kind === "GAPFILL" && booleanOf(slot, "carries_batch")) {
+    throw refused(`slot ${nonce} carries a batch and takes no ${kind}`);
+  }
+  if (state === "RESERVED") {
+    await tx.query("marking the slot signed", SIGN_SLOT, [...key, lease.leaderEpoch]);
+  }
+}
+
+/**
+ * A nonce below the next one can lack a slot when a floor jumped over it (what the
+ * pending pool held then may have been dropped). Only a gap-filler may open it.
+ */
+async function openGap(
+  tx: Queries,
+  lease: SenderLease,
+  sender: LockedSender,
+  nonce: bigint,
+  kind: AttemptKind,
+): Promise<void> {
+  if (kind !== "GAPFILL") throw refused(`nonce ${nonce} has no slot to add a ${kind} to`);
+  if (nonce >= sender.nextNonce) throw refused(`nonce ${nonce} was never taken and is no gap`);
+  const reason = "a nonce nobody used is filled";
+  const slot = [null, "SIGNED", GAPFILL_GAS_LIMIT, lease.leaderEpoch, reason];
+  await tx.query("opening a slot for the gap", INSERT_SLOT, [...slotKey(lease, nonce), ...slot]);
+}
+
+/** Stores signed bytes inside the caller's transaction. */
+async function insertAttempt(
+  tx: Queries,
+  lease: SenderLease,
+  nonce: bigint,
+  attempt: NewAttempt,
+): Promise<void> {
+  const { hash, kind, raw, maxFeePerGasWei, maxPriorityFeePerGasWei } = attempt;
+  const signed = [bytesOfHex(hash), kind, raw, maxFeePerGasWei, maxPriorityFeePerGasWei];
+  const parameters = [...slotKey(lease, nonce), ...signed, lease.leaderEpoch];
+  await tx.query("storing the signed attempt", INSERT_ATTEMPT, parameters);
+}
