@@ -12,7 +12,14 @@ import {
   SUBMITTER_API,
   type SubmitterStatusView,
 } from "@quorate/api";
-import { certificateToJson, type EvmAddress, isoTime, parseTxId, scoreAt } from "@quorate/core";
+import {
+  certificateToJson,
+  type EvmAddress,
+  isoTime,
+  parseTxId,
+  scoreAt,
+  type TxId,
+} from "@quorate/core";
 import {
   type AuditLog,
   type Chain,
@@ -82,13 +89,18 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
   add(routes.status, () => statusOf(context));
   add(routes.reputations, () => reputationsOf(context));
   add(routes.submissions, ({ query }) => list(context, query));
-  add(routes.submission, ({ params }) => show(context, params.txId));
-  add(routes.certificate, ({ params }) => certificate(context, params.txId));
-  add(routes.retry, ({ params, body }) => retry(context, params.txId, body));
+  add(routes.submission, ({ params }) => withTxId(params, (txId) => show(context, txId)));
+  add(routes.certificate, ({ params }) => withTxId(params, (txId) => certificate(context, txId)));
+  add(routes.retry, ({ params, body }) => withTxId(params, (txId) => retry(context, txId, body)));
   add(routes.sender, () => senderJson(context));
   add(routes.freeze, ({ body }) => freeze(context, body));
   add(routes.unfreeze, ({ body }) => unfreeze(context, body));
   add(routes.lowerNonce, ({ body }) => lowerNonce(context, body));
+}
+
+async function withTxId<T>(params: { readonly txId: string }, handle: (txId: TxId) => Promise<T>) {
+  const txId = parseTxId(params.txId);
+  return txId.ok ? handle(txId.value) : refuse("TX_ID_INVALID", { why: txId.error.message });
 }
 
 const within = (timeoutMs = TIMEOUT_MS): { readonly signal: AbortSignal } => ({
@@ -151,36 +163,27 @@ async function list(
   return { submissions: found.submissions.map(submissionJson), next: found.next };
 }
 
-async function show({ submissions }: SubmitterApiContext, name: string) {
-  const txId = parseTxId(name);
-  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-  const detail = await submissions.detail(txId.value, within());
-  if (detail !== null) return detailJson(detail);
-  const archived = await submissions.get(txId.value, within());
-  if (archived === null) return refuse("NEVER_QUEUED", { txId: name });
-  return detailJson({ submission: archived, slots: [], history: [] });
+async function show({ submissions }: SubmitterApiContext, txId: TxId) {
+  const detail = await submissions.detail(txId, within());
+  return detail === null ? refuse("NEVER_QUEUED", { txId }) : detailJson(detail);
 }
 
-async function certificate({ submissions }: SubmitterApiContext, name: string) {
-  const txId = parseTxId(name);
-  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-  const found = await submissions.certificateOf(txId.value, within());
-  return found === null ? refuse("NOT_CERTIFIED", { txId: name }) : certificateToJson(found);
+async function certificate({ submissions }: SubmitterApiContext, txId: TxId) {
+  const found = await submissions.certificateOf(txId, within());
+  return found === null ? refuse("NOT_CERTIFIED", { txId }) : certificateToJson(found);
 }
 
 async function retry(
   { submissions }: SubmitterApiContext,
-  name: string,
+  txId: TxId,
   { operator, reason }: OperatorRequest,
 ) {
-  const txId = parseTxId(name);
-  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-  const outcome = await submissions.release(txId.value, operator, reason, within());
-  if (outcome === "released") return { txId: name, outcome, by: operator, reason };
-  if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId: name });
-  const found = await submissions.get(txId.value, within());
+  const outcome = await submissions.release(txId, operator, reason, within());
+  if (outcome === "released") return { txId, outcome, by: operator, reason };
+  if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId });
+  const found = await submissions.get(txId, within());
   const state = found === null ? "gone" : found.archivedAtMs === null ? found.state : "archived";
-  return refuse("NOT_QUARANTINED", { txId: name, state });
+  return refuse("NOT_QUARANTINED", { txId, state });
 }
 
 async function freeze(context: SubmitterApiContext, { operator, reason }: OperatorRequest) {

@@ -1,6 +1,6 @@
 import { type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
 import type { Sender } from "@quorate/ports";
-import { beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   again,
@@ -8,26 +8,18 @@ import {
   firstHash,
   inclusion,
   SENDER,
-  type SubmissionSteps,
-  type SubmissionStoreWorld,
+  steps,
+  store,
   submissionSteps,
   txIdOf,
+  world,
 } from "./submission-fixture.ts";
 
 const OTHER_ADDRESS: EvmAddress = unwrap(parseEvmAddress(`0x${"b2".repeat(20)}`));
 const NEIGHBOUR: Sender = { ...SENDER, address: OTHER_ADDRESS };
 
 /** What holds of nonces that others used, and when another account takes over. */
-export function accountLaws(current: () => SubmissionStoreWorld): void {
-  let world: SubmissionStoreWorld;
-  let store: SubmissionStoreWorld["store"];
-  let steps: SubmissionSteps;
-  beforeEach(() => {
-    world = current();
-    store = world.store;
-    steps = submissionSteps(store);
-  });
-
+export function accountLaws(): void {
   const state = () => store.senderState(SENDER);
 
   describe("a floor", () => {

@@ -1,32 +1,23 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
-  again,
   certifiedAborts,
   certifiedBatch,
   expectLost,
   expectRefused,
   firstHash,
   itemOf,
+  recorded,
   SENDER,
-  type SubmissionSteps,
-  type SubmissionStoreWorld,
+  steps,
+  store,
   submission,
-  submissionSteps,
   txIdOf,
+  world,
 } from "./submission-fixture.ts";
 
 /** What holds of the signatures that trustees give for results and aborts. */
-export function certificateLaws(current: () => SubmissionStoreWorld): void {
-  let world: SubmissionStoreWorld;
-  let store: SubmissionStoreWorld["store"];
-  let steps: SubmissionSteps;
-  beforeEach(() => {
-    world = current();
-    store = world.store;
-    steps = submissionSteps(store);
-  });
-
+export function certificateLaws(): void {
   describe("a certificate", () => {
     test("is stored with the move of its results, and found by each of them", async () => {
       const lease = await steps.lead(0n);
@@ -113,8 +104,7 @@ export function certificateLaws(current: () => SubmissionStoreWorld): void {
       expect(await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n)).toBe("done");
       expect(await steps.get("tx-a")).toMatchObject({ state: "FINALIZED", nonce: 0n });
       expect(await store.liveSlots(SENDER)).toMatchObject([{ nonce: 0n, state: "SIGNED" }]);
-      const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
-      await store.markFinalized(lease, 0n, { ...again(), state: "FINALIZED_OK", items });
+      await store.markFinalized(lease, 0n, recorded(mined, 9n, "tx-a"));
       expect(await steps.get("tx-a")).toMatchObject({ blockNumber: 4n, txHash: null });
     });
   });

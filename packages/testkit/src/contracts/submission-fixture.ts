@@ -19,15 +19,16 @@ import {
 } from "@quorate/core";
 import {
   type Hex,
+  type NewAttempt,
   type NewSubmission,
   type Sender,
   type SenderLease,
   type Slot,
   StoreError,
-  type Submission,
   type SubmissionStore,
+  type TakeRefusal,
 } from "@quorate/ports";
-import { expect } from "vitest";
+import { afterEach, beforeEach, expect } from "vitest";
 
 import type { OperatorLogEntry } from "../database/memory-submission-store-tables.ts";
 
@@ -48,7 +49,6 @@ export interface SubmissionStoreWorld {
 }
 
 export type Sign = Parameters<SubmissionStore["assign"]>[1]["sign"];
-export type NewAttempt = Parameters<SubmissionStore["addAttempt"]>[2];
 export type Final = Parameters<SubmissionStore["markFinalized"]>[2];
 
 const ADDRESS: EvmAddress = unwrap(parseEvmAddress(`0x${"a1".repeat(20)}`));
@@ -130,6 +130,14 @@ export function again(...names: readonly string[]): Final {
   };
 }
 
+/** A nonce whose transaction has recorded these. */
+export function recorded(txHash: Hex, blockNumber: bigint, ...names: readonly string[]): Final {
+  const items = names.map(
+    (each) => ({ txId: txIdOf(each), outcome: "finalized", txHash }) as const,
+  );
+  return { ...again(), state: "FINALIZED_OK", blockNumber, items };
+}
+
 export function firstHash(slot: Slot): Hex {
   const [first] = slot.attempts;
   if (first === undefined) throw new Error("a slot has an attempt");
@@ -150,62 +158,62 @@ export async function expectLost(call: Promise<unknown>): Promise<void> {
   await expect(call).rejects.toMatchObject({ name: "StoreError", retryable: true });
 }
 
-export interface SubmissionSteps {
-  lead(floor: bigint): Promise<SenderLease>;
-  enqueue(...names: readonly string[]): Promise<readonly ResultItem[]>;
-  /** The same, signed by trustees in one batch. */
-  certify(lease: SenderLease, ...names: readonly string[]): Promise<readonly ResultItem[]>;
-  /** Takes a nonce for the batch of exactly these items. */
-  assign(
-    lease: SenderLease,
-    items: readonly ResultItem[],
-    overrides?: { readonly windowMax?: number; readonly sign?: Sign },
-  ): ReturnType<SubmissionStore["assign"]>;
-  reserve(
-    lease: SenderLease,
-    items: readonly ResultItem[],
-    overrides?: { readonly windowMax?: number },
-  ): ReturnType<SubmissionStore["reserve"]>;
-  /** Takes the named ids from new to ASSIGNED under one nonce, signed. */
-  assigned(lease: SenderLease, ...names: readonly string[]): Promise<Slot>;
-  /** The same without a signature. */
-  reserved(lease: SenderLease, ...names: readonly string[]): Promise<Slot>;
-  get(name: string): Promise<Submission | null>;
-  stateOf(name: string): Promise<string | undefined>;
+/** The running test's database, its store, and steps on that. */
+export let world: SubmissionStoreWorld;
+export let store: SubmissionStore;
+export let steps: ReturnType<typeof submissionSteps>;
+
+/** Gives each test of the enclosing suite an empty database. */
+export function useWorld(makeWorld: () => Promise<SubmissionStoreWorld>): void {
+  beforeEach(async () => {
+    world = await makeWorld();
+    store = world.store;
+    steps = submissionSteps(store);
+  });
+  afterEach(() => world.close());
 }
 
 /** Steps on one store that many laws begin with. */
-export function submissionSteps(store: SubmissionStore): SubmissionSteps {
-  const request = { windowMax: WINDOW_MAX, gasLimit: GAS_LIMIT };
-  const steps: SubmissionSteps = {
-    lead: (floor) => store.becomeLeader(SENDER, floor),
-    enqueue: async (...names) => {
+export function submissionSteps(on: SubmissionStore) {
+  const request = (items: readonly ResultItem[]) => ({
+    batch: certifiedBatch(items).id,
+    windowMax: WINDOW_MAX,
+    gasLimit: GAS_LIMIT,
+  });
+  const own = {
+    lead: (floor: bigint) => on.becomeLeader(SENDER, floor),
+    enqueue: async (...names: readonly string[]): Promise<readonly ResultItem[]> => {
       const submissions = names.map((each) => submission(each));
-      await store.enqueue(submissions, SENDER);
+      await on.enqueue(submissions, SENDER);
       return submissions.map(itemOf);
     },
-    certify: async (lease, ...names) => {
-      const items = await steps.enqueue(...names);
-      const { certificate } = certifiedBatch(items);
-      expect(await store.certify(lease, certificate)).toBe("done");
+    /** The same, signed by trustees in one batch. */
+    certify: async (lease: SenderLease, ...names: readonly string[]) => {
+      const items = await own.enqueue(...names);
+      expect(await on.certify(lease, certifiedBatch(items).certificate)).toBe("done");
       return items;
     },
-    assign: (lease, items, overrides = {}) =>
-      store.assign(lease, { batch: certifiedBatch(items).id, ...request, sign, ...overrides }),
-    reserve: (lease, items, overrides = {}) =>
-      store.reserve(lease, { batch: certifiedBatch(items).id, ...request, ...overrides }),
-    assigned: async (lease, ...names) => {
-      const outcome = await steps.assign(lease, await steps.certify(lease, ...names));
-      if (outcome.kind !== "assigned") throw new Error(`assign said ${outcome.kind}`);
-      return outcome.slot;
-    },
-    reserved: async (lease, ...names) => {
-      const outcome = await steps.reserve(lease, await steps.certify(lease, ...names));
-      if (outcome.kind !== "reserved") throw new Error(`reserve said ${outcome.kind}`);
-      return outcome.slot;
-    },
-    get: (name) => store.get(txIdOf(name)),
-    stateOf: async (name) => (await store.get(txIdOf(name)))?.state,
+    /** Takes a nonce for the batch of exactly these items. */
+    assign: (
+      lease: SenderLease,
+      items: readonly ResultItem[],
+      overrides: { readonly windowMax?: number; readonly sign?: Sign } = {},
+    ) => on.assign(lease, { ...request(items), sign, ...overrides }),
+    reserve: (lease: SenderLease, items: readonly ResultItem[], { windowMax = WINDOW_MAX } = {}) =>
+      on.reserve(lease, { ...request(items), windowMax }),
+    /** Takes the named ids from new to ASSIGNED under one nonce, signed. */
+    assigned: async (lease: SenderLease, ...names: readonly string[]): Promise<Slot> =>
+      slotIn(await own.assign(lease, await own.certify(lease, ...names))),
+    /** The same without a signature. */
+    reserved: async (lease: SenderLease, ...names: readonly string[]): Promise<Slot> =>
+      slotIn(await own.reserve(lease, await own.certify(lease, ...names))),
+    get: (name: string) => on.get(txIdOf(name)),
+    stateOf: async (name: string) => (await on.get(txIdOf(name)))?.state,
   };
-  return steps;
+  return own;
+}
+
+function slotIn(outcome: { readonly slot: Slot } | TakeRefusal): Slot {
+  if ("slot" in outcome) return outcome.slot;
+  throw new Error(`no nonce was taken: ${outcome.kind}`);
 }

@@ -1,5 +1,5 @@
 import type { SubmissionState, TxId } from "@quorate/core";
-import { beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   again,
@@ -8,25 +8,17 @@ import {
   expectRefused,
   firstHash,
   inclusion,
+  recorded,
   SENDER,
-  type SubmissionSteps,
-  type SubmissionStoreWorld,
+  steps,
+  store,
   submission,
-  submissionSteps,
   txIdOf,
+  world,
 } from "./submission-fixture.ts";
 
 /** What holds when a person steps in, and of what a person can see. */
-export function recoveryLaws(current: () => SubmissionStoreWorld): void {
-  let world: SubmissionStoreWorld;
-  let store: SubmissionStoreWorld["store"];
-  let steps: SubmissionSteps;
-  beforeEach(() => {
-    world = current();
-    store = world.store;
-    steps = submissionSteps(store);
-  });
-
+export function recoveryLaws(): void {
   const operatorLog = async () =>
     (await world.operatorLog()).map(({ action, subject, by, reason }) => [
       action,
@@ -135,8 +127,7 @@ export function recoveryLaws(current: () => SubmissionStoreWorld): void {
       expect(await store.addAttempt(lease, 1n, attempt("ORIGINAL", "b"))).toBe("done");
       expect(await store.addAttempt(lease, 0n, attempt("BUMP", "a"))).toBe("done");
       expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-      const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
-      const final = { ...again(), state: "FINALIZED_OK", items } as const;
+      const final = recorded(mined, 9n, "tx-a");
       expect(await store.markFinalized(lease, 0n, final)).toBe("done");
       expect(await steps.stateOf("tx-a")).toBe("FINALIZED");
     });
@@ -238,8 +229,7 @@ export function recoveryLaws(current: () => SubmissionStoreWorld): void {
     test("an archived submission, whole", async () => {
       const lease = await steps.lead(0n);
       const mined = firstHash(await steps.assigned(lease, "tx-a"));
-      const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
-      await store.markFinalized(lease, 0n, { ...again(), state: "FINALIZED_OK", items });
+      await store.markFinalized(lease, 0n, recorded(mined, 9n, "tx-a"));
       expect(await steps.get("tx-a")).toMatchObject({ confirmedAtMs: null, archivedAtMs: null });
       await store.markConfirmed([txIdOf("tx-a")]);
       const before = await steps.get("tx-a");

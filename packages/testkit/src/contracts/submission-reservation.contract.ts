@@ -1,4 +1,4 @@
-import { beforeEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   again,
@@ -12,24 +12,16 @@ import {
   inclusion,
   REQUEUES_MAX,
   SENDER,
-  type SubmissionSteps,
-  type SubmissionStoreWorld,
+  steps,
+  store,
   submissionSteps,
   txIdOf,
   WINDOW_MAX,
+  world,
 } from "./submission-fixture.ts";
 
 /** What holds of nonces that are taken before anything is signed for them, and of those that nobody took. */
-export function reservationLaws(current: () => SubmissionStoreWorld): void {
-  let world: SubmissionStoreWorld;
-  let store: SubmissionStoreWorld["store"];
-  let steps: SubmissionSteps;
-  beforeEach(() => {
-    world = current();
-    store = world.store;
-    steps = submissionSteps(store);
-  });
-
+export function reservationLaws(): void {
   describe("reserve", () => {
     test("takes the nonce and the items before anything is signed", async () => {
       const lease = await steps.lead(3n);

@@ -1,6 +1,6 @@
 import { utf8 } from "@quorate/core";
-import type { SenderLease, SubmissionStore } from "@quorate/ports";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import type { SenderLease } from "@quorate/ports";
+import { describe, expect, test } from "vitest";
 
 import { certificateLaws } from "./submission-certificate.contract.ts";
 import {
@@ -14,16 +14,18 @@ import {
   hexOf,
   inclusion,
   itemOf,
-  REQUEUES_MAX,
+  recorded,
   SENDER,
   type Sign,
-  type SubmissionSteps,
   type SubmissionStoreWorld,
   sign,
+  steps,
+  store,
   submission,
-  submissionSteps,
   txIdOf,
+  useWorld,
   WINDOW_MAX,
+  world,
 } from "./submission-fixture.ts";
 import { accountLaws } from "./submission-account.contract.ts";
 import { recoveryLaws } from "./submission-recovery.contract.ts";
@@ -35,21 +37,7 @@ export function submissionStoreContract(
   makeWorld: () => Promise<SubmissionStoreWorld>,
 ): void {
   describe(`SubmissionStore contract: ${name}`, () => {
-    let world: SubmissionStoreWorld;
-    let store: SubmissionStore;
-    let steps: SubmissionSteps;
-
-    beforeEach(async () => {
-      world = await makeWorld();
-      store = world.store;
-      steps = submissionSteps(store);
-    });
-    afterEach(() => world.close());
-
-    const enqueue: SubmissionSteps["enqueue"] = (...names) => steps.enqueue(...names);
-    const assign: SubmissionSteps["assign"] = (...call) => steps.assign(...call);
-    const assigned: SubmissionSteps["assigned"] = (...call) => steps.assigned(...call);
-    const stateOf: SubmissionSteps["stateOf"] = (id) => steps.stateOf(id);
+    useWorld(makeWorld);
 
     describe("leadership", () => {
       test("each new leader gets a higher epoch, and only the newest leads", async () => {
@@ -72,20 +60,20 @@ export function submissionStoreContract(
       });
 
       test("the floor raises the next nonce and never lowers it", async () => {
-        const raised = await assigned(await steps.lead(5n), "tx-a");
+        const raised = await steps.assigned(await steps.lead(5n), "tx-a");
         expect(raised.nonce).toBe(5n);
-        const kept = await assigned(await steps.lead(2n), "tx-b");
+        const kept = await steps.assigned(await steps.lead(2n), "tx-b");
         expect(kept.nonce).toBe(6n);
-        const again = await assigned(await steps.lead(9n), "tx-c");
-        expect(again.nonce).toBe(9n);
+        const last = await steps.assigned(await steps.lead(9n), "tx-c");
+        expect(last.nonce).toBe(9n);
       });
 
       test("two leaders fencing: the deposed one changes nothing by any call", async () => {
         const old = await steps.lead(0n);
-        const slot = await assigned(old, "tx-a");
+        const slot = await steps.assigned(old, "tx-a");
         const [waiting] = await steps.certify(old, "tx-b");
         if (waiting === undefined) throw new Error("one was certified");
-        await enqueue("tx-c");
+        await steps.enqueue("tx-c");
         const current = await world.other.becomeLeader(SENDER, 0n);
         const before = await store.liveSlots(SENDER);
 
@@ -94,7 +82,7 @@ export function submissionStoreContract(
           signed += 1;
           return sign(nonce);
         };
-        expect(await assign(old, [waiting], { sign: counting })).toEqual({ kind: "fenced" });
+        expect(await steps.assign(old, [waiting], { sign: counting })).toEqual({ kind: "fenced" });
         expect(await steps.reserve(old, [waiting])).toEqual({ kind: "fenced" });
         expect(signed).toBe(0);
         expect(await store.addAttempt(old, 0n, attempt("BUMP", "late"))).toBe("fenced");
@@ -110,11 +98,11 @@ export function submissionStoreContract(
         expect(await store.abort(old, [txIdOf("tx-c")], "late")).toEqual({ kind: "fenced" });
 
         expect(await store.liveSlots(SENDER)).toEqual(before);
-        expect(await stateOf("tx-a")).toBe("ASSIGNED");
-        expect(await stateOf("tx-b")).toBe("CERTIFIED");
-        expect(await stateOf("tx-c")).toBe("QUEUED");
+        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
+        expect(await steps.stateOf("tx-b")).toBe("CERTIFIED");
+        expect(await steps.stateOf("tx-c")).toBe("QUEUED");
         // And no nonce was lost on the way.
-        const next = await assign(current, [waiting]);
+        const next = await steps.assign(current, [waiting]);
         expect(next).toMatchObject({ kind: "assigned", slot: { nonce: 1n } });
       });
     });
@@ -126,7 +114,7 @@ export function submissionStoreContract(
           { kind: "exists", state: "QUEUED" },
         ]);
         expect(await store.peekQueued(SENDER, 10)).toEqual([itemOf(submission("tx-a"))]);
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({
+        expect(await steps.get("tx-a")).toMatchObject({
           ...submission("tx-a"),
           state: "QUEUED",
           certificate: null,
@@ -138,7 +126,7 @@ export function submissionStoreContract(
       });
 
       test("outcomes come one per input, in order", async () => {
-        await enqueue("tx-b");
+        await steps.enqueue("tx-b");
         const inputs = [submission("tx-c"), submission("tx-b"), submission("tx-a")];
         expect(await store.enqueue(inputs, SENDER)).toEqual([
           { kind: "queued" },
@@ -156,13 +144,13 @@ export function submissionStoreContract(
       });
 
       test("the same id with another value is a conflict, and is quarantined", async () => {
-        await enqueue("tx-a", "tx-b");
+        await steps.enqueue("tx-a", "tx-b");
         const inputs = [submission("tx-a", 8n), submission("tx-b")];
         expect(await store.enqueue(inputs, SENDER)).toEqual([
           { kind: "conflict", storedValue: 7n },
           { kind: "exists", state: "QUEUED" },
         ]);
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({ state: "QUARANTINED", value: 7n });
+        expect(await steps.get("tx-a")).toMatchObject({ state: "QUARANTINED", value: 7n });
         expect(await store.peekQueued(SENDER, 10)).toEqual([itemOf(submission("tx-b"))]);
         // The value that was stored first is still known, and still quarantined.
         expect(await store.enqueue([submission("tx-a")], SENDER)).toEqual([
@@ -174,7 +162,7 @@ export function submissionStoreContract(
         expect(
           await store.enqueue([submission("tx-a", 1n), submission("tx-a", 2n)], SENDER),
         ).toEqual([{ kind: "queued" }, { kind: "conflict", storedValue: 1n }]);
-        expect(await stateOf("tx-a")).toBe("QUARANTINED");
+        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
       });
 
       test("values up to 2^64 - 1 are kept exactly", async () => {
@@ -186,14 +174,14 @@ export function submissionStoreContract(
         const lease = await steps.lead(0n);
         const { certificate } = certifiedBatch(queued);
         await store.certify(lease, certificate);
-        await assign(lease, queued);
+        await steps.assign(lease, queued);
         const [slot] = await store.liveSlots(SENDER);
         expect(slot?.items).toEqual(queued);
       });
 
       test("the queue is read oldest first, up to the limit, per chain", async () => {
-        await enqueue("tx-c", "tx-a");
-        await enqueue("tx-b");
+        await steps.enqueue("tx-c", "tx-a");
+        await steps.enqueue("tx-b");
         await store.enqueue([submission("tx-elsewhere")], { ...SENDER, chainId: 1 });
         const ids = (await store.peekQueued(SENDER, 10)).map(({ txId }) => txId);
         expect(ids).toEqual(["tx-c", "tx-a", "tx-b"]);
@@ -213,11 +201,11 @@ export function submissionStoreContract(
       });
 
       test("a key that belongs to another id refuses the whole call", async () => {
-        await enqueue("tx-a");
+        await steps.enqueue("tx-a");
         const stolen = { ...submission("tx-b"), key: submission("tx-a").key };
         await expectRefused(store.enqueue([submission("tx-c"), stolen], SENDER));
-        expect(await store.get(txIdOf("tx-b"))).toBeNull();
-        expect(await store.get(txIdOf("tx-c"))).toBeNull();
+        expect(await steps.get("tx-b")).toBeNull();
+        expect(await steps.get("tx-c")).toBeNull();
       });
 
       test("counts name every state", async () => {
@@ -225,8 +213,8 @@ export function submissionStoreContract(
         const zero = { ...open, FINALIZED: 0, ABORTED: 0 };
         expect(await store.counts()).toEqual({ ...zero, QUARANTINED: 0 });
         const lease = await steps.lead(0n);
-        await assigned(lease, "tx-a");
-        await enqueue("tx-b", "tx-c");
+        await steps.assigned(lease, "tx-a");
+        await steps.enqueue("tx-b", "tx-c");
         await steps.certify(lease, "tx-d", "tx-e");
         await store.quarantine(lease, txIdOf("tx-c"), "for the count");
         const some = { QUEUED: 1, CERTIFIED: 2, ASSIGNED: 1, QUARANTINED: 1 };
@@ -238,7 +226,7 @@ export function submissionStoreContract(
       test("claims, signs and stores in one step, and reads the slot back", async () => {
         const lease = await steps.lead(3n);
         const items = await steps.certify(lease, "tx-a", "tx-b");
-        const outcome = await assign(lease, items);
+        const outcome = await steps.assign(lease, items);
         const signed = await sign(3n);
         expect(outcome).toMatchObject({
           kind: "assigned",
@@ -257,7 +245,7 @@ export function submissionStoreContract(
         expect(await world.other.liveSlots(SENDER)).toEqual(
           outcome.kind === "assigned" ? [outcome.slot] : [],
         );
-        expect(await store.get(txIdOf("tx-b"))).toMatchObject({ state: "ASSIGNED", nonce: 3n });
+        expect(await steps.get("tx-b")).toMatchObject({ state: "ASSIGNED", nonce: 3n });
         expect(await store.peekCertified(SENDER, 10)).toEqual([]);
       });
 
@@ -265,22 +253,27 @@ export function submissionStoreContract(
         const lease = await steps.lead(0n);
         const never: Sign = () => Promise.reject(new Error("must not sign"));
         const nothing = { kind: "nothing-certified" };
-        expect(await assign(lease, await enqueue("tx-a"), { sign: never })).toEqual(nothing);
-        const taken = (await assigned(lease, "tx-b")).items;
-        expect(await assign(lease, taken, { sign: never })).toEqual(nothing);
-        expect((await assigned(lease, "tx-c")).nonce).toBe(1n);
+        expect(await steps.assign(lease, await steps.enqueue("tx-a"), { sign: never })).toEqual(
+          nothing,
+        );
+        const taken = (await steps.assigned(lease, "tx-b")).items;
+        expect(await steps.assign(lease, taken, { sign: never })).toEqual(nothing);
+        expect((await steps.assigned(lease, "tx-c")).nonce).toBe(1n);
       });
 
       test("crash between sign and commit: a sign that throws changes nothing and burns no nonce", async () => {
         const lease = await steps.lead(0n);
         const items = await steps.certify(lease, "tx-a");
         const crash = new Error("crashed while signing");
-        await expect(assign(lease, items, { sign: () => Promise.reject(crash) })).rejects.toBe(
-          crash,
-        );
+        await expect(
+          steps.assign(lease, items, { sign: () => Promise.reject(crash) }),
+        ).rejects.toBe(crash);
         expect(await store.liveSlots(SENDER)).toEqual([]);
-        expect(await stateOf("tx-a")).toBe("CERTIFIED");
-        expect(await assign(lease, items)).toMatchObject({ kind: "assigned", slot: { nonce: 0n } });
+        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
+        expect(await steps.assign(lease, items)).toMatchObject({
+          kind: "assigned",
+          slot: { nonce: 0n },
+        });
       });
 
       test("an abort before the commit changes nothing and rejects with the signal's reason", async () => {
@@ -296,19 +289,22 @@ export function submissionStoreContract(
         const request = { batch, windowMax: WINDOW_MAX, gasLimit: GAS_LIMIT, sign: aborting };
         const call = store.assign(lease, request, { signal: controller.signal });
         await expect(call).rejects.toBe(reason);
-        expect(await stateOf("tx-a")).toBe("CERTIFIED");
-        expect(await assign(lease, items)).toMatchObject({ kind: "assigned", slot: { nonce: 0n } });
+        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
+        expect(await steps.assign(lease, items)).toMatchObject({
+          kind: "assigned",
+          slot: { nonce: 0n },
+        });
       });
 
       test("a full window takes nothing until a nonce is mined", async () => {
         const lease = await steps.lead(0n);
-        const first = await assigned(lease, "tx-a");
-        await assigned(lease, "tx-b");
+        const first = await steps.assigned(lease, "tx-a");
+        await steps.assigned(lease, "tx-b");
         const items = await steps.certify(lease, "tx-c");
-        expect(await assign(lease, items, { windowMax: 2 })).toEqual({ kind: "window-full" });
-        expect(await stateOf("tx-c")).toBe("CERTIFIED");
+        expect(await steps.assign(lease, items, { windowMax: 2 })).toEqual({ kind: "window-full" });
+        expect(await steps.stateOf("tx-c")).toBe("CERTIFIED");
         await store.markIncluded(lease, 0n, inclusion(firstHash(first), 1n));
-        expect(await assign(lease, items, { windowMax: 2 })).toMatchObject({
+        expect(await steps.assign(lease, items, { windowMax: 2 })).toMatchObject({
           kind: "assigned",
           slot: { nonce: 2n },
         });
@@ -318,7 +314,7 @@ export function submissionStoreContract(
         const lease = await steps.lead(10n);
         const names = Array.from({ length: 6 }, (_, index) => `tx-${index}`);
         const batches = await Promise.all(names.map((name) => steps.certify(lease, name)));
-        const outcomes = await Promise.all(batches.map((items) => assign(lease, items)));
+        const outcomes = await Promise.all(batches.map((items) => steps.assign(lease, items)));
         const nonces = outcomes.map((each) => (each.kind === "assigned" ? each.slot.nonce : -1n));
         expect(nonces.toSorted((a, b) => Number(a - b))).toEqual([10n, 11n, 12n, 13n, 14n, 15n]);
         const slots = await store.liveSlots(SENDER);
@@ -342,32 +338,32 @@ export function submissionStoreContract(
           successor = world.other.becomeLeader(SENDER, 0n);
           return sign(nonce);
         };
-        const outcome = await assign(lease, items, { sign: slow });
+        const outcome = await steps.assign(lease, items, { sign: slow });
         const next = await successor;
         if (next === undefined) throw new Error("the signer ran");
         expect(outcome.kind).toBe("assigned");
         expect(await store.isLeader(lease)).toBe(false);
-        expect(await assigned(next, "tx-b")).toMatchObject({ nonce: 1n });
+        expect(await steps.assigned(next, "tx-b")).toMatchObject({ nonce: 1n });
       });
 
       test("a frozen sender takes no nonce until it is released", async () => {
         const lease = await steps.lead(0n);
         await store.freeze(SENDER, "for the test");
         const items = await steps.certify(lease, "tx-a");
-        expect(await assign(lease, items)).toEqual({ kind: "frozen" });
-        expect(await stateOf("tx-a")).toBe("CERTIFIED");
+        expect(await steps.assign(lease, items)).toEqual({ kind: "frozen" });
+        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
         // A new leader does not unfreeze it.
         const next = await steps.lead(0n);
-        expect(await assign(next, items)).toEqual({ kind: "frozen" });
+        expect(await steps.assign(next, items)).toEqual({ kind: "frozen" });
         await store.unfreeze(SENDER, "ada");
-        expect(await assign(next, items)).toMatchObject({ kind: "assigned" });
+        expect(await steps.assign(next, items)).toMatchObject({ kind: "assigned" });
       });
     });
 
     describe("attempts", () => {
       test("are kept with the nonce, oldest first, and survive a new leader", async () => {
         const lease = await steps.lead(0n);
-        const slot = await assigned(lease, "tx-a");
+        const slot = await steps.assigned(lease, "tx-a");
         expect(await store.addAttempt(lease, 0n, attempt("BUMP", "bump"))).toBe("done");
         const next = await steps.lead(0n);
         expect(await store.addAttempt(next, 0n, attempt("CANCEL", "cancel"))).toBe("done");
@@ -379,7 +375,7 @@ export function submissionStoreContract(
 
       test("the same one again is a no-op; its hash with other bytes is refused", async () => {
         const lease = await steps.lead(0n);
-        await assigned(lease, "tx-a");
+        await steps.assigned(lease, "tx-a");
         await store.addAttempt(lease, 0n, attempt("BUMP", "bump"));
         expect(await store.addAttempt(lease, 0n, attempt("BUMP", "bump"))).toBe("done");
         const forged = { ...attempt("BUMP", "bump"), raw: utf8("other bytes") };
@@ -400,14 +396,14 @@ export function submissionStoreContract(
 
       test("a final nonce takes no more attempts", async () => {
         const lease = await steps.lead(0n);
-        await assigned(lease, "tx-a");
+        await steps.assigned(lease, "tx-a");
         await store.markFinalized(lease, 0n, again("tx-a"));
         await expectRefused(store.addAttempt(lease, 0n, attempt("BUMP", "late")));
       });
 
       test("sends are counted, and a send of an unknown hash is forgotten", async () => {
         const lease = await steps.lead(0n);
-        const hash = firstHash(await assigned(lease, "tx-a"));
+        const hash = firstHash(await steps.assigned(lease, "tx-a"));
         await store.noteSent(hash, "accepted");
         await store.noteSent(hash, "x".repeat(1_000));
         await store.noteSent(hexOf("unknown"), "accepted");
@@ -419,10 +415,10 @@ export function submissionStoreContract(
     describe("inclusion and reorg", () => {
       test("include, reorg, include elsewhere, finalize", async () => {
         const lease = await steps.lead(0n);
-        const slot = await assigned(lease, "tx-a", "tx-b");
+        const slot = await steps.assigned(lease, "tx-a", "tx-b");
         const mined = firstHash(slot);
         expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({
+        expect(await steps.get("tx-a")).toMatchObject({
           state: "INCLUDED",
           txHash: mined,
           blockNumber: 5n,
@@ -434,7 +430,7 @@ export function submissionStoreContract(
 
         expect(await store.markReorged(lease, 0n, "block 5 is not canonical")).toBe("done");
         expect(await store.liveSlots(SENDER)).toEqual([slot]);
-        expect(await store.get(txIdOf("tx-b"))).toMatchObject({
+        expect(await steps.get("tx-b")).toMatchObject({
           state: "ASSIGNED",
           nonce: 0n,
           txHash: null,
@@ -442,20 +438,10 @@ export function submissionStoreContract(
         });
 
         await store.markIncluded(lease, 0n, inclusion(mined, 6n));
-        const finalized = { outcome: "finalized", txHash: mined } as const;
-        const items = [
-          { txId: txIdOf("tx-a"), ...finalized },
-          { txId: txIdOf("tx-b"), ...finalized },
-        ];
-        const final = {
-          state: "FINALIZED_OK",
-          blockNumber: 6n,
-          items,
-          requeuesMax: REQUEUES_MAX,
-        } as const;
+        const final = recorded(mined, 6n, "tx-a", "tx-b");
         expect(await store.markFinalized(lease, 0n, final)).toBe("done");
         expect(await store.liveSlots(SENDER)).toEqual([]);
-        const done = await store.get(txIdOf("tx-b"));
+        const done = await steps.get("tx-b");
         expect(done).toMatchObject({
           state: "FINALIZED",
           nonce: 0n,
@@ -467,31 +453,25 @@ export function submissionStoreContract(
 
       test("every step repeated is a no-op", async () => {
         const lease = await steps.lead(0n);
-        const mined = firstHash(await assigned(lease, "tx-a"));
+        const mined = firstHash(await steps.assigned(lease, "tx-a"));
         await store.markReorged(lease, 0n, "never included");
-        expect(await stateOf("tx-a")).toBe("ASSIGNED");
+        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
         await store.markIncluded(lease, 0n, inclusion(mined, 5n));
         expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
-        const final = {
-          state: "FINALIZED_OK",
-          blockNumber: 5n,
-          items,
-          requeuesMax: REQUEUES_MAX,
-        } as const;
+        const final = recorded(mined, 5n, "tx-a");
         await store.markFinalized(lease, 0n, final);
-        const once = await store.get(txIdOf("tx-a"));
+        const once = await steps.get("tx-a");
         expect(await store.markFinalized(lease, 0n, final)).toBe("done");
         expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        expect(await store.get(txIdOf("tx-a"))).toEqual(once);
+        expect(await steps.get("tx-a")).toEqual(once);
       });
 
       test("found in another block without a reorg between, it stands in the newer one", async () => {
         const lease = await steps.lead(0n);
-        const mined = firstHash(await assigned(lease, "tx-a"));
+        const mined = firstHash(await steps.assigned(lease, "tx-a"));
         await store.markIncluded(lease, 0n, inclusion(mined, 5n));
         await store.markIncluded(lease, 0n, inclusion(mined, 7n));
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({
+        expect(await steps.get("tx-a")).toMatchObject({
           state: "INCLUDED",
           blockNumber: 7n,
         });
@@ -501,7 +481,7 @@ export function submissionStoreContract(
         "a %s inclusion takes the nonce but includes no submission",
         async (how) => {
           const lease = await steps.lead(0n);
-          const original = firstHash(await assigned(lease, "tx-a"));
+          const original = firstHash(await steps.assigned(lease, "tx-a"));
           const cancel = attempt("CANCEL", "cancel");
           await store.addAttempt(lease, 0n, cancel);
           // First it looked well, then another block told otherwise.
@@ -510,115 +490,90 @@ export function submissionStoreContract(
             how === "reverted" ? inclusion(original, 6n, "reverted") : inclusion(cancel.hash, 6n);
           expect(await store.markIncluded(lease, 0n, second)).toBe("done");
           expect(await store.liveSlots(SENDER)).toMatchObject([{ state: "INCLUDED" }]);
-          expect(await stateOf("tx-a")).toBe("ASSIGNED");
+          expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
         },
       );
 
       test("a hash that was never signed for the nonce is refused", async () => {
         const lease = await steps.lead(0n);
-        await assigned(lease, "tx-a");
-        const other = firstHash(await assigned(lease, "tx-b"));
+        await steps.assigned(lease, "tx-a");
+        const other = firstHash(await steps.assigned(lease, "tx-b"));
         await expectRefused(store.markIncluded(lease, 0n, inclusion(other, 5n)));
         await expectRefused(store.markIncluded(lease, 7n, inclusion(other, 5n)));
-        expect(await stateOf("tx-a")).toBe("ASSIGNED");
+        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
       });
     });
 
     describe("finality", () => {
       test("what the nonce did not record goes again, with its certificate and at its place", async () => {
         const lease = await steps.lead(0n);
-        const mined = firstHash(await assigned(lease, "tx-a", "tx-b", "tx-c"));
+        const mined = firstHash(await steps.assigned(lease, "tx-a", "tx-b", "tx-c"));
         await steps.certify(lease, "tx-z");
-        // INCLUDED once, so that the way back leads through ASSIGNED.
+        // Also what was INCLUDED goes again.
         await store.markIncluded(lease, 0n, inclusion(mined, 5n));
         const items = [
           { txId: txIdOf("tx-a"), outcome: "again", txHash: null },
           { txId: txIdOf("tx-b"), outcome: "quarantine", txHash: null },
           { txId: txIdOf("tx-c"), outcome: "finalized", txHash: mined },
         ] as const;
-        const final = {
-          state: "FINALIZED_REVERTED",
-          blockNumber: 5n,
-          items,
-          requeuesMax: REQUEUES_MAX,
-        } as const;
+        const final = { ...again(), state: "FINALIZED_REVERTED", blockNumber: 5n, items } as const;
         expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({ state: "CERTIFIED", nonce: null });
-        expect(await stateOf("tx-b")).toBe("QUARANTINED");
-        expect(await stateOf("tx-c")).toBe("FINALIZED");
+        expect(await steps.get("tx-a")).toMatchObject({ state: "CERTIFIED", nonce: null });
+        expect(await steps.stateOf("tx-b")).toBe("QUARANTINED");
+        expect(await steps.stateOf("tx-c")).toBe("FINALIZED");
         const batch = ["tx-a", "tx-b", "tx-c"].map((id) => itemOf(submission(id)));
         expect(await store.peekCertified(SENDER, 10)).toMatchObject([
           certifiedBatch(batch),
           certifiedBatch([itemOf(submission("tx-z"))]),
         ]);
-        expect(await assign(lease, batch)).toMatchObject({ slot: { nonce: 1n, items: batch } });
+        expect(await steps.assign(lease, batch)).toMatchObject({
+          slot: { nonce: 1n, items: batch },
+        });
         // The repetition of the old step does not take them back.
         expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({ state: "ASSIGNED", nonce: 1n });
-        expect(await stateOf("tx-c")).toBe("FINALIZED");
+        expect(await steps.get("tx-a")).toMatchObject({ state: "ASSIGNED", nonce: 1n });
+        expect(await steps.stateOf("tx-c")).toBe("FINALIZED");
       });
 
       test("an item that was quarantined meanwhile stays so when its nonce is final", async () => {
         const lease = await steps.lead(0n);
-        const mined = firstHash(await assigned(lease, "tx-a"));
+        const mined = firstHash(await steps.assigned(lease, "tx-a"));
         await store.enqueue([submission("tx-a", 8n)], SENDER);
-        expect(await stateOf("tx-a")).toBe("QUARANTINED");
+        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
         // The bytes are signed; the slot still names what they carry.
         expect(await store.liveSlots(SENDER)).toMatchObject([{ items: [{ txId: "tx-a" }] }]);
-        const items = [{ txId: txIdOf("tx-a"), outcome: "finalized", txHash: mined }] as const;
-        await store.markFinalized(lease, 0n, {
-          state: "FINALIZED_OK",
-          blockNumber: 5n,
-          items,
-          requeuesMax: REQUEUES_MAX,
-        });
-        expect(await stateOf("tx-a")).toBe("QUARANTINED");
+        await store.markFinalized(lease, 0n, recorded(mined, 5n, "tx-a"));
+        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
         expect(await store.liveSlots(SENDER)).toEqual([]);
       });
 
       test("an outcome that forgets an item, or names a stranger, is refused whole", async () => {
         const lease = await steps.lead(0n);
-        await assigned(lease, "tx-a", "tx-b");
-        const a = { txId: txIdOf("tx-a"), outcome: "again", txHash: null } as const;
-        const b = { ...a, txId: txIdOf("tx-b") };
-        const stranger = { ...a, txId: txIdOf("tx-stranger") };
-        for (const items of [[a], [a, b, stranger]]) {
-          const final = {
-            state: "FINALIZED_FOREIGN",
-            blockNumber: 5n,
-            items,
-            requeuesMax: REQUEUES_MAX,
-          } as const;
+        await steps.assigned(lease, "tx-a", "tx-b");
+        for (const final of [again("tx-a"), again("tx-a", "tx-b", "tx-stranger")])
           await expectRefused(store.markFinalized(lease, 0n, final));
-        }
         expect(await store.liveSlots(SENDER)).toMatchObject([{ state: "SIGNED" }]);
-        expect(await stateOf("tx-a")).toBe("ASSIGNED");
+        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
       });
 
       test("a final nonce never moves again", async () => {
         const lease = await steps.lead(0n);
-        const mined = firstHash(await assigned(lease, "tx-a"));
-        const items = [{ txId: txIdOf("tx-a"), outcome: "again", txHash: null }] as const;
-        const final = {
-          state: "FINALIZED_FOREIGN",
-          blockNumber: null,
-          items,
-          requeuesMax: REQUEUES_MAX,
-        } as const;
+        const mined = firstHash(await steps.assigned(lease, "tx-a"));
+        const final = { ...again("tx-a"), blockNumber: null };
         await store.markFinalized(lease, 0n, final);
         const other = { ...final, state: "FINALIZED_OK" } as const;
         await expectRefused(store.markFinalized(lease, 0n, other));
         await expectRefused(store.markIncluded(lease, 0n, inclusion(mined, 5n)));
         await expectRefused(store.markReorged(lease, 0n, "too deep"));
-        expect(await stateOf("tx-a")).toBe("CERTIFIED");
+        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
       });
 
       test("what the contract already holds is settled without a nonce", async () => {
         const lease = await steps.lead(0n);
-        await enqueue("tx-a");
+        await steps.enqueue("tx-a");
         expect(await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n)).toBe("done");
         expect(await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 5n)).toBe("done");
-        expect(await store.get(txIdOf("tx-a"))).toMatchObject({
+        expect(await steps.get("tx-a")).toMatchObject({
           state: "FINALIZED",
           nonce: null,
           txHash: null,
@@ -629,10 +584,10 @@ export function submissionStoreContract(
 
       test("quarantine is a no-op when repeated, and too late after finality", async () => {
         const lease = await steps.lead(0n);
-        await enqueue("tx-a", "tx-b");
+        await steps.enqueue("tx-a", "tx-b");
         expect(await store.quarantine(lease, txIdOf("tx-a"), "guard differs")).toBe("done");
         expect(await store.quarantine(lease, txIdOf("tx-a"), "again")).toBe("done");
-        expect(await stateOf("tx-a")).toBe("QUARANTINED");
+        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
         await expectRefused(store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n));
         await store.markAlreadyRecorded(lease, txIdOf("tx-b"), 4n);
         await expectRefused(store.quarantine(lease, txIdOf("tx-b"), "too late"));
@@ -643,7 +598,7 @@ export function submissionStoreContract(
     describe("confirmation and retention", () => {
       test("finalized submissions are unconfirmed, oldest first, until marked", async () => {
         const lease = await steps.lead(0n);
-        await enqueue("tx-a", "tx-b", "tx-c");
+        await steps.enqueue("tx-a", "tx-b", "tx-c");
         for (const id of ["tx-c", "tx-a"]) await store.markAlreadyRecorded(lease, txIdOf(id), 4n);
         const waiting = await store.unconfirmed(10);
         expect(new Set(waiting.map(({ txId }) => txId))).toEqual(new Set(["tx-c", "tx-a"]));
@@ -663,7 +618,7 @@ export function submissionStoreContract(
 
       test("tombstone: an archived id can never be enqueued again", async () => {
         const lease = await steps.lead(0n);
-        await enqueue("tx-a");
+        await steps.enqueue("tx-a");
         await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n);
         await store.markConfirmed([txIdOf("tx-a")]);
         await world.archive(txIdOf("tx-a"));
@@ -681,13 +636,13 @@ export function submissionStoreContract(
         await expect(store.becomeLeader(SENDER, 0n, options)).rejects.toBe(reason);
         await expect(store.enqueue([submission("tx-a")], SENDER, options)).rejects.toBe(reason);
         await expect(store.counts(options)).rejects.toBe(reason);
-        expect(await store.get(txIdOf("tx-a"))).toBeNull();
+        expect(await steps.get("tx-a")).toBeNull();
       });
     });
 
-    certificateLaws(() => world);
-    reservationLaws(() => world);
-    accountLaws(() => world);
-    recoveryLaws(() => world);
+    certificateLaws();
+    reservationLaws();
+    accountLaws();
+    recoveryLaws();
   });
 }

@@ -1,10 +1,15 @@
-import { assert, equalBytes, isLiveSlot, isOpenSubmission } from "@quorate/core";
-import type { Sender, SenderLease, SubmissionStore } from "@quorate/ports";
+import { assert, carriesBatch, equalBytes, isLiveSlot, isOpenSubmission } from "@quorate/core";
+import type {
+  NewAttempt,
+  Sender,
+  SenderLease,
+  SubmissionStore,
+  TakeRefusal,
+  TakeRequest,
+} from "@quorate/ports";
 
 import {
-  carriesBatch,
   certifiedBatchOf,
-  type NewAttempt,
   refused,
   type SenderRow,
   type SlotRow,
@@ -142,17 +147,11 @@ interface Claim {
   readonly rows: readonly SubmissionRow[];
 }
 
-type ClaimRequest = Parameters<SubmissionStore["reserve"]>[1];
-type Refusal = Exclude<
-  Awaited<ReturnType<SubmissionStore["reserve"]>>,
-  { readonly kind: "reserved" }
->;
-
 function claimed(
   tables: SubmissionTables,
   lease: SenderLease,
-  request: ClaimRequest,
-): Claim | Refusal {
+  request: TakeRequest,
+): Claim | TakeRefusal {
   const sender = tables.held(lease);
   if (sender === null) return { kind: "fenced" };
   if (sender.frozen !== null) return { kind: "frozen" };
@@ -169,7 +168,7 @@ function take(
   tables: SubmissionTables,
   lease: SenderLease,
   { sender, rows }: Claim,
-  { batch, gasLimit }: ClaimRequest,
+  { batch, gasLimit }: TakeRequest,
   state: "SIGNED" | "RESERVED",
 ): SlotRow {
   const nonce = sender.nextNonce;

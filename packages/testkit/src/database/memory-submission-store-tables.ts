@@ -1,5 +1,4 @@
 import {
-  type AttemptKind,
   assert,
   type Bytes32,
   type Certificate,
@@ -16,10 +15,10 @@ import {
   type CertifiedBatch,
   type FencedOutcome,
   type Hex,
+  type NewAttempt,
   type NewSubmission,
   type Sender,
   type SenderLease,
-  type SignedTransaction,
   type Slot,
   type SlotTransition,
   StoreError,
@@ -89,9 +88,6 @@ export interface SlotRow {
   state: SlotState;
   included: Slot["included"];
 }
-
-export type NewAttempt = SignedTransaction &
-  Pick<Attempt, "kind" | "maxFeePerGasWei" | "maxPriorityFeePerGasWei">;
 
 /** A request that no state of the database makes right: a bug in the caller. */
 export function refused(message: string): StoreError {
@@ -283,10 +279,6 @@ export class SubmissionTables {
   log(entry: Omit<OperatorLogEntry, "atMs">): void {
     this.operatorLog.push({ ...entry, atMs: this.options.nowMs() });
   }
-}
-
-export function carriesBatch(kind: AttemptKind): boolean {
-  return kind === "ORIGINAL" || kind === "BUMP";
 }
 
 export function certifiedBatchOf({ certificates }: SubmissionTables, id: Bytes32): CertifiedBatch {

@@ -13,7 +13,7 @@ export const scenario = alone({
     {
       rule: "what trustees have signed is anybody's to deliver",
       module: "submitter/src/api.ts",
-      text: "await submissions.certificateOf(txId.value, within())",
+      text: "await submissions.certificateOf(txId, within())",
       instead: "null",
     },
   ],

@@ -1,8 +1,7 @@
 import { recordKeyOf } from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
 import { valueOf } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { address, ClaimsStage, SETTLE_MS } from "../testing/claims-world.ts";
+import { ClaimsStage, SETTLE_MS } from "../testing/claims-world.ts";
 import { tx } from "../testing/node-world.ts";
 
 let stage: ClaimsStage;
@@ -12,6 +11,10 @@ beforeEach(async () => {
 });
 
 afterEach(() => stage.close());
+
+function queueAway(operation: string): void {
+  if (operation === "enqueue") throw new Error("away");
+}
 
 describe("what was submitted before", () => {
   /** Takes an id through to FINALIZED in the database, as an earlier life did. */
@@ -79,9 +82,7 @@ describe("crashes and repetitions", () => {
   });
 
   test("a trustee that signs a second value after the claim takes nothing back, even when it was the t-th", async () => {
-    stage.storeFault = (operation, when) => {
-      if (operation === "enqueue" && when === "before") throw new Error("away");
-    };
+    stage.storeFault = queueAway;
     const first = await stage.start();
     await stage.votes("tx", [7, 7, 7, 7, null]);
     await stage.world.clock.advance(SETTLE_MS + 50);
@@ -97,9 +98,7 @@ describe("crashes and repetitions", () => {
   });
 
   test("a crash between claim and queue is made good at the next start", async () => {
-    stage.storeFault = (operation, when) => {
-      if (operation === "enqueue" && when === "before") throw new Error("away");
-    };
+    stage.storeFault = queueAway;
     const first = await stage.start();
     await stage.votes("tx", [7, 7, 7, 7, 7]);
     await stage.world.clock.advance(50);
@@ -114,9 +113,7 @@ describe("crashes and repetitions", () => {
   });
 
   test("a crash is made good even when somebody dissented meanwhile", async () => {
-    stage.storeFault = (operation, when) => {
-      if (operation === "enqueue" && when === "before") throw new Error("away");
-    };
+    stage.storeFault = queueAway;
     const first = await stage.start();
     await stage.votes("tx", [7, 7, 7, 7, null]);
     await stage.world.clock.advance(SETTLE_MS + 50);
@@ -190,20 +187,16 @@ test("with nothing to claim it waits for news and does not look again and again"
 });
 
 describe("confirmation", () => {
-  async function finalize(lease: SenderLease, txId: string): Promise<void> {
-    await stage.submissions.markAlreadyRecorded(lease, tx(txId), 5n);
+  async function finalize(txId: string): Promise<void> {
+    await stage.submissions.markAlreadyRecorded(stage.lease, tx(txId), 5n);
     stage.chain.plant(tx(txId), valueOf(7));
   }
 
   test("what is final is confirmed once, and confirming again changes nothing", async () => {
-    const lease = await stage.submissions.becomeLeader(
-      { chainId: stage.chain.chainId, address },
-      0n,
-    );
     const { claims, signal } = await stage.start();
     await stage.votes("tx", [7, 7, 7, 7, 7]);
     await stage.world.clock.advance(50);
-    await finalize(lease, "tx");
+    await finalize("tx");
     expect(await claims.confirmOnce({ signal })).toBe(1);
     expect(await claims.confirmOnce({ signal })).toBe(0);
     expect(await stage.status("tx")).toBe("CONFIRMED");
@@ -212,14 +205,10 @@ describe("confirmation", () => {
   });
 
   test("a lost reply of the confirmation is found out by reading, not by writing again", async () => {
-    const lease = await stage.submissions.becomeLeader(
-      { chainId: stage.chain.chainId, address },
-      0n,
-    );
     const process = await stage.start();
     await stage.votes("tx", [7, 7, 7, 7, 7]);
     await stage.world.clock.advance(50);
-    await finalize(lease, "tx");
+    await finalize("tx");
     let losses = 1;
     process.fault = (operation) =>
       operation === "commit" && losses-- > 0 ? { loseReply: true } : null;
@@ -228,5 +217,37 @@ describe("confirmation", () => {
     await claims.confirmOnce({ signal });
     expect(await stage.submissions.unconfirmed(10)).toEqual([]);
     expect(stage.world.changes("status").filter((c) => c.status === "CONFIRMED")).toHaveLength(1);
+  });
+});
+
+describe("a writer of PostgreSQL", () => {
+  test("a row that calls an unpaid result final confirms nothing, and is a problem until the contract holds it", async () => {
+    const { claims, problems, signal } = await stage.start();
+    const { clusterId, epoch } = stage.world.cluster.set;
+    const txId = tx("a");
+    const key = recordKeyOf(clusterId, txId);
+    const row = { txId, key, value: valueOf(7), epoch, decisionRevision: 1n };
+    await stage.submissions.enqueue([row], stage.lease);
+    await stage.submissions.markAlreadyRecorded(stage.lease, txId, 1n);
+    await stage.votes("a", [7, 7, 7, 7, 7]);
+    await stage.world.clock.advance(1_000);
+    expect(await claims.confirmOnce({ signal })).toBe(0);
+    expect(await stage.status("a")).toBe("SUBMITTED");
+    expect(problems.text).toContain("a among them: they are not paid");
+    stage.chain.plant(txId, valueOf(7));
+    expect(await claims.confirmOnce({ signal })).toBe(1);
+    expect([await stage.status("a"), problems.text]).toEqual(["CONFIRMED", null]);
+  });
+
+  test("a row that calls a decided result aborted is a problem, and holds up nothing else", async () => {
+    const { queued, problems } = await stage.start();
+    await stage.submissions.abort(stage.lease, [tx("a")], "forged");
+    for (const id of ["a", "b"]) await stage.votes(id, [7, 7, 7, 7, 7]);
+    await stage.world.clock.advance(1_000);
+    expect(queued).toEqual(["b"]);
+    expect(problems.text).toContain("a among them: PostgreSQL says that they are aborted for good");
+    stage.submissions.abortedAmong = async () => new Set();
+    await stage.world.clock.advance(61_000);
+    expect(await stage.status("a")).toBe("SUBMITTED");
   });
 });
