@@ -242,7 +242,7 @@ test("a restore runs no code and makes no table that a writer of the database ha
   expect(await senderOf(schema)).toEqual(RESTORED);
   await expect(admin.query(`SELECT FROM ${schema}."ん"`)).rejects.toThrow("does not exist");
   // The release's own guards are back.
-  await expect(admin.query(`DELETE FROM ${schema}.operator_log`)).rejects.toThrow("refused");
+  await expect(admin.query(`DELETE FROM ${schema}.sender`)).rejects.toThrow("never deleted");
 });
 
 test("a pg_restore whose script does not restrict psql is refused", async () => {
