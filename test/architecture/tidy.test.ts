@@ -16,10 +16,6 @@ const LINES_MAX = 500;
 const CONTRACT_LINES_MAX = 1_000;
 /** Longer ones, each with its own limit. An entry that is no longer needed fails, too. */
 const LONG_FILES: Readonly<Record<string, { readonly linesMax: number; readonly why: string }>> = {
-  "packages/testkit/src/tally/memory-tally-store.ts": {
-    linesMax: 650,
-    why: "stands for a whole server: revisions, watches, leases and elections share its state",
-  },
   "packages/testkit/src/chain/memory-chain.ts": {
     linesMax: 600,
     why: "stands for a whole chain: blocks, pool, balances and records change together",

@@ -1,128 +1,128 @@
+import { assert, type BanReason, type EvidenceGrade, type TxId } from "@quorate/core";
 import {
-  assert,
-  type Charter,
-  type Evidence,
-  type EvidenceGrade,
-  type NodeId,
-  type PeerId,
-  parseEpoch,
-  TX_STATUSES,
-  type TxRecord,
-  type TxStatus,
-  unwrap,
-  type Violation,
-  type ViolationType,
-} from "@quorate/core";
-import {
-  type BanEntry,
+  type OpenTransaction,
   StoreError,
-  type TallyMaintenance,
-  type TallyStore,
   type TxCommit,
   type VersionedSnapshot,
 } from "@quorate/ports";
-import { type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
-import { type CommitEntry, TALLY_TXS, type TallyCommand, type TallyTx } from "./tally-commands.ts";
-import { type ModelSubject, type TallyModel, violationKey } from "./tally-model.ts";
-
-type Store = TallyStore & TallyMaintenance;
+import { type TallyClient, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
+import { expect } from "vitest";
+import { unordered } from "./canonical.ts";
+import { type CommitEntry, TALLY_TXS, type TallyCommand } from "./tally-commands.ts";
 
 const START_MS = Date.UTC(2026, 0, 1);
-const EPOCH = unwrap(parseEpoch(1));
 const PAGE = 2;
-const ABSENT = 0n;
+const TX_IDS = TALLY_TXS.map(txIdOf);
 
-/** What one step left in a store, in the store's own revisions. */
-interface Moment {
-  readonly revision: bigint;
-  readonly versions: ReadonlyMap<TallyTx, bigint>;
-  readonly banVersions: ReadonlyMap<number, bigint>;
-  readonly epochVersion: bigint;
+type Moment = Awaited<ReturnType<typeof momentOf>>;
+
+/** What a step left in a store, in the store's own revisions. */
+async function momentOf(store: TallyClient) {
+  const [revision, txs, bans, config] = await Promise.all([
+    store.revision(),
+    Promise.all(TX_IDS.map((txId) => store.read(txId))),
+    store.readBans(),
+    store.readConfig(),
+  ]);
+  assert(
+    [...txs, bans].every((read) => read.revision === revision),
+    "nobody else writes, so every read is of the newest revision",
+  );
+  return { revision, txs: new Map(txs.map((tx) => [tx.snapshot.txId, tx])), bans, config };
 }
 
-/** Carries the commands out on one store, and tells what it answers and holds in the model's words. */
+/** Carries commands out on one store. It reports steps in the place of revisions: on these two stores can agree. */
 export class TallyDriver {
-  readonly name: string;
-  readonly store: Store;
+  readonly store: TallyClient;
+  /** One for each step, after the one of the new cluster. */
+  readonly moments: Moment[] = [];
   readonly #fixture: TallyFixture;
-  readonly #moments: Moment[] = [];
+  /** By node: where its newest write of receipts began, and its highest number. */
+  readonly #receipts = new Map<number, readonly [first: number, last: number]>();
 
-  constructor(name: string, store: Store, fixture: TallyFixture) {
-    this.name = name;
+  constructor(store: TallyClient, fixture: TallyFixture) {
     this.store = store;
     this.#fixture = fixture;
   }
 
   async open(): Promise<void> {
-    const { charter } = this.#fixture;
-    assert((await this.store.initCluster(charter)) === "created", "the cluster is new");
-    await this.#remember();
+    expect(await this.store.initCluster(this.#fixture.charter)).toBe("created");
+    this.moments.push(await momentOf(this.store));
   }
 
-  /** The store's revision after a step. */
-  revisionAfter(step: number): bigint {
-    return this.#moment(step).revision;
+  /** What a caller read so many steps ago. */
+  ago(age: number): Moment {
+    return this.moments.at(-1 - age) ?? this.moments[0] ?? expect.fail("it is open");
   }
 
-  /** The step that made a revision: what two stores can agree on. */
+  /** The step that made a revision; 0 for none. */
   stepOf(revision: bigint): number {
-    const step = this.#moments.findIndex((moment) => moment.revision >= revision);
-    return step < 0 ? this.#moments.length : step;
+    const step = this.moments.findIndex((moment) => moment.revision >= revision);
+    return step < 0 ? this.moments.length : step;
   }
 
-  /** @param model as it is before the command is applied to it */
-  async perform(command: TallyCommand, model: TallyModel): Promise<unknown> {
-    try {
-      return await this.#call(command, model);
-    } catch (error) {
+  /** @returns the store's answer, and everything that a caller can read after it */
+  async perform(command: TallyCommand): Promise<unknown> {
+    const answer = await this.#call(command).catch((error: unknown) => {
       if (error instanceof StoreError && error.code === "REFUSED") return "REFUSED";
       throw error;
-    }
+    });
+    this.moments.push(await momentOf(this.store));
+    const { txs, bans, config } = this.ago(0);
+    return {
+      answer,
+      txs: [...txs.values()].map((tx) => this.#shown(tx)),
+      bans: bans.bans,
+      banSteps: new Map([...bans.versions].map(([peer, version]) => [peer, this.stepOf(version)])),
+      config: { ...config, epochVersion: this.stepOf(config.epochVersion) },
+      receipts: await this.store.readReceipts(100),
+      listed: await this.#listed(),
+      count: await this.store.countTransactions(),
+      violations: await this.#violations(),
+    };
   }
 
-  async #call(command: TallyCommand, model: TallyModel): Promise<unknown> {
+  async #call(command: TallyCommand): Promise<unknown> {
     const { store } = this;
     switch (command.kind) {
       case "commit": {
-        const epoch = this.#moment(model.readAt(command.epochAge)).epochVersion;
+        const commits = command.entries.map((entry) => this.#commitOf(entry));
         const outcomes = await store.commit(
-          command.entries.map((entry) => this.#commitOf(entry, model)),
-          epoch,
+          commits,
+          this.ago(command.epochAge).config.epochVersion,
         );
-        return outcomes.map((outcome) =>
-          outcome.kind === "committed"
-            ? { kind: outcome.kind }
-            : {
-                kind: outcome.kind,
-                fresh: this.#snapshot(outcome.fresh),
-                bans: [...outcome.bans].map(([peer, grade]) => [this.#nodeOf(peer), grade]),
-              },
+        return outcomes.map((one) =>
+          one.kind === "committed" ? one.kind : { ...one, fresh: this.#shown(one.fresh) },
         );
       }
       case "violation": {
-        const { tx, node, type, grade, named } = command;
-        const violation = this.#violation(tx, node, type, grade, named, model.step);
-        const ban = this.#ban(node, grade, type, model.step, named);
-        return await store.recordViolation({ violation, ban });
+        const { violation, ban } = this.#offence(command.tx, command);
+        const nodeId = command.named ? ban.nodeId : null;
+        const entry = { violation: { ...violation, nodeId }, ban: { ...ban, nodeId } };
+        return await store.recordViolation(entry);
       }
       case "ban": {
-        const { tx, node, grade, age } = command;
-        const violation = this.#violation(tx, node, "DOUBLE_VOTING", grade, true, model.step);
-        const ban = this.#ban(node, grade, "DOUBLE_VOTING", model.step);
-        const version = this.#moment(model.readAt(age)).banVersions.get(node) ?? ABSENT;
-        return await store.restoreBan({ violation, ban }, version);
+        const entry = this.#offence(command.tx, { ...command, type: "DOUBLE_VOTING" });
+        const version = this.ago(command.age).bans.versions.get(entry.ban.peerId) ?? 0n;
+        return await store.restoreBan(entry, version);
       }
       case "receipts": {
-        const { first } = model.receiptsOf(command);
-        const receipts = Array.from({ length: command.count }, (_, i) =>
-          this.#fixture.receipt(command.node, first + i, START_MS + (first + i) * 10),
+        // The next numbers, or those of the last write again, and perhaps more.
+        const { node, again, count } = command;
+        const [before, last] = this.#receipts.get(node) ?? [1, 0];
+        const first = again ? before : last + 1;
+        this.#receipts.set(node, [first, Math.max(last, first + count - 1)]);
+        const receipts = Array.from({ length: count }, (_, i) =>
+          this.#fixture.receipt(node, first + i, START_MS + (first + i) * 10),
         );
-        await store.recordReceipts(receipts);
-        return "kept";
+        return await store.recordReceipts(receipts);
       }
       case "trustees": {
-        const { epochVersion } = this.#moment(model.readAt(command.age));
-        const charter = this.#charterOf(command, (await store.readConfig()).set);
+        const { members, age, what } = command;
+        let charter = this.ago(0).config.set;
+        for (let i = 0; i < { "in-force": 0, next: 1, "too-far": 2 }[what]; i++)
+          charter = this.#fixture.next(charter, members, members.length);
+        const { epochVersion } = this.ago(age).config;
         return await store.advanceCharter({ charter, signatures: [] }, epochVersion);
       }
       case "purge":
@@ -130,7 +130,7 @@ export class TallyDriver {
           command.requests.map(({ tx, level, age }) => ({
             txId: txIdOf(tx),
             level,
-            throughRevision: this.revisionAfter(model.readAt(age)),
+            throughRevision: this.ago(age).revision,
           })),
         );
       default:
@@ -138,258 +138,93 @@ export class TallyDriver {
     }
   }
 
-  #charterOf(
-    { members, what }: Extract<TallyCommand, { kind: "trustees" }>,
-    inForce: Charter,
-  ): Charter {
-    if (what === "in-force") return inForce;
-    const next = this.#fixture.next(inForce, members, members.length);
-    return what === "next" ? next : this.#fixture.next(next, members, members.length);
-  }
-
-  #commitOf(entry: CommitEntry, model: TallyModel): TxCommit {
-    const { tx, age, votes, status, withRecord, decision, violations, bans } = entry;
+  #commitOf({ tx, age, bansAge, status, decision, ...entry }: CommitEntry): TxCommit {
     const txId = txIdOf(tx);
-    const touched = new Set(votes.map(({ value }) => value));
+    const newVotes = entry.votes.map((v) => this.#fixture.vote(v.node, txId, valueOf(v.value)));
+    const all = [...(this.ago(0).txs.get(txId)?.snapshot.votes.values() ?? []), ...newVotes];
+    const countOf = (value: bigint): number => all.filter((v) => v.vote.value === value).length;
+    const isAbort = status === "ABORTED_BYZANTINE";
+    const submit = { kind: "SUBMIT", value: valueOf(7) } as const;
+    const abort = { kind: "ABORT", reason: "SPLIT_VOTE" } as const;
+    const record = {
+      epoch: this.#fixture.charter.epoch,
+      excluded: [],
+      openedAtMs: this.moments.length,
+      deadlineAtMs: null,
+      value: status === "COLLECTING" || isAbort ? null : submit.value,
+      unanimous: false,
+      thresholdAtMs: null,
+      reason: isAbort ? abort.reason : null,
+      offenders: [],
+      absent: null,
+      chain: null,
+    };
     return {
-      version: this.#moment(model.readAt(age)).versions.get(tx) ?? ABSENT,
-      bansSeen: this.revisionAfter(model.readAt(entry.bansAge)),
+      version: this.ago(age).txs.get(txId)?.version ?? 0n,
+      bansSeen: this.ago(bansAge).revision,
       writes: {
         txId,
-        newVotes: votes.map(({ node, value }) => this.#fixture.vote(node, txId, valueOf(value))),
-        counts: new Map(
-          [...touched].map((value) => [valueOf(value), model.countWith(entry, value)]),
-        ),
+        newVotes,
+        counts: new Map(newVotes.map(({ vote }) => [vote.value, countOf(vote.value)])),
         status,
-        record: withRecord ? recordOf(status, model.step) : null,
-        decision:
-          decision === null
-            ? null
-            : decision === "SUBMIT"
-              ? { kind: "SUBMIT", value: valueOf(7) }
-              : { kind: "ABORT", reason: "SPLIT_VOTE" },
-        violations: violations.map(({ node, type }) => ({
-          ...this.#violation(tx, node, type, "OPINION", true, model.step),
-          nodeId: this.#member(node).nodeId,
-        })),
-        bans: bans.map(({ node, grade }) => ({
-          ...this.#ban(node, grade, "MINORITY_VOTE", model.step),
-          nodeId: this.#member(node).nodeId,
-        })),
+        record: entry.withRecord ? record : null,
+        decision: decision === null ? null : decision === "SUBMIT" ? submit : abort,
+        violations: entry.violations.map(
+          (one) => this.#offence(tx, { ...one, grade: "OPINION" }).violation,
+        ),
+        bans: entry.bans.map((one) => this.#offence(tx, { ...one, type: "MINORITY_VOTE" }).ban),
       },
     };
   }
 
-  #violation(
-    tx: TallyTx,
-    node: number,
-    type: ViolationType,
-    grade: EvidenceGrade,
-    named: boolean,
-    step: number,
-  ): Omit<Violation, "nodeId"> & { readonly nodeId: NodeId | null } {
-    const { peerId, nodeId } = this.#member(node);
+  #offence(
+    tx: string,
+    { node, type, grade }: { node: number; type: BanReason; grade: EvidenceGrade },
+  ) {
+    const { peerId, nodeId } = this.#fixture.members[node]?.trustee ?? expect.fail("no trustee");
+    // Of the right shape, which is all that a store asks.
+    const silence = { nodeId, openedAtMs: 1, deadlineAtMs: 2, voted: [] };
+    const evidence = { type: "SILENT_FAILURE", ...silence } as const;
+    const common = { peerId, nodeId, grade, evidence };
+    const atMs = START_MS + this.moments.length;
     return {
-      txId: txIdOf(tx),
-      peerId,
-      nodeId: named ? nodeId : null,
-      type,
-      grade,
-      evidence: this.#evidence(node),
-      detectedAtMs: START_MS + step,
+      violation: { ...common, txId: txIdOf(tx), type, detectedAtMs: atMs },
+      ban: { ...common, reason: type, bannedAtMs: atMs },
     };
   }
 
-  #ban(
-    node: number,
-    grade: EvidenceGrade,
-    reason: BanEntry["reason"],
-    step: number,
-    named = true,
-  ): BanEntry {
-    const { peerId, nodeId } = this.#member(node);
-    const evidence = this.#evidence(node);
-    const bannedAtMs = START_MS + step;
-    return { peerId, nodeId: named ? nodeId : null, reason, grade, bannedAtMs, evidence };
-  }
-
-  /** Of the right shape, which is all that a store asks. */
-  #evidence(node: number): Evidence {
-    const { nodeId } = this.#member(node);
-    return { type: "SILENT_FAILURE", nodeId, openedAtMs: 1, deadlineAtMs: 2, voted: [] };
-  }
-
-  #snapshot({ snapshot, version }: VersionedSnapshot): ModelSubject {
-    const { txId, status, record, votes, violations, claim, decision } = snapshot;
-    const types = [...violations].flatMap(([nodeId, all]) =>
-      [...all].map((type) => violationKey(txId, this.#indexOf(nodeId), type)),
-    );
-    return {
-      status,
-      record:
-        record === null
-          ? null
-          : {
-              step: record.openedAtMs,
-              status: TX_STATUSES[(record.deadlineAtMs ?? Number.NaN) - record.openedAtMs],
-            },
-      votes: [...votes]
-        .map(([nodeId, { vote }]) => [this.#indexOf(nodeId), Number(vote.value)] as const)
-        .sort(([a], [b]) => a - b),
-      violations: types.sort(),
-      claimed: claim === valueOf(7),
-      decision: decision?.kind ?? null,
-      version: version === ABSENT ? 0 : this.stepOf(version),
-    };
-  }
-
-  /** Notes what a caller can read after a step, and tells all of it in the model's words. */
-  async state(model: TallyModel): Promise<ModelSubject> {
-    const { store } = this;
-    await this.#remember();
-    const [snapshots, bans, receipts, listed, transactions, violations, config] = await Promise.all(
-      [
-        Promise.all(TALLY_TXS.map((tx) => store.read(txIdOf(tx)))),
-        store.readBans(),
-        store.readReceipts(100),
-        this.#listed(model),
-        store.countTransactions(),
-        this.#violations(),
-        store.readConfig(),
-      ],
-    );
-    const { revision } = this.#moment(this.#moments.length - 1);
-    assert(
-      [...snapshots, bans].every((read) => read.revision === revision),
-      "nobody else writes, so every read is of the newest revision",
-    );
-    return {
-      txs: snapshots.map((snapshot) => this.#snapshot(snapshot)),
-      bans: [...bans.bans]
-        .map(([peer, { grade, reason, nodeId }]) => {
-          const version = this.stepOf(bans.versions.get(peer) ?? ABSENT);
-          return [this.#nodeOf(peer), { grade, reason, named: nodeId !== null, version }] as const;
-        })
-        .sort(([a], [b]) => a - b),
-      receipts: receipts
-        .map((receipt) => {
-          const sequence = String(receipt.sequence).padStart(3, "0");
-          return `${this.#indexOf(receipt.nodeId)}/${sequence}`;
-        })
-        .sort(),
-      listed,
-      transactions,
-      violations,
-      epoch: config.set.epoch,
-      members: config.set.trustees.map(({ nodeId }) => this.#indexOf(nodeId)),
-      epochVersion: this.stepOf(config.epochVersion),
-    };
+  #shown({ snapshot, version }: VersionedSnapshot): unknown {
+    const votes = unordered([...snapshot.votes].map(([id, { vote, proof }]) => [id, vote, proof]));
+    return { ...snapshot, votes, step: this.stepOf(version) };
   }
 
   /** In the order of opening; between those that one call opened, in Txns of their own, there is none. */
-  async #listed(model: TallyModel): Promise<readonly string[]> {
-    const openedAt = (text: string): number =>
-      [...model.txs].find(([tx]) => tx === text)?.[1].openedAt ?? 0;
-    const listed: string[] = [];
-    let after: Parameters<TallyStore["listTransactions"]>[0]["after"] = null;
-    for (;;) {
+  async #listed(): Promise<unknown> {
+    const listed: OpenTransaction[] = [];
+    for (let after: TxId | null = null; ; ) {
       const page = await this.store.listTransactions({ after, limit: PAGE });
-      const last = page.at(-1);
-      if (last === undefined) {
-        const steps = listed.map(openedAt);
-        assert(
-          steps.every((step, at) => at === 0 || step >= (steps[at - 1] ?? 0)),
-          "transactions are listed in the order in which they opened",
-        );
-        return listed.toSorted((a, b) => openedAt(a) - openedAt(b) || (a < b ? -1 : 1));
-      }
-      listed.push(...page.map(({ txId }) => txId));
-      after = last.txId;
+      listed.push(...page);
+      after = page.at(-1)?.txId ?? null;
+      if (after === null) break;
     }
+    const steps = listed.map(({ txId }) =>
+      this.moments.findIndex(({ txs }) => txs.get(txId)?.version !== 0n),
+    );
+    expect(steps).toEqual(steps.toSorted((a, b) => a - b));
+    return unordered(listed);
   }
 
   /** By pages and by transaction, which must be the same. */
-  async #violations(): Promise<readonly unknown[]> {
-    const rowOf = (violation: Omit<Violation, "nodeId"> & { readonly nodeId: NodeId | null }) => {
-      const { txId, peerId, type, grade, nodeId } = violation;
-      const key = violationKey(txId, this.#nodeOf(peerId), type);
-      return [key, { grade, named: nodeId !== null }] as const;
-    };
-    const paged: ReturnType<typeof rowOf>[] = [];
+  async #violations(): Promise<unknown> {
+    const paged: unknown[] = [];
     let after: string | null = null;
     do {
       const page = await this.store.listViolations({ after, limit: PAGE });
-      paged.push(...page.violations.map(rowOf));
+      paged.push(...page.violations);
       after = page.next;
     } while (after !== null);
-    const byTx = await Promise.all(TALLY_TXS.map((tx) => this.store.readViolations(txIdOf(tx))));
-    const sorted = (rows: readonly ReturnType<typeof rowOf>[]) =>
-      rows.toSorted(([a], [b]) => (a < b ? -1 : 1));
-    assert(
-      JSON.stringify(sorted(byTx.flat().map(rowOf))) === JSON.stringify(sorted(paged)),
-      "violations are the same by page and by transaction",
-    );
-    return sorted(paged);
+    const byTx = await Promise.all(TX_IDS.map((txId) => this.store.readViolations(txId)));
+    expect(unordered(byTx.flat())).toEqual(unordered(paged));
+    return paged;
   }
-
-  async #remember(): Promise<void> {
-    const { store } = this;
-    const [revision, snapshots, bans, config] = await Promise.all([
-      store.revision(),
-      Promise.all(TALLY_TXS.map((tx) => store.read(txIdOf(tx)))),
-      store.readBans(),
-      store.readConfig(),
-    ]);
-    this.#moments.push({
-      revision,
-      versions: new Map(
-        snapshots.flatMap(({ version }, at) => {
-          const tx = TALLY_TXS[at];
-          return tx === undefined || version === ABSENT ? [] : [[tx, version] as const];
-        }),
-      ),
-      banVersions: new Map(
-        [...bans.versions].map(([peer, version]) => [this.#nodeOf(peer), version]),
-      ),
-      epochVersion: config.epochVersion,
-    });
-  }
-
-  #moment(step: number): Moment {
-    const moment = this.#moments[step];
-    assert(moment !== undefined, `step ${step} was carried out`);
-    return moment;
-  }
-
-  #member(node: number): { readonly peerId: PeerId; readonly nodeId: NodeId } {
-    const member = this.#fixture.members[node];
-    assert(member !== undefined, `there is a trustee ${node}`);
-    return member.trustee;
-  }
-
-  #nodeOf(peer: PeerId): number {
-    return this.#fixture.members.findIndex(({ trustee }) => trustee.peerId === peer);
-  }
-
-  #indexOf(nodeId: NodeId): number {
-    return this.#fixture.members.findIndex(({ trustee }) => trustee.nodeId === nodeId);
-  }
-}
-
-/** A record that tells when it was written, and what for: all else of it is nothing to a store. */
-function recordOf(status: TxStatus, step: number): TxRecord {
-  const isAbort = status === "ABORTED_BYZANTINE";
-  return {
-    epoch: EPOCH,
-    excluded: [],
-    openedAtMs: step,
-    deadlineAtMs: step + TX_STATUSES.indexOf(status),
-    value: status === "COLLECTING" || isAbort ? null : valueOf(7),
-    unanimous: false,
-    thresholdAtMs: null,
-    reason: isAbort ? "SPLIT_VOTE" : null,
-    offenders: [],
-    absent: null,
-    chain: null,
-  };
 }

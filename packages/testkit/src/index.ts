@@ -43,6 +43,7 @@ export {
   TallyFixture,
   type TallyWorld,
   testClusterId,
+  Watched,
 } from "./contracts/tally-fixture.ts";
 export { tallyStoreContract } from "./contracts/tally-store.contract.ts";
 export { TEST_KEYSTORE } from "./keystore.ts";
@@ -104,6 +105,7 @@ export {
 export { memoryVoteJournal } from "./memory-vote-journal.ts";
 export { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
 export { prng, type SeededRandom } from "./prng.ts";
+export { realClock } from "./real-clock.ts";
 export { deliveryOf, signaturesOver, signedCharter } from "./sign-documents.ts";
 export { SimClock, type SimClockOptions } from "./sim-clock.ts";
 export { quietMetrics } from "./simulation/quiet-metrics.ts";

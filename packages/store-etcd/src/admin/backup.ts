@@ -40,21 +40,12 @@ export async function withEtcdSnapshot<T>(
   task: (snapshot: EtcdSnapshot) => Promise<T>,
 ): Promise<T> {
   const { host, timeoutMs, security, signal } = parameters;
-  const hosts = new EtcdHosts(
-    {
-      hosts: [host],
-      requestTimeoutMs: timeoutMs,
-      security,
-    },
-    { ...dependencies, durations: null },
-  );
+  const settings = { hosts: [host], requestTimeoutMs: timeoutMs, security };
+  const hosts = new EtcdHosts(settings, dependencies);
   try {
     // Linearizable, and by this member: what it then has in its file is at least this.
-    const { header } = await hosts.once(
-      "revision",
-      (client, call) => client.kv.range({ key: keyBytes("quorate"), count_only: true }, call),
-      { signal },
-    );
+    const range = { key: keyBytes("quorate"), count_only: true };
+    const { header } = await hosts.range("revision", range, { signal });
     return await task({
       lineage: header.cluster_id,
       revisionAtLeast: BigInt(header.revision),

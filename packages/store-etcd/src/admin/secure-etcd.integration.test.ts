@@ -1,18 +1,14 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { claimOf } from "@quorate/core";
-import { type EtcdCluster, startEtcd } from "@quorate/devkit";
 import type { TxCommit } from "@quorate/ports";
 import * as contract from "@quorate/testkit";
 import { Etcd3, type IPermission, type IRequestOp } from "etcd3";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
+import { beforeAll, describe, expect, test } from "vitest";
+import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 import { nested, put } from "../client/ops.ts";
 import { type EtcdUser, type SecuredEtcd, secureEtcd } from "./secure-etcd.ts";
 import { etcdWorld } from "../testing/etcd-world.ts";
-import { realClock, recordingLogger } from "../testing/real-parts.ts";
+import { storeAt, useEtcd } from "../testing/use-etcd.ts";
 
 const CLUSTER = contract.testClusterId("secured");
 const KEYS = keysOf(CLUSTER);
@@ -20,10 +16,9 @@ const ROOT = { name: "root", password: "of root" };
 const NODE: EtcdUser = { name: "node-1", role: "node", password: "one" };
 const SUBMITTER: EtcdUser = { name: "submitter", role: "submitter", password: "two" };
 const OPERATOR: EtcdUser = { name: "ann", role: "operator", password: "three" };
-const PARTS = { clock: realClock, logger: recordingLogger() };
+const PARTS = { clock: contract.realClock, logger: contract.memoryLogger() };
 
-let dataDir: string;
-let cluster: EtcdCluster;
+const cluster = await useEtcd();
 
 const secure = (users: readonly EtcdUser[] = [NODE, SUBMITTER, OPERATOR]): Promise<SecuredEtcd> =>
   secureEtcd(
@@ -32,47 +27,18 @@ const secure = (users: readonly EtcdUser[] = [NODE, SUBMITTER, OPERATOR]): Promi
   );
 
 beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-secured-"));
-  cluster = await startEtcd({ dataDir, members: 1 });
   await secure();
 });
 
-afterAll(async () => {
-  await cluster.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
-
 const openAs = (user: EtcdUser, url: string = cluster.endpoints[0] ?? ""): EtcdTallyStore =>
-  createEtcdTallyStore(
-    {
-      hosts: [url],
-      clusterId: CLUSTER,
-      requestTimeoutMs: 5_000,
-      dialTimeoutMs: 10_000,
-      security: { user },
-    },
-    PARTS,
-  );
+  storeAt([url], CLUSTER, { security: { user } });
 
-async function withStore<T>(
-  user: EtcdUser,
-  task: (store: EtcdTallyStore) => Promise<T>,
-): Promise<T> {
-  const store = openAs(user);
-  try {
-    await store.start();
-    return await task(store);
-  } finally {
-    await store.stop();
-  }
-}
+const rawAs = ({ name, password }: typeof ROOT): Etcd3 =>
+  new Etcd3({ hosts: [...cluster.endpoints], auth: { username: name, password } });
 
 /** Whether etcd lets a user do this, asked without our store between them. */
-async function mayDo({ name, password }: EtcdUser, operation: IRequestOp): Promise<boolean> {
-  const raw = new Etcd3({
-    hosts: cluster.endpoints[0] ?? "",
-    auth: { username: name, password },
-  });
+async function mayDo(user: EtcdUser, operation: IRequestOp): Promise<boolean> {
+  const raw = rawAs(user);
   try {
     await raw.kv.txn({ success: [operation] });
     return true;
@@ -144,17 +110,13 @@ test("made again it gives new passwords and other roles", async () => {
   const changed: EtcdUser = { ...late, role: "node", password: "second" };
   await secure([changed]);
   expect(await mayDo(changed, put(KEYS.claim(TX), "7"))).toBe(false);
-  await expect(withStore(late, (store) => store.revision())).rejects.toMatchObject({
-    code: "UNAVAILABLE",
-    retryable: false,
-  });
+  const stale = openAs(late);
+  await expect(stale.start()).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: false });
+  await stale.stop();
 });
 
 test("made again it takes back what an earlier release allowed", async () => {
-  const raw = new Etcd3({
-    hosts: cluster.endpoints[0] ?? "",
-    auth: { username: ROOT.name, password: ROOT.password },
-  });
+  const raw = rawAs(ROOT);
   const perm: IPermission = {
     permType: "Write",
     key: Buffer.from(KEYS.claims),
@@ -174,19 +136,6 @@ test("nobody without a user reads anything", async () => {
   raw.close();
 });
 
-// What only the submitter does, or a person with its configuration.
-const SUBMITTERS: ReadonlySet<PropertyKey> = new Set<keyof EtcdTallyStore>([
-  "initCluster",
-  "campaign",
-  "ask",
-  "withdraw",
-  "purge",
-  "storage",
-  "compact",
-  "defragment",
-  "disarm",
-]);
-
 /** A node and a submitter as one client: each call is made by the user whose work it is. */
 function bothAt(url: string): EtcdTallyStore {
   const [node, submitter] = [openAs(NODE, url), openAs(SUBMITTER, url)];
@@ -194,18 +143,12 @@ function bothAt(url: string): EtcdTallyStore {
     const isClaim = commits.some(({ writes }) => claimOf(writes) !== null);
     return (isClaim ? submitter : node).commit(commits, ...rest);
   };
-  const stop = async (): Promise<void> => {
-    await Promise.all([node.stop(), submitter.stop()]);
-  };
-  return new Proxy(node, {
-    get: (_, name) => {
-      if (name === "commit") return commit;
-      if (name === "stop") return stop;
-      const owner = SUBMITTERS.has(name) ? submitter : node;
-      const member: unknown = Reflect.get(owner, name, owner);
-      return typeof member === "function" ? member.bind(owner) : member;
-    },
-  });
+  const stop = async (): Promise<void> => void (await Promise.all([node.stop(), submitter.stop()]));
+  const { initCluster, campaign, ask, withdraw, purge } = submitter;
+  const { storage, compact, defragment, disarm } = submitter;
+  // What only the submitter does, or a person with its configuration.
+  const own = { initCluster, campaign, ask, withdraw, purge, storage, compact, defragment, disarm };
+  return { ...node, ...own, commit, stop };
 }
 
 describe("as their users a node and a submitter do all their work", () => {

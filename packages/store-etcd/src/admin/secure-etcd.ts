@@ -74,10 +74,7 @@ export async function secureEtcd(
     const { hosts, requestTimeoutMs = 5_000 } = parameters;
     const { user: _, ...certificates } = parameters.security ?? {};
     const security = user === undefined ? certificates : { ...certificates, user };
-    const etcd = new EtcdHosts(
-      { hosts, requestTimeoutMs, security },
-      { ...dependencies, durations: null },
-    );
+    const etcd = new EtcdHosts({ hosts, requestTimeoutMs, security }, dependencies);
     const ask: Ask = (call) => etcd.idempotent("maintenance", call, { signal });
     return task(ask).finally(() => etcd.close());
   };

@@ -2,28 +2,13 @@ import { rootCertificates } from "node:tls";
 import { assert } from "@quorate/core";
 import type { Clock, Histogram, Logger, ServerSecurity, StoreError } from "@quorate/ports";
 import { noop } from "cockatiel";
-import { Etcd3, type IOptions } from "etcd3";
+import { Etcd3, type IOptions, type IRangeRequest, type ITxnRequest } from "etcd3";
 import { memberAddress } from "./member-address.ts";
 import { isHostFailure, isOldLogin, storeErrorOf } from "./store-error.ts";
 
-export type EtcdOperation =
-  | "read"
-  | "commit"
-  | "config"
-  | "signing"
-  | "violation"
-  | "bans"
-  | "list"
-  | "receipts"
-  | "presence"
-  | "lease"
-  | "election"
-  | "revision"
-  | "purge"
-  | "maintenance"
-  | "status";
+export type EtcdOperation = (typeof ETCD_OPERATIONS)[number];
 
-export const ETCD_OPERATIONS: readonly EtcdOperation[] = [
+export const ETCD_OPERATIONS = [
   "read",
   "commit",
   "config",
@@ -39,11 +24,12 @@ export const ETCD_OPERATIONS: readonly EtcdOperation[] = [
   "purge",
   "maintenance",
   "status",
-];
+] as const;
 
 export interface HostsOptions {
   /** The members' client URLs, in any usual spelling; a user in them is used. */
   readonly hosts: readonly string[];
+  /** How long one call may take, in ms, before it rejects with TIMEOUT. */
   readonly requestTimeoutMs: number;
   readonly security?: ServerSecurity | undefined;
 }
@@ -83,10 +69,10 @@ const CHANNEL_OPTIONS = {
  * and a host that is back is usable at once.
  */
 export class EtcdHosts {
+  readonly requestTimeoutMs: number;
+  readonly logger: Logger;
   readonly #hosts: readonly Host[];
   readonly #open: (url: string) => Etcd3;
-  readonly #options: HostsOptions;
-  readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #durations: Histogram<"operation"> | null;
   #current = 0;
@@ -97,14 +83,14 @@ export class EtcdHosts {
     dependencies: {
       readonly clock: Clock;
       readonly logger: Logger;
-      readonly durations: Histogram<"operation"> | null;
+      readonly durations?: Histogram<"operation"> | null;
     },
   ) {
     assert(options.hosts.length > 0, "an etcd cluster has at least one host");
-    this.#options = options;
+    this.requestTimeoutMs = options.requestTimeoutMs;
     this.#clock = dependencies.clock;
-    this.#logger = dependencies.logger;
-    this.#durations = dependencies.durations;
+    this.logger = dependencies.logger;
+    this.#durations = dependencies.durations ?? null;
     const { security = {} } = options;
     const members = options.hosts.map((host) => memberAddress(host, security));
     // One user for all members: it is the cluster's, whichever address names it.
@@ -124,7 +110,7 @@ export class EtcdHosts {
   async once<T>(
     operation: EtcdOperation,
     attempt: Attempt<T>,
-    { signal, timeoutMs = this.#options.requestTimeoutMs }: CallOptions = {},
+    { signal, timeoutMs = this.requestTimeoutMs }: CallOptions = {},
   ): Promise<T> {
     signal?.throwIfAborted();
     const index = this.#current;
@@ -162,6 +148,20 @@ export class EtcdHosts {
     }
   }
 
+  /** A Txn that is sent once. */
+  write(operation: EtcdOperation, request: ITxnRequest, options?: CallOptions) {
+    return this.once(operation, (client, call) => client.kv.txn(request, call), options);
+  }
+
+  /** A Txn that may be repeated. */
+  txn(operation: EtcdOperation, request: ITxnRequest, options?: CallOptions) {
+    return this.idempotent(operation, (client, call) => client.kv.txn(request, call), options);
+  }
+
+  range(operation: EtcdOperation, request: IRangeRequest, options?: CallOptions) {
+    return this.idempotent(operation, (client, call) => client.kv.range(request, call), options);
+  }
+
   /**
    * One attempt at each host, one after the other, for what concerns a member by itself. One that does not answer is
    * passed over; rejects when none of them does.
@@ -169,7 +169,7 @@ export class EtcdHosts {
   async each<T>(
     operation: EtcdOperation,
     attempt: Attempt<T>,
-    { signal, timeoutMs = this.#options.requestTimeoutMs }: CallOptions = {},
+    { signal, timeoutMs = this.requestTimeoutMs }: CallOptions = {},
     among: (url: string) => boolean = () => true,
   ): Promise<readonly { readonly url: string; readonly answer: T }[]> {
     const answers: { readonly url: string; readonly answer: T }[] = [];
@@ -182,7 +182,7 @@ export class EtcdHosts {
       } catch (error) {
         signal?.throwIfAborted();
         failure = storeErrorOf(error, `${operation} at ${url}`);
-        this.#logger.warn("etcd member is passed over", { url, error: failure.message });
+        this.logger.warn("etcd member is passed over", { url, error: failure.message });
       }
     }
     if (failure !== null && answers.length === 0) throw failure;
@@ -221,7 +221,7 @@ export class EtcdHosts {
     const from = this.#host(index).url;
     this.#current = (index + 1) % this.#hosts.length;
     const to = this.#host(this.#current).url;
-    this.#logger.warn("etcd host failed, using the next", { from, to, error: failure.message });
+    this.logger.warn("etcd host failed, using the next", { from, to, error: failure.message });
     this.#moveStreams();
   }
 

@@ -1,133 +1,65 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { decide, parseValue, unwrap } from "@quorate/core";
-import { type EtcdCluster, freePort, startEtcd } from "@quorate/devkit";
-import * as contract from "@quorate/testkit";
-import { Etcd3 } from "etcd3";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
-import { keysOf } from "../layout/keys.ts";
-import { type LogLine, realClock, recordingLogger } from "../testing/real-parts.ts";
+import { freePort } from "@quorate/devkit";
+import { castVotes, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 
-const SEVEN = unwrap(parseValue(7n));
-const REQUEST_TIMEOUT_MS = 2_000;
+const cluster = await useEtcd(3);
 
-let dataDir: string;
-let cluster: EtcdCluster;
-
-beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-failover-"));
-  cluster = await startEtcd({ dataDir, members: 3 });
-});
-
-afterAll(async () => {
-  await cluster.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
-
-function storeOn(name: string, hosts: readonly string[], lines: LogLine[] = []): EtcdTallyStore {
-  return createEtcdTallyStore(
-    {
-      hosts,
-      clusterId: contract.testClusterId(name),
-      requestTimeoutMs: REQUEST_TIMEOUT_MS,
-      dialTimeoutMs: 5_000,
-    },
-    { clock: realClock, logger: recordingLogger(lines) },
-  );
-}
-
-/** Casts a vote, again after each failure that says it may be repeated, as the pipeline does. */
-async function castUntilDone(
-  store: EtcdTallyStore,
-  fixture: contract.TallyFixture,
-  epochVersion: bigint,
-  name: string,
-): Promise<number> {
-  const txId = contract.txIdOf(name);
-  const votes = [fixture.vote(0, txId, SEVEN)];
-  for (let failures = 0; ; failures++) {
-    try {
-      await contract.castVotes(store, fixture.charter, epochVersion, { txId, votes });
-      return failures;
-    } catch (error) {
+async function open() {
+  const world = await newCluster(cluster.endpoints, { requestTimeoutMs: 2_000 });
+  const { store, fixture, epochVersion } = world;
+  const cast = (name: string): Promise<unknown> => {
+    const votes = [fixture.vote(0, txIdOf(name), valueOf(7))];
+    return castVotes(store, fixture.charter, epochVersion, { txId: txIdOf(name), votes });
+  };
+  /** Casts again after each failure that says it may be repeated, as the pipeline does. */
+  const castUntilDone = (name: string, failures = 0): Promise<unknown> =>
+    cast(name).catch((error: unknown) => {
       expect(error).toMatchObject({ name: "StoreError", retryable: true });
       expect(failures).toBeLessThan(20);
-    }
-  }
+      return castUntilDone(name, failures + 1);
+    });
+  return { ...world, cast, castUntilDone };
 }
 
 test("every member is defragmented and disarmed, and one that is down keeps nobody from it", async () => {
-  const store = storeOn("maintenance", cluster.endpoints);
-  await store.start();
-  const fixture = new contract.TallyFixture(contract.testClusterId("maintenance"), 4);
-  await store.initCluster(fixture.charter);
-  const { epochVersion } = await store.readConfig();
-  const raw = new Etcd3({ hosts: [...cluster.endpoints] });
-  const cast = (name: string): Promise<number> => castUntilDone(store, fixture, epochVersion, name);
-  await cast("tx-before");
+  const { store, raw, cast, castUntilDone } = await open();
+  await castUntilDone("tx-before");
   for (const { ID } of (await raw.cluster.memberList({})).members)
     await raw.maintenance.alarm({ action: "Activate", memberID: ID, alarm: "Nospace" });
   expect((await store.storage()).alarms).toEqual(["NOSPACE"]);
-  const txId = contract.txIdOf("tx-full");
-  const votes = [fixture.vote(0, txId, SEVEN)];
-  await expect(
-    contract.castVotes(store, fixture.charter, epochVersion, { txId, votes }),
-  ).rejects.toMatchObject({ code: "NO_SPACE", retryable: true });
+  await expect(cast("tx-full")).rejects.toMatchObject({ code: "NO_SPACE", retryable: true });
   const down = cluster.members[((await cluster.leaderIndex()) + 1) % 3];
   await down?.kill();
-  const { dbSizeBytes } = await store.storage();
-  expect(dbSizeBytes).toBeGreaterThan(0);
+  expect((await store.storage()).dbSizeBytes).toBeGreaterThan(0);
   await store.defragment();
   expect(await store.disarm()).toBe(3);
   expect((await store.storage()).alarms).toEqual([]);
-  await cast("tx-full");
+  await castUntilDone("tx-full");
   await down?.restart();
-  raw.close();
-  await store.stop();
 });
 
 describe("with three members", () => {
   test.each(["kill", "pause"] as const)(
     "when the member in use goes (%s), calls and watches go on through the others, and nothing is lost",
     async (how) => {
-      const name = `failover-${how}`;
-      const fixture = new contract.TallyFixture(contract.testClusterId(name), 5);
-      const store = storeOn(name, cluster.endpoints);
-      await store.start();
-      await store.initCluster(fixture.charter);
-      const { epochVersion } = await store.readConfig();
-      const seen: string[] = [];
-      const abort = new AbortController();
-      const allSeen = Promise.withResolvers<void>();
-      const watching = store.watch(
-        await store.revision(),
-        ({ changes }) => {
-          for (const change of changes) if (change.kind === "vote") seen.push(change.txId);
-          if (seen.length >= 6) allSeen.resolve();
-        },
-        { signal: abort.signal },
-      );
+      const { store, castUntilDone } = await open();
+      const watched = new Watched(store, await store.revision());
+      const seen = () => watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []));
       const names = Array.from({ length: 6 }, (_, i) => `tx-${how}-${i}`);
-      for (const txName of names.slice(0, 3))
-        await castUntilDone(store, fixture, epochVersion, txName);
+      for (const name of names.slice(0, 3)) await castUntilDone(name);
       const [first] = cluster.members;
       await first?.[how]();
-      for (const txName of names.slice(3))
-        await castUntilDone(store, fixture, epochVersion, txName);
-      await allSeen.promise;
-      abort.abort();
-      await watching;
-      expect(seen).toEqual(names);
+      for (const name of names.slice(3)) await castUntilDone(name);
+      await watched.until(() => seen().length >= 6, "all votes");
+      await watched.stop();
+      expect(seen()).toEqual(names);
       await (how === "kill" ? first?.restart() : first?.resume());
-      await store.stop();
     },
   );
 
   test("a leader whose member is killed keeps its lease through the others", async () => {
-    const store = storeOn("lease-move", cluster.endpoints);
-    await store.start();
+    const { store } = await open();
     const [first] = cluster.members;
     const result = await store.campaign("submitter", "a", 6, async (lost) => {
       await first?.kill();
@@ -139,22 +71,14 @@ describe("with three members", () => {
     });
     expect(result).toBe("outlived the first lease time");
     await first?.restart();
-    await store.stop();
   });
 });
 
 describe("start", () => {
   test("rejects within the dial timeout and names the hosts when no etcd answers", async () => {
     const host = `http://127.0.0.1:${await freePort()}`;
-    const store = createEtcdTallyStore(
-      {
-        hosts: [host],
-        clusterId: contract.testClusterId("nobody"),
-        requestTimeoutMs: 10_000,
-        dialTimeoutMs: 700,
-      },
-      { clock: realClock, logger: recordingLogger() },
-    );
+    const waits = { requestTimeoutMs: 10_000, dialTimeoutMs: 700 };
+    const store = storeAt([host], testClusterId("nobody"), waits);
     const startedMs = performance.now();
     const failure = await store.start().catch((error: unknown) => error);
     expect(performance.now() - startedMs).toBeLessThan(1_500);
@@ -164,7 +88,7 @@ describe("start", () => {
   });
 
   test("a cluster that was never initialised is REFUSED, and a stopped store too", async () => {
-    const store = storeOn("uninitialised", cluster.endpoints);
+    const store = storeAt(cluster.endpoints, testClusterId("uninitialised"));
     await store.start();
     await expect(store.readConfig()).rejects.toMatchObject({ code: "REFUSED", retryable: false });
     await store.stop();
@@ -172,64 +96,32 @@ describe("start", () => {
   });
 
   test("an aborted call rejects with the signal's reason", async () => {
-    const store = storeOn("aborted", cluster.endpoints);
-    await store.start();
+    const { store } = await open();
     const abort = new AbortController();
-    const reading = store.read(contract.txIdOf("tx"), { signal: abort.signal });
+    const reading = store.read(txIdOf("tx"), { signal: abort.signal });
     const reason = new Error("no longer needed");
     abort.abort(reason);
     await expect(reading).rejects.toBe(reason);
-    await store.stop();
   });
 });
 
 describe("what was forged in etcd", () => {
   test("a vote key that exists is not overwritten, though the status guard holds", async () => {
-    const name = "forged-vote";
-    const fixture = new contract.TallyFixture(contract.testClusterId(name), 5);
-    const store = storeOn(name, cluster.endpoints);
-    await store.start();
-    await store.initCluster(fixture.charter);
-    const { epochVersion } = await store.readConfig();
-    const txId = contract.txIdOf("tx-taken");
-    const { snapshot, version } = await store.read(txId);
-    const context = {
-      set: fixture.charter,
-      bans: new Map(),
-      verify: fixture.verify,
-    };
-    const votes = [fixture.vote(0, txId, SEVEN)];
-    const input = { votes, nowMs: 0, deadlinePassed: false };
-    const { writes } = decide(snapshot, input, context);
-    if (writes === null) throw new Error("a first vote changes something");
-    const raw = new Etcd3({ hosts: [...cluster.endpoints] });
-    const key = `${keysOf(contract.testClusterId(name)).root}votes/${txId}/node-000`;
+    const { store, raw, keys, fixture, epochVersion } = await open();
+    const txId = txIdOf("tx-taken");
+    const votes = [fixture.vote(0, txId, valueOf(7))];
+    const commit = fixture.commitOn(await store.read(txId), votes);
+    const key = `${keys.root}votes/${txId}/node-000`;
     await raw.put(key).value("taken");
-    const [outcome] = await store.commit([{ version, writes }], epochVersion);
+    const [outcome] = await store.commit([commit], epochVersion);
     expect(outcome?.kind).toBe("conflict");
     expect(await raw.get(key).string()).toBe("taken");
-    raw.close();
-    await store.stop();
   });
 
   test("neither crashes a read nor counts in it, and is logged", async () => {
-    const name = "forged";
-    const clusterId = contract.testClusterId(name);
-    const keys = keysOf(clusterId);
-    const fixture = new contract.TallyFixture(clusterId, 5);
-    const lines: LogLine[] = [];
-    const store = storeOn(name, cluster.endpoints, lines);
-    await store.start();
-    await store.initCluster(fixture.charter);
-    const { epochVersion } = await store.readConfig();
-    const txId = contract.txIdOf("tx-forged");
-    const other = contract.txIdOf("tx-other");
-    for (const id of [txId, other])
-      await contract.castVotes(store, fixture.charter, epochVersion, {
-        txId: id,
-        votes: [fixture.vote(0, id, SEVEN)],
-      });
-    const raw = new Etcd3({ hosts: [...cluster.endpoints] });
+    const { store, raw, keys, lines, cast } = await open();
+    const [txId, other] = [txIdOf("tx-forged"), txIdOf("tx-other")];
+    for (const id of [txId, other]) await cast(id);
     const root = keys.root;
     const genuine = await raw.get(`${root}votes/${other}/node-000`).string();
     await raw.put(`${root}votes/${txId}/node-001`).value("{not json");
@@ -254,7 +146,5 @@ describe("what was forged in etcd", () => {
       other,
     ]);
     expect(lines.filter(({ level }) => level === "warn").length).toBeGreaterThanOrEqual(10);
-    raw.close();
-    await store.stop();
   });
 });

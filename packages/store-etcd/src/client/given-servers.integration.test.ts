@@ -2,7 +2,6 @@ import { generateKeyPairSync } from "node:crypto";
 import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { parseValue, unwrap } from "@quorate/core";
 import {
   type Certificate,
   openAuthority,
@@ -12,11 +11,18 @@ import {
   waitUntil,
 } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
-import { castVotes, TallyFixture, testClusterId, txIdOf } from "@quorate/testkit";
+import {
+  castVotes,
+  memoryLogger,
+  TallyFixture,
+  testClusterId,
+  txIdOf,
+  valueOf,
+} from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
-import { type LogLine, realClock, recordingLogger } from "../testing/real-parts.ts";
+import type { EtcdTallyStore } from "../etcd-tally-store.ts";
+import { storeAt } from "../testing/use-etcd.ts";
 
 const CLUSTER = testClusterId("given");
 const USER = { name: "quorate", password: "s3cret" };
@@ -56,12 +62,9 @@ async function withStore<T>(
   hosts: readonly string[],
   security: ServerSecurity,
   task: (store: EtcdTallyStore) => Promise<T>,
-  { lines = [], dialTimeoutMs = 20_000 }: { lines?: LogLine[]; dialTimeoutMs?: number } = {},
+  { logger = memoryLogger(), dialTimeoutMs = 20_000 } = {},
 ): Promise<T> {
-  const store = createEtcdTallyStore(
-    { hosts, security, clusterId: CLUSTER, requestTimeoutMs: 5_000, dialTimeoutMs },
-    { clock: realClock, logger: recordingLogger(lines) },
-  );
+  const store = storeAt(hosts, CLUSTER, { security, dialTimeoutMs }, logger);
   try {
     await store.start();
     return await task(store);
@@ -72,9 +75,10 @@ async function withStore<T>(
 
 /** Why a store does not start, with what was logged; no password may be in either. */
 async function refusal(host: string, security: ServerSecurity = {}): Promise<Error> {
-  const lines: LogLine[] = [];
+  const logger = memoryLogger();
+  const lines = logger.records;
   const started = withStore([host, host], security, () => Promise.resolve(), {
-    lines,
+    logger,
     dialTimeoutMs: 2_000,
   });
   const error = await started.then(
@@ -104,7 +108,8 @@ test("an address with a password in it is never shown", async () => {
 });
 
 test("a candidate that begins while etcd is away leads once it is back", async () => {
-  const lines: LogLine[] = [];
+  const logger = memoryLogger();
+  const lines = logger.records;
   const campaign = async (store: EtcdTallyStore): Promise<string> => {
     await etcd.members[0]?.stop();
     const leading = store.campaign("submitter", "me", 5, () => Promise.resolve("led"));
@@ -115,7 +120,7 @@ test("a candidate that begins while etcd is away leads once it is back", async (
     await etcd.members[0]?.restart();
     return await leading;
   };
-  expect(await withStore([plainUrl], {}, campaign, { lines })).toBe("led");
+  expect(await withStore([plainUrl], {}, campaign, { logger })).toBe("led");
 });
 
 describe("TLS", () => {
@@ -167,7 +172,7 @@ describe("users", () => {
     const fixture = new TallyFixture(CLUSTER, 4);
     const vote = async (store: EtcdTallyStore, name: string): Promise<void> => {
       const { epochVersion } = await store.readConfig();
-      const votes = [fixture.vote(0, txIdOf(name), unwrap(parseValue(7n)))];
+      const votes = [fixture.vote(0, txIdOf(name), valueOf(7))];
       await castVotes(store, fixture.charter, epochVersion, { txId: txIdOf(name), votes });
     };
     const address = tlsUrl.replace("//", `//${USER.name}:${USER.password}@`);

@@ -2,6 +2,7 @@ import { assert } from "@quorate/core";
 import type {
   ICompare,
   IKeyValue,
+  IRangeRequest,
   IRangeResponse,
   IRequestOp,
   IResponseOp,
@@ -18,11 +19,14 @@ export function rangeEnd(prefix: string): Buffer {
   return keyBytes(`${prefix.slice(0, -1)}0`);
 }
 
+/** All keys that begin with `prefix`. */
+export const below = (prefix: string) => ({ key: keyBytes(prefix), range_end: rangeEnd(prefix) });
+
+/** The byte 0 behind a key makes the smallest key after it. */
+export const keyAfter = (key: Buffer): Buffer => Buffer.concat([key, Buffer.of(0)]);
+
 export const put = (key: string, value: string, lease?: string): IRequestOp => ({
-  request_put:
-    lease === undefined
-      ? { key: keyBytes(key), value: Buffer.from(value) }
-      : { key: keyBytes(key), value: Buffer.from(value), lease },
+  request_put: { key: keyBytes(key), value: Buffer.from(value), ...(lease ? { lease } : {}) },
 });
 
 export const remove = (key: string): IRequestOp => ({
@@ -30,25 +34,20 @@ export const remove = (key: string): IRequestOp => ({
 });
 
 export const removeRange = (prefix: string): IRequestOp => ({
-  request_delete_range: { key: keyBytes(prefix), range_end: rangeEnd(prefix) },
+  request_delete_range: below(prefix),
 });
 
-export const get = (key: string): IRequestOp => ({ request_range: { key: keyBytes(key) } });
+export const get = (key: string, how: IRangeRequest = {}): IRequestOp => ({
+  request_range: { key: keyBytes(key), ...how },
+});
 
-export const getRange = (prefix: string): IRequestOp => ({
-  request_range: { key: keyBytes(prefix), range_end: rangeEnd(prefix) },
+export const getRange = (prefix: string, how: IRangeRequest = {}): IRequestOp => ({
+  request_range: { ...below(prefix), ...how },
 });
 
 /** The `limit` keys that have been there longest, oldest first. */
-export const getOldest = (prefix: string, limit: number): IRequestOp => ({
-  request_range: {
-    key: keyBytes(prefix),
-    range_end: rangeEnd(prefix),
-    sort_target: "Create",
-    sort_order: "Ascend",
-    limit,
-  },
-});
+export const getOldest = (prefix: string, limit: number, how: IRangeRequest = {}): IRequestOp =>
+  getRange(prefix, { sort_target: "Create", sort_order: "Ascend", limit, ...how });
 
 export const nested = (request: ITxnRequest): IRequestOp => ({ request_txn: request });
 
@@ -59,12 +58,7 @@ export const absent = (key: string): ICompare => ({
   create_revision: 0,
 });
 
-export const present = (key: string): ICompare => ({
-  key: keyBytes(key),
-  target: "Create",
-  result: "Greater",
-  create_revision: 0,
-});
+export const present = (key: string): ICompare => ({ ...absent(key), result: "Greater" });
 
 /** @param revision 0 for "does not exist". */
 export const unchanged = (key: string, revision: bigint): ICompare => ({
@@ -76,10 +70,8 @@ export const unchanged = (key: string, revision: bigint): ICompare => ({
 
 /** That the key was not written after `revision`; holds when there is none. */
 export const notAfter = (key: string, revision: bigint): ICompare => ({
-  key: keyBytes(key),
-  target: "Mod",
+  ...unchanged(key, revision + 1n),
   result: "Less",
-  mod_revision: (revision + 1n).toString(),
 });
 
 /** The same of all keys that begin with `prefix`. */
@@ -97,13 +89,16 @@ export const putOnce = (key: string, value: string): ITxnRequest => ({
 /**
  * Operations in nested Txns without guards, which is etcd's way to have more of them:
  * the limit counts a Txn's own operations and those of its longest child.
+ * @param size by default two hundred operations make eight groups, far below the limit
  */
-export function inGroups(operations: readonly IRequestOp[], size: number): IRequestOp[] {
-  assert(size >= 1, "there is room for at least one operation a group");
-  const groups: IRequestOp[] = [];
-  for (let at = 0; at < operations.length; at += size)
-    groups.push(nested({ success: operations.slice(at, at + size) }));
-  return groups;
+export function inGroups(operations: readonly IRequestOp[], size = 25): IRequestOp[] {
+  return chunksOf(operations, size).map((success) => nested({ success }));
+}
+
+export function chunksOf<T>(items: readonly T[], size: number): T[][] {
+  assert(size >= 1, "a chunk has room for at least one item");
+  const length = Math.ceil(items.length / size);
+  return Array.from({ length }, (_, at) => items.slice(at * size, (at + 1) * size));
 }
 
 /** The one key-value of a `get`, or null. */

@@ -1,21 +1,16 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type EtcdCluster, startEtcd } from "@quorate/devkit";
 import * as contract from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 import { put } from "./ops.ts";
 import { type EtcdUser, secureEtcd } from "../admin/secure-etcd.ts";
-import { realClock, recordingLogger } from "../testing/real-parts.ts";
+import { storeAt, useEtcd } from "../testing/use-etcd.ts";
 
 const CLUSTER = contract.testClusterId("flooded");
 const KEYS = keysOf(CLUSTER);
 const TRUSTEE: EtcdUser = { name: "node-1", role: "node", password: "one" };
 const SUBMITTER: EtcdUser = { name: "submitter", role: "submitter", password: "two" };
-const PARTS = { clock: realClock, logger: recordingLogger() };
+const PARTS = { clock: contract.realClock, logger: contract.memoryLogger() };
 const TX = contract.txIdOf("tx-1");
 const fixture = new contract.TallyFixture(CLUSTER, 3);
 const { charter } = fixture;
@@ -23,33 +18,14 @@ const { charter } = fixture;
 const FLOOD = 46;
 const LARGE = "x".repeat(1_500_000);
 
-let dataDir: string;
-let cluster: EtcdCluster;
-let intruder: Etcd3;
-let store: EtcdTallyStore;
+const { endpoints: hosts } = await useEtcd();
+const users = [TRUSTEE, SUBMITTER];
+await secureEtcd({ hosts, clusterId: CLUSTER, rootPassword: "of root", users }, PARTS);
+const auth = { username: TRUSTEE.name, password: TRUSTEE.password };
+const intruder = new Etcd3({ hosts: [...hosts], auth });
+const store = storeAt(hosts, CLUSTER, { requestTimeoutMs: 20_000, security: { user: SUBMITTER } });
 
 beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-flooded-"));
-  cluster = await startEtcd({ dataDir, members: 1 });
-  const [url = ""] = cluster.endpoints;
-  await secureEtcd(
-    { hosts: [url], clusterId: CLUSTER, rootPassword: "of root", users: [TRUSTEE, SUBMITTER] },
-    PARTS,
-  );
-  intruder = new Etcd3({
-    hosts: url,
-    auth: { username: TRUSTEE.name, password: TRUSTEE.password },
-  });
-  store = createEtcdTallyStore(
-    {
-      hosts: [url],
-      clusterId: CLUSTER,
-      requestTimeoutMs: 20_000,
-      dialTimeoutMs: 10_000,
-      security: { user: SUBMITTER },
-    },
-    PARTS,
-  );
   await store.start();
   await store.initCluster(charter);
 });
@@ -57,8 +33,6 @@ beforeAll(async () => {
 afterAll(async () => {
   await store.stop();
   intruder.close();
-  await cluster.stop();
-  await rm(dataDir, { recursive: true, force: true });
 });
 
 const RANGES: readonly (readonly [string, string, () => Promise<unknown>])[] = [

@@ -1,4 +1,3 @@
-import type { Logger } from "@quorate/ports";
 import type { IKeyValue, IRangeRequest, IRangeResponse, IRequestOp } from "etcd3";
 import {
   type CallOptions,
@@ -6,7 +5,7 @@ import {
   type EtcdOperation,
   REPLY_BYTES_MAX,
 } from "./etcd-hosts.ts";
-import { rangeOf, textOf } from "./ops.ts";
+import { chunksOf, keyAfter, rangeOf, textOf } from "./ops.ts";
 import { isTooLarge } from "./store-error.ts";
 
 // A batch is 30 kB, and a minority vote among a hundred trustees brings 100 kB of signed votes with it.
@@ -16,28 +15,20 @@ const PAGE = 1_000;
 // etcd takes 1.5 MiB a request, and so these bring 30 MiB at most.
 const PAGE_OF_LARGE = 20;
 const NAMED_MAX = 10;
-
-interface Ranges {
-  readonly ranges: readonly IRangeResponse[];
-  readonly revision: string;
-}
+const READS_PER_TXN = 100;
 
 /**
  * Reads at one revision what each trustee's user can write, and so make too large for one reply. Then it is read in parts,
  * and what nobody of us would have written so large comes with an empty value, which no reader takes for anything.
  */
 export async function readRanges(
-  hosts: Pick<EtcdHosts, "idempotent">,
+  hosts: EtcdHosts,
   operation: EtcdOperation,
   reads: readonly IRequestOp[],
-  { logger, ...options }: CallOptions & { readonly logger: Logger },
-): Promise<Ranges> {
+  options?: CallOptions,
+): Promise<{ readonly ranges: readonly IRangeResponse[]; readonly revision: string }> {
   try {
-    const { header, responses } = await hosts.idempotent(
-      operation,
-      (client, call) => client.kv.txn({ success: [...reads] }, call),
-      options,
-    );
+    const { header, responses } = await hosts.txn(operation, { success: [...reads] }, options);
     return { ranges: responses.map(rangeOf), revision: header.revision };
   } catch (error) {
     if (!isTooLarge(error)) throw error;
@@ -47,25 +38,36 @@ export async function readRanges(
   let revision: string | undefined;
   const ask = async (range: IRangeRequest): Promise<IRangeResponse> => {
     const request = revision === undefined ? range : { revision, ...range };
-    const page = await hosts.idempotent(
-      operation,
-      (client, call) => client.kv.range(request, call),
-      options,
-    );
+    const page = await hosts.range(operation, request, options);
     revision ??= page.header.revision;
     return page;
   };
   for (const { request_range: range = {} } of reads)
     ranges.push(await inParts(ask, range, emptied));
-  logger.warn(
+  hosts.logger.warn(
     "somebody has written more to etcd than can be read at once: large values are ignored",
-    {
-      operation,
-      count: emptied.length,
-      keys: emptied.slice(0, NAMED_MAX),
-    },
+    { operation, count: emptied.length, keys: emptied.slice(0, NAMED_MAX) },
   );
   return { ranges, revision: revision ?? "0" };
+}
+
+/** `readRanges` of one range. */
+export async function readRange(
+  hosts: EtcdHosts,
+  operation: EtcdOperation,
+  read: IRequestOp,
+  options?: CallOptions,
+) {
+  const { ranges, revision } = await readRanges(hosts, operation, [read], options);
+  return { kvs: ranges[0]?.kvs ?? [], more: ranges[0]?.more ?? false, revision };
+}
+
+/** The keys of any number of reads, in as many Txns as it takes. */
+export async function readEach(...[hosts, what, reads, options]: Parameters<typeof readRanges>) {
+  const found: IKeyValue[][] = [];
+  for (const part of chunksOf(reads, READS_PER_TXN))
+    for (const { kvs } of (await readRanges(hosts, what, part, options)).ranges) found.push(kvs);
+  return found;
 }
 
 async function inParts(
@@ -103,8 +105,7 @@ async function inParts(
     const isEnough = range.sort_target === undefined && limit > 0 && kvs.length > limit;
     if (!page.more || last === undefined || isEnough || roomBytes <= 0)
       return { ...page, ...asAsked(kvs, range) };
-    // The byte 0 behind a key makes the smallest key after it.
-    part = { ...part, key: Buffer.concat([last.key, Buffer.of(0)]) };
+    part = { ...part, key: keyAfter(last.key) };
   }
 }
 

@@ -1,8 +1,8 @@
 import { Duplex } from "node:stream";
 import { assert, LogPace } from "@quorate/core";
-import { type Clock, type Logger, StoreError } from "@quorate/ports";
+import { StoreError } from "@quorate/ports";
 import type { Etcd3, IEvent, IWatchCreateRequest, IWatchResponse } from "etcd3";
-import type { EtcdHosts } from "./etcd-hosts.ts";
+import type { Etcd } from "../layout/changes.ts";
 import { keyBytes, rangeEnd } from "./ops.ts";
 import { storeErrorOf } from "./store-error.ts";
 
@@ -17,19 +17,12 @@ export interface WatchRequest {
   readonly target: string;
   readonly after: bigint;
   readonly signal: AbortSignal;
+  readonly lineage: LineagePin;
 }
 
 /** Which etcd a process began with: a restored snapshot is another one, with other changes under the same revisions. */
 export interface LineagePin {
   id: string | null;
-}
-
-export interface WatchDependencies {
-  readonly hosts: EtcdHosts;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly requestTimeoutMs: number;
-  readonly lineage?: LineagePin;
 }
 
 const BACKOFF_MS_MIN = 50;
@@ -45,24 +38,19 @@ const BACKOFF_MS_MAX = 2_000;
  * @throws StoreError CORRUPT when revisions after `after` are compacted away, or when a snapshot was restored.
  */
 export async function watchRevisions(
+  etcd: Etcd,
   request: WatchRequest,
-  { hosts, clock, logger, requestTimeoutMs, lineage = { id: null } }: WatchDependencies,
   onRevision: (revision: Revision) => Promise<"go on" | "stop">,
 ): Promise<void> {
+  const { hosts, clock, logger } = etcd;
   const { target, signal } = request;
   const pace = new LogPace();
   const progress = { last: request.after, backoffMs: BACKOFF_MS_MIN };
   while (!signal.aborted) {
     const host = hosts.stream();
     const ended = AbortSignal.any([signal, host.moved]);
-    const revisions = streamRevisions(host.client, {
-      target,
-      after: progress.last,
-      clock,
-      requestTimeoutMs,
-      lineage,
-      signal: ended,
-    });
+    const rest = { ...request, after: progress.last, signal: ended };
+    const revisions = streamRevisions(etcd, host.client, rest);
     const end = await follow(revisions, progress, onRevision);
     if (end === "stopped" || signal.aborted) return;
     if (end instanceof StoreError && end.code === "CORRUPT") throw end;
@@ -105,17 +93,13 @@ async function follow(
   }
 }
 
-interface StreamParameters extends WatchRequest {
-  readonly clock: Clock;
-  readonly requestTimeoutMs: number;
-  readonly lineage: LineagePin;
-}
-
 /** One connection's worth of revisions. The stream is read only as fast as they are taken. */
 async function* streamRevisions(
+  { clock, hosts: { requestTimeoutMs } }: Etcd,
   client: Etcd3,
-  { target, after, signal, clock, requestTimeoutMs, lineage }: StreamParameters,
+  request: WatchRequest,
 ): AsyncGenerator<Revision, void, void> {
+  const { target, after, signal } = request;
   const stream = await client.watchClient.watch();
   assert(stream instanceof Duplex, "a grpc duplex stream is a Node stream");
   const close = (): void => {
@@ -135,7 +119,7 @@ async function* streamRevisions(
       stopTimer();
       if (response.canceled) throw cancellation(response, after);
       if (response.created) {
-        await checkLineage(client, response, { target, after, lineage, requestTimeoutMs });
+        await checkLineage(client, response, request, requestTimeoutMs);
         continue;
       }
       for (const event of response.events) {
@@ -165,9 +149,9 @@ async function* streamRevisions(
 async function checkLineage(
   client: Etcd3,
   { header }: IWatchResponse,
-  parameters: Pick<StreamParameters, "target" | "after" | "lineage" | "requestTimeoutMs">,
+  { target, after, lineage }: WatchRequest,
+  requestTimeoutMs: number,
 ): Promise<void> {
-  const { target, after, lineage, requestTimeoutMs } = parameters;
   lineage.id ??= header.cluster_id;
   if (lineage.id !== header.cluster_id)
     throw restored(`etcd is another cluster now (${header.cluster_id}, it was ${lineage.id})`);

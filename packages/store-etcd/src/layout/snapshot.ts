@@ -1,38 +1,18 @@
 import {
   addViolation,
-  type ClusterId,
+  assert,
   type EvidenceGrade,
   type NodeId,
   type PeerId,
-  type SignedVote,
   type TxId,
-  type TxRecord,
-  type TxStatus,
   type ViolationType,
 } from "@quorate/core";
-import type { Logger, VersionedSnapshot } from "@quorate/ports";
-import type { IKeyValue, IRangeResponse, IRequestOp } from "etcd3";
-import { type Keys, parseKey } from "./keys.ts";
+import type { CommitOutcome } from "@quorate/ports";
+import type { IRangeResponse, IRequestOp } from "etcd3";
 import { get, getRange, textOf } from "../client/ops.ts";
-import {
-  type Read,
-  readBanGrade,
-  readClaim,
-  readDecision,
-  readRecord,
-  readStatus,
-  readViolation,
-  readVote,
-} from "./values.ts";
-
-/** What reading stored data needs to know and whom to tell about forgeries. */
-export interface Reading {
-  readonly clusterId: ClusterId;
-  readonly keys: Keys;
-  readonly logger: Logger;
-}
-
-const FIXED_OPS = 6;
+import { type Etcd, readKeys } from "./changes.ts";
+import type { Keys } from "./keys.ts";
+import { readBanGrade } from "./values.ts";
 
 /** The gets that make up one transaction's snapshot, and whether these peers are banned. */
 export function snapshotOps(keys: Keys, txId: TxId, peers: readonly PeerId[]): IRequestOp[] {
@@ -47,88 +27,33 @@ export function snapshotOps(keys: Keys, txId: TxId, peers: readonly PeerId[]): I
   ];
 }
 
-export function snapshotOpCount(peers: readonly PeerId[]): number {
-  return FIXED_OPS + peers.length;
-}
-
-/**
- * The snapshot out of the answers to `snapshotOps`. What is not readable, or lies
- * where it does not belong, counts as absent: a forged key must not stop a
- * transaction, still less count in it.
- */
+/** The snapshot out of the answers to `snapshotOps`, and which of the peers have a ban key, readable or not. */
 export function parseSnapshot(
-  reading: Reading,
+  etcd: Etcd,
   txId: TxId,
-  ranges: readonly IRangeResponse[],
-  revision: bigint,
-): VersionedSnapshot {
-  const warn = (key: string, problem: string): void =>
-    reading.logger.warn("unreadable key in etcd is ignored", { etcdPath: key, problem });
-  const read = <T>(kv: IKeyValue | null, parse: (text: string) => Read<T>): T | null => {
-    if (kv === null) return null;
-    const result = parse(textOf(kv.value));
-    if (result.ok) return result.value;
-    warn(textOf(kv.key), result.error);
-    return null;
-  };
-  const kvAt = (index: number): IKeyValue | null => ranges[index]?.kvs[0] ?? null;
-  const statusKv = kvAt(0);
-  const status: TxStatus | null = read(statusKv, readStatus);
-  const record: TxRecord | null = read(kvAt(1), readRecord);
-  const votes = new Map<NodeId, SignedVote>();
-  for (const kv of ranges[2]?.kvs ?? []) {
-    const key = parseKey(reading.keys, textOf(kv.key));
-    if (key.kind !== "vote") {
-      warn(textOf(kv.key), key.kind === "unreadable" ? key.problem : "not a vote");
-      continue;
-    }
-    const { nodeId } = key;
-    const vote = read(kv, (text) => readVote(text, { txId, nodeId }));
-    if (vote !== null) votes.set(nodeId, vote.vote);
-  }
-  const violations = new Map<NodeId, Set<ViolationType>>();
-  for (const kv of ranges[3]?.kvs ?? []) readInto(reading, kv, violations, warn);
-  return {
-    snapshot: {
-      txId,
-      status,
-      record,
-      votes,
-      violations,
-      claim: read(kvAt(5), readClaim),
-      decision: read(kvAt(4), readDecision),
-    },
-    version: statusKv === null ? 0n : BigInt(statusKv.mod_revision),
-    revision,
-  };
-}
-
-function readInto(
-  { keys }: Reading,
-  kv: IKeyValue,
-  violations: Map<NodeId, Set<ViolationType>>,
-  warn: (key: string, problem: string) => void,
-): void {
-  const keyText = textOf(kv.key);
-  const key = parseKey(keys, keyText);
-  if (key.kind !== "violation")
-    return warn(keyText, key.kind === "unreadable" ? key.problem : "not a violation");
-  const violation = readViolation(textOf(kv.value), key);
-  if (!violation.ok) return warn(keyText, violation.error);
-  const { nodeId, type } = violation.value;
-  // A violation by a peer that is no trustee concerns no vote of this transaction.
-  if (nodeId !== null) addViolation(violations, nodeId, type);
-}
-
-/** Which of the peers asked for have a ban key, readable or not. */
-export function parseBans(
   peers: readonly PeerId[],
-  ranges: readonly IRangeResponse[],
-): ReadonlyMap<PeerId, EvidenceGrade> {
+  { ranges, revision }: { readonly ranges: readonly IRangeResponse[]; readonly revision: string },
+): Extract<CommitOutcome, { readonly kind: "conflict" }> {
+  const [status, record, votes, accused, decision, claim, ...banned] = ranges.map(({ kvs }) => kvs);
+  assert(claim !== undefined && banned.length === peers.length, "etcd answers every get");
+  const violations = new Map<NodeId, Set<ViolationType>>();
+  // A violation by a peer that is no trustee concerns no vote of this transaction.
+  for (const { violation } of readKeys(etcd, "violation", accused))
+    if (violation.nodeId !== null) addViolation(violations, violation.nodeId, violation.type);
+  const snapshot = {
+    txId,
+    status: readKeys(etcd, "status", status)[0]?.status ?? null,
+    record: readKeys(etcd, "record", record)[0]?.record ?? null,
+    votes: new Map(readKeys(etcd, "vote", votes).map(({ vote }) => [vote.vote.nodeId, vote])),
+    violations,
+    claim: readKeys(etcd, "claim", claim)[0]?.value ?? null,
+    decision: readKeys(etcd, "decision", decision)[0]?.decision ?? null,
+  };
   const bans = new Map<PeerId, EvidenceGrade>();
   for (const [at, peer] of peers.entries()) {
-    const kv = ranges[FIXED_OPS + at]?.kvs[0];
+    const kv = banned[at]?.[0];
     if (kv !== undefined) bans.set(peer, readBanGrade(textOf(kv.value)) ?? "OPINION");
   }
-  return bans;
+  const version = BigInt(status?.[0]?.mod_revision ?? 0);
+  return { kind: "conflict", fresh: { snapshot, version, revision: BigInt(revision) }, bans };
 }

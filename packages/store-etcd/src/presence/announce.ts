@@ -1,6 +1,6 @@
 import { LogPace } from "@quorate/core";
 import type { Presence } from "@quorate/ports";
-import type { ElectionDependencies } from "./election.ts";
+import type { Etcd } from "../layout/changes.ts";
 import { grantLease, keepLease, revokeLease } from "../client/lease.ts";
 import { put } from "../client/ops.ts";
 import { storeErrorOf } from "../client/store-error.ts";
@@ -11,7 +11,7 @@ const RETRY_MS_MAX = 10_000;
 
 /** Keeps a presence on a lease until aborted, over lost leases and unreachable hosts. */
 export async function announcePresence(
-  { hosts, keys, clock, logger }: ElectionDependencies,
+  { hosts, keys, clock, logger }: Etcd,
   presence: Presence,
   ttlSeconds: number,
   signal: AbortSignal,
@@ -25,9 +25,7 @@ export async function announcePresence(
       const lease = await grantLease(hosts, clock, ttlSeconds, { signal });
       try {
         const success = [put(keys.presence(peerId), value, lease.id)];
-        await hosts.idempotent("presence", (client, call) => client.kv.txn({ success }, call), {
-          signal,
-        });
+        await hosts.txn("presence", { success }, { signal });
         retryMs = RETRY_MS_MIN;
         await keepLease(hosts, clock, lease, signal);
         logger.warn("presence lease was lost, announcing again", { peerId });

@@ -1,18 +1,10 @@
 import { LogPace } from "@quorate/core";
-import { type Clock, type Logger, StoreError } from "@quorate/ports";
-import { abortReasonOf, type EtcdHosts } from "../client/etcd-hosts.ts";
-import type { Keys } from "../layout/keys.ts";
+import { type AbortOptions, StoreError } from "@quorate/ports";
+import { abortReasonOf } from "../client/etcd-hosts.ts";
+import type { Etcd } from "../layout/changes.ts";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
-import { absent, keyBytes, put, rangeEnd, textOf } from "../client/ops.ts";
+import { absent, below, put, textOf } from "../client/ops.ts";
 import { watchRevisions } from "../client/watch.ts";
-
-export interface ElectionDependencies {
-  readonly hosts: EtcdHosts;
-  readonly keys: Keys;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly requestTimeoutMs: number;
-}
 
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 5_000;
@@ -43,17 +35,17 @@ export interface Campaign {
  * deletion, and a lease that is lost during the wait goes unnoticed.
  */
 export async function campaign<T>(
-  dependencies: ElectionDependencies,
+  etcd: Etcd,
   parameters: Campaign,
   lead: (lost: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const { name, signal } = parameters;
-  const { clock, logger } = dependencies;
+  const { clock, logger } = etcd;
   const pace = new LogPace();
   for (let waitMs = RETRY_MS_MIN; ; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
     let candidacy: Candidacy;
     try {
-      candidacy = await becomeFirst(dependencies, parameters);
+      candidacy = await becomeFirst(etcd, parameters);
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
@@ -70,28 +62,24 @@ export async function campaign<T>(
   }
 }
 
-async function becomeFirst(
-  dependencies: ElectionDependencies,
-  parameters: Campaign,
-): Promise<Candidacy> {
+async function becomeFirst(etcd: Etcd, parameters: Campaign): Promise<Candidacy> {
   const { name, signal } = parameters;
   for (;;) {
     signal.throwIfAborted();
-    const candidacy = await stand(dependencies, parameters);
+    const candidacy = await stand(etcd, parameters);
     let isFirst = false;
     try {
-      isFirst =
-        (await waitForTurn(dependencies, name, candidacy, signal)) && !candidacy.lost.aborted;
+      isFirst = (await waitForTurn(etcd, name, candidacy, signal)) && !candidacy.lost.aborted;
     } finally {
       if (!isFirst) await candidacy.resign();
     }
     if (isFirst) return candidacy;
-    dependencies.logger.warn("lease was lost while waiting to lead, standing again", { name });
+    etcd.logger.warn("lease was lost while waiting to lead, standing again", { name });
   }
 }
 
 async function stand(
-  { hosts, keys, clock }: ElectionDependencies,
+  { hosts, keys, clock }: Etcd,
   { name, candidate, ttlSeconds, signal, stopping }: Campaign,
 ): Promise<Candidacy> {
   const lease = await grantLease(hosts, clock, ttlSeconds, { signal });
@@ -108,12 +96,8 @@ async function stand(
   try {
     const key = keys.candidate(name, lease.id);
     // Guarded only so that a repetition after a lost reply keeps the place in the queue.
-    await hosts.idempotent(
-      "election",
-      (client, call) =>
-        client.kv.txn({ compare: [absent(key)], success: [put(key, candidate, lease.id)] }, call),
-      { signal },
-    );
+    const request = { compare: [absent(key)], success: [put(key, candidate, lease.id)] };
+    await hosts.txn("election", request, { signal });
   } catch (error) {
     await resign();
     throw error;
@@ -123,23 +107,23 @@ async function stand(
 
 /** Waits until no candidate is older than this one. @returns false when its key is gone, and its place with it. */
 async function waitForTurn(
-  dependencies: ElectionDependencies,
+  etcd: Etcd,
   name: string,
   { lease, lost }: Candidacy,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const own = dependencies.keys.candidate(name, lease.id);
+  const own = etcd.keys.candidate(name, lease.id);
   const either = AbortSignal.any([signal, lost]);
   for (;;) {
     if (signal.aborted) throw abortReasonOf(signal);
     if (lost.aborted) return false;
-    const { queue, revision } = await readQueue(dependencies, name, signal);
+    const { queue, revision } = await readQueue(etcd, name, { signal });
     const place = queue.findIndex(({ key }) => key === own);
     if (place === -1) return false;
     const before = queue[place - 1];
     if (before === undefined) return true;
-    const watch = { target: before.key, after: revision, signal: either };
-    await watchRevisions(watch, dependencies, async ({ events }) =>
+    const watch = { target: before.key, after: revision, signal: either, lineage: { id: null } };
+    await watchRevisions(etcd, watch, async ({ events }) =>
       events.some((event) => event.type === "Delete") ? "stop" : "go on",
     );
   }
@@ -149,41 +133,12 @@ async function waitForTurn(
  * All candidates, oldest first. A candidate's key is named after its own lease, so that it leaves with the process that
  * wrote it. Any other key there would block the election for ever, so it counts as no candidate.
  */
-async function readQueue(
-  { hosts, keys }: ElectionDependencies,
-  name: string,
-  signal: AbortSignal | undefined,
-): Promise<{
-  readonly queue: readonly { readonly key: string; readonly candidate: string }[];
-  readonly revision: bigint;
-}> {
-  const prefix = keys.candidates(name);
-  const response = await hosts.idempotent(
-    "election",
-    (client, call) =>
-      client.kv.range(
-        {
-          key: keyBytes(prefix),
-          range_end: rangeEnd(prefix),
-          sort_target: "Create",
-          sort_order: "Ascend",
-        },
-        call,
-      ),
-    { signal },
-  );
+export async function readQueue({ hosts, keys }: Etcd, name: string, options?: AbortOptions) {
+  const order = { sort_target: "Create", sort_order: "Ascend" } as const;
+  const range = { ...below(keys.candidates(name)), ...order };
+  const response = await hosts.range("election", range, options);
   const queue = response.kvs
     .map((kv) => ({ key: textOf(kv.key), candidate: textOf(kv.value), lease: kv.lease }))
     .filter(({ key, lease }) => lease !== "0" && key === keys.candidate(name, lease));
   return { queue, revision: BigInt(response.header.revision) };
-}
-
-/** The oldest candidate, or null. */
-export async function leaderOf(
-  dependencies: ElectionDependencies,
-  name: string,
-  signal: AbortSignal | undefined,
-): Promise<string | null> {
-  const { queue } = await readQueue(dependencies, name, signal);
-  return queue[0]?.candidate ?? null;
 }

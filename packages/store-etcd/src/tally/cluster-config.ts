@@ -1,5 +1,5 @@
 import {
-  type Charter,
+  assert,
   type ClusterId,
   charterToJson,
   isNextOf,
@@ -10,56 +10,100 @@ import {
   type Trustee,
   toBase64,
 } from "@quorate/core";
-import { type ClusterConfig, type ReadConfigOptions, StoreError } from "@quorate/ports";
-import type { IKeyValue, IRangeRequest, IRequestOp, ITxnRequest } from "etcd3";
-import type { CallOptions, EtcdHosts } from "../client/etcd-hosts.ts";
-import { epochOf, type Keys } from "../layout/keys.ts";
 import {
-  absent,
-  get,
-  inGroups,
-  keyBytes,
-  put,
-  rangeEnd,
-  remove,
-  removeRange,
-  textOf,
-  unchanged,
-} from "../client/ops.ts";
+  type ClusterConfig,
+  type ReadConfigOptions,
+  StoreError,
+  type TallyStore,
+} from "@quorate/ports";
+import type { IKeyValue, IRequestOp } from "etcd3";
+import * as op from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
-import type { Reading } from "../layout/snapshot.ts";
+import { refused } from "../client/store-error.ts";
+import { type Etcd, ignore } from "../layout/changes.ts";
+import { epochOf, type Keys } from "../layout/keys.ts";
 import { readCount } from "../layout/values.ts";
 
-/**
- * What this release writes and understands. A release that changes what older ones would read wrongly writes the next
- * number to `/config/data_version`. Version 1 had trustee sets that nobody signed, and mostly no such key.
- */
+/** What this release writes and understands. A release that older ones would read wrongly writes the next number. */
 const DATA_VERSION = 2;
+// At most 30 kB each, and etcd takes 1.5 MiB a request.
+const CHARTERS_PER_TXN = 20;
 
-/** Writes the first charter, unless the cluster has one. */
-export function initRequest(keys: Keys, first: Charter): ITxnRequest {
+type Calls = "initCluster" | "readConfig" | "advanceCharter" | "restoreCharters";
+
+export function chartersIn(etcd: Etcd): Pick<TallyStore, Calls> {
+  const { hosts, keys, clusterId, logger } = etcd;
   return {
-    compare: [absent(keys.epoch)],
-    success: [
-      put(keys.dataVersion, String(DATA_VERSION)),
-      ...charterPuts(keys, { charter: first, signatures: [] }),
-    ],
+    readConfig: (options) => readClusterConfig(etcd, options),
+
+    initCluster: async (charter, options) => {
+      assert(charter.clusterId === clusterId, "the charter is this cluster's");
+      const version = op.put(keys.dataVersion, String(DATA_VERSION));
+      const success = [version, ...charterPuts(keys, { charter, signatures: [] })];
+      const request = { compare: [op.absent(keys.epoch)], success };
+      return (await hosts.write("config", request, options)).succeeded ? "created" : "exists";
+    },
+
+    advanceCharter: async (next, epochVersion, options) => {
+      const { epoch, fingerprint, byNodeId } = next.charter;
+      assert(next.charter.clusterId === clusterId, "the charter is this cluster's");
+      for (;;) {
+        const before = await readClusterConfig(etcd, options);
+        // Of a lost reply, repeated: the charter in force is the one that is asked for.
+        if (before.epochVersion !== epochVersion)
+          return before.set.fingerprint === fingerprint ? "changed" : "conflict";
+        if (!isNextOf(before.signed, next.charter))
+          throw refused(`charter ${epoch} does not follow one that is in etcd`);
+        const removed = before.set.trustees.filter(({ nodeId }) => !byNodeId.has(nodeId));
+        const compare = [op.unchanged(keys.epoch, epochVersion)];
+        const success = op.inGroups([
+          ...charterPuts(keys, next),
+          ...removed.map(({ nodeId }) => op.remove(keys.trustee(nodeId))),
+          ...[keys.proposals, keys.approvals].map(op.removeRange),
+        ]);
+        // Lost only to another change: the next read shows it.
+        const written = await hosts.write("config", { compare, success }, options);
+        if (written.succeeded) return "changed";
+      }
+    },
+
+    // What it writes is verified, and so the same whoever writes it: only the epoch key needs a guard.
+    restoreCharters: async (known, options) => {
+      const newest = known.at(-1);
+      if (newest === undefined) return;
+      const claimed = await readClusterConfig(etcd, { ...options, known });
+      // Another release may keep them in another form, which this one would write over.
+      if (claimed.problem?.code === "SCHEMA") return;
+      const held = new Set(claimed.signed.map(({ charter }) => charter.fingerprint));
+      const lost = known.filter(({ charter }) => !held.has(charter.fingerprint));
+      for (const part of op.chunksOf(lost, CHARTERS_PER_TXN))
+        await hosts.write("config", { success: part.map((one) => charterPut(keys, one)) }, options);
+      const epochKey = claimed.epochVersion === 0n;
+      if (epochKey) {
+        const success = op.inGroups(charterPuts(keys, newest));
+        await hosts.write("config", { compare: [op.absent(keys.epoch)], success }, options);
+      }
+      const epochs = lost.slice(0, 10).map(({ charter }) => charter.epoch);
+      if (lost.length > 0 || epochKey)
+        logger.warn("charters were missing in etcd and are written back", { epochs, epochKey });
+    },
   };
 }
+
+const charterPut = (keys: Keys, signed: SignedCharter): IRequestOp =>
+  op.put(keys.charter(signed.charter.epoch), JSON.stringify(charterToJson(signed)));
 
 function charterPuts(keys: Keys, signed: SignedCharter): IRequestOp[] {
   const { epoch, threshold, trustees } = signed.charter;
   return [
-    put(keys.epoch, String(epoch)),
-    put(keys.charter(epoch), writeCharter(signed)),
+    op.put(keys.epoch, String(epoch)),
+    charterPut(keys, signed),
     // For people: nothing reads the rest. [spec §7.1]
-    put(keys.threshold, String(threshold)),
-    put(keys.totalNodes, String(trustees.length)),
-    ...trustees.map((trustee) => put(keys.trustee(trustee.nodeId), writeTrustee(trustee))),
+    op.put(keys.threshold, String(threshold)),
+    op.put(keys.totalNodes, String(trustees.length)),
+    ...trustees.map((trustee) => op.put(keys.trustee(trustee.nodeId), writeTrustee(trustee))),
   ];
 }
-
-const writeCharter = (signed: SignedCharter): string => JSON.stringify(charterToJson(signed));
 
 function writeTrustee({ peerId, publicKey, evmAddress }: Trustee): string {
   return JSON.stringify({
@@ -67,92 +111,6 @@ function writeTrustee({ peerId, publicKey, evmAddress }: Trustee): string {
     public_key: toBase64(publicKey),
     evm_address: evmAddress,
   });
-}
-
-// Two hundred and more operations at a full exchange of a hundred trustees: ten groups, far below etcd's limit.
-const GROUP_SIZE = 25;
-
-/** Puts `next` in force, unless the epoch has moved on, and ends the proposals of the one before. */
-function advanceRequest(keys: Keys, before: ClusterConfig, next: SignedCharter): ITxnRequest {
-  const removed = before.set.trustees.filter(({ nodeId }) => !next.charter.byNodeId.has(nodeId));
-  const operations = [
-    ...charterPuts(keys, next),
-    ...removed.map(({ nodeId }) => remove(keys.trustee(nodeId))),
-    removeRange(keys.proposals),
-    removeRange(keys.approvals),
-  ];
-  return {
-    compare: [unchanged(keys.epoch, before.epochVersion)],
-    success: inGroups(operations, GROUP_SIZE),
-  };
-}
-
-/** @throws StoreError REFUSED when `next` follows no charter that the store holds. */
-export async function advanceCharterOnce(
-  hosts: EtcdHosts,
-  reading: Reading,
-  next: SignedCharter,
-  epochVersion: bigint,
-  options: CallOptions,
-): Promise<"changed" | "conflict"> {
-  const { epoch, fingerprint } = next.charter;
-  for (;;) {
-    const before = await readClusterConfig(hosts, reading, options);
-    // Of a lost reply, repeated: the charter in force is the one that is asked for.
-    if (before.epochVersion !== epochVersion)
-      return before.set.fingerprint === fingerprint ? "changed" : "conflict";
-    if (!isNextOf(before.signed, next.charter))
-      throw new StoreError("REFUSED", `charter ${epoch} does not follow one that is in etcd`, {
-        retryable: false,
-      });
-    const request = advanceRequest(reading.keys, before, next);
-    const written = await hosts.once(
-      "config",
-      (client, call) => client.kv.txn(request, call),
-      options,
-    );
-    // Lost only to another change: the next read shows it.
-    if (written.succeeded) return "changed";
-  }
-}
-
-// At most 30 kB each, and etcd takes 1.5 MiB a request.
-const CHARTERS_PER_TXN = 20;
-
-/** What it writes is verified, and so the same whoever writes it: only the epoch key needs a guard. */
-export async function restoreAll(
-  hosts: EtcdHosts,
-  reading: Reading,
-  known: readonly SignedCharter[],
-  options: CallOptions,
-): Promise<void> {
-  const { keys, logger } = reading;
-  const newest = known.at(-1);
-  if (newest === undefined) return;
-  const write = async (request: ITxnRequest): Promise<unknown> =>
-    await hosts.once("config", (client, call) => client.kv.txn(request, call), options);
-  const claimed = await readClusterConfig(hosts, reading, { ...options, known });
-  // Another release may keep them in another form, which this one would write over.
-  if (claimed.problem?.code === "SCHEMA") return;
-  const { signed, epochVersion } = claimed;
-  const held = new Set(signed.map(({ charter }) => charter.fingerprint));
-  const lost = known.filter(({ charter }) => !held.has(charter.fingerprint));
-  for (let at = 0; at < lost.length; at += CHARTERS_PER_TXN)
-    await write({
-      success: lost
-        .slice(at, at + CHARTERS_PER_TXN)
-        .map((one) => put(keys.charter(one.charter.epoch), writeCharter(one))),
-    });
-  if (epochVersion === 0n)
-    await write({
-      compare: [absent(keys.epoch)],
-      success: inGroups(charterPuts(keys, newest), GROUP_SIZE),
-    });
-  if (lost.length > 0 || epochVersion === 0n)
-    logger.warn("charters were missing in etcd and are written back", {
-      epochs: lost.slice(0, 10).map(({ charter }) => charter.epoch),
-      epochKey: epochVersion === 0n,
-    });
 }
 
 // At most 30 kB each, and so 6 MB a reply.
@@ -163,47 +121,35 @@ const CHARTERS_PER_READ = 200;
  * not stop those who know the charter in force.
  * @throws StoreError when it says nothing that can be gone by, and the caller knows no charter
  */
-export async function readClusterConfig(
-  hosts: EtcdHosts,
-  reading: Reading,
-  { known = [], ...options }: CallOptions & ReadConfigOptions,
+async function readClusterConfig(
+  etcd: Etcd,
+  { known = [], ...options }: ReadConfigOptions = {},
 ): Promise<ClusterConfig> {
-  const { keys, clusterId, logger } = reading;
-  const range: IRangeRequest = {
-    key: keyBytes(keys.charters),
-    range_end: rangeEnd(keys.charters),
-    limit: CHARTERS_PER_READ,
-  };
-  const read = (reads: readonly IRequestOp[]): ReturnType<typeof readRanges> =>
-    readRanges(hosts, "config", reads, { ...options, logger });
-  const { ranges, revision } = await read([
-    get(keys.epoch),
-    get(keys.dataVersion),
-    { request_range: range },
-  ]);
-  const epochKv = ranges[0]?.kvs[0] ?? null;
-  const versionKv = ranges[1]?.kvs[0] ?? null;
+  const { hosts, keys, clusterId, logger } = etcd;
+  const limit = CHARTERS_PER_READ;
+  const reads = [
+    op.get(keys.epoch),
+    op.get(keys.dataVersion),
+    op.getRange(keys.charters, { limit }),
+  ];
+  const { ranges, revision } = await readRanges(hosts, "config", reads, options);
+  const [epochKv, versionKv] = ranges.map(({ kvs }) => kvs[0]);
   let page = ranges[2];
-  const charters = readCharters(reading, page?.kvs ?? []);
-  for (
-    let last = page?.kvs.at(-1);
-    page?.more === true && last !== undefined;
-    last = page?.kvs.at(-1)
-  ) {
-    // The byte 0 behind a key makes the smallest key after it.
-    const key = Buffer.concat([last.key, Buffer.of(0)]);
-    [page] = (await read([{ request_range: { ...range, key, revision } }])).ranges;
-    charters.push(...readCharters(reading, page?.kvs ?? []));
-    if (charters.length > LIMITS.chartersMax) break;
+  const charters = readCharters(etcd, page?.kvs);
+  while (page?.more === true && charters.length <= LIMITS.chartersMax) {
+    const last = page.kvs.at(-1);
+    if (last === undefined) break;
+    const rest = op.getRange(keys.charters, { limit, key: op.keyAfter(last.key), revision });
+    [page] = (await readRanges(hosts, "config", [rest], options)).ranges;
+    charters.push(...readCharters(etcd, page?.kvs));
   }
-  const named = epochKv === null ? null : textOf(epochKv.value);
+  const named = epochKv === undefined ? null : op.textOf(epochKv.value);
   const epoch = parseEpoch(named);
   const signed = charters
     .filter(({ charter }) => !epoch.ok || charter.epoch <= epoch.value)
     .sort((a, b) => a.charter.epoch - b.charter.epoch);
   const problem =
-    versionProblem(clusterId, versionKv, named === null || signed.length > 0) ??
-    (signed.length > 0 ? null : lossOf(clusterId, named));
+    versionProblem(clusterId, versionKv) ?? (signed.length > 0 ? null : lossOf(clusterId, named));
   const set = (signed.at(-1) ?? known.at(-1))?.charter;
   if (set === undefined || (problem !== null && known.length === 0))
     throw problem ?? lossOf(clusterId, named);
@@ -222,34 +168,20 @@ export async function readClusterConfig(
   };
 }
 
-function readCharters(
-  { keys, clusterId, logger }: Reading,
-  kvs: readonly IKeyValue[],
-): SignedCharter[] {
-  const charters: SignedCharter[] = [];
-  for (const kv of kvs) {
-    const key = textOf(kv.key);
-    const read = parseCharterFile(textOf(kv.value), "the charter");
-    const isHere =
-      read.ok &&
-      read.value.charter.clusterId === clusterId &&
-      read.value.charter.epoch === epochOf(keys, key);
-    if (isHere) charters.push(read.value);
-    else
-      logger.warn("unreadable key in etcd is ignored", {
-        etcdPath: key,
-        problem: read.ok ? "the charter is of another epoch or cluster" : read.error,
-      });
-  }
-  return charters;
+function readCharters(etcd: Etcd, kvs: readonly IKeyValue[] = []): SignedCharter[] {
+  return kvs.flatMap((kv) => {
+    const read = parseCharterFile(op.textOf(kv.value), "the charter");
+    if (!read.ok) return ignore(etcd, kv, read.error);
+    const { clusterId, epoch } = read.value.charter;
+    const isHere = clusterId === etcd.clusterId && epoch === epochOf(etcd.keys, op.textOf(kv.key));
+    return isHere ? [read.value] : ignore(etcd, kv, "the charter is of another epoch or cluster");
+  });
 }
 
 /** What to say when no charter can be read. @param named what the epoch key says, or null */
 const lossOf = (clusterId: ClusterId, named: string | null): StoreError =>
   named === null
-    ? new StoreError("REFUSED", `cluster ${clusterId} is not initialised in this etcd`, {
-        retryable: false,
-      })
+    ? refused(`cluster ${clusterId} is not initialised in this etcd`)
     : corrupt(clusterId, "there is no charter that can be read: restore it from a backup");
 
 const corrupt = (clusterId: ClusterId, problem: string): StoreError =>
@@ -257,26 +189,16 @@ const corrupt = (clusterId: ClusterId, problem: string): StoreError =>
     retryable: false,
   });
 
-/**
- * Why this release does not understand what is in etcd; null when it does.
- * @param isNew whether a missing version means nothing: there is a charter that can be read, or no cluster at all
- */
-function versionProblem(
-  clusterId: ClusterId,
-  kv: IKeyValue | null,
-  isNew: boolean,
-): StoreError | null {
-  const read = kv === null ? null : readCount(textOf(kv.value));
-  if (read?.ok === false) return corrupt(clusterId, "data_version is not a whole number");
-  const version = read?.value ?? (isNew ? DATA_VERSION : 1);
-  if (version === DATA_VERSION) return null;
-  const what =
-    version > DATA_VERSION
-      ? "by a newer release: run that one or a later one"
-      : "by an older release, whose trustees signed no charter: finish its work with that release, then begin a cluster with another id";
+/** Why this release does not understand what is in etcd; null when it does. A missing version stops no process. */
+function versionProblem(clusterId: ClusterId, kv: IKeyValue | undefined): StoreError | null {
+  if (kv === undefined) return null;
+  const version = readCount(op.textOf(kv.value));
+  if (!version.ok) return corrupt(clusterId, "data_version is not a whole number");
+  if (version.value === DATA_VERSION) return null;
+  const release = version.value > DATA_VERSION ? "a newer" : "an older";
   return new StoreError(
     "SCHEMA",
-    `cluster ${clusterId} is kept in etcd as version ${version}, and this release understands version ${DATA_VERSION}; it was written ${what}`,
+    `cluster ${clusterId} is kept in etcd as version ${version.value}, and this release understands version ${DATA_VERSION}; it was written by ${release} release: run that one`,
     { retryable: false },
   );
 }

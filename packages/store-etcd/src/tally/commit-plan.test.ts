@@ -25,17 +25,7 @@ function writesOf(name: string, size: number, distinct: boolean): TxWrites {
   const votes = fixture.members.map((_, i) =>
     fixture.vote(i, txId, unwrap(parseValue(distinct ? BigInt(i) : 7n))),
   );
-  const { writes } = decide(
-    emptySnapshot(txId),
-    { votes, nowMs: NOW_MS, deadlinePassed: false },
-    {
-      set: fixture.charter,
-      bans: new Map(),
-      verify: fixture.verify,
-    },
-  );
-  if (writes === null) throw new Error("votes on a new transaction change it");
-  return writes;
+  return fixture.commitOn({ snapshot: emptySnapshot(txId), version: 0n }, votes).writes;
 }
 
 /** etcd's own rule: a Txn's longest list and that of its longest path of children (checkTxnRequest). */
@@ -119,11 +109,7 @@ test("a commit that convicts dissenters of a hundred trustees fits a request, wi
   const { writes, more } = decide(
     emptySnapshot(txId),
     { votes, nowMs: NOW_MS, deadlinePassed: false },
-    {
-      set: fixture.charter,
-      bans: new Map(),
-      verify: fixture.verify,
-    },
+    { set: fixture.charter, bans: new Map(), verify: fixture.verify },
   );
   if (writes === null) throw new Error("votes on a new transaction change it");
   expect(more).toBe(true);

@@ -10,16 +10,8 @@ import {
 import type { TxCommit } from "@quorate/ports";
 import type { ICompare, ITxnRequest } from "etcd3";
 import type { Keys } from "../layout/keys.ts";
-import {
-  absent,
-  inGroups,
-  notAfter,
-  put,
-  remove,
-  unchanged,
-  unchangedSince,
-} from "../client/ops.ts";
-import { snapshotOpCount, snapshotOps } from "../layout/snapshot.ts";
+import * as op from "../client/ops.ts";
+import { snapshotOps } from "../layout/snapshot.ts";
 import {
   writeBan,
   writeDecision,
@@ -58,29 +50,26 @@ interface Put {
 }
 
 /** @param index the commit's place in the caller's list. */
-export function planCommit(
-  keys: Keys,
-  { version, writes, removes = false, bansSeen = 0n, votesSeen = 0n }: TxCommit,
-  index: number,
-): PlannedCommit {
+export function planCommit(keys: Keys, commit: TxCommit, index: number): PlannedCommit {
+  const { writes, removes = false } = commit;
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
   const failure = snapshotOps(keys, txId, unbanned);
-  const compare = guards(keys, { version, writes, removes, bansSeen, votesSeen }, unbanned);
-  const success = puts.map(({ key, value }) => put(key, value));
+  const compare = guards(keys, commit, unbanned);
+  const success = puts.map(({ key, value }) => op.put(key, value));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
   if (removes)
     for (const key of [keys.claim(txId), keys.decision(txId)])
-      if (!isPut(key)) success.push(remove(key));
-  const fixed = Math.max(compare.length, snapshotOpCount(unbanned));
+      if (!isPut(key)) success.push(op.remove(key));
+  const fixed = Math.max(compare.length, failure.length);
   const grouped = success.length > UNGROUPED_PUTS_MAX;
   const groupSize = Math.min(
     LIMITS.etcdTxnOpsMax - OUTER_OPS - fixed,
     Math.ceil(Math.sqrt(success.length)),
   );
-  const outer = grouped ? inGroups(success, groupSize) : success;
+  const outer = grouped ? op.inGroups(success, groupSize) : success;
   const ops = Math.max(fixed, outer.length) + (grouped ? groupSize : 0);
   assert(
     OUTER_OPS + ops <= LIMITS.etcdTxnOpsMax,
@@ -88,16 +77,8 @@ export function planCommit(
   );
   let sizeBytes = (compare.length + failure.length) * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
-  const alone = writes.bans.length > 0;
-  return {
-    index,
-    txId,
-    unbanned,
-    request: { compare, success: outer, failure },
-    ops,
-    sizeBytes,
-    alone,
-  };
+  const request = { compare, success: outer, failure };
+  return { index, txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
 }
 
 /** What must still be true. All are judged against the state before the whole outer Txn. */
@@ -107,21 +88,21 @@ function guards(
   unbanned: readonly PeerId[],
 ): ICompare[] {
   const { txId } = writes;
-  const compare = [unchanged(keys.status(txId), version)];
-  for (const peer of unbanned) compare.push(notAfter(keys.banned(peer), bansSeen));
+  const compare = [op.unchanged(keys.status(txId), version)];
+  for (const peer of unbanned) compare.push(op.notAfter(keys.banned(peer), bansSeen));
   // What opens must not have been decided before: of a purged transaction only the decision is left.
   if (!removes && (writes.decision !== null || version === 0n))
-    compare.push(absent(keys.decision(txId)));
+    compare.push(op.absent(keys.decision(txId)));
   // Whatever somebody has made of the status: a claimed transaction is never aborted.
-  if (!removes && needsNoClaim(writes)) compare.push(absent(keys.claim(txId)));
+  if (!removes && needsNoClaim(writes)) compare.push(op.absent(keys.claim(txId)));
   if (compare.length + writes.newVotes.length < LIMITS.etcdTxnOpsMax / 2) {
     for (const { vote } of writes.newVotes)
-      compare.push(notAfter(keys.vote(txId, vote.nodeId), votesSeen));
+      compare.push(op.notAfter(keys.vote(txId, vote.nodeId), votesSeen));
   } else if (writes.newVotes.length > 0) {
     // Too many for a compare each. That no vote is younger than the snapshot the
     // decision rests on says the same: it has seen every vote there is.
     const votes = keys.votesOf(txId);
-    compare.push(unchangedSince(votes, votesSeen > version ? votesSeen : version));
+    compare.push(op.unchangedSince(votes, votesSeen > version ? votesSeen : version));
   }
   return compare;
 }
@@ -162,9 +143,7 @@ export function splitCommits(
     const full =
       open.length > 0 &&
       (open.length + 1 + deeper > LIMITS.etcdTxnOpsMax || larger > REQUEST_BYTES_MAX);
-    if (full) {
-      open = [];
-    }
+    if (full) open = [];
     if (open.length === 0) batches.push(open);
     deepest = full ? commit.ops : deeper;
     sizeBytes = full ? commit.sizeBytes : larger;

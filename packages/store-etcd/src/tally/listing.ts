@@ -1,17 +1,14 @@
-import { assert, type NodeId, type SignedVote, type TxId } from "@quorate/core";
-import type { OpenTransaction, Presence } from "@quorate/ports";
-import type { IKeyValue, IRangeRequest } from "etcd3";
-import type { CallOptions, EtcdHosts } from "../client/etcd-hosts.ts";
+import { assert, type TxId } from "@quorate/core";
+import type { AbortOptions, TallyStore } from "@quorate/ports";
+import type { IKeyValue } from "etcd3";
+import { get, getOldest, getRange, keyBytes, textOf } from "../client/ops.ts";
+import { readEach, readRange } from "../client/ranges.ts";
+import { type Etcd, ignore, readKey, readKeys } from "../layout/changes.ts";
 import { parseKey } from "../layout/keys.ts";
-import { get, getRange, keyBytes, rangeEnd, textOf } from "../client/ops.ts";
-import { readRanges } from "../client/ranges.ts";
-import type { Reading } from "../layout/snapshot.ts";
-import { readPresence, readRecord, readStatus, readVote } from "../layout/values.ts";
 
 const PAGE_MAX = 1_000;
 // As many statuses as our own commits can create in one revision, and so under one create revision.
 const SIBLINGS_MAX = 128;
-const GETS_PER_TXN = 100;
 const CURSORS_MAX = 1_000;
 
 interface Place {
@@ -24,186 +21,97 @@ interface Row extends Place {
   readonly kv: IKeyValue;
 }
 
-/** Pages through the transactions in the order in which they were opened. */
-export class TransactionList {
-  readonly #hosts: EtcdHosts;
-  readonly #reading: Reading;
+type Calls = "listTransactions" | "readVotesOf" | "readPresence";
+
+export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> {
+  const { hosts, keys, logger } = etcd;
   /** When the last transactions of recent pages were opened: a caller may purge a page before it asks for the next. */
-  readonly #cursors = new Map<TxId, bigint>();
+  const cursors = new Map<TxId, bigint>();
 
-  constructor(hosts: EtcdHosts, reading: Reading) {
-    this.#hosts = hosts;
-    this.#reading = reading;
-  }
+  const placeOf = async (txId: TxId, options?: AbortOptions): Promise<Place | null> => {
+    const range = { key: keyBytes(keys.status(txId)), keys_only: true };
+    const created =
+      cursors.get(txId) ?? (await hosts.range("list", range, options)).kvs[0]?.create_revision;
+    return created === undefined ? null : { txId, created: BigInt(created) };
+  };
 
-  /** A cursor that is known neither here nor in etcd begins again with the oldest. */
-  async page(
-    { after, limit }: { readonly after: TxId | null; readonly limit: number },
-    options: CallOptions,
-  ): Promise<readonly OpenTransaction[]> {
-    assert(limit >= 1 && limit <= PAGE_MAX, `a page is of 1 to ${PAGE_MAX} transactions`);
-    let place: Place | null = null;
-    if (after !== null) {
-      const created = await this.#openedAt(after, options);
-      place = created === null ? null : { txId: after, created };
-    }
-    for (let since = place?.created ?? 0n; ; ) {
-      const { rows, revision, cut } = await this.#rows(since, limit, options);
-      const from = place;
-      const page = rows.filter((row) => from === null || isAfter(row, from)).slice(0, limit);
-      const last = page.at(-1);
-      if (last === undefined) {
-        if (cut === null) return [];
-        // Junk keys filled the reply. No commit of ours creates so many in one revision.
-        since = cut > since ? cut : since + 1n;
-        continue;
-      }
-      const listed = await this.#withRecords(page, revision, options);
-      // A page of forgeries only must not look like the end.
-      if (listed.length > 0) {
-        this.#remember(page.findLast((row) => row.txId === listed.at(-1)?.txId) ?? last);
-        return listed;
-      }
-      place = last;
-      since = last.created;
-    }
-  }
+  const remember = ({ txId, created }: Place): void => {
+    cursors.delete(txId);
+    cursors.set(txId, created);
+    const [oldest = txId] = cursors.keys();
+    if (cursors.size > CURSORS_MAX) cursors.delete(oldest);
+  };
 
-  async #openedAt(txId: TxId, options: CallOptions): Promise<bigint | null> {
-    const known = this.#cursors.get(txId);
-    if (known !== undefined) return known;
-    const key = this.#reading.keys.status(txId);
-    const response = await this.#hosts.idempotent(
-      "list",
-      (client, call) => client.kv.range({ key: keyBytes(key), keys_only: true }, call),
-      options,
-    );
-    const kv = response.kvs[0];
-    return kv === undefined ? null : BigInt(kv.create_revision);
-  }
-
-  async #rows(
-    from: bigint,
-    limit: number,
-    options: CallOptions,
-  ): Promise<{
-    readonly rows: readonly Row[];
-    readonly revision: string;
-    readonly cut: bigint | null;
-  }> {
-    const { keys, logger } = this.#reading;
-    // etcd sorts by creation but leaves open how equals lie: enough of them are fetched to sort them here.
-    const fetched = limit + 2 * SIBLINGS_MAX;
-    const range: IRangeRequest = {
-      key: keyBytes(keys.statuses),
-      range_end: rangeEnd(keys.statuses),
-      min_create_revision: from.toString(),
-      sort_target: "Create",
-      sort_order: "Ascend",
-      limit: fetched,
-    };
-    const { ranges, revision } = await readRanges(this.#hosts, "list", [{ request_range: range }], {
-      ...options,
-      logger,
+  const withRecords = async (rows: readonly Row[], revision: string, options?: AbortOptions) => {
+    const reads = rows.map(({ txId }) => get(keys.record(txId), { revision }));
+    const records = await readEach(hosts, "list", reads, options);
+    return rows.flatMap(({ txId, kv }, at) => {
+      const status = readKey(keys, "status", kv)?.status ?? null;
+      const record = readKey(keys, "record", records[at]?.[0])?.record;
+      if (status !== null && record !== undefined) return [{ txId, status, record }];
+      logger.warn("transaction without a readable status and record is not listed", { txId });
+      return [];
     });
-    const kvs = ranges[0]?.kvs ?? [];
-    const rows: Row[] = [];
-    for (const kv of kvs) {
-      const key = textOf(kv.key);
-      const parsed = parseKey(keys, key);
-      if (parsed.kind === "status")
-        rows.push({ txId: parsed.txId, created: BigInt(kv.create_revision), kv });
-      else
-        logger.warn("unreadable key in etcd is ignored", {
-          etcdPath: key,
-          problem: "not a status",
-        });
-    }
-    rows.sort((a, b) => (isAfter(a, b) ? 1 : -1));
-    if (kvs.length < fetched) return { rows, revision, cut: null };
-    // The youngest group may be cut: it waits for the next page.
-    const cut = BigInt(kvs.at(-1)?.create_revision ?? 0);
-    const whole = rows.filter((row) => row.created !== cut);
-    return { rows: whole, revision, cut };
-  }
+  };
 
-  async #withRecords(
-    rows: readonly Row[],
-    revision: string,
-    options: CallOptions,
-  ): Promise<readonly OpenTransaction[]> {
-    const { keys, logger } = this.#reading;
-    const result: OpenTransaction[] = [];
-    for (let at = 0; at < rows.length; at += GETS_PER_TXN) {
-      const part = rows.slice(at, at + GETS_PER_TXN);
-      const success = part.map(({ txId }) => ({
-        request_range: { key: keyBytes(keys.record(txId)), revision },
-      }));
-      const { ranges } = await readRanges(this.#hosts, "list", success, { ...options, logger });
-      for (const [i, { txId, kv }] of part.entries()) {
-        const recordKv = ranges[i]?.kvs[0] ?? null;
-        const status = readStatus(textOf(kv.value));
-        const record = recordKv === null ? null : readRecord(textOf(recordKv.value));
-        if (status.ok && record?.ok === true)
-          result.push({ txId, status: status.value, record: record.value });
-        else
-          logger.warn("transaction without a readable status and record is not listed", { txId });
+  return {
+    // A cursor that is known neither here nor in etcd begins again with the oldest.
+    listTransactions: async ({ after, limit }, options) => {
+      assert(limit >= 1 && limit <= PAGE_MAX, `a page is of 1 to ${PAGE_MAX} transactions`);
+      let place = after === null ? null : await placeOf(after, options);
+      for (let since = place?.created ?? 0n; ; ) {
+        const { rows, revision, cut } = await readRows(etcd, since, limit, options);
+        const from = place;
+        const page = rows.filter((row) => from === null || isAfter(row, from)).slice(0, limit);
+        const last = page.at(-1);
+        if (last === undefined) {
+          if (cut === null) return [];
+          // Junk keys filled the reply. No commit of ours creates so many in one revision.
+          since = cut > since ? cut : since + 1n;
+          continue;
+        }
+        const listed = await withRecords(page, revision, options);
+        // A page of forgeries only must not look like the end.
+        if (listed.length > 0) {
+          remember(page.findLast((row) => row.txId === listed.at(-1)?.txId) ?? last);
+          return listed;
+        }
+        place = last;
+        since = last.created;
       }
-    }
-    return result;
-  }
+    },
 
-  #remember({ txId, created }: Place): void {
-    this.#cursors.delete(txId);
-    this.#cursors.set(txId, created);
-    const oldest = this.#cursors.keys().next();
-    if (this.#cursors.size > CURSORS_MAX && oldest.done !== true)
-      this.#cursors.delete(oldest.value);
-  }
+    readVotesOf: async (nodeId, txIds, options) => {
+      const reads = txIds.map((txId) => get(keys.vote(txId, nodeId)));
+      const found = await readEach(hosts, "list", reads, options);
+      return found.flatMap(([kv]) => readKey(keys, "vote", kv)?.vote ?? []);
+    },
+
+    readPresence: async (options) => {
+      const { kvs } = await readRange(hosts, "presence", getRange(keys.presences), options);
+      return readKeys(etcd, "presence", kvs).flatMap(({ presence }) => presence ?? []);
+    },
+  };
+}
+
+/** Statuses that were created from a revision on, oldest first. `cut` is the revision of those left for later. */
+async function readRows(etcd: Etcd, since: bigint, limit: number, options?: AbortOptions) {
+  const { hosts, keys } = etcd;
+  // etcd sorts by creation but leaves open how equals lie: enough of them are fetched to sort them here.
+  const fetched = limit + 2 * SIBLINGS_MAX;
+  const read = getOldest(keys.statuses, fetched, { min_create_revision: since.toString() });
+  const { kvs, revision } = await readRange(hosts, "list", read, options);
+  const rows = kvs.flatMap((kv): Row[] => {
+    const key = parseKey(keys, textOf(kv.key));
+    if (key.kind !== "status") return ignore(etcd, kv, "not a status");
+    return [{ txId: key.txId, created: BigInt(kv.create_revision), kv }];
+  });
+  rows.sort((a, b) => (isAfter(a, b) ? 1 : -1));
+  // The youngest group may be cut: it waits for the next page.
+  const cut = kvs.length < fetched ? null : BigInt(kvs.at(-1)?.create_revision ?? 0);
+  return { rows: rows.filter((row) => row.created !== cut), revision, cut };
 }
 
 function isAfter(row: Place, other: Place): boolean {
   return row.created === other.created ? row.txId > other.txId : row.created > other.created;
-}
-
-export async function readVotesOf(
-  hosts: EtcdHosts,
-  { keys, logger }: Reading,
-  { nodeId, txIds }: { readonly nodeId: NodeId; readonly txIds: readonly TxId[] },
-  options: CallOptions,
-): Promise<readonly SignedVote[]> {
-  const votes: SignedVote[] = [];
-  for (let at = 0; at < txIds.length; at += GETS_PER_TXN) {
-    const part = txIds.slice(at, at + GETS_PER_TXN);
-    const reads = part.map((txId) => get(keys.vote(txId, nodeId)));
-    const { ranges } = await readRanges(hosts, "list", reads, { ...options, logger });
-    for (const [i, txId] of part.entries()) {
-      const kv = ranges[i]?.kvs[0];
-      const read = kv === undefined ? null : readVote(textOf(kv.value), { txId, nodeId });
-      if (read?.ok === true) votes.push(read.value.vote);
-    }
-  }
-  return votes;
-}
-
-export async function readPresences(
-  hosts: EtcdHosts,
-  { keys, logger }: Reading,
-  options: CallOptions,
-): Promise<readonly Presence[]> {
-  const reads = [getRange(keys.presences)];
-  const { ranges } = await readRanges(hosts, "presence", reads, { ...options, logger });
-  const presences: Presence[] = [];
-  for (const kv of ranges[0]?.kvs ?? []) {
-    const keyText = textOf(kv.key);
-    const key = parseKey(keys, keyText);
-    const read = key.kind === "presence" ? readPresence(textOf(kv.value), key.peerId) : null;
-    if (read?.ok === true) presences.push(read.value);
-    else
-      logger.warn("unreadable key in etcd is ignored", {
-        etcdPath: keyText,
-        problem: read?.error ?? "not a presence",
-      });
-  }
-  return presences;
 }

@@ -1,11 +1,10 @@
 import { parseClusterId, unwrap } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import { txIdOf } from "@quorate/testkit";
-import type { Etcd3 } from "etcd3";
 import { expect, test } from "vitest";
 import { keysOf } from "../layout/keys.ts";
-import { purgeAll } from "./purge.ts";
-import { recordingLogger } from "../testing/real-parts.ts";
+import type { Etcd } from "../layout/changes.ts";
+import { purgesIn } from "./purge.ts";
 
 const clusterId = unwrap(parseClusterId("full"));
 const keys = keysOf(clusterId);
@@ -46,23 +45,20 @@ function fullEtcd(entries: Readonly<Record<string, string>>) {
       for (const k of within(key, end)) stored.delete(k);
     },
   };
-  // Only what purging calls; the rest of a client is not there.
-  const client = { kv } as unknown as Etcd3;
-  const call = async <T>(
-    _: string,
-    attempt: (client: Etcd3, call: { readonly deadline: number }) => Promise<T>,
-  ): Promise<T> => attempt(client, { deadline: 0 });
-  return { stored, hosts: { once: call, idempotent: call } };
+  const hosts = {
+    txn: kv.txn,
+    write: kv.txn,
+    range: (_: string, range: { key: Buffer }) => kv.range(range),
+    once: (_: string, attempt: (client: unknown) => unknown) => attempt({ kv }),
+  };
+  // Only what purging calls; the rest is not there.
+  return { stored, etcd: { hosts, keys } as unknown as Etcd };
 }
 
 test("an etcd that is too full for a guarded purge loses the votes of what is settled and decided, and nothing else", async () => {
-  const [settled, undecided, open] = ["tx-a", "tx-b", "tx-c"].map(txIdOf) as [
-    ReturnType<typeof txIdOf>,
-    ReturnType<typeof txIdOf>,
-    ReturnType<typeof txIdOf>,
-  ];
+  const [settled, undecided, open] = [txIdOf("tx-a"), txIdOf("tx-b"), txIdOf("tx-c")];
   const record = JSON.stringify(RECORD);
-  const { stored, hosts } = fullEtcd({
+  const { stored, etcd } = fullEtcd({
     [keys.status(settled)]: "CONFIRMED",
     [keys.record(settled)]: record,
     [keys.decision(settled)]: "SUBMIT:7",
@@ -77,13 +73,12 @@ test("an etcd that is too full for a guarded purge loses the votes of what is se
     [`${keys.votesOf(open)}node-1`]: "{}",
   });
   const before = [...stored.keys()];
-  const reading = { clusterId, keys, logger: recordingLogger() };
   const requests = [settled, undecided, open].map((txId) => ({
     txId,
     level: "all" as const,
     throughRevision: 9n,
   }));
-  expect(await purgeAll(hosts, reading, requests, {})).toEqual(["freed", "kept", "kept"]);
+  expect(await purgesIn(etcd).purge(requests)).toEqual(["freed", "kept", "kept"]);
   expect(before.filter((key) => !stored.has(key)).sort()).toEqual(
     [`${keys.votesOf(settled)}node-1`, `${keys.voteCountsOf(settled)}7`].sort(),
   );

@@ -14,7 +14,7 @@ import { type ParsedKey, parseKey } from "../layout/keys.ts";
 import { grantLease, type Lease } from "../client/lease.ts";
 import { get, keyBytes, kvOf, put, rangeEnd, textOf, unchanged } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
-import type { Reading } from "../layout/snapshot.ts";
+import type { Etcd } from "../layout/changes.ts";
 import { storeErrorOf } from "../client/store-error.ts";
 import type { Read } from "../layout/values.ts";
 
@@ -55,11 +55,11 @@ export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly
 /** Receipts on leases: they vanish by themselves, long after history has them. */
 export class ReceiptShelf {
   readonly #hosts: EtcdHosts;
-  readonly #reading: Reading;
+  readonly #reading: Etcd;
   readonly #clock: Clock;
   #lease: { readonly lease: Promise<Lease>; readonly untilMs: number } | null = null;
 
-  constructor(hosts: EtcdHosts, reading: Reading, clock: Clock) {
+  constructor(hosts: EtcdHosts, reading: Etcd, clock: Clock) {
     this.#hosts = hosts;
     this.#reading = reading;
     this.#clock = clock;
@@ -159,7 +159,7 @@ export class ReceiptShelf {
       limit,
     } as const;
     const read = (reads: readonly IRequestOp[]): ReturnType<typeof readRanges> =>
-      readRanges(this.#hosts, "receipts", reads, { ...options, logger });
+      readRanges(this.#hosts, "receipts", reads, options);
     const named = (await read([{ request_range: range }])).ranges[0]?.kvs ?? [];
     const newest: Receipt[] = [];
     for (let at = 0; at < named.length && newest.length < limit; at += GETS_PER_TXN) {

@@ -1,65 +1,26 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import {
-  batchIdOf,
-  type Charter,
-  charterToJson,
-  LIMITS,
-  type PeerId,
-  parseValue,
-  unwrap,
-} from "@quorate/core";
-import { type EtcdCluster, startEtcd } from "@quorate/devkit";
+import { batchIdOf, type Charter, charterToJson, LIMITS, type PeerId } from "@quorate/core";
 import type { Change } from "@quorate/ports";
-import { castVotes, TallyFixture, testClusterId, txIdOf } from "@quorate/testkit";
-import { Etcd3 } from "etcd3";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { createEtcdTallyStore, type EtcdTallyStore } from "../etcd-tally-store.ts";
-import { type Keys, keysOf } from "../layout/keys.ts";
-import { type LogLine, realClock, recordingLogger } from "../testing/real-parts.ts";
+import { castVotes, type LogRecord, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
+import type { Etcd3 } from "etcd3";
+import { beforeEach, describe, expect, test } from "vitest";
+import type { EtcdTallyStore } from "../etcd-tally-store.ts";
+import type { Keys } from "../layout/keys.ts";
+import { newCluster, useEtcd } from "../testing/use-etcd.ts";
 
 /** What only the real store can get into: keys that are not ours, are missing, or that etcd itself removes. */
 
-const SEVEN = unwrap(parseValue(7n));
+const SEVEN = valueOf(7);
 const NOW_MS = Date.UTC(2026, 0, 1);
 
-let dataDir: string;
-let cluster: EtcdCluster;
-let worlds = 0;
+const { endpoints } = await useEtcd();
 let fixture: TallyFixture;
 let keys: Keys;
 let raw: Etcd3;
 let store: EtcdTallyStore;
-let lines: LogLine[];
-
-beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-records-"));
-  cluster = await startEtcd({ dataDir, members: 1 });
-});
-
-afterAll(async () => {
-  await cluster.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
+let lines: readonly LogRecord[];
 
 beforeEach(async () => {
-  const clusterId = testClusterId(`records-${worlds++}`);
-  keys = keysOf(clusterId);
-  fixture = new TallyFixture(clusterId, 5);
-  lines = [];
-  raw = new Etcd3({ hosts: [...cluster.endpoints] });
-  store = createEtcdTallyStore(
-    { hosts: cluster.endpoints, clusterId, requestTimeoutMs: 5_000, dialTimeoutMs: 10_000 },
-    { clock: realClock, logger: recordingLogger(lines) },
-  );
-  await store.start();
-  await store.initCluster(fixture.charter);
-});
-
-afterEach(async () => {
-  await store.stop();
-  raw.close();
+  ({ fixture, keys, raw, store, lines } = await newCluster(endpoints));
 });
 
 const peerOf = (index: number): PeerId =>
@@ -374,14 +335,5 @@ describe("the version of what is in etcd", () => {
     expect((await store.readConfig({ known: whole.signed })).problem?.code).toBe("CORRUPT");
     await raw.delete().key(keys.dataVersion);
     expect(await store.readConfig()).toEqual(whole);
-  });
-
-  test("of an older release, whose charters nobody can read, says what to do", async () => {
-    await raw.delete().key(keys.dataVersion);
-    await raw.put(keys.charter(fixture.charter.epoch)).value('{"threshold":3}');
-    await expect(store.readConfig()).rejects.toMatchObject({
-      code: "SCHEMA",
-      message: expect.stringContaining("begin a cluster with another id"),
-    });
   });
 });

@@ -48,9 +48,6 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
       await member?.kill();
       await member?.restart();
     },
-    compact: async (revision) => {
-      await raw.kv.compact({ revision: revision.toString() });
-    },
     loseCharters: async (epoch) => {
       if (epoch !== null) await raw.delete().key(keys.charter(epoch));
       else await Promise.all([raw.delete().prefix(keys.charters), raw.delete().key(keys.epoch)]);

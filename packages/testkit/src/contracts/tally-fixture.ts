@@ -7,15 +7,12 @@ import {
   decide,
   type Epoch,
   hash,
-  isoTime,
   makeCharter,
-  type NodeId,
   parseBytes32,
   parseClusterId,
   parseEpoch,
   parseEvmAddress,
   parseNodeId,
-  parseValue,
   peerIdOf,
   type Receipt,
   type Rules,
@@ -32,8 +29,15 @@ import {
   type Verify,
   verifyFrame,
 } from "@quorate/core";
-import type { ChangeSet, CommitOutcome, StandaloneViolation, TallyStore } from "@quorate/ports";
-import { txIdOf } from "../builders.ts";
+import type {
+  ChangeSet,
+  CommitOutcome,
+  StandaloneViolation,
+  TallyStore,
+  TxCommit,
+  VersionedSnapshot,
+} from "@quorate/ports";
+import { txIdOf, valueOf } from "../builders.ts";
 import { nodeEd25519 } from "../node-ed25519.ts";
 import type { TallyClient } from "../simulation/sim-tally-client.ts";
 
@@ -50,8 +54,6 @@ export interface TallyWorld {
   loseNextReply(client: TallyClient): Promise<void>;
   /** Stops the servers and starts them again on the same data. */
   restart(): Promise<void>;
-  /** Makes history before this revision unavailable. */
-  compact(revision: bigint): Promise<void>;
   /** Takes one charter away, or, for null, all of them and the epoch key: whoever reaches the store can. */
   loseCharters(epoch: Epoch | null): Promise<void>;
   /** Writes a key under the cluster that nobody can read. */
@@ -59,9 +61,9 @@ export interface TallyWorld {
   close(): Promise<void>;
 }
 
-export const SEVEN: Value = unwrap(parseValue(7n));
-export const EIGHT: Value = unwrap(parseValue(8n));
-export const NINE: Value = unwrap(parseValue(9n));
+export const SEVEN: Value = valueOf(7);
+export const EIGHT: Value = valueOf(8);
+export const NINE: Value = valueOf(9);
 export const NOW_MS: number = Date.UTC(2026, 0, 1);
 const DEADLINE_MS = 20_000;
 const VOTES_PER_FRAME = 16;
@@ -157,10 +159,18 @@ export class TallyFixture {
     );
   }
 
+  /** The commit of votes that change something, as decided on this snapshot by a writer that knows of no ban. */
+  commitOn(
+    { snapshot, version }: Omit<VersionedSnapshot, "revision">,
+    votes: readonly VerifiedVote[],
+  ): TxCommit {
+    const context = { set: this.charter, bans: new Map(), verify: this.verify };
+    const { writes } = decide(snapshot, { votes, nowMs: NOW_MS, deadlinePassed: false }, context);
+    return { version, writes: writes ?? fail() };
+  }
+
   #member(index: number): Member {
-    const member = this.members[index];
-    if (member === undefined) throw new Error(`there is no trustee ${index}`);
-    return member;
+    return this.members[index] ?? fail();
   }
 
   /** @param index which trustee votes */
@@ -283,12 +293,6 @@ export class Watched {
   }
 }
 
-/** Resolves when called as often as asked. */
-export function countdown(): { readonly done: Promise<void>; reached(): void } {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  return { done: promise, reached: resolve };
-}
-
 export function conflictOf(
   outcome: CommitOutcome | undefined,
 ): Extract<CommitOutcome, { kind: "conflict" }> {
@@ -300,21 +304,21 @@ export const sortedRevisions = (sets: readonly ChangeSet[]): boolean =>
   sets.every((set, i) => i === 0 || set.revision > (sets[i - 1]?.revision ?? 0n));
 
 /** A forged vote caught by its envelope; the content does not matter to a store. */
-export function forgery(fixture: TallyFixture, set: Charter): StandaloneViolation {
+export function forgery(set: Charter): StandaloneViolation {
   const trustee = set.trustees[2] ?? fail();
   const evidence = {
     type: "INVALID_SIGNATURE",
     envelope: { from: "AA==", data: "AA==", seqno: "AA==", topic: "votes", signature: "AA==" },
   } as const;
   const common = { peerId: trustee.peerId, grade: "PROOF", evidence } as const;
-  const nodeId: NodeId | null = fixture.members.length > 0 ? trustee.nodeId : null;
+  const { nodeId } = trustee;
   return {
     violation: {
       ...common,
       txId: txIdOf("tx-forged"),
       nodeId,
       type: "INVALID_SIGNATURE",
-      detectedAtMs: Date.parse(isoTime(NOW_MS)),
+      detectedAtMs: NOW_MS,
     },
     ban: { ...common, nodeId, reason: "INVALID_SIGNATURE", bannedAtMs: NOW_MS },
   };

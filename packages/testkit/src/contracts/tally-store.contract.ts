@@ -3,6 +3,9 @@ import {
   DEFAULT_RULES,
   decide,
   decideClaim,
+  decideConfirm,
+  emptySnapshot,
+  isArchived,
   LIMITS,
   parseValue,
   type TxId,
@@ -10,17 +13,17 @@ import {
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
-import type { Presence, TxCommit } from "@quorate/ports";
+import type { Presence, PurgeLevel, PurgeOutcome, TxCommit } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { txIdOf } from "../builders.ts";
 import type { TallyClient } from "../simulation/sim-tally-client.ts";
 import {
   castVotes,
   conflictOf,
-  countdown,
   EIGHT,
   fail,
   forgery,
+  NINE,
   NOW_MS,
   SEVEN,
   sortedRevisions,
@@ -28,17 +31,13 @@ import {
   type TallyWorld,
   Watched,
 } from "./tally-fixture.ts";
-import { tallyPurgeContract } from "./tally-purge.contract.ts";
 import { tallyRecordsContract } from "./tally-records.contract.ts";
-import { tallySigningContract } from "./tally-signing.contract.ts";
 
 const VALUE_MAX = unwrap(parseValue(LIMITS.valueMax));
 
-/** The laws of `TallyStore` and `Election`, for every implementation. */
+/** The laws of `TallyStore`, `TallyMaintenance` and `Election`, for every implementation. */
 export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyWorld>): void {
   tallyRecordsContract(name, makeWorld);
-  tallyPurgeContract(name, makeWorld);
-  tallySigningContract(name, makeWorld);
   describe(`tally store: ${name}`, () => {
     let world: TallyWorld;
     let store: TallyClient;
@@ -62,17 +61,12 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
       castVotes(store, set, epochVersion, { txId, votes });
 
     /** The commit of these votes as decided on what is stored now. */
-    const prepare = async (txId: TxId, ...votes: readonly VerifiedVote[]): Promise<TxCommit> => {
-      const { snapshot, version } = await store.read(txId);
-      const context = {
-        set,
-        bans: new Map(),
-        verify: fixture.verify,
-      };
-      const input = { votes, nowMs: NOW_MS, deadlinePassed: false };
-      const { writes } = decide(snapshot, input, context);
-      if (writes === null) throw new Error("these votes change something");
-      return { version, writes };
+    const prepare = async (txId: TxId, ...votes: readonly VerifiedVote[]): Promise<TxCommit> =>
+      fixture.commitOn(await store.read(txId), votes);
+
+    /** The first trustee's vote for 7 on each of these ids, one commit each. */
+    const open = async (...ids: readonly string[]): Promise<void> => {
+      for (const txId of ids.map(txIdOf)) await cast(txId, fixture.vote(0, txId, SEVEN));
     };
 
     describe("configuration", () => {
@@ -230,7 +224,7 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
       });
 
       test("a standalone violation is recorded and bans once", async () => {
-        const entry = forgery(fixture, set);
+        const entry = forgery(set);
         expect(await store.recordViolation(entry)).toBe(true);
         const before = await store.revision();
         expect(await store.recordViolation(entry)).toBe(false);
@@ -241,7 +235,7 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
 
       test("five clients that record the same violation at once record it once", async () => {
         const clients = await Promise.all([0, 1, 2, 3].map(() => world.client()));
-        const entry = forgery(fixture, set);
+        const entry = forgery(set);
         const recorded = await Promise.all(
           [store, ...clients].map((c) => c.recordViolation(entry)),
         );
@@ -283,15 +277,9 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
           // Every fiftieth is a double vote by another trustee: bans and an abort.
           const offender = i / 50;
           const votes = [0, 1, 2, 3, 4].map((n) => fixture.vote(n, txId, SEVEN));
-          const crime = Number.isInteger(offender) && offender < 5;
-          const extra = crime ? [fixture.vote(offender, txId, EIGHT)] : [];
-          commits.push(
-            await prepare(
-              txId,
-              ...(crime ? [] : votes),
-              ...(crime ? [votes[offender] ?? fail(), ...extra] : []),
-            ),
-          );
+          const isCrime = Number.isInteger(offender) && offender < 5;
+          const own = isCrime ? [SEVEN, EIGHT].map((v) => fixture.vote(offender, txId, v)) : votes;
+          commits.push(await prepare(txId, ...own));
         }
         const plain = commits.filter(({ writes }) => writes.bans.length === 0);
         const outcomes = await store.commit(plain, epochVersion);
@@ -365,320 +353,532 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
       });
     });
 
-    watchLaws();
-    leaseLaws();
+    describe("purging", () => {
+      const commit = async (txId: TxId, writes: TxWrites): Promise<void> => {
+        const { version } = await store.read(txId);
+        const [outcome] = await store.commit([{ version, writes }], epochVersion);
+        expect(outcome?.kind).toBe("committed");
+      };
+      const claim = async (txId: TxId): Promise<void> => {
+        await cast(txId, ...[0, 1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
+        const claimed = decideClaim((await store.read(txId)).snapshot, set, fixture.verify);
+        if (claimed.kind !== "claim") throw new Error(`expected a claim, got ${claimed.kind}`);
+        await commit(txId, claimed.writes);
+      };
+      const confirm = async (txId: TxId): Promise<void> => {
+        await claim(txId);
+        const chain = { txHash: `0x${"11".repeat(32)}`, blockNumber: "5" };
+        await commit(txId, decideConfirm((await store.read(txId)).snapshot, chain) ?? fail());
+      };
+      const abort = async (txId: TxId): Promise<void> => {
+        await cast(txId, fixture.vote(0, txId, SEVEN));
+        await cast(txId, fixture.vote(0, txId, EIGHT));
+      };
+      const lateVote = (txId: TxId, index: number): Promise<TxCommit> =>
+        prepare(txId, fixture.vote(index, txId, SEVEN));
+      const purge = async (
+        txId: TxId,
+        level: PurgeLevel,
+        throughRevision?: bigint,
+      ): Promise<PurgeOutcome | undefined> => {
+        const through = throughRevision ?? (await store.revision());
+        return (await store.purge([{ txId, level, throughRevision: through }]))[0];
+      };
 
-    function watchLaws(): void {
-      describe("watch", () => {
-        test("every revision comes once, in order, and whole", async () => {
-          const watched = new Watched(store, await store.revision());
-          const ids = Array.from({ length: 30 }, (_, i) => txIdOf(`tx-watch-${i}`));
-          const commits = await Promise.all(
-            ids.map((txId) =>
-              prepare(txId, fixture.vote(0, txId, SEVEN), fixture.vote(1, txId, SEVEN)),
-            ),
-          );
-          const outcomes = await store.commit(commits, epochVersion);
-          const last = await cast(txIdOf("tx-end"), fixture.vote(0, txIdOf("tx-end"), SEVEN));
-          expect(last).not.toBeNull();
-          await watched.until(
-            ({ changes }) => changes.some((c) => c.kind === "status" && c.txId === "tx-end"),
-            "the last commit",
-          );
-          await watched.stop();
-          expect(sortedRevisions(watched.sets)).toBe(true);
-          for (const [i, txId] of ids.entries()) {
-            const outcome = outcomes[i];
-            const of = watched.sets.filter((s) =>
-              s.changes.some((c) => "txId" in c && c.txId === txId),
-            );
-            expect(of.map(({ revision }) => revision)).toEqual([
-              outcome?.kind === "committed" ? outcome.revision : null,
-            ]);
-            const kinds = of[0]?.changes.filter((c) => "txId" in c && c.txId === txId);
-            expect(kinds?.map(({ kind }) => kind).sort()).toEqual([
-              "count",
-              "record",
-              "status",
-              "vote",
-              "vote",
-            ]);
-            expect(kinds?.find(({ kind }) => kind === "status")).toEqual({
-              kind: "status",
-              txId,
-              status: "COLLECTING",
-              created: true,
-            });
-          }
+      test("a dropped id leaves nothing and opens again; what changed or is decided is not dropped", async () => {
+        const txId = txIdOf("lone");
+        await cast(txId, fixture.vote(0, txId, SEVEN));
+        const { version } = await store.read(txId);
+        expect(await store.drop(txId, version)).toBe(true);
+        expect((await store.read(txId)).snapshot).toEqual(emptySnapshot(txId));
+        await cast(txId, fixture.vote(0, txId, SEVEN));
+        expect(await store.drop(txId, version)).toBe(false);
+        await abort(txId);
+        expect(await store.drop(txId, (await store.read(txId)).version)).toBe(false);
+      });
+
+      test("of a confirmed transaction the votes go first, and its status, record and decision stay", async () => {
+        const txId = txIdOf("tx-votes");
+        await confirm(txId);
+        const before = await store.read(txId);
+        expect(isArchived(before.snapshot)).toBe(false);
+        expect(await purge(txId, "votes")).toBe("purged");
+        const { snapshot, version } = await store.read(txId);
+        expect(snapshot).toMatchObject({
+          status: "CONFIRMED",
+          record: before.snapshot.record,
+          claim: 7n,
+          decision: { kind: "SUBMIT", value: 7n },
         });
+        expect(snapshot.votes.size).toBe(0);
+        expect(isArchived(snapshot)).toBe(true);
+        expect(version).toBeGreaterThan(before.version);
+      });
 
-        test("a later status of a transaction is not its opening", async () => {
-          const after = await store.revision();
-          const txId = txIdOf("tx-reopen");
-          await cast(txId, fixture.vote(0, txId, SEVEN));
-          await cast(txId, ...[1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
-          const watched = new Watched(store, after);
-          const statuses = (w: Watched): readonly unknown[] =>
-            w.changes.filter(({ kind }) => kind === "status");
-          await watched.until((w) => statuses(w).length === 2, "both statuses");
-          await watched.stop();
-          expect(statuses(watched)).toEqual([
-            { kind: "status", txId, status: "COLLECTING", created: true },
-            { kind: "status", txId, status: "THRESHOLD_REACHED", created: false },
+      test("of an aborted transaction all goes but its decision, its violations and the ban", async () => {
+        const txId = txIdOf("tx-aborted");
+        await abort(txId);
+        expect(await purge(txId, "all")).toBe("purged");
+        const { snapshot, version } = await store.read(txId);
+        expect(snapshot).toMatchObject({ status: null, record: null });
+        expect(snapshot.decision).toEqual({ kind: "ABORT", reason: "DOUBLE_VOTING" });
+        expect(isArchived(snapshot)).toBe(true);
+        expect(version).toBe(0n);
+        expect(await store.readViolations(txId)).toHaveLength(1);
+        expect((await store.readBans()).bans.size).toBe(1);
+        expect(await store.listTransactions({ after: null, limit: 10 })).toEqual([]);
+      });
+
+      test("a claim leaves with the last that is left of its transaction", async () => {
+        const txId = txIdOf("tx-claimed");
+        await confirm(txId);
+        expect(await purge(txId, "all")).toBe("purged");
+        expect((await store.read(txId)).snapshot).toMatchObject({
+          status: null,
+          claim: null,
+          decision: { kind: "SUBMIT", value: 7n },
+        });
+      });
+
+      test("what is open, reached or submitted is kept", async () => {
+        const [reached, submitted] = [txIdOf("tx-reached"), txIdOf("tx-submitted")];
+        await open("tx-open");
+        await cast(reached, ...[0, 1, 2].map((i) => fixture.vote(i, reached, SEVEN)));
+        await claim(submitted);
+        for (const txId of [txIdOf("tx-open"), reached, submitted]) {
+          const before = (await store.read(txId)).snapshot;
+          for (const level of ["votes", "all"] as const)
+            expect(await purge(txId, level)).toBe("kept");
+          expect((await store.read(txId)).snapshot).toEqual(before);
+        }
+      });
+
+      test("what was written after the revision that history has is kept", async () => {
+        const txId = txIdOf("tx-late-vote");
+        await confirm(txId);
+        const projected = await store.revision();
+        await cast(txId, fixture.vote(3, txId, SEVEN));
+        for (const level of ["votes", "all"] as const)
+          expect(await purge(txId, level, projected)).toBe("kept");
+        expect((await store.read(txId)).snapshot.votes.size).toBe(4);
+        expect(await purge(txId, "votes")).toBe("purged");
+        // The purge itself moved the status, and wrote nothing that history lacks.
+        expect(await purge(txId, "all", projected)).toBe("purged");
+      });
+
+      test("purging again finds nothing and writes nothing", async () => {
+        const txId = txIdOf("tx-again");
+        await confirm(txId);
+        for (const level of ["votes", "all"] as const) {
+          expect(await purge(txId, level)).toBe("purged");
+          const before = await store.revision();
+          expect(await purge(txId, level)).toBe("gone");
+          expect(await purge(txId, "votes")).toBe("gone");
+          expect(await store.revision()).toBe(before);
+        }
+        expect(await purge(txIdOf("tx-never"), "all")).toBe("gone");
+      });
+
+      test("each request of a call has its own outcome, in order, however many there are", async () => {
+        const ids = Array.from({ length: 70 }, (_, i) => txIdOf(`tx-many-${i}`));
+        for (const [i, txId] of ids.entries()) if (i % 7 !== 0) await abortAlone(txId);
+        const throughRevision = await store.revision();
+        const outcomes = await store.purge(
+          ids.map((txId) => ({ txId, level: "votes", throughRevision }) as const),
+        );
+        expect(outcomes).toEqual(ids.map((_, i) => (i % 7 === 0 ? "gone" : "purged")));
+      });
+      /** No ban comes of it, so that it can be done many times. */
+      const abortAlone = async (txId: TxId): Promise<void> => {
+        const votes = [0, 1, 2, 3, 4].map((i) =>
+          fixture.vote(i, txId, i < 2 ? SEVEN : i < 4 ? EIGHT : NINE),
+        );
+        await cast(txId, ...votes);
+      };
+
+      test("a vote that was decided on before the purge is a conflict after it, and is then refused", async () => {
+        const txId = txIdOf("tx-stale");
+        await confirm(txId);
+        const late = await lateVote(txId, 3);
+        expect(await purge(txId, "votes")).toBe("purged");
+        const { fresh } = conflictOf((await store.commit([late], epochVersion))[0]);
+        expect(isArchived(fresh.snapshot)).toBe(true);
+        const again = decide(
+          fresh.snapshot,
+          { votes: late.writes.newVotes, nowMs: NOW_MS, deadlinePassed: true },
+          { set, bans: new Map(), verify: fixture.verify },
+        );
+        expect(again).toMatchObject({
+          writes: null,
+          outcomes: [{ kind: "ARCHIVED" }],
+        });
+        expect((await store.read(txId)).snapshot.votes.size).toBe(0);
+      });
+
+      test("a purged id is never open again, though nothing but its decision is left", async () => {
+        const txId = txIdOf("tx-replayed");
+        const fresh = txIdOf("tx-fresh");
+        // Decided before anything was stored, as a node does that has never seen the id.
+        const replay = await lateVote(txId, 3);
+        const other = await lateVote(fresh, 3);
+        await confirm(txId);
+        expect(await purge(txId, "all")).toBe("purged");
+        const outcomes = await store.commit([replay, other], epochVersion);
+        expect(isArchived(conflictOf(outcomes[0]).fresh.snapshot)).toBe(true);
+        expect(outcomes[1]?.kind).toBe("committed");
+        expect((await store.read(txId)).snapshot.status).toBeNull();
+      });
+
+      test("the watch tells that votes are archived, and that a status is gone", async () => {
+        const txId = txIdOf("tx-watched");
+        await confirm(txId);
+        const watched = new Watched(store, await store.revision());
+        await purge(txId, "votes");
+        await purge(txId, "all");
+        await watched.until(
+          ({ changes }) => changes.some((c) => c.kind === "status" && c.status === null),
+          "the end of the status",
+        );
+        const [first, second] = watched.sets;
+        const kinds = (changes: (typeof watched)["changes"]): string[] => [
+          ...new Set(changes.map(({ kind }) => kind)),
+        ];
+        expect(kinds(first?.changes ?? []).sort()).toEqual(["archived", "status"]);
+        expect(first?.changes.find((c) => c.kind === "status")).toMatchObject({
+          status: "CONFIRMED",
+          created: false,
+        });
+        expect(second?.changes).toContainEqual({
+          kind: "status",
+          txId,
+          status: null,
+          created: false,
+        });
+        await watched.stop();
+      });
+
+      test("transactions are counted while they have a status", async () => {
+        const [a, b] = [txIdOf("tx-count-a"), txIdOf("tx-count-b")];
+        await confirm(a);
+        await cast(b, fixture.vote(0, b, SEVEN));
+        expect(await store.countTransactions()).toBe(2);
+        await purge(a, "votes");
+        expect(await store.countTransactions()).toBe(2);
+        await purge(a, "all");
+        expect(await store.countTransactions()).toBe(1);
+      });
+
+      test("a compaction forgets history once, and repeating it is harmless", async () => {
+        const txId = txIdOf("tx-compact");
+        await confirm(txId);
+        const revision = await store.revision();
+        expect(await store.compact(revision)).toBe(true);
+        expect(await store.compact(revision)).toBe(false);
+        expect(await store.compact(revision - 1n)).toBe(false);
+        const watched = new Watched(store, 1n);
+        await expect(watched.end).rejects.toMatchObject({ code: "CORRUPT", retryable: false });
+        expect((await store.read(txId)).snapshot.status).toBe("CONFIRMED");
+      });
+
+      test("storage tells sizes and alarms, and defragmenting and disarming a healthy store change nothing", async () => {
+        await confirm(txIdOf("tx-storage"));
+        const before = await store.storage();
+        expect(before.alarms).toEqual([]);
+        expect(before.dbSizeInUseBytes).toBeLessThanOrEqual(before.dbSizeBytes);
+        await store.defragment();
+        expect(await store.disarm()).toBe(0);
+        expect((await store.read(txIdOf("tx-storage"))).snapshot.status).toBe("CONFIRMED");
+      });
+    });
+
+    describe("watch", () => {
+      test("every revision comes once, in order, and whole", async () => {
+        const watched = new Watched(store, await store.revision());
+        const ids = Array.from({ length: 30 }, (_, i) => txIdOf(`tx-watch-${i}`));
+        const commits = await Promise.all(
+          ids.map((txId) =>
+            prepare(txId, fixture.vote(0, txId, SEVEN), fixture.vote(1, txId, SEVEN)),
+          ),
+        );
+        const outcomes = await store.commit(commits, epochVersion);
+        const last = await cast(txIdOf("tx-end"), fixture.vote(0, txIdOf("tx-end"), SEVEN));
+        expect(last).not.toBeNull();
+        await watched.until(
+          ({ changes }) => changes.some((c) => c.kind === "status" && c.txId === "tx-end"),
+          "the last commit",
+        );
+        await watched.stop();
+        expect(sortedRevisions(watched.sets)).toBe(true);
+        for (const [i, txId] of ids.entries()) {
+          const outcome = outcomes[i];
+          const of = watched.sets.filter((s) =>
+            s.changes.some((c) => "txId" in c && c.txId === txId),
+          );
+          expect(of.map(({ revision }) => revision)).toEqual([
+            outcome?.kind === "committed" ? outcome.revision : null,
           ]);
-        });
-
-        test("the past is delivered from any revision on", async () => {
-          const after = await store.revision();
-          for (const i of [0, 1, 2]) {
-            const txId = txIdOf(`tx-past-${i}`);
-            await cast(txId, fixture.vote(0, txId, SEVEN));
-          }
-          const all = new Watched(store, after);
-          await all.until(({ sets }) => sets.length === 3, "three revisions");
-          await all.stop();
-          const rest = new Watched(store, all.sets[0]?.revision ?? fail());
-          await rest.until(({ sets }) => sets.length === 2, "two revisions");
-          await rest.stop();
-          expect(rest.sets).toEqual(all.sets.slice(1));
-        });
-
-        test("the next change set waits for the callback", async () => {
-          const after = await store.revision();
-          for (const i of [0, 1, 2]) {
-            const txId = txIdOf(`tx-seq-${i}`);
-            await cast(txId, fixture.vote(0, txId, SEVEN));
-          }
-          const abort = new AbortController();
-          let inside = 0;
-          let calls = 0;
-          const end = store.watch(
-            after,
-            async () => {
-              inside++;
-              expect(inside).toBe(1);
-              await new Promise((resolve) => setImmediate(resolve));
-              inside--;
-              if (++calls === 3) abort.abort();
-            },
-            { signal: abort.signal },
-          );
-          await end;
-          expect(calls).toBe(3);
-        });
-
-        test("what the callback throws ends the watch", async () => {
-          const after = await store.revision();
-          const txId = txIdOf("tx-throw");
-          await cast(txId, fixture.vote(0, txId, SEVEN));
-          const boom = new Error("callback failed");
-          const end = store.watch(
-            after,
-            () => {
-              throw boom;
-            },
-            { signal: new AbortController().signal },
-          );
-          await expect(end).rejects.toBe(boom);
-        });
-
-        test("an abort ends it though nothing happens", async () => {
-          const watched = new Watched(store, await store.revision());
-          await watched.stop();
-          expect(watched.sets).toEqual([]);
-        });
-
-        test("a compacted past is CORRUPT", async () => {
-          const after = await store.revision();
-          for (const i of [0, 1, 2]) {
-            const txId = txIdOf(`tx-compact-${i}`);
-            await cast(txId, fixture.vote(0, txId, SEVEN));
-          }
-          await world.compact(await store.revision());
-          const end = store.watch(after, () => {}, { signal: new AbortController().signal });
-          await expect(end).rejects.toMatchObject({ code: "CORRUPT", retryable: false });
-        });
-
-        test("over a restart of the servers nothing is missed and nothing comes twice", async () => {
-          const watched = new Watched(store, await store.revision());
-          const ids = Array.from({ length: 6 }, (_, i) => txIdOf(`tx-restart-${i}`));
-          for (const txId of ids.slice(0, 3)) await cast(txId, fixture.vote(0, txId, SEVEN));
-          await watched.until(({ sets }) => sets.length === 3, "what came before the restart");
-          await world.restart();
-          for (const txId of ids.slice(3)) {
-            // The client may find its connection broken once.
-            await cast(txId, fixture.vote(0, txId, SEVEN)).catch(() =>
-              cast(txId, fixture.vote(0, txId, SEVEN)),
-            );
-          }
-          await watched.until(({ sets }) => sets.length >= 6, "what came after the restart");
-          await watched.stop();
-          expect(sortedRevisions(watched.sets)).toBe(true);
-          const opened = watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []));
-          expect(opened).toEqual(ids);
-        });
-
-        test("a key that nobody can read is named, and the watch goes on", async () => {
-          const watched = new Watched(store, await store.revision());
-          await world.writeUnreadable();
-          const txId = txIdOf("tx-after");
-          await cast(txId, fixture.vote(0, txId, SEVEN));
-          await watched.until(({ sets }) => sets.length === 2, "two revisions");
-          await watched.stop();
-          expect(watched.sets[0]?.changes).toMatchObject([{ kind: "unreadable" }]);
-        });
-
-        test("bans, violations and decisions are shown with their commit", async () => {
-          const watched = new Watched(store, await store.revision());
-          const txId = txIdOf("tx-shown");
-          await cast(txId, fixture.vote(0, txId, SEVEN), fixture.vote(0, txId, EIGHT));
-          await watched.until(({ sets }) => sets.length === 1, "the commit");
-          await watched.stop();
-          const kinds = watched.changes.map(({ kind }) => kind).sort();
-          expect(kinds).toEqual([
-            "ban",
+          const kinds = of[0]?.changes.filter((c) => "txId" in c && c.txId === txId);
+          expect(kinds?.map(({ kind }) => kind).sort()).toEqual([
             "count",
-            "decision",
             "record",
             "status",
-            "violation",
+            "vote",
             "vote",
           ]);
-        });
-      });
-    }
-
-    function leaseLaws(): void {
-      const presenceOf = (index: number): Presence => {
-        const trustee = set.trustees[index] ?? fail();
-        return {
-          peerId: trustee.peerId,
-          nodeId: trustee.nodeId,
-          addresses: [`/ip4/127.0.0.1/tcp/${4_000 + index}`],
-          apiUrl: null,
-          version: "0.1.0",
-          startedAtMs: NOW_MS,
-          answers: NOW_MS + 1,
-          signature: "c2lnbmVk",
-        };
-      };
-      const gone = ({ changes }: Watched): boolean =>
-        changes.some((c) => c.kind === "presence" && c.presence === null);
-      const there = ({ changes }: Watched): boolean =>
-        changes.some((c) => c.kind === "presence" && c.presence !== null);
-
-      describe("presence", () => {
-        test("an announced node is seen, and gone at once when it ends in good order", async () => {
-          const watched = new Watched(store, await store.revision());
-          const abort = new AbortController();
-          const announced = store.announce(presenceOf(0), 60, { signal: abort.signal });
-          await watched.until(there, "the presence");
-          expect(await store.readPresence()).toEqual([presenceOf(0)]);
-          abort.abort();
-          await announced;
-          await watched.until(gone, "its end");
-          await watched.stop();
-          expect(await store.readPresence()).toEqual([]);
-        });
-
-        test("a crashed node is gone when its lease has run out, a live one stays", async () => {
-          const crashing = await world.client();
-          const watched = new Watched(store, await store.revision());
-          const abort = new AbortController();
-          const live = store.announce(presenceOf(0), 2, { signal: abort.signal });
-          const dead = crashing.announce(presenceOf(1), 2, { signal: abort.signal });
-          await watched.until(({ sets }) => sets.length >= 2, "both presences");
-          await world.crash(crashing);
-          for (let i = 0; i < 12; i++) await world.pass(500);
-          await watched.until(gone, "the crashed node's end");
-          expect(await store.readPresence()).toEqual([presenceOf(0)]);
-          abort.abort();
-          await Promise.allSettled([live, dead]);
-          await watched.stop();
-        });
+          expect(kinds?.find(({ kind }) => kind === "status")).toEqual({
+            kind: "status",
+            txId,
+            status: "COLLECTING",
+            created: true,
+          });
+        }
       });
 
-      describe("election", () => {
-        test("candidates lead one after another, in the order of their coming", async () => {
-          const second = await world.client();
-          const order: string[] = [];
-          const leading = countdown();
-          const release = countdown();
-          const a = store.campaign("submitter", "a", 60, async () => {
-            order.push("a");
-            leading.reached();
-            await release.done;
-            order.push("a ends");
-            return 1;
-          });
-          await leading.done;
-          expect(await second.leader("submitter")).toBe("a");
-          const b = second.campaign("submitter", "b", 60, async () => {
-            order.push("b");
-            return 2;
-          });
-          release.reached();
-          expect(await Promise.all([a, b])).toEqual([1, 2]);
-          expect(order).toEqual(["a", "a ends", "b"]);
-          expect(await store.leader("submitter")).toBeNull();
-        });
+      test("a later status of a transaction is not its opening", async () => {
+        const after = await store.revision();
+        const txId = txIdOf("tx-reopen");
+        await cast(txId, fixture.vote(0, txId, SEVEN));
+        await cast(txId, ...[1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
+        const watched = new Watched(store, after);
+        const statuses = (w: Watched): readonly unknown[] =>
+          w.changes.filter(({ kind }) => kind === "status");
+        await watched.until((w) => statuses(w).length === 2, "both statuses");
+        await watched.stop();
+        expect(statuses(watched)).toEqual([
+          { kind: "status", txId, status: "COLLECTING", created: true },
+          { kind: "status", txId, status: "THRESHOLD_REACHED", created: false },
+        ]);
+      });
 
-        test("a candidate that gives up waiting leaves the queue", async () => {
-          const second = await world.client();
-          const leading = countdown();
-          const release = countdown();
-          const a = store.campaign("projector", "a", 60, async () => {
-            leading.reached();
-            await release.done;
-          });
-          await leading.done;
-          const abort = new AbortController();
-          const b = second.campaign("projector", "b", 60, async () => {}, { signal: abort.signal });
-          const reason = new Error("no patience");
-          abort.abort(reason);
-          await expect(b).rejects.toBe(reason);
-          release.reached();
-          await a;
-          expect(await store.leader("projector")).toBeNull();
-        });
+      test("the past is delivered from any revision on", async () => {
+        const after = await store.revision();
+        await open("tx-0", "tx-1", "tx-2");
+        const all = new Watched(store, after);
+        await all.until(({ sets }) => sets.length === 3, "three revisions");
+        await all.stop();
+        const rest = new Watched(store, all.sets[0]?.revision ?? fail());
+        await rest.until(({ sets }) => sets.length === 2, "two revisions");
+        await rest.stop();
+        expect(rest.sets).toEqual(all.sets.slice(1));
+      });
 
-        test("names do not meet, even when one begins like another", async () => {
-          await store.campaign("a", "x", 60, async () => {
-            expect(await store.leader("a/b")).toBeNull();
-            await store.campaign("a/b", "y", 60, async () => {
-              expect(await store.leader("a")).toBe("x");
-              expect(await store.leader("a/b")).toBe("y");
-            });
-          });
-        });
+      test("the next change set waits for the callback", async () => {
+        const after = await store.revision();
+        await open("tx-0", "tx-1", "tx-2");
+        const abort = new AbortController();
+        let inside = 0;
+        let calls = 0;
+        const end = store.watch(
+          after,
+          async () => {
+            inside++;
+            expect(inside).toBe(1);
+            await new Promise((resolve) => setImmediate(resolve));
+            inside--;
+            if (++calls === 3) abort.abort();
+          },
+          { signal: abort.signal },
+        );
+        await end;
+        expect(calls).toBe(3);
+      });
 
-        test("what the leader throws is thrown, and the leadership is free", async () => {
-          const boom = new Error("leader failed");
-          const campaign = store.campaign("n", "a", 60, async () => {
+      test("what the callback throws ends the watch", async () => {
+        const after = await store.revision();
+        await open("tx-throw");
+        const boom = new Error("callback failed");
+        const end = store.watch(
+          after,
+          () => {
             throw boom;
-          });
-          await expect(campaign).rejects.toBe(boom);
-          expect(await store.leader("n")).toBeNull();
-        });
+          },
+          { signal: new AbortController().signal },
+        );
+        await expect(end).rejects.toBe(boom);
+      });
 
-        test("a crashed leader learns that it has lost, and the next one takes over", async () => {
-          const crashing = await world.client();
-          const leading = countdown();
-          const lost = countdown();
-          const a = crashing.campaign("s", "a", 2, async (signal) => {
-            leading.reached();
-            signal.addEventListener("abort", () => lost.reached());
-            await lost.done;
+      test("an abort ends it though nothing happens", async () => {
+        const watched = new Watched(store, await store.revision());
+        await watched.stop();
+        expect(watched.sets).toEqual([]);
+      });
+
+      test("over a restart of the servers nothing is missed and nothing comes twice", async () => {
+        const watched = new Watched(store, await store.revision());
+        const ids = Array.from({ length: 6 }, (_, i) => txIdOf(`tx-restart-${i}`));
+        for (const txId of ids.slice(0, 3)) await cast(txId, fixture.vote(0, txId, SEVEN));
+        await watched.until(({ sets }) => sets.length === 3, "what came before the restart");
+        await world.restart();
+        for (const txId of ids.slice(3)) {
+          // The client may find its connection broken once.
+          await cast(txId, fixture.vote(0, txId, SEVEN)).catch(() =>
+            cast(txId, fixture.vote(0, txId, SEVEN)),
+          );
+        }
+        await watched.until(({ sets }) => sets.length >= 6, "what came after the restart");
+        await watched.stop();
+        expect(sortedRevisions(watched.sets)).toBe(true);
+        const opened = watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []));
+        expect(opened).toEqual(ids);
+      });
+
+      test("a key that nobody can read is named, and the watch goes on", async () => {
+        const watched = new Watched(store, await store.revision());
+        await world.writeUnreadable();
+        await open("tx-after");
+        await watched.until(({ sets }) => sets.length === 2, "two revisions");
+        await watched.stop();
+        expect(watched.sets[0]?.changes).toMatchObject([{ kind: "unreadable" }]);
+      });
+
+      test("bans, violations and decisions are shown with their commit", async () => {
+        const watched = new Watched(store, await store.revision());
+        const txId = txIdOf("tx-shown");
+        await cast(txId, fixture.vote(0, txId, SEVEN), fixture.vote(0, txId, EIGHT));
+        await watched.until(({ sets }) => sets.length === 1, "the commit");
+        await watched.stop();
+        const kinds = watched.changes.map(({ kind }) => kind).sort();
+        expect(kinds).toEqual([
+          "ban",
+          "count",
+          "decision",
+          "record",
+          "status",
+          "violation",
+          "vote",
+        ]);
+      });
+    });
+
+    const presenceOf = (index: number): Presence => {
+      const trustee = set.trustees[index] ?? fail();
+      return {
+        peerId: trustee.peerId,
+        nodeId: trustee.nodeId,
+        addresses: [`/ip4/127.0.0.1/tcp/${4_000 + index}`],
+        apiUrl: null,
+        version: "0.1.0",
+        startedAtMs: NOW_MS,
+        answers: NOW_MS + 1,
+        signature: "c2lnbmVk",
+      };
+    };
+    const gone = ({ changes }: Watched): boolean =>
+      changes.some((c) => c.kind === "presence" && c.presence === null);
+    const there = ({ changes }: Watched): boolean =>
+      changes.some((c) => c.kind === "presence" && c.presence !== null);
+
+    describe("presence", () => {
+      test("an announced node is seen, and gone at once when it ends in good order", async () => {
+        const watched = new Watched(store, await store.revision());
+        const abort = new AbortController();
+        const announced = store.announce(presenceOf(0), 60, { signal: abort.signal });
+        await watched.until(there, "the presence");
+        expect(await store.readPresence()).toEqual([presenceOf(0)]);
+        abort.abort();
+        await announced;
+        await watched.until(gone, "its end");
+        await watched.stop();
+        expect(await store.readPresence()).toEqual([]);
+      });
+
+      test("a crashed node is gone when its lease has run out, a live one stays", async () => {
+        const crashing = await world.client();
+        const watched = new Watched(store, await store.revision());
+        const abort = new AbortController();
+        const live = store.announce(presenceOf(0), 2, { signal: abort.signal });
+        const dead = crashing.announce(presenceOf(1), 2, { signal: abort.signal });
+        await watched.until(({ sets }) => sets.length >= 2, "both presences");
+        await world.crash(crashing);
+        for (let i = 0; i < 12; i++) await world.pass(500);
+        await watched.until(gone, "the crashed node's end");
+        expect(await store.readPresence()).toEqual([presenceOf(0)]);
+        abort.abort();
+        await Promise.allSettled([live, dead]);
+        await watched.stop();
+      });
+    });
+
+    describe("election", () => {
+      test("candidates lead one after another, in the order of their coming", async () => {
+        const second = await world.client();
+        const order: string[] = [];
+        const leading = Promise.withResolvers<void>();
+        const release = Promise.withResolvers<void>();
+        const a = store.campaign("submitter", "a", 60, async () => {
+          order.push("a");
+          leading.resolve();
+          await release.promise;
+          order.push("a ends");
+          return 1;
+        });
+        await leading.promise;
+        expect(await second.leader("submitter")).toBe("a");
+        const b = second.campaign("submitter", "b", 60, async () => {
+          order.push("b");
+          return 2;
+        });
+        release.resolve();
+        expect(await Promise.all([a, b])).toEqual([1, 2]);
+        expect(order).toEqual(["a", "a ends", "b"]);
+        expect(await store.leader("submitter")).toBeNull();
+      });
+
+      test("a candidate that gives up waiting leaves the queue", async () => {
+        const second = await world.client();
+        const leading = Promise.withResolvers<void>();
+        const release = Promise.withResolvers<void>();
+        const a = store.campaign("projector", "a", 60, async () => {
+          leading.resolve();
+          await release.promise;
+        });
+        await leading.promise;
+        const abort = new AbortController();
+        const b = second.campaign("projector", "b", 60, async () => {}, { signal: abort.signal });
+        const reason = new Error("no patience");
+        abort.abort(reason);
+        await expect(b).rejects.toBe(reason);
+        release.resolve();
+        await a;
+        expect(await store.leader("projector")).toBeNull();
+      });
+
+      test("names do not meet, even when one begins like another", async () => {
+        await store.campaign("a", "x", 60, async () => {
+          expect(await store.leader("a/b")).toBeNull();
+          await store.campaign("a/b", "y", 60, async () => {
+            expect(await store.leader("a")).toBe("x");
+            expect(await store.leader("a/b")).toBe("y");
           });
-          await leading.done;
-          const b = store.campaign("s", "b", 2, async () => store.leader("s"));
-          await world.crash(crashing);
-          for (let i = 0; i < 12; i++) await world.pass(500);
-          expect(await b).toBe("b");
-          await lost.done;
-          await Promise.allSettled([a]);
         });
       });
-    }
+
+      test("what the leader throws is thrown, and the leadership is free", async () => {
+        const boom = new Error("leader failed");
+        const campaign = store.campaign("n", "a", 60, async () => {
+          throw boom;
+        });
+        await expect(campaign).rejects.toBe(boom);
+        expect(await store.leader("n")).toBeNull();
+      });
+
+      test("a crashed leader learns that it has lost, and the next one takes over", async () => {
+        const crashing = await world.client();
+        const leading = Promise.withResolvers<void>();
+        const lost = Promise.withResolvers<void>();
+        const a = crashing.campaign("s", "a", 2, async (signal) => {
+          leading.resolve();
+          signal.addEventListener("abort", () => lost.resolve());
+          await lost.promise;
+        });
+        await leading.promise;
+        const b = store.campaign("s", "b", 2, async () => store.leader("s"));
+        await world.crash(crashing);
+        for (let i = 0; i < 12; i++) await world.pass(500);
+        expect(await b).toBe("b");
+        await lost.promise;
+        await Promise.allSettled([a]);
+      });
+    });
   });
 }

@@ -53,7 +53,6 @@ tallyStoreContract("simulated etcd", async () => {
       etcd.stop();
       etcd.start();
     },
-    compact: async (revision) => shared.compact(revision),
     loseCharters: async (epoch) => shared.loseCharters(epoch),
     writeUnreadable: async () =>
       shared.inject([{ kind: "unreadable", key: "/quorate/memory/junk", problem: "unknown" }]),

@@ -98,10 +98,6 @@ class TallyStreams {
     signal: AbortSignal,
   ): Promise<void> {
     const shared = this.#shared;
-    if (after > shared.revision)
-      throw new StoreError("CORRUPT", `history ends before ${after}: a snapshot was restored`, {
-        retryable: false,
-      });
     let last = after;
     while (!signal.aborted) {
       let set = shared.changesAfter(last);
@@ -125,23 +121,9 @@ class TallyStreams {
 
   async #announce(presence: Presence, ttlSeconds: number, signal: AbortSignal): Promise<void> {
     const shared = this.#shared;
-    const { peerId } = presence;
     while (!signal.aborted) {
-      const granted = this.#link.call(
-        "announce",
-        () => {
-          const leaseId = shared.grantLease(ttlSeconds);
-          shared.onLeaseEnd(leaseId, () => {
-            if (shared.presences.get(peerId)?.leaseId !== leaseId) return;
-            shared.presences.delete(peerId);
-            shared.publish([{ kind: "presence", peerId, presence: null }]);
-          });
-          shared.presences.set(peerId, { presence, leaseId });
-          shared.publish([{ kind: "presence", peerId, presence }]);
-          return leaseId;
-        },
-        { signal },
-      );
+      const announce = (): number => shared.announce(presence, ttlSeconds);
+      const granted = this.#link.call("announce", announce, { signal });
       let leaseId: number;
       try {
         leaseId = await granted;
@@ -162,29 +144,22 @@ class TallyStreams {
     options: AbortOptions = {},
   ): Promise<T> {
     const signal = this.#untilOver(options);
-    return this.#track(this.#campaign({ name, candidate, ttlSeconds, signal }, lead));
+    return this.#track(this.#campaign(name, candidate, ttlSeconds, lead, signal));
   }
 
   async #campaign<T>(
-    {
-      name,
-      candidate,
-      ttlSeconds,
-      signal,
-    }: {
-      readonly name: string;
-      readonly candidate: string;
-      readonly ttlSeconds: number;
-      readonly signal: AbortSignal;
-    },
+    name: string,
+    candidate: string,
+    ttlSeconds: number,
     lead: (lost: AbortSignal) => Promise<T>,
+    signal: AbortSignal,
   ): Promise<T> {
     const shared = this.#shared;
     for (;;) {
       signal.throwIfAborted();
       // Waited for whatever happens: a place in the queue that nobody knows of would block it for a lease's life.
       const leaseId = await this.#link.call("campaign", () =>
-        standFor(shared, name, candidate, ttlSeconds),
+        shared.stand(name, candidate, ttlSeconds),
       );
       const lost = new AbortController();
       const over = new AbortController();
@@ -252,25 +227,6 @@ class TallyStreams {
 }
 
 const RETRY_MS = 500;
-
-/** The server's part of a candidacy: a lease, and a place at the end of the queue. */
-function standFor(
-  shared: SharedTally,
-  name: string,
-  candidate: string,
-  ttlSeconds: number,
-): number {
-  const leaseId = shared.grantLease(ttlSeconds);
-  const queue = shared.queues.get(name) ?? [];
-  shared.queues.set(name, queue);
-  queue.push({ candidate, leaseId });
-  shared.onLeaseEnd(leaseId, () => {
-    const at = queue.findIndex((entry) => entry.leaseId === leaseId);
-    if (at >= 0) queue.splice(at, 1);
-    shared.publish([]);
-  });
-  return leaseId;
-}
 
 /** A call's arguments without the signal in its options. */
 export function withoutSignal(args: readonly unknown[]): {

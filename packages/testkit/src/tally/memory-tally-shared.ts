@@ -191,6 +191,10 @@ export class SharedTally {
 
   /** The first change set after a revision, or null while there is none. */
   changesAfter(after: bigint): ChangeSet | null {
+    if (after > this.#revision)
+      throw new StoreError("CORRUPT", `history ends before ${after}: a snapshot was restored`, {
+        retryable: false,
+      });
     if (after + 1n < this.#compacted)
       throw new StoreError("CORRUPT", `revisions after ${after} are compacted away`, {
         retryable: false,
@@ -221,6 +225,33 @@ export class SharedTally {
     const cancelExpiry = this.#scheduleExpiry(id, ttlSeconds);
     this.#leases.set(id, { ttlSeconds, cancelExpiry, onEnd: [] });
     return id;
+  }
+
+  /** Shows a presence for as long as a new lease lives. @returns the lease */
+  announce(presence: Presence, ttlSeconds: number): number {
+    const { peerId } = presence;
+    const leaseId = this.grantLease(ttlSeconds);
+    this.onLeaseEnd(leaseId, () => {
+      if (this.presences.get(peerId)?.leaseId !== leaseId) return;
+      this.presences.delete(peerId);
+      this.publish([{ kind: "presence", peerId, presence: null }]);
+    });
+    this.presences.set(peerId, { presence, leaseId });
+    this.publish([{ kind: "presence", peerId, presence }]);
+    return leaseId;
+  }
+
+  /** Gives a candidate the last place in a queue, for as long as a new lease lives. @returns the lease */
+  stand(name: string, candidate: string, ttlSeconds: number): number {
+    const entry = { candidate, leaseId: this.grantLease(ttlSeconds) };
+    const queue = this.queues.get(name) ?? [];
+    this.queues.set(name, queue);
+    queue.push(entry);
+    this.onLeaseEnd(entry.leaseId, () => {
+      if (queue.includes(entry)) queue.splice(queue.indexOf(entry), 1);
+      this.publish([]);
+    });
+    return entry.leaseId;
   }
 
   /** @returns false when the lease is gone. */

@@ -1,55 +1,15 @@
 import { LIMITS } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
 import { expect, test } from "vitest";
 import { TallyFixture, type TallyWorld, testClusterId } from "../contracts/tally-fixture.ts";
 import { tallyStoreContract } from "../contracts/tally-store.contract.ts";
+import { SimClock } from "../sim-clock.ts";
 import { SharedTally } from "./memory-tally-shared.ts";
 import { MemoryTallyStore, type TallyOperation } from "./memory-tally-store.ts";
 
 const WRITES: ReadonlySet<TallyOperation> = new Set(["commit", "bans", "receipts"]);
 
-/** Time that moves only when told to. */
-class ManualClock implements Clock {
-  #nowMs = 0;
-  readonly #timers = new Set<{ readonly atMs: number; readonly callback: () => void }>();
-
-  nowMs(): number {
-    return this.#nowMs;
-  }
-
-  monotonicMs(): number {
-    return this.#nowMs;
-  }
-
-  sleep(ms: number, { signal }: AbortOptions = {}): Promise<void> {
-    return new Promise((resolve, reject) => {
-      signal?.throwIfAborted();
-      const cancel = this.schedule(ms, resolve);
-      signal?.addEventListener("abort", () => {
-        cancel();
-        reject(signal.reason as Error);
-      });
-    });
-  }
-
-  schedule(ms: number, callback: () => void): () => void {
-    const timer = { atMs: this.#nowMs + ms, callback };
-    this.#timers.add(timer);
-    return () => void this.#timers.delete(timer);
-  }
-
-  async advance(ms: number): Promise<void> {
-    this.#nowMs += ms;
-    const due = [...this.#timers].filter(({ atMs }) => atMs <= this.#nowMs);
-    for (const timer of due.sort((a, b) => a.atMs - b.atMs)) {
-      if (this.#timers.delete(timer)) timer.callback();
-    }
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-}
-
 async function makeWorld(): Promise<TallyWorld> {
-  const clock = new ManualClock();
+  const clock = new SimClock();
   const shared = new SharedTally({ clock });
   const clients: MemoryTallyStore[] = [];
   let loseNext: string | null = null;
@@ -82,7 +42,6 @@ async function makeWorld(): Promise<TallyWorld> {
     },
     // Memory has no server that could go away.
     restart: async () => {},
-    compact: async (revision) => shared.compact(revision),
     loseCharters: async (epoch) => shared.loseCharters(epoch),
     writeUnreadable: async () =>
       shared.inject([{ kind: "unreadable", key: "/quorate/memory/junk", problem: "unknown" }]),

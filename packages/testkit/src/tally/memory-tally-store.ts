@@ -1,57 +1,12 @@
-import {
-  assert,
-  type Batch,
-  type Bytes32,
-  type Charter,
-  type EvmAddress,
-  type NodeId,
-  type Receipt,
-  type Signature,
-  type SignedCharter,
-  type TxId,
-} from "@quorate/core";
-import {
-  type AbortOptions,
-  type AskedBatch,
-  type ChangeSet,
-  type CharterProposal,
-  type CharterProposals,
-  type Clock,
-  type ClusterConfig,
-  type CommitOutcome,
-  type Election,
-  type OpenTransaction,
-  type Presence,
-  type ProposeOptions,
-  type PurgeOutcome,
-  type PurgeRequest,
-  type ReadConfigOptions,
-  type SignatureExchange,
-  type StandaloneViolation,
-  StoreError,
-  type TallyMaintenance,
-  type TallyStorage,
-  type TallyStore,
-  type TxCommit,
-  type VersionedSnapshot,
-  type ViolationsPage,
-} from "@quorate/ports";
+import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
+import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
+import type { TallyClient as Port } from "../simulation/sim-tally-client.ts";
 import { pageOfViolations, recordViolation, restoreBan } from "./memory-tally-bans.ts";
 import { commitAll, snapshotOf, type TallyGuard, violationsOf } from "./memory-tally-commits.ts";
 import { dropOne, purgeAll } from "./memory-tally-purge.ts";
 import { newestReceipts, recordReceipts } from "./memory-tally-receipts.ts";
-import type { OpenViolation, SharedTally } from "./memory-tally-shared.ts";
-import {
-  advanceCharter,
-  answer,
-  approve,
-  ask,
-  askedOf,
-  configOf,
-  proposalsOf,
-  propose,
-  withdraw,
-} from "./memory-tally-signing.ts";
+import type { SharedTally } from "./memory-tally-shared.ts";
+
 export type TallyOperation =
   | "start"
   | "config"
@@ -92,14 +47,14 @@ export interface MemoryTallyStoreOptions {
   }) => TallyFault | null;
 }
 
+const refused = (message: string) => new StoreError("REFUSED", message, { retryable: false });
+
 /**
  * The tally in memory: the twin of the one in etcd, with the same guards, one
  * revision a Txn, leases and elections, and faults on demand. Deterministic under
  * a simulated clock. Any number of clients share one `SharedTally`.
  */
-export class MemoryTallyStore
-  implements TallyStore, Election, TallyMaintenance, CharterProposals, SignatureExchange
-{
+export class MemoryTallyStore implements Port {
   readonly #shared: SharedTally;
   readonly #clock: Clock;
   readonly #options: MemoryTallyStoreOptions;
@@ -117,9 +72,7 @@ export class MemoryTallyStore
     this.#options = options;
   }
 
-  async start(options: AbortOptions = {}): Promise<void> {
-    await this.#call("start", options, () => undefined);
-  }
+  start: Port["start"] = (options) => this.#call("start", options, () => {});
 
   async stop(): Promise<void> {
     this.#over.abort(new Error("the store is stopping"));
@@ -132,334 +85,229 @@ export class MemoryTallyStore
     this.#over.abort(new Error("the client has crashed"));
   }
 
-  initCluster(first: Charter, options: AbortOptions = {}): Promise<"created" | "exists"> {
-    return this.#call("config", options, () => {
-      if (this.#shared.config !== null) return "exists";
-      this.#shared.setConfig(first);
+  initCluster: Port["initCluster"] = (first, options) =>
+    this.#call("config", options, (shared) => {
+      if (shared.config !== null) return "exists";
+      shared.setConfig(first);
       return "created";
     });
-  }
 
-  readConfig(options: ReadConfigOptions = {}): Promise<ClusterConfig> {
-    return this.#call("config", options, () => configOf(this.#shared, options));
-  }
+  readConfig: Port["readConfig"] = (options) =>
+    this.#call("config", options, (shared) => configOf(shared, options));
 
-  restoreCharters(known: readonly SignedCharter[], options: AbortOptions = {}): Promise<void> {
-    return this.#call("config", options, () => this.#shared.restoreCharters(known));
-  }
+  restoreCharters: Port["restoreCharters"] = (known, options) =>
+    this.#call("config", options, (shared) => shared.restoreCharters(known));
 
-  advanceCharter(
-    next: SignedCharter,
-    epochVersion: bigint,
-    options: AbortOptions = {},
-  ): Promise<"changed" | "conflict"> {
-    return this.#call("config", options, () => advanceCharter(this.#shared, next, epochVersion));
-  }
+  advanceCharter: Port["advanceCharter"] = ({ charter, signatures }, epochVersion, options) =>
+    this.#call("config", options, (shared) => {
+      const config = configOf(shared);
+      // Of a lost reply, repeated: the charter in force is the one that is asked for.
+      if (config.epochVersion !== epochVersion)
+        return config.set.fingerprint === charter.fingerprint ? "changed" : "conflict";
+      if (!isNextOf(config.signed, charter))
+        throw refused(`charter ${charter.epoch} does not follow one that is in the store`);
+      shared.setConfig(charter, signatures);
+      return "changed";
+    });
 
-  propose(charter: Charter, options: ProposeOptions = {}): Promise<void> {
-    return this.#call("config", options, () => propose(this.#shared, charter, options));
-  }
+  propose: Port["propose"] = (charter, options) =>
+    this.#call("config", options, (shared) => {
+      const { proposals } = shared;
+      if (proposals.has(charter.fingerprint)) return;
+      if (proposals.size >= LIMITS.proposalsMax)
+        for (const hash of options?.makeRoom?.(proposalsOf(shared)) ?? []) proposals.delete(hash);
+      if (proposals.size >= LIMITS.proposalsMax)
+        throw refused(`${LIMITS.proposalsMax} proposals are open already`);
+      proposals.set(charter.fingerprint, { charter, signatures: new Map() });
+      shared.publish([{ kind: "config" }]);
+    });
 
-  approve(
-    fingerprint: Bytes32,
-    signer: EvmAddress,
-    signature: Signature,
-    options: AbortOptions = {},
-  ): Promise<void> {
-    return this.#call("config", options, () =>
-      approve(this.#shared, fingerprint, signer, signature),
+  approve: Port["approve"] = (fingerprint, signer, signature, options) =>
+    this.#call("config", options, (shared) => {
+      const proposal = shared.proposals.get(fingerprint);
+      if (proposal === undefined) throw refused(`there is no proposal ${fingerprint}`);
+      proposal.signatures.set(signer, signature);
+      shared.publish([{ kind: "config" }]);
+    });
+
+  readProposals: Port["readProposals"] = (options) => this.#call("config", options, proposalsOf);
+
+  ask: Port["ask"] = (batch, options) =>
+    this.#call("signing", options, (shared) => {
+      const id = batchIdOf(batch, configOf(shared).set.clusterId);
+      if (shared.batches.has(id)) return;
+      shared.batches.set(id, { batch, signatures: new Map() });
+      shared.publish([{ kind: "batch", id, batch }]);
+    });
+
+  answer: Port["answer"] = (batchId, signer, signature, options) =>
+    this.#call("signing", options, (shared) => {
+      const asked = shared.batches.get(batchId);
+      // Withdrawn meanwhile: nobody waits for it.
+      if (asked === undefined) return;
+      asked.signatures.set(signer, signature);
+      shared.publish([{ kind: "signature", batchId, signer, signature }]);
+    });
+
+  asked: Port["asked"] = (options) =>
+    this.#call("signing", options, ({ batches }) =>
+      [...batches].map(([id, one]) => ({ id, ...one, signatures: new Map(one.signatures) })),
     );
-  }
 
-  readProposals(options: AbortOptions = {}): Promise<readonly CharterProposal[]> {
-    return this.#call("config", options, () => proposalsOf(this.#shared));
-  }
+  withdraw: Port["withdraw"] = (batchIds, options) =>
+    this.#call("signing", options, (shared) => {
+      const known = batchIds.filter((id) => shared.batches.delete(id));
+      if (known.length > 0) shared.publish(known.map((id) => ({ kind: "batch", id, batch: null })));
+    });
 
-  ask(batch: Batch, options: AbortOptions = {}): Promise<void> {
-    return this.#call("signing", options, () => ask(this.#shared, batch));
-  }
+  read: Port["read"] = (txId, options) =>
+    this.#call("read", options, (shared) => snapshotOf(shared, txId));
 
-  answer(
-    batchId: Bytes32,
-    signer: EvmAddress,
-    signature: Signature,
-    options: AbortOptions = {},
-  ): Promise<void> {
-    return this.#call("signing", options, () => answer(this.#shared, batchId, signer, signature));
-  }
-
-  asked(options: AbortOptions = {}): Promise<readonly AskedBatch[]> {
-    return this.#call("signing", options, () => askedOf(this.#shared));
-  }
-
-  withdraw(batchIds: readonly Bytes32[], options: AbortOptions = {}): Promise<void> {
-    return this.#call("signing", options, () => withdraw(this.#shared, batchIds));
-  }
-
-  read(txId: TxId, options: AbortOptions = {}): Promise<VersionedSnapshot> {
-    return this.#call("read", options, () => snapshotOf(this.#shared, txId));
-  }
-
-  commit(
-    commits: readonly TxCommit[],
-    epochVersion: bigint,
-    options: AbortOptions = {},
-  ): Promise<readonly CommitOutcome[]> {
+  commit: Port["commit"] = (commits, epochVersion, options) => {
     const distinct = new Set(commits.map(({ writes }) => writes.txId));
     assert(distinct.size === commits.length, "the transactions of one call differ");
-    return this.#call("commit", options, () =>
-      commitAll(this.#shared, this.#options.forgets, commits, epochVersion),
+    return this.#call("commit", options, (shared) =>
+      commitAll(shared, this.#options.forgets, commits, epochVersion),
     );
+  };
+
+  recordViolation: Port["recordViolation"] = (entry, options) =>
+    this.#call("violation", options, (shared) => recordViolation(shared, entry));
+
+  restoreBan: Port["restoreBan"] = (entry, version, options) =>
+    this.#call("bans", options, (shared) => restoreBan(shared, entry, version));
+
+  readBans(options?: AbortOptions): ReturnType<Port["readBans"]> {
+    return this.#call("bans", options, ({ revision, bans }) => ({
+      revision,
+      bans: new Map([...bans].map(([peerId, { ban }]) => [peerId, ban])),
+      versions: new Map([...bans].map(([peerId, { version }]) => [peerId, version])),
+    }));
   }
 
-  recordViolation(entry: StandaloneViolation, options: AbortOptions = {}): Promise<boolean> {
-    return this.#call("violation", options, () => recordViolation(this.#shared, entry));
-  }
+  recordReceipts: Port["recordReceipts"] = (receipts, options) =>
+    this.#call("receipts", options, (shared) => recordReceipts(shared, receipts));
 
-  restoreBan(
-    entry: StandaloneViolation,
-    version: bigint,
-    options: AbortOptions = {},
-  ): Promise<boolean> {
-    return this.#call("bans", options, () => restoreBan(this.#shared, entry, version));
-  }
+  readReceipts: Port["readReceipts"] = (limit, options) =>
+    this.#call("receipts", options, (shared) => newestReceipts(shared, limit));
 
-  readBans(options: AbortOptions = {}): ReturnType<TallyStore["readBans"]> {
-    return this.#call("bans", options, () => {
-      const { revision, bans } = this.#shared;
-      return {
-        revision,
-        bans: new Map([...bans].map(([peerId, { ban }]) => [peerId, ban])),
-        versions: new Map([...bans].map(([peerId, { version }]) => [peerId, version])),
-      };
-    });
-  }
+  listViolations: Port["listViolations"] = (page, options) =>
+    this.#call("violation", options, (shared) => pageOfViolations(shared, page));
 
-  recordReceipts(receipts: readonly Receipt[], options: AbortOptions = {}): Promise<void> {
-    return this.#call("receipts", options, () => recordReceipts(this.#shared, receipts));
-  }
-
-  readReceipts(limit: number, options: AbortOptions = {}): Promise<readonly Receipt[]> {
-    return this.#call("receipts", options, () => newestReceipts(this.#shared, limit));
-  }
-
-  listViolations(
-    page: { readonly after: string | null; readonly limit: number },
-    options: AbortOptions = {},
-  ): Promise<ViolationsPage> {
-    return this.#call("violation", options, () => pageOfViolations(this.#shared, page));
-  }
-
-  listTransactions(
-    { after, limit }: { readonly after: TxId | null; readonly limit: number },
-    options: AbortOptions = {},
-  ): Promise<readonly OpenTransaction[]> {
-    return this.#call("list", options, () => {
-      const all = [...this.#shared.transactions].sort(([a, x], [b, y]) =>
-        x.created === y.created ? (a < b ? -1 : 1) : x.created < y.created ? -1 : 1,
+  listTransactions: Port["listTransactions"] = ({ after, limit }, options) =>
+    this.#call("list", options, ({ transactions }) => {
+      const all = [...transactions].sort(
+        ([a, x], [b, y]) => Number(x.created - y.created) || (a < b ? -1 : 1),
       );
       const from = after === null ? 0 : all.findIndex(([txId]) => txId === after) + 1;
       // Cut after what is not listed is left out: a page of nothing else would look like the end.
       return all
         .slice(from)
-        .flatMap(([txId, { status, record }]) =>
-          record === null ? [] : [{ txId, status, record }],
-        )
+        .flatMap(([txId, { status, record }]) => (record ? [{ txId, status, record }] : []))
         .slice(0, limit);
     });
-  }
 
-  readPresence(options: AbortOptions = {}): Promise<readonly Presence[]> {
-    return this.#call("presence", options, () =>
-      [...this.#shared.presences.values()].map(({ presence }) => presence),
+  readPresence: Port["readPresence"] = (options) =>
+    this.#call("presence", options, (s) => [...s.presences.values()].map((one) => one.presence));
+
+  readViolations: Port["readViolations"] = (txId, options) =>
+    this.#call("violation", options, (shared) => violationsOf(shared, txId));
+
+  readVotesOf: Port["readVotesOf"] = (nodeId, txIds, options) =>
+    this.#call("list", options, ({ transactions }) =>
+      txIds.flatMap((txId) => transactions.get(txId)?.votes.get(nodeId) ?? []),
     );
-  }
 
-  readViolations(txId: TxId, options: AbortOptions = {}): Promise<readonly OpenViolation[]> {
-    return this.#call("violation", options, () => violationsOf(this.#shared, txId));
-  }
+  purge: Port["purge"] = (requests, options) =>
+    this.#call("purge", options, (shared) => purgeAll(shared, requests));
 
-  readVotesOf(nodeId: NodeId, txIds: readonly TxId[], options: AbortOptions = {}) {
-    return this.#call("list", options, () =>
-      txIds.flatMap((txId) => snapshotOf(this.#shared, txId).snapshot.votes.get(nodeId) ?? []),
-    );
-  }
+  drop: Port["drop"] = (txId, version, options) =>
+    this.#call("purge", options, (shared) => dropOne(shared, txId, version));
 
-  purge(
-    requests: readonly PurgeRequest[],
-    options: AbortOptions = {},
-  ): Promise<readonly PurgeOutcome[]> {
-    return this.#call("purge", options, () => purgeAll(this.#shared, requests));
-  }
+  countTransactions: Port["countTransactions"] = (options) =>
+    this.#call("list", options, (shared) => shared.transactions.size);
 
-  drop(txId: TxId, version: bigint, options: AbortOptions = {}): Promise<boolean> {
-    return this.#call("purge", options, () => dropOne(this.#shared, txId, version));
-  }
+  storage: Port["storage"] = (options) => this.#call("storage", options, ({ storage }) => storage);
 
-  countTransactions(options: AbortOptions = {}): Promise<number> {
-    return this.#call("list", options, () => this.#shared.transactions.size);
-  }
-
-  storage(options: AbortOptions = {}): Promise<TallyStorage> {
-    return this.#call("storage", options, () => this.#shared.storage);
-  }
-
-  compact(revision: bigint, options: AbortOptions = {}): Promise<boolean> {
-    return this.#call("storage", options, () => {
-      if (revision <= this.#shared.compacted) return false;
-      this.#shared.compact(revision);
+  compact: Port["compact"] = (revision, options) =>
+    this.#call("storage", options, (shared) => {
+      if (revision <= shared.compacted) return false;
+      shared.compact(revision);
       return true;
     });
-  }
 
-  defragment(options: AbortOptions = {}): Promise<void> {
-    return this.#call("storage", options, () => {
-      const { storage } = this.#shared;
-      this.#shared.storage = { ...storage, dbSizeBytes: storage.dbSizeInUseBytes };
+  defragment: Port["defragment"] = (options) =>
+    this.#call("storage", options, (shared) => {
+      shared.storage = { ...shared.storage, dbSizeBytes: shared.storage.dbSizeInUseBytes };
     });
-  }
 
-  disarm(options: AbortOptions = {}): Promise<number> {
-    return this.#call("storage", options, () => {
-      const { storage } = this.#shared;
-      this.#shared.storage = { ...storage, alarms: [] };
+  disarm: Port["disarm"] = (options) =>
+    this.#call("storage", options, (shared) => {
+      const { storage } = shared;
+      shared.storage = { ...storage, alarms: [] };
       return storage.alarms.length;
     });
-  }
 
-  revision(options: AbortOptions = {}): Promise<bigint> {
-    return this.#call("revision", options, () => this.#shared.revision);
-  }
+  revision: Port["revision"] = (options) => this.#call("revision", options, (s) => s.revision);
 
-  lineage(options: AbortOptions = {}): Promise<{ readonly id: string; readonly revision: bigint }> {
-    return this.#call("revision", options, () => ({
-      id: this.#shared.lineage,
-      revision: this.#shared.revision,
-    }));
-  }
+  lineage: Port["lineage"] = (options) =>
+    this.#call("revision", options, ({ lineage, revision }) => ({ id: lineage, revision }));
 
-  async watch(
-    after: bigint,
-    onChanges: (set: ChangeSet) => void | Promise<void>,
-    options: AbortOptions,
-  ): Promise<void> {
-    const signal = this.#untilOver(options);
-    await this.#track(this.#watch(after, onChanges, signal));
-  }
+  leader: Port["leader"] = (name, options) =>
+    this.#call("election", options, ({ queues }) => queues.get(name)?.[0]?.candidate ?? null);
 
-  async #watch(
-    after: bigint,
-    onChanges: (set: ChangeSet) => void | Promise<void>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    let last = after;
-    if (after > this.#shared.revision)
-      throw new StoreError("CORRUPT", `history ends before ${after}: a snapshot was restored`, {
-        retryable: false,
-      });
-    while (!signal.aborted) {
-      const set = this.#shared.changesAfter(last);
-      if (set === null) {
-        await this.#shared.nextPublication(signal);
-        continue;
+  watch(...[after, onChanges, options]: Parameters<Port["watch"]>): Promise<void> {
+    return this.#untilOver(options, async (signal) => {
+      for (let last = after; !signal.aborted; ) {
+        const set = this.#shared.changesAfter(last);
+        if (set === null) {
+          await this.#shared.nextPublication(signal);
+          continue;
+        }
+        const delayMs = this.#faultOf("watch").delayMs ?? 0;
+        // An abort ends the sleep early, and then the loop.
+        if (delayMs > 0) await this.#clock.sleep(delayMs, { signal }).catch(() => {});
+        if (signal.aborted) return;
+        await onChanges(set);
+        last = set.revision;
       }
-      const delayMs = this.#faultOf("watch").delayMs ?? 0;
-      // An abort ends the sleep early, and then the loop.
-      if (delayMs > 0) await this.#clock.sleep(delayMs, { signal }).catch(() => {});
-      if (signal.aborted) return;
-      await onChanges(set);
-      last = set.revision;
-    }
+    });
   }
 
-  async announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void> {
-    await this.#track(this.#announce(presence, ttlSeconds, this.#untilOver(options)));
-  }
+  announce: Port["announce"] = (presence, ttlSeconds, options) =>
+    this.#untilOver(options, async (signal) => {
+      while (!signal.aborted) {
+        const leaseId = this.#shared.announce(presence, ttlSeconds);
+        await this.#keepLease(leaseId, ttlSeconds, signal);
+        if (!this.#crashed) this.#shared.endLease(leaseId);
+      }
+    });
 
-  async #announce(presence: Presence, ttlSeconds: number, signal: AbortSignal): Promise<void> {
-    const shared = this.#shared;
-    const { peerId } = presence;
-    while (!signal.aborted) {
-      const leaseId = shared.grantLease(ttlSeconds);
-      shared.onLeaseEnd(leaseId, () => {
-        if (shared.presences.get(peerId)?.leaseId !== leaseId) return;
-        shared.presences.delete(peerId);
-        shared.publish([{ kind: "presence", peerId, presence: null }]);
-      });
-      shared.presences.set(peerId, { presence, leaseId });
-      shared.publish([{ kind: "presence", peerId, presence }]);
-      await this.#keepLease(leaseId, ttlSeconds, signal);
-      if (!this.#crashed) shared.endLease(leaseId);
-    }
-  }
-
-  async campaign<T>(
-    name: string,
-    candidate: string,
-    ttlSeconds: number,
-    lead: (lost: AbortSignal) => Promise<T>,
-    options: AbortOptions = {},
-  ): Promise<T> {
-    const signal = this.#untilOver(options);
-    return await this.#track(this.#campaign({ name, candidate, ttlSeconds, signal }, lead));
-  }
-
-  async #campaign<T>(
-    {
-      name,
-      candidate,
-      ttlSeconds,
-      signal,
-    }: {
-      readonly name: string;
-      readonly candidate: string;
-      readonly ttlSeconds: number;
-      readonly signal: AbortSignal;
-    },
-    lead: (lost: AbortSignal) => Promise<T>,
-  ): Promise<T> {
-    const shared = this.#shared;
-    for (;;) {
-      signal.throwIfAborted();
-      const leaseId = shared.grantLease(ttlSeconds);
-      const queue = shared.queues.get(name) ?? [];
-      shared.queues.set(name, queue);
-      queue.push({ candidate, leaseId });
-      const lost = new AbortController();
-      const over = new AbortController();
-      shared.onLeaseEnd(leaseId, () => {
-        queue.splice(
-          queue.findIndex((entry) => entry.leaseId === leaseId),
-          1,
-        );
-        shared.publish([]);
-      });
-      const kept = this.#keepLease(
-        leaseId,
-        ttlSeconds,
-        AbortSignal.any([over.signal, this.#over.signal]),
-      ).finally(() => lost.abort(new Error("the lease was lost")));
-      try {
-        const either = AbortSignal.any([signal, lost.signal]);
-        while (!either.aborted && queue[0]?.leaseId !== leaseId)
-          await shared.nextPublication(either);
+  campaign: Port["campaign"] = (name, candidate, ttlSeconds, lead, options = {}) =>
+    this.#untilOver(options, async (signal) => {
+      const shared = this.#shared;
+      for (;;) {
         signal.throwIfAborted();
-        if (!lost.signal.aborted) return await lead(lost.signal);
-      } finally {
-        over.abort();
-        await kept;
-        if (!this.#crashed) shared.endLease(leaseId);
+        const leaseId = shared.stand(name, candidate, ttlSeconds);
+        const lost = new AbortController();
+        const over = new AbortController();
+        const ended = AbortSignal.any([over.signal, this.#over.signal]);
+        const kept = this.#keepLease(leaseId, ttlSeconds, ended).finally(() =>
+          lost.abort(new Error("the lease was lost")),
+        );
+        try {
+          const either = AbortSignal.any([signal, lost.signal]);
+          while (!either.aborted && shared.queues.get(name)?.[0]?.leaseId !== leaseId)
+            await shared.nextPublication(either);
+          signal.throwIfAborted();
+          if (!lost.signal.aborted) return await lead(lost.signal);
+        } finally {
+          over.abort();
+          await kept;
+          if (!this.#crashed) shared.endLease(leaseId);
+        }
       }
-    }
-  }
-
-  leader(name: string, options: AbortOptions = {}): Promise<string | null> {
-    return this.#call(
-      "election",
-      options,
-      () => this.#shared.queues.get(name)?.[0]?.candidate ?? null,
-    );
-  }
+    });
 
   /** Resolves when the lease is lost or the signal aborts. */
   async #keepLease(leaseId: number, ttlSeconds: number, signal: AbortSignal): Promise<void> {
@@ -475,18 +323,21 @@ export class MemoryTallyStore
   }
 
   /** Carries out one call with its fault. The effect itself is synchronous, and so atomic. */
-  async #call<T>(operation: TallyOperation, { signal }: AbortOptions, effect: () => T): Promise<T> {
+  async #call<T>(
+    operation: TallyOperation,
+    { signal }: AbortOptions = {},
+    effect: (shared: SharedTally) => T,
+  ): Promise<T> {
     signal?.throwIfAborted();
     const fault = this.#faultOf(operation);
     if (fault.delayMs !== undefined) await this.#clock.sleep(fault.delayMs, { signal });
     // Even without a delay a call is never done before the caller has gone on.
     else await Promise.resolve();
     signal?.throwIfAborted();
-    if (this.#over.signal.aborted)
-      throw new StoreError("REFUSED", "the memory store has been stopped", { retryable: false });
+    if (this.#over.signal.aborted) throw refused("the memory store has been stopped");
     if (fault.failBefore === true)
       throw new StoreError("UNAVAILABLE", `${operation} failed by order`, { retryable: true });
-    const result = effect();
+    const result = effect(this.#shared);
     if (fault.loseReply === true)
       throw new StoreError("TIMEOUT", `${operation} lost its reply by order`, { retryable: true });
     return result;
@@ -497,11 +348,9 @@ export class MemoryTallyStore
     return this.#options.fault?.({ client, operation }) ?? {};
   }
 
-  #untilOver({ signal }: AbortOptions): AbortSignal {
-    return signal === undefined ? this.#over.signal : AbortSignal.any([signal, this.#over.signal]);
-  }
-
-  async #track<T>(task: Promise<T>): Promise<T> {
+  /** Runs what lasts, until its signal aborts or this client ends. */
+  async #untilOver<T>({ signal }: AbortOptions, run: (signal: AbortSignal) => Promise<T>) {
+    const task = run(signal ? AbortSignal.any([signal, this.#over.signal]) : this.#over.signal);
     this.#running.add(task);
     try {
       return await task;
@@ -510,3 +359,14 @@ export class MemoryTallyStore
     }
   }
 }
+
+function configOf({ config }: SharedTally, { known = [] }: ReadConfigOptions = {}) {
+  if (config !== null) return config;
+  const problem = refused("the cluster is not initialised");
+  const newest = known.at(-1)?.charter;
+  if (newest === undefined) throw problem;
+  return { set: newest, epochVersion: 0n, sets: new Map(), signed: [], problem };
+}
+
+const proposalsOf = ({ proposals }: SharedTally) =>
+  [...proposals.values()].map((one) => ({ ...one, signatures: new Map(one.signatures) }));
