@@ -1,4 +1,24 @@
-import type { Parameters } from "fast-check";
+import fc, { type Parameters } from "fast-check";
+import { it } from "vitest";
+
+/** Tries a quick law on so many new cases. */
+export function forAll<T extends [unknown, ...unknown[]]>(
+  numRuns: number,
+  ...law: [...{ [K in keyof T]: fc.Arbitrary<T[K]> }, (...values: T) => void]
+): void {
+  fc.assert(fc.property<T>(...law), { numRuns });
+}
+
+/** The test of a slow law, within its budget. */
+export function slowLaw<T>(
+  name: string,
+  numRuns: number,
+  plans: fc.Arbitrary<T>,
+  check: (plan: T) => Promise<void>,
+): void {
+  const [title = name] = name.split(":");
+  it(name, () => fc.assert(fc.asyncProperty(plans, check), budget(title, numRuns)), patience());
+}
 
 /**
  * How often a property of the stores is tried, and from which seed. `QUORATE_PROPERTY_RUNS` multiplies the runs,

@@ -5,7 +5,6 @@ import {
   charterToJson,
   checkCertificate,
   checkSuccessor,
-  decide,
   LIMITS,
   makeCharter,
   parseBytes32,
@@ -13,6 +12,7 @@ import {
   parseClusterId,
   parseEpoch,
   quorumOf,
+  renewCharter,
   signingDigest,
   unwrap,
 } from "@quorate/core";
@@ -21,6 +21,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Scenario } from "./scenario.ts";
 import { clusterOf, NODES_MAX, POLICIES } from "./vote-pool.ts";
+import { forAll } from "./budget.ts";
 
 const DOMAIN = {
   chainId: 31_337,
@@ -66,52 +67,39 @@ describe("signatures of trustees", () => {
 
   it("are a certificate only with t different ones", () => {
     let good = 0;
-    fc.assert(
-      fc.property(signings, (signing) => {
-        const batchOf = ({ fingerprint }: Charter): Batch => ({
-          kind: "results",
-          charter: fingerprint,
-          items: [{ txId: txIdOf("tx"), value: valueOf(1) }],
-        });
-        const { cluster, distinct, signatures } = signed(signing, (charter) =>
-          signingDigest(batchIdOf(batchOf(charter), charter.clusterId), DOMAIN),
-        );
-        const { set, recover } = cluster;
-        const certificate = { batch: batchOf(set), signatures };
-        if (!checkCertificate(certificate, set, DOMAIN, recover).ok) return;
-        expect(distinct).toBeGreaterThanOrEqual(signing.threshold);
-        good++;
-      }),
-      { numRuns: 2_000 },
-    );
+    forAll(2_000, signings, (signing) => {
+      const batchOf = ({ fingerprint }: Charter): Batch => ({
+        kind: "results",
+        charter: fingerprint,
+        items: [{ txId: txIdOf("tx"), value: valueOf(1) }],
+      });
+      const { cluster, distinct, signatures } = signed(signing, (charter) =>
+        signingDigest(batchIdOf(batchOf(charter), charter.clusterId), DOMAIN),
+      );
+      const { set, recover } = cluster;
+      const certificate = { batch: batchOf(set), signatures };
+      if (!checkCertificate(certificate, set, DOMAIN, recover).ok) return;
+      expect(distinct).toBeGreaterThanOrEqual(signing.threshold);
+      good++;
+    });
     expect(good).toBeGreaterThan(20);
   });
 
   it("put a charter in force only with t different ones, and of more than half", () => {
     let good = 0;
-    fc.assert(
-      fc.property(signings, (signing) => {
-        const nextOf = (charter: Charter): Charter =>
-          unwrap(
-            makeCharter({
-              ...charter,
-              epoch: unwrap(parseEpoch(charter.epoch + 1)),
-              previous: charter.fingerprint,
-              validUntilSeconds: 7,
-            }),
-          );
-        const { cluster, distinct, signatures } = signed(signing, (charter) =>
-          signingDigest(nextOf(charter).fingerprint, DOMAIN),
-        );
-        const { set, recover } = cluster;
-        const next = { charter: nextOf(set), signatures };
-        if (!checkSuccessor(set, next, DOMAIN, recover).ok) return;
-        expect(distinct).toBeGreaterThanOrEqual(quorumOf(set));
-        expect(2 * distinct).toBeGreaterThan(signing.trustees);
-        good++;
-      }),
-      { numRuns: 2_000 },
-    );
+    forAll(2_000, signings, (signing) => {
+      const nextOf = (charter: Charter): Charter =>
+        unwrap(renewCharter(charter, { validUntilSeconds: 7 }));
+      const { cluster, distinct, signatures } = signed(signing, (charter) =>
+        signingDigest(nextOf(charter).fingerprint, DOMAIN),
+      );
+      const { set, recover } = cluster;
+      const next = { charter: nextOf(set), signatures };
+      if (!checkSuccessor(set, next, DOMAIN, recover).ok) return;
+      expect(distinct).toBeGreaterThanOrEqual(quorumOf(set));
+      expect(2 * distinct).toBeGreaterThan(signing.trustees);
+      good++;
+    });
     expect(good).toBeGreaterThan(50);
   });
 });
@@ -149,32 +137,22 @@ describe("a charter's JSON", () => {
     JSON.stringify(charterToJson({ charter, signatures: [] }));
 
   it("reads back to the same charter", () => {
-    fc.assert(
-      fc.property(charters, (charter) => {
-        expect(unwrap(parseCharterFile(textOf(charter), "it")).charter).toEqual(charter);
-      }),
-    );
+    forAll(100, charters, (charter) => {
+      expect(unwrap(parseCharterFile(textOf(charter), "it")).charter).toEqual(charter);
+    });
   });
 
   it("is another charter's, or none, with any byte changed", () => {
-    const edits = fc.record({
-      charter: charters,
-      at: fc.nat(),
-      byte: fc.integer({ min: 32, max: 126 }),
-    });
     let others = 0;
-    fc.assert(
-      fc.property(edits, ({ charter, at, byte }) => {
-        const text = textOf(charter);
-        const place = at % text.length;
-        const changed = `${text.slice(0, place)}${String.fromCharCode(byte)}${text.slice(place + 1)}`;
-        const read = parseCharterFile(changed, "it");
-        if (changed === text || !read.ok) return;
-        expect(read.value.charter.fingerprint, changed).not.toBe(charter.fingerprint);
-        others++;
-      }),
-      { numRuns: 5_000 },
-    );
+    forAll(5_000, charters, fc.nat(), fc.integer({ min: 32, max: 126 }), (charter, at, byte) => {
+      const text = textOf(charter);
+      const place = at % text.length;
+      const changed = `${text.slice(0, place)}${String.fromCharCode(byte)}${text.slice(place + 1)}`;
+      const read = parseCharterFile(changed, "it");
+      if (changed === text || !read.ok) return;
+      expect(read.value.charter.fingerprint, changed).not.toBe(charter.fingerprint);
+      others++;
+    });
     expect(others).toBeGreaterThan(50);
   });
 });
@@ -193,33 +171,23 @@ it("what a stored record says of rules and times changes no decision", () => {
     }),
     deadlinePassed: fc.boolean(),
   });
-  fc.assert(
-    fc.property(worlds, ({ policy, before, late, forged, deadlinePassed }) => {
-      const s = new Scenario({ trustees: 5, threshold: 3, policy });
-      s.cast(...before);
-      const { record } = s.snapshot();
-      if (record === null) return;
-      const decided = (stored: typeof record) => {
-        const { writes, outcomes } = decide(
-          { ...s.snapshot(), record: stored },
-          { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed },
-          {
-            set: s.cluster.set,
-            bans: s.fold.banGrades(),
-            verify: s.cluster.verify,
-          },
-        );
-        return {
-          outcomes,
-          status: writes?.status,
-          decision: writes?.decision,
-          value: (writes?.record ?? stored).value,
-          convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
-          banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
-        };
+  forAll(300, worlds, ({ policy, before, late, forged, deadlinePassed }) => {
+    const s = new Scenario({ trustees: 5, threshold: 3, policy });
+    s.cast(...before);
+    const { record } = s.snapshot();
+    if (record === null) return;
+    const decided = (stored: typeof record) => {
+      const input = { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed };
+      const { writes, outcomes } = s.decide(input, { ...s.snapshot(), record: stored });
+      return {
+        outcomes,
+        status: writes?.status,
+        decision: writes?.decision,
+        value: (writes?.record ?? stored).value,
+        convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
+        banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
       };
-      expect(decided({ ...record, ...forged })).toEqual(decided(record));
-    }),
-    { numRuns: 300 },
-  );
+    };
+    expect(decided({ ...record, ...forged })).toEqual(decided(record));
+  });
 });

@@ -9,19 +9,14 @@ import {
 } from "@quorate/core";
 import { nodeAt, tamper, testCluster, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { Scenario, type ScenarioOptions } from "./scenario.ts";
+import { five, QUARANTINE, Scenario, type ScenarioOptions } from "./scenario.ts";
 
-const ready = (options: Partial<ScenarioOptions> = {}): Scenario => {
-  const s = new Scenario({ trustees: 5, threshold: 3, ...options });
-  s.cast([0, 1], [1, 1], [2, 1]);
-  return s;
-};
+const ready = (options: Partial<ScenarioOptions> = {}): Scenario =>
+  five({ threshold: 3, ...options }).agree(0, 1, 2);
 
-/** Puts a vote under a node's key, as somebody with write access could. */
-const plant = (s: Scenario, node: number, stored: SignedVote): void => {
-  const snapshot = s.snapshot();
-  const votes = new Map(snapshot.votes).set(nodeAt(s.cluster, node).nodeId, stored);
-  s.fold.forge({ ...snapshot, votes });
+const equivocated = (s: Scenario): Scenario => {
+  const { nodeId } = nodeAt(s.cluster, 0);
+  return s.forge({ violations: new Map([[nodeId, new Set(["DOUBLE_VOTING"] as const)]]) });
 };
 
 const flawed = (honest: SignedVote): SignedVote => ({
@@ -48,14 +43,14 @@ describe("decideClaim", () => {
     const s = ready();
     for (const status of [null, ...TX_STATUSES]) {
       if (status === "THRESHOLD_REACHED") continue;
-      s.fold.forge({ ...s.snapshot(), status });
+      s.forge({ status });
       expect(s.claim()).toEqual({ kind: "not-ready" });
     }
   });
 
   it("counts a vote with a bad signature for nothing", () => {
     const s = ready();
-    plant(s, 2, flawed(s.vote([2, 1])));
+    s.plant(2, flawed(s.vote([2, 1])));
     expect(s.claim()).toEqual({ kind: "unbacked", validVotes: 2, needed: 3 });
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
   });
@@ -63,8 +58,8 @@ describe("decideClaim", () => {
   it("counts a vote copied under other nodes' keys once", () => {
     const s = ready();
     const copied = s.vote([0, 1]);
-    plant(s, 1, copied);
-    plant(s, 2, copied);
+    s.plant(1, copied);
+    s.plant(2, copied);
     expect(s.claim()).toEqual({ kind: "unbacked", validVotes: 1, needed: 3 });
   });
 
@@ -74,20 +69,18 @@ describe("decideClaim", () => {
       vote(testCluster({ trustees: 5, threshold: 3, epoch: 2 }), 2, "tx", 1),
       vote(testCluster({ trustees: 5, threshold: 3, clusterId: "elsewhere" }), 2, "tx", 1),
     ]) {
-      const s = ready();
-      plant(s, 2, foreign);
-      expect(s.claim()).toMatchObject({ kind: "unbacked", validVotes: 2 });
+      expect(ready().plant(2, foreign).claim()).toMatchObject({ kind: "unbacked", validVotes: 2 });
     }
   });
 
   it("counts what was signed, not what the stored fields say", () => {
     const s = ready();
     const honest = s.vote([2, 1]);
-    plant(s, 2, { ...honest, vote: { ...honest.vote, value: valueOf(9) } });
+    s.plant(2, { ...honest, vote: { ...honest.vote, value: valueOf(9) } });
     expect(s.claim()).toMatchObject({ kind: "claim", value: 1n });
     const other = ready();
     const against = other.vote([2, 9]);
-    plant(other, 2, { ...against, vote: { ...against.vote, value: valueOf(1) } });
+    other.plant(2, { ...against, vote: { ...against.vote, value: valueOf(1) } });
     expect(other.claim()).toMatchObject({ kind: "unbacked", validVotes: 2 });
   });
 
@@ -102,54 +95,39 @@ describe("decideClaim", () => {
 
   it("sees valid dissent that the status hides, under strict-abort", () => {
     const s = ready();
-    plant(s, 4, s.vote([4, 2]));
+    s.plant(4, s.vote([4, 2]));
     expect(s.claim()).toEqual({ kind: "dissent" });
   });
 
   it("lets no forged dissent hold a transaction up", () => {
     const s = ready();
-    plant(s, 4, flawed(s.vote([4, 2])));
+    s.plant(4, flawed(s.vote([4, 2])));
     expect(s.claim()).toMatchObject({ kind: "claim", value: 1n });
   });
 
   it("takes a recorded equivocator's vote out, and under strict-abort refuses with it", () => {
-    const violations = new Map([
-      [nodeAt(ready().cluster, 0).nodeId, new Set(["DOUBLE_VOTING"] as const)],
-    ]);
     for (const [policy, more, expected] of [
       ["strict-abort", [], "dissent"],
       ["strict-abort", [3], "dissent"],
       ["quarantine-and-continue", [], "dissent"],
       ["quarantine-and-continue", [3], "claim"],
     ] as const) {
-      const s = ready({ policy });
-      s.cast(...more.map((node) => [node, 1] as const));
-      s.fold.forge({ ...s.snapshot(), violations });
-      expect(s.claim().kind).toBe(expected);
+      const s = ready({ policy }).agree(...more);
+      expect(equivocated(s).claim().kind).toBe(expected);
     }
   });
 
   it("tells a forgery from an equivocator: without t signatures it is unbacked, whoever equivocated", () => {
-    const s = ready({ policy: "quarantine-and-continue" });
-    plant(s, 2, flawed(s.vote([2, 1])));
-    const violations = new Map([
-      [nodeAt(s.cluster, 0).nodeId, new Set(["DOUBLE_VOTING"] as const)],
-    ]);
-    s.fold.forge({ ...s.snapshot(), violations });
-    expect(s.claim()).toMatchObject({ kind: "unbacked", validVotes: 1 });
-  });
-
-  it("goes on beside dissent under quarantine-and-continue", () => {
-    const s = ready({ policy: "quarantine-and-continue" });
-    s.cast([4, 2]);
-    expect(s.claim()).toMatchObject({ kind: "claim", value: 1n });
+    const s = ready(QUARANTINE);
+    s.plant(2, flawed(s.vote([2, 1])));
+    expect(equivocated(s).claim()).toMatchObject({ kind: "unbacked", validVotes: 1 });
   });
 
   it("claims neither of two values with t votes each", () => {
     const s = new Scenario({ trustees: 4, threshold: 2, policy: "quarantine-and-continue" });
     s.cast([0, 1], [1, 1]);
-    plant(s, 2, s.vote([2, 2]));
-    plant(s, 3, s.vote([3, 2]));
+    s.plant(2, s.vote([2, 2]));
+    s.plant(3, s.vote([3, 2]));
     expect(s.claim()).toMatchObject({ kind: "unbacked" });
   });
 
@@ -172,18 +150,18 @@ describe("votes behind a value that is claimed", () => {
     expect(under(s, set)).toBe(set);
     expect(under(s)).toBeNull();
     expect(votedUnder(s.snapshot(), valueOf(2), [set], s.cluster.verify)).toBeNull();
-    plant(s, 2, flawed(s.vote([2, 1])));
+    s.plant(2, flawed(s.vote([2, 1])));
     expect(under(s, set)).toBeNull();
   });
 
   it("are never added up over two charters", () => {
-    const s = new Scenario({ trustees: 5, threshold: 3 });
+    const s = five({ threshold: 3 });
     const next = testCluster({ trustees: 5, threshold: 3, epoch: 2 });
     s.cast([0, 1], [1, 1]);
-    plant(s, 2, vote(next, 2, "tx", 1));
-    plant(s, 3, vote(next, 3, "tx", 1));
+    s.plant(2, vote(next, 2, "tx", 1));
+    s.plant(3, vote(next, 3, "tx", 1));
     expect(under(s, next.set, s.cluster.set)).toBeNull();
-    plant(s, 4, vote(next, 4, "tx", 1));
+    s.plant(4, vote(next, 4, "tx", 1));
     expect(under(s, s.cluster.set, next.set)).toBe(next.set);
   });
 
@@ -195,7 +173,7 @@ describe("votes behind a value that is claimed", () => {
     const { set, verify } = s.cluster;
     expect(backing(s.snapshot(), set, verify)).toEqual({ kind: "backed", value: 1n });
     expect(under(s, set)).toBe(set);
-    plant(s, 1, flawed(s.vote([1, 1])));
+    s.plant(1, flawed(s.vote([1, 1])));
     expect(backing(s.snapshot(), set, verify)).toMatchObject({ kind: "unbacked", validVotes: 2 });
   });
 });

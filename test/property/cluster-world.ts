@@ -1,9 +1,10 @@
 import {
   encodeFrame,
+  onlySet,
   type PeerId,
   type Rules,
-  signFrame,
   type TxSnapshot,
+  verifyEvidence,
   type VoteFrame,
 } from "@quorate/core";
 import { type CastOutcome, TrustedCharters, TrusteeNode } from "@quorate/engine";
@@ -16,20 +17,21 @@ import type {
   TallyStore,
 } from "@quorate/ports";
 import {
-  MemoryChain,
-  MemoryGossip,
-  MemoryNetwork,
-  MemoryTallyStore,
   memoryAccusationJournal,
+  MemoryChain,
   memoryCharterFile,
+  MemoryGossip,
   memoryLogger,
   memoryMetrics,
+  MemoryNetwork,
   memoryOutcomeJournal,
+  MemoryTallyStore,
   memoryVoteJournal,
   nodeAt,
   nodeEd25519,
   prng,
   SharedTally,
+  signedFrame,
   SimClock,
   type TestCluster,
   testCluster,
@@ -114,6 +116,12 @@ export class ClusterWorld {
     await clock.advance(100);
     await started;
     return world;
+  }
+
+  /** Whom a ban's evidence convicts before a stranger, by index. */
+  convicted({ evidence }: BanEntry): number | null {
+    const found = verifyEvidence(evidence, onlySet(this.cluster.set), this.cluster.verify);
+    return found.ok ? this.indexOf(found.value.peerId) : null;
   }
 
   /** What a process goes by that begins with an empty disk. */
@@ -211,18 +219,7 @@ export class ClusterWorld {
 
   /** A vote as its trustee signs it now: the same word at another time is other bytes. */
   frameOf(index: number, txId: string, value: number): VoteFrame {
-    const { nodeId, signer } = nodeAt(this.cluster, index);
-    const { fingerprint: charter, epoch } = this.cluster.set;
-    const issuedAtMs = this.clock.nowMs();
-    const vote = {
-      charter,
-      epoch,
-      txId: txIdOf(txId),
-      value: valueOf(value),
-      nodeId,
-      issuedAtMs,
-    };
-    return signFrame([vote], (message) => signer.sign(message));
+    return signedFrame(this.cluster, index, [{ txId, value, issuedAtMs: this.clock.nowMs() }]);
   }
 
   /** Publishes bytes in a trustee's name, to all or to some. */
@@ -275,4 +272,13 @@ export class ClusterWorld {
     await stopped;
     await this.store.stop();
   }
+}
+
+/** Opens a world, and closes it whatever happens in it. */
+export async function inWorld<T>(
+  options: ClusterOptions,
+  run: (world: ClusterWorld) => Promise<T>,
+): Promise<T> {
+  const world = await ClusterWorld.open(options);
+  return run(world).finally(() => world.close());
 }

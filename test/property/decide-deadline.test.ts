@@ -1,14 +1,9 @@
-import { decide } from "@quorate/core";
 import { describe, expect, it } from "vitest";
-import { Scenario, type ScenarioOptions } from "./scenario.ts";
-
-const five = (options: Partial<ScenarioOptions> = {}): Scenario =>
-  new Scenario({ trustees: 5, threshold: 4, ...options });
+import { five } from "./scenario.ts";
 
 describe("[rule 5] at the deadline", () => {
   it("without t votes: aborts as SILENT_FAILURE and records the absent, once its clock runs", () => {
-    const s = new Scenario({ trustees: 5, threshold: 3 });
-    s.cast([0, 1], [1, 1]);
+    const s = five({ threshold: 3 }).agree(0, 1);
     s.deadline();
     expect(s.outcome()).toBe("COLLECTING");
     expect(s.snapshot().record).toMatchObject({ deadlineAtMs: null, absent: null });
@@ -20,8 +15,7 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("with t votes: records the absent, and the transaction goes on [spec §14.2]", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five().agree(0, 1, 2, 3);
     s.deadline();
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
     expect(s.absent()).toEqual([4]);
@@ -30,22 +24,19 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("judges once: a second sweep changes nothing", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five().agree(0, 1, 2, 3);
     s.deadline();
     expect(s.deadline().writes).toBeNull();
     expect(s.violations()).toHaveLength(1);
   });
 
   it("writes nothing when the last vote was recorded first", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1], [4, 1]);
+    const s = five().agree(0, 1, 2, 3, 4);
     expect(s.deadline().writes).toBeNull();
   });
 
   it("takes votes that come in the same commit into account", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1]);
+    const s = five().agree(0, 1, 2);
     s.fold.commit(s.tx, { votes: [s.vote([3, 1])], deadlinePassed: true });
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
     expect(s.absent()).toEqual([4]);
@@ -56,8 +47,7 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("holds nothing against anybody when more than N−t are missing at once: an outage", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1]);
+    const s = five().agree(0, 1, 2);
     s.deadline();
     expect(s.outcome()).toBe("ABORTED_BYZANTINE SILENT_FAILURE");
     expect(s.absent()).toEqual([3, 4]);
@@ -72,7 +62,7 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("does not expect trustees that are banned", () => {
-    const s = new Scenario({ trustees: 5, threshold: 3 });
+    const s = five({ threshold: 3 });
     s.castIn("earlier", [4, 1], [4, 2]);
     s.cast([0, 1], [1, 1], [2, 1]);
     s.deadline();
@@ -90,18 +80,9 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("holds nothing against anybody when the tally was in trouble meanwhile, and says that it is an outage", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five().agree(0, 1, 2, 3);
     const judge = (storeTrouble: boolean) =>
-      decide(
-        s.snapshot(),
-        { votes: [], nowMs: 30_000, deadlinePassed: true, storeTrouble },
-        {
-          set: s.cluster.set,
-          bans: new Map(),
-          verify: s.cluster.verify,
-        },
-      );
+      s.decide({ nowMs: 30_000, deadlinePassed: true, storeTrouble });
     const troubled = judge(true);
     expect(troubled.outage).toBe(true);
     expect(troubled.writes?.record?.absent).toEqual(["node-005"]);
@@ -111,10 +92,9 @@ describe("[rule 5] at the deadline", () => {
   });
 
   it("judges by the charter's rules, whatever a record says of times", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five().agree(0, 1, 2, 3);
     const { record } = s.snapshot();
-    s.fold.forge({ ...s.snapshot(), record: { ...record!, openedAtMs: 9, deadlineAtMs: 9 } });
+    s.forge({ record: { ...record!, openedAtMs: 9, deadlineAtMs: 9 } });
     expect(s.cast([0, 1]).writes).toBeNull();
     s.deadline();
     expect(s.violations()).toEqual(["4 SILENT_FAILURE"]);

@@ -11,6 +11,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Cast } from "./scenario.ts";
 import { clusterOf, NODES_MAX, POLICIES, votesOf } from "./vote-pool.ts";
+import { forAll } from "./budget.ts";
 
 const TX = txIdOf("tx");
 
@@ -87,17 +88,14 @@ function summary(fold: TallyFold) {
 
 describe("decide, over random clusters, votes, orders and groupings", () => {
   it("(a) ends as the rules say of all votes together, in whatever order and groups they came", () => {
-    fc.assert(
-      fc.property(worlds, (world) => {
-        const { status, record } = run(world).snapshot(TX);
-        const rules = expected(world.plan, world.policy);
-        expect({ status, value: record?.value ?? null }).toEqual({
-          status: rules.status,
-          value: rules.value,
-        });
-      }),
-      { numRuns: 1_500 },
-    );
+    forAll(1_500, worlds, (world) => {
+      const { status, record } = run(world).snapshot(TX);
+      const rules = expected(world.plan, world.policy);
+      expect({ status, value: record?.value ?? null }).toEqual({
+        status: rules.status,
+        value: rules.value,
+      });
+    });
   });
 
   it("(a) gives two deliveries of the same votes the same bans and violations", () => {
@@ -106,67 +104,55 @@ describe("decide, over random clusters, votes, orders and groupings", () => {
       .chain((world) =>
         fc.record({ world: fc.constant(world), groups: deliveries(castsOf(world.plan)) }),
       );
-    fc.assert(
-      fc.property(pairs, ({ world, groups }) => {
-        expect(summary(run({ ...world, groups }))).toEqual(summary(run(world)));
-      }),
-      { numRuns: 700 },
-    );
+    forAll(700, pairs, ({ world, groups }) => {
+      expect(summary(run({ ...world, groups }))).toEqual(summary(run(world)));
+    });
   });
 
   // An equivocator's first vote may make a majority that its second unmakes. Whoever dissented from
   // that majority is convicted when it was seen and not when it never stood: t trustees did sign it,
   // and a ban can't be taken back. So beside equivocators the order decides OPINION bans, within these bounds.
   it("(a) convicts every dissenter from the final majority, and none without t signatures against it", () => {
-    fc.assert(
-      fc.property(worlds, (world) => {
-        const { plan } = world;
-        const cluster = clusterOf(plan.nodes.length, plan.threshold);
-        const { winner } = expected(plan, world.policy);
-        const minority = convicted(run(world), "MINORITY_VOTE");
-        for (const [node, { values }] of plan.nodes.entries()) {
-          const { nodeId } = nodeAt(cluster, node);
-          const [only] = values;
-          const against = conceivableWinners(plan).filter((value) => value !== only);
-          if (winner !== null && values.length === 1 && only !== winner)
-            expect(minority).toContain(nodeId);
-          if (values.length === 0 || (values.length === 1 && against.length === 0))
-            expect(minority).not.toContain(nodeId);
-        }
-      }),
-      { numRuns: 700 },
-    );
+    forAll(700, worlds, (world) => {
+      const { plan } = world;
+      const cluster = clusterOf(plan.nodes.length, plan.threshold);
+      const { winner } = expected(plan, world.policy);
+      const minority = convicted(run(world), "MINORITY_VOTE");
+      for (const [node, { values }] of plan.nodes.entries()) {
+        const { nodeId } = nodeAt(cluster, node);
+        const [only] = values;
+        const against = conceivableWinners(plan).filter((value) => value !== only);
+        if (winner !== null && values.length === 1 && only !== winner)
+          expect(minority).toContain(nodeId);
+        if (values.length === 0 || (values.length === 1 && against.length === 0))
+          expect(minority).not.toContain(nodeId);
+      }
+    });
   });
 
   it("(b) the same votes again, all of them, change nothing", () => {
-    fc.assert(
-      fc.property(worlds, fc.integer({ min: 1, max: 3 }), (world, times) => {
-        const fold = run(world);
-        const before = fold.snapshot(TX);
-        const { nodes, threshold } = world.plan;
-        const cluster = clusterOf(nodes.length, threshold, { policy: world.policy });
-        const votes = votesOf(cluster, castsOf(world.plan), TX);
-        for (let i = 0; i < times; i++) expect(fold.commit(TX, { votes }).writes).toBeNull();
-        expect(fold.snapshot(TX)).toEqual(before);
-      }),
-      { numRuns: 300 },
-    );
+    forAll(300, worlds, fc.integer({ min: 1, max: 3 }), (world, times) => {
+      const fold = run(world);
+      const before = fold.snapshot(TX);
+      const { nodes, threshold } = world.plan;
+      const cluster = clusterOf(nodes.length, threshold, { policy: world.policy });
+      const votes = votesOf(cluster, castsOf(world.plan), TX);
+      for (let i = 0; i < times; i++) expect(fold.commit(TX, { votes }).writes).toBeNull();
+      expect(fold.snapshot(TX)).toEqual(before);
+    });
   });
 
   it("(e) gives a PROOF ban to exactly those who signed two values", () => {
-    fc.assert(
-      fc.property(worlds, (world) => {
-        const { plan } = world;
-        const cluster = clusterOf(plan.nodes.length, plan.threshold);
-        const fold = run(world);
-        const guilty = plan.nodes.flatMap(({ values }, node) =>
-          values.length > 1 ? [nodeAt(cluster, node).nodeId] : [],
-        );
-        const proven = [...fold.bans.values()].filter((ban) => ban.grade === "PROOF");
-        expect(proven.map((ban) => ban.nodeId).sort()).toEqual(guilty);
-        expect(convicted(fold, "DOUBLE_VOTING")).toEqual(guilty);
-      }),
-      { numRuns: 700 },
-    );
+    forAll(700, worlds, (world) => {
+      const { plan } = world;
+      const cluster = clusterOf(plan.nodes.length, plan.threshold);
+      const fold = run(world);
+      const guilty = plan.nodes.flatMap(({ values }, node) =>
+        values.length > 1 ? [nodeAt(cluster, node).nodeId] : [],
+      );
+      const proven = [...fold.bans.values()].filter((ban) => ban.grade === "PROOF");
+      expect(proven.map((ban) => ban.nodeId).sort()).toEqual(guilty);
+      expect(convicted(fold, "DOUBLE_VOTING")).toEqual(guilty);
+    });
   });
 });

@@ -1,11 +1,7 @@
 import { onlySet, type VerifiedVote, verifyEvidence, voteToJson } from "@quorate/core";
 import { nodeAt, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { outcomesOf, Scenario, type ScenarioOptions } from "./scenario.ts";
-
-const five = (options: Partial<ScenarioOptions> = {}): Scenario =>
-  new Scenario({ trustees: 5, threshold: 4, ...options });
-const quarantine = { policy: "quarantine-and-continue" } as const;
+import { five, outcomesOf, QUARANTINE, Scenario } from "./scenario.ts";
 
 describe("[rule 1] the same trustee's votes", () => {
   it("the same vote twice counts once, in one input and in two", () => {
@@ -18,8 +14,7 @@ describe("[rule 1] the same trustee's votes", () => {
   });
 
   it("the same value signed at another time is still the same vote", () => {
-    const s = five();
-    s.cast([0, 1]);
+    const s = five().agree(0);
     const later = vote(s.cluster, 0, "tx", 1, 5);
     expect(outcomesOf(s.fold.commit(s.tx, { votes: [later] }))).toEqual(["DUPLICATE"]);
   });
@@ -50,7 +45,7 @@ describe("[rule 1] the same trustee's votes", () => {
   });
 
   it("an equivocator is never MINORITY_VOTE too in the commit that convicts it", () => {
-    const s = five(quarantine);
+    const s = five(QUARANTINE);
     s.cast([4, 2], [0, 1], [1, 1], [2, 1], [3, 1], [4, 3]);
     expect(s.violations()).toEqual(["4 DOUBLE_VOTING"]);
     s.cast([4, 5]);
@@ -68,16 +63,8 @@ describe("[rule 1] the same trustee's votes", () => {
 });
 
 describe("[rule 2] a vote against the majority", () => {
-  const majority = [
-    [0, 1],
-    [1, 1],
-    [2, 1],
-    [3, 1],
-  ] as const;
-
   it("is MINORITY_VOTE when it came last [spec §3.1, the example]", () => {
-    const s = five();
-    s.cast(...majority);
+    const s = five().agree(0, 1, 2, 3);
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
     s.cast([4, 2]);
     expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
@@ -88,7 +75,7 @@ describe("[rule 2] a vote against the majority", () => {
     const s = five();
     s.cast([4, 2]);
     expect(s.bans()).toEqual([]);
-    for (const one of majority) s.cast(one);
+    for (const node of [0, 1, 2, 3]) s.agree(node);
     expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
     expect(s.outcome()).toBe("ABORTED_BYZANTINE MINORITY_VOTE");
     expect(s.evidenceHolds()).toBe(true);
@@ -133,8 +120,7 @@ describe("[rule 3] t identical votes and no dissent", () => {
   });
 
   it("are unanimous only when every expected trustee agrees", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five().agree(0, 1, 2, 3);
     expect(s.snapshot().record?.unanimous).toBe(false);
     s.cast([4, 1]);
     expect(s.snapshot().record?.unanimous).toBe(true);
@@ -160,10 +146,9 @@ describe("[rule 3] t identical votes and no dissent", () => {
   });
 
   it("are waited for, whoever a forged record calls excluded", () => {
-    const s = five();
-    s.cast([0, 1]);
+    const s = five().agree(0);
     const excluded = s.cluster.nodes.slice(2).map(({ nodeId }) => nodeId);
-    s.fold.forge({ ...s.snapshot(), record: { ...s.snapshot().record!, excluded } });
+    s.forge({ record: { ...s.snapshot().record!, excluded } });
     for (const node of [1, 2, 3]) s.cast([node, 1]);
     expect([s.outcome(), s.snapshot().record?.unanimous]).toEqual(["THRESHOLD_REACHED 1", false]);
   });
@@ -171,28 +156,20 @@ describe("[rule 3] t identical votes and no dissent", () => {
   it("convict no dissenter where t is at most half of N", () => {
     const s = new Scenario({ trustees: 4, threshold: 2 });
     s.cast([0, 1], [1, 1], [2, 2]);
-    expect([s.outcome(), s.violations(), s.bans()]).toEqual([
-      "ABORTED_BYZANTINE MINORITY_VOTE",
-      [],
-      [],
-    ]);
+    expect(s.outcome()).toBe("ABORTED_BYZANTINE MINORITY_VOTE");
+    expect([s.violations(), s.bans()]).toEqual([[], []]);
     const { set, verify } = s.cluster;
     const json = (vote: VerifiedVote) => voteToJson(vote, vote.peerId);
     const majority = [s.vote([0, 1]), s.vote([1, 1])].map(json);
-    const evidence = {
-      type: "MINORITY_VOTE",
-      vote: json(s.vote([2, 2])),
-      threshold: 2,
-      majority,
-    } as const;
+    const dissent = json(s.vote([2, 2]));
+    const evidence = { type: "MINORITY_VOTE", vote: dissent, threshold: 2, majority } as const;
     expect(verifyEvidence(evidence, onlySet(set), verify)).toMatchObject({
       error: "2 of 4 trustees are no majority",
     });
   });
 
   it("are not unanimous with an equivocator among them", () => {
-    const s = five({ threshold: 3, ...quarantine });
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1], [4, 1]);
+    const s = five({ threshold: 3, ...QUARANTINE }).agree(0, 1, 2, 3, 4);
     expect(s.snapshot().record?.unanimous).toBe(true);
     s.cast([4, 2]);
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
@@ -220,8 +197,7 @@ describe("[rule 3] t identical votes and no dissent", () => {
 
 describe("[rule 4] when no value can reach t any more", () => {
   it("aborts as SPLIT_VOTE and bans nobody: there is no majority", () => {
-    const s = five();
-    s.cast([0, 1], [1, 1]);
+    const s = five().agree(0, 1);
     s.cast([2, 2]);
     expect(s.outcome()).toBe("COLLECTING");
     s.cast([3, 2]);
@@ -251,7 +227,7 @@ describe("[rule 4] when no value can reach t any more", () => {
   });
 
   it("aborts as QUORUM_UNREACHABLE when equivocators leave too few under quarantine", () => {
-    const s = five(quarantine);
+    const s = five(QUARANTINE);
     s.cast([0, 1], [1, 1], [3, 1], [3, 2]);
     expect(s.outcome()).toBe("COLLECTING");
     s.cast([4, 1], [4, 2]);

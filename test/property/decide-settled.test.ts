@@ -1,11 +1,7 @@
-import { decide, emptySnapshot, TX_STATUSES, type TxSnapshot, withClaim } from "@quorate/core";
-import { testCluster, txIdOf, valueOf, vote } from "@quorate/testkit";
+import { TX_STATUSES, withClaim } from "@quorate/core";
+import { testCluster, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { outcomesOf, Scenario, type ScenarioOptions } from "./scenario.ts";
-
-const five = (options: Partial<ScenarioOptions> = {}): Scenario =>
-  new Scenario({ trustees: 5, threshold: 4, ...options });
-const quarantine = { policy: "quarantine-and-continue" } as const;
+import { five, outcomesOf, QUARANTINE, Scenario } from "./scenario.ts";
 
 describe("[rule 6] votes that may not count", () => {
   it("of a trustee banned for something else are refused, and the transaction goes on", () => {
@@ -46,23 +42,10 @@ describe("[rule 6] votes that may not count", () => {
 
   it("of another epoch or of a rival charter are refused, one by one", () => {
     const s = five();
-    const context = {
-      set: s.cluster.set,
-      bans: new Map(),
-      verify: s.cluster.verify,
-    };
     const elsewhere = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
     const larger = testCluster({ trustees: 6, threshold: 4 });
-    const decision = decide(
-      emptySnapshot(s.tx),
-      {
-        votes: [vote(elsewhere, 0, "tx", 1), vote(larger, 5, "tx", 1), s.vote([0, 1])],
-        nowMs: 0,
-        deadlinePassed: false,
-      },
-      context,
-    );
-    expect(outcomesOf(decision)).toEqual(["WRONG_EPOCH", "WRONG_EPOCH", "RECORDED"]);
+    const votes = [vote(elsewhere, 0, "tx", 1), vote(larger, 5, "tx", 1), s.vote([0, 1])];
+    expect(outcomesOf(s.decide({ votes }))).toEqual(["WRONG_EPOCH", "WRONG_EPOCH", "RECORDED"]);
   });
 
   it("are a bug when they are another transaction's", () => {
@@ -75,7 +58,7 @@ describe("[rule 6] votes that may not count", () => {
 
 describe("[R6] quarantine-and-continue", () => {
   it("sets a dissenter aside and goes on with t identical votes", () => {
-    const s = five(quarantine);
+    const s = five(QUARANTINE);
     s.cast([4, 2], [0, 1], [1, 1], [2, 1], [3, 1]);
     expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
     expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
@@ -84,8 +67,7 @@ describe("[R6] quarantine-and-continue", () => {
   });
 
   it("loses the threshold with an equivocator's vote, and reaches it again with another's", () => {
-    const s = five(quarantine);
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
+    const s = five(QUARANTINE).agree(0, 1, 2, 3);
     s.cast([3, 2]);
     expect(s.outcome()).toBe("COLLECTING");
     expect(s.snapshot().record).toMatchObject({ value: null, thresholdAtMs: null });
@@ -97,7 +79,7 @@ describe("[R6] quarantine-and-continue", () => {
   });
 
   it("counts an equivocator's word for nothing, though it is in the counters", () => {
-    const s = five({ threshold: 3, ...quarantine });
+    const s = five({ threshold: 3, ...QUARANTINE });
     s.cast([0, 1], [0, 2], [1, 1], [2, 1]);
     expect(s.outcome()).toBe("COLLECTING");
     expect(s.fold.count(s.tx, valueOf(1))).toBe(3);
@@ -106,14 +88,13 @@ describe("[R6] quarantine-and-continue", () => {
   });
 });
 
-describe("[spec §6] once the outcome is settled", () => {
-  const submitted = (): Scenario => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
-    expect(s.claim().kind).toBe("claim");
-    return s;
-  };
+function submitted(): Scenario {
+  const s = five().agree(0, 1, 2, 3);
+  expect(s.claim().kind).toBe("claim");
+  return s;
+}
 
+describe("[spec §6] once the outcome is settled", () => {
   it("late votes for the value are recorded, nothing else changes", () => {
     const s = submitted();
     s.cast([4, 1]);
@@ -122,36 +103,30 @@ describe("[spec §6] once the outcome is settled", () => {
     expect(s.fold.count(s.tx, valueOf(1))).toBe(5);
   });
 
-  it.each(["SUBMITTED", "CONFIRMED"])(
-    "late dissent in %s is convicted, the value stands",
-    (status) => {
-      const s = submitted();
-      if (status === "CONFIRMED") expect(s.confirm()).toBe(true);
-      s.cast([4, 2]);
-      expect(s.outcome()).toBe(`${status} 1`);
-      expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
-      expect(s.snapshot().record?.offenders).toEqual(["node-005"]);
-      expect(s.fold.decisions.get(s.tx)).toEqual({ kind: "SUBMIT", value: 1n });
-      expect(s.snapshot().record?.chain).toEqual(
-        status === "CONFIRMED" ? { txHash: `0x${"ab".repeat(32)}`, blockNumber: "7" } : null,
-      );
-    },
-  );
+  it.each(["SUBMITTED", "CONFIRMED"])("late dissent in %s only convicts", (status) => {
+    const s = submitted();
+    if (status === "CONFIRMED") expect(s.confirm()).toBe(true);
+    s.cast([4, 2]);
+    expect(s.outcome()).toBe(`${status} 1`);
+    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
+    expect(s.snapshot().record?.offenders).toEqual(["node-005"]);
+    expect(s.fold.decisions.get(s.tx)).toEqual({ kind: "SUBMIT", value: 1n });
+    expect(s.snapshot().record?.chain).toEqual(
+      status === "CONFIRMED" ? { txHash: `0x${"ab".repeat(32)}`, blockNumber: "7" } : null,
+    );
+  });
 
-  it.each(["SUBMITTED", "CONFIRMED"])(
-    "late equivocation in %s is convicted, the value stands",
-    (status) => {
-      const s = submitted();
-      if (status === "CONFIRMED") s.confirm();
-      s.cast([0, 2]);
-      expect(s.outcome()).toBe(`${status} 1`);
-      expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
-      // One of the t has gone, so the remaining three prove no majority against node 4.
-      s.cast([4, 2]);
-      expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
-      expect(s.evidenceHolds()).toBe(true);
-    },
-  );
+  it.each(["SUBMITTED", "CONFIRMED"])("a late double vote in %s only convicts", (status) => {
+    const s = submitted();
+    if (status === "CONFIRMED") s.confirm();
+    s.cast([0, 2]);
+    expect(s.outcome()).toBe(`${status} 1`);
+    expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
+    // One of the t has gone, so the remaining three prove no majority against node 4.
+    s.cast([4, 2]);
+    expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
+    expect(s.evidenceHolds()).toBe(true);
+  });
 
   it("late votes after an abort are recorded and judged, and the abort's reason stays", () => {
     const s = five();
@@ -166,7 +141,7 @@ describe("[spec §6] once the outcome is settled", () => {
   });
 
   it("late dissent after an abort is convicted when a majority forms", () => {
-    const s = new Scenario({ trustees: 5, threshold: 3 });
+    const s = five({ threshold: 3 });
     s.cast([0, 1], [0, 2], [1, 1], [2, 1], [4, 2]);
     expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
     s.cast([3, 1]);
@@ -184,60 +159,44 @@ describe("[spec §6] once the outcome is settled", () => {
 });
 
 describe("a claim", () => {
-  const claimed = (changes: Partial<TxSnapshot>): Scenario => {
-    const s = five();
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
-    expect(s.claim().kind).toBe("claim");
-    s.fold.forge({ ...s.snapshot(), ...changes });
-    return s;
-  };
-
-  it.each(TX_STATUSES)(
-    "stands whatever somebody has written under its status since: %s",
-    (status) => {
-      const s = claimed({ status, decision: null });
-      expect(withClaim(s.snapshot()).status).toBe(status === "CONFIRMED" ? status : "SUBMITTED");
-      s.cast([4, 2]);
-      expect(s.snapshot().status).toBe(status === "CONFIRMED" ? status : "SUBMITTED");
-      expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
-      s.cast([0, 2]);
-      s.deadline();
-      expect(s.outcome()).toBe(`${status === "CONFIRMED" ? status : "SUBMITTED"} 1`);
-      expect([...s.fold.decisions.values()]).toEqual([{ kind: "SUBMIT", value: 1n }]);
-    },
-  );
+  it.each(TX_STATUSES)("stands under a forged status: %s", (status) => {
+    const s = submitted().forge({ status, decision: null });
+    expect(withClaim(s.snapshot()).status).toBe(status === "CONFIRMED" ? status : "SUBMITTED");
+    s.cast([4, 2]);
+    expect(s.snapshot().status).toBe(status === "CONFIRMED" ? status : "SUBMITTED");
+    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
+    s.cast([0, 2]);
+    s.deadline();
+    expect(s.outcome()).toBe(`${status === "CONFIRMED" ? status : "SUBMITTED"} 1`);
+    expect([...s.fold.decisions.values()]).toEqual([{ kind: "SUBMIT", value: 1n }]);
+  });
 
   it("is not made again, and can be confirmed, after somebody took its status back", () => {
-    const s = claimed({ status: "THRESHOLD_REACHED", decision: null });
+    const s = submitted().forge({ status: "THRESHOLD_REACHED", decision: null });
     expect(s.claim()).toEqual({ kind: "not-ready" });
     expect(s.confirm()).toBe(true);
     expect(s.outcome()).toBe("CONFIRMED 1");
   });
 
   it("changes nothing where there is none", () => {
-    const s = five();
-    s.cast([0, 1]);
+    const s = five().agree(0);
     expect(withClaim(s.snapshot())).toBe(s.snapshot());
   });
 });
 
 describe("a snapshot that somebody forged", () => {
-  const forged = (s: Scenario, changes: Partial<TxSnapshot>): void =>
-    s.fold.forge({ ...s.snapshot(), ...changes });
-
   it("with a threshold and no votes is healed to COLLECTING, and never claimed", () => {
     const s = five();
-    forged(s, { status: "THRESHOLD_REACHED" });
+    s.forge({ status: "THRESHOLD_REACHED" });
     expect(s.claim()).toEqual({ kind: "unbacked", validVotes: 0, needed: 4 });
     s.cast([0, 1]);
     expect(s.outcome()).toBe("COLLECTING");
   });
 
   it("with a threshold and a record of its own is not claimed either", () => {
-    const s = five();
-    s.cast([0, 1]);
+    const s = five().agree(0);
     const { record } = s.snapshot();
-    forged(s, {
+    s.forge({
       status: "THRESHOLD_REACHED",
       record: { ...record!, value: valueOf(66), unanimous: true, thresholdAtMs: 0 },
     });
@@ -249,10 +208,9 @@ describe("a snapshot that somebody forged", () => {
   });
 
   it("with a vote under the name of no trustee counts it for nothing, and judges nobody by it", () => {
-    const s = five({ threshold: 3 });
-    s.cast([0, 1], [1, 1]);
+    const s = five({ threshold: 3 }).agree(0, 1);
     const stranger = vote(testCluster({ trustees: 6, threshold: 3 }), 5, "tx", 1);
-    forged(s, { votes: new Map(s.snapshot().votes).set(stranger.vote.nodeId, stranger) });
+    s.forge({ votes: new Map(s.snapshot().votes).set(stranger.vote.nodeId, stranger) });
     s.cast([2, 2]);
     expect(s.outcome()).toBe("COLLECTING");
     s.cast([3, 1]);
@@ -261,20 +219,9 @@ describe("a snapshot that somebody forged", () => {
   });
 
   it("of an epoch that is not the set's stops the program: the caller mixed sets up", () => {
-    const s = five();
-    s.cast([0, 1]);
+    const s = five().agree(0);
     const { set } = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
-    expect(() =>
-      decide(
-        s.snapshot(),
-        { votes: [], nowMs: 0, deadlinePassed: false },
-        {
-          set,
-          bans: new Map(),
-          verify: s.cluster.verify,
-        },
-      ),
-    ).toThrow("the set is the transaction's");
+    expect(() => s.decide({}, s.snapshot(), set)).toThrow("the set is the transaction's");
   });
 
   it("is never mutated by a decision", () => {
@@ -292,16 +239,22 @@ describe("decide", () => {
   it("gives every node the same decision for the same input", () => {
     const s = five();
     const votes = [s.vote([0, 1]), s.vote([4, 2]), s.vote([1, 1])];
-    const once = (): unknown =>
-      decide(
-        emptySnapshot(txIdOf("tx")),
-        { votes, nowMs: 5, deadlinePassed: false },
-        {
-          set: s.cluster.set,
-          bans: new Map(),
-          verify: s.cluster.verify,
-        },
-      );
-    expect(once()).toEqual(once());
+    expect(s.decide({ votes, nowMs: 5 })).toEqual(s.decide({ votes, nowMs: 5 }));
+  });
+
+  it("takes nothing from votes on an archived transaction, whatever else is asked of it", () => {
+    const s = submitted();
+    s.confirm();
+    const bare = { ...s.snapshot(), votes: new Map() };
+    const input = { votes: [s.vote([4, 8]), s.vote([4, 1])], deadlinePassed: true };
+    expect(s.decide(input).writes).not.toBeNull();
+    const outcomes = [{ kind: "ARCHIVED" }, { kind: "ARCHIVED" }];
+    for (const left of [bare, { ...bare, status: null, record: null, claim: null }])
+      expect(s.decide(input, left)).toEqual({ outcomes, writes: null, outage: false, more: false });
+  });
+
+  it("lets silence end nothing that nobody has voted on, whatever its status", () => {
+    for (const status of ["COLLECTING", "THRESHOLD_REACHED"] as const)
+      expect(five().forge({ status }).deadline().writes).toBeNull();
   });
 });

@@ -1,6 +1,5 @@
 import {
   type Charter,
-  decide,
   type EvidenceFile,
   type EvidenceFileInput,
   emptySnapshot,
@@ -8,10 +7,8 @@ import {
   hash,
   makeCharter,
   makeEvidenceFile,
-  type NodeId,
   onlySet,
   parseEpoch,
-  type SignedVote,
   signFrame,
   type TxSnapshot,
   toBase64,
@@ -24,7 +21,7 @@ import {
 import {
   nodeAt,
   signedEnvelope,
-  type TestCluster,
+  TallyFold,
   testCluster,
   txIdOf,
   unsignedVote,
@@ -43,46 +40,19 @@ export const atEpoch = (of: Charter, number: number): Charter =>
 /** What `decide` makes of votes that come in this order, and of the deadline afterwards. */
 export function judged(
   arriving: readonly VerifiedVote[],
-  options: {
-    readonly deadline?: boolean;
-    readonly of?: TestCluster;
-    readonly txId?: string;
-  } = {},
+  { deadline = false, of = cluster, txId = "tx" } = {},
 ): { readonly snapshot: TxSnapshot; readonly violations: readonly Violation[] } {
-  const of = options.of ?? cluster;
-  let snapshot = emptySnapshot(txIdOf(options.txId ?? "tx"));
-  const violations: Violation[] = [];
-  const step = (incoming: readonly VerifiedVote[], deadlinePassed: boolean): void => {
-    const { writes } = decide(
-      snapshot,
-      { votes: incoming, nowMs: NOW_MS, deadlinePassed },
-      {
-        set: of.set,
-        bans: new Map(),
-        verify,
-      },
-    );
-    if (writes === null) return;
-    violations.push(...writes.violations);
-    const recorded = new Map<NodeId, SignedVote>(snapshot.votes);
-    for (const v of writes.newVotes) recorded.set(v.vote.nodeId, v);
-    snapshot = {
-      ...snapshot,
-      status: writes.status,
-      record: writes.record ?? snapshot.record,
-      votes: recorded,
-    };
-  };
-  for (const incoming of arriving) step([incoming], false);
-  if (options.deadline === true) step([], true);
-  return { snapshot, violations };
+  const fold = new TallyFold(of.set);
+  for (const one of arriving) fold.commit(txIdOf(txId), { votes: [one], nowMs: NOW_MS });
+  if (deadline) fold.commit(txIdOf(txId), { nowMs: NOW_MS, deadlinePassed: true });
+  return { snapshot: fold.snapshot(txIdOf(txId)), violations: fold.violations };
 }
 
 /** A vote out of a batch of three, so that its proof has a path. */
-export const batched = (node: number, value: number, of: TestCluster = cluster): VerifiedVote =>
+export const batched = (node: number, value: number, of = cluster, txId = "tx"): VerifiedVote =>
   votes(of, node, [
     { txId: "other-1", value: 0 },
-    { txId: "tx", value },
+    { txId, value },
     { txId: "other-2", value: 0 },
   ])[1]!;
 
@@ -116,25 +86,17 @@ export const silent = judged(
   { deadline: true },
 );
 /** Node 4 publishes a vote in node 2's name that node 4 signed itself. */
-const forged: Violation = {
+export const forgedFrame = encodeFrame(
+  signFrame([unsignedVote(cluster, 1, { txId: "tx", value: 9 })], (message) =>
+    nodeAt(cluster, 3).signer.sign(message),
+  ),
+);
+const forged: EvidenceFileInput["violation"] = {
   txId: txIdOf("tx"),
   peerId: nodeAt(cluster, 3).peerId,
-  nodeId: nodeAt(cluster, 3).nodeId,
   type: "INVALID_SIGNATURE",
-  grade: "PROOF",
   detectedAtMs: NOW_MS,
-  evidence: {
-    type: "INVALID_SIGNATURE",
-    envelope: signedEnvelope(
-      cluster,
-      3,
-      encodeFrame(
-        signFrame([unsignedVote(cluster, 1, { txId: "tx", value: 9 })], (message) =>
-          nodeAt(cluster, 3).signer.sign(message),
-        ),
-      ),
-    ),
-  },
+  evidence: { type: "INVALID_SIGNATURE", envelope: signedEnvelope(cluster, 3, forgedFrame) },
 };
 
 export const INPUTS: Readonly<Record<Violation["type"], EvidenceFileInput>> = {
@@ -161,4 +123,11 @@ export function lying(text: string, change: (file: EvidenceFile) => object): str
   const domain = utf8("quorate/evidence-file/v1");
   const message = Uint8Array.from([0, domain.length, ...domain, ...hash(utf8(bare))]);
   return `${JSON.stringify({ ...content, signature: toBase64(sign(message)) }, null, 2)}\n`;
+}
+
+/** Every place in a JSON value that holds another. */
+export function placesIn(node: unknown): { holder: Record<string, unknown>; key: string }[] {
+  if (typeof node !== "object" || node === null) return [];
+  const holder = node as Record<string, unknown>;
+  return Object.keys(holder).flatMap((key) => [{ holder, key }, ...placesIn(holder[key])]);
 }

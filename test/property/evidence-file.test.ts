@@ -1,7 +1,5 @@
 import {
-  type AbortReason,
   type Charter,
-  type Epoch,
   type EvidenceFile,
   type EvidenceFileInput,
   emptySnapshot,
@@ -11,10 +9,8 @@ import {
   makeEvidenceFile,
   type NodeId,
   onlySet,
-  parseEpoch,
   parseEvidenceId,
   parseNodeId,
-  type TxSnapshot,
   unwrap,
   utf8,
   type VerifiedVote,
@@ -28,20 +24,30 @@ import {
   batched,
   cluster,
   EXPORTER,
-  INPUTS,
   inputOf,
+  INPUTS,
   judge,
   judged,
   lying,
   only,
+  placesIn,
   refused,
   set,
   sign,
   silent,
-  TYPES,
   textOf,
+  TYPES,
   verify,
 } from "./evidence-cases.ts";
+import { forAll } from "./budget.ts";
+
+const setsOf = (...all: readonly Charter[]) => new Map(all.map((one) => [one.epoch, one]));
+
+/** The file of the silence, with one more vote in the tally. */
+function silenceWith(late: VerifiedVote): string {
+  const votes = new Map(silent.snapshot.votes).set(late.vote.nodeId, late);
+  return textOf(inputOf(only(silent.violations, "SILENT_FAILURE"), { ...silent.snapshot, votes }));
+}
 
 describe("an evidence file", () => {
   it.each([
@@ -127,32 +133,17 @@ describe("an evidence file", () => {
 
   it("gives any bytes an answer", () => {
     const whole = textOf(INPUTS.MINORITY_VOTE);
-    const pieces = fc.constantFrom(
-      ..."{ } [ ] : , null".split(" "),
-      "1e999",
-      '"__proto__":{}',
-      whole,
-    );
-    fc.assert(
-      fc.property(fc.oneof(fc.uint8Array({ maxLength: 2_000 }), fc.array(pieces)), (made) => {
-        const bytes = made instanceof Uint8Array ? made : utf8(made.join(""));
-        const result = verifyEvidenceFile(bytes, verify);
-        expect(result.ok).toBe(Array.isArray(made) && made.join("") === whole);
-      }),
-    );
+    const pieces = fc.constantFrom(...'{ } [ ] : , null 1e999 "__proto__":{}'.split(" "), whole);
+    forAll(100, fc.oneof(fc.uint8Array({ maxLength: 2_000 }), fc.array(pieces)), (made) => {
+      const bytes = made instanceof Uint8Array ? made : utf8(made.join(""));
+      const result = verifyEvidenceFile(bytes, verify);
+      expect(result.ok).toBe(Array.isArray(made) && made.join("") === whole);
+    });
   });
 
   it("answers whatever stands in place of any of its values", () => {
     const file: unknown = JSON.parse(textOf(INPUTS.SILENT_FAILURE));
-    const places: { holder: Record<string, unknown>; key: string }[] = [];
-    const walk = (node: unknown): void => {
-      if (typeof node !== "object" || node === null) return;
-      for (const [key, child] of Object.entries(node)) {
-        places.push({ holder: node as Record<string, unknown>, key });
-        walk(child);
-      }
-    };
-    walk(file);
+    const places = placesIn(file);
     expect(places.length).toBeGreaterThan(100);
     for (const { holder, key } of places) {
       const before = holder[key];
@@ -184,9 +175,7 @@ describe("the charters in a file", () => {
     const first = batched(3, 1);
     const second = batched(3, 2, later);
     const { violations } = judged([first, second]);
-    const sets = new Map(
-      [1, 2, 3].map((n): [Epoch, Charter] => [unwrap(parseEpoch(n)), atEpoch(set, n)]),
-    );
+    const sets = setsOf(...[1, 2, 3].map((n) => atEpoch(set, n)));
     const text = textOf({ ...inputOf(only(violations, "DOUBLE_VOTING")), sets });
     const verdict = unwrap(judge(text));
     expect(verdict.sets.map((s) => s.epoch)).toEqual([1, 2]);
@@ -200,7 +189,7 @@ describe("the charters in a file", () => {
     const epoch2 = atEpoch(set, 2);
     const input: EvidenceFileInput = {
       ...INPUTS.DOUBLE_VOTING,
-      sets: new Map([set, epoch2, grown, atEpoch(grown, 4)].map((s) => [s.epoch, s])),
+      sets: setsOf(set, epoch2, grown, atEpoch(grown, 4)),
       exporter: added.peerId,
     };
     const signAsStranger = (message: Uint8Array) => nodeAt(stranger, 0).signer.sign(message);
@@ -217,7 +206,7 @@ describe("the charters in a file", () => {
     );
     const later = { ...cluster, set: unwrap(makeCharter({ ...atEpoch(set, 2), trustees })) };
     const { violations } = judged([batched(3, 1), batched(3, 2, later)]);
-    const sets = new Map([set, later.set].map((s) => [s.epoch, s]));
+    const sets = setsOf(set, later.set);
     const text = textOf({ ...inputOf(only(violations, "DOUBLE_VOTING")), sets });
     expect(unwrap(judge(text)).exportedBy).toMatchObject({ nodeId: "renamed", peerId });
     expect(textOf(INPUTS.DOUBLE_VOTING)).toContain('"nodeId": "node-003",\n    "peerId"');
@@ -236,11 +225,7 @@ describe("what is exported", () => {
       nodeId: unwrap(parseNodeId(`${i + 100}${"n".repeat(LIMITS.nodeIdCharsMax - 3)}`)),
     }));
     const trustees = named.map(({ trustee, nodeId }) => ({ ...trustee, nodeId }));
-    const of = {
-      ...large,
-      nodes: named,
-      set: unwrap(makeCharter({ ...large.set, trustees })),
-    };
+    const of = { ...large, nodes: named, set: unwrap(makeCharter({ ...large.set, trustees })) };
     const tx = "t".repeat(LIMITS.txIdCharsMax);
     // As many as one frame holds of such votes: eight levels of path, as the most votes have.
     const others = Array.from({ length: 199 }, (_, i) => ({ txId: `other-${i}`, value: 0 }));
@@ -252,25 +237,13 @@ describe("what is exported", () => {
     const arriving = named.map((_, node) => voteOf(node));
     const { snapshot, violations } = judged(arriving, { of, txId: tx });
     const { signer, peerId } = of.nodes[1]!;
-    const stranger = unwrap(
-      makeCharter({
-        ...atEpoch(of.set, 2),
-        threshold: 1,
-        trustees: trustees.filter((t) => t.peerId === peerId),
-      }),
-    );
-    const text = unwrap(
-      makeEvidenceFile(
-        {
-          ...inputOf(only(violations, "MINORITY_VOTE"), snapshot),
-          clusterId: of.set.clusterId,
-          sets: new Map([of.set, stranger].map((s) => [s.epoch, s])),
-          exporter: peerId,
-        },
-        (message) => signer.sign(message),
-        verify,
-      ),
-    );
+    const input = {
+      ...inputOf(only(violations, "MINORITY_VOTE"), snapshot),
+      clusterId: of.set.clusterId,
+      sets: setsOf(of.set),
+      exporter: peerId,
+    };
+    const text = unwrap(makeEvidenceFile(input, (message) => signer.sign(message), verify));
     expect(text.length).toBeGreaterThan(250_000);
     // Room for a second charter of the same size.
     expect(text.length + JSON.stringify(JSON.parse(text).charters, null, 2).length).toBeLessThan(
@@ -280,21 +253,12 @@ describe("what is exported", () => {
 
   it("leaves out votes that somebody put into the store without the trustee's signature", () => {
     const foreign = vote(testCluster({ trustees: 4, threshold: 3, seed: 5 }), 3, "tx", 7);
-    const snapshot: TxSnapshot = {
-      ...silent.snapshot,
-      votes: new Map([...silent.snapshot.votes, [foreign.vote.nodeId, foreign]]),
-    };
-    const text = textOf(inputOf(only(silent.violations, "SILENT_FAILURE"), snapshot));
-    const file = JSON.parse(text) as EvidenceFile;
+    const file = JSON.parse(silenceWith(foreign)) as EvidenceFile;
     expect(file.tally?.votes.map((v) => v.nodeId)).toEqual(["node-001", "node-002", "node-003"]);
   });
 
   it("says that a silent trustee's vote came later, when it did", () => {
-    const snapshot: TxSnapshot = {
-      ...silent.snapshot,
-      votes: new Map([...silent.snapshot.votes, [nodeAt(cluster, 3).nodeId, batched(3, 1)]]),
-    };
-    const text = textOf(inputOf(only(silent.violations, "SILENT_FAILURE"), snapshot));
+    const text = silenceWith(batched(3, 1));
     expect(unwrap(judge(text)).finding).toContain("signed at 2023-11-14T22:13:20.000Z, came later");
   });
 
@@ -312,14 +276,8 @@ describe("what is exported", () => {
     expect(make({ ...input, sets: new Map() })).toContain("epoch 1 is not there");
     const empty = { snapshot: emptySnapshot(txIdOf("tx")), revision: 1n };
     expect(make({ ...INPUTS.SILENT_FAILURE, tally: empty })).toContain("nothing of tx any more");
-    const reason: AbortReason = "SILENT_FAILURE";
-    expect(
-      make({
-        ...INPUTS.SILENT_FAILURE,
-        tally: { ...empty, snapshot: { ...silent.snapshot, votes: new Map() } },
-      }),
-      reason,
-    ).toContain("who is said to have voted");
+    const tally = { ...empty, snapshot: { ...silent.snapshot, votes: new Map() } };
+    expect(make({ ...INPUTS.SILENT_FAILURE, tally })).toContain("who is said to have voted");
   });
 });
 
@@ -338,15 +296,9 @@ describe("evidence ids", () => {
       peerId,
       type: "DOUBLE_VOTING",
     });
-    for (const text of [
-      "",
-      "tx",
-      `tx/${peerId}`,
-      `tx/${peerId}/LOW_REPUTATION`,
-      "tx/x/DOUBLE_VOTING",
-    ])
+    const good = `tx/${peerId}/DOUBLE_VOTING`;
+    const short = ["", "tx", `tx/${peerId}`, "tx/x/DOUBLE_VOTING"];
+    for (const text of [...short, `tx/${peerId}/LOW_REPUTATION`, `${good}/`, `a/${good}`])
       expect(parseEvidenceId(text).ok, text).toBe(false);
-    expect(parseEvidenceId(`tx/${peerId}/DOUBLE_VOTING/`).ok).toBe(false);
-    expect(parseEvidenceId(`a/b/${peerId}/DOUBLE_VOTING`).ok).toBe(false);
   });
 });

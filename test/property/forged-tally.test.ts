@@ -1,6 +1,5 @@
 import {
   type Decision,
-  decide,
   emptySnapshot,
   onlySet,
   openFrame,
@@ -26,6 +25,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { outcomesOf } from "./scenario.ts";
 import { clusterOf, NODES_MAX, POLICIES, voteBy } from "./vote-pool.ts";
+import { forAll } from "./budget.ts";
 
 const STRANGER = testCluster({ trustees: 1, threshold: 1, seed: 9 });
 
@@ -38,7 +38,7 @@ const FORGERIES = {
   "another key's signature": ({ cluster, node, value }) => {
     const vote = unsignedVote(cluster, node, { txId: "tx", value });
     const frame = signFrame([vote], (message) => nodeAt(STRANGER, 0).signer.sign(message));
-    return first(unwrap(openFrame(frame)).votes);
+    return unwrap(openFrame(frame)).votes[0]!;
   },
   "its vote on another transaction": ({ cluster, node, value }) => {
     const { vote, proof } = voteBy(cluster, node, "tx-other", value);
@@ -60,12 +60,6 @@ interface Place {
 type Forgery = keyof typeof FORGERIES;
 const KINDS = Object.keys(FORGERIES) as readonly Forgery[];
 const LIE = 2;
-
-function first<T>(list: readonly T[]): T {
-  const [one] = list;
-  if (one === undefined) throw new Error("there is one");
-  return one;
-}
 
 /** A snapshot that holds genuine votes and forged ones in the places of trustees. */
 function snapshotOf(
@@ -111,14 +105,8 @@ describe("a vote that somebody forged in the store", () => {
 
   it.each(KINDS)("is no part of a majority that anybody is accused by: %s", (kind) => {
     // Three for the lie, two of them forged, and the only honest vote would be the dissent.
-    const stored = snapshotOf(
-      cluster,
-      [[4, LIE]],
-      [
-        [0, kind],
-        [1, kind],
-      ],
-    );
+    const forged = [0, 1].map((node) => [node, kind] as const);
+    const stored = snapshotOf(cluster, [[4, LIE]], forged);
     const decision = commit(cluster, stored, 2);
     expect(outcomesOf(decision)).toEqual(["RECORDED"]);
     expect(decision.writes?.violations).toEqual([]);
@@ -142,13 +130,13 @@ describe("a vote that somebody forged in the store", () => {
         ),
       )
       .chain(([trustees, threshold]) => {
-        const places = fc.array(
-          fc.constantFrom<"absent" | "genuine" | Forgery>("absent", "genuine", "genuine", ...KINDS),
-          {
-            minLength: trustees,
-            maxLength: trustees,
-          },
+        const kinds = fc.constantFrom<"absent" | "genuine" | Forgery>(
+          "absent",
+          "genuine",
+          "genuine",
+          ...KINDS,
         );
+        const places = fc.array(kinds, { minLength: trustees, maxLength: trustees });
         return fc.record({
           trustees: fc.constant(trustees),
           threshold: fc.constant(threshold),
@@ -161,49 +149,39 @@ describe("a vote that somebody forged in the store", () => {
           deadlinePassed: fc.boolean(),
         });
       });
-    fc.assert(
-      fc.property(worlds, (world) => {
-        const cluster = clusterOf(world.trustees, world.threshold, { policy: world.policy });
-        // The first ones are honest.
-        const honest = world.trustees - world.liars;
-        const valueOfNode = (node: number, lies: boolean): number =>
-          node >= honest && lies ? LIE : HONEST_VALUE;
-        const genuine = world.places.flatMap((kind, node) =>
-          kind === "genuine" ? [[node, valueOfNode(node, node % 2 === 0)] as const] : [],
-        );
-        const forged = world.places.flatMap((kind, node) =>
-          kind === "genuine" || kind === "absent" ? [] : [[node, kind] as const],
-        );
-        const fold = new TallyFold(cluster.set);
-        // A record as a real commit would have left it, or one with a forged value.
-        const opened = decide(
-          emptySnapshot(txIdOf("tx")),
-          { votes: [voteBy(cluster, 0, "tx", HONEST_VALUE)], nowMs: 0, deadlinePassed: false },
-          {
-            set: cluster.set,
-            bans: new Map(),
-            verify: cluster.verify,
-          },
-        ).writes?.record;
-        const value = world.recordValue === null ? null : valueOf(world.recordValue);
-        const record = opened === null || opened === undefined ? null : { ...opened, value };
-        fold.forge({ ...snapshotOf(cluster, genuine, forged), status: world.status, record });
-        fold.commit(txIdOf("tx"), {
-          votes: world.late.map(([node, lies]) =>
-            voteBy(cluster, node, "tx", valueOfNode(node, lies)),
-          ),
-          deadlinePassed: world.deadlinePassed,
-          nowMs: 1_000,
-        });
-        const liars = new Set(cluster.nodes.slice(honest).map(({ nodeId }) => nodeId));
-        for (const { type, nodeId, evidence } of fold.violations) {
-          if (type === "SILENT_FAILURE") continue;
-          expect([...liars]).toContain(nodeId);
-          const finding = verifyEvidence(evidence, onlySet(cluster.set), cluster.verify);
-          expect(unwrap(finding).nodeId).toBe(nodeId);
-        }
-      }),
-      { numRuns: 1_000 },
-    );
+    forAll(1_000, worlds, (world) => {
+      const cluster = clusterOf(world.trustees, world.threshold, { policy: world.policy });
+      // The first ones are honest.
+      const honest = world.trustees - world.liars;
+      const valueOfNode = (node: number, lies: boolean): number =>
+        node >= honest && lies ? LIE : HONEST_VALUE;
+      const genuine = world.places.flatMap((kind, node) =>
+        kind === "genuine" ? [[node, valueOfNode(node, node % 2 === 0)] as const] : [],
+      );
+      const forged = world.places.flatMap((kind, node) =>
+        kind === "genuine" || kind === "absent" ? [] : [[node, kind] as const],
+      );
+      const fold = new TallyFold(cluster.set);
+      // A record as a real commit would have left it, or one with a forged value.
+      const votes = [voteBy(cluster, 0, "tx", HONEST_VALUE)];
+      const opened = new TallyFold(cluster.set).commit(txIdOf("tx"), { votes }).writes?.record;
+      const value = world.recordValue === null ? null : valueOf(world.recordValue);
+      const record = opened === null || opened === undefined ? null : { ...opened, value };
+      fold.forge({ ...snapshotOf(cluster, genuine, forged), status: world.status, record });
+      fold.commit(txIdOf("tx"), {
+        votes: world.late.map(([node, lies]) =>
+          voteBy(cluster, node, "tx", valueOfNode(node, lies)),
+        ),
+        deadlinePassed: world.deadlinePassed,
+        nowMs: 1_000,
+      });
+      const liars = new Set(cluster.nodes.slice(honest).map(({ nodeId }) => nodeId));
+      for (const { type, nodeId, evidence } of fold.violations) {
+        if (type === "SILENT_FAILURE") continue;
+        expect([...liars]).toContain(nodeId);
+        const finding = verifyEvidence(evidence, onlySet(cluster.set), cluster.verify);
+        expect(unwrap(finding).nodeId).toBe(nodeId);
+      }
+    });
   });
 });

@@ -16,13 +16,13 @@ import {
   unwrap,
   verifyReceipt,
 } from "@quorate/core";
-import { testCluster, txIdTexts } from "@quorate/testkit";
+import { nodeAt, testCluster, txIdTexts } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { forAll } from "./budget.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
-const [own, other] = cluster.nodes;
-if (own === undefined || other === undefined) throw new Error("the cluster has three nodes");
+const [own, other] = [nodeAt(cluster, 0), nodeAt(cluster, 1)];
 const sets = onlySet(cluster.set);
 
 const times = fc.integer({ min: 0, max: 8_640_000_000_000_000 });
@@ -61,12 +61,12 @@ const check = (receipt: Receipt, known: Charters = sets): boolean =>
 /** Another valid value for each field. */
 function changed(receipt: Receipt): readonly Receipt[] {
   const turned = (id: typeof receipt.author): typeof receipt.author =>
-    id === other?.peerId ? null : (other?.peerId ?? null);
+    id === other.peerId ? null : other.peerId;
   const bytes = Uint8Array.from({ length: 64 }, (_, i) => i);
   const all: Required<{ readonly [Name in keyof Receipt]: Receipt[Name] }> = {
     clusterId: testCluster({ trustees: 1, threshold: 1, clusterId: "other" }).set.clusterId,
-    nodeId: other?.nodeId ?? receipt.nodeId,
-    peerId: other?.peerId ?? receipt.peerId,
+    nodeId: other.nodeId,
+    peerId: other.peerId,
     sequence: receipt.sequence + 1,
     runStartedAtMs: receipt.runStartedAtMs === 0 ? 1 : receipt.runStartedAtMs - 1,
     issuedAtMs: receipt.issuedAtMs === 0 ? 1 : receipt.issuedAtMs - 1,
@@ -86,31 +86,24 @@ function changed(receipt: Receipt): readonly Receipt[] {
 
 describe("a receipt", () => {
   it("is believed as it was signed, and not with any field changed", () => {
-    fc.assert(
-      fc.property(receipts, (receipt) => {
-        expect(check(receipt)).toBe(true);
-        for (const forged of changed(receipt))
-          expect(check(forged), JSON.stringify(forged)).toBe(false);
-      }),
-      { numRuns: 30 },
-    );
+    forAll(30, receipts, (receipt) => {
+      expect(check(receipt)).toBe(true);
+      for (const forged of changed(receipt))
+        expect(check(forged), JSON.stringify(forged)).toBe(false);
+    });
   });
 
   it("shares its signed bytes with no receipt that differs", () => {
-    fc.assert(
-      fc.property(receipts, (receipt) => {
-        const bytes = toBase64(receiptSigningBytes(receipt));
-        for (const { signature, ...fields } of changed(receipt))
-          if (signature === receipt.signature)
-            expect(toBase64(receiptSigningBytes(fields))).not.toBe(bytes);
-      }),
-      { numRuns: 30 },
-    );
+    forAll(30, receipts, (receipt) => {
+      const bytes = toBase64(receiptSigningBytes(receipt));
+      for (const { signature, ...fields } of changed(receipt))
+        if (signature === receipt.signature)
+          expect(toBase64(receiptSigningBytes(fields))).not.toBe(bytes);
+    });
   });
 
   it("keeps an id in its own field: a voter is no transaction, an author no forwarder", () => {
-    const [receipt] = fc.sample(receipts, { numRuns: 1, seed: 7 });
-    if (receipt === undefined) throw new Error("one was asked for");
+    const receipt = fc.sample(receipts, { numRuns: 1, seed: 7 })[0]!;
     const id = unwrap(parseTxId("a"));
     const name = unwrap(parseNodeId("a"));
     const bytesOf = (fields: Partial<Receipt>): string =>
@@ -122,10 +115,8 @@ describe("a receipt", () => {
   });
 
   it("by somebody who is in no known set is not believed, whatever signed it", () => {
-    const stranger = testCluster({ trustees: 1, threshold: 1, seed: 9 }).nodes[0];
-    if (stranger === undefined) throw new Error("the cluster has a node");
-    const [sample] = fc.sample(receipts, { numRuns: 1, seed: 1 });
-    if (sample === undefined) throw new Error("one was asked for");
+    const stranger = nodeAt(testCluster({ trustees: 1, threshold: 1, seed: 9 }), 0);
+    const sample = fc.sample(receipts, { numRuns: 1, seed: 1 })[0]!;
     const { signature: _, ...fields } = sample;
     const signed = signReceipt({ ...fields, peerId: stranger.peerId }, (b) =>
       stranger.signer.sign(b),
@@ -138,8 +129,7 @@ describe("a receipt", () => {
   });
 
   it("in another trustee's name or for another cluster is not believed, although a trustee signed it", () => {
-    const [sample] = fc.sample(receipts, { numRuns: 1, seed: 2 });
-    if (sample === undefined) throw new Error("one was asked for");
+    const sample = fc.sample(receipts, { numRuns: 1, seed: 2 })[0]!;
     const { signature: _, ...fields } = sample;
     const sign = (changes: Partial<Receipt>): Receipt =>
       signReceipt({ ...fields, ...changes }, (bytes) => other.signer.sign(bytes));
@@ -151,55 +141,33 @@ describe("a receipt", () => {
   });
 
   it("is the same after a way through JSON", () => {
-    fc.assert(
-      fc.property(receipts, (receipt) => {
-        const json: unknown = JSON.parse(JSON.stringify(receiptToJson(receipt)));
-        expect(receiptFromJson(json)).toEqual({ ok: true, value: receipt });
-      }),
-    );
+    forAll(100, receipts, (receipt) => {
+      const json: unknown = JSON.parse(JSON.stringify(receiptToJson(receipt)));
+      expect(receiptFromJson(json)).toEqual({ ok: true, value: receipt });
+    });
   });
 
   it("is not read with a field missing, of another kind, out of bounds or too many", () => {
-    const wrong: readonly unknown[] = [
-      undefined,
-      null,
-      "",
-      "\n",
-      {},
-      [],
-      true,
-      -1,
-      1.5,
-      2 ** 60,
-      "x".repeat(10_000),
-    ];
-    fc.assert(
-      fc.property(receipts, (receipt) => {
-        const json = receiptToJson(receipt);
-        for (const name of Object.keys(json)) {
-          const may = ["txId", "voter", "author", "forwarder"].includes(name) ? [null] : [];
-          for (const value of wrong.filter((w) => !may.some((m) => m === w)))
-            expect(receiptFromJson({ ...json, [name]: value }).ok, `${name} ${String(value)}`).toBe(
-              false,
-            );
-          const { [name as keyof typeof json]: _, ...without } = json;
-          expect(receiptFromJson(without).ok, name).toBe(false);
-        }
-        expect(receiptFromJson({ ...json, more: 1 }).ok).toBe(false);
-        expect(receiptFromJson({ ...json, count: 0 }).ok).toBe(false);
-        // As long as a hash or a signature in base64, but of a byte more or fewer.
-        for (const bytes of [31, 33])
-          expect(
-            receiptFromJson({ ...json, messageHash: toBase64(new Uint8Array(bytes)) }).ok,
-          ).toBe(false);
-        for (const bytes of [65, 66])
-          expect(receiptFromJson({ ...json, signature: toBase64(new Uint8Array(bytes)) }).ok).toBe(
-            false,
-          );
-        expect(receiptFromJson({ ...json, firstAtMs: 2, lastAtMs: 1 }).ok).toBe(false);
-      }),
-      { numRuns: 10 },
-    );
+    const wrong = [undefined, null, "", "\n", {}, [], true, -1, 1.5, 2 ** 60, "x".repeat(10_000)];
+    forAll(10, receipts, (receipt) => {
+      const json = receiptToJson(receipt);
+      const reads = (change: object): boolean => receiptFromJson({ ...json, ...change }).ok;
+      for (const name of Object.keys(json)) {
+        const may = ["txId", "voter", "author", "forwarder"].includes(name) ? [null] : [];
+        for (const value of wrong.filter((w) => !may.some((m) => m === w)))
+          expect(reads({ [name]: value }), `${name} ${String(value)}`).toBe(false);
+        const { [name as keyof typeof json]: _, ...without } = json;
+        expect(receiptFromJson(without).ok, name).toBe(false);
+      }
+      expect(reads({ more: 1 })).toBe(false);
+      expect(reads({ count: 0 })).toBe(false);
+      // As long as a hash or a signature in base64, but of a byte more or fewer.
+      for (const bytes of [31, 33])
+        expect(reads({ messageHash: toBase64(new Uint8Array(bytes)) })).toBe(false);
+      for (const bytes of [65, 66])
+        expect(reads({ signature: toBase64(new Uint8Array(bytes)) })).toBe(false);
+      expect(reads({ firstAtMs: 2, lastAtMs: 1 })).toBe(false);
+    });
     for (const none of [null, undefined, 1, "x", [], {}])
       expect(receiptFromJson(none).ok).toBe(false);
   });

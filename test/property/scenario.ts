@@ -1,17 +1,20 @@
 import {
   type ClaimDecision,
-  type Decision,
+  decide,
   decideClaim,
   decideConfirm,
+  type DecideInput,
+  type Decision,
   onlySet,
   type Rules,
+  type SignedVote,
   type TxId,
   type TxSnapshot,
   unwrap,
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
-import { TallyFold, type TestCluster, testCluster, txIdOf, vote } from "@quorate/testkit";
+import { nodeAt, TallyFold, type TestCluster, testCluster, txIdOf, vote } from "@quorate/testkit";
 
 /** A node by its index, and the value that it votes for. */
 export type Cast = readonly [node: number, value: number];
@@ -42,6 +45,34 @@ export class Scenario {
 
   castIn(txId: string, ...casts: readonly Cast[]): Decision {
     return this.fold.commit(txIdOf(txId), { votes: casts.map((c) => this.vote(c, txId)) });
+  }
+
+  /** Commits these trustees' votes for 1 together. */
+  agree(...nodes: readonly number[]): this {
+    this.cast(...nodes.map((node): Cast => [node, 1]));
+    return this;
+  }
+
+  /** Decides, and commits nothing. */
+  decide(
+    input: Partial<DecideInput>,
+    snapshot = this.snapshot(),
+    set = this.cluster.set,
+  ): Decision {
+    const context = { set, bans: this.fold.banGrades(), verify: this.cluster.verify };
+    return decide(snapshot, { votes: [], nowMs: 0, deadlinePassed: false, ...input }, context);
+  }
+
+  /** Changes the snapshot, as somebody with write access could. */
+  forge(changes: Partial<TxSnapshot>): this {
+    this.fold.forge({ ...this.snapshot(), ...changes });
+    return this;
+  }
+
+  /** Puts a vote under a node's key, likewise. */
+  plant(node: number, stored: SignedVote): this {
+    const { nodeId } = nodeAt(this.cluster, node);
+    return this.forge({ votes: new Map(this.snapshot().votes).set(nodeId, stored) });
   }
 
   /** The deadline sweep. */
@@ -110,6 +141,12 @@ export class Scenario {
     return txIdOf("tx");
   }
 }
+
+export const QUARANTINE = { policy: "quarantine-and-continue" } as const;
+
+/** Five trustees, of whom four must agree. */
+export const five = (options: Partial<ScenarioOptions> = {}): Scenario =>
+  new Scenario({ trustees: 5, threshold: 4, ...options });
 
 /** What became of each vote, as words. */
 export const outcomesOf = (decision: Decision): readonly string[] =>

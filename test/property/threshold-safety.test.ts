@@ -1,9 +1,10 @@
 import { encodeFrame, type TxId, type Value } from "@quorate/core";
 import { tamper } from "@quorate/testkit";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
-import { budget, patience } from "./budget.ts";
-import { ClusterWorld } from "./cluster-world.ts";
+import { expect } from "vitest";
+import { slowLaw } from "./budget.ts";
+import { type ClusterWorld, inWorld } from "./cluster-world.ts";
+import { POLICIES } from "./vote-pool.ts";
 
 const TRUSTEES = 5;
 const HONEST = 3;
@@ -27,7 +28,7 @@ const act: fc.Arbitrary<Act> = fc.record({
 
 const plans = fc.record({
   threshold: fc.integer({ min: 2, max: TRUSTEES }),
-  policy: fc.constantFrom("strict-abort" as const, "quarantine-and-continue" as const),
+  rules: fc.record({ policy: fc.constantFrom(...POLICIES) }),
   acts: fc.array(act, { minLength: 1, maxLength: 16, size: "max" }),
   faulty: fc.boolean(),
   seed: fc.nat(),
@@ -49,34 +50,17 @@ function perform(world: ClusterWorld, { node, tx, value, how }: Act): void {
   }
 }
 
-describe("[spec §14.1, 4] threshold safety: Consensus(v) ⇒ |{votes for v}| ≥ t", () => {
-  it(
-    "at every revision that says THRESHOLD_REACHED, t trustees' votes for its value are recorded, each in its own name",
-    async () => {
-      await fc.assert(
-        fc.asyncProperty(plans, async ({ threshold, policy, acts, faulty, seed }) => {
-          const world = await ClusterWorld.open({
-            trustees: TRUSTEES,
-            threshold,
-            byzantine: TRUSTEES - HONEST,
-            rules: { policy },
-            seed,
-            faulty,
-          });
-          try {
-            for (const each of acts) world.clock.schedule(each.atMs, () => perform(world, each));
-            await world.settle();
-            expectBacked(world, threshold);
-          } finally {
-            await world.close();
-          }
-        }),
-        budget("threshold safety", 20),
-      );
-    },
-    patience(),
-  );
-});
+// [spec §14.1, 4] Consensus(v) ⇒ |{votes for v}| ≥ t
+const LAW =
+  "threshold safety: at every revision that says THRESHOLD_REACHED, t trustees' votes for its value are recorded, each in its own name";
+
+slowLaw(LAW, 20, plans, ({ acts, ...options }) =>
+  inWorld({ ...options, trustees: TRUSTEES, byzantine: TRUSTEES - HONEST }, async (world) => {
+    for (const each of acts) world.clock.schedule(each.atMs, () => perform(world, each));
+    await world.settle();
+    expectBacked(world, options.threshold);
+  }),
+);
 
 /** Folds history revision by revision: at each, what it claims is held against what it has recorded so far. */
 function expectBacked(world: ClusterWorld, threshold: number): void {

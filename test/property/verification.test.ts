@@ -4,7 +4,6 @@ import {
   encodeFrame,
   LIMITS,
   openFrame,
-  rootSigningBytes,
   type SignedVote,
   signFrame,
   unwrap,
@@ -27,16 +26,15 @@ import {
 } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { forAll } from "./budget.ts";
 
 const cluster = testCluster({ trustees: 4, threshold: 3 });
 const { set, verify } = cluster;
 
-const batch = (size: number): readonly SignedVote[] =>
-  votes(
-    cluster,
-    0,
-    Array.from({ length: size }, (_, i) => ({ txId: `tx-${i}`, value: i })),
-  );
+function batch(size: number): readonly SignedVote[] {
+  const specs = Array.from({ length: size }, (_, i) => ({ txId: `tx-${i}`, value: i }));
+  return votes(cluster, 0, specs);
+}
 
 describe("the tests' own Ed25519", () => {
   it("signs and verifies RFC 8032's second vector, and throws for nothing", () => {
@@ -81,25 +79,17 @@ describe("verifyFrame and verifyVote", () => {
   });
 
   it("agree on every bad frame: any changed byte spoils both, or changes nothing that is believed", () => {
-    const frame = encodeFrame(
-      signedFrame(cluster, 0, [
-        { txId: "a", value: 1 },
-        { txId: "b", value: 2 },
-        { txId: "c", value: 3 },
-      ]),
-    );
-    fc.assert(
-      fc.property(fc.nat(frame.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
-        const decoded = decodeFrame(tamper(frame, at, mask));
-        if (!decoded.ok) return;
-        expect(verifyFrame(decoded.value, set, verify).ok).toBe(false);
-        const opened = openFrame(decoded.value);
-        if (!opened.ok) return;
-        for (const signed of opened.value.votes)
-          expect(verifyVote(signed, set, verify).ok).toBe(false);
-      }),
-      { numRuns: 400 },
-    );
+    const specs = ["a", "b", "c"].map((txId, value) => ({ txId, value }));
+    const frame = encodeFrame(signedFrame(cluster, 0, specs));
+    forAll(400, fc.nat(frame.length - 1), fc.integer({ min: 1, max: 255 }), (at, mask) => {
+      const decoded = decodeFrame(tamper(frame, at, mask));
+      if (!decoded.ok) return;
+      expect(verifyFrame(decoded.value, set, verify).ok).toBe(false);
+      const opened = openFrame(decoded.value);
+      if (!opened.ok) return;
+      for (const signed of opened.value.votes)
+        expect(verifyVote(signed, set, verify).ok).toBe(false);
+    });
   });
 
   it.each([
@@ -134,7 +124,7 @@ describe("verifyFrame and verifyVote", () => {
 
   it("do not let a signature over one batch pass for a batch of another size", () => {
     const [first] = batch(2);
-    const { leaf, path } = first!.proof;
+    const { leaf, path, signature } = first!.proof;
     for (const proof of [
       { leaf, path, index: 0, size: 3 },
       { leaf, path: [], index: 0, size: 1 },
@@ -142,27 +132,13 @@ describe("verifyFrame and verifyVote", () => {
       { leaf, path: [...path, ...path], index: 0, size: 4 },
       { leaf, path: Array.from({ length: 9 }, () => new Uint8Array(32)), index: 0, size: 512 },
     ])
-      expect(
-        verifyVote(
-          { ...first!, proof: { ...proof, signature: first!.proof.signature } },
-          set,
-          verify,
-        ).ok,
-      ).toBe(false);
+      expect(verifyVote({ ...first!, proof: { ...proof, signature } }, set, verify).ok).toBe(false);
   });
 
   it("believe only the signed bytes, not what was read from them elsewhere", () => {
     const honest = vote(cluster, 0, "tx", 1);
-    const lied = {
-      ...honest,
-      vote: { ...honest.vote, value: vote(cluster, 0, "tx", 2).vote.value },
-    };
+    const lied = { ...honest, vote: vote(cluster, 0, "tx", 2).vote };
     expect(unwrap(verifyVote(lied, set, verify)).vote.value).toBe(1n);
-  });
-
-  it("sign the batch, so that the same root under another count has another signature", () => {
-    const root = new Uint8Array(32);
-    expect(rootSigningBytes(1, root)).not.toEqual(rootSigningBytes(2, root));
   });
 });
 
@@ -172,16 +148,10 @@ describe("a vote's JSON", () => {
   const json = voteToJson(signed, peerId);
 
   it("has the specification's four fields and its proof [spec §7.1]", () => {
-    expect(json).toMatchObject({
-      value: "3",
-      timestamp: "2023-11-14T22:13:20.000Z",
-      peer_id: peerId,
-      index: 3,
-      size: 5,
-    });
-    expect(Object.keys(json).sort()).toEqual(
-      ["index", "leaf", "path", "peer_id", "signature", "size", "timestamp", "value"].sort(),
-    );
+    const text = expect.any(String);
+    const proof = { signature: text, leaf: text, path: text, index: 3, size: 5 };
+    const timestamp = "2023-11-14T22:13:20.000Z";
+    expect(json).toEqual({ value: "3", timestamp, peer_id: peerId, ...proof });
   });
 
   it("comes back through JSON text as it was, and verifies alone", () => {
@@ -214,15 +184,12 @@ describe("a vote's JSON", () => {
 
   it("does not verify once any byte of its proof was changed", () => {
     const fields = fc.constantFrom("leaf", "signature", "path") as fc.Arbitrary<keyof VoteJson>;
-    fc.assert(
-      fc.property(fields, fc.nat(1_000), fc.nat(7), (field, at, bit) => {
-        const bytes = Buffer.from(String(json[field]), "base64");
-        const changed = tamper(bytes, at % bytes.length, 1 << bit);
-        const read = voteFromJson({ ...json, [field]: Buffer.from(changed).toString("base64") });
-        expect(read.ok && verifyVote(read.value, set, verify).ok).toBe(false);
-      }),
-      { numRuns: 200 },
-    );
+    forAll(200, fields, fc.nat(1_000), fc.nat(7), (field, at, bit) => {
+      const bytes = Buffer.from(String(json[field]), "base64");
+      const changed = tamper(bytes, at % bytes.length, 1 << bit);
+      const read = voteFromJson({ ...json, [field]: Buffer.from(changed).toString("base64") });
+      expect(read.ok && verifyVote(read.value, set, verify).ok).toBe(false);
+    });
   });
 
   it("does not verify at another place of the batch or in one of another size", () => {

@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, equalBytes, fromBase64, hash, toBase58, toBase64, utf8 } from "./bytes.ts";
+import { forAll } from "./testing/fixtures.ts";
 
 const bytes = fc.uint8Array({ maxLength: 200 });
 
@@ -19,11 +20,9 @@ describe("base64", () => {
   });
 
   it("reads back what it wrote", () => {
-    fc.assert(
-      fc.property(bytes, (input) => {
-        expect(fromBase64(toBase64(input))).toEqual(input);
-      }),
-    );
+    forAll(100, bytes, (input) => {
+      expect(fromBase64(toBase64(input))).toEqual(input);
+    });
   });
 
   it("has one text for each byte string: what decodes, encodes to the same text", () => {
@@ -32,13 +31,10 @@ describe("base64", () => {
         maxLength: 8,
       })
       .map((chars) => chars.join(""));
-    fc.assert(
-      fc.property(texts, (text) => {
-        const decoded = fromBase64(text);
-        if (decoded !== null) expect(toBase64(decoded)).toBe(text);
-      }),
-      { numRuns: 2_000 },
-    );
+    forAll(2_000, texts, (text) => {
+      const decoded = fromBase64(text);
+      if (decoded !== null) expect(toBase64(decoded)).toBe(text);
+    });
   });
 
   it.each(["Zg", "Zg=", "Zh==", "Zm9=", "Z===", "====", "Zg==Zg==", "Zm9v\n", "Zm_v", "Zm9\u0176"])(
@@ -77,11 +73,9 @@ describe("hash", () => {
 
 describe("equalBytes", () => {
   it("is true for equal content only", () => {
-    fc.assert(
-      fc.property(bytes, bytes, (a, b) => {
-        expect(equalBytes(a, b)).toBe(bytesToHex(a) === bytesToHex(b));
-        expect(equalBytes(a, Uint8Array.from(a))).toBe(true);
-      }),
-    );
+    forAll(100, bytes, bytes, (a, b) => {
+      expect(equalBytes(a, b)).toBe(bytesToHex(a) === bytesToHex(b));
+      expect(equalBytes(a, Uint8Array.from(a))).toBe(true);
+    });
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { AssertionError, assert, assertNever, err, ok, unwrap } from "./result.ts";
-import { gradeOf } from "./evidence/violation.ts";
+import { gradeOf, VIOLATION_TYPES } from "./evidence/violation.ts";
 
 describe("Result", () => {
   it("gives its value up only when it is good; a bad one is a bug and says which", () => {
@@ -21,12 +21,7 @@ describe("assert", () => {
   });
 });
 
-describe("gradeOf", () => {
-  it("calls PROOF only what the offender's own signatures prove", () => {
-    expect(
-      (["DOUBLE_VOTING", "MINORITY_VOTE", "INVALID_SIGNATURE", "SILENT_FAILURE"] as const).map(
-        gradeOf,
-      ),
-    ).toEqual(["PROOF", "OPINION", "PROOF", "OPINION"]);
-  });
+it("only what the offender's own signatures prove is a PROOF", () => {
+  const proofs = VIOLATION_TYPES.filter((type) => gradeOf(type) === "PROOF");
+  expect(proofs).toEqual(["DOUBLE_VOTING", "INVALID_SIGNATURE"]);
 });

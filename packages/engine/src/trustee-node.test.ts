@@ -19,8 +19,8 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import { afterEach, expect, test } from "vitest";
-import { contractOf, nextOf, peek } from "./testing/node-world.ts";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { contractOf, nextOf, peek, PIPELINE } from "./testing/node-world.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
@@ -72,7 +72,7 @@ class Start {
         clusterId: cluster.set.clusterId,
         nodeId,
         chain: { finality: FINALITY, endpoints: 1 },
-        pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
+        pipeline: PIPELINE,
         publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
         presenceTtlSeconds: 10,
         apiUrl: null,
@@ -97,23 +97,20 @@ class Start {
   }
 }
 
-let started: Start | null = null;
+let start: Start;
 
-afterEach(async () => {
-  const stopped = started?.node.stop({ signal: AbortSignal.abort() });
-  await started?.clock.advance(20_000);
-  await stopped;
-  started = null;
+beforeEach(async () => {
+  start = new Start();
+  await start.store.initCluster(cluster.set);
 });
 
-async function prepared(): Promise<Start> {
-  started = new Start();
-  await started.store.initCluster(cluster.set);
-  return started;
-}
+afterEach(async () => {
+  const stopped = start.node.stop({ signal: AbortSignal.abort() });
+  await start.clock.advance(20_000);
+  await stopped;
+});
 
-test("who is banned is shut out, and who may speak is known, before the port opens", async () => {
-  const start = await prepared();
+test("who is banned is disconnected, and who may speak is known, before the port opens", async () => {
   await start.store.recordViolation(minorityOffence(cluster, 1));
   await start.node.start();
   expect(start.steps.slice(0, 3).sort()).toEqual(
@@ -122,8 +119,7 @@ test("who is banned is shut out, and who may speak is known, before the port ope
   expect(start.steps[2]).toBe("port opens");
 });
 
-test("a forged ban that is there at the start shuts nobody out, and holds up no vote", async () => {
-  const start = await prepared();
+test("a forged ban that is there at the start disconnects nobody, and holds up no vote", async () => {
   const { violation, ban } = minorityOffence(cluster, 0);
   const { evidence } = minorityOffence(cluster, 1).ban;
   await start.store.recordViolation({ violation, ban: { ...ban, evidence } });
@@ -136,7 +132,6 @@ test("a forged ban that is there at the start shuts nobody out, and holds up no 
 });
 
 test("a change of trustees while a node starts is not missed", async () => {
-  const start = await prepared();
   start.beforeBansAreRead = async () => {
     const { epochVersion } = await start.store.readConfig();
     const signed = signedCharter(cluster, next.set, start.chain.domain);
@@ -150,7 +145,6 @@ test("a change of trustees while a node starts is not missed", async () => {
 });
 
 test("an idle node is not ready while its store is away, and ready again when it is back", async () => {
-  const start = await prepared();
   const etcd = () => start.node.checks().find(({ name }) => name === "etcd");
   await start.node.start();
   await start.clock.advance(10_000);

@@ -9,54 +9,25 @@ import {
   readCertificate,
   recordKeyOf,
 } from "./certificate.ts";
-import { type Charter, makeCharter, peerIdOf } from "../charter/charter.ts";
-import {
-  type Bytes32,
-  type EvmAddress,
-  parseBytes32,
-  parseClusterId,
-  parseEpoch,
-  parseEvmAddress,
-  parseNodeId,
-  parseTxId,
-  parseValue,
-} from "../ids.ts";
+import { type Charter, makeCharter } from "../charter/charter.ts";
+import { type Bytes32, parseClusterId, parseEvmAddress, parseTxId, parseValue } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { unwrap } from "../result.ts";
-import { DEFAULT_RULES } from "../charter/rules.ts";
 import { orderSignatures, parseSignature, type Recover, type Signature } from "../signature.ts";
 import { signingDigest } from "../typed-data.ts";
-
-const addressOf = (index: number): EvmAddress =>
-  unwrap(parseEvmAddress(`0x${(index + 1).toString(16).padStart(40, "0")}`));
-
-const charterOf = (count: number, threshold: number, before?: Charter): Charter =>
-  unwrap(
-    makeCharter({
-      clusterId: unwrap(parseClusterId("test")),
-      chainId: 1,
-      epoch: unwrap(parseEpoch((before?.epoch ?? 0) + 1)),
-      previous: before?.fingerprint ?? unwrap(parseBytes32(`0x${"11".repeat(32)}`)),
-      threshold,
-      trustees: Array.from({ length: count }, (_, i) => {
-        const publicKey = new Uint8Array(32).fill(i + 1);
-        return {
-          nodeId: unwrap(parseNodeId(`t-${i}`)),
-          publicKey,
-          peerId: peerIdOf(publicKey),
-          evmAddress: addressOf(i),
-        };
-      }),
-      rules: DEFAULT_RULES,
-      validUntilSeconds: 0,
-    }),
-  );
+import { addressOf, charterOf } from "../testing/fixtures.ts";
 
 const DOMAIN = { chainId: 1, contract: addressOf(99) };
 
 /** No curve's: the digest's first bytes and the signer's address. */
 const signatureBy = (index: number, digest: Uint8Array): Signature =>
-  unwrap(parseSignature(`0x${bytesToHex(digest)}${addressOf(index).slice(2).padStart(64, "0")}1b`));
+  unwrap(
+    parseSignature(
+      `0x${bytesToHex(digest)}${addressOf(index + 1)
+        .slice(2)
+        .padStart(64, "0")}1b`,
+    ),
+  );
 const recover: Recover = (digest, signature) =>
   signature.slice(2, 66) === bytesToHex(digest)
     ? unwrap(parseEvmAddress(`0x${signature.slice(90, 130)}`))
@@ -128,15 +99,7 @@ describe("a certificate", () => {
 
   it.each([
     ["without items", { items: [] }],
-    [
-      "with an id twice",
-      {
-        items: [
-          ["tx-0", "1"],
-          ["tx-0", "2"],
-        ],
-      },
-    ],
+    ["with an id twice", { items: ["1", "2"].map((value) => ["tx-0", value]) }],
     ["with a result without a value", { items: [["tx-0"]] }],
     ["with more in an item", { items: [["tx-0", "1", "2"]] }],
     ["with a value that is none", { items: [["tx-0", "01"]] }],
@@ -215,14 +178,13 @@ describe("the next charter", () => {
 describe("signatures", () => {
   it("are put into the order of their signers", () => {
     const digest = digestOf(charter.fingerprint);
-    const given = new Map([2, 0, 1].map((i) => [addressOf(i), signatureBy(i, digest)]));
+    const given = new Map([2, 0, 1].map((i) => [addressOf(i + 1), signatureBy(i, digest)]));
     expect(orderSignatures(given)).toEqual([0, 1, 2].map((i) => signatureBy(i, digest)));
   });
 
-  it.each(["", "0x", `0x${"1".repeat(130)}`, `0x${"A".repeat(128)}1b`, `${"1".repeat(130)}1b`, 7])(
-    "are not read out of %j",
-    (input) => {
+  it("are not read out of other texts", () => {
+    const digits = "1".repeat(130);
+    for (const input of ["", "0x", `0x${digits}`, `0x${"A".repeat(128)}1b`, `${digits}1b`, 7])
       expect(parseSignature(input).ok).toBe(false);
-    },
-  );
+  });
 });

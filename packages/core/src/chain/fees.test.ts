@@ -1,6 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bumpFees, highestOffer } from "./fees.ts";
+import { forAll } from "../testing/fixtures.ts";
 
 const GWEI = 1_000_000_000n;
 const wei = fc.bigInt({ min: 0n, max: 10n ** 14n });
@@ -11,25 +12,21 @@ const offer = fc.tuple(wei, wei).map(([a, b]) => ({
 
 describe("a replacement's fees", () => {
   it("are at least 12.5 % more on both fields, within the cap, and valid", () => {
-    fc.assert(
-      fc.property(offer, offer, wei, (previous, market, capWei) => {
-        const next = bumpFees(previous, market, capWei);
-        if (next === null) return;
-        for (const field of ["maxFeePerGasWei", "maxPriorityFeePerGasWei"] as const)
-          expect(next[field] * 1_000n).toBeGreaterThanOrEqual(previous[field] * 1_125n);
-        expect(next.maxFeePerGasWei).toBeLessThanOrEqual(capWei);
-        expect(next.maxPriorityFeePerGasWei).toBeLessThanOrEqual(next.maxFeePerGasWei);
-      }),
-    );
+    forAll(100, offer, offer, wei, (previous, market, capWei) => {
+      const next = bumpFees(previous, market, capWei);
+      if (next === null) return;
+      for (const field of ["maxFeePerGasWei", "maxPriorityFeePerGasWei"] as const)
+        expect(next[field] * 1_000n).toBeGreaterThanOrEqual(previous[field] * 1_125n);
+      expect(next.maxFeePerGasWei).toBeLessThanOrEqual(capWei);
+      expect(next.maxPriorityFeePerGasWei).toBeLessThanOrEqual(next.maxFeePerGasWei);
+    });
   });
 
   it("are refused only when the cap is below 12.5 % more", () => {
-    fc.assert(
-      fc.property(offer, offer, wei, (previous, market, capWei) => {
-        const room = capWei * 1_000n >= previous.maxFeePerGasWei * 1_125n;
-        expect(bumpFees(previous, market, capWei) !== null).toBe(room);
-      }),
-    );
+    forAll(100, offer, offer, wei, (previous, market, capWei) => {
+      const room = capWei * 1_000n >= previous.maxFeePerGasWei * 1_125n;
+      expect(bumpFees(previous, market, capWei) !== null).toBe(room);
+    });
   });
 
   it("follow the market up to the cap", () => {

@@ -13,33 +13,15 @@ import { parseBytes32, parseClusterId, parseEpoch, parseEvmAddress, parseNodeId 
 import { LIMITS } from "../limits.ts";
 import { unwrap } from "../result.ts";
 import { DEFAULT_RULES } from "./rules.ts";
+import { charterOf, TERMS, trustee as numbered } from "../testing/fixtures.ts";
+import { hexToBytes } from "../bytes.ts";
 
-const trustee = (name: string, keyByte: number, changes: Partial<Trustee> = {}): Trustee => {
-  const publicKey = new Uint8Array(32).fill(keyByte);
-  return {
-    nodeId: unwrap(parseNodeId(name)),
-    peerId: peerIdOf(publicKey),
-    publicKey,
-    evmAddress: unwrap(parseEvmAddress(`0x${keyByte.toString(16).padStart(40, "0")}`)),
-    ...changes,
-  };
-};
-const make = (
-  threshold: number,
-  trustees: readonly Trustee[],
-  changes: Partial<CharterTerms> = {},
-) =>
-  makeCharter({
-    clusterId: unwrap(parseClusterId("test")),
-    chainId: 1,
-    epoch: unwrap(parseEpoch(1)),
-    previous: unwrap(parseBytes32(`0x${"11".repeat(32)}`)),
-    threshold,
-    trustees,
-    rules: DEFAULT_RULES,
-    validUntilSeconds: 0,
-    ...changes,
-  });
+const trustee = (name: string, keyByte: number, changes: Partial<Trustee> = {}): Trustee => ({
+  ...numbered(keyByte, keyByte, name),
+  ...changes,
+});
+const make = (threshold: number, trustees: Trustee[], changes: Partial<CharterTerms> = {}) =>
+  makeCharter({ ...TERMS, threshold, trustees, ...changes });
 
 describe("makeCharter", () => {
   it("sorts by node id and finds members by both names", () => {
@@ -131,8 +113,7 @@ describe("makeCharter", () => {
     [5, 5, 5],
     [10, 4, 6],
   ])("of %d trustees and threshold %d needs %d signatures under the next", (count, t, needed) => {
-    const trustees = Array.from({ length: count }, (_, i) => trustee(`t-${i}`, i + 1));
-    expect(quorumOf(unwrap(make(t, trustees)))).toBe(needed);
+    expect(quorumOf(charterOf(count, t))).toBe(needed);
   });
 
   it("refuses a set without trustees and one that is too large", () => {
@@ -147,22 +128,16 @@ describe("makeCharter", () => {
     expect(thresholdProblems(5, threshold)).toHaveLength(1);
   });
 
-  it.each([
-    [1, 1],
-    [5, 1],
-    [5, 5],
-  ])("lets any 1 ≤ t ≤ N run: N=%d, t=%d [spec §1.2]", (trustees, threshold) => {
-    expect(thresholdProblems(trustees, threshold)).toEqual([]);
+  it.each([1, 2, 5])("lets any 1 ≤ t ≤ N run: t=%d [spec §1.2]", (threshold) => {
+    for (const trustees of [threshold, 5])
+      expect(thresholdProblems(trustees, threshold)).toEqual([]);
   });
 });
 
 describe("peer ids", () => {
   it("are libp2p's text for an Ed25519 key", () => {
     // RFC 8032 test 1's public key, and the text that @libp2p/peer-id prints for it.
-    const key = Uint8Array.from(
-      "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a".match(/../g) ?? [],
-      (pair) => Number.parseInt(pair, 16),
-    );
+    const key = hexToBytes("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a");
     expect(peerIdBytesOf(key)).toHaveLength(38);
     expect(peerIdOf(key)).toBe("12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV");
   });

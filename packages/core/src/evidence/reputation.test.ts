@@ -10,6 +10,7 @@ import {
   scoreAt,
 } from "./reputation.ts";
 import type { ViolationType } from "./violation.ts";
+import { forAll } from "../testing/fixtures.ts";
 
 const DAY_MS = 86_400_000;
 const T0_MS = Date.parse("2026-01-01T00:00:00Z");
@@ -45,82 +46,66 @@ const silence = (atMs: number): ReputationEvent => ({
 
 describe("reputation, whatever happens", () => {
   test("the score is always from 0 to 1", () => {
-    fc.assert(
-      fc.property(histories, times, (list, nowMs) => {
-        const score = scoreAt(fold(list), nowMs);
-        expect(score).toBeGreaterThanOrEqual(0);
-        expect(score).toBeLessThanOrEqual(1);
-      }),
-    );
+    forAll(100, histories, times, (list, nowMs) => {
+      const score = scoreAt(fold(list), nowMs);
+      expect(score).toBeGreaterThanOrEqual(0);
+      expect(score).toBeLessThanOrEqual(1);
+    });
   });
 
   test("a proof is for ever: no time and no conduct brings the score back", () => {
-    fc.assert(
-      fc.property(histories, violationOf(proofs), histories, times, (before, proof, after, ms) => {
-        expect(scoreAt(fold([...before, proof, ...after]), ms + 10_000 * DAY_MS)).toBe(0);
-      }),
-    );
+    forAll(100, histories, violationOf(proofs), histories, times, (before, proof, after, ms) => {
+      expect(scoreAt(fold([...before, proof, ...after]), ms + 10_000 * DAY_MS)).toBe(0);
+    });
   });
 
   test("no violation ever raises a score, at its time or later", () => {
     const bad = fc.oneof(violationOf(opinions), violationOf(proofs));
-    fc.assert(
-      fc.property(histories, bad, fc.nat(400 * DAY_MS), (list, event, laterMs) => {
-        const state = fold(list);
-        const atMs = event.kind === "violation" ? event.atMs : T0_MS;
-        const fromMs = Math.max(state.penaltyAtMs, atMs) + laterMs;
-        const after = scoreAt(reputationAfter(state, event), fromMs);
-        expect(after).toBeLessThanOrEqual(scoreAt(state, fromMs) + 1e-12);
-      }),
-    );
+    forAll(100, histories, bad, fc.nat(400 * DAY_MS), (list, event, laterMs) => {
+      const state = fold(list);
+      const atMs = event.kind === "violation" ? event.atMs : T0_MS;
+      const fromMs = Math.max(state.penaltyAtMs, atMs) + laterMs;
+      const after = scoreAt(reputationAfter(state, event), fromMs);
+      expect(after).toBeLessThanOrEqual(scoreAt(state, fromMs) + 1e-12);
+    });
   });
 
   test("an opinion leaves a mark: of a score above 0 it takes something", () => {
-    fc.assert(
-      fc.property(fc.array(opinionEvents, { maxLength: 20 }), violationOf(opinions), (list, e) => {
-        const state = fold(list);
-        const atMs = Math.max(state.penaltyAtMs, e.kind === "violation" ? e.atMs : 0);
-        fc.pre(scoreAt(state, atMs) > 1e-6);
-        expect(scoreAt(reputationAfter(state, e), atMs)).toBeLessThan(scoreAt(state, atMs));
-      }),
-    );
+    forAll(100, fc.array(opinionEvents, { maxLength: 20 }), violationOf(opinions), (list, e) => {
+      const state = fold(list);
+      const atMs = Math.max(state.penaltyAtMs, e.kind === "violation" ? e.atMs : 0);
+      fc.pre(scoreAt(state, atMs) > 1e-6);
+      expect(scoreAt(reputationAfter(state, e), atMs)).toBeLessThan(scoreAt(state, atMs));
+    });
   });
 
   test("with time alone a score only rises, and a long time makes it whole", () => {
-    fc.assert(
-      fc.property(fc.array(opinionEvents), times, fc.nat(400 * DAY_MS), (list, ms, laterMs) => {
-        const state = fold(list);
-        expect(scoreAt(state, ms + laterMs)).toBeGreaterThanOrEqual(scoreAt(state, ms));
-        expect(scoreAt(state, ms + 4_000 * DAY_MS)).toBeCloseTo(1, 6);
-      }),
-    );
+    forAll(100, fc.array(opinionEvents), times, fc.nat(400 * DAY_MS), (list, ms, laterMs) => {
+      const state = fold(list);
+      expect(scoreAt(state, ms + laterMs)).toBeGreaterThanOrEqual(scoreAt(state, ms));
+      expect(scoreAt(state, ms + 4_000 * DAY_MS)).toBeCloseTo(1, 6);
+    });
   });
 
   test("good conduct never lowers a score", () => {
-    fc.assert(
-      fc.property(histories, times, (list, ms) => {
-        const state = fold(list);
-        const after = reputationAfter(state, { kind: "good-conduct" });
-        expect(scoreAt(after, ms)).toBeGreaterThanOrEqual(scoreAt(state, ms));
-      }),
-    );
+    forAll(100, histories, times, (list, ms) => {
+      const state = fold(list);
+      const after = reputationAfter(state, { kind: "good-conduct" });
+      expect(scoreAt(after, ms)).toBeGreaterThanOrEqual(scoreAt(state, ms));
+    });
   });
 
   test("batches, each from what is stored of the one before, give the same state as one by one", () => {
-    fc.assert(
-      fc.property(histories, fc.array(fc.nat(60)), (list, cuts) => {
-        const bounds = [...new Set(cuts)].sort((a, b) => a - b);
-        let stored = SPOTLESS;
-        let from = 0;
-        for (const to of [...bounds, list.length]) {
-          stored = JSON.parse(
-            JSON.stringify(fold(list.slice(from, to), stored)),
-          ) as ReputationState;
-          from = Math.max(from, to);
-        }
-        expect(stored).toEqual(fold(list));
-      }),
-    );
+    forAll(100, histories, fc.array(fc.nat(60)), (list, cuts) => {
+      const bounds = [...new Set(cuts)].sort((a, b) => a - b);
+      let stored = SPOTLESS;
+      let from = 0;
+      for (const to of [...bounds, list.length]) {
+        stored = JSON.parse(JSON.stringify(fold(list.slice(from, to), stored))) as ReputationState;
+        from = Math.max(from, to);
+      }
+      expect(stored).toEqual(fold(list));
+    });
   });
 });
 

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, concatBytes, hash, utf8 } from "../bytes.ts";
 import { leafHash, merkleTree, merkleRoot, rootFromPath } from "./merkle.ts";
+import { forAll } from "../testing/fixtures.ts";
 
 const SIZES = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 31, 33, 63, 64, 65, 100, 127, 129, 255, 256];
 
@@ -37,34 +38,24 @@ describe("Merkle tree", () => {
   });
 
   it("leads nowhere near the root with another index, another size, leaf or sibling", () => {
-    const cases = fc.integer({ min: 2, max: 256 }).chain((size) =>
-      fc.record({
-        size: fc.constant(size),
-        index: fc.nat(size - 1),
-        otherIndex: fc.nat(size - 1),
-        byte: fc.nat(31),
-        level: fc.nat(7),
-      }),
-    );
-    fc.assert(
-      fc.property(cases, ({ size, index, otherIndex, byte, level }) => {
-        const { leaves, root, paths } = treeOf(size);
-        const leaf = leaves[index] ?? new Uint8Array();
-        const path = paths[index] ?? [];
-        if (otherIndex !== index) expect(rootHex(leaf, otherIndex, size, path)).not.toBe(root);
-        expect(rootHex(utf8("another leaf"), index, size, path)).not.toBe(root);
-        expect(rootHex(leaf, index, size, path.slice(1))).toBeNull();
-        expect(rootHex(leaf, index, size, [...path, new Uint8Array(32)])).toBeNull();
-        const at = level % path.length;
-        const altered = path.map((sibling, i) =>
-          i === at ? sibling.map((b, j) => (j === byte ? b ^ 1 : b)) : sibling,
-        );
-        expect(rootHex(leaf, index, size, altered)).not.toBe(root);
-        const short = path.map((sibling, i) => (i === at ? sibling.slice(1) : sibling));
-        expect(rootHex(leaf, index, size, short)).toBeNull();
-      }),
-      { numRuns: 60 },
-    );
+    const sizes = fc.integer({ min: 2, max: 256 });
+    forAll(60, sizes, fc.nat(), fc.nat(), fc.nat(31), fc.nat(7), (size, a, b, byte, level) => {
+      const [index, otherIndex] = [a % size, b % size];
+      const { leaves, root, paths } = treeOf(size);
+      const leaf = leaves[index] ?? new Uint8Array();
+      const path = paths[index] ?? [];
+      if (otherIndex !== index) expect(rootHex(leaf, otherIndex, size, path)).not.toBe(root);
+      expect(rootHex(utf8("another leaf"), index, size, path)).not.toBe(root);
+      expect(rootHex(leaf, index, size, path.slice(1))).toBeNull();
+      expect(rootHex(leaf, index, size, [...path, new Uint8Array(32)])).toBeNull();
+      const at = level % path.length;
+      const altered = path.map((sibling, i) =>
+        i === at ? sibling.map((b, j) => (j === byte ? b ^ 1 : b)) : sibling,
+      );
+      expect(rootHex(leaf, index, size, altered)).not.toBe(root);
+      const short = path.map((sibling, i) => (i === at ? sibling.slice(1) : sibling));
+      expect(rootHex(leaf, index, size, short)).toBeNull();
+    });
   });
 
   it.each([

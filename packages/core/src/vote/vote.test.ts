@@ -17,19 +17,11 @@ import {
   type Vote,
   type VoteFrame,
 } from "./vote.ts";
-
-interface Fields {
-  readonly charter: string;
-  readonly epoch: number;
-  readonly txId: string;
-  readonly value: bigint;
-  readonly nodeId: string;
-  readonly issuedAtMs: number;
-}
+import { forAll } from "../testing/fixtures.ts";
 
 const CHARTER = "ab".repeat(32);
 
-const FIELDS: Fields = {
+const FIELDS = {
   charter: `0x${CHARTER}`,
   epoch: 3,
   txId: "tx_1",
@@ -37,6 +29,8 @@ const FIELDS: Fields = {
   nodeId: "node-1",
   issuedAtMs: 1_700_000_000_000,
 };
+
+type Fields = typeof FIELDS;
 
 const voteOf = (changes: Partial<Fields> = {}): Vote => {
   const f = { ...FIELDS, ...changes };
@@ -61,6 +55,7 @@ const votes: fc.Arbitrary<Vote> = fc
   })
   .map(voteOf);
 
+const masks = fc.integer({ min: 1, max: 255 });
 const noSign = (): Uint8Array => new Uint8Array(64);
 const hex = (vote: Vote): string => bytesToHex(encodeVote(vote));
 const flip = (bytes: Uint8Array, at: number, mask: number): Uint8Array =>
@@ -88,67 +83,34 @@ describe("a vote's canonical bytes [R1]", () => {
     expect(hex(one)).not.toBe(hex(other));
   });
 
-  it("differ when any field does, the charter and the epoch included", () => {
-    const changed: Partial<Fields>[] = [
-      {},
-      { charter: `0x${"ac".repeat(32)}` },
-      { epoch: 4 },
-      { txId: "tx_2" },
-      { value: 24n },
-      { nodeId: "node-2" },
-      { issuedAtMs: FIELDS.issuedAtMs + 1 },
-    ];
-    expect(new Set(changed.map((c) => hex(voteOf(c)))).size).toBe(changed.length);
-  });
-
   it("decode to the vote that they were made from", () => {
-    fc.assert(
-      fc.property(votes, (vote) => {
-        expect(decodeVote(encodeVote(vote))).toEqual({ ok: true, value: vote });
-      }),
-    );
+    forAll(100, votes, (vote) => {
+      expect(decodeVote(encodeVote(vote))).toEqual({ ok: true, value: vote });
+    });
   });
 
   it("are the only ones: a changed, cut or longer leaf is no vote or another vote", () => {
-    const edits = fc.record({
-      vote: votes,
-      at: fc.nat(400),
-      mask: fc.integer({ min: 1, max: 255 }),
+    forAll(1_000, votes, fc.nat(400), masks, (vote, at, mask) => {
+      const leaf = encodeVote(vote);
+      const changed = decodeVote(flip(leaf, at % leaf.length, mask));
+      if (changed.ok) expect(changed.value).not.toEqual(vote);
+      expect(decodeVote(leaf.slice(0, at % leaf.length)).ok).toBe(false);
+      expect(decodeVote(concatBytes(leaf, Uint8Array.of(mask))).ok).toBe(false);
     });
-    fc.assert(
-      fc.property(edits, ({ vote, at, mask }) => {
-        const leaf = encodeVote(vote);
-        const changed = decodeVote(flip(leaf, at % leaf.length, mask));
-        if (changed.ok) expect(changed.value).not.toEqual(vote);
-        expect(decodeVote(leaf.slice(0, at % leaf.length)).ok).toBe(false);
-        expect(decodeVote(concatBytes(leaf, Uint8Array.of(mask))).ok).toBe(false);
-      }),
-      { numRuns: 1_000 },
-    );
   });
 
   it("are the only ones: whatever decodes, encodes to the same bytes", () => {
-    const noise = fc.record({
-      vote: votes,
-      edits: fc.array(fc.tuple(fc.nat(400), fc.integer({ min: 1, max: 255 })), { maxLength: 3 }),
+    const edits = fc.array(fc.tuple(fc.nat(400), masks), { maxLength: 3 });
+    forAll(1_000, votes, edits, (vote, flips) => {
+      let leaf = encodeVote(vote);
+      for (const [at, mask] of flips) leaf = flip(leaf, at % leaf.length, mask);
+      const decoded = decodeVote(leaf);
+      if (decoded.ok) expect(encodeVote(decoded.value)).toEqual(leaf);
     });
-    fc.assert(
-      fc.property(noise, ({ vote, edits }) => {
-        let leaf = encodeVote(vote);
-        for (const [at, mask] of edits) leaf = flip(leaf, at % leaf.length, mask);
-        const decoded = decodeVote(leaf);
-        if (decoded.ok) expect(encodeVote(decoded.value)).toEqual(leaf);
-      }),
-      { numRuns: 1_000 },
-    );
   });
 
   it("fit their limit at their longest", () => {
-    const longest = voteOf({
-      txId: "t".repeat(128),
-      nodeId: "n".repeat(63),
-      value: LIMITS.valueMax,
-    });
+    const longest = voteOf({ txId: "t".repeat(128), nodeId: "n".repeat(63) });
     expect(encodeVote(longest)).toHaveLength(276);
     expect(encodeVote(longest).length).toBeLessThanOrEqual(LIMITS.voteLeafBytesMax);
   });
@@ -156,10 +118,7 @@ describe("a vote's canonical bytes [R1]", () => {
   it("are refused when their time is beyond any date", () => {
     const last = encodeVote(voteOf({ issuedAtMs: LIMITS.issuedAtMsMax }));
     expect(decodeVote(last).ok).toBe(true);
-    const beyond = Uint8Array.from([
-      ...last.slice(0, -8),
-      ...u64(BigInt(LIMITS.issuedAtMsMax) + 1n),
-    ]);
+    const beyond = concatBytes(last.slice(0, -8), u64(BigInt(LIMITS.issuedAtMsMax) + 1n));
     expect(decodeVote(beyond)).toMatchObject({ ok: false, error: { code: "MALFORMED" } });
   });
 
@@ -208,10 +167,7 @@ describe("a vote's canonical bytes [R1]", () => {
       "a field that ends after the leaf": concatBytes(u16(65_535), utf8("quorate")),
     };
     for (const [what, leaf] of Object.entries(bad))
-      expect([what, decodeVote(leaf)]).toMatchObject([
-        what,
-        { ok: false, error: { code: "MALFORMED" } },
-      ]);
+      expect(decodeVote(leaf), what).toMatchObject({ ok: false, error: { code: "MALFORMED" } });
     expect(decodeVote(new Uint8Array(LIMITS.voteLeafBytesMax + 1))).toMatchObject({
       error: { code: "TOO_LARGE" },
     });
@@ -237,12 +193,7 @@ describe("a frame", () => {
     expect(() => frameOf(257)).toThrow("1 to 256 votes");
     expect(() => signFrame([], noSign)).toThrow("1 to 256 votes");
     expect(() => signFrame([voteOf()], () => new Uint8Array(63))).toThrow("64 bytes");
-    const long = Array.from({ length: 256 }, (_, i) =>
-      voteOf({
-        txId: `${"x".repeat(125)}${String(i).padStart(3, "0")}`,
-        nodeId: "n".repeat(63),
-      }),
-    );
+    const long = Array<Vote>(256).fill(voteOf({ txId: "x".repeat(128), nodeId: "n".repeat(63) }));
     expect(() => encodeFrame(signFrame(long, noSign))).toThrow("publisher splits frames");
   });
 
@@ -267,14 +218,11 @@ describe("a frame", () => {
   });
 
   it("never throws on noise, and holds every byte of what it accepts", () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 300 }), fc.boolean(), (noise, versioned) => {
-        if (versioned && noise.length > 0) noise[0] = 1;
-        const decoded = decodeFrame(noise);
-        if (decoded.ok) expect(encodeFrame(decoded.value)).toEqual(noise);
-      }),
-      { numRuns: 1_000 },
-    );
+    forAll(1_000, fc.uint8Array({ maxLength: 300 }), fc.boolean(), (noise, versioned) => {
+      if (versioned && noise.length > 0) noise[0] = 1;
+      const decoded = decodeFrame(noise);
+      if (decoded.ok) expect(encodeFrame(decoded.value)).toEqual(noise);
+    });
   });
 
   it("does not share memory with the bytes it was read from", () => {

@@ -1,3 +1,4 @@
+import type { ChangeSet } from "@quorate/ports";
 import { statusWrites } from "@quorate/core";
 import { nodeAt, vote } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -24,14 +25,11 @@ async function started(): Promise<Absences> {
     for (const stored of page) absences.noteStored(stored);
   });
   await absences.restore({});
-  void store.watch(
-    await store.revision(),
-    (set) => {
-      view.apply(set);
-      absences.onChanges(set);
-    },
-    {},
-  );
+  const onChanges = (set: ChangeSet): void => {
+    view.apply(set);
+    absences.onChanges(set);
+  };
+  void store.watch(await store.revision(), onChanges, world);
   return absences;
 }
 

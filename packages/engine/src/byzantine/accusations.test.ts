@@ -1,35 +1,17 @@
-import {
-  doubleVotingEvidence,
-  onlySet,
-  parseNodeId,
-  signFrame,
-  type TxId,
-  unwrap,
-  verifyEvidence,
-  verifyFrame,
-} from "@quorate/core";
-import {
-  memoryMetrics,
-  minorityOffence,
-  nodeAt,
-  unsignedVote,
-  vote,
-  votes,
-} from "@quorate/testkit";
-import { afterEach, describe, expect, test } from "vitest";
-import { Accusations } from "./accusations.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
-import { nextOf, tx, World, type WorldNode } from "../testing/node-world.ts";
+import { onlySet, parseNodeId, unwrap, verifyEvidence } from "@quorate/core";
+import { minorityOffence, nodeAt, unsignedVote, vote } from "@quorate/testkit";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { doubleOffence, nextOf, World, type WorldNode } from "../testing/node-world.ts";
 
 let world: World;
 
-afterEach(async () => world.close());
+let node: WorldNode;
 
-const first = (): WorldNode => {
-  const node = world.nodes[0];
-  if (node === undefined) throw new Error("the world has a node");
-  return node;
-};
+beforeEach(async () => {
+  world = await World.open();
+  node = world.node;
+});
+afterEach(() => world.close());
 
 const doubles = (): readonly string[] =>
   world
@@ -51,7 +33,6 @@ async function banForOpinion(index: number): Promise<void> {
 
 describe("double votes that no transaction takes in", () => {
   test("a trustee that is out for an opinion is proven to vote twice, whatever is recorded", async () => {
-    world = await World.open();
     await banForOpinion(2);
     for (const node of world.nodes) {
       node.accusations.refused(vote(world.cluster, 2, "tx", 7));
@@ -64,52 +45,38 @@ describe("double votes that no transaction takes in", () => {
     expect((await world.snapshot("tx")).status).toBeNull();
   });
 
-  test("one vote refused and one recorded are a double vote in either order, and abort what is open", async () => {
-    for (const order of ["refused first", "recorded first"] as const) {
-      world = await World.open();
-      const node = first();
-      const stale = vote(world.cluster, 1, "tx", 8);
-      const counted = vote(world.cluster, 1, "tx", 7);
-      if (order === "refused first") node.accusations.refused(stale);
-      node.accusations.taken(counted);
-      node.pipeline.offer(counted);
-      await world.clock.advance(1_000);
-      if (order === "recorded first") node.accusations.refused(stale);
-      await world.clock.advance(1_000);
-      expect(doubles()).toEqual(["tx node-002"]);
-      expect(bansOf(1)).toEqual(["PROOF"]);
-      expect((await world.snapshot("tx")).status).toBe("ABORTED_BYZANTINE");
-      await world.close();
-    }
-    world = await World.open();
+  test.each(["refused first", "recorded first"])("two votes abort: %s", async (order) => {
+    const stale = vote(world.cluster, 1, "tx", 8);
+    const counted = vote(world.cluster, 1, "tx", 7);
+    if (order === "refused first") node.accusations.refused(stale);
+    node.accusations.taken(counted);
+    node.pipeline.offer(counted);
+    await world.clock.advance(1_000);
+    if (order === "recorded first") node.accusations.refused(stale);
+    await world.clock.advance(1_000);
+    expect(doubles()).toEqual(["tx node-002"]);
+    expect(bansOf(1)).toEqual(["PROOF"]);
+    expect((await world.snapshot("tx")).status).toBe("ABORTED_BYZANTINE");
   });
 
   test("the same value refused twice is nothing", async () => {
-    world = await World.open();
     await banForOpinion(2);
-    const [a] = votes(world.cluster, 2, [{ txId: "tx", value: 7, issuedAtMs: 1 }]);
-    const [b] = votes(world.cluster, 2, [{ txId: "tx", value: 7, issuedAtMs: 2 }]);
-    if (a === undefined || b === undefined) throw new Error("two votes");
-    first().accusations.refused(a);
-    first().accusations.refused(b);
+    for (const atMs of [1, 2]) node.accusations.refused(vote(world.cluster, 2, "tx", 7, atMs));
     await world.clock.advance(2_000);
     expect(doubles()).toEqual([]);
   });
 
   test("votes of two trustees are never one trustee's double vote", async () => {
-    world = await World.open();
-    first().accusations.conflict(vote(world.cluster, 1, "tx", 7), vote(world.cluster, 2, "tx", 8));
+    node.accusations.conflict(vote(world.cluster, 1, "tx", 7), vote(world.cluster, 2, "tx", 8));
     await world.clock.advance(2_000);
     expect(doubles()).toEqual([]);
-    expect(first().accusationJournal.entries).toEqual([]);
+    expect(node.accusationJournal.entries).toEqual([]);
   });
 });
 
 describe("across epochs", () => {
   test("a value signed for one epoch and another for the next are a double vote, with evidence over both sets", async () => {
-    world = await World.open();
-    const node = first();
-    node.pipeline.offer(vote(world.cluster, 1, "tx", 7));
+    node.hear("tx", [1], 7);
     await world.clock.advance(1_000);
     const next = nextOf(world.cluster);
     await world.advance(next);
@@ -125,10 +92,7 @@ describe("across epochs", () => {
   });
 
   test("a transaction keeps the trustees and the threshold under which it opened", async () => {
-    world = await World.open();
-    const node = first();
-    for (const by of [0, 1]) node.pipeline.offer(vote(world.cluster, by, "old", 7));
-    await world.clock.advance(1_000);
+    await world.hear("old", [0, 1], 1_000);
     const trustees = world.cluster.set.trustees.slice(0, 3);
     const next = nextOf(world.cluster, { trustees, threshold: 2 });
     await world.advance(next);
@@ -139,16 +103,13 @@ describe("across epochs", () => {
       Promise.all(["old", "new"].map(async (id) => (await world.snapshot(id)).status));
     expect(await statuses()).toEqual(["COLLECTING", "THRESHOLD_REACHED"]);
     // The removed trustees still have their say in it.
-    for (const by of [3, 4]) node.pipeline.offer(vote(world.cluster, by, "old", 7));
-    await world.clock.advance(1_000);
+    await world.hear("old", [3, 4], 1_000);
     expect(await statuses()).toEqual(["THRESHOLD_REACHED", "THRESHOLD_REACHED"]);
     expect((await world.snapshot("old")).record?.epoch).toBe(1);
   });
 
   test("one key is one signer, under whatever names it goes", async () => {
-    world = await World.open();
-    const node = first();
-    node.pipeline.offer(vote(world.cluster, 1, "tx", 7));
+    node.hear("tx", [1], 7);
     await world.clock.advance(1_000);
     // In the next epoch the second trustee's key goes by a new name.
     const renamed = world.cluster.set.trustees.map((t, i) =>
@@ -156,108 +117,73 @@ describe("across epochs", () => {
     );
     const next = nextOf(world.cluster, { trustees: renamed });
     await world.advance(next);
-    const { signer } = nodeAt(world.cluster, 1);
-    const spec = unsignedVote(next, 1, { txId: "tx", value: 8 });
-    const frame = signFrame([{ ...spec, nodeId: unwrap(parseNodeId("renamed")) }], (m) =>
-      signer.sign(m),
-    );
-    const [second] = unwrap(verifyFrame(frame, next.set, world.cluster.verify));
-    if (second === undefined) throw new Error("one vote");
-    node.pipeline.offer(second);
+    const nodes = next.nodes.with(1, {
+      ...nodeAt(next, 1),
+      nodeId: unwrap(parseNodeId("renamed")),
+    });
+    node.hear("tx", [1], 8, { ...next, nodes });
     await world.clock.advance(1_000);
     expect(doubles()).toEqual(["tx renamed"]);
     expect(bansOf(1)).toEqual(["PROOF"]);
   });
 
   test("a vote of an old epoch opens nothing", async () => {
-    world = await World.open();
     const next = nextOf(world.cluster);
     await world.advance(next);
-    const outcome = first().pipeline.record(vote(world.cluster, 1, "tx", 7));
+    const outcome = node.pipeline.record(vote(world.cluster, 1, "tx", 7));
     await world.clock.advance(1_000);
     expect(await outcome).toEqual({ kind: "WRONG_EPOCH" });
     expect((await world.snapshot("tx")).status).toBeNull();
-    expect(first().refusals.map((r) => r.code)).toEqual(["WRONG_EPOCH"]);
+    expect(node.refusals.map((r) => r.code)).toEqual(["WRONG_EPOCH"]);
   });
 });
 
 describe("a crash", () => {
   /** The next run: nothing of the last one but its disk, and a pipeline that has heard nothing. */
-  function restarted(node: WorldNode): Accusations {
-    const fresh = world.nodes[1];
-    if (fresh === undefined) throw new Error("the world has a second node");
-    return new Accusations({
-      store: world.store,
-      journal: node.accusationJournal,
-      view: fresh.view,
-      clock: world.clock,
-      logger: fresh.logger,
-      metrics: nodeMetrics(memoryMetrics()),
-      sets: () => world.sets,
-      verify: world.cluster.verify,
-      record: (v) => fresh.pipeline.record(v),
-      onBan: () => {},
-    });
-  }
+  const restart = () => world.at(1).accusationsOver(node.accusationJournal).load();
 
   test("between detection and record loses no accusation: it is taken up again and recorded once", async () => {
-    world = await World.open({ running: 2 });
-    const node = first();
     // Nothing reaches the tally any more, and then the node is gone.
     node.fault = (operation) =>
       operation === "commit" || operation === "violation" ? { failBefore: true } : null;
-    node.pipeline.offer(vote(world.cluster, 1, "tx", 7));
-    node.pipeline.offer(vote(world.cluster, 1, "tx", 8));
+    node.hear("tx", [1], 7);
+    node.hear("tx", [1], 8);
     await world.clock.advance(3_000);
     expect(doubles()).toEqual([]);
     expect(node.accusationJournal.entries.map((e) => e.kind)).toEqual(["conflict"]);
     node.pipeline.stop();
-    const again = restarted(node);
-    await again.load();
+    await restart();
     await world.clock.advance(5_000);
     expect(doubles()).toEqual(["tx node-002"]);
     expect(bansOf(1)).toEqual(["PROOF"]);
     expect(node.accusationJournal.entries).toEqual([]);
-    await restarted(node).load();
+    await restart();
     await world.clock.advance(1_000);
     expect(doubles()).toHaveLength(1);
   });
 });
 
 test("an accusation that failed stays in the journal, whatever succeeds after it", async () => {
-  world = await World.open({ running: 1 });
-  const node = first();
-  node.fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
+  node.failCommits();
   node.accusations.conflict(vote(world.cluster, 1, "a", 7), vote(world.cluster, 1, "a", 8));
   await world.clock.advance(10);
   node.pipeline.stop();
   await world.clock.advance(10);
-  const { peerId, nodeId } = nodeAt(world.cluster, 2);
-  const evidence = doubleVotingEvidence(
-    vote(world.cluster, 2, "b", 7),
-    vote(world.cluster, 2, "b", 8),
-  );
-  const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-  node.accusations.badSignature({
-    violation: { ...who, txId: tx("b"), type: "DOUBLE_VOTING", detectedAtMs: 0 },
-    ban: { ...who, reason: "DOUBLE_VOTING", bannedAtMs: 0 },
-  });
+  node.accusations.badSignature(doubleOffence(world.cluster, 2, "b"));
   await world.clock.advance(1_000);
   expect(doubles()).toEqual(["b node-003"]);
   expect(node.accusationJournal.entries.map((e) => e.kind)).toEqual(["conflict", "violation"]);
 });
 
 test("what a forger put into the tally under a trustee's name accuses nobody", async () => {
-  world = await World.open();
   const real = vote(world.cluster, 1, "tx", 7);
   const forged = {
     vote: unsignedVote(world.cluster, 1, { txId: "tx", value: 8 }),
     proof: vote(world.cluster, 1, "other", 8).proof,
   };
-  first().accusations.conflict(forged, real);
+  node.accusations.conflict(forged, real);
   await world.clock.advance(1_000);
   expect(doubles()).toEqual([]);
-  expect(first().accusationJournal.entries).toEqual([]);
-  const id: TxId = tx("tx");
-  expect((await world.snapshot(id)).votes.size).toBe(0);
+  expect(node.accusationJournal.entries).toEqual([]);
+  expect((await world.snapshot("tx")).votes.size).toBe(0);
 });

@@ -71,24 +71,9 @@ describe("a ban's own evidence", () => {
     expect(judge(banOf(1, double, { reason: "INVALID_SIGNATURE" }))).toBe("unproven");
     expect(judge(banOf(4, minority(), { grade: "PROOF" }))).toBe("unproven");
     expect(judge(banOf(1, double, { nodeId: nodeAt(cluster, 2).nodeId }))).toBe("unproven");
-    const silence = {
-      type: "SILENT_FAILURE",
-      nodeId: "node-002",
-      openedAtMs: 0,
-      deadlineAtMs: 1,
-      voted: [],
-    } as const;
+    const times = { openedAtMs: 0, deadlineAtMs: 1 };
+    const silence = { type: "SILENT_FAILURE", nodeId: "node-002", voted: [], ...times } as const;
     expect(judge(banOf(1, silence))).toBe("unproven");
-  });
-
-  test("made of one vote, of a forged vote or of a sound message is none", () => {
-    if (double.type !== "DOUBLE_VOTING") throw new Error("it is a double vote");
-    expect(judge(banOf(1, { ...double, second: double.first }))).toBe("unproven");
-    const forged = { ...double.second, value: "9" };
-    expect(judge(banOf(1, { ...double, second: forged }))).toBe("unproven");
-    const sound = encodeFrame(signedFrame(cluster, 0, [{ txId: "tx", value: 7 }]));
-    const envelope = signedEnvelope(cluster, 2, sound);
-    expect(judge(banOf(2, { type: "INVALID_SIGNATURE", envelope }))).toBe("unproven");
   });
 });
 

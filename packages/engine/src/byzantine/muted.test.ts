@@ -1,38 +1,24 @@
-import { decide, doubleVotingEvidence, emptySnapshot, type TxWrites } from "@quorate/core";
+import { decide, emptySnapshot, type TxWrites } from "@quorate/core";
 import { minorityOffence, nodeAt, type TestCluster, vote } from "@quorate/testkit";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { DeadlineMonitor } from "../voting/deadline-monitor.ts";
 import { ClaimsStage } from "../testing/claims-world.ts";
-import { nextOf, tx } from "../testing/node-world.ts";
+import { doubleOffence, nextOf, tx } from "../testing/node-world.ts";
 
 const DEADLINE_MS = 30_000;
 const EVIL = 4;
 
 let stage: ClaimsStage;
-let stop: AbortController;
 
 beforeEach(async () => {
   stage = await ClaimsStage.open();
-  stop = new AbortController();
-  const { nodes, cluster, clock, store } = stage.world;
-  const node = nodes[0] ?? expect.fail("one node runs");
-  const options = { nodeId: nodeAt(cluster, 0).nodeId, staggerMs: 250, intervalMs: 200 };
-  const monitor = new DeadlineMonitor(options, {
-    ...node,
-    sets: () => stage.world.sets,
-    verify: cluster.verify,
-    clock,
-  });
+  const { node, clock, store } = stage.world;
+  const monitor = node.monitor();
   // After the node's own watch has moved its view.
   const onChanges = (): void => void clock.schedule(1, () => monitor.onView(node.view.recent(10)));
-  void store.watch(0n, onChanges, { signal: stop.signal });
-  void monitor.run(stop);
+  void store.watch(0n, onChanges, stage.world);
 });
 
-afterEach(() => {
-  stop.abort(new Error("the test is over"));
-  return stage.close();
-});
+afterEach(() => stage.close());
 
 const pass = (ms: number) => stage.world.clock.advance(ms);
 const isKept = async (txId: string): Promise<boolean> =>
@@ -85,12 +71,8 @@ test("a ban that is written anew, with evidence of a later id, has not moved", a
   const { cluster, store } = stage.world;
   await write("first", 7, 8);
   await write("next", 8);
-  const [one, other] = [vote(cluster, EVIL, "next", 8), vote(cluster, EVIL, "next", 9)];
-  const [evidence, type] = [doubleVotingEvidence(one, other), "DOUBLE_VOTING"] as const;
-  const who = { peerId: one.peerId, nodeId: one.vote.nodeId, grade: "PROOF", evidence } as const;
-  const violation = { ...who, txId: tx("next"), type, detectedAtMs: 0 };
-  const version = (await store.readBans()).versions.get(one.peerId) ?? 0n;
-  const entry = { violation, ban: { ...who, reason: type, bannedAtMs: 0 } };
+  const entry = doubleOffence(cluster, EVIL, "next");
+  const version = (await store.readBans()).versions.get(entry.ban.peerId) ?? 0n;
   expect(await store.restoreBan(entry, version)).toBe(true);
   await stage.votes("next", [7, 7, 7, 7]);
   await pass(1_000);
@@ -188,14 +170,9 @@ test("a lifted ban stays lifted when its trustee leaves later", async () => {
   expect([await isKept("tx"), queued]).toEqual([true, []]);
 });
 
-test.each([
-  ["THRESHOLD_REACHED", 1],
-  ["THRESHOLD_REACHED", 2],
-  ["THRESHOLD_REACHED", 4],
-  ["COLLECTING", 1],
-  ["COLLECTING", 2],
-  ["COLLECTING", 4],
-] as const)(
+const OPEN = ["THRESHOLD_REACHED", "COLLECTING"] as const;
+
+test.each(OPEN.flatMap((status) => ([1, 2, 4] as const).map((epoch) => [status, epoch] as const)))(
   "votes under charter 3 are paid though the record says %s under %i",
   async (status, epoch) => {
     const first = stage.world.cluster;

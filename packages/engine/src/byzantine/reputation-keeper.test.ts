@@ -1,11 +1,11 @@
-import { REPUTATION, type Trustee, type ViolationType } from "@quorate/core";
-import type { AuditRow } from "@quorate/ports";
+import { REPUTATION, type Trustee } from "@quorate/core";
 import {
   createMemoryAuditLog,
   type MemoryAuditLog,
-  MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
+  type MemoryMetrics,
+  MemoryTallyStore,
   nodeAt,
   SharedTally,
   SimClock,
@@ -22,59 +22,36 @@ const { set } = cluster;
 
 let clock: SimClock;
 let store: MemoryTallyStore;
-let audit: MemoryAuditLog;
 let keeper: ReputationKeeper;
-let revision: bigint;
+let audit: MemoryAuditLog;
+let metrics: MemoryMetrics;
 let away: boolean;
-let metrics = memoryMetrics();
-let logger = memoryLogger();
 
 beforeEach(async () => {
   clock = new SimClock();
   store = new MemoryTallyStore(new SharedTally({ clock }), { clock });
   await store.initCluster(set);
   away = false;
-  audit = createMemoryAuditLog({
-    faults: {
-      before: () => {
-        if (away) throw new Error("PostgreSQL is away");
-      },
-    },
-  });
+  const before = (): void => {
+    if (away) throw new Error("PostgreSQL is away");
+  };
+  audit = createMemoryAuditLog({ faults: { before } });
   metrics = memoryMetrics();
-  logger = memoryLogger();
-  revision = 0n;
-  keeper = newKeeper();
+  const parts = { store, audit, clock, problems: new Problems({ clock, logger: memoryLogger() }) };
+  keeper = new ReputationKeeper({ ...parts, metrics: submitterMetrics(metrics) });
   return () => store.stop();
 });
 
-function newKeeper(): ReputationKeeper {
-  const problems = new Problems({ clock, logger });
-  const dependencies = { store, audit, clock, logger, problems };
-  return new ReputationKeeper({ ...dependencies, metrics: submitterMetrics(metrics) });
-}
-
-async function record(row: AuditRow): Promise<void> {
-  const expected = await audit.position();
-  revision += 1n;
-  await audit.append(expected, { revision, rows: [{ ...row, revision }] });
-}
-
-/** Violations of a trustee, now, each in a transaction of its own. */
-async function blame(index: number, times: number, type: ViolationType): Promise<void> {
-  const { nodeId, peerId } = nodeAt(cluster, index);
+/** Silences of a trustee, now, each in a transaction of its own. */
+async function blame(index: number, times: number, of = cluster): Promise<void> {
+  const { nodeId, peerId } = nodeAt(of, index);
+  const what = { kind: "violation", type: "SILENT_FAILURE", grade: "OPINION" } as const;
+  const facts = { nodeId, peerId, evidenceJson: "{}", detectedAtMs: clock.nowMs(), verified: true };
   for (let i = 0; i < times; i++) {
-    await record({
-      kind: "violation",
-      txId: tx(`tx-${revision}`),
-      peerId,
-      nodeId,
-      type,
-      grade: type === "DOUBLE_VOTING" ? "PROOF" : "OPINION",
-      evidenceJson: "{}",
-      detectedAtMs: clock.nowMs(),
-      verified: true,
-    });
+    const position = await audit.position();
+    const revision = (position ?? 0n) + 1n;
+    const rows = [{ ...what, ...facts, txId: tx(`tx-${revision}`), revision }];
+    await audit.append(position, { revision, rows });
   }
 }
 
@@ -83,7 +60,7 @@ const gauge = (index: number): number | null =>
 
 describe("scores", () => {
   test("every trustee has one from the start, and it falls and recovers", async () => {
-    await blame(1, 2, "SILENT_FAILURE");
+    await blame(1, 2);
     await keeper.review();
     expect([0, 1, 2, 3, 4].map(gauge)).toEqual([1, 0.8, 1, 1, 1]);
     await clock.advance(REPUTATION.halfLifeMs);
@@ -92,20 +69,7 @@ describe("scores", () => {
   });
 
   test("of who is no trustee there is none, whatever history says of it", async () => {
-    const stranger = nodeAt(testCluster({ trustees: 1, threshold: 1, seed: 9 }), 0);
-    const { peerId } = stranger;
-    for (let i = 0; i < 9; i++)
-      await record({
-        kind: "violation",
-        txId: tx(`s-${i}`),
-        peerId,
-        nodeId: null,
-        type: "SILENT_FAILURE",
-        grade: "OPINION",
-        evidenceJson: "{}",
-        detectedAtMs: clock.nowMs(),
-        verified: true,
-      });
+    await blame(0, 9, testCluster({ trustees: 1, threshold: 1, seed: 9 }));
     await keeper.review();
     expect([0, 1, 2, 3, 4].map(gauge)).toEqual([1, 1, 1, 1, 1]);
   });
@@ -116,7 +80,7 @@ describe("scores", () => {
     const { set: charter } = nextOf(cluster, { trustees });
     const advanced = store.advanceCharter({ charter, signatures: [] }, epochVersion);
     expect(await advanced).toBe("changed");
-    await blame(4, 9, "SILENT_FAILURE");
+    await blame(4, 9);
     await keeper.review();
     expect(gauge(4)).toBeCloseTo(0.1, 6);
   });
@@ -129,7 +93,7 @@ test("while a server is away it waits, and then goes on", async () => {
   await clock.advance(20_000);
   expect(gauge(1)).toBeNull();
   away = false;
-  await blame(1, 9, "SILENT_FAILURE");
+  await blame(1, 9);
   await clock.advance(20_000);
   expect(gauge(1)).toBeCloseTo(0.1, 3);
   stop.abort(new Error("the test is over"));

@@ -1,5 +1,4 @@
 import {
-  doubleVotingEvidence,
   type Evidence,
   emptySnapshot,
   gradeOf,
@@ -12,7 +11,7 @@ import type { StandaloneViolation } from "@quorate/ports";
 import { nodeAt, SimClock, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { countsIn, verifyViolation } from "./verify-violation.ts";
-import { nextOf, tx } from "../testing/node-world.ts";
+import { doubleOffence, nextOf, tx } from "../testing/node-world.ts";
 import { recordOf, votesSay } from "./votes-say.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 3 });
@@ -26,10 +25,7 @@ function violation(type: ViolationType, evidence: Evidence): Violation {
   return { txId, peerId, nodeId, type, grade: gradeOf(type), evidence, detectedAtMs: 5 };
 }
 
-const double = violation(
-  "DOUBLE_VOTING",
-  doubleVotingEvidence(vote(cluster, 1, "tx", 7), vote(cluster, 1, "tx", 8)),
-);
+const double = doubleOffence(cluster, 1).violation;
 const json = (signed: VerifiedVote) => voteToJson(signed, signed.peerId);
 const majority = [0, 2, 3].map((i) => json(vote(cluster, i, "tx", 8)));
 const minority = violation("MINORITY_VOTE", {

@@ -43,12 +43,7 @@ class Stage {
   readonly logger = memoryLogger();
   readonly problems = new Problems(this);
   readonly ended = new AbortController();
-  readonly trustees = new TestTrustees({
-    cluster: this.cluster,
-    store: this.store,
-    chain: this.chain,
-    signal: this.ended.signal,
-  });
+  readonly trustees: TestTrustees = new TestTrustees({ ...this, signal: this.ended.signal });
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [this.cluster.set];
   certified = 0;
@@ -96,15 +91,16 @@ class Stage {
       decisionRevision: 1n,
     }));
     await this.submissions.enqueue(rows, { chainId: this.chain.chainId, address: ADDRESS });
-    this.#certifier?.wake();
+    this.wake();
   }
 
   wake(): void {
     this.#certifier?.wake();
   }
 
-  async state(id: string): Promise<string | undefined> {
-    return (await this.submissions.get(txIdOf(id)))?.state;
+  async states(...ids: readonly string[]): Promise<string> {
+    const rows = await Promise.all(ids.map((id) => this.submissions.get(txIdOf(id))));
+    return rows.map((row) => row?.state).join(" ");
   }
 
   askedIds(): readonly (readonly string[])[] {
@@ -128,7 +124,7 @@ describe("queued results", () => {
     await stage.lead();
     await stage.queue("a", "b");
     await stage.clock.advance(100);
-    expect([await stage.state("a"), await stage.state("b")]).toEqual(["CERTIFIED", "CERTIFIED"]);
+    expect(await stage.states("a", "b")).toBe("CERTIFIED CERTIFIED");
     const certificate = await stage.submissions.certificateOf(txIdOf("a"));
     expect(certificate?.signatures).toHaveLength(3);
     const { cluster, chain } = stage;
@@ -141,19 +137,17 @@ describe("queued results", () => {
 
   test("stay before the trustees for a minute after enough have signed, and no longer", async () => {
     await stage.lead();
-    const [late] = stage.cluster.nodes;
-    if (late === undefined) throw new Error("there are trustees");
+    const late = nodeAt(stage.cluster, 0);
     stage.trustees.away.add(late.certifier.address);
     await stage.queue("a");
     await stage.clock.advance(30_000);
-    expect(await stage.state("a")).toBe("CERTIFIED");
+    expect(await stage.states("a")).toBe("CERTIFIED");
     expect(await stage.store.asked()).toMatchObject([{ batch: { items: [{ txId: "a" }] } }]);
     // Others are not held up by it, and nothing is said against it.
     await stage.queue("b");
     await stage.clock.advance(10_000);
-    expect([await stage.state("b"), stage.problems.text]).toEqual(["CERTIFIED", null]);
-    const [first] = await stage.store.asked();
-    if (first === undefined) throw new Error("it is still there");
+    expect([await stage.states("b"), stage.problems.text]).toEqual(["CERTIFIED", null]);
+    const first = (await stage.store.asked())[0] ?? expect.fail("it is still there");
     const signature = late.certifier.sign(signingDigest(first.id, stage.chain.domain));
     await stage.store.answer(first.id, late.certifier.address, signature);
     await stage.clock.advance(100);
@@ -165,17 +159,16 @@ describe("queued results", () => {
 
   test("that come back while their batch stays are certified again at once", async () => {
     const { lease } = await stage.lead();
-    const [late] = stage.cluster.nodes;
-    if (late !== undefined) stage.trustees.away.add(late.certifier.address);
+    stage.trustees.away.add(nodeAt(stage.cluster, 0).certifier.address);
     await stage.queue("a");
     await stage.clock.advance(100);
-    const [stored] = await stage.submissions.peekCertified(lease, 1);
-    if (stored === undefined) throw new Error("it is stored");
+    const stored =
+      (await stage.submissions.peekCertified(lease, 1))[0] ?? expect.fail("it is stored");
     await stage.submissions.uncertify(lease, stored.id);
-    expect(await stage.state("a")).toBe("QUEUED");
+    expect(await stage.states("a")).toBe("QUEUED");
     stage.wake();
     await stage.clock.advance(1_000);
-    expect(await stage.state("a")).toBe("CERTIFIED");
+    expect(await stage.states("a")).toBe("CERTIFIED");
   });
 
   test("that come later never change a batch that is being signed, and full batches go at once", async () => {
@@ -226,21 +219,14 @@ describe("queued results", () => {
     stage.trustees.refused.add(txIdOf("forged"));
     await stage.queue("a", "forged", "b", "c");
     await stage.clock.advance(MINUTE_MS);
-    expect(await Promise.all(["a", "b", "c"].map((id) => stage.state(id)))).toEqual(
-      Array(3).fill("CERTIFIED"),
-    );
+    expect(await stage.states("a", "b", "c")).toBe("CERTIFIED CERTIFIED CERTIFIED");
     await stage.queue("later");
     await stage.clock.advance(10 * MINUTE_MS);
-    expect([await stage.state("later"), await stage.state("forged")]).toEqual([
-      "CERTIFIED",
-      "QUEUED",
-    ]);
+    expect(await stage.states("later", "forged")).toBe("CERTIFIED QUEUED");
     expect(stage.problems.text).toContain("1 transactions wait");
+    const message = "trustees run and do not sign what PostgreSQL says of a transaction";
     expect(stage.logger.records).toContainEqual(
-      expect.objectContaining({
-        level: "error",
-        message: "trustees run and do not sign what PostgreSQL says of a transaction",
-      }),
+      expect.objectContaining({ level: "error", message }),
     );
   });
 
@@ -248,12 +234,11 @@ describe("queued results", () => {
     const { set } = stage.cluster;
     const terms = { validUntilSeconds: 4_000_000_000, threshold: 4 };
     stage.counting = [unwrap(changeThreshold(set, terms)), set];
-    const [newcomer] = stage.cluster.nodes;
-    if (newcomer !== undefined) stage.trustees.away.add(newcomer.certifier.address);
+    stage.trustees.away.add(nodeAt(stage.cluster, 0).certifier.address);
     await stage.lead();
     await stage.queue("a");
     await stage.clock.advance(MINUTE_MS);
-    expect(await stage.state("a")).toBe("CERTIFIED");
+    expect(await stage.states("a")).toBe("CERTIFIED");
     const certificate = await stage.submissions.certificateOf(txIdOf("a"));
     expect(certificate?.batch.charter).toBe(set.fingerprint);
   });
@@ -278,7 +263,7 @@ test("a new leader goes on with what was asked for, and asks for nothing twice",
   await stage.trustees.start();
   await stage.lead();
   await stage.clock.advance(100);
-  expect([await stage.state("a"), await stage.state("b")]).toEqual(["CERTIFIED", "CERTIFIED"]);
+  expect(await stage.states("a", "b")).toBe("CERTIFIED CERTIFIED");
   expect(stage.askedIds()).toEqual([["a", "b"]]);
   expect(await stage.store.asked()).toEqual([]);
 });
@@ -288,8 +273,7 @@ test("a signature counts only for the trustee who gave it", async () => {
   stage.trustees.isRunning = false;
   await stage.queue("a");
   await stage.clock.advance(100);
-  const [asked] = await stage.store.asked();
-  if (asked === undefined) throw new Error("one was asked for");
+  const asked = (await stage.store.asked())[0] ?? expect.fail("one was asked for");
   // One trustee signs in the name of all.
   const forged = nodeAt(stage.cluster, 0).certifier.sign(
     signingDigest(asked.id, stage.chain.domain),
@@ -297,7 +281,7 @@ test("a signature counts only for the trustee who gave it", async () => {
   for (const { certifier } of stage.cluster.nodes)
     await stage.store.answer(asked.id, certifier.address, forged);
   await stage.clock.advance(5_000);
-  expect(await stage.state("a")).toBe("QUEUED");
+  expect(await stage.states("a")).toBe("QUEUED");
 });
 
 test("what was asked for under a charter that counts no more is signed under the next one", async () => {

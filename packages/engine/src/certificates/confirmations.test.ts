@@ -1,25 +1,20 @@
-import { decideClaim, decideConfirm, onlySet, type TxId } from "@quorate/core";
+import { decideConfirm, onlySet, type TxId } from "@quorate/core";
 import {
   type ChainFault,
-  castVotes,
   MemoryChain,
   type MemoryLogger,
-  MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
-  SharedTally,
   SimClock,
-  testCluster,
   valueOf,
-  vote,
 } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { nodeMetrics } from "../telemetry/metrics.ts";
 import { Confirmations, type Standing } from "./confirmations.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import { peek, tx } from "../testing/node-world.ts";
+import { CLUSTER, Tally } from "../testing/cosigner-world.ts";
 
-const CLUSTER = testCluster({ trustees: 4, threshold: 3 });
 const SEVEN = valueOf(7);
 const SUBMITTED: Standing = { status: "SUBMITTED", final: false, value: null };
 const CONFIRMED: Standing = { status: "CONFIRMED", final: true, value: SEVEN };
@@ -27,7 +22,7 @@ const UNSURE: Standing = { status: "CONFIRMED", final: false, value: SEVEN };
 
 let clock: SimClock;
 let chain: MemoryChain;
-let store: MemoryTallyStore;
+let tally: Tally;
 let view: TallyView;
 let confirmations: Confirmations;
 let stop: AbortController;
@@ -47,13 +42,13 @@ beforeEach(async () => {
   };
   chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 2, fault: onCall }, { clock });
   chain.mine(3);
-  store = new MemoryTallyStore(new SharedTally({ clock }), { clock });
-  await store.initCluster(CLUSTER.set);
+  tally = await Tally.open(clock);
   stop = new AbortController();
 });
 afterEach(() => stop.abort());
 
 async function start(endpoints = 2): Promise<void> {
+  const { store } = tally;
   told = [];
   logger = memoryLogger();
   aborted = new Set();
@@ -78,25 +73,23 @@ async function start(endpoints = 2): Promise<void> {
   await clock.advance(10);
 }
 
-/** Voted by all and claimed; confirmed as far as etcd says. */
+/** Voted and claimed; confirmed as far as etcd says. */
 async function submit(id: string, isConfirmed = false): Promise<void> {
-  const txId = tx(id);
-  const { epochVersion } = await store.readConfig();
-  const votes = [0, 1, 2, 3].map((index) => vote(CLUSTER, index, id, 7));
-  await castVotes(store, CLUSTER.set, epochVersion, { txId, votes });
-  const claimed = await store.read(txId);
-  const claim = decideClaim(claimed.snapshot, CLUSTER.set, CLUSTER.verify);
-  if (claim.kind !== "claim") throw new Error(claim.kind);
-  await store.commit([{ version: claimed.version, writes: claim.writes }], epochVersion);
+  await tally.decide(id);
   if (!isConfirmed) return;
-  const { snapshot, version } = await store.read(txId);
+  const { snapshot } = await tally.store.read(tx(id));
   const writes = decideConfirm(snapshot, { txHash: "0x1", blockNumber: "1" });
-  if (writes === null) throw new Error("a claimed transaction is confirmed");
-  await store.commit([{ version, writes }], epochVersion);
+  await tally.commit(tx(id), writes ?? expect.fail("a claimed transaction is confirmed"));
+}
+
+/** Puts 7 into the contract, and so many blocks on top. */
+function plant(id: string, blocks: number): void {
+  chain.plant(tx(id), SEVEN);
+  chain.mine(blocks);
 }
 
 const standing = async (id: string): Promise<Standing> =>
-  confirmations.standingOf((await store.read(tx(id))).snapshot);
+  confirmations.standingOf((await tally.store.read(tx(id))).snapshot);
 
 describe("a transaction", () => {
   test("is confirmed when the contract holds its value at a final block, whatever etcd says", async () => {
@@ -104,8 +97,7 @@ describe("a transaction", () => {
     await submit("a", true);
     await clock.advance(60_000);
     expect([await standing("a"), told]).toEqual([SUBMITTED, []]);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(1);
+    plant("a", 1);
     await clock.advance(20_000);
     expect(await standing("a")).toEqual(SUBMITTED);
     chain.mine(1);
@@ -117,8 +109,7 @@ describe("a transaction", () => {
     await start();
     await submit("a");
     await clock.advance(30_000);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(2);
+    plant("a", 2);
     await clock.advance(15_000);
     expect(await standing("a")).toEqual(CONFIRMED);
   });
@@ -138,8 +129,7 @@ describe("a transaction", () => {
     await start();
     await submit("z");
     await clock.advance(60_000);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(2);
+    plant("a", 2);
     await submit("a", true);
     await clock.advance(1_500);
     expect(await standing("a")).toEqual(CONFIRMED);
@@ -147,8 +137,7 @@ describe("a transaction", () => {
 
   test("that somebody asks for is looked for, and the asker hears when that is done", async () => {
     await start();
-    chain.plant(tx("old"), SEVEN);
-    chain.mine(2);
+    plant("old", 2);
     const looked = peek(confirmations.look(tx("old"), stop).then(() => true));
     await clock.advance(1_500);
     expect(looked.value()).toBe(true);
@@ -191,8 +180,7 @@ describe("endpoints", () => {
   test("that disagree confirm nothing", async () => {
     await start();
     await submit("a", true);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(2);
+    plant("a", 2);
     fault = { disagree: true };
     await clock.advance(60_000);
     expect(await standing("a")).toEqual(SUBMITTED);
@@ -205,8 +193,7 @@ describe("endpoints", () => {
     await submit("a", true);
     await submit("b", true);
     chain.plant(tx("a"), valueOf(8));
-    chain.plant(tx("b"), SEVEN);
-    chain.mine(2);
+    plant("b", 2);
     await start(1);
     view.distrust(tx("b"));
     await clock.advance(60_000);
@@ -231,8 +218,7 @@ describe("endpoints", () => {
     chain.mine(1_100);
     await start();
     await submit("a", true);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(16);
+    plant("a", 16);
     await clock.advance(20_000);
     chain.mine(983);
     await clock.advance(20_000);

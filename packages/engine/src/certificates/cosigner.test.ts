@@ -5,6 +5,7 @@ import {
   checkCertificate,
   orderSignatures,
   type ResultItem,
+  statusWrites,
 } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
 import {
@@ -119,6 +120,18 @@ async function start(
   return { journal, cosigner, stop: () => stop.abort() };
 }
 
+/** Writes the charter to etcd. @returns puts it in force on the chain */
+async function advance({ set }: TestCluster, { store } = tally): Promise<() => void> {
+  const signed = signedCharter(CLUSTER, set, chain.domain, [0, 1, 2, 3]);
+  await store.advanceCharter(signed, (await store.readConfig()).epochVersion);
+  return () => {
+    chain.putInForce(set);
+    chain.mine();
+  };
+}
+
+const enact = async (next: TestCluster, at = tally) => (await advance(next, at))();
+
 describe("results", () => {
   test("that are claimed and voted for are signed, and t signatures are a certificate", async () => {
     for (const index of [0, 1, 2, 3]) await start(index);
@@ -164,20 +177,12 @@ describe("results", () => {
   test("of votes that somebody forged in etcd are not signed", async () => {
     const { journal } = await start(0);
     await tally.vote("a", votesBy([0, 1, 2], "a"));
-    const [genuine] = votesBy([0], "a");
-    if (genuine === undefined) throw new Error("one vote");
+    const genuine = votesBy([0], "a")[0]!;
     const { nodeId } = nodeAt(CLUSTER, 3);
     const forged = { ...genuine, vote: { ...genuine.vote, nodeId } };
-    await tally.commit(tx("a"), {
-      txId: tx("a"),
-      newVotes: [forged],
-      counts: new Map([[SEVEN, 4]]),
-      status: "SUBMITTED",
-      record: null,
-      decision: { kind: "SUBMIT", value: SEVEN },
-      violations: [],
-      bans: [],
-    });
+    const decision = { kind: "SUBMIT", value: SEVEN } as const;
+    const claim = statusWrites(tx("a"), "SUBMITTED", { record: null, decision });
+    await tally.commit(tx("a"), { ...claim, newVotes: [forged], counts: new Map([[SEVEN, 4]]) });
     expect((await tally.store.read(tx("a"))).snapshot).toMatchObject({ claim: SEVEN });
     expect(await tally.ask(results([item("a")]))).toEqual([]);
     await clock.advance(60_000);
@@ -208,11 +213,9 @@ describe("results", () => {
     await start(0);
     await tally.decide("a", "b");
     const next = nextOf(CLUSTER, { threshold: 3 });
-    const signed = signedCharter(CLUSTER, next.set, chain.domain);
-    await tally.store.advanceCharter(signed, (await tally.store.readConfig()).epochVersion);
+    const putInForce = await advance(next);
     expect(await tally.ask(results([item("a")], next.set))).toEqual([]);
-    chain.putInForce(next.set);
-    chain.mine();
+    putInForce();
     await clock.advance(20_000);
     expect(await tally.signersOf(results([item("a")], next.set))).toEqual([0]);
     expect(await tally.ask(results([item("b")]))).toEqual([0]);
@@ -228,19 +231,14 @@ describe("results", () => {
   test("are left to those who were trustees when it was voted: a newcomer has signed no abort of it", async () => {
     await start(0);
     await start(4);
-    const advance = async ({ set }: TestCluster): Promise<void> => {
-      const signed = signedCharter(CLUSTER, set, chain.domain, [0, 1, 2, 3]);
-      await tally.store.advanceCharter(signed, (await tally.store.readConfig()).epochVersion);
-      chain.putInForce(set);
-      chain.mine();
-      await clock.advance(20_000);
-    };
     const four = nextOf(CLUSTER, { threshold: 3, trustees: CLUSTER.set.trustees.slice(0, 4) });
-    await advance(four);
+    await enact(four);
+    await clock.advance(20_000);
     await tally.vote("a", votesBy([0, 1, 2], "a", 7, four), four.set);
     await tally.claim("a", four.set);
     const five = nextOf(four, { trustees: CLUSTER.set.trustees });
-    await advance(five);
+    await enact(five);
+    await clock.advance(20_000);
     expect(await tally.ask(results([item("a")], five.set))).toEqual([0]);
   });
 });
@@ -306,10 +304,7 @@ describe("one outcome a transaction, for ever", () => {
     const later = await Tally.open(clock);
     await later.abort("a");
     const next = nextOf(CLUSTER, { threshold: 3 });
-    const signed = signedCharter(CLUSTER, next.set, chain.domain);
-    await later.store.advanceCharter(signed, (await later.store.readConfig()).epochVersion);
-    chain.putInForce(next.set);
-    chain.mine();
+    await enact(next, later);
     await start(0, { journal: first.journal.restarted(), at: later, endpoints });
     await later.store.ask({ ...aborts("a"), charter: next.set.fingerprint });
     await clock.advance(DAY_MS - 60_000);
@@ -354,30 +349,21 @@ describe("aborts", () => {
     await tally.decide("b");
     expect(await tally.ask(aborts("a", "b"))).toEqual([]);
     expect(await tally.ask(aborts("a"))).toEqual([0, 1, 2]);
-    expect(running.map(({ cosigner }) => cosigner.isAborted(tx("a")))).toEqual([
-      false,
-      false,
-      false,
-    ]);
+    const finals = () => running.map(({ cosigner }) => cosigner.isAborted(tx("a")));
+    expect(finals()).toEqual([false, false, false]);
     await start(3);
     await clock.advance(1_000);
-    expect(running.map(({ cosigner }) => cosigner.isAborted(tx("a")))).toEqual([true, true, true]);
+    expect(finals()).toEqual([true, true, true]);
   });
 
   test("are not final while the charter before counts: its trustees may have signed a result", async () => {
     const running = [await start(0), await start(1), await start(2), await start(3)];
     const next = nextOf(CLUSTER, { threshold: 3, trustees: CLUSTER.set.trustees.slice(0, 4) });
-    const signed = signedCharter(CLUSTER, next.set, chain.domain);
-    await tally.store.advanceCharter(signed, (await tally.store.readConfig()).epochVersion);
-    chain.putInForce(next.set);
-    chain.mine();
+    await enact(next, tally);
     await clock.advance(20_000);
     const finalOf = async (id: string): Promise<readonly boolean[]> => {
-      await tally.vote(
-        id,
-        [0, 1, 2, 3].flatMap((i) => votesBy([i], id, i, next)),
-        next.set,
-      );
+      const split = [0, 1, 2, 3].flatMap((i) => votesBy([i], id, i, next));
+      await tally.vote(id, split, next.set);
       const batch = { ...aborts(id), charter: next.set.fingerprint };
       expect(await tally.ask(batch)).toEqual([0, 1, 2, 3]);
       return running.map(({ cosigner }) => cosigner.isAborted(tx(id)));

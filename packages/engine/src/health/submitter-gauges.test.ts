@@ -7,26 +7,20 @@ let world: SenderWorld;
 let gauges: SubmitterGauges;
 let lastBackup: () => Promise<number>;
 
+const forbidden = () => Promise.reject(new Error("permission denied for table backup_made"));
+const gone = (): never => {
+  throw new Error("connect ECONNREFUSED");
+};
 const value = (name: string): number | null => world.metrics.value(name);
 
 beforeEach(() => {
   world = new SenderWorld();
-  const { submissions, chain, clock, logger, metrics } = world;
+  const { submissions, chain, clock, logger, metrics, problems } = world;
   const signer = memoryChainSigner(world.sender.address);
   lastBackup = async () => 0;
-  gauges = new SubmitterGauges(
-    { kind: "confirmations", blocks: 2 },
-    {
-      submissions,
-      chain,
-      signer,
-      lastBackupSeconds: () => lastBackup(),
-      clock,
-      logger,
-      problems: world.problems,
-      metrics,
-    },
-  );
+  const parts = { submissions, chain, signer, clock, logger, problems, metrics };
+  const finality = { kind: "confirmations", blocks: 2 } as const;
+  gauges = new SubmitterGauges(finality, { ...parts, lastBackupSeconds: () => lastBackup() });
 });
 
 describe("what a submitter looks at", () => {
@@ -74,9 +68,7 @@ describe("what a submitter looks at", () => {
     lastBackup = async () => 1_700_000_000;
     await gauges.look();
     expect(value(name)).toBe(1_700_000_000);
-    lastBackup = async () => {
-      throw new Error("permission denied for table backup_made");
-    };
+    lastBackup = forbidden;
     await gauges.look();
     expect(value(name)).toBeNaN();
     lastBackup = async () => 1_700_000_001;
@@ -85,9 +77,7 @@ describe("what a submitter looks at", () => {
   });
 
   test("is the queue and PostgreSQL's health also where the role may not read when the last backup was", async () => {
-    lastBackup = async () => {
-      throw new Error("permission denied for table backup_made");
-    };
+    lastBackup = forbidden;
     world.senderWith(await world.lead());
     await world.queue("a");
     await gauges.look();
@@ -99,9 +89,7 @@ describe("what a submitter looks at", () => {
   });
 
   test("says that PostgreSQL is away, and looks at the chain all the same", async () => {
-    world.storeFault = () => {
-      throw new Error("gone");
-    };
+    world.storeFault = gone;
     await gauges.look();
     expect(value("postgres_up")).toBe(0);
     expect(value("submitter_balance_ether")).toBe(1);
@@ -128,9 +116,7 @@ describe("what a submitter looks at", () => {
 
   test("is told once for each server that is away, by a process that stands by too", async () => {
     world.chainFault = () => ({ fail: true });
-    world.storeFault = () => {
-      throw new Error("connect ECONNREFUSED");
-    };
+    world.storeFault = gone;
     await gauges.look();
     expect(world.problems.all.map(({ name }) => name).toSorted()).toEqual([
       "chain endpoint",

@@ -31,19 +31,11 @@ const present = (index: number): Change => {
   const presence = { nodeId, peerId, addresses: [], apiUrl: null, version: "1", startedAtMs: 1 };
   return { kind: "presence", peerId, presence };
 };
-const refresh = (...open: readonly number[]): void =>
-  board.refresh(
-    cluster.set,
-    view,
-    {
-      listening: [],
-      connections: open.map(connected),
-      mesh: [],
-      subscribers: [],
-      self: nodeAt(cluster, 0).peerId,
-    },
-    [{ name: "etcd", ok: true }],
-  );
+function refresh(...open: readonly number[]): void {
+  const peers = { connections: open.map(connected), self: nodeAt(cluster, 0).peerId };
+  const status = { listening: [], mesh: [], subscribers: [], ...peers };
+  board.refresh(cluster.set, view, status, [{ name: "etcd", ok: true }]);
+}
 
 function apply(...changes: readonly Change[]): void {
   const set: ChangeSet = { revision: ++revision, changes };

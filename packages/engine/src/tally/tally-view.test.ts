@@ -2,10 +2,10 @@ import {
   decide,
   decideClaim,
   decideConfirm,
-  doubleVotingEvidence,
   type EvidenceGrade,
   isArchived,
   type PeerId,
+  statusWrites,
   type TxSnapshot,
   type TxWrites,
 } from "@quorate/core";
@@ -20,14 +20,12 @@ import {
   vote,
 } from "@quorate/testkit";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { TallyView } from "./tally-view.ts";
+import { doubleOffence } from "../testing/node-world.ts";
 
-const cluster = testCluster({
-  trustees: 5,
-  threshold: 4,
-  rules: { policy: "quarantine-and-continue" },
-});
+const rules = { policy: "quarantine-and-continue" } as const;
+const cluster = testCluster({ trustees: 5, threshold: 4, rules });
 const IDS = ["a", "b", "c", "d"] as const;
 
 /** A store whose history is written one decision at a time. */
@@ -81,15 +79,8 @@ class Tally {
       return claim.kind === "claim" ? claim.writes : null;
     }
     const votes = step.kind === "vote" ? [vote(cluster, step.node, base.txId, step.value)] : [];
-    return decide(
-      base,
-      { votes, nowMs: 1, deadlinePassed: step.kind === "deadline" },
-      {
-        set: cluster.set,
-        bans: await this.bans(),
-        verify: cluster.verify,
-      },
-    ).writes;
+    const input = { votes, nowMs: 1, deadlinePassed: step.kind === "deadline" };
+    return decide(base, input, { ...cluster, bans: await this.bans() }).writes;
   }
 
   async do(step: Step): Promise<void> {
@@ -113,31 +104,16 @@ type Decided =
 type Step = Decided | { readonly kind: "purge"; readonly id: string; readonly level: PurgeLevel };
 
 const id = fc.constantFrom(...IDS);
+const often = <T>(weight: number, arbitrary: fc.Arbitrary<T>) => ({ weight, arbitrary });
+const named = <const Kind>(kind: Kind) => ({ kind: fc.constant(kind), id });
 const decided: fc.Arbitrary<Decided> = fc.oneof(
-  {
-    weight: 10,
-    arbitrary: fc.record({
-      kind: fc.constant("vote" as const),
-      id,
-      node: fc.integer({ min: 0, max: 4 }),
-      value: fc.constantFrom(7, 7, 7, 8),
-    }),
-  },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant("deadline" as const), id }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("claim" as const), id }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("confirm" as const), id }) },
+  often(10, fc.record({ ...named("vote"), node: fc.nat(4), value: fc.constantFrom(7, 7, 7, 8) })),
+  often(1, fc.record(named("deadline"))),
+  often(2, fc.record(named("claim"))),
+  often(2, fc.record(named("confirm"))),
 );
-const steps: fc.Arbitrary<Step> = fc.oneof(
-  { weight: 15, arbitrary: decided },
-  {
-    weight: 3,
-    arbitrary: fc.record({
-      kind: fc.constant("purge" as const),
-      id,
-      level: fc.constantFrom("votes" as const, "all" as const),
-    }),
-  },
-);
+const purge = fc.record({ ...named("purge"), level: fc.constantFrom<PurgeLevel>("votes", "all") });
+const steps: fc.Arbitrary<Step> = fc.oneof(often(15, decided), often(3, purge));
 
 /** Snapshots in a form that compares by content; verified and decoded votes are the same vote. */
 function plain(snapshot: TxSnapshot): object {
@@ -256,132 +232,100 @@ async function decideOnView(tally: Tally, view: TallyView, step: Decided): Promi
   } else view.adopt(outcome.fresh);
 }
 
-const NO_WRITES = {
-  newVotes: [],
-  counts: new Map(),
-  record: null,
-  violations: [],
-  bans: [],
-  decision: null,
-} as const;
-
 describe("single steps", () => {
+  const A = txIdOf("a");
+  let tally: Tally;
+  let view: TallyView;
+
+  beforeEach(async () => {
+    tally = await new Tally().open();
+    view = new TallyView();
+  });
+
+  const follow = () => tally.news().flatMap((set) => [...view.apply(set)]);
+
+  async function cast(id: string, ...nodes: readonly number[]): Promise<void> {
+    for (const node of nodes) await tally.do({ kind: "vote", id, node, value: 7 });
+  }
   test("an own commit is in view before the stream brings it, and its echo changes nothing", async () => {
-    const tally = await new Tally().open();
-    const view = new TallyView();
-    for (const set of tally.news()) view.apply(set);
+    follow();
     await decideOnView(tally, view, { kind: "vote", id: "a", node: 0, value: 7 });
-    const adopted = view.snapshot(txIdOf("a"));
+    const adopted = view.snapshot(A);
     expect(adopted?.snapshot.votes.size).toBe(1);
     const [echo] = tally.news();
     if (echo === undefined) throw new Error("the commit is in the stream");
     // Those who wait for the change are told all the same.
-    expect([...view.apply(echo)]).toEqual([txIdOf("a")]);
-    expect(plain(view.snapshot(txIdOf("a"))?.snapshot ?? ({} as TxSnapshot))).toEqual(
+    expect([...view.apply(echo)]).toEqual([A]);
+    expect(plain(view.snapshot(A)?.snapshot ?? ({} as TxSnapshot))).toEqual(
       plain((await tally.read("a")).snapshot),
     );
   });
 
-  test("a violation that is recorded by itself is told of its transaction", async () => {
-    const tally = await new Tally().open();
-    const view = new TallyView();
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
-    for (const set of tally.news()) view.apply(set);
-    const { nodeId, peerId } = nodeAt(cluster, 4);
-    const evidence = doubleVotingEvidence(vote(cluster, 4, "a", 7), vote(cluster, 4, "a", 8));
-    const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-    await tally.store.recordViolation({
-      violation: { ...who, txId: txIdOf("a"), type: "DOUBLE_VOTING", detectedAtMs: 0 },
-      ban: { ...who, reason: "DOUBLE_VOTING", bannedAtMs: 0 },
-    });
-    const [set] = tally.news();
-    expect(set && [...view.apply(set)]).toEqual([txIdOf("a")]);
-    expect(view.violations(txIdOf("a")).get(nodeId)).toEqual(new Set(["DOUBLE_VOTING"]));
-  });
-
-  test("a violation that was recorded by itself is not hidden by what was read or decided before it", async () => {
-    const tally = await new Tally().open();
-    const view = new TallyView();
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
-    for (const set of tally.news()) view.apply(set);
-    const before = await tally.store.read(txIdOf("a"));
-    const { nodeId, peerId } = nodeAt(cluster, 4);
-    const evidence = doubleVotingEvidence(vote(cluster, 4, "a", 7), vote(cluster, 4, "a", 8));
-    const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-    await tally.store.recordViolation({
-      violation: { ...who, txId: txIdOf("a"), type: "DOUBLE_VOTING", detectedAtMs: 0 },
-      ban: { ...who, reason: "DOUBLE_VOTING", bannedAtMs: 0 },
-    });
-    for (const set of tally.news()) view.apply(set);
+  test("a violation recorded by itself touches its transaction, and no older read or decision hides it", async () => {
+    await cast("a", 0);
+    follow();
+    const before = await tally.read("a");
+    await tally.store.recordViolation(doubleOffence(cluster, 4, "a"));
+    expect(follow()).toEqual([A]);
+    const expected = new Map([[nodeAt(cluster, 4).nodeId, new Set(["DOUBLE_VOTING"])]]);
+    expect(view.violations(A)).toEqual(expected);
     view.adopt(before);
-    expect(view.violations(txIdOf("a")).get(nodeId)).toEqual(new Set(["DOUBLE_VOTING"]));
-    const writes = {
-      ...NO_WRITES,
-      txId: txIdOf("a"),
-      status: "COLLECTING",
-    } as const;
+    expect(view.violations(A)).toEqual(expected);
+    const writes = statusWrites(A, "COLLECTING", { record: null, decision: null });
     view.adoptCommit(before, writes, view.revision + 1n);
-    expect(view.violations(txIdOf("a")).get(nodeId)).toEqual(new Set(["DOUBLE_VOTING"]));
+    expect(view.violations(A)).toEqual(expected);
   });
 
   test("a transaction that was there before the view began is not decided upon unread", async () => {
-    const tally = await new Tally().open();
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
+    await cast("a", 0);
     tally.news();
-    const view = new TallyView();
     const [open] = await tally.store.listTransactions({ after: null, limit: 10 });
     if (open === undefined) throw new Error("one transaction is open");
     view.noteExisting(open.txId, open.status, open.record);
     expect(view.status(open.txId)).toBe("COLLECTING");
     expect(view.snapshot(open.txId)).toBeNull();
     // Changes that come meanwhile do not make it whole.
-    await tally.do({ kind: "vote", id: "a", node: 1, value: 7 });
-    for (const set of tally.news()) view.apply(set);
+    await cast("a", 1);
+    follow();
     expect(view.snapshot(open.txId)).toBeNull();
     view.adopt(await tally.read("a"));
     expect(view.snapshot(open.txId)?.snapshot.votes.size).toBe(2);
   });
 
   test("a read that the stream has overtaken does not hide what came since", async () => {
-    const tally = await new Tally().open();
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
+    await cast("a", 0);
     const slow = await tally.read("a");
-    const view = new TallyView();
-    view.noteExisting(txIdOf("a"), "COLLECTING", null as never);
+    view.noteExisting(A, "COLLECTING", null as never);
     for (let node = 1; node < 4; node++) await tally.do({ kind: "vote", id: "a", node, value: 7 });
     for (const set of tally.news().slice(2)) view.apply(set);
-    expect(view.status(txIdOf("a"))).toBe("THRESHOLD_REACHED");
+    expect(view.status(A)).toBe("THRESHOLD_REACHED");
     view.adopt(slow);
-    expect(view.status(txIdOf("a"))).toBe("THRESHOLD_REACHED");
+    expect(view.status(A)).toBe("THRESHOLD_REACHED");
   });
 
   test("a read from before a purge does not bring back what was purged", async () => {
-    const tally = await new Tally().open();
-    const view = new TallyView();
     for (const node of [0, 1]) await tally.do({ kind: "vote", id: "a", node, value: 7 });
     await tally.do({ kind: "deadline", id: "a" });
     const slow = await tally.read("a");
     await tally.do({ kind: "purge", id: "a", level: "all" });
-    for (const set of tally.news()) view.apply(set);
+    follow();
     view.adopt(slow);
-    expect(view.isArchived(txIdOf("a"))).toBe(true);
-    expect(view.status(txIdOf("a"))).toBeNull();
+    expect(view.isArchived(A)).toBe(true);
+    expect(view.status(A)).toBeNull();
   });
 
   test("settled transactions are dropped before open ones", async () => {
-    const tally = await new Tally().open();
-    const view = new TallyView({ entriesMax: 2 });
-    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
+    view = new TallyView({ entriesMax: 2 });
+    await cast("a", 0);
     for (let node = 0; node < 4; node++) await tally.do({ kind: "vote", id: "b", node, value: 7 });
     await tally.do({ kind: "claim", id: "b" });
-    await tally.do({ kind: "vote", id: "c", node: 0, value: 7 });
-    for (const set of tally.news()) view.apply(set);
-    expect(view.recent(10)).toEqual([txIdOf("c"), txIdOf("a")]);
-    expect(view.withStatus("COLLECTING")).toEqual([txIdOf("a"), txIdOf("c")]);
+    await cast("c", 0);
+    follow();
+    expect(view.recent(10)).toEqual([txIdOf("c"), A]);
+    expect(view.withStatus("COLLECTING")).toEqual([A, txIdOf("c")]);
   });
 
   test("a change stream that goes backwards is a broken invariant", () => {
-    const view = new TallyView();
     view.apply({ revision: 2n, changes: [] });
     expect(() => view.apply({ revision: 2n, changes: [] })).toThrow("revisions come in order");
   });

@@ -1,7 +1,10 @@
 import {
   type Charters,
   type CharterTerms,
+  doubleVotingEvidence,
+  LIMITS,
   makeCharter,
+  type NodeId,
   onlySet,
   parseEpoch,
   type RefusedByRules,
@@ -11,17 +14,23 @@ import {
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
-import type { BanEntry, Chain, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/ports";
+import type {
+  BanEntry,
+  Chain,
+  Change,
+  ChangeSet,
+  ClusterConfig,
+  StandaloneViolation,
+  Tracer,
+} from "@quorate/ports";
 import {
   type MemoryAccusationJournal,
-  type MemoryLogger,
-  type MemoryMetrics,
-  MemoryTallyStore,
   memoryAccusationJournal,
   memoryCharterFile,
   memoryLogger,
   memoryMetrics,
   memoryOutcomeJournal,
+  MemoryTallyStore,
   nodeAt,
   SharedTally,
   SimClock,
@@ -30,6 +39,7 @@ import {
   type TestCluster,
   testCluster,
   txIdOf,
+  vote,
 } from "@quorate/testkit";
 import { Accusations } from "../byzantine/accusations.ts";
 import { nodeMetrics } from "../telemetry/metrics.ts";
@@ -41,6 +51,8 @@ import type { TrusteeNodeDependencies } from "../trustee-node.ts";
 import { VotePipeline } from "../voting/vote-pipeline.ts";
 import type { PipelineOptions } from "../voting/vote-pipeline-options.ts";
 import { VoteSpans } from "../telemetry/vote-spans.ts";
+import { provenOffence } from "../byzantine/verify-violation.ts";
+import { type DeadlineDependencies, DeadlineMonitor } from "../voting/deadline-monitor.ts";
 
 export interface WorldOptions {
   readonly trustees?: number;
@@ -55,26 +67,120 @@ export interface WorldOptions {
 }
 
 /** One trustee's pipeline with its view, fed by the change stream as a node does it. */
-export interface WorldNode {
-  readonly name: string;
+export class WorldNode {
+  readonly name: NodeId;
   readonly store: MemoryTallyStore;
   readonly view: TallyView;
   readonly muted: Muted;
   readonly pipeline: VotePipeline;
-  readonly metrics: MemoryMetrics;
-  readonly logger: MemoryLogger;
-  readonly bans: BanEntry[];
   readonly accusations: Accusations;
-  readonly accusationJournal: MemoryAccusationJournal;
-  /** What the rules refused, with why. */
-  readonly refusals: { readonly vote: VerifiedVote; readonly code: RefusedByRules }[];
-  /** What it asked the store, oldest first. */
-  readonly operations: TallyOperation[];
   readonly spans: VoteSpans | undefined;
+  readonly metrics = memoryMetrics();
+  readonly logger = memoryLogger();
+  readonly bans: BanEntry[] = [];
+  readonly accusationJournal = memoryAccusationJournal();
+  /** What the rules refused, with why. */
+  readonly refusals: { readonly vote: VerifiedVote; readonly code: RefusedByRules }[] = [];
+  /** What it asked the store, oldest first. */
+  readonly operations: TallyOperation[] = [];
   /** Faults of its calls, taken from the front; then `fault`. */
-  readonly faults: { readonly operation: TallyOperation; readonly fault: TallyFault }[];
-  fault: (operation: TallyOperation) => TallyFault | null;
+  readonly faults: { readonly operation: TallyOperation; readonly fault: TallyFault }[] = [];
+  fault: (operation: TallyOperation) => TallyFault | null = () => null;
+  readonly #world: World;
+
+  constructor(world: World, index: number, first: ClusterConfig, options: WorldOptions) {
+    const { clock, signal, cluster } = world;
+    const { nodeId, peerId } = nodeAt(cluster, index);
+    const { tracer, viewEntriesMax: entriesMax = LIMITS.viewTransactionsMax } = options;
+    let config = first;
+    this.#world = world;
+    this.name = nodeId;
+    this.view = new TallyView({ entriesMax });
+    this.store = new MemoryTallyStore(
+      world.shared,
+      { clock },
+      { name: nodeId, fault: ({ operation }) => this.#faultOf(operation) },
+    );
+    this.spans = tracer && new VoteSpans({ tracer, clock, nodeId });
+    this.muted = new Muted({ ...this.#parts(), config: () => config });
+    this.pipeline = new VotePipeline(
+      config,
+      { nodeId, ...PIPELINE, ...options.pipeline },
+      {
+        ...this.#parts(),
+        metrics: nodeMetrics(this.metrics),
+        charters: { closedAt: () => null },
+        onConflict: (one, other) => this.accusations.conflict(one, other),
+        onRefused: (refused, code) => {
+          this.refusals.push({ vote: refused, code });
+          if (code !== "EQUIVOCATION") this.accusations.refused(refused);
+        },
+      },
+    );
+    this.accusations = this.accusationsOver(this.accusationJournal);
+    const onChanges = async (set: ChangeSet): Promise<void> => {
+      const touched = this.view.apply(set);
+      if (set.changes.some((change) => change.kind === "config")) {
+        config = await this.store.readConfig();
+        world.sets = config.sets;
+        this.pipeline.setConfig(config);
+      }
+      this.muted.onChanges(set);
+      this.pipeline.onView(touched);
+    };
+    void this.store.watch(0n, onChanges, { signal });
+    const presence = { peerId, nodeId, addresses: [], apiUrl: null, version: "0", startedAtMs: 0 };
+    void this.store.announce(presence, 3_600, { signal });
+  }
+
+  /** Hears these trustees' votes. */
+  hear(txId: string, voters: readonly number[], value = 7, under = this.#world.cluster): void {
+    for (const voter of voters) this.pipeline.offer(vote(under, voter, txId, value));
+  }
+
+  /** Hands a trustee's vote in, and waits for its outcome. */
+  record(txId: string, voter: number, value = 7, under = this.#world.cluster) {
+    return this.pipeline.record(vote(under, voter, txId, value));
+  }
+
+  /** From now on, until `fault` is set again. */
+  failCommits(): void {
+    this.fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
+  }
+
+  accusationsOver(journal: MemoryAccusationJournal): Accusations {
+    const record = (one: VerifiedVote) => this.pipeline.record(one);
+    const metrics = nodeMetrics(memoryMetrics());
+    return new Accusations({ ...this.#parts(), journal, metrics, record });
+  }
+
+  /** Runs a deadline monitor until the world ends. The caller tells it of changes. */
+  monitor(more: Partial<DeadlineDependencies> = {}): DeadlineMonitor {
+    const options = { nodeId: this.name, staggerMs: 250, intervalMs: 200 };
+    const monitor = new DeadlineMonitor(options, { ...this.#parts(), ...more });
+    void monitor.run(this.#world);
+    return monitor;
+  }
+
+  #parts() {
+    const { store, view, muted, pipeline, logger, spans } = this;
+    const { clock, cluster } = this.#world;
+    const onBan = (ban: BanEntry): void => {
+      view.setBan(ban.peerId, ban);
+      this.bans.push(ban);
+    };
+    const shared = { clock, verify: cluster.verify, sets: () => this.#world.sets };
+    return { ...shared, store, view, muted, pipeline, logger, spans, onBan };
+  }
+
+  #faultOf(operation: TallyOperation): TallyFault | null {
+    this.operations.push(operation);
+    const at = this.faults.findIndex((f) => f.operation === operation);
+    return at >= 0 ? (this.faults.splice(at, 1)[0]?.fault ?? null) : this.fault(operation);
+  }
 }
+
+export const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
 
 /** Several pipelines over one tally in memory, under one simulated clock. */
 export class World {
@@ -87,10 +193,9 @@ export class World {
   readonly store: MemoryTallyStore = new MemoryTallyStore(this.shared, { clock: this.clock });
   readonly history: ChangeSet[] = [];
   readonly #ended = new AbortController();
-  readonly #options: WorldOptions;
+  readonly signal = this.#ended.signal;
 
   private constructor(options: WorldOptions) {
-    this.#options = options;
     this.cluster = testCluster({
       trustees: options.trustees ?? 5,
       threshold: options.threshold ?? 4,
@@ -102,13 +207,29 @@ export class World {
   static async open(options: WorldOptions = {}): Promise<World> {
     const world = new World(options);
     await world.store.initCluster(world.cluster.set);
-    void world.store.watch(0n, (set) => void world.history.push(set), {
-      signal: world.#ended.signal,
-    });
+    void world.store.watch(0n, (set) => void world.history.push(set), world);
     const running = options.running ?? world.cluster.nodes.length;
-    for (let i = 0; i < running; i++) await world.#add(i);
+    for (let i = 0; i < running; i++)
+      world.nodes.push(new WorldNode(world, i, await world.config(), options));
     await world.clock.advance(1);
     return world;
+  }
+
+  /** The first node. */
+  get node(): WorldNode {
+    return this.at(0);
+  }
+
+  at(index: number): WorldNode {
+    const node = this.nodes[index];
+    if (node === undefined) throw new Error(`no node ${index} runs`);
+    return node;
+  }
+
+  /** Every node hears these trustees' votes. Then so much time passes. */
+  async hear(txId: string, voters: readonly number[], ms: number, value = 7): Promise<void> {
+    for (const node of this.nodes) node.hear(txId, voters, value);
+    await this.clock.advance(ms);
   }
 
   async config(): Promise<ClusterConfig> {
@@ -128,9 +249,8 @@ export class World {
 
   /** The nodes in the order in which they write a transaction: its owner first. */
   byRank(txId: string): readonly WorldNode[] {
-    const live = this.nodes.map((_, i) => nodeAt(this.cluster, i).nodeId);
-    const rank = (node: WorldNode): number =>
-      rendezvousRank(txIdOf(txId), nodeAt(this.cluster, this.nodes.indexOf(node)).nodeId, live);
+    const live = this.nodes.map(({ name }) => name);
+    const rank = ({ name }: WorldNode): number => rendezvousRank(txIdOf(txId), name, live);
     return this.nodes.toSorted((a, b) => rank(a) - rank(b));
   }
 
@@ -151,116 +271,19 @@ export class World {
     await Promise.all(this.nodes.map((node) => node.store.stop()));
     await this.store.stop();
   }
+}
 
-  async #add(index: number): Promise<void> {
-    const { nodeId, peerId } = nodeAt(this.cluster, index);
-    const logger = memoryLogger();
-    const metrics = memoryMetrics();
-    const view = new TallyView(
-      this.#options.viewEntriesMax === undefined
-        ? {}
-        : { entriesMax: this.#options.viewEntriesMax },
-    );
-    const bans: BanEntry[] = [];
-    const onBan = (ban: BanEntry): void => {
-      view.setBan(ban.peerId, ban);
-      bans.push(ban);
-    };
-    const refusals: WorldNode["refusals"] = [];
-    const accusationJournal = memoryAccusationJournal();
-    const operations: TallyOperation[] = [];
-    const faults: WorldNode["faults"] = [];
-    const store = new MemoryTallyStore(
-      this.shared,
-      { clock: this.clock },
-      {
-        name: nodeId,
-        fault: ({ operation }) => {
-          operations.push(operation);
-          const at = faults.findIndex((f) => f.operation === operation);
-          if (at >= 0) return faults.splice(at, 1)[0]?.fault ?? null;
-          return node.fault(operation);
-        },
-      },
-    );
-    const { tracer } = this.#options;
-    const spans =
-      tracer === undefined ? undefined : new VoteSpans({ tracer, clock: this.clock, nodeId });
-    let config = await this.config();
-    const muted = new Muted({ view, config: () => config, verify: this.cluster.verify });
-    const pipeline = new VotePipeline(
-      config,
-      {
-        nodeId,
-        windowMs: 4,
-        staggerMs: 150,
-        batchMax: 100,
-        batchesInFlightMax: 4,
-        ...this.#options.pipeline,
-      },
-      {
-        store,
-        view,
-        clock: this.clock,
-        logger,
-        metrics: nodeMetrics(metrics),
-        verify: this.cluster.verify,
-        charters: { closedAt: () => null },
-        spans,
-        muted,
-        onBan,
-        onConflict: (first, second) => accusations.conflict(first, second),
-        onRefused: (refused, code) => {
-          refusals.push({ vote: refused, code });
-          if (code !== "EQUIVOCATION") accusations.refused(refused);
-        },
-      },
-    );
-    const accusations = new Accusations({
-      store,
-      journal: accusationJournal,
-      view,
-      clock: this.clock,
-      logger,
-      metrics: nodeMetrics(memoryMetrics()),
-      sets: () => this.sets,
-      verify: this.cluster.verify,
-      record: (vote) => pipeline.record(vote),
-      onBan,
-    });
-    const node: WorldNode = {
-      name: nodeId,
-      store,
-      view,
-      muted,
-      pipeline,
-      metrics,
-      logger,
-      bans,
-      accusations,
-      accusationJournal,
-      refusals,
-      operations,
-      spans,
-      faults,
-      fault: () => null,
-    };
-    this.nodes.push(node);
-    const { signal } = this.#ended;
-    const onChanges = async (set: ChangeSet): Promise<void> => {
-      const touched = view.apply(set);
-      if (set.changes.some((change) => change.kind === "config")) {
-        config = await store.readConfig();
-        this.sets = config.sets;
-        pipeline.setConfig(config);
-      }
-      muted.onChanges(set);
-      pipeline.onView(touched);
-    };
-    void store.watch(0n, onChanges, { signal });
-    const presence = { peerId, nodeId, addresses: [], apiUrl: null, version: "0", startedAtMs: 0 };
-    void store.announce(presence, 3_600, { signal });
-  }
+/** What is recorded when a trustee has voted 7 and 8. */
+export function doubleOffence(
+  cluster: TestCluster,
+  index: number,
+  txId = "tx",
+): StandaloneViolation {
+  const evidence = doubleVotingEvidence(
+    vote(cluster, index, txId, 7),
+    vote(cluster, index, txId, 8),
+  );
+  return provenOffence({ ...nodeAt(cluster, index), txId: tx(txId) }, evidence, 0);
 }
 
 /** What a node knows of its cluster's contract, with a disk that is empty at first. */

@@ -1,32 +1,35 @@
 import {
   concatBytes,
+  decodeFrame,
   emptySnapshot,
   encodeFrame,
   LIMITS,
   onlySet,
+  unwrap,
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
-import type { GossipMessage, StandaloneViolation } from "@quorate/ports";
+import type { StandaloneViolation } from "@quorate/ports";
 import {
-  MemoryNetwork,
   memoryMetrics,
+  MemoryNetwork,
+  minorityOffence,
   nodeAt,
   nodeEd25519,
-  SimClock,
   signedFrame,
-  type TestCluster,
+  SimClock,
   tamper,
   testCluster,
   txIdOf,
   vote,
 } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { Admission, type AdmissionReason } from "./admission.ts";
 import { nodeMetrics } from "../telemetry/metrics.ts";
 import { LoneTransactions } from "./lone-transactions.ts";
 import type { Refusal } from "../receipts/refusal.ts";
 import { TallyView } from "../tally/tally-view.ts";
+import { doubleOffence } from "../testing/node-world.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
 // The last two of it are no trustees of the charter, which has the first five of the same keys.
@@ -88,19 +91,14 @@ class Door {
   hear(author: number, data: Uint8Array, forwarder = 4): string {
     const node = nodeAt(wider, author);
     const envelope = this.#network.seal(node, data);
-    const message: GossipMessage = {
-      topic: envelope.topic,
-      data,
-      author: node.peerId,
-      forwarder: nodeAt(wider, forwarder).peerId,
-      envelope,
-    };
-    return this.#admission.validate(message);
+    const peers = { author: node.peerId, forwarder: nodeAt(wider, forwarder).peerId };
+    return this.#admission.validate({ topic: envelope.topic, data, envelope, ...peers });
   }
 
-  frame(by: number, txId: string, value = 7, from: TestCluster = cluster): Uint8Array {
-    const issuedAtMs = this.clock.nowMs();
-    return encodeFrame(signedFrame(from, by, [{ txId, value, issuedAtMs }]));
+  frame(by: number, ids: string | string[], value = 7, from = cluster, offMs = 0): Uint8Array {
+    const issuedAtMs = this.clock.nowMs() + offMs;
+    const specs = [ids].flat().map((txId) => ({ txId, value, issuedAtMs }));
+    return encodeFrame(signedFrame(from, by, specs));
   }
 
   /** etcd holds these votes on an id now; with none the id has left it. */
@@ -118,40 +116,31 @@ class Door {
   }
 
   ban(node: number, grade: "PROOF" | "OPINION" = "PROOF"): void {
-    const { peerId, nodeId } = nodeAt(wider, node);
-    const reason = grade === "PROOF" ? "DOUBLE_VOTING" : "MINORITY_VOTE";
-    const evidence = { type: "SILENT_FAILURE", nodeId, openedAtMs: 0, deadlineAtMs: 1, voted: [] };
-    this.view.setBan(peerId, {
-      peerId,
-      nodeId,
-      reason,
-      grade,
-      bannedAtMs: 0,
-      evidence: { ...evidence, type: "SILENT_FAILURE" },
-    });
+    const { ban } = (grade === "PROOF" ? doubleOffence : minorityOffence)(cluster, node);
+    this.view.setBan(ban.peerId, ban);
   }
 }
 
+let door: Door;
+beforeEach(() => {
+  door = new Door();
+});
+
 describe("what is let in", () => {
   test("a trustee's votes are verified once for the frame, and taken all", () => {
-    const door = new Door();
-    const issuedAtMs = door.clock.nowMs();
-    const specs = ["a", "b", "c"].map((txId) => ({ txId, value: 7, issuedAtMs }));
-    expect(door.hear(0, encodeFrame(signedFrame(cluster, 0, specs)))).toBe("ACCEPT");
+    expect(door.hear(0, door.frame(0, ["a", "b", "c"]))).toBe("ACCEPT");
     expect(door.offered.map((v) => v.vote.txId)).toEqual(["a", "b", "c"]);
     expect(door.verifications).toBe(1);
     expect(door.metrics.value("votes_received_total", { source: "gossip" })).toBe(3);
   });
 
   test("another's votes, replayed unchanged, count as theirs, and nobody is blamed", () => {
-    const door = new Door();
     expect(door.hear(1, door.frame(0, "a"), 2)).toBe("ACCEPT");
     expect(door.offered.map((v) => v.peerId)).toEqual([nodeAt(cluster, 0).peerId]);
     expect(door.blamed).toEqual([]);
   });
 
   test("a vote that was taken or recorded is a duplicate whenever it was signed, until its id leaves etcd", async () => {
-    const door = new Door();
     expect(door.hear(0, door.frame(0, "a"))).toBe("ACCEPT");
     door.stored("b", vote(cluster, 0, "b", 7));
     await door.clock.advance(1);
@@ -163,18 +152,12 @@ describe("what is let in", () => {
   });
 
   test("a frame that is new in part is let in", () => {
-    const door = new Door();
-    const issuedAtMs = door.clock.nowMs();
-    const spec = (txId: string) => ({ txId, value: 7, issuedAtMs });
-    door.hear(0, encodeFrame(signedFrame(cluster, 0, [spec("a")])));
-    expect(door.hear(0, encodeFrame(signedFrame(cluster, 0, [spec("a"), spec("b")])))).toBe(
-      "ACCEPT",
-    );
+    door.hear(0, door.frame(0, "a"));
+    expect(door.hear(0, door.frame(0, ["a", "b"]))).toBe("ACCEPT");
     expect(door.offered.map((v) => v.vote.txId)).toContain("b");
   });
 
   test("what a full queue refused may come again", () => {
-    const door = new Door();
     const frame = door.frame(0, "a");
     door.full = true;
     expect(door.hear(0, frame)).toBe("IGNORE");
@@ -187,7 +170,6 @@ describe("what is let in", () => {
 
 describe("what is refused, and at what cost", () => {
   test("who is no trustee is ignored, even with a trustee's valid vote", () => {
-    const door = new Door();
     expect(door.hear(6, door.frame(0, "a"))).toBe("IGNORE");
     expect(door.hear(6, Uint8Array.of(1, 2, 3))).toBe("IGNORE");
     expect(door.refused("author_not_trustee")).toBe(2);
@@ -195,7 +177,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("a banned author is ignored, whatever it sends", () => {
-    const door = new Door();
     door.ban(0);
     expect(door.hear(0, door.frame(0, "a"))).toBe("IGNORE");
     expect(door.hear(0, door.frame(1, "a"))).toBe("IGNORE");
@@ -205,7 +186,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("a banned trustee's vote is ignored, whoever brings it, and the bringer goes free", () => {
-    const door = new Door();
     door.ban(0, "PROOF");
     expect(door.hear(1, door.frame(0, "a"))).toBe("IGNORE");
     expect(door.refused("trustee_banned")).toBe(1);
@@ -213,7 +193,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("the vote of a trustee that is out for an opinion is held against it, for two make a proof", () => {
-    const door = new Door();
     door.ban(0, "OPINION");
     expect(door.hear(1, door.frame(0, "a", 7))).toBe("IGNORE");
     expect(door.hear(1, door.frame(0, "a", 8))).toBe("IGNORE");
@@ -223,7 +202,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("each refusal gets a receipt that names reason, author and bytes, and a duplicate gets none", () => {
-    const door = new Door();
     const frame = door.frame(0, "a");
     door.hear(0, frame);
     door.hear(0, frame);
@@ -238,7 +216,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("old messages of an author, replayed by others, do not use up what it may still publish", () => {
-    const door = new Door();
     const old = Array.from({ length: 20 }, (_, i) => door.frame(0, `old${i}`));
     for (const frame of old) door.hear(0, frame, 0);
     const rounds = Math.ceil((2 * framesOf(LIMITS.authorVotes).burst) / old.length);
@@ -248,7 +225,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("an author beyond its rate is ignored until time has passed, and no other pays for it", async () => {
-    const door = new Door();
     const { perSecond, burst } = framesOf(LIMITS.authorVotes);
     const verdicts = Array.from({ length: burst + 5 }, (_, i) =>
       door.hear(0, door.frame(0, `a${i}`)),
@@ -262,50 +238,38 @@ describe("what is refused, and at what cost", () => {
   });
 
   /** Opens transactions, as many in a frame as go. @returns how many were let in */
-  function openMany(door: Door, by: number, count: number, prefix: string, of = cluster): number {
-    const perFrame = 200;
-    const issuedAtMs = door.clock.nowMs();
+  function openMany(by: number, count: number, prefix: string, of = cluster): number {
+    const ids = Array.from({ length: count }, (_, i) => `${prefix}${i}`);
     let accepted = 0;
-    for (let at = 0; at < count; at += perFrame) {
-      const specs = Array.from({ length: Math.min(perFrame, count - at) }, (_, i) => ({
-        txId: `${prefix}${at + i}`,
-        value: 7,
-        issuedAtMs,
-      }));
-      if (door.hear(by, encodeFrame(signedFrame(of, by, specs))) === "ACCEPT")
-        accepted += specs.length;
+    for (let at = 0; at < count; at += 200) {
+      const some = ids.slice(at, at + 200);
+      if (door.hear(by, door.frame(by, some, 7, of)) === "ACCEPT") accepted += some.length;
     }
     return accepted;
   }
 
   test("an author can open only so many transactions that nobody else votes on, and each other has its own share", () => {
-    const door = new Door();
     const max = LIMITS.authorLoneTransactionsMax;
-    expect(openMany(door, 0, max + 400, "a")).toBe(max);
+    expect(openMany(0, max + 400, "a")).toBe(max);
     expect(door.refused("quota")).toBe(2);
-    expect(openMany(door, 1, 200, "b")).toBe(200);
+    expect(openMany(1, 200, "b")).toBe(200);
     // It may still vote on what others opened, in any company.
-    const specs = ["x", "b5"].map((txId) => ({ txId, value: 7, issuedAtMs: door.clock.nowMs() }));
-    expect(door.hear(0, encodeFrame(signedFrame(cluster, 0, specs)))).toBe("ACCEPT");
+    expect(door.hear(0, door.frame(0, ["x", "b5"]))).toBe("ACCEPT");
     expect(door.offered.slice(max + 200).map((v) => v.vote.txId)).toEqual(["b5"]);
   });
 
   test("trustees that are all at their quota still open what enough of them vote on", () => {
-    const door = new Door();
-    for (const by of [0, 1]) openMany(door, by, LIMITS.authorLoneTransactionsMax, `a${by}-`);
+    for (const by of [0, 1]) openMany(by, LIMITS.authorLoneTransactionsMax, `a${by}-`);
     expect([0, 1].map((by) => door.hear(by, door.frame(by, "x")))).toEqual(["IGNORE", "ACCEPT"]);
     expect(door.offered.filter((v) => v.vote.txId === "x")).toHaveLength(2);
   });
 
   test("an id counts for as long as it is lone in etcd, also one that was only found there", async () => {
-    const door = new Door();
     const own = vote(cluster, 0, "old", 7);
     const other = vote(cluster, 1, "old", 7);
-    door.stored("old", own, {
-      ...other,
-      proof: { ...other.proof, signature: own.proof.signature },
-    });
-    openMany(door, 0, LIMITS.authorLoneTransactionsMax - 1, "a");
+    const proof = { ...other.proof, signature: own.proof.signature };
+    door.stored("old", own, { ...other, proof });
+    openMany(0, LIMITS.authorLoneTransactionsMax - 1, "a");
     const isRefused = (txId: string): boolean => door.hear(0, door.frame(0, txId)) === "IGNORE";
     await door.clock.advance(LIMITS.loneTransactionMs);
     expect(isRefused("x1")).toBe(true);
@@ -321,10 +285,9 @@ describe("what is refused, and at what cost", () => {
 
   test("liars who vote on each other's transactions free none of them: an honest voter must be among so many", () => {
     const six = testCluster({ trustees: 6, threshold: 4 });
-    const door = new Door();
     door.sets.set(six.set.epoch, six.set);
     const max = LIMITS.authorLoneTransactionsMax;
-    openMany(door, 0, max, "a", six);
+    openMany(0, max, "a", six);
     const vote = (by: number, txId: string): string => door.hear(by, door.frame(by, txId, 7, six));
     vote(1, "a7");
     expect(vote(0, "x1")).toBe("IGNORE");
@@ -332,10 +295,12 @@ describe("what is refused, and at what cost", () => {
     expect(vote(0, "x1")).toBe("ACCEPT");
   });
 
-  test("bytes that are no frame are rejected before any signature is looked at", () => {
-    const door = new Door();
+  test("bytes that are no frame of one trustee are rejected before any signature is looked at", () => {
     const good = door.frame(0, "a");
+    const one = unwrap(decodeFrame(good));
+    const two = unwrap(decodeFrame(door.frame(1, "a")));
     const bad = [
+      encodeFrame({ ...one, leaves: [...one.leaves, ...two.leaves] }),
       new Uint8Array(0),
       Uint8Array.of(1),
       good.subarray(0, good.length - 1),
@@ -348,22 +313,9 @@ describe("what is refused, and at what cost", () => {
     expect([door.verifications, door.blamed.length]).toEqual([0, 0]);
   });
 
-  test("a frame with votes of two trustees is malformed", () => {
-    const door = new Door();
-    const one = signedFrame(cluster, 0, [{ txId: "a", value: 7, issuedAtMs: door.clock.nowMs() }]);
-    const two = signedFrame(cluster, 1, [{ txId: "a", value: 7, issuedAtMs: door.clock.nowMs() }]);
-    const mixed = encodeFrame({ ...one, leaves: [...one.leaves, ...two.leaves] });
-    expect(door.hear(0, mixed)).toBe("REJECT");
-    expect(door.refused("malformed")).toBe(1);
-  });
-
   test("a vote is stale more than 30 s from now in either direction, and not before", () => {
-    const door = new Door();
     const limit = LIMITS.clockSkewRejectedMs;
-    const at = (offsetMs: number, txId: string): string => {
-      const issuedAtMs = door.clock.nowMs() + offsetMs;
-      return door.hear(0, encodeFrame(signedFrame(cluster, 0, [{ txId, value: 7, issuedAtMs }])));
-    };
+    const at = (offMs: number, id: string) => door.hear(0, door.frame(0, id, 7, cluster, offMs));
     expect([at(-limit, "a"), at(limit, "b")]).toEqual(["ACCEPT", "ACCEPT"]);
     expect([at(-limit - 1, "c"), at(limit + 1, "d")]).toEqual(["IGNORE", "IGNORE"]);
     expect(door.refused("stale")).toBe(2);
@@ -373,17 +325,14 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("stale votes cost only so many signatures, and then none", () => {
-    const door = new Door();
     const { burst } = framesOf(LIMITS.authorSpareVotes);
-    const issuedAtMs = door.clock.nowMs() - LIMITS.clockSkewRejectedMs - 1;
-    for (let i = 0; i < burst + 5; i++)
-      door.hear(0, encodeFrame(signedFrame(cluster, 0, [{ txId: `s${i}`, value: 7, issuedAtMs }])));
+    const offMs = -LIMITS.clockSkewRejectedMs - 1;
+    for (let i = 0; i < burst + 5; i++) door.hear(0, door.frame(0, `s${i}`, 7, cluster, offMs));
     expect([door.verifications, door.held.length]).toEqual([burst, burst]);
     expect(door.refused("stale")).toBe(burst + 5);
   });
 
   test("a vote of another cluster or epoch is ignored, not punished", () => {
-    const door = new Door();
     const elsewhere = testCluster({ trustees: 5, threshold: 4, clusterId: "elsewhere" });
     const later = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
     expect(door.hear(0, door.frame(0, "a", 7, elsewhere))).toBe("IGNORE");
@@ -393,7 +342,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("a vote is verified with the keys of its own epoch", () => {
-    const door = new Door();
     const later = testCluster({ trustees: 5, threshold: 4, epoch: 2, seed: 9 });
     door.sets.set(later.set.epoch, later.set);
     expect(door.hear(0, door.frame(0, "a", 7, later))).toBe("ACCEPT");
@@ -401,7 +349,6 @@ describe("what is refused, and at what cost", () => {
   });
 
   test("a vote in a stranger's name is ignored", () => {
-    const door = new Door();
     expect(door.hear(0, door.frame(6, "a", 7, wider))).toBe("IGNORE");
     expect(door.refused("unknown_trustee")).toBe(1);
   });
@@ -409,7 +356,6 @@ describe("what is refused, and at what cost", () => {
 
 describe("who is to blame", () => {
   test("a tampered vote is the author's fault alone: not the named trustee's, not the forwarder's", () => {
-    const door = new Door();
     const good = door.frame(0, "a");
     // The last byte belongs to the issue time: the frame still decodes.
     const tampered = tamper(good, good.length - 1);
@@ -419,12 +365,7 @@ describe("who is to blame", () => {
       [nodeAt(cluster, 2).peerId, nodeAt(cluster, 2).peerId, "PROOF"],
     ]);
     expect(door.offered).toEqual([]);
-  });
-
-  test("the evidence convinces somebody who has nothing but the trustee set", () => {
-    const door = new Door();
-    const good = door.frame(0, "a");
-    door.hear(2, tamper(good, 5));
+    // The evidence convinces somebody who has nothing but the trustee set.
     const evidence = door.blamed[0]?.violation.evidence;
     if (evidence === undefined) throw new Error("somebody is blamed");
     const finding = verifyEvidence(evidence, onlySet(cluster.set), cluster.verify);
@@ -432,7 +373,6 @@ describe("who is to blame", () => {
   });
 
   test("every byte of a frame is covered: flipped anywhere it is never taken", () => {
-    const door = new Door();
     const good = door.frame(0, "a");
     for (let at = 0; at < good.length; at++) {
       expect(["REJECT", "IGNORE"]).toContain(door.hear(0, tamper(good, at)));
@@ -441,14 +381,12 @@ describe("who is to blame", () => {
   });
 
   test("a forged copy that comes first does not keep the real vote out", () => {
-    const door = new Door();
     const good = door.frame(0, "a");
     expect(door.hear(2, tamper(good, 5))).toBe("REJECT");
     expect(door.hear(0, good)).toBe("ACCEPT");
   });
 
   test("a copy with a broken signature of what is known already is a duplicate, and blames nobody", () => {
-    const door = new Door();
     const good = door.frame(0, "a");
     door.hear(0, good);
     expect(door.hear(2, tamper(good, 5))).toBe("IGNORE");

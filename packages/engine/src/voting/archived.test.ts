@@ -1,14 +1,4 @@
-import {
-  DEFAULT_RULES,
-  decide,
-  emptySnapshot,
-  isArchived,
-  LIMITS,
-  onlySet,
-  type SignedVote,
-  type TxId,
-  type VerifiedVote,
-} from "@quorate/core";
+import { isArchived, LIMITS, onlySet, statusWrites, type TxId } from "@quorate/core";
 import type { PurgeLevel } from "@quorate/ports";
 import {
   MemoryGossip,
@@ -17,32 +7,19 @@ import {
   memoryMetrics,
   memoryVoteJournal,
   nodeAt,
-  TallyFold,
-  testCluster,
-  txIdOf,
   valueOf,
-  vote,
 } from "@quorate/testkit";
 import { afterEach, expect, test } from "vitest";
 import { nodeMetrics } from "../telemetry/metrics.ts";
-import { DeadlineMonitor } from "./deadline-monitor.ts";
-import { peek, tx, World, type WorldNode } from "../testing/node-world.ts";
+import { peek, tx, World } from "../testing/node-world.ts";
 import { VotePublisher } from "./vote-publisher.ts";
 
 let world: World;
 afterEach(() => world?.close());
 
-const cast = (node: WorldNode, voter: number, id: string, value = 7): VerifiedVote => {
-  const signed = vote(world.cluster, voter, id, value);
-  node.pipeline.offer(signed);
-  return signed;
-};
-
-/** Split over three values, and so aborted with nobody to blame. */
+/** Split over four values, and so aborted with nobody to blame. */
 async function abort(id: string): Promise<void> {
-  const [node] = world.nodes;
-  if (node === undefined) throw new Error("a node runs");
-  for (let i = 0; i < 4; i++) cast(node, i, id, 7 + i);
+  for (let i = 0; i < 4; i++) world.node.hear(id, [i], 7 + i);
   await world.clock.advance(1_000);
   expect((await world.snapshot(id)).status).toBe("ABORTED_BYZANTINE");
 }
@@ -62,7 +39,7 @@ test("a vote on an archived transaction is refused for that reason, by a node th
       await purge("tx", level);
       await world.clock.advance(100);
       for (const node of world.nodes) {
-        const late = peek(node.pipeline.record(vote(world.cluster, 4, "tx", 7)));
+        const late = peek(node.record("tx", 4));
         await world.clock.advance(2_000);
         expect(late.value()).toEqual({ kind: "ARCHIVED" });
         expect(node.refusals.at(-1)).toMatchObject({ code: "ARCHIVED" });
@@ -79,48 +56,23 @@ test("two different votes on an archived transaction are a proof all the same", 
   world = await World.open({ running: 1 });
   await abort("tx");
   await purge("tx", "all");
-  const [node] = world.nodes;
-  if (node === undefined) throw new Error("a node runs");
-  cast(node, 4, "tx", 7);
-  await world.clock.advance(1_000);
-  cast(node, 4, "tx", 8);
-  await world.clock.advance(2_000);
-  expect(node.bans.map(({ peerId, grade }) => [peerId, grade])).toEqual([
-    [nodeAt(world.cluster, 4).peerId, "PROOF"],
-  ]);
+  await world.hear("tx", [4], 1_000, 7);
+  await world.hear("tx", [4], 2_000, 8);
+  expect(world.node.bans).toMatchObject([{ nodeId: "node-005", grade: "PROOF" }]);
 });
 
 test("nobody is called silent in a transaction whose votes are archived", async () => {
   world = await World.open({ running: 1, rules: { deadlineMs: 5_000 } });
-  const [node] = world.nodes;
-  if (node === undefined) throw new Error("a node runs");
-  const monitor = new DeadlineMonitor(
-    { nodeId: nodeAt(world.cluster, 0).nodeId, staggerMs: 250, intervalMs: 200 },
-    {
-      sets: () => world.sets,
-      store: node.store,
-      view: node.view,
-      pipeline: node.pipeline,
-      verify: world.cluster.verify,
-      clock: world.clock,
-      logger: node.logger,
-    },
-  );
-  const stop = new AbortController();
-  void monitor.run({ signal: stop.signal });
+  const { node } = world;
+  const monitor = node.monitor();
   const id = "tx";
-  for (let i = 0; i < 4; i++) cast(node, i, id);
-  await world.clock.advance(100);
+  await world.hear(id, [0, 1, 2, 3], 100);
   // Decided and purged before its deadline, as only a mistaken configuration would.
   const { snapshot, version } = await world.store.read(tx(id));
   const { epochVersion } = await world.store.readConfig();
   const decision = { kind: "SUBMIT", value: valueOf(7) } as const;
-  const none = { newVotes: [], counts: new Map(), violations: [], bans: [] };
-  const writes = { txId: tx(id), ...none, record: snapshot.record };
-  await world.store.commit(
-    [{ version, writes: { ...writes, status: "CONFIRMED", decision } }],
-    epochVersion,
-  );
+  const writes = statusWrites(tx(id), "CONFIRMED", { record: snapshot.record, decision });
+  await world.store.commit([{ version, writes }], epochVersion);
   await purge(id, "votes");
   monitor.onView([tx(id)]);
   await world.clock.advance(10_000);
@@ -130,56 +82,11 @@ test("nobody is called silent in a transaction whose votes are archived", async 
   expect(node.operations.filter((name) => name !== "lease")).toHaveLength(operations);
   expect((await world.snapshot(id)).record?.absent).toBeNull();
   expect(node.pipeline.pendingVotes).toBe(0);
-  stop.abort(new Error("the test is over"));
-});
-
-test("decide takes nothing from votes on an archived transaction, whatever else is asked of it", () => {
-  const cluster = testCluster({ trustees: 5, threshold: 4 });
-  const fold = new TallyFold(cluster.set);
-  const txId = txIdOf("tx");
-  fold.commit(txId, { votes: [0, 1, 2, 3].map((i) => vote(cluster, i, txId, 7)) });
-  const decision = { kind: "SUBMIT", value: valueOf(7) } as const;
-  const whole = { ...fold.snapshot(txId), status: "CONFIRMED", decision } as const;
-  const bare = { ...whole, votes: new Map<never, SignedVote>() };
-  const gone = { ...bare, status: null, record: null };
-  const context = {
-    set: cluster.set,
-    config: DEFAULT_RULES,
-    bans: new Map(),
-    verify: cluster.verify,
-  };
-  const input = {
-    votes: [vote(cluster, 4, txId, 8), vote(cluster, 4, txId, 7)],
-    nowMs: 10 ** 12,
-    deadlinePassed: true,
-  };
-  expect(decide(whole, input, context).writes).not.toBeNull();
-  for (const snapshot of [bare, gone])
-    expect(decide(snapshot, input, context)).toEqual({
-      outcomes: [0, 1].map(() => ({ kind: "ARCHIVED" })),
-      writes: null,
-      outage: false,
-      more: false,
-    });
-});
-
-test("silence ends nothing that nobody has voted on, whatever status somebody gave it", () => {
-  const cluster = testCluster({ trustees: 5, threshold: 4 });
-  const context = {
-    set: cluster.set,
-    bans: new Map(),
-    verify: cluster.verify,
-  };
-  const judged = { votes: [], nowMs: 10 ** 12, deadlinePassed: true };
-  for (const status of ["COLLECTING", "THRESHOLD_REACHED"] as const)
-    expect(decide({ ...emptySnapshot(tx("tx")), status }, judged, context).writes).toBeNull();
 });
 
 test("a trustee does not sign again for a transaction that it knows to be archived, or that etcd says is", async () => {
   world = await World.open({ running: 1 });
-  const [node] = world.nodes;
-  if (node === undefined) throw new Error("a node runs");
-  const { cluster, clock } = world;
+  const { node, cluster, clock } = world;
   const signed: TxId[] = [];
   const publisher = new VotePublisher(
     { nodeId: nodeAt(cluster, 0).nodeId, windowMs: 4, intervalMs: 0, frameVotesMax: 256 },
@@ -208,7 +115,7 @@ test("a trustee does not sign again for a transaction that it knows to be archiv
     return outcome.value();
   };
   expect(await castOwn()).toEqual({ kind: "RECORDED" });
-  for (let i = 1; i < 4; i++) cast(node, i, "tx", 7 + i);
+  for (let i = 1; i < 4; i++) node.hear("tx", [i], 7 + i);
   await clock.advance(100);
   await purge("tx", "votes");
   await clock.advance(100);

@@ -1,5 +1,5 @@
 import { votedUnder } from "@quorate/core";
-import { testCluster, txIdOf, valueOf, vote } from "@quorate/testkit";
+import { nodeAt, testCluster, txIdOf, valueOf, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { HeardVotes } from "./heard-votes.ts";
 
@@ -10,25 +10,12 @@ test("votes that were heard are not verified again, and count for nobody and not
   const votes = [0, 1].map((index) => vote(CLUSTER, index, "a", 7));
   for (const each of votes) heard.note(each);
   let verifications = 0;
-  const under = (txId: string, names: readonly number[], charters = [CLUSTER.set]) =>
-    votedUnder(
-      {
-        txId: txIdOf(txId),
-        votes: new Map(
-          votes.flatMap((each, i) => {
-            const name = CLUSTER.set.trustees[names[i] ?? 0]?.nodeId;
-            return name === undefined ? [] : [[name, each] as const];
-          }),
-        ),
-      },
-      valueOf(7),
-      charters,
-      () => {
-        verifications++;
-        return false;
-      },
-      heard.find,
-    );
+  const verify = (): boolean => ++verifications < 0;
+  const under = (txId: string, names: readonly number[], charters = [CLUSTER.set]) => {
+    const placed = new Map(votes.map((one, i) => [nodeAt(CLUSTER, names[i] ?? 0).nodeId, one]));
+    const tx = { txId: txIdOf(txId), votes: placed };
+    return votedUnder(tx, valueOf(7), charters, verify, heard.find);
+  };
   expect(under("a", [0, 1])).toBe(CLUSTER.set);
   expect(verifications).toBe(0);
   expect(heard.find(vote(CLUSTER, 0, "a", 7))).toMatchObject({ value: valueOf(7) });

@@ -1,30 +1,37 @@
-import { LIMITS, type VerifiedVote } from "@quorate/core";
-import { deliveries, nodeAt, prng, testCluster, vote } from "@quorate/testkit";
+import { emptySnapshot, LIMITS, type VerifiedVote } from "@quorate/core";
+import { deliveries, prng, testCluster, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { afterEach, describe, expect, test } from "vitest";
-import { peek, tx, World, type WorldNode, type WorldOptions } from "../testing/node-world.ts";
+import {
+  doubleOffence,
+  peek,
+  tx,
+  World,
+  type WorldNode,
+  type WorldOptions,
+} from "../testing/node-world.ts";
 
 let world: World;
 
-async function open(options: WorldOptions = {}): Promise<World> {
-  world = await World.open(options);
-  return world;
-}
-
 afterEach(() => world.close());
 
-function nodeOf(index: number): WorldNode {
-  const node = world.nodes[index];
-  if (node === undefined) throw new Error(`no node ${index}`);
-  return node;
+/** By default one node runs. @returns the first */
+async function open(options: WorldOptions = { running: 1 }): Promise<WorldNode> {
+  world = await World.open(options);
+  return world.node;
 }
+
+/** Five nodes that all decide before the first commit arrives. */
+async function openRace(running = 5): Promise<void> {
+  await open({ running, pipeline: { staggerMs: 0 } });
+  for (const node of world.nodes) node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
+}
+
+const commitsOf = (node?: WorldNode) => node?.operations.filter((o) => o === "commit").length;
 
 describe("counting", () => {
   test("a vote handed to five pipelines at once counts once", async () => {
-    await open({ pipeline: { staggerMs: 0 } });
-    // All five decide on the empty transaction before the first commit arrives.
-    for (const node of world.nodes)
-      node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
+    await openRace();
     const one = vote(world.cluster, 0, "tx", 7);
     const outcomes = world.nodes.map((node) => node.pipeline.record(one));
     await world.clock.advance(1_000);
@@ -35,12 +42,8 @@ describe("counting", () => {
   });
 
   test("five votes seen by five nodes at once cross the threshold once, with a counter of five", async () => {
-    await open({ pipeline: { staggerMs: 0 } });
-    for (const node of world.nodes)
-      node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
-    const all = world.cluster.nodes.map((_, i) => vote(world.cluster, i, "tx", 7));
-    for (const node of world.nodes) for (const v of all) node.pipeline.offer(v);
-    await world.clock.advance(1_000);
+    await openRace();
+    await world.hear("tx", [0, 1, 2, 3, 4], 1_000);
     const snapshot = await world.snapshot("tx");
     expect(snapshot.status).toBe("THRESHOLD_REACHED");
     expect(snapshot.record?.unanimous).toBe(true);
@@ -49,30 +52,19 @@ describe("counting", () => {
     expect(world.sum("threshold_reached_total")).toBe(1);
   });
 
-  test("an owner that has every vote waits for nothing more", async () => {
+  test("an owner that has every vote waits for nothing more, and writes them in one commit", async () => {
     await open({ running: 1, pipeline: { windowMs: 50 } });
-    const offer = (i: number): boolean => nodeOf(0).pipeline.offer(vote(world.cluster, i, "tx", 7));
-    for (let i = 0; i < 4; i++) offer(i);
-    await world.clock.advance(40);
+    await world.hear("tx", [0, 1, 2, 3], 40);
     expect(world.changes("vote")).toHaveLength(0);
-    offer(4);
-    await world.clock.advance(0);
+    await world.hear("tx", [4], 0);
     expect(world.changes("vote")).toHaveLength(5);
-  });
-
-  test("votes of one transaction that wait together are one commit", async () => {
-    await open({ running: 1 });
-    for (let i = 0; i < 5; i++) nodeOf(0).pipeline.offer(vote(world.cluster, i, "tx", 7));
-    await world.clock.advance(100);
-    expect(nodeOf(0).operations.filter((o) => o === "commit")).toHaveLength(1);
+    expect(commitsOf(world.node)).toBe(1);
     expect(world.changes("status").map((c) => c.status)).toEqual(["THRESHOLD_REACHED"]);
   });
 
   test("lost replies, repeated and reordered deliveries change nothing", async () => {
     const all = ["a", "b", "c"];
-    await open();
-    const { cluster } = world;
-    await world.close();
+    const cluster = testCluster({ trustees: 5, threshold: 4 });
     const every = all.flatMap((id) => cluster.nodes.map((_, i) => vote(cluster, i, id, 7)));
     const runs = fc.asyncProperty(
       fc.tuple(deliveries(every), deliveries(every), deliveries(every)),
@@ -91,7 +83,7 @@ describe("counting", () => {
           };
         for (const [i, group] of groups.entries())
           for (const some of group) {
-            for (const v of some) nodeOf(i).pipeline.offer(v);
+            for (const v of some) world.at(i).pipeline.offer(v);
             await world.clock.advance(random.below(6));
           }
         await world.clock.advance(60_000);
@@ -114,25 +106,18 @@ describe("counting", () => {
 
 describe("races", () => {
   test("everyone who waits gets the outcome of their own vote", async () => {
-    await open({ running: 1 });
-    const cast = (node: number, value: number): Promise<unknown> =>
-      nodeOf(0).pipeline.record(vote(world.cluster, node, "tx", value));
+    const node = await open();
+    const cast = (voter: number, value: number) => node.record("tx", voter, value);
     const all = [cast(0, 7), cast(1, 7), cast(0, 8), cast(2, 7), cast(1, 7)];
     await world.clock.advance(100);
-    expect(await Promise.all(all)).toEqual([
-      { kind: "RECORDED" },
-      { kind: "RECORDED" },
-      { kind: "EQUIVOCATION" },
-      { kind: "RECORDED" },
-      { kind: "RECORDED" },
-    ]);
-    expect(nodeOf(0).operations.filter((o) => o === "commit")).toHaveLength(1);
+    const kinds = (await Promise.all(all)).map(({ kind }) => kind);
+    expect(kinds).toEqual(["RECORDED", "RECORDED", "EQUIVOCATION", "RECORDED", "RECORDED"]);
+    expect(commitsOf(node)).toBe(1);
   });
 
   test("of many dissenters at once each commit convicts as many as it holds, until all are", async () => {
-    await open({ running: 1, trustees: 100, threshold: 67 });
-    for (let i = 0; i < 100; i++)
-      nodeOf(0).pipeline.offer(vote(world.cluster, i, "tx", i < 33 ? 8 : 7));
+    const node = await open({ running: 1, trustees: 100, threshold: 67 });
+    for (let i = 0; i < 100; i++) node.hear("tx", [i], i < 33 ? 8 : 7);
     await world.clock.advance(5_000);
     const perCommit = world.history
       .map((set) => set.changes.filter((c) => c.kind === "violation").length)
@@ -140,29 +125,26 @@ describe("races", () => {
     expect(perCommit.reduce((sum, count) => sum + count, 0)).toBe(33);
     expect(Math.max(...perCommit) * 2 * 67).toBeLessThanOrEqual(LIMITS.evidenceVotesPerCommitMax);
     expect((await world.store.readBans()).bans.size).toBe(33);
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
+    expect(node.pipeline.pendingVotes).toBe(0);
   });
 
   test("however many values a trustee signs for a transaction, two of them wait", async () => {
-    await open({ running: 1 });
-    nodeOf(0).fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
-    for (let value = 1; value <= 500; value++)
-      nodeOf(0).pipeline.offer(vote(world.cluster, 0, "tx", value));
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(2);
+    const node = await open();
+    node.failCommits();
+    for (let value = 1; value <= 500; value++) node.hear("tx", [0], value);
+    expect(node.pipeline.pendingVotes).toBe(2);
     await world.clock.advance(1);
-    expect(nodeOf(0).refusals.filter((r) => r.code === "EQUIVOCATION")).toHaveLength(498);
-    nodeOf(0).fault = () => null;
+    expect(node.refusals.filter((r) => r.code === "EQUIVOCATION")).toHaveLength(498);
+    node.fault = () => null;
     await world.clock.advance(5_000);
     expect((await world.snapshot("tx")).status).toBe("ABORTED_BYZANTINE");
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
+    expect(node.pipeline.pendingVotes).toBe(0);
   });
 
   test("a commit that lost the race is decided again on what won", async () => {
-    await open({ pipeline: { staggerMs: 0 }, running: 2 });
-    for (const node of world.nodes)
-      node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
-    const first = nodeOf(0).pipeline.record(vote(world.cluster, 0, "tx", 7));
-    const second = nodeOf(1).pipeline.record(vote(world.cluster, 0, "tx", 8));
+    await openRace(2);
+    const first = world.node.record("tx", 0);
+    const second = world.at(1).pipeline.record(vote(world.cluster, 0, "tx", 8));
     await world.clock.advance(1_000);
     expect([await first, await second]).toEqual([{ kind: "RECORDED" }, { kind: "EQUIVOCATION" }]);
     const { votes: recorded, status, violations } = await world.snapshot("tx");
@@ -174,21 +156,12 @@ describe("races", () => {
   });
 
   test("a ban that comes first keeps the vote out, and counts once the watch has brought it", async () => {
-    await open({ running: 1 });
-    nodeOf(0).fault = (operation) => (operation === "watch" ? { delayMs: 10_000 } : null);
-    nodeOf(0).faults.push({ operation: "commit", fault: { delayMs: 50 } });
-    const outcome = peek(nodeOf(0).pipeline.record(vote(world.cluster, 2, "tx", 7)));
+    const node = await open();
+    node.fault = (operation) => (operation === "watch" ? { delayMs: 10_000 } : null);
+    node.faults.push({ operation: "commit", fault: { delayMs: 50 } });
+    const outcome = peek(node.record("tx", 2));
     await world.clock.advance(20);
-    const { peerId, nodeId } = nodeAt(world.cluster, 2);
-    const evidence = {
-      type: "INVALID_SIGNATURE",
-      envelope: { from: "", data: "", seqno: "", topic: "", signature: "" },
-    } as const;
-    const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-    await world.store.recordViolation({
-      violation: { ...who, txId: tx("other"), type: "INVALID_SIGNATURE", detectedAtMs: 0 },
-      ban: { ...who, reason: "INVALID_SIGNATURE", bannedAtMs: 0 },
-    });
+    await world.store.recordViolation(doubleOffence(world.cluster, 2, "other"));
     await world.clock.advance(100);
     // The ban may be forged; nobody here has looked at its evidence yet.
     expect(outcome.value()).toBeNull();
@@ -198,38 +171,36 @@ describe("races", () => {
   });
 
   test("votes that arrive while a commit is under way are recorded by the next one", async () => {
-    await open({ running: 1 });
-    nodeOf(0).faults.push({ operation: "commit", fault: { delayMs: 50 } });
-    const early = nodeOf(0).pipeline.record(vote(world.cluster, 0, "tx", 7));
+    const node = await open();
+    node.faults.push({ operation: "commit", fault: { delayMs: 50 } });
+    const early = node.record("tx", 0);
     await world.clock.advance(20);
-    const late = nodeOf(0).pipeline.record(vote(world.cluster, 1, "tx", 7));
+    const late = node.record("tx", 1);
     await world.clock.advance(20);
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(2);
+    expect(node.pipeline.pendingVotes).toBe(2);
     await world.clock.advance(100);
     expect([await early, await late]).toEqual([{ kind: "RECORDED" }, { kind: "RECORDED" }]);
     expect((await world.snapshot("tx")).votes.size).toBe(2);
   });
 
   test("the owner writes alone while the others only watch", async () => {
-    await open();
-    for (const node of world.nodes) node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
-    await world.clock.advance(2_000);
+    await open({});
+    await world.hear("tx", [0], 2_000);
     const writers = world.nodes.filter((n) => n.operations.includes("commit"));
     expect(writers).toEqual(world.byRank("tx").slice(0, 1));
     expect(world.nodes.map((n) => n.pipeline.pendingVotes)).toEqual([0, 0, 0, 0, 0]);
   });
 
   test("when the owner keeps silent, the next in rank writes one stagger later, and only it", async () => {
-    await open();
+    await open({});
     const [owner, next, ...rest] = world.byRank("tx");
-    for (const node of world.nodes)
-      if (node !== owner) node.pipeline.offer(vote(world.cluster, 0, "tx", 7));
+    for (const node of world.nodes) if (node !== owner) node.hear("tx", [0]);
     await world.clock.advance(153);
     expect((await world.snapshot("tx")).votes.size).toBe(0);
     await world.clock.advance(2);
     expect((await world.snapshot("tx")).votes.size).toBe(1);
     await world.clock.advance(2_000);
-    expect(next?.operations.filter((o) => o === "commit")).toHaveLength(1);
+    expect(commitsOf(next)).toBe(1);
     expect(rest.flatMap((n) => n.operations)).not.toContain("commit");
   });
 
@@ -239,17 +210,15 @@ describe("races", () => {
   };
 
   test("what a backup has put off does not hold up what the node owns", async () => {
-    await open({ pipeline: { staggerMs: 2_000 } });
-    const [node] = world.nodes;
-    if (node === undefined) throw new Error("one node");
+    const node = await open({ pipeline: { staggerMs: 2_000 } });
     const others = idOfRank(node, 2);
-    node.pipeline.offer(vote(world.cluster, 0, others, 7));
+    node.hear(others, [0]);
     node.faults.push({ operation: "commit", fault: { failBefore: true } });
     await world.clock.advance(4_010);
     // Its turn came and failed; the retry waits, and another vote puts the transaction off again.
-    node.pipeline.offer(vote(world.cluster, 1, others, 7));
+    node.hear(others, [1]);
     await world.clock.advance(60);
-    const own = peek(node.pipeline.record(vote(world.cluster, 0, idOfRank(node, 0), 7)));
+    const own = peek(node.record(idOfRank(node, 0), 0));
     await world.clock.advance(10);
     expect(own.value()).toEqual({ kind: "RECORDED" });
     await world.clock.advance(10_000);
@@ -257,9 +226,7 @@ describe("races", () => {
   });
 
   test("an equivocator can't put a backup off again and again", async () => {
-    await open();
-    const [node] = world.nodes;
-    if (node === undefined) throw new Error("one node");
+    const node = await open({});
     const id = idOfRank(node, 1);
     for (let i = 0; i < 20; i++) {
       node.pipeline.offer(vote(world.cluster, 3, id, i));
@@ -271,13 +238,13 @@ describe("races", () => {
 
 describe("failures of the store", () => {
   test("after a commit of unknown result the store is read before anything else is decided", async () => {
-    await open({ running: 1 });
-    nodeOf(0).fault = (operation) => (operation === "watch" ? { delayMs: 60_000 } : null);
-    nodeOf(0).faults.push({ operation: "commit", fault: { loseReply: true } });
-    const outcome = nodeOf(0).pipeline.record(vote(world.cluster, 0, "tx", 7));
+    const node = await open();
+    node.fault = (operation) => (operation === "watch" ? { delayMs: 60_000 } : null);
+    node.faults.push({ operation: "commit", fault: { loseReply: true } });
+    const outcome = node.record("tx", 0);
     await world.clock.advance(1_000);
     expect(await outcome).toEqual({ kind: "RECORDED" });
-    expect(nodeOf(0).operations.filter((o) => o === "commit" || o === "read")).toEqual([
+    expect(node.operations.filter((o) => o === "commit" || o === "read")).toEqual([
       "commit",
       "read",
     ]);
@@ -285,63 +252,51 @@ describe("failures of the store", () => {
   });
 
   test("while the store is away votes wait, and are recorded when it is back", async () => {
-    await open({ running: 1 });
-    nodeOf(0).fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
-    const outcome = peek(nodeOf(0).pipeline.record(vote(world.cluster, 0, "tx", 7)));
+    const node = await open();
+    node.failCommits();
+    const outcome = peek(node.record("tx", 0));
     await world.clock.advance(30_000);
     expect(outcome.value()).toBeNull();
-    expect(nodeOf(0).pipeline.failingSinceMs).not.toBeNull();
-    nodeOf(0).fault = () => null;
+    expect(node.pipeline.failingSinceMs).not.toBeNull();
+    node.fault = () => null;
     await world.clock.advance(3_000);
     expect(outcome.value()).toEqual({ kind: "RECORDED" });
-    expect(nodeOf(0).pipeline.failingSinceMs).toBeNull();
+    expect(node.pipeline.failingSinceMs).toBeNull();
   });
 
   test("a node whose votes others wrote after an outage does not count as failing any more", async () => {
-    await open({ running: 2, pipeline: { staggerMs: 0 } });
-    nodeOf(0).fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "tx", 7));
+    const node = await open({ running: 2, pipeline: { staggerMs: 0 } });
+    node.failCommits();
+    node.hear("tx", [0]);
     await world.clock.advance(5_000);
-    expect(nodeOf(0).pipeline.failingSinceMs).not.toBeNull();
-    nodeOf(1).pipeline.offer(vote(world.cluster, 0, "tx", 7));
+    expect(node.pipeline.failingSinceMs).not.toBeNull();
+    world.at(1).hear("tx", [0]);
     await world.clock.advance(1_000);
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
-    expect(nodeOf(0).pipeline.failingSinceMs).toBeNull();
+    expect(node.pipeline.pendingVotes).toBe(0);
+    expect(node.pipeline.failingSinceMs).toBeNull();
   });
 
   test("a transaction that can't be decided holds up no other in its batch", async () => {
-    await open({ running: 1 });
+    const node = await open();
     // In view stands a vote that no node can have written: evidence about it can't even be worded.
     const odd = vote(world.cluster, 0, "bad", 9);
     const { nodeId } = odd.vote;
-    nodeOf(0).view.adopt({
-      snapshot: {
-        txId: tx("bad"),
-        status: "COLLECTING",
-        record: null,
-        votes: new Map([[nodeId, { ...odd, vote: { ...odd.vote, issuedAtMs: Number.NaN } }]]),
-        violations: new Map(),
-        claim: null,
-        decision: null,
-      },
-      version: 5n,
-      revision: 5n,
-    });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "bad", 7));
-    const good = peek(nodeOf(0).pipeline.record(vote(world.cluster, 0, "good", 7)));
+    const votes = new Map([[nodeId, { ...odd, vote: { ...odd.vote, issuedAtMs: Number.NaN } }]]);
+    const snapshot = { ...emptySnapshot(tx("bad")), status: "COLLECTING", votes } as const;
+    node.view.adopt({ snapshot, version: 5n, revision: 5n });
+    node.hear("bad", [0]);
+    const good = peek(node.record("good", 0));
     await world.clock.advance(10);
-    expect(nodeOf(0).logger.records.map((r) => r.message)).toContain(
-      "transaction can't be decided",
-    );
+    expect(node.logger.records.map((r) => r.message)).toContain("transaction can't be decided");
     expect(good.value()).toEqual({ kind: "RECORDED" });
-    expect(nodeOf(0).pipeline.failingSinceMs).toBeNull();
+    expect(node.pipeline.failingSinceMs).toBeNull();
   });
 });
 
 describe("bounds and the end", () => {
   test("a full queue refuses new votes and says so", async () => {
-    await open({ running: 1 });
-    const { pipeline } = nodeOf(0);
+    const node = await open();
+    const { pipeline } = node;
     // The pipeline takes verified votes on trust, so one signature serves for all of them.
     const one = vote(world.cluster, 0, "t", 1);
     const named = (i: number): VerifiedVote => ({
@@ -358,29 +313,25 @@ describe("bounds and the end", () => {
   });
 
   test("stop settles everybody who waits, and refuses who comes later", async () => {
-    await open({ running: 1 });
-    nodeOf(0).faults.push({ operation: "commit", fault: { delayMs: 1_000 } });
-    const underWay = nodeOf(0).pipeline.record(vote(world.cluster, 0, "a", 7));
+    const node = await open();
+    node.faults.push({ operation: "commit", fault: { delayMs: 1_000 } });
+    const underWay = node.record("a", 0);
     await world.clock.advance(10);
-    const waiting = nodeOf(0).pipeline.record(vote(world.cluster, 0, "b", 7));
-    nodeOf(0).pipeline.stop();
-    const later = nodeOf(0).pipeline.record(vote(world.cluster, 0, "c", 7));
+    const waiting = node.record("b", 0);
+    node.pipeline.stop();
+    const later = node.record("c", 0);
     const stopped = { kind: "STOPPED" };
     expect(await Promise.all([underWay, waiting, later])).toEqual([stopped, stopped, stopped]);
     await world.clock.advance(5_000);
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
+    expect(node.pipeline.pendingVotes).toBe(0);
     expect(world.changes("vote")).toHaveLength(0);
   });
 
   test("drain waits for the votes under way and no longer", async () => {
-    await open({ running: 1 });
-    nodeOf(0).faults.push({ operation: "commit", fault: { delayMs: 500 } });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "a", 7));
-    const drained = peek(
-      nodeOf(0)
-        .pipeline.drain()
-        .then(() => "drained"),
-    );
+    const node = await open();
+    node.faults.push({ operation: "commit", fault: { delayMs: 500 } });
+    node.hear("a", [0]);
+    const drained = peek(node.pipeline.drain().then(() => "drained"));
     await world.clock.advance(400);
     expect(drained.value()).toBeNull();
     await world.clock.advance(200);
@@ -391,14 +342,12 @@ describe("bounds and the end", () => {
 
 describe("deadlines", () => {
   test("a deadline that passes while a commit is under way is judged by the next one", async () => {
-    await open({ running: 1 });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "tx", 7));
-    await world.clock.advance(50);
-    nodeOf(0).faults.push({ operation: "commit", fault: { delayMs: 100 } });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 1, "tx", 7));
-    await world.clock.advance(50);
-    expect(nodeOf(0).operations.filter((o) => o === "commit")).toHaveLength(2);
-    nodeOf(0).pipeline.judgeDeadline(tx("tx"), 0);
+    const node = await open();
+    await world.hear("tx", [0], 50);
+    node.faults.push({ operation: "commit", fault: { delayMs: 100 } });
+    await world.hear("tx", [1], 50);
+    expect(commitsOf(node)).toBe(2);
+    node.pipeline.judgeDeadline(tx("tx"), 0);
     await world.clock.advance(1_000);
     const { status, record, votes: recorded } = await world.snapshot("tx");
     expect(recorded.size).toBe(2);
@@ -408,8 +357,8 @@ describe("deadlines", () => {
   });
 
   test("a deadline that several nodes judge at once is recorded once", async () => {
-    await open({ pipeline: { staggerMs: 0 } });
-    for (const i of [0, 1]) nodeOf(0).pipeline.offer(vote(world.cluster, i, "tx", 7));
+    const node = await open({ pipeline: { staggerMs: 0 } });
+    node.hear("tx", [0, 1]);
     await world.clock.advance(50);
     for (const node of world.nodes) {
       node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
@@ -420,35 +369,22 @@ describe("deadlines", () => {
     expect(judged).toHaveLength(1);
     expect(world.sum("transactions_aborted_byzantine_total", { reason: "SILENT_FAILURE" })).toBe(1);
   });
-
-  test("the deadline of a transaction that the view has dropped is judged all the same", async () => {
-    await open({ running: 1, viewEntriesMax: 2 });
-    for (const id of ["a", "b", "c", "d"]) {
-      for (const i of [0, 1]) nodeOf(0).pipeline.offer(vote(world.cluster, i, id, 7));
-      await world.clock.advance(50);
-    }
-    expect(nodeOf(0).view.status(tx("a"))).toBeNull();
-    nodeOf(0).pipeline.judgeDeadline(tx("a"), 0);
-    await world.clock.advance(1_000);
-    expect((await world.snapshot("a")).status).toBe("ABORTED_BYZANTINE");
-  });
 });
 
 describe("epochs", () => {
   test("a transaction of an earlier epoch refuses votes of the new one and disturbs nobody", async () => {
-    await open({ running: 1 });
-    nodeOf(0).pipeline.offer(vote(world.cluster, 0, "old", 7));
-    await world.clock.advance(50);
+    const node = await open();
+    await world.hear("old", [0], 50);
     const next = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
     world.shared.setConfig(next.set);
-    nodeOf(0).pipeline.setConfig(await world.config());
-    const old = peek(nodeOf(0).pipeline.record(vote(next, 1, "old", 7)));
-    const fresh = peek(nodeOf(0).pipeline.record(vote(next, 1, "new", 7)));
-    nodeOf(0).pipeline.judgeDeadline(tx("old"), 0);
+    node.pipeline.setConfig(await world.config());
+    const old = peek(node.pipeline.record(vote(next, 1, "old", 7)));
+    const fresh = peek(node.pipeline.record(vote(next, 1, "new", 7)));
+    node.pipeline.judgeDeadline(tx("old"), 0);
     await world.clock.advance(1_000);
     expect(fresh.value()).toEqual({ kind: "RECORDED" });
     expect(old.value()).toEqual({ kind: "WRONG_EPOCH" });
-    expect(nodeOf(0).pipeline.failingSinceMs).toBeNull();
-    expect(nodeOf(0).pipeline.pendingVotes).toBe(0);
+    expect(node.pipeline.failingSinceMs).toBeNull();
+    expect(node.pipeline.pendingVotes).toBe(0);
   });
 });

@@ -7,6 +7,7 @@ import {
   frameBytesOf,
   LIMITS,
   openFrame,
+  type TxId,
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
@@ -62,12 +63,13 @@ async function desk({
   const network = new MemoryNetwork({ clock });
   const gossip = new MemoryGossip(nodeAt(cluster, key), network);
   const listener = new MemoryGossip(nodeAt(cluster, 4), network);
-  const heard: (readonly (readonly [string, bigint])[])[] = [];
+  /** Frames, each as its votes. */
+  const heard: (readonly string[])[] = [];
   const bytes: number[] = [];
   listener.setValidator(({ data }) => {
     bytes.push(data.length);
     const opened = unwrap(openFrame(unwrap(decodeFrame(data))));
-    heard.push(opened.votes.map((s) => [s.vote.txId, s.vote.value]));
+    heard.push(opened.votes.map((s) => `${s.vote.txId}=${s.vote.value}`));
     return "ACCEPT";
   });
   await gossip.start();
@@ -132,11 +134,15 @@ async function desk({
   return { ...world, world, publisher };
 }
 
-const cast = (
-  publisher: VotePublisher,
-  txId: string,
-  value = 7,
-): ReturnType<VotePublisher["cast"]> => publisher.cast(txIdOf(txId), valueOf(value));
+const cast = (publisher: VotePublisher, txId: string, value = 7) =>
+  publisher.cast(txIdOf(txId), valueOf(value));
+
+/** Shows a transaction in the view that has opened under the first charter. */
+function opened(view: TallyView, id: string): TxId {
+  const txId = txIdOf(id);
+  view.noteExisting(txId, "COLLECTING", recordOf(emptySnapshot(txId), cluster.set, null, 0));
+  return txId;
+}
 
 describe("batching", () => {
   test("votes that come together share one signature and one message", async () => {
@@ -144,13 +150,7 @@ describe("batching", () => {
     const all = ["a", "b", "c"].map((id) => cast(publisher, id));
     await clock.advance(10);
     expect(await Promise.all(all)).toEqual(Array(3).fill({ kind: "RECORDED" }));
-    expect(heard).toEqual([
-      [
-        ["a", 7n],
-        ["b", 7n],
-        ["c", 7n],
-      ],
-    ]);
+    expect(heard).toEqual([["a=7", "b=7", "c=7"]]);
     expect(new Set(recorded.map((v) => v.proof.signature)).size).toBe(1);
   });
 
@@ -194,16 +194,11 @@ describe("batching", () => {
   test("votes that come while the journal is being written share its next write", async () => {
     const writes: number[] = [];
     let finish: () => void = () => {};
-    const { publisher, clock, heard } = await desk({
-      journal: {
-        append: (entries) => {
-          writes.push(entries.length);
-          return new Promise((resolve) => {
-            finish = resolve;
-          });
-        },
-      },
-    });
+    const append: VoteJournal["append"] = (entries) => {
+      writes.push(entries.length);
+      return new Promise((resolve) => (finish = resolve));
+    };
+    const { publisher, clock, heard } = await desk({ journal: { append } });
     void cast(publisher, "a");
     await clock.advance(4);
     for (const id of ["b", "c", "d"]) {
@@ -260,19 +255,14 @@ describe("one value a transaction", () => {
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
     await clock.advance(10);
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
-    expect(heard).toEqual([[["a", 7n]]]);
+    expect(heard).toEqual([["a=7"]]);
   });
 
   test("what is recorded binds, even when this process did not sign it", async () => {
     const { publisher, view } = await desk();
     const own = vote(cluster, 0, "a", 7);
-    view.apply({
-      revision: 1n,
-      changes: [
-        { kind: "status", txId: own.vote.txId, status: "COLLECTING", created: true },
-        { kind: "vote", txId: own.vote.txId, vote: own, peerId: own.peerId },
-      ],
-    });
+    const txId = opened(view, "a");
+    view.apply({ revision: 1n, changes: [{ kind: "vote", txId, vote: own, peerId: own.peerId }] });
     expect(await cast(publisher, "a", 7)).toEqual({ kind: "RECORDED" });
     expect(await cast(publisher, "a", 8)).toEqual({ kind: "ALREADY_VOTED", value: 7n });
   });
@@ -297,7 +287,7 @@ describe("one value a transaction", () => {
     const again = cast(publisher, "a", 7);
     await clock.advance(10);
     expect(await again).toEqual({ kind: "RECORDED" });
-    expect(heard).toEqual([[["a", 7n]]]);
+    expect(heard).toEqual([["a=7"]]);
     void cast(publisher, "new");
     expect(looked).not.toContain("new");
   });
@@ -311,7 +301,7 @@ describe("one value a transaction", () => {
     const fresh = cast(publisher, "b", 8);
     await clock.advance(10);
     expect(await fresh).toEqual({ kind: "RECORDED" });
-    expect(heard).toEqual([[["b", 8n]]]);
+    expect(heard).toEqual([["b=8"]]);
   });
 
   test("two different values at once, with a slow look-up, are not both signed", async () => {
@@ -373,20 +363,7 @@ test("a node whose key is not the one that the set names signs nothing", async (
 test("a vote is signed under the charter of its transaction, and under the one in force when that opens only now", async () => {
   const next = nextOf(cluster).set;
   const { publisher, view, recorded, clock } = await desk({ charters: [cluster.set, next] });
-  const record = {
-    epoch: cluster.set.epoch,
-    excluded: [],
-    openedAtMs: 0,
-    deadlineAtMs: 1,
-    value: null,
-    unanimous: false,
-    thresholdAtMs: null,
-    reason: null,
-    offenders: [],
-    absent: null,
-    chain: null,
-  };
-  view.noteExisting(txIdOf("open"), "COLLECTING", record);
+  opened(view, "open");
   for (const txId of ["open", "new"]) void publisher.cast(txIdOf(txId), valueOf(7));
   await clock.advance(100);
   expect(recorded.map(({ vote }) => [vote.txId, vote.charter])).toEqual([
@@ -418,15 +395,14 @@ test("a journal is completed by own signatures alone, and its votes are cast aga
     view.noteExisting(txId, status, txId === "moved" ? { ...record, epoch: next.epoch } : record);
   publisher.onView(page.map(({ txId }) => txId));
   await clock.advance(10);
-  expect(heard).toEqual([[["old", 7n]]]);
+  expect(heard).toEqual([["old=7"]]);
 });
 
 test("nothing is signed under a closed charter that only a record names", async () => {
   const second = nextOf(cluster);
   const charters = [cluster.set, second.set, nextOf(second).set];
   const { publisher, view, clock, recorded } = await desk({ charters });
-  const txId = txIdOf("a");
-  view.noteExisting(txId, "COLLECTING", recordOf(emptySnapshot(txId), cluster.set, null, 0));
+  opened(view, "a");
   void cast(publisher, "a");
   await clock.advance(10);
   expect(recorded.map((one) => one.vote.epoch)).toEqual([3]);
@@ -434,8 +410,7 @@ test("nothing is signed under a closed charter that only a record names", async 
 
 test("a vote is cast again when a forged one has taken its place, and only then", async () => {
   const { publisher, view, clock, recorded } = await desk();
-  const txId = txIdOf("a");
-  view.noteExisting(txId, "COLLECTING", recordOf(emptySnapshot(txId), cluster.set, null, 0));
+  const txId = opened(view, "a");
   void cast(publisher, "a");
   await clock.advance(10);
   const own = recorded[0] ?? expect.fail("it has voted");
