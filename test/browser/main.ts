@@ -87,7 +87,8 @@ const STEPS: readonly (readonly [string, (stage: Stage) => Promise<void>])[] = [
       const clock = page.locator("[data-trustee=trustee-2] [data-label=Clock]");
       await clock.getByText(/same|0\.\d\d s behind/).waitFor();
       await row.getByText("confirmed").waitFor();
-      await row.locator("button").click();
+      // Rows move while deadlines pass: a click at a position could hit another one.
+      await row.locator("button").dispatchEvent("click");
       const dialog = page.locator("dialog");
       await dialog.getByText("trustee-3 voted 42").waitFor();
       await dialog.getByText(/in block \d+/).waitFor();

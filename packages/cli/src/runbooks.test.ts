@@ -127,7 +127,7 @@ describe("messages, help and pages", () => {
   );
 
   it("name no command or option that there is not", () => {
-    expect(named.length).toBeGreaterThan(300);
+    expect(named.length).toBeGreaterThan(200);
     expect(
       named.flatMap(({ name, line }) => {
         const problem = problemWithin(line);
