@@ -3,7 +3,7 @@ import { composeNode, VERSION } from "@quorate/node";
 import { nodeSchema, runMain } from "@quorate/settings";
 import { withNodeFaultPoints } from "./faults/faulty-ports.ts";
 import { takeHooks } from "./hooks.ts";
-import { recordedTally } from "./steps/recorded-tally.ts";
+import { recordedTally } from "./steps/recorded-ports.ts";
 
 const hooks = takeHooks();
 
@@ -11,12 +11,11 @@ await runMain(
   { name: "quorate node", description: "A node for tests.", version: VERSION, schema: nodeSchema },
   (settings) => {
     const { nodeId, clusterId } = settings;
-    const app = composeNode(settings, VERSION, (bare) => {
+    return composeNode(settings, VERSION, (bare) => {
       const steps = hooks.record({ program: "node", name: nodeId, clusterId });
       // Inside of faults: what is recorded is what reached the world.
       const real = steps === null ? bare : { ...bare, store: recordedTally(bare.store, steps) };
       return hooks.fault === null ? real : withNodeFaultPoints(real, hooks.fault);
     });
-    return hooks.around(app);
   },
 );

@@ -24,13 +24,12 @@ export function runSubmitter(spoil = (ports: SendingPorts): SendingPorts => port
     },
     async (settings) => {
       const { clusterId } = settings;
-      const app = await composeSubmitter(settings, VERSION, (bare) => {
+      return await composeSubmitter(settings, VERSION, (bare) => {
         const steps = hooks.record({ program: "submitter", name: bare.signer.address, clusterId });
         const real = steps === null ? bare : withStepLog(bare, steps);
         const ports = hooks.fault === null ? real : faulty(real, hooks.fault);
         return { ...ports, ...spoil(ports) };
       });
-      return hooks.around(app);
     },
   );
 }

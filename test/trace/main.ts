@@ -2,43 +2,36 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { Command } from "commander";
 import { hookedProgram } from "../hooks/program.ts";
-import { runCommandLine } from "../scenarios/lib/command-line.ts";
-import { checkRecording, stepsFollowed } from "./lib/check-trace.ts";
-import { findStepFiles, readRecording, StepFileError } from "./lib/read-runs.ts";
-import { renderReport } from "./lib/report.ts";
+import { listCounts, printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { checkCalls, stepText, type TraceReport } from "./lib/check-trace.ts";
+import { findStepFiles, readCalls, StepFileError } from "./lib/recording.ts";
 
 interface Options {
   readonly demo?: true;
   readonly json?: true;
 }
 
-const USAGE_ERROR = 2;
-const say = (text: string): void => void process.stderr.write(`${text}\n`);
+function linesOf({ ok, counts, unfollowed, refusals: [first, ...more] }: TraceReport): string[] {
+  const lines = [listCounts(counts), ...unfollowed.map((text) => `NOT FOLLOWED: ${text}`)];
+  if (first === undefined) return ok ? [...lines, "every step is a step of the model"] : lines;
+  const { about, call, guard, by, state } = first;
+  const facts = { "recorded at": call.place, step: stepText(first), guard, ...state };
+  return [
+    ...lines,
+    `REFUSED: ${about} of ${call.run.clusterId}, by ${by}`,
+    ...Object.entries(facts).map(([name, value]) => `  ${name.padEnd(12)} ${value}`),
+    ...(more.length > 0 ? [`and ${more.length} more; --json tells them all`] : []),
+  ];
+}
 
-function run(paths: readonly string[], { json }: Options): number {
-  const missing = paths.filter((path) => !existsSync(path));
-  if (missing.length > 0) {
-    say(`There is no ${missing.join(", ")}.`);
-    return USAGE_ERROR;
-  }
-  const files = findStepFiles(paths);
-  if (files.length === 0) {
-    say(
-      `There are no step files (*.ndjson) in ${paths.join(", ")}. Record some: npm run check:trace -- --demo DIR`,
-    );
-    return USAGE_ERROR;
-  }
-  say(`reading ${files.length} step files`);
+function run(paths: readonly string[], options: Options): number {
   try {
-    const recording = readRecording(files);
-    say(`following ${recording.lines} lines through the model`);
-    const report = checkRecording(recording);
-    process.stdout.write(
-      json === true ? `${JSON.stringify(report, null, 2)}\n` : renderReport(report),
-    );
+    const missing = paths.filter((path) => !existsSync(path));
+    if (missing.length > 0) throw new StepFileError(`there is no ${missing.join(", ")}`);
+    const report = checkCalls(readCalls(findStepFiles(paths)));
+    printReport(options, report, linesOf(report));
     if (report.ok) return 0;
-    const isEmpty = report.refusals.length === 0 && stepsFollowed(report.clusters) === 0;
-    return isEmpty ? USAGE_ERROR : 1;
+    return report.isEmpty && report.refusals.length === 0 ? USAGE_ERROR : 1;
   } catch (error) {
     if (!(error instanceof StepFileError)) throw error;
     say(`Not a record of steps: ${error.message}`);

@@ -1,187 +1,263 @@
 import { describe, expect, test } from "vitest";
-import { checkRecording } from "./lib/check-trace.ts";
-import { FIXTURES, PLANTED } from "./lib/planted.ts";
-import { renderReport } from "./lib/report.ts";
-import { Tape } from "./lib/tape.ts";
+import type { Call, Refusal } from "./lib/recording.ts";
+import { at, type FIXTURES, LOST, Tape } from "./lib/tape.ts";
 
-describe("what real runs recorded", () => {
-  test.each(FIXTURES)("%s: every step is a step of the model", (name) => {
-    const report = Tape.fixture(name).check();
-    expect(report).toMatchObject({ ok: true, refusals: [], unfollowed: [] });
-    expect(report.clusters).toMatchObject([{ unknownSets: 0, beyondTheModel: 0 }]);
-    expect(report.clusters[0]?.commits).toBeGreaterThan(4);
-  });
+/** The wrong step, the fixture, the guard that must refuse it, and how it is planted. */
+type Planted = readonly [string, (typeof FIXTURES)[number], RegExp, (tape: Tape) => Call];
 
-  test("a commit whose reply was lost is known by what follows it", () => {
-    const tape = Tape.fixture("consensus");
-    const second = tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === 2);
-    const end = tape.endOf(second);
-    tape.replace(end.spot, { ...end.line, outcome: { kind: "unknown", why: "TIMEOUT" } });
-    expect(tape.check()).toMatchObject({ ok: true, clusters: [{ inferred: 1, unresolved: 0 }] });
-  });
-
-  test.each([
-    ["counts more than the next one counts on", "consensus", 2],
-    ["has a vote that is written later", "consensus", 2],
-    ["began after the next one", "silent", 4],
-  ] as const)("of two commits without a reply, one that %s is none", (why, fixture, count) => {
-    const tape = Tape.fixture(fixture);
-    const real = tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === count);
-    const third = tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === 3);
-    const end = tape.endOf(real);
-    const outcome = { kind: "unknown", why: "TIMEOUT" } as const;
-    tape.replace(end.spot, { ...end.line, outcome });
-    const { counts, votes } = third.line.step;
-    const isLate = why.startsWith("began");
-    const { at } = isLate ? tape.last("etcd.commit").line : real.line;
-    const change = why.startsWith("counts") ? { counts } : { votes };
-    const step = { ...real.line.step, ...(isLate ? {} : change) };
-    // Its file is read first.
-    tape.addRun("a-rival", real.spot.file, () => [
-      { line: "begin", at, call: 1, step },
-      { line: "end", at, call: 1, outcome },
-    ]);
-    const report = tape.check();
-    expect(report).toMatchObject({ refusals: [], clusters: [{ inferred: 1, unresolved: 1 }] });
-  });
-
-  test("a claim stands on the last of several commits without a reply", () => {
-    const tape = Tape.fixture("consensus");
-    const claim = tape.begin("etcd.commit", ({ decision }) => decision?.kind === "SUBMIT");
-    const lost = [1, 2, 3, 4, 5].map((count) =>
-      tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === count),
-    );
-    expect(claim.line.step.counts).toEqual([]);
-    for (const { spot, line } of lost.map((call) => tape.endOf(call)))
-      tape.replace(spot, { ...line, outcome: { kind: "unknown", why: "TIMEOUT" } });
-    expect(tape.check()).toMatchObject({ refusals: [], clusters: [{ inferred: 5 }] });
-  });
-
-  test("a commit whose process was killed at once may have taken effect or not", () => {
-    const tape = Tape.fixture("consensus");
-    const last = tape.begin("etcd.commit", ({ status }) => status === "CONFIRMED");
-    const { call } = last.line;
-    tape.remove(
-      (line, file) =>
-        file === last.spot.file &&
-        ((line.line === "end" && line.call >= call) || line.line === "stop"),
-    );
-    expect(tape.check()).toMatchObject({ ok: true, clusters: [{ unresolved: 1, cutShort: 1 }] });
-  });
-
-  test("a claim whose reply was lost is known by what trustees signed for it", () => {
-    const tape = Tape.fixture("consensus");
-    const claim = tape.begin("etcd.commit", ({ decision }) => decision?.kind === "SUBMIT");
-    const end = tape.endOf(claim);
-    tape.replace(end.spot, { ...end.line, outcome: { kind: "unknown", why: "TIMEOUT" } });
-    const isLater = (line: object): boolean =>
-      "call" in line && Number(line.call) > claim.line.call;
-    tape.remove((line, file) => file === claim.spot.file && isLater(line));
-    expect(tape.check()).toMatchObject({ refusals: [], clusters: [{ unresolved: 1 }] });
-  });
-
-  test("what a deposed leader wrote without a reply was refused", () => {
-    const tape = Tape.fixture("consensus");
-    const lead = tape.begin("pg.lead");
-    const certifying = tape.begin("pg.certify");
-    const { at } = tape.endOf(certifying).line;
-    const step = { ...certifying.line.step, lease: "0" };
-    tape.addRun("submitter-0.ndjson", lead.spot.file, () => [
-      { line: "begin", at: lead.line.at - 2, call: 0, step: lead.line.step },
-      { line: "end", at: lead.line.at - 1, call: 0, outcome: { kind: "leads", lease: "0" } },
-      { line: "begin", at: at + 1, call: 1, step },
-      { line: "end", at: at + 2, call: 1, outcome: { kind: "unknown", why: "TIMEOUT" } },
-    ]);
-    expect(tape.check()).toMatchObject({ ok: true, refusals: [] });
-  });
-
-  test("of two lost replies to who queued a result, the earlier one is the one that did", () => {
-    const tape = Tape.fixture("consensus");
-    const queueing = tape.begin("pg.enqueue");
-    const end = tape.endOf(queueing);
-    const outcome = { kind: "unknown", why: "TIMEOUT" } as const;
-    tape.replace(end.spot, { ...end.line, outcome });
-    const { at } = tape.endOf(tape.begin("pg.certify")).line;
-    tape.addRun("submitter-0.ndjson", queueing.spot.file, () => [
-      { line: "begin", at: at + 1, call: 0, step: queueing.line.step },
-      { line: "end", at: at + 2, call: 0, outcome },
-    ]);
-    expect(tape.check().refusals).toEqual([]);
-  });
-
-  test("of two lost replies in a row, the claim's is still known", () => {
-    const tape = Tape.fixture("consensus");
-    const claim = tape.begin("etcd.commit", ({ decision }) => decision?.kind === "SUBMIT");
-    const { version } = claim.line.step;
-    const before = tape.last(
-      "etcd.commit",
-      (step) => step.decision === null && BigInt(step.version) < BigInt(version),
-    );
-    expect(tape.endOf(before).line.outcome).toMatchObject({ revision: version });
-    for (const { spot, line } of [claim, before].map((call) => tape.endOf(call)))
-      tape.replace(spot, { ...line, outcome: { kind: "unknown", why: "TIMEOUT" } });
-    tape.remove(
-      (line, file) =>
-        file === claim.spot.file && "call" in line && Number(line.call) > claim.line.call,
-    );
-    expect(tape.check().refusals).toEqual([]);
-  });
-
-  test("a lost assignment is known by the bytes that were read back", () => {
-    const tape = Tape.fixture("consensus");
-    const taking = tape.begin("pg.assign");
-    const end = tape.endOf(taking);
-    const sent = tape.begin("chain.send");
-    tape.replace(end.spot, { ...end.line, outcome: { kind: "unknown", why: "TIMEOUT" } });
-    tape.insertSight(end.spot, { what: "stored", nonce: "0", bytes: sent.line.step.bytes });
-    expect(tape.check()).toMatchObject({ ok: true, clusters: [{ nonces: 1 }] });
-  });
-});
-
-describe("what was not followed is not taken for right", () => {
-  test("a transaction whose trustee set nobody told, whatever it holds", () => {
-    const tape = Tape.fixture("consensus");
-    const second = tape.begin("etcd.commit", ({ counts }) => counts[0]?.count === 2);
-    tape.edit(second, { counts: [{ value: "1", count: 99 }] });
-    tape.remove((line) => line.line === "saw" && line.sight.what === "config");
-    const { ok, refusals, unfollowed } = tape.check();
-    expect(refusals).toEqual([]);
-    expect(ok).toBe(false);
-    expect(unfollowed).toEqual([expect.stringMatching(/no process told their trustee set/)]);
-  });
-
-  test("runs that recorded no step", () => {
-    const tape = Tape.fixture("consensus");
-    tape.remove((line) => line.line !== "start");
-    const report = tape.check();
-    expect(report).toMatchObject({ ok: false, refusals: [] });
-    expect(report.unfollowed).toEqual([expect.stringMatching(/^nothing was followed/)]);
-    expect(renderReport(report)).not.toContain("every step is a step of the model");
-  });
-
-  test("a recording of nothing", () => {
-    const report = checkRecording({ runs: [], files: 1, lines: 0, torn: [] });
-    expect(report).toMatchObject({ ok: false, refusals: [] });
-  });
-});
-
-describe("a wrong step that is planted into what a real run recorded is refused, at that step", () => {
-  test.each(PLANTED.map((planted) => [planted.name, planted] as const))(
-    "%s",
-    (_, { fixture, plant, by, guard }) => {
-      const tape = Tape.fixture(fixture);
-      const spot = plant(tape);
-      const { ok, refusals } = tape.check();
-      expect(ok).toBe(false);
-      const here = refusals.filter(({ place }) => {
-        const { file, line } = tape.place(spot);
-        return place.file === file && place.line === line;
+const VOTING: readonly Planted[] = [
+  [
+    "a counter that counts a vote nobody gave",
+    "consensus",
+    /the rules decide otherwise/,
+    (t) => t.edit(t.vote(2), { counts: [{ value: "1", count: 3 }] }),
+  ],
+  [
+    "THRESHOLD_REACHED with one vote too few",
+    "consensus",
+    /the rules decide otherwise.*COLLECTING.*THRESHOLD_REACHED/s,
+    (t) =>
+      t.edit(t.vote(3), {
+        status: "THRESHOLD_REACHED",
+        record: { ...t.vote(1).record, value: "1" },
+      }),
+  ],
+  [
+    "a decision that is taken back",
+    "consensus",
+    /the decision is written once/,
+    (t) => {
+      const { revision = 0, record } = t.decision();
+      t.edit(t.status("CONFIRMED"), { version: revision + 1, revision: revision + 2 });
+      return t.add(t.decision(), {
+        version: revision,
+        revision: revision + 1,
+        status: "ABORTED_BYZANTINE",
+        record: { ...record, value: null, reason: "SPLIT_VOTE" },
+        claims: null,
+        aborts: "SPLIT_VOTE",
       });
-      expect(here, JSON.stringify(refusals, null, 1)).toContainEqual(
-        expect.objectContaining({ by, guard: expect.stringMatching(guard) }),
-      );
-      // The first that is told is a planted one: nothing before it is refused.
-      expect(refusals[0]?.place).toEqual(tape.place(spot));
     },
-  );
+  ],
+  [
+    "a vote that is written over",
+    "consensus",
+    /a vote is written once/,
+    (t) => {
+      const votes = [{ ...t.vote(2).votes[0], value: "2" }];
+      return t.edit(t.vote(3), { votes, counts: [{ value: "2", count: 1 }] });
+    },
+  ],
+  [
+    "the vote of a trustee that is banned",
+    "double-vote",
+    /no vote is recorded of a trustee that is banned/,
+    (t) => {
+      const votes = [{ nodeId: t.ban().bans[0]?.nodeId, value: "1" }];
+      return t.add(t.vote(1), { txId: "another-tx", votes, revision: 9_999 });
+    },
+  ],
+  [
+    "a ban without its violation",
+    "double-vote",
+    /the rules decide otherwise/,
+    (t) => t.edit(t.ban(), { violations: [] }),
+  ],
+  [
+    "a claim of what was aborted",
+    "double-vote",
+    /only what has reached its threshold is claimed/,
+    (t) => {
+      const last = t.all("commit").at(-1)!;
+      const record = { ...t.decision().record, reason: null, value: "1" };
+      const claim = {
+        votes: [],
+        counts: [],
+        status: "SUBMITTED",
+        claims: "1",
+        aborts: null,
+        record,
+      };
+      return t.add(last, { ...claim, version: last.revision, revision: 9_999 });
+    },
+  ],
+  [
+    "a claim before the settle window is over",
+    "silent",
+    /a claim waits for the settle window/,
+    (t) => t.edit(t.decision(), { beganAt: t.status("THRESHOLD_REACHED").beganAt + 100_000 }),
+  ],
+  [
+    "silence that is judged before its deadline",
+    "silent",
+    /silence is judged once the deadline has passed/,
+    (t) => {
+      const judging = t.first("commit", ({ record }) => record?.absent);
+      return t.edit(judging, { beganAt: t.first("commit").beganAt + 100_000 });
+    },
+  ],
+  [
+    "a wrong counter in a commit whose reply was lost",
+    "consensus",
+    /the rules decide otherwise/,
+    (t) => t.edit(t.vote(2), { ...LOST, counts: [{ value: "1", count: 3 }] }),
+  ],
+];
+
+const SUBMISSION: readonly Planted[] = [
+  [
+    "a second live nonce of one result",
+    "consensus",
+    /it has no other live nonce/,
+    (t) => {
+      const attempts = [{ kind: "ORIGINAL", hash: "0xab", bytes: "cd" }];
+      return t.add(t.first("assign"), { nonce: 1, attempts });
+    },
+  ],
+  [
+    "an end of a nonce that nobody saw on the chain",
+    "consensus",
+    /nobody saw such a receipt or count/,
+    (t) => t.remove((call) => call.op === "receipt" && call.agreed).first("markFinalized"),
+  ],
+  [
+    "a result that goes again before its nonce is gone for good",
+    "foreign",
+    /nobody saw such a receipt or count/,
+    (t) => foreignEnd(t.remove(({ op }) => op === "transactionCount")),
+  ],
+  [
+    "a new nonce while the old one may still be mined",
+    "foreign",
+    /it has no other live nonce/,
+    (t) => {
+      const taken = t.all("reserve", ({ txIds }) => txIds?.includes(foreignEnd(t).items[0]!.txId));
+      return t.edit(taken.at(-1)!, at(taken[0]!.endedAt! + 1));
+    },
+  ],
+  [
+    "a write of a leader that was deposed",
+    "consensus",
+    /a later leader's epoch stands/,
+    (t) => {
+      const [lead, including] = [t.first("becomeLeader"), t.first("markIncluded")];
+      t.add(lead, { run: { ...lead.run }, lease: 2, ...at(including.beganAt - 1) });
+      return including;
+    },
+  ],
+  [
+    "CONFIRMED at inclusion, before finality",
+    "consensus",
+    /only what is FINALIZED is confirmed/,
+    (t) => t.edit(t.status("CONFIRMED"), at(t.first("markIncluded").endedAt!)),
+  ],
+  [
+    "a nonce for what nobody has signed for",
+    "consensus",
+    /a nonce is taken only for what is CERTIFIED/,
+    (t) => t.without(t.first("certify")).first("assign"),
+  ],
+];
+
+const ORDER: readonly Planted[] = [
+  [
+    "a ban that nobody is recorded to have written",
+    "double-vote",
+    /nobody recorded writing this ban/,
+    (t) => {
+      const { nodeId, peerId } = t.first("readConfig").trustees[0]!;
+      const ban = { nodeId, peerId, reason: "MINORITY_VOTE", grade: "OPINION" };
+      return t.add(t.first("watch"), { revision: 9_999, peerId, ban });
+    },
+  ],
+  [
+    "the queueing of what was aborted",
+    "double-vote",
+    /only what etcd's write-once decision says is queued/,
+    (t) => {
+      const { txId, revision: decisionRevision } = t.decision();
+      const step = { op: "enqueue", txId, value: "1", decisionRevision, as: "queued" };
+      return t.add(t.first("becomeLeader"), { ...step, lease: undefined });
+    },
+  ],
+  [
+    "a commit on a snapshot that was no longer the newest",
+    "consensus",
+    /the status key's guard/,
+    (t) => t.edit(t.vote(3), { version: t.vote(1).revision }),
+  ],
+  ["a step that is missing", "consensus", /a step is missing/, (t) => t.without(t.vote(2)).vote(3)],
+  [
+    "a send before the assignment was committed",
+    "consensus",
+    /only bytes that are known to be committed are sent/,
+    (t) => t.edit(t.first("send"), at(t.first("assign").beganAt)),
+  ],
+  [
+    "bytes that nobody stored",
+    "consensus",
+    /only stored bytes are sent/,
+    (t) => t.edit(t.first("send"), { bytes: "ef" }),
+  ],
+  [
+    "an inclusion of somebody else's transaction",
+    "consensus",
+    /an inclusion names an attempt that is stored for its nonce/,
+    (t) => t.edit(t.first("markIncluded"), { hash: "0x12" }),
+  ],
+  [
+    "a signature for a value before it is claimed",
+    "consensus",
+    /a value is signed for only when the submitter has claimed it/,
+    (t) => t.edit(t.first("answer"), at(t.decision().beganAt - 1)),
+  ],
+  [
+    "a signature for a claim that was lost, and came too late to be applied",
+    "double-vote",
+    /a value is signed for only when the submitter has claimed it/,
+    (t) => {
+      const claim = { bans: [], violations: [], status: "SUBMITTED", claims: "1", aborts: null };
+      t.add(t.decision(), { ...claim, ...LOST, beganAt: 0 });
+      return t.sign("1");
+    },
+  ],
+  [
+    "a signature for the abort of what is claimed",
+    "consensus",
+    /no abort is signed of what was claimed/,
+    (t) => t.sign(null),
+  ],
+  [
+    "a trustee that signs an abort, and then a value",
+    "double-vote",
+    /a trustee signs one outcome for each id/,
+    // What is added later is read first.
+    (t) => [t.sign("1"), t.sign(null)][0]!,
+  ],
+  [
+    "a certificate with a signature too few",
+    "consensus",
+    /a batch is certified with 4 trustees' signatures, and 3 had signed/,
+    (t) => t.without(t.first("answer")).first("certify"),
+  ],
+];
+
+const foreignEnd = (tape: Tape) =>
+  tape.first("markFinalized", ({ state }) => state === "FINALIZED_FOREIGN");
+
+describe.each<[Refusal["by"], readonly Planted[]]>([
+  ["TraceVoting", VOTING],
+  ["TraceSubmission", SUBMISSION],
+  ["order", ORDER],
+])("%s refuses a wrong step in a real record, at that step", (by, planted) => {
+  test.each(planted)("%s", (_, fixture, guard, plant) => {
+    const tape = new Tape(fixture);
+    const { place } = plant(tape);
+    const { ok, refusals } = tape.check();
+    expect(ok).toBe(false);
+    const found = refusals.map((one) => ({ by: one.by, guard: one.guard, place: one.call.place }));
+    expect(found).toContainEqual({ by, guard: expect.stringMatching(guard), place });
+    // Nothing before the planted step is refused.
+    expect(found[0]?.place).toBe(place);
+  });
 });

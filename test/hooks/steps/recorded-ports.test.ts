@@ -1,10 +1,9 @@
+import { appendFileSync, copyFileSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { certificateIdOf, parseEvmAddress, unwrap } from "@quorate/core";
-import {
-  type SignatureExchange,
-  StoreError,
-  type SubmissionStore,
-  type TallyStore,
-} from "@quorate/ports";
+import { overriding } from "@quorate/engine";
+import type { SubmissionStore } from "@quorate/ports";
 import {
   createMemorySubmissionStore,
   deliveryOf,
@@ -12,127 +11,99 @@ import {
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import { expect, test } from "vitest";
-import { recordedSubmissions } from "./recorded-submissions.ts";
-import { recordedTally } from "./recorded-tally.ts";
-import type { StepLog } from "./step-log.ts";
-import type { SignedNote, Step, StepOutcome, StepSight } from "./step.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { findStepFiles, readCalls } from "../../trace/lib/recording.ts";
+import { recordedSubmissions } from "./recorded-ports.ts";
+import { StepFile } from "./step-file.ts";
 
-/** What was told, in order. */
-type Told =
-  | { readonly begin: Step }
-  | { readonly note: SignedNote; readonly call: number }
-  | { readonly end: StepOutcome; readonly call: number }
-  | { readonly saw: StepSight };
+const SENDER = { chainId: 1, address: unwrap(parseEvmAddress(`0x${"11".repeat(20)}`)) };
 
-function noting(): { readonly log: StepLog; readonly told: Told[] } {
-  const told: Told[] = [];
-  let calls = 0;
-  return {
-    told,
-    log: {
-      begin: (steps) =>
-        steps.map((step) => {
-          told.push({ begin: step });
-          return calls++;
-        }),
-      note: (call, signed) => void told.push({ note: signed, call }),
-      end: (ends) => {
-        for (const { call, outcome } of ends) told.push({ end: outcome, call });
-      },
-      saw: (sight) => void told.push({ saw: sight }),
-    },
-  };
+function recording(methods: Partial<SubmissionStore> = {}, sizeBytesMax?: number) {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-steps-"));
+  const who = { program: "submitter", name: "a", clusterId: "demo" } as const;
+  const log = new StepFile(join(directory, "deep"), who, sizeBytesMax);
+  onTestFinished(() => {
+    log.close();
+    rmSync(directory, { recursive: true });
+  });
+  const bare = overriding<SubmissionStore>(
+    createMemorySubmissionStore({ nowMs: () => 0 }),
+    methods,
+  );
+  const read = () => readCalls(findStepFiles([directory]));
+  return { store: recordedSubmissions(bare, log), read, file: findStepFiles([directory])[0]! };
 }
 
-const SENDER = {
-  chainId: 1,
-  address: unwrap(parseEvmAddress(`0x${"11".repeat(20)}`)),
-};
-
-test("a step is told before its call is made, and its outcome when the call has ended", async () => {
-  const { log, told } = noting();
-  const before: number[] = [];
-  const store = createMemorySubmissionStore({ nowMs: () => 0 });
-  const spied: SubmissionStore = {
-    ...store,
-    becomeLeader: (...args) => {
-      before.push(told.length);
-      return store.becomeLeader(...args);
+test("a step is on record before its call, and a call that fails gets no outcome", async () => {
+  const lost = new Error("no answer");
+  let before: unknown;
+  const { store, read } = recording({
+    becomeLeader: () => {
+      before = read();
+      return Promise.reject(lost);
     },
-  };
-  await recordedSubmissions(spied, log).becomeLeader(SENDER, 3n);
-  expect(before).toEqual([1]);
-  expect(told).toEqual([
-    { begin: { op: "pg.lead", chainId: 1, sender: SENDER.address, floor: "3" } },
-    { end: { kind: "leads", lease: "1" }, call: 0 },
-  ]);
+  });
+  await expect(store.becomeLeader(SENDER, 3n)).rejects.toBe(lost);
+  expect(before).toMatchObject([{ op: "becomeLeader", outcome: "unknown", endedAt: null }]);
+  expect(read()).toEqual(before);
 });
 
-test("a call that fails has an unknown outcome, and fails as it did", async () => {
-  const { log, told } = noting();
-  const lost = new StoreError("TIMEOUT", "no answer", { retryable: true });
-  const store = { commit: () => Promise.reject(lost) } as unknown as TallyStore & SignatureExchange;
-  const writes = {
-    txId: "tx",
-    newVotes: [],
-    counts: new Map(),
-    status: "COLLECTING",
-    record: null,
-    decision: null,
-    violations: [],
-    bans: [],
-  };
-  const commits = [{ version: 0n, writes }] as unknown as Parameters<TallyStore["commit"]>[0];
-  await expect(recordedTally(store, log).commit(commits, 1n)).rejects.toBe(lost);
-  expect(told.at(-1)).toEqual({ end: { kind: "unknown", why: "TIMEOUT" }, call: 0 });
-});
-
-test("what reads and decides nothing is not told, and goes through unchanged", async () => {
-  const { log, told } = noting();
-  const store = recordedSubmissions(createMemorySubmissionStore({ nowMs: () => 0 }), log);
+test("a call that changes nothing is not recorded, and goes through unchanged", async () => {
+  const { store, read } = recording();
   expect(await store.peekQueued(SENDER, 5)).toEqual([]);
-  expect(await store.counts()).toMatchObject({ QUEUED: 0 });
   expect(await store.enqueue([], SENDER)).toEqual([]);
-  expect(told).toEqual([]);
+  expect(read()).toEqual([]);
 });
 
-test("what is signed inside a call is told before the call ends", async () => {
-  const { log, told } = noting();
-  const store = recordedSubmissions(createMemorySubmissionStore({ nowMs: () => 0 }), log);
+test("what is signed inside a call is on record even without a reply", async () => {
+  const signed = {
+    hash: "0x33",
+    raw: Uint8Array.of(1),
+    maxFeePerGasWei: 1n,
+    maxPriorityFeePerGasWei: 1n,
+  } as const;
+  const { store, read } = recording({
+    assign: (_, { sign }) => sign(4n).then(() => Promise.reject(new Error("no answer"))),
+  });
   const lease = await store.becomeLeader(SENDER, 0n);
   const cluster = testCluster({ trustees: 1, threshold: 1 });
   const item = { txId: txIdOf("tx"), value: valueOf(7) };
-  const { epoch } = cluster.set;
-  await store.enqueue(
-    [{ ...item, key: `0x${"22".repeat(32)}`, epoch, decisionRevision: 4n }],
-    SENDER,
-  );
   const domain = { chainId: SENDER.chainId, contract: SENDER.address };
-  const { certificate } = deliveryOf(cluster, [item], domain);
-  const batch = certificateIdOf(certificate);
-  told.length = 0;
-  await store.certify(lease, certificate);
-  expect(told[0]).toMatchObject({
-    begin: { op: "pg.certify", batch: { id: batch, items: [{ txId: "tx", value: "7" }] } },
-  });
-  told.length = 0;
-  await store.assign(lease, {
-    batch,
-    windowMax: 1,
-    gasLimit: 1n,
-    sign: () =>
-      Promise.resolve({
-        hash: `0x${"33".repeat(32)}`,
-        raw: new Uint8Array([1, 2]),
-        maxFeePerGasWei: 1n,
-        maxPriorityFeePerGasWei: 1n,
-      }),
-  });
-  expect(told.map((line) => Object.keys(line)[0])).toEqual(["begin", "note", "end"]);
-  const [, note, end] = told;
-  expect(note).toMatchObject({ note: { nonce: "0" } });
-  expect(end).toMatchObject({
-    end: { kind: "taken", slot: { nonce: "0", items: [{ txId: "tx" }] } },
-  });
+  const batch = certificateIdOf(deliveryOf(cluster, [item], domain).certificate);
+  const request = { batch, windowMax: 1, gasLimit: 1n, sign: () => Promise.resolve(signed) };
+  await expect(store.assign(lease, request)).rejects.toThrow("no answer");
+  expect(read()).toMatchObject([
+    { op: "becomeLeader", outcome: "done", lease: 1 },
+    { op: "assign", outcome: "unknown", batch, nonce: 4, attempts: [{ hash: "0x33" }] },
+  ]);
+});
+
+test("a record that can't be written ends and says so once, and the process goes on", async () => {
+  const said = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => said.mockRestore());
+  const { store, read } = recording({}, 600);
+  for (let i = 0; i < 20; i++) await store.becomeLeader(SENDER, 0n);
+  expect(said).toHaveBeenCalledOnce();
+  expect(read().length).toBeLessThan(20);
+});
+
+test("a torn last line is what a kill leaves, and everything before it counts", async () => {
+  const { store, read, file } = recording();
+  await store.becomeLeader(SENDER, 0n);
+  appendFileSync(file, '{"call":1,"op":"se');
+  expect(read()).toHaveLength(1);
+  copyFileSync(file, `${file}.ndjson`);
+  expect(read).toThrow("another file records the same run");
+});
+
+test.each([
+  ["a torn line with more after it", '{"call":1,"op\n{}\n'],
+  ["an end of what never began", '{"call":1,"endedAt":1}\n'],
+  ["a second end", '{"call":0,"endedAt":1}\n'],
+  ["a second begin", '{"call":0,"op":"send"}\n'],
+])("%s is no record, and the line is named", async (_, text) => {
+  const { store, read, file } = recording();
+  await store.becomeLeader(SENDER, 0n);
+  appendFileSync(file, text);
+  expect(read).toThrow(`${file}:4: `);
 });

@@ -1,24 +1,82 @@
+import { overriding } from "@quorate/engine";
+import type { SubmissionStore, TallyStore } from "@quorate/ports";
 import type { SubmitterPorts } from "@quorate/submitter";
-import { recordedChain } from "./recorded-chain.ts";
-import { recordedSubmissions } from "./recorded-submissions.ts";
-import { recordedMaintenance, recordedTally } from "./recorded-tally.ts";
-import type { StepLog } from "./step-log.ts";
+import { nowUs, type StepFile } from "./step-file.ts";
+import { attemptOf, banOf, batchOf, CHAIN, type Recipe, SUBMISSIONS, TALLY } from "./steps.ts";
 
-/**
- * The submitter's ports with each step of this process on record. To be put around the real ones, inside of everything
- * that loses or spoils: what is recorded is what reached the world.
- */
-export function withStepLog(ports: SubmitterPorts, log: StepLog): SubmitterPorts {
+/** The submitter's ports. Put faults and mutants around these: the record is of what reached the world. */
+export function withStepLog(ports: SubmitterPorts, log: StepFile): SubmitterPorts {
   const submissions = recordedSubmissions(ports.submissions, log);
   return {
+    ...ports,
     store: recordedTally(ports.store, log),
-    collectorStore: recordedMaintenance(ports.collectorStore, log),
+    collectorStore: recorded(ports.collectorStore, TALLY, log),
     submissions,
     apiSubmissions: submissions,
-    chain: recordedChain(ports.chain, log),
-    // A signature that is not stored has no effect, and one that is is recorded with its attempt.
-    signer: ports.signer,
-    // History is no part of the model.
-    audit: ports.audit,
+    chain: recorded(ports.chain, CHAIN, log),
   };
+}
+
+/** Also records the bans and batches that the watch brings. */
+export function recordedTally<Store extends TallyStore>(store: Store, log: StepFile): Store {
+  const watch: TallyStore["watch"] = (after, onChanges, options) =>
+    store.watch(
+      after,
+      (set) => {
+        const revision = Number(set.revision);
+        for (const one of set.changes) {
+          if (one.kind === "batch" && one.batch) log.saw("asked", [batchOf(one.id, one.batch)]);
+          if (one.kind === "ban")
+            log.saw("watch", [{ revision, peerId: one.peerId, ban: one.ban && banOf(one.ban) }]);
+        }
+        return onChanges(set);
+      },
+      options,
+    );
+  return overriding<TallyStore>(recorded(store, TALLY, log), { watch }) as Store;
+}
+
+/** Also records what is signed inside `assign`: its reply may be lost. */
+export function recordedSubmissions(store: SubmissionStore, log: StepFile): SubmissionStore {
+  const assign: SubmissionStore["assign"] = (lease, request, options) => {
+    // The call below begins at once, and so gets this number.
+    const call = log.nextCall;
+    const sign: typeof request.sign = async (nonce) => {
+      const signed = await request.sign(nonce);
+      const attempts = [attemptOf({ ...signed, kind: "ORIGINAL" })];
+      log.write([{ call, nonce: Number(nonce), attempts }]);
+      return signed;
+    };
+    return port.assign(lease, { ...request, sign }, options);
+  };
+  const port = recorded(store, SUBMISSIONS, log);
+  return overriding(port, { assign });
+}
+
+/** The port with the methods of a table on record. A call that fails gets no outcome: it may still take effect. */
+function recorded<Port extends object>(port: Port, recipes: object, log: StepFile): Port {
+  const methods = Object.entries(recipes).map(([op, { steps, replies, saw }]: [string, Recipe]) => {
+    // Most reads repeat the one before. Only what is new is recorded.
+    let seen = new Set<string>();
+    const method = async (...args: unknown[]): Promise<unknown> => {
+      const calls = log.begin(op, steps?.(...args) ?? []);
+      const result = await Reflect.apply(Reflect.get(port, op) as () => unknown, port, args);
+      const [endedAt, added] = [nowUs(), replies?.(result)];
+      log.write(
+        calls.map((call, i) => {
+          const reply = added?.[i] ?? (result !== false && result !== "fenced");
+          return { call, endedAt, outcome: reply ? "done" : "refused", ...Object(reply) };
+        }),
+      );
+      const sights = new Map(saw?.(result, ...args).map((one) => [JSON.stringify(one), one]));
+      log.saw(
+        op,
+        [...sights].flatMap(([text, sight]) => (seen.has(text) ? [] : [sight])),
+      );
+      seen = new Set(sights.keys());
+      return result;
+    };
+    return [op, method];
+  });
+  return overriding(port, Object.fromEntries(methods));
 }

@@ -1,11 +1,6 @@
 import { existsSync } from "node:fs";
-import { checkRecording } from "../../trace/lib/check-trace.ts";
-import {
-  findStepFiles,
-  type Recording,
-  readRecording,
-  StepFileError,
-} from "../../trace/lib/read-runs.ts";
+import { checkCalls, stepText } from "../../trace/lib/check-trace.ts";
+import { findStepFiles, readCalls, StepFileError } from "../../trace/lib/recording.ts";
 
 const SHOWN_CHARS = 300;
 
@@ -16,24 +11,19 @@ export function checkTrace(directory: string): {
 } {
   const files = existsSync(directory) ? findStepFiles([directory]) : [];
   if (files.length === 0) return { steps: 0, problems: [] };
-  let recording: Recording;
   try {
-    recording = readRecording(files);
+    const { counts, unfollowed, refusals } = checkCalls(readCalls(files));
+    const problems = [
+      ...refusals.map(
+        (one) =>
+          `no step of the model: ${one.guard} (${one.about}, ${one.call.place}, ${stepText(one).slice(0, SHOWN_CHARS)})`,
+      ),
+      ...unfollowed.map((what) => `not held against the model: ${what}`),
+      ...(counts.commits === 0 ? ["no commit on etcd is recorded"] : []),
+    ];
+    return { steps: counts.calls, problems };
   } catch (error) {
     if (!(error instanceof StepFileError)) throw error;
     return { steps: 0, problems: [`not a record of steps: ${error.message}`] };
   }
-  const { lines, clusters, unfollowed, refusals } = checkRecording(recording);
-  const commits = clusters.reduce((total, cluster) => total + cluster.commits, 0);
-  return {
-    steps: lines,
-    problems: [
-      ...refusals.map(
-        ({ guard, about, place, step }) =>
-          `no step of the model: ${guard} (${about}, ${place.file}:${place.line}, ${JSON.stringify(step).slice(0, SHOWN_CHARS)})`,
-      ),
-      ...unfollowed.map((what) => `not held against the model: ${what}`),
-      ...(commits === 0 ? ["no commit on etcd is recorded"] : []),
-    ],
-  };
 }

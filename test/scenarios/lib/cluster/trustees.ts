@@ -15,8 +15,8 @@ import type { SignatureExchange, TallyStore, TxCommit } from "@quorate/ports";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { nodeEd25519, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
-import { recordedTally } from "../../../hooks/steps/recorded-tally.ts";
-import { createStepFile } from "../../../hooks/steps/step-file.ts";
+import { recordedTally } from "../../../hooks/steps/recorded-ports.ts";
+import { StepFile } from "../../../hooks/steps/step-file.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** What the trustees decided: the truth that the chain is held against. */
@@ -133,9 +133,7 @@ export class Trustees {
     const store = tallyStore(cluster.places.etcd, clusterId);
     await store.start();
     const recorded = { program: "trustees", name: clusterId, clusterId } as const;
-    const steps =
-      directory === null ? null : createStepFile({ directory, ...recorded }, { logger: quiet() });
-    steps?.open();
+    const steps = directory === null ? null : new StepFile(directory, recorded);
     const { chainId, contractAddress: contract } = cluster.place.chain;
     const leaving = new AbortController();
     const recording = steps === null ? store : recordedTally(store, steps);
