@@ -1,5 +1,6 @@
 import { stopAll } from "@quorate/devkit";
 import { Command } from "commander";
+import { runCommandLine, say } from "../lib/command-line.ts";
 import { type ComposeReport, runCompose } from "./run-compose.ts";
 
 interface Options {
@@ -9,11 +10,9 @@ interface Options {
   readonly json?: true;
 }
 
-const USAGE_ERROR = 2;
 /** Not a failure of what is tested: there is nothing to test it with. */
 const NO_ENGINE = 3;
 const INTERRUPTED = 130;
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
 async function run(options: Options): Promise<number> {
   const stopped = new AbortController();
@@ -86,12 +85,8 @@ const program = new Command("test:compose")
 Uses the container engine that runs on this machine, else starts one for itself (root on Linux), and ends only what it
 started. Progress goes to stderr. Exit code 0: all holds, 1: something does not, 2: wrong usage, 3: no engine can run here.`,
   )
-  .exitOverride();
+  .action(async (options: Options) => {
+    process.exitCode = await run(options);
+  });
 
-try {
-  program.parse();
-  process.exitCode = await run(program.opts<Options>());
-} catch (error) {
-  const code = error instanceof Error && "exitCode" in error ? Number(error.exitCode) : 1;
-  process.exitCode = code === 0 ? 0 : USAGE_ERROR;
-}
+await runCommandLine(program);

@@ -1,4 +1,5 @@
 import { bytesToHex, hexToBytes } from "@quorate/core";
+import type { RawProof } from "../lib/signed-bytes.ts";
 import { type Who, whoBytes, whoFrom } from "./people.ts";
 
 /**
@@ -51,14 +52,6 @@ export function caseFromHex(hex: string): FuzzCase {
 }
 
 /** A stored vote's proof as bytes, so that it can be mutated and written down like all else. */
-export interface RawProof {
-  readonly index: number;
-  readonly size: number;
-  readonly path: readonly Uint8Array[];
-  readonly signature: Uint8Array;
-  readonly leaf: Uint8Array;
-}
-
 export function writeProof({ index, size, path, signature, leaf }: RawProof): Uint8Array {
   const numbers = Buffer.alloc(16);
   numbers.writeDoubleBE(index, 0);

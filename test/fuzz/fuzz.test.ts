@@ -1,26 +1,18 @@
 import { bytesToHex, hash, type PeerId } from "@quorate/core";
-import type { TallyStore } from "@quorate/ports";
+import { overriding } from "@quorate/engine";
 import { prng } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { readFrame, readVote, writeFrame, writeVote } from "../lib/signed-bytes.ts";
 import { fuzz, replay } from "./fuzz.ts";
 import { caseFromHex, caseToHex } from "./fuzz-case.ts";
-import { epochOf, honest, honestValue, ownerOf } from "./people.ts";
-import { readFrame, readVote, signLeaves, truthOf, writeFrame, writeVote } from "./reference.ts";
+import { Oracle } from "./oracle.ts";
+import { epochOf, honest, honestValue, ownerOf, signLeaves } from "./people.ts";
 import { type NodeStore, type Sabotage, START_MS } from "./stage.ts";
 
 /** The real store but for some of its methods. */
-function withStore(patch: (real: TallyStore) => Partial<TallyStore>): Sabotage {
-  const store = (real: NodeStore): NodeStore => {
-    const patched = patch(real);
-    return new Proxy(real, {
-      get: (target, name): unknown => {
-        const own: unknown = Reflect.get(patched, name) ?? Reflect.get(target, name);
-        return typeof own === "function" ? own.bind(target) : own;
-      },
-    });
-  };
-  return { store };
-}
+const withStore = (patch: (real: NodeStore) => Partial<NodeStore>): Sabotage => ({
+  store: (real) => overriding(real, patch(real)),
+});
 
 /** Whom a message names, as a careless detector would read it. */
 function namedPeer(data: Uint8Array): PeerId | null {
@@ -147,12 +139,12 @@ describe("what the fuzzer goes by", () => {
   const frame = writeFrame({ signature: signLeaves(leaves, honest(1)), leaves });
 
   test("its own reading tells a genuine frame from one with any bit changed", () => {
-    expect(truthOf(frame, 1).kind).toBe("genuine");
+    expect(new Oracle().frame(frame).kind).toBe("genuine");
     const random = prng(1);
     for (let at = 0; at < frame.length; at++) {
       const changed = Uint8Array.from(frame);
       changed[at] = (changed[at] ?? 0) ^ (1 << random.below(8));
-      expect(truthOf(changed, 1).kind).not.toBe("genuine");
+      expect(new Oracle().frame(changed).kind).not.toBe("genuine");
     }
   });
 

@@ -27,33 +27,35 @@ export interface FuzzFailure {
   readonly trail: readonly string[];
 }
 
-export interface FuzzReport {
-  readonly seed: number;
+const emptyReport = (seed: number) => ({
+  seed,
   /** Inputs run, of the three kinds. */
-  readonly frames: number;
-  readonly nodes: number;
-  readonly epochs: number;
-  readonly seconds: number;
+  frames: 0,
+  nodes: 0,
+  epochs: 0,
+  seconds: 0,
   /** Inputs by what was said to them. */
-  readonly verdicts: Readonly<Record<string, number>>;
+  verdicts: {} as Record<string, number>,
   /** Byzantine trustees that were banned, and honest ones. */
-  readonly banned: number;
-  readonly honestBanned: number;
+  banned: 0,
+  honestBanned: 0,
   /** Bans by reason. */
-  readonly bans: Readonly<Record<string, number>>;
-  readonly refusals: number;
-  readonly receipts: number;
+  bans: {} as Record<string, number>,
+  refusals: 0,
+  receipts: 0,
   /** Refused messages by reason. */
-  readonly reasons: Readonly<Record<string, number>>;
+  reasons: {} as Record<string, number>,
   /** Inputs that were guided by coverage. */
-  readonly guided: number;
-  readonly blocksReached: number;
-  readonly blocksKnown: number;
-  readonly corpus: number;
-  readonly heapGrowthBytes: number;
-  readonly largestCollection: number;
-  readonly failure: FuzzFailure | null;
-}
+  guided: 0,
+  blocksReached: 0,
+  blocksKnown: 0,
+  corpus: 0,
+  heapGrowthBytes: 0,
+  largestCollection: 0,
+  failure: null as FuzzFailure | null,
+});
+
+export type FuzzReport = ReturnType<typeof emptyReport>;
 
 /** The heap may grow by so much from warmed up to the end: the corpus, the fuzzer's keys and compiled code. */
 export const HEAP_GROWTH_BYTES_MAX = 48 * 1_024 * 1_024;
@@ -95,7 +97,7 @@ export async function replay(
   const restore = tightenLimits();
   let stage: Stage | null = null;
   try {
-    stage = await Stage.open({ epoch: first.epoch, startMs: first.atMs, sabotage });
+    stage = await Stage.open(sabotage, first.epoch, first.atMs);
     for (const input of inputs) {
       while (stage.epoch < input.epoch) await stage.nextEpoch();
       const waitMs = input.atMs - stage.clock.nowMs();
@@ -124,29 +126,18 @@ class Run {
   readonly #source: Source;
   readonly #coverage = new Coverage();
   readonly #memory = new MemoryWatch();
-  readonly #verdicts: Record<string, number> = {};
+  readonly #report: FuzzReport;
   #stage: Stage | null = null;
   #trail: FuzzCase[] = [];
   #sample: FuzzCase[] = [];
   #sinceLastBan = 0;
-  #done = 0;
-  #nodes = 0;
-  #epochs = 0;
-  #banned = 0;
-  #honestBanned = 0;
-  #refusals = 0;
-  #receipts = 0;
-  readonly #reasons: Record<string, number> = {};
-  readonly #bans: Record<string, number> = {};
   #censusAt = 0;
-  #guided = 0;
-  #largest = 0;
   #heapAtStart = 0;
-  #heapGrowth = 0;
 
   constructor(options: FuzzOptions) {
     this.#options = options;
     this.#source = new Source(options.seed);
+    this.#report = emptyReport(options.seed);
   }
 
   async all(): Promise<FuzzReport> {
@@ -155,24 +146,11 @@ class Run {
     await this.#memory.start();
     const failure = await this.#inputs();
     return {
-      seed: this.#options.seed,
-      frames: this.#done,
-      nodes: this.#nodes,
-      epochs: this.#epochs,
+      ...this.#report,
       seconds: (performance.now() - startedMs) / 1_000,
-      verdicts: this.#verdicts,
-      banned: this.#banned,
-      honestBanned: this.#honestBanned,
-      bans: this.#bans,
-      refusals: this.#refusals,
-      receipts: this.#receipts,
-      reasons: this.#reasons,
-      guided: this.#guided === 0 ? this.#done : this.#guided,
       blocksReached: this.#coverage.blocks,
       blocksKnown: this.#coverage.blocksKnown,
       corpus: this.#source.corpusSize,
-      heapGrowthBytes: this.#heapGrowth,
-      largestCollection: this.#largest,
       failure,
     };
   }
@@ -186,22 +164,22 @@ class Run {
   async #inputs(): Promise<FuzzFailure | null> {
     const { frames, sabotage, say = () => {} } = this.#options;
     try {
-      while (this.#done < frames) {
+      while (this.#report.frames < frames) {
         const stage = await this.#stageForNext();
         const input = this.#source.next({
           epoch: stage.epoch,
           nowMs: stage.clock.nowMs(),
           atLarge: stage.atLarge,
         });
-        this.#done++;
+        this.#report.frames++;
         this.#trail.push(input);
         const verdict = await stage.run(input, this.#source.pauseMs());
-        this.#verdicts[verdict] = (this.#verdicts[verdict] ?? 0) + 1;
+        this.#report.verdicts[verdict] = (this.#report.verdicts[verdict] ?? 0) + 1;
         if (stage.atLarge.length === 0) this.#sinceLastBan++;
         await this.#note(input);
-        if (this.#done % PROGRESS_EVERY === 0)
+        if (this.#report.frames % PROGRESS_EVERY === 0)
           say(
-            `${this.#done} inputs, ${this.#coverage.blocks} blocks, ${this.#source.corpusSize} kept, ${this.#banned} banned`,
+            `${this.#report.frames} inputs, ${this.#coverage.blocks} blocks, ${this.#source.corpusSize} kept, ${this.#report.banned} banned`,
           );
       }
       await this.#closeStage();
@@ -213,20 +191,20 @@ class Run {
       const alone = (await replay([hex], sabotage)) !== null;
       const law = error instanceof Broken ? error.law : "nothing throws";
       const trail = alone ? [] : hexes;
-      return { input: this.#done, law, error: describe(error), hex, alone, trail };
+      return { input: this.#report.frames, law, error: describe(error), hex, alone, trail };
     }
   }
 
   /** Keeps inputs that led to new code. */
   async #note(input: FuzzCase): Promise<void> {
     if (!this.#coverage.counting) return;
+    this.#report.guided++;
     if (input.target === "frame") this.#sample.push(input);
-    if (this.#done % SAMPLE !== 0) return;
+    if (this.#report.frames % SAMPLE !== 0) return;
     if (await this.#coverage.sample())
       for (const { bytes } of this.#sample) this.#source.keep(bytes);
     this.#sample = [];
-    if (this.#done < Math.max(GUIDED_MIN, this.#options.frames * GUIDED_SHARE)) return;
-    this.#guided = this.#done;
+    if (this.#report.frames < Math.max(GUIDED_MIN, this.#options.frames * GUIDED_SHARE)) return;
     await this.#coverage.stop();
   }
 
@@ -236,7 +214,7 @@ class Run {
       if (this.#stage.epoch >= EPOCHS_MAX) await this.#closeStage();
       else {
         await this.#stage.nextEpoch();
-        this.#epochs++;
+        this.#report.epochs++;
       }
     }
     if (this.#trail.length >= INPUTS_PER_NODE) await this.#closeStage();
@@ -244,12 +222,12 @@ class Run {
   }
 
   async #openStage(): Promise<Stage> {
-    const stage = await Stage.open({ sabotage: this.#options.sabotage ?? {} });
+    const stage = await Stage.open(this.#options.sabotage ?? {});
     this.#stage = stage;
     this.#trail = [];
     this.#sinceLastBan = 0;
-    this.#nodes++;
-    this.#epochs++;
+    this.#report.nodes++;
+    this.#report.epochs++;
     this.#source.nextWorld();
     return stage;
   }
@@ -258,36 +236,36 @@ class Run {
     const stage = this.#stage;
     if (stage === null) return;
     await stage.settle(5_000);
-    if (this.#done >= this.#censusAt) await this.#census(stage);
+    if (this.#report.frames >= this.#censusAt) await this.#census(stage);
     await stage.close();
     this.#stage = null;
     this.#countBans(stage);
-    this.#refusals += stage.oracle.refusals;
-    this.#receipts += stage.oracle.receipts;
-    addTo(this.#reasons, stage.oracle.reasons);
+    this.#report.refusals += stage.oracle.refusals;
+    this.#report.receipts += stage.oracle.receipts;
+    addTo(this.#report.reasons, stage.oracle.reasons);
     const heap = this.#memory.heapBytes();
     // The first node's life warms everything up.
-    if (this.#nodes === 1) this.#heapAtStart = heap;
-    this.#heapGrowth = heap - this.#heapAtStart;
+    if (this.#report.nodes === 1) this.#heapAtStart = heap;
+    this.#report.heapGrowthBytes = heap - this.#heapAtStart;
     must(
-      this.#heapGrowth < HEAP_GROWTH_BYTES_MAX,
+      this.#report.heapGrowthBytes < HEAP_GROWTH_BYTES_MAX,
       "memory does not grow with what was refused",
-      `by ${this.#heapGrowth} bytes`,
+      `by ${this.#report.heapGrowthBytes} bytes`,
     );
   }
 
   #countBans({ oracle }: Stage): void {
     for (const peer of oracle.banned)
-      if (ownerOf(peer)?.kind === "byzantine") this.#banned++;
-      else this.#honestBanned++;
-    addTo(this.#bans, oracle.bans);
+      if (ownerOf(peer)?.kind === "byzantine") this.#report.banned++;
+      else this.#report.honestBanned++;
+    addTo(this.#report.bans, oracle.bans);
   }
 
   async #census(stage: Stage): Promise<void> {
-    this.#censusAt = this.#done + CENSUS_EVERY;
+    this.#censusAt = this.#report.frames + CENSUS_EVERY;
     this.#memory.exclude(stage.twins());
     const largest = await this.#memory.largestCollection();
-    this.#largest = Math.max(this.#largest, largest);
+    this.#report.largestCollection = Math.max(this.#report.largestCollection, largest);
     must(
       largest <= COLLECTION_ENTRIES_MAX,
       "every collection has a bound",

@@ -1,4 +1,5 @@
-import { type Runtime, Session } from "node:inspector";
+import type { Runtime } from "node:inspector";
+import { Session } from "node:inspector/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
@@ -59,53 +60,22 @@ export class MemoryWatch {
   async #overAll(functionDeclaration: string): Promise<number> {
     let most = 0;
     for (const expression of ["Map.prototype", "Set.prototype"]) {
-      const { result } = await this.#evaluate({ expression, objectGroup: GROUP });
-      const { objects } = await this.#query(idOf(result));
-      const said = await this.#call({
-        functionDeclaration,
-        objectId: idOf(objects),
-        returnByValue: true,
-      });
+      const objectGroup = "fuzz";
+      const { result } = await this.#session.post("Runtime.evaluate", { expression, objectGroup });
+      const query = { prototypeObjectId: result.objectId!, objectGroup };
+      const found: Runtime.QueryObjectsReturnType = await this.#session.post(
+        "Runtime.queryObjects",
+        query,
+      );
+      const call = { functionDeclaration, objectId: found.objects.objectId, returnByValue: true };
+      // Node's types have lost what this returns.
+      const answer: unknown = await this.#session.post("Runtime.callFunctionOn", call);
+      const said = answer as Runtime.CallFunctionOnReturnType;
       if (said.exceptionDetails !== undefined)
         throw new Error(`the census failed: ${said.exceptionDetails.exception?.description}`);
       most = Math.max(most, Number(said.result.value));
-      this.#session.post("Runtime.releaseObjectGroup", { objectGroup: GROUP });
+      await this.#session.post("Runtime.releaseObjectGroup", { objectGroup });
     }
     return most;
   }
-
-  // One by one: the promised `post` of Node's types has lost what these return.
-  #evaluate(parameters: Runtime.EvaluateParameterType): Promise<Runtime.EvaluateReturnType> {
-    return new Promise((resolve, reject) => {
-      this.#session.post("Runtime.evaluate", parameters, (error, answer) =>
-        error === null ? resolve(answer) : reject(error),
-      );
-    });
-  }
-
-  #query(prototypeObjectId: string): Promise<Runtime.QueryObjectsReturnType> {
-    const parameters = { prototypeObjectId, objectGroup: GROUP };
-    return new Promise((resolve, reject) => {
-      this.#session.post("Runtime.queryObjects", parameters, (error, answer) =>
-        error === null ? resolve(answer) : reject(error),
-      );
-    });
-  }
-
-  #call(
-    parameters: Runtime.CallFunctionOnParameterType,
-  ): Promise<Runtime.CallFunctionOnReturnType> {
-    return new Promise((resolve, reject) => {
-      this.#session.post("Runtime.callFunctionOn", parameters, (error, answer) =>
-        error === null ? resolve(answer) : reject(error),
-      );
-    });
-  }
-}
-
-const GROUP = "fuzz";
-
-function idOf({ objectId }: Runtime.RemoteObject): string {
-  if (objectId === undefined) throw new Error("what is asked about is an object");
-  return objectId;
 }

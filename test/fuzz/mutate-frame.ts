@@ -1,13 +1,13 @@
 import type { SeededRandom } from "@quorate/testkit";
-import { charterOf, epochOf, OTHER_CHARTER, outsider, type Person } from "./people.ts";
+import { pick } from "../lib/pick.ts";
 import {
   type RawFrame,
   type RawVote,
   readVote,
-  signLeaves,
   writeFrame,
   writeVote,
-} from "./reference.ts";
+} from "../lib/signed-bytes.ts";
+import { charterOf, epochOf, OTHER_CHARTER, outsider, type Person, signLeaves } from "./people.ts";
 
 /** What a mutation may draw on. */
 export interface Surroundings {
@@ -24,13 +24,9 @@ const U64_MAX = 2n ** 64n - 1n;
 /** The order of the Ed25519 group: adding it to a signature's second half gives another one that a lax verifier takes. */
 const GROUP_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
-function pick<T>(random: SeededRandom, items: readonly [T, ...T[]]): T {
-  return items[random.below(items.length)] ?? items[0];
-}
-
 type VoteEdit = (vote: RawVote, around: Surroundings) => RawVote;
 
-const VOTE_EDITS: readonly [VoteEdit, ...VoteEdit[]] = [
+const VOTE_EDITS: readonly VoteEdit[] = [
   (vote, { random, epoch }) => ({
     ...vote,
     epoch: pick(random, [
@@ -56,7 +52,7 @@ const VOTE_EDITS: readonly [VoteEdit, ...VoteEdit[]] = [
       "Node",
       "-h",
       "h\0",
-    ] as unknown as [string, ...string[]]),
+    ]),
   }),
   (vote, { random }) => ({
     ...vote,
@@ -120,7 +116,7 @@ const editOne = (
   return leaves.map((leaf, i) => (i === at ? edit(leaf) : leaf));
 };
 
-const LEAVES_EDITS: readonly [LeavesEdit, ...LeavesEdit[]] = [
+const LEAVES_EDITS: readonly LeavesEdit[] = [
   // A field of one vote, of all, or of several one after the other.
   (leaves, around) =>
     editOne(leaves, around.random, (leaf) =>
@@ -164,7 +160,7 @@ function editVote(leaf: Uint8Array, around: Surroundings, edit: VoteEdit): Uint8
 
 type Signing = (leaves: readonly Uint8Array[], old: Uint8Array, around: Surroundings) => Uint8Array;
 
-const SIGNINGS: readonly [Signing, ...Signing[]] = [
+const SIGNINGS: readonly Signing[] = [
   (leaves, _old, { liar }) => signLeaves(leaves, liar),
   (leaves, _old, { liar }) => signLeaves(leaves, liar),
   (leaves, _old, { liar }) => signLeaves(leaves, liar),
@@ -176,15 +172,9 @@ const SIGNINGS: readonly [Signing, ...Signing[]] = [
 
 /** The same signature with the group's order added to its scalar: no valid one, but some verifiers think so. */
 function malleated(signature: Uint8Array): Uint8Array {
-  let scalar = 0n;
-  for (const byte of signature.slice(32).reverse()) scalar = scalar * 256n + BigInt(byte);
-  scalar += GROUP_ORDER;
-  const copy = Uint8Array.from(signature);
-  for (let i = 32; i < 64; i++) {
-    copy[i] = Number(scalar & 255n);
-    scalar >>= 8n;
-  }
-  return copy;
+  const scalar = BigInt(`0x${Buffer.from(signature.subarray(32)).reverse().toString("hex")}`);
+  const other = Buffer.from((scalar + GROUP_ORDER).toString(16).padStart(64, "0"), "hex");
+  return Buffer.concat([signature.subarray(0, 32), other.reverse()]);
 }
 
 /** Changes that know what a frame is made of; signed again, by whoever, or not. */

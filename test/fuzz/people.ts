@@ -6,6 +6,7 @@ import {
   type ClusterId,
   DEFAULT_RULES,
   type EvmAddress,
+  envelopeSigningBytes,
   hash,
   makeCharter,
   type NodeId,
@@ -15,6 +16,7 @@ import {
   parseEpoch,
   parseEvmAddress,
   parseNodeId,
+  peerIdBytesOf,
   peerIdOf,
   type Trustee,
   unwrap,
@@ -22,6 +24,8 @@ import {
 } from "@quorate/core";
 import type { VoteSigner } from "@quorate/ports";
 import { nodeVoteSigner } from "@quorate/testkit";
+import { u64 } from "../lib/signed-bytes.ts";
+import { type Envelope, merkle } from "../lib/verifier.ts";
 
 /** Whose key: the same words mean the same key in every world and every run. */
 export interface Who {
@@ -46,6 +50,7 @@ export const OUTSIDERS = 4;
 export const EPOCHS_MAX = 60;
 /** As long as ids may be. */
 export const CLUSTER: ClusterId = unwrap(parseClusterId(`fuzz-${"c".repeat(58)}`));
+export const TOPIC = `quorate/${CLUSTER}/votes/1`;
 /** A long life between the deadline of a transaction and a stage's end: silence is not what is fuzzed. */
 const RULES = { ...DEFAULT_RULES, deadlineMs: 3_600_000 };
 /** What another cluster's votes are cast under; also what the first charter here follows. */
@@ -149,6 +154,16 @@ function trusteeOf(name: string, person: Person): Trustee {
   const { publicKey } = signer;
   const evmAddress = evmAddressOf(person);
   return { nodeId: unwrap(parseNodeId(name)), peerId, publicKey, evmAddress };
+}
+
+export const signLeaves = (leaves: readonly Uint8Array[], by: Person): Uint8Array =>
+  by.signer.sign(merkle.messageOf(leaves));
+
+/** A gossip message in somebody's name, sealed with their key. */
+export function seal({ signer }: Person, data: Uint8Array, sequence: bigint): Envelope {
+  const from = peerIdBytesOf(signer.publicKey);
+  const unsigned = { from, data, sequenceNumber: u64(sequence), topic: TOPIC };
+  return { ...unsigned, signature: signer.sign(envelopeSigningBytes(unsigned)) };
 }
 
 /** Four bytes that name a key in an input that is written down. */

@@ -1,6 +1,16 @@
-import { envelopeSigningBytes, peerIdBytesOf } from "@quorate/core";
+import { peerIdBytesOf } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import { type FuzzCase, type RawProof, writeProof } from "./fuzz-case.ts";
+import { pick } from "../lib/pick.ts";
+import { type RawMessage, writeControl, writeMessage, writeRpc } from "../lib/protobuf.ts";
+import {
+  type RawFrame,
+  type RawProof,
+  readFrame,
+  writeFrame,
+  writeVote,
+} from "../lib/signed-bytes.ts";
+import { merkle } from "../lib/verifier.ts";
+import { type FuzzCase, writeProof } from "./fuzz-case.ts";
 import { mutateBytes } from "./mutate-bytes.ts";
 import { mutateFrame, type Surroundings } from "./mutate-frame.ts";
 import {
@@ -15,18 +25,11 @@ import {
   OUTSIDERS,
   outsider,
   type Person,
+  seal,
+  signLeaves,
+  TOPIC,
   type Who,
 } from "./people.ts";
-import { type RawMessage, writeControl, writeMessage, writeRpc } from "./protobuf.ts";
-import {
-  type RawFrame,
-  readFrame,
-  rootOf,
-  signLeaves,
-  writeFrame,
-  writeVote,
-} from "./reference.ts";
-import { TOPIC } from "./stage.ts";
 
 /** What the next input may depend on. */
 export interface Situation {
@@ -212,44 +215,31 @@ export class Source {
 
   /** A sealed message, now and then with an envelope that no honest router writes. */
   #message(author: Person, data: Uint8Array): RawMessage {
-    const sequenceNumber = Buffer.alloc(8);
-    sequenceNumber.writeBigUInt64BE(++this.#sequence);
-    const from = peerIdBytesOf(author.signer.publicKey);
-    const unsigned = { from, data, sequenceNumber, topic: TOPIC };
-    const signature = author.signer.sign(envelopeSigningBytes(unsigned));
-    const sealed: RawMessage = { ...unsigned, signature, key: null };
-    switch (this.#below(24)) {
-      case 0:
-        return { ...sealed, from: peerIdBytesOf(honest(1).signer.publicKey) };
-      case 1:
-        return { ...sealed, from: Uint8Array.of(0, 0xa4, 0, ...from.subarray(2)) };
-      case 2:
-        return { ...sealed, sequenceNumber: this.#random.bytes(this.#below(12)) };
-      case 3:
-        return { ...sealed, topic: "another" };
-      case 4:
-        return { ...sealed, signature: null };
-      case 5:
-        return { ...sealed, data: null };
-      case 6:
-        return { ...sealed, key: author.signer.publicKey };
-      case 7:
-        return { ...sealed, from: null };
-      case 8:
-        return { ...sealed, data: new Uint8Array(65_537) };
-      case 9:
-        return { ...sealed, from: Uint8Array.of(...from, this.#below(256)) };
-      default:
-        return sealed;
-    }
+    const envelope = seal(author, data, ++this.#sequence);
+    const { from } = envelope;
+    const flaws: readonly (() => Partial<RawMessage>)[] = [
+      () => ({ from: peerIdBytesOf(honest(1).signer.publicKey) }),
+      () => ({ from: Uint8Array.of(0, 0xa4, 0, ...from.subarray(2)) }),
+      () => ({ sequenceNumber: this.#random.bytes(this.#below(12)) }),
+      () => ({ topic: "another" }),
+      () => ({ signature: null }),
+      () => ({ data: null }),
+      () => ({ key: author.signer.publicKey }),
+      () => ({ from: null }),
+      () => ({ data: new Uint8Array(65_537) }),
+      () => ({ from: Uint8Array.of(...from, this.#below(256)) }),
+    ];
+    return { ...envelope, key: null, ...flaws[this.#below(24)]?.() };
   }
 
   #proofCase(now: Situation): FuzzCase {
     const { frame, by } = this.#base(now);
     const index = this.#below(frame.leaves.length);
-    const whole = proofOf(frame, index);
+    const { leaves, signature } = frame;
+    const path = merkle.pathOf(leaves, index);
+    const whole = { leaf: leaves[index]!, index, size: leaves.length, path, signature };
     const odd = [-1, 0.5, Number.NaN, 2 ** 31, 1e300, 0, 1, whole.size, 256, 257];
-    const oddOne = odd[this.#below(odd.length)] ?? 0;
+    const oddOne = pick(this.#random, odd);
     const edits: readonly RawProof[] = [
       whole,
       { ...whole, index: oddOne },
@@ -263,26 +253,10 @@ export class Source {
         path: whole.path.map((p, i) => (i === 0 ? this.#random.bytes(this.#below(40)) : p)),
       },
       { ...whole, signature: this.#random.bytes(this.#below(70)) },
-      { ...whole, leaf: frame.leaves[this.#below(frame.leaves.length)] ?? whole.leaf },
+      { ...whole, leaf: pick(this.#random, leaves) },
     ];
-    const bytes = writeProof(edits[this.#below(edits.length)] ?? whole);
+    const bytes = writeProof(pick(this.#random, edits));
     const mutated = this.#below(3) === 0 ? mutateBytes(bytes, this.#random, bytes) : bytes;
     return this.#case("proof", now, by, Uint8Array.from(mutated));
   }
-}
-
-/** One vote's proof, its path found the slow way. */
-function proofOf({ leaves, signature }: RawFrame, index: number): RawProof {
-  const path: Uint8Array[] = [];
-  let part = leaves;
-  let at = index;
-  while (part.length > 1) {
-    const left = 2 ** (Math.ceil(Math.log2(part.length)) - 1);
-    const goesLeft = at < left;
-    path.unshift(rootOf(goesLeft ? part.slice(left) : part.slice(0, left)));
-    part = goesLeft ? part.slice(0, left) : part.slice(left);
-    if (!goesLeft) at -= left;
-  }
-  const leaf = leaves[index] ?? new Uint8Array();
-  return { index, size: leaves.length, path, signature, leaf };
 }

@@ -1,13 +1,4 @@
-import {
-  bytesToHex,
-  decodeVote,
-  envelopeSigningBytes,
-  orderSignatures,
-  type PeerId,
-  peerIdBytesOf,
-  signingDigest,
-  verifyVote,
-} from "@quorate/core";
+import { decodeVote, orderSignatures, signingDigest, verifyVote } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import {
@@ -30,8 +21,10 @@ import {
   memoryAccusationJournal,
   memoryCharterFile,
   memoryLogger,
+  memoryMetrics,
   memoryOutcomeJournal,
   memoryVoteJournal,
+  quietMetrics,
   SharedTally,
   SimClock,
   testCertifier,
@@ -39,8 +32,7 @@ import {
 } from "@quorate/testkit";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
 import { FuzzGossip } from "./fuzz-gossip.ts";
-import { countingMetrics } from "./metrics.ts";
-import { must, Oracle } from "./oracle.ts";
+import { Broken, must, Oracle } from "./oracle.ts";
 import {
   BYZANTINE,
   byzantine,
@@ -52,9 +44,10 @@ import {
   honest,
   type Person,
   personOf,
+  seal,
+  TOPIC,
 } from "./people.ts";
 
-export const TOPIC = `quorate/${CLUSTER}/votes/1`;
 export const START_MS = 1_750_000_000_000;
 
 /** All that a node asks of etcd. */
@@ -87,11 +80,10 @@ export class Stage {
   readonly #gossip = new FuzzGossip(honest(0).peerId);
   readonly #router: OfflineRouter;
   readonly #logger: MemoryLogger = memoryLogger({ recordsMax: 50 });
-  readonly #metrics = countingMetrics();
+  readonly #metrics = memoryMetrics();
   readonly #ended = new AbortController();
   readonly #sabotage: Sabotage;
   readonly #ed25519: Ed25519;
-  readonly #rejections: unknown[] = [];
   #sequence = 0n;
   #broken: unknown = null;
   #seenErrors = 0;
@@ -119,15 +111,7 @@ export class Stage {
     });
   }
 
-  static async open({
-    epoch = 1,
-    startMs = START_MS,
-    sabotage = {},
-  }: {
-    readonly epoch?: number;
-    readonly startMs?: number;
-    readonly sabotage?: Sabotage;
-  } = {}): Promise<Stage> {
+  static async open(sabotage: Sabotage, epoch = 1, startMs = START_MS): Promise<Stage> {
     const stage = new Stage(startMs, sabotage);
     await stage.#store.initCluster(epochOf(1).set);
     await stage.#node.start();
@@ -237,7 +221,8 @@ export class Stage {
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
         bans: memoryAccusationJournal(),
-        metrics: this.#metrics,
+        // Counters only: a run of 100,000 frames observes too much to keep.
+        metrics: { ...quietMetrics, counter: (options) => this.#metrics.counter(options) },
         onFatal: (error) => this.#fail(error),
       },
     );
@@ -262,7 +247,8 @@ export class Stage {
     await this.#store.watch(0n, onChanges, { signal }).catch(() => {});
   }
 
-  readonly #onRejection = (reason: unknown): void => void this.#rejections.push(reason);
+  readonly #onRejection = (reason: unknown): void =>
+    this.#fail(new Broken("no rejection is left unhandled", String(reason)));
 
   #fail(error: unknown): void {
     this.#broken ??= error;
@@ -270,8 +256,6 @@ export class Stage {
 
   #check(): void {
     if (this.#broken !== null) throw this.#broken;
-    const [rejection] = this.#rejections;
-    must(this.#rejections.length === 0, "no rejection is left unhandled", String(rejection));
     const errors = this.#logger.records.filter(({ level }) => level === "error");
     const last = errors.at(-1);
     const cause = last?.fields["error"];
@@ -283,8 +267,17 @@ export class Stage {
   async #enter(input: FuzzCase): Promise<GossipVerdict | "PASSED" | "REFUSED"> {
     if (input.target === "proof") return this.#enterProof(input.bytes);
     const forwarder = personOf(input.forwarder).peerId;
-    if (input.target === "frame")
-      return this.#judge(this.seal(input.author, input.bytes, forwarder));
+    if (input.target === "frame") {
+      const author = personOf(input.author);
+      const envelope = seal(author, input.bytes, ++this.#sequence);
+      return this.#judge({
+        topic: TOPIC,
+        data: input.bytes,
+        author: author.peerId,
+        forwarder,
+        envelope,
+      });
+    }
     let last: GossipVerdict | "REFUSED" = "REFUSED";
     for (const message of await this.#router.read(forwarder, input.bytes)) {
       this.oracle.envelope(message);
@@ -293,24 +286,13 @@ export class Stage {
     return last;
   }
 
-  /** A message in somebody's name, sealed with their key. */
-  seal(author: FuzzCase["author"], data: Uint8Array, forwarder: PeerId): GossipMessage {
-    const { signer, peerId } = personOf(author);
-    const sequenceNumber = Buffer.alloc(8);
-    sequenceNumber.writeBigUInt64BE(++this.#sequence);
-    const from = peerIdBytesOf(signer.publicKey);
-    const unsigned = { from, data, sequenceNumber, topic: TOPIC };
-    const envelope = { ...unsigned, signature: signer.sign(envelopeSigningBytes(unsigned)) };
-    return { topic: TOPIC, data, author: peerId, forwarder, envelope };
-  }
-
   #judge(message: GossipMessage): GossipVerdict {
     const refusalsBefore = this.oracle.refusals;
     const duplicatesBefore = this.#duplicates();
     const real = (): GossipVerdict => {
       const verdict = this.#gossip.judge(message);
       must(typeof verdict === "string", "a verdict is given at once", "it is a promise");
-      return typeof verdict === "string" ? verdict : "IGNORE";
+      return verdict;
     };
     const verdict = this.#sabotage.door?.(message, real) ?? real();
     this.oracle.verdict(verdict, message);
@@ -321,7 +303,7 @@ export class Stage {
   }
 
   #duplicates(): number {
-    return this.#metrics.value("votes_rejected_total", "duplicate");
+    return this.#metrics.value("votes_rejected_total", { reason: "duplicate" }) ?? 0;
   }
 
   #enterProof(bytes: Uint8Array): "PASSED" | "REFUSED" {
@@ -342,13 +324,7 @@ export class Stage {
       if (status !== "THRESHOLD_REACHED" || record === null) continue;
       const threshold = epochOf(record.epoch).set.threshold;
       const backing = [...votes.values()].filter((v) => v.vote.value === record.value).length;
-      must(
-        backing >= threshold,
-        "a decided value has its votes",
-        `${bytesToHexOf(txId)}: ${backing}`,
-      );
+      must(backing >= threshold, "a decided value has its votes", `${txId}: ${backing}`);
     }
   }
 }
-
-const bytesToHexOf = (text: string): string => bytesToHex(Buffer.from(text));

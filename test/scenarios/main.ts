@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { stopAll } from "@quorate/devkit";
 import { Command, InvalidArgumentError } from "commander";
-import { runCommandLine } from "../lib/command-line.ts";
+import { runCommandLine, USAGE_ERROR } from "../lib/command-line.ts";
 import { type FoundScenario, findScenarios } from "./lib/find-scenarios.ts";
 import { exitCodeOf, renderResult, renderTotals, toJson } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
@@ -17,7 +17,6 @@ interface Options {
   readonly dir?: string;
 }
 
-const USAGE_ERROR = 2;
 const INTERRUPTED = 130;
 const progress = (text: string): void => void process.stderr.write(`${text}\n`);
 

@@ -1,7 +1,7 @@
 import { assert, expect, test } from "vitest";
-import { drawFaults, FAULT_SHAPES, type Fault, type FaultKind } from "./lib/faults.ts";
+import { drawFaults, FAULT_KINDS, type Fault, type FaultKind } from "./lib/faults/faults.ts";
 import type { Finding } from "./lib/laws/law.ts";
-import { findMutant } from "./lib/mutants.ts";
+import { findMutant } from "./lib/mutants/mutants.ts";
 import { drawPlan, type Plan } from "./lib/plan.ts";
 import { parsePlanFile, planFileText } from "./lib/plan-file.ts";
 import { runPlan } from "./lib/run-seed.ts";
@@ -131,10 +131,10 @@ test("a failing plan is cut down to the fault that it needs, and fails again fro
   assert(found !== undefined, "the mutant is found");
   const { plan, finding } = found;
   const shrunk = await shrink(plan, finding.law, mutant, 20);
-  expect(shrunk.plan.faults.map(({ kind }) => kind)).toEqual(["etcd-request-lost"]);
-  const text = planFileText({ version: 1, mutant: mutant.name, findings: [], plan: shrunk.plan });
+  expect(shrunk.faults.map(({ kind }) => kind)).toEqual(["etcd-request-lost"]);
+  const text = planFileText({ version: 1, mutant: mutant.name, findings: [], plan: shrunk });
   const read = parsePlanFile(text);
-  expect(read.plan).toEqual(shrunk.plan);
+  expect(read.plan).toEqual(shrunk);
   const again = await runPlan(read.plan, { mutant });
   expect(again.findings.map(({ law }) => law)).toContain(finding.law);
 }, 90_000);
@@ -151,7 +151,7 @@ test("a fault can be left out without another one changing", () => {
   expect(new Set(faults.map(({ id }) => id)).size).toBe(200);
   expect(drawFaults(7, 200, 60_000)).toEqual(faults);
   const kinds = new Set(drawFaults(7, 5_000, 60_000).map(({ kind }) => kind));
-  expect(kinds.size).toBe(FAULT_SHAPES.length);
+  expect(kinds.size).toBe(FAULT_KINDS.length);
 });
 
 test.each([

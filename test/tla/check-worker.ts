@@ -1,7 +1,4 @@
-import { parentPort } from "node:worker_threads";
+import { serve } from "../lib/threads.ts";
 import { checkInstance } from "./lib/check-instance.ts";
 
-/** Checks the instances it is sent, one at a time. */
-parentPort?.on("message", (file: string) => {
-  parentPort?.postMessage(checkInstance(file));
-});
+serve((file: string) => checkInstance(file));

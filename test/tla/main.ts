@@ -1,51 +1,16 @@
 import { availableParallelism } from "node:os";
-import { Worker } from "node:worker_threads";
-import { Command, CommanderError } from "commander";
+import { Command } from "commander";
+import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { runAll } from "../lib/threads.ts";
 import type { InstanceReport } from "./lib/check-instance.ts";
 import type { TraceStep } from "./lib/counterexample.ts";
 import { instanceFiles, twinProblem, twins } from "./lib/instances.ts";
 
-const WORKERS_MAX = 4;
-const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
-
-interface Report {
-  readonly ok: boolean;
-  readonly durationMs: number;
-  readonly instances: readonly InstanceReport[];
-  readonly twins: readonly InstanceReport[];
-  /** What was wrong, in words. */
-  readonly problems: readonly string[];
-}
-
-/** Checks files on all cores, in any order; reports come as they are ready. */
-async function checkAll(
-  files: readonly string[],
-  onReport: (report: InstanceReport) => void,
-): Promise<ReadonlyMap<string, InstanceReport>> {
-  const reports = new Map<string, InstanceReport>();
-  const waiting = [...files];
-  const one = (): Promise<void> =>
-    new Promise((resolve, reject) => {
-      const worker = new Worker(new URL("./check-worker.ts", import.meta.url));
-      const next = (): void => {
-        const file = waiting.shift();
-        if (file === undefined) void worker.terminate().then(() => resolve());
-        else worker.postMessage(file);
-      };
-      worker.on("error", reject);
-      worker.on("message", (report: InstanceReport) => {
-        reports.set(report.file, report);
-        onReport(report);
-        next();
-      });
-      next();
-    });
-  const workers = Math.min(availableParallelism(), WORKERS_MAX, files.length);
-  await Promise.all(Array.from({ length: workers }, one));
-  return reports;
-}
-
-const say = (line: string): void => void process.stderr.write(`${line}\n`);
+const WORKERS = {
+  script: new URL("./check-worker.ts", import.meta.url),
+  threads: Math.min(availableParallelism(), 4),
+  patienceMs: 3_600_000,
+};
 
 function stepLines(steps: readonly TraceStep[], from: number): readonly string[] {
   return steps.map(
@@ -90,40 +55,38 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
   const defective = twins().filter(({ file }) => wanted(file));
   if (holding.length + defective.length === 0) {
     say(`check:tla: no instance's name has "${options.only}" in it`);
-    process.exitCode = EXIT.usage;
+    process.exitCode = USAGE_ERROR;
     return;
   }
   const breaks = new Map(defective.map((twin) => [twin.file, twin.breaks]));
-  const reports = await checkAll([...holding, ...breaks.keys()], (report) => {
-    for (const line of verdictLines(report, breaks.get(report.file))) say(line);
+  const reports = new Map<string, InstanceReport>();
+  const problems: string[] = [];
+  await runAll<string, InstanceReport>(WORKERS, [...holding, ...breaks.keys()], (report, file) => {
+    if (report instanceof Error) return void problems.push(`${file}: ${report.message}`);
+    reports.set(file, report);
+    say(verdictLines(report, breaks.get(file)).join("\n"));
+    const twin = defective.find((one) => one.file === file);
+    const problem = twin ? twinProblem(twin, report.verdict) : instanceProblem(report);
+    if (problem !== null) problems.push(problem);
   });
   const of = (files: readonly string[]): readonly InstanceReport[] =>
     files.flatMap((file) => reports.get(file) ?? []);
-  const problems = [
-    ...of(holding).map(instanceProblem),
-    ...defective.flatMap((twin) => of([twin.file]).map((one) => twinProblem(twin, one.verdict))),
-  ].filter((problem) => problem !== null);
-  const report: Report = {
-    ok: problems.length === 0,
-    durationMs: performance.now() - startedMs,
+  const ok = problems.length === 0;
+  const durationMs = performance.now() - startedMs;
+  const report = {
+    ok,
+    durationMs,
     instances: of(holding),
     twins: of([...breaks.keys()]),
     problems,
   };
-  if (options.json === true) process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);
-  else process.stdout.write(`${summary(report)}\n`);
-  process.exitCode = report.ok ? EXIT.ok : EXIT.failed;
-}
-
-function summary(report: Report): string {
-  const states = report.instances.reduce((sum, { states: some }) => sum + some, 0);
-  const lines = [
-    `${report.instances.length} instances, ${states} distinct states in all; ${report.twins.length} broken twins; ${(report.durationMs / 1_000).toFixed(0)} s`,
-    ...report.problems.map((problem) => `✗ ${problem}`),
-  ];
-  if (report.ok)
-    lines.push("Every property holds in every instance, and every planted defect is caught.");
-  return lines.join("\n");
+  const states = report.instances.reduce((sum, one) => sum + one.states, 0);
+  printReport(options, report, [
+    `${report.instances.length} instances, ${states} distinct states in all; ${report.twins.length} broken twins; ${(durationMs / 1_000).toFixed(0)} s`,
+    ...problems.map((problem) => `✗ ${problem}`),
+    ...(ok ? ["Every property holds in every instance, and every planted defect is caught."] : []),
+  ]);
+  process.exitCode = ok ? 0 : 1;
 }
 
 const program = new Command("check:tla")
@@ -134,17 +97,6 @@ const program = new Command("check:tla")
   )
   .option("--json", "write the report as JSON to standard output, counterexamples included")
   .option("--only <text>", "only instances and twins with this in their name")
-  .action(run)
-  .exitOverride();
+  .action(run);
 
-try {
-  await program.parseAsync();
-} catch (error) {
-  // Commander has said what is wrong with the command, or shown its help.
-  if (error instanceof CommanderError)
-    process.exitCode = error.exitCode === 0 ? EXIT.ok : EXIT.usage;
-  else {
-    say(`check:tla: ${error instanceof Error ? error.message : String(error)}`);
-    process.exitCode = EXIT.failed;
-  }
-}
+await runCommandLine(program);

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { checkInstance, moduleOf } from "./lib/check-instance.ts";
 import { BREAKS, instanceFiles, twinProblem, twins } from "./lib/instances.ts";
 import { loadModule, parseCfg, TLA_DIRECTORY } from "./lib/source.ts";
@@ -21,19 +21,21 @@ const SMALL_INSTANCES = [
 // About a second each on an idle core; the slowest takes three.
 const CHECK_TIMEOUT_MS = 120_000;
 
-const scratch: string[] = [];
-afterEach(() => {
-  for (const directory of scratch.splice(0)) rmSync(directory, { recursive: true });
-});
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+const cfgOf = (file: string) => parseCfg(readFileSync(join(TLA_DIRECTORY, file), "utf8"), file);
 
 /** A copy of the model with one file changed. */
-function changed(file: string, change: (text: string) => string): string {
-  const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
-  scratch.push(directory);
+function changed(file: string, from: string, to: string): string {
+  const directory = scratch();
   cpSync(TLA_DIRECTORY, directory, { recursive: true });
   const path = join(directory, file);
   const before = readFileSync(path, "utf8");
-  const after = change(before);
+  const after = before.replace(from, () => to);
   expect(after).not.toBe(before);
   writeFileSync(path, after);
   return directory;
@@ -81,7 +83,7 @@ describe("the model", () => {
   it.each(globSync("large/*.cfg", { cwd: TLA_DIRECTORY }))(
     "has constants and properties that its module knows: %s",
     (file) => {
-      const cfg = parseCfg(readFileSync(join(TLA_DIRECTORY, file), "utf8"), file);
+      const cfg = cfgOf(file);
       const source = loadModule(moduleOf(file));
       const constants = [...source.matchAll(/^CONSTANTS\s((?:[ \t]*\w+,?[ \t]*\n)+)/gm)].flatMap(
         ([, names = ""]) => names.match(/\w+/g) ?? [],
@@ -91,9 +93,7 @@ describe("the model", () => {
       const named = [cfg.specification, ...cfg.invariants, ...cfg.properties];
       expect(named.filter((name) => !source.includes(`\n${name} ==`))).toEqual([]);
       expect(cfg.about).toMatch(/^For TLC: /);
-      const others = globSync("*.cfg", { cwd: TLA_DIRECTORY }).map(
-        (one) => parseCfg(readFileSync(join(TLA_DIRECTORY, one), "utf8"), one).about,
-      );
+      const others = globSync("*.cfg", { cwd: TLA_DIRECTORY }).map((one) => cfgOf(one).about);
       expect(others).not.toContain(cfg.about.replace("For TLC: hours, not minutes. ", ""));
     },
   );
@@ -101,7 +101,7 @@ describe("the model", () => {
   it("has all of the specification's Table 12 and of its own invariants in its instances", () => {
     const checked = new Set(
       instanceFiles().flatMap((file) => {
-        const cfg = parseCfg(readFileSync(join(TLA_DIRECTORY, file), "utf8"), file);
+        const cfg = cfgOf(file);
         return [...cfg.invariants, ...cfg.properties];
       }),
     );
@@ -122,17 +122,17 @@ describe("the model", () => {
 
 describe("the check", () => {
   it("fails when an invariant does not hold, and names it", () => {
-    const directory = changed("Submission.tla", (text) =>
-      text.replace("FinalizedIsFinal ==\n", "FinalizedIsFinal ==\n  /\\ epoch < 2\n  /\\\n"),
+    const directory = changed(
+      "Submission.tla",
+      "FinalizedIsFinal ==\n",
+      "FinalizedIsFinal ==\n  /\\ epoch < 2\n  /\\\n",
     );
     const { verdict } = checkInstance("Submission-crash.cfg", directory);
     expect(verdict).toMatchObject({ kind: "broken", property: "FinalizedIsFinal" });
   });
 
   it("fails when something promised never happens, and shows what goes on instead", () => {
-    const directory = changed("Submission.tla", (text) =>
-      text.replace("  /\\ WF_submissionVars(Finalize)\n", ""),
-    );
+    const directory = changed("Submission.tla", "  /\\ WF_submissionVars(Finalize)\n", "");
     const { verdict } = checkInstance("Submission-crash.cfg", directory);
     expect(verdict).toMatchObject({ kind: "broken", property: "EveryClaimIsFinalized" });
     expect(verdict.kind === "broken" && verdict.counterexample.cycle).not.toBeNull();
@@ -140,9 +140,7 @@ describe("the check", () => {
 
   it("does not pass a promise that is made for a while only, for then the checker would not see it", () => {
     for (const left of ["met[tx] /\\ ~due[tx]", 'tally[tx].status = "COLLECTING"']) {
-      const directory = changed("Voting.tla", (text) =>
-        text.replace("    met[tx] ~>\n", () => `    (${left}) ~>\n`),
-      );
+      const directory = changed("Voting.tla", "    met[tx] ~>\n", `    (${left}) ~>\n`);
       const { verdict } = checkInstance("Voting-undecided.cfg", directory);
       expect(verdict).toMatchObject({ kind: "failed" });
       expect(verdict.kind === "failed" && verdict.message).toMatch(/left of ~> in Liveness/);
@@ -150,9 +148,7 @@ describe("the check", () => {
   });
 
   it("does not pass a promise about what never happens in the instance, which TLC calls a tautology", () => {
-    const directory = changed("Submission-crash.cfg", (text) =>
-      text.replace("TxIds = {tx1}", "TxIds = {}"),
-    );
+    const directory = changed("Submission-crash.cfg", "TxIds = {tx1}", "TxIds = {}");
     const { verdict } = checkInstance("Submission-crash.cfg", directory);
     expect(verdict).toMatchObject({ kind: "failed" });
     expect(verdict.kind === "failed" && verdict.message).toMatch(
@@ -161,8 +157,10 @@ describe("the check", () => {
   });
 
   it("does not pass a property whose form it does not know", () => {
-    const directory = changed("Submission.tla", (text) =>
-      text.replace('ruling[tx] = "SUBMIT" ~> row', '<>(ruling[tx] = "SUBMIT") => <>row'),
+    const directory = changed(
+      "Submission.tla",
+      'ruling[tx] = "SUBMIT" ~> row',
+      '<>(ruling[tx] = "SUBMIT") => <>row',
     );
     expect(() => checkInstance("Submission-crash.cfg", directory)).toThrow(
       /must be \[\]\[A\]_vars/,
@@ -192,8 +190,7 @@ describe("the check", () => {
   it.skipIf(process.platform === "win32")(
     "with TLC: an instance must hold, and a twin must have a counterexample",
     () => {
-      const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
-      scratch.push(directory);
+      const directory = scratch();
       writeFileSync(join(directory, "java"), '#!/bin/sh\nexit "$TLC_CODE"\n', { mode: 0o755 });
       const run = (file: string, code: number): number | null =>
         spawnSync(join(TLA_DIRECTORY, "check.sh"), [file], {
@@ -212,23 +209,21 @@ describe("the check", () => {
   );
 
   it("fails when the model stands still before it is done", () => {
-    const directory = changed("Submission-crash.cfg", (text) =>
-      text.replace("MaxEpoch = 2", "MaxEpoch = 0"),
-    );
+    const directory = changed("Submission-crash.cfg", "MaxEpoch = 2", "MaxEpoch = 0");
     const { verdict } = checkInstance("Submission-crash.cfg", directory);
     expect(verdict).toMatchObject({ kind: "broken", property: "no deadlock" });
   });
 
   it("does not pass a module with a mistake in it", () => {
-    const directory = changed("Submission.tla", (text) =>
-      text.replace("final' = final + 1", "final' = nowhere"),
-    );
+    const directory = changed("Submission.tla", "final' = final + 1", "final' = nowhere");
     expect(checkInstance("Submission-crash.cfg", directory).verdict.kind).toBe("failed");
   });
 
   it("refuses a twin that differs from its instance in more than the defect", () => {
-    const directory = changed("broken/Submission-crash--final-at-inclusion.cfg", (text) =>
-      text.replace("MaxNonce = 2", "MaxNonce = 3"),
+    const directory = changed(
+      "broken/Submission-crash--final-at-inclusion.cfg",
+      "MaxNonce = 2",
+      "MaxNonce = 3",
     );
     expect(() => twins(directory)).toThrow(/must be Submission-crash\.cfg/);
   });

@@ -49,7 +49,7 @@ export class Client {
 
   #ask(value: Value, done: (outcome: string) => void): void {
     const { clock, witness } = this.#world;
-    const { node, process } = this.#seat;
+    const { service: node, process } = this.#seat;
     if (this.#seat.isRetired) return;
     if (node === null || process === null) {
       clock.schedule(LOOK_MS, () => this.#ask(value, done));

@@ -1,4 +1,3 @@
-import { readFile, writeFile } from "node:fs/promises";
 import type { Plan } from "./plan.ts";
 
 /** A plan as a file: what a failing seed was cut down to, to be run again. */
@@ -40,17 +39,4 @@ export function parsePlanFile(text: string): PlanFile {
   if (typeof seed !== "number" || ![faults, casts, transactions, byzantine].every(Array.isArray))
     throw new Error("it holds no whole plan");
   return parsed as PlanFile;
-}
-
-export async function writePlanFile(path: string, file: PlanFile): Promise<void> {
-  await writeFile(path, planFileText(file));
-}
-
-/** @throws Error that names the file */
-export async function readPlanFile(path: string): Promise<PlanFile> {
-  try {
-    return parsePlanFile(await readFile(path, "utf8"));
-  } catch (error) {
-    throw new Error(`${path}: ${error instanceof Error ? error.message : String(error)}`);
-  }
 }

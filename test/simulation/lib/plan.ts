@@ -1,38 +1,30 @@
 import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
-import { drawFaults, type Fault } from "./faults.ts";
+import { pick } from "../../lib/pick.ts";
+import { drawFaults, type Fault } from "./faults/faults.ts";
 
-export type ByzantineKind =
+export const BYZANTINE_KINDS = [
   /** Two values to everybody. */
-  | "double-voter"
-  /** One value to some peers, another to the others. */
-  | "equivocator"
-  /** A value of its own. */
-  | "minority-voter"
-  /** A frame whose inner signature is nobody's. */
-  | "bad-signature"
-  /** A frame in another trustee's name, which it can't sign. */
-  | "impostor"
-  /** Is there, and never votes. */
-  | "silent"
-  /** Votes when the deadline has passed. */
-  | "late"
-  /** Opens transactions of its own, sends garbage and repeats itself. */
-  | "flooder"
-  /** One to three of these at a time, drawn anew for each transaction. */
-  | "chaotic";
-
-export const BYZANTINE_KINDS: readonly ByzantineKind[] = [
   "double-voter",
+  /** One value to some peers, another to the others. */
   "equivocator",
+  /** A value of its own. */
   "minority-voter",
+  /** A frame whose inner signature is nobody's. */
   "bad-signature",
+  /** A frame in another trustee's name, which it can't sign. */
   "impostor",
+  /** Is there, and never votes. */
   "silent",
+  /** Votes when the deadline has passed. */
   "late",
+  /** Opens transactions of its own, sends garbage and repeats itself. */
   "flooder",
+  /** One to three of these at a time, drawn anew for each transaction. */
   "chaotic",
-];
+] as const;
+
+export type ByzantineKind = (typeof BYZANTINE_KINDS)[number];
 
 export const LYING_STORE = "all of etcd";
 
@@ -189,10 +181,4 @@ function drawCasts(
         : null;
     return [{ atMs: tx.atMs + random.below(spreadMs), node, txId: tx.txId, value, mistake }];
   });
-}
-
-export function pick<T>(random: SeededRandom, items: readonly T[]): T {
-  const item = items[random.below(items.length)];
-  if (item === undefined) throw new Error("nothing to pick from");
-  return item;
 }

@@ -1,30 +1,22 @@
 import { expect, test } from "vitest";
-import { FAULT_SHAPES } from "./faults.ts";
+import { FAULT_KINDS } from "./faults/faults.ts";
 import { BAD_PARTIES } from "./plan.ts";
-import { reportText, SEEDS_FOR_ALL_FAULTS, Tally } from "./report.ts";
+import { reportText, SEEDS_FOR_ALL_FAULTS, sumUp } from "./report.ts";
 import type { SeedAnswer } from "./tasks.ts";
 
-const EVERYTHING = Object.fromEntries(FAULT_SHAPES.map(({ kind }) => [kind, 1]));
+const EVERYTHING = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, 1]));
 
 /** So many seeds in which everything happened, the first run twice. */
 function reportOf(changes: Partial<SeedAnswer>, seeds: number = SEEDS_FOR_ALL_FAULTS) {
-  const tally = new Tally();
-  for (let seed = 1; seed <= seeds; seed++)
-    tally.answers.push({
-      kind: "seed",
-      seed,
-      findings: [],
-      harnessError: null,
-      virtualMs: 1,
-      struck: EVERYTHING,
-      byzantine: BAD_PARTIES,
-      confirmed: 1,
-      aborted: 1,
-      faults: 1,
-      isRepeatable: seed === 1 ? true : null,
-      ...changes,
-    });
-  return tally.sum({ firstSeed: 1, seeds, mutant: null }, 1);
+  const answers = Array.from({ length: seeds }, (_, seed) => ({
+    seed,
+    struck: EVERYTHING,
+    byzantine: BAD_PARTIES,
+    transactions: { confirmed: 1, aborted: 1 },
+    isRepeatable: seed === 0 ? true : null,
+    ...changes,
+  }));
+  return sumUp({ firstSeed: 0, seeds, mutant: null }, answers as SeedAnswer[], [], 1);
 }
 
 test("all is well when everything struck, everybody misbehaved, and a seed was the same twice", () => {

@@ -1,88 +1,55 @@
-import { FAULT_SHAPES, type FaultKind } from "./faults.ts";
+import { FAULT_KINDS } from "./faults/faults.ts";
 import { BAD_PARTIES } from "./plan.ts";
 import type { SeedAnswer } from "./tasks.ts";
 
 export interface FailedSeed {
   readonly seed: number;
   readonly findings: readonly string[];
-  /** Where the plan lies that was cut down to what is needed; null when it was not. */
-  readonly file: string | null;
-  readonly faultsNeeded: number | null;
-}
-
-/** What a run came to. */
-export interface SimReport {
-  readonly firstSeed: number;
-  readonly seeds: number;
-  readonly mutant: string | null;
-  readonly violations: number;
-  readonly failed: readonly FailedSeed[];
-  readonly simulatedHours: number;
-  readonly confirmed: number;
-  readonly aborted: number;
-  readonly faultsDrawn: number;
-  /** How often each kind struck: for what lasts, each message and call that it befell. */
-  readonly struck: Readonly<Record<FaultKind, number>>;
-  readonly byzantine: Readonly<Record<string, number>>;
-  readonly ranTwice: number;
-  readonly differed: readonly number[];
-  readonly neverStruck: readonly FaultKind[];
-  /** Bad parties that no seed drew. */
-  readonly neverPlayed: readonly string[];
-  readonly wallSeconds: number;
-  readonly ok: boolean;
+  /** Where the plan lies that was cut down to what is needed; absent when it was not. */
+  readonly file?: string;
+  readonly faultsNeeded?: number;
 }
 
 /** With fewer seeds it is no wonder when a fault never struck, or nobody misbehaved in one of the ways. */
 export const SEEDS_FOR_ALL_FAULTS = 500;
 
-export class Tally {
-  readonly answers: SeedAnswer[] = [];
-  readonly failed: FailedSeed[] = [];
+export type SimReport = ReturnType<typeof sumUp>;
 
-  sum(
-    request: { readonly firstSeed: number; readonly seeds: number; readonly mutant: string | null },
-    wallSeconds: number,
-  ): SimReport {
-    const { answers } = this;
-    const struck = Object.fromEntries(FAULT_SHAPES.map(({ kind }) => [kind, 0])) as Record<
-      FaultKind,
-      number
-    >;
-    const byzantine: Record<string, number> = Object.fromEntries(
-      BAD_PARTIES.map((kind) => [kind, 0]),
-    );
-    for (const answer of answers) {
-      for (const [kind, count] of Object.entries(answer.struck)) struck[kind as FaultKind] += count;
-      for (const kind of answer.byzantine) byzantine[kind] = (byzantine[kind] ?? 0) + 1;
-    }
-    const total = (of: (answer: SeedAnswer) => number): number =>
-      answers.reduce((sum, answer) => sum + of(answer), 0);
-    const differed = answers.filter((a) => a.isRepeatable === false).map(({ seed }) => seed);
-    const neverStruck = FAULT_SHAPES.map(({ kind }) => kind).filter((kind) => struck[kind] === 0);
-    const violations = this.failed.length;
-    const neverPlayed = BAD_PARTIES.filter((kind) => (byzantine[kind] ?? 0) === 0);
-    const isWhole =
-      answers.length < SEEDS_FOR_ALL_FAULTS || neverStruck.length + neverPlayed.length === 0;
-    const ranTwice = answers.filter((a) => a.isRepeatable !== null).length;
-    return {
-      ...request,
-      violations,
-      failed: this.failed,
-      simulatedHours: Math.round(total((a) => a.virtualMs) / 36_000) / 100,
-      confirmed: total((a) => a.confirmed),
-      aborted: total((a) => a.aborted),
-      faultsDrawn: total((a) => a.faults),
-      struck,
-      byzantine,
-      ranTwice,
-      differed,
-      neverStruck,
-      neverPlayed,
-      wallSeconds: Math.round(wallSeconds * 10) / 10,
-      ok: violations === 0 && differed.length === 0 && ranTwice > 0 && isWhole,
-    };
-  }
+export function sumUp(
+  request: { readonly firstSeed: number; readonly seeds: number; readonly mutant: string | null },
+  answers: readonly SeedAnswer[],
+  failed: readonly FailedSeed[],
+  wallSeconds: number,
+) {
+  const total = (of: (answer: SeedAnswer) => number): number =>
+    answers.reduce((sum, answer) => sum + of(answer), 0);
+  // Of a fault that lasts, each message and call that it befell counts.
+  const struck = Object.fromEntries(FAULT_KINDS.map((k) => [k, total((a) => a.struck[k] ?? 0)]));
+  const played = (kind: string) => total((a) => a.byzantine.filter((one) => one === kind).length);
+  const byzantine = Object.fromEntries(BAD_PARTIES.map((kind) => [kind, played(kind)]));
+  const differed = answers.filter((a) => a.isRepeatable === false).map(({ seed }) => seed);
+  const neverStruck = FAULT_KINDS.filter((kind) => struck[kind] === 0);
+  const neverPlayed = BAD_PARTIES.filter((kind) => byzantine[kind] === 0);
+  const isWhole =
+    answers.length < SEEDS_FOR_ALL_FAULTS || neverStruck.length + neverPlayed.length === 0;
+  const ranTwice = answers.filter((a) => a.isRepeatable !== null).length;
+  return {
+    ...request,
+    violations: failed.length,
+    failed,
+    simulatedHours: Math.round(total((a) => a.virtualMs) / 36_000) / 100,
+    confirmed: total((a) => a.transactions.confirmed),
+    aborted: total((a) => a.transactions.aborted),
+    faultsDrawn: total((a) => a.faults),
+    struck,
+    byzantine,
+    ranTwice,
+    differed,
+    neverStruck,
+    neverPlayed,
+    wallSeconds: Math.round(wallSeconds * 10) / 10,
+    ok: failed.length === 0 && differed.length === 0 && ranTwice > 0 && isWhole,
+  };
 }
 
 export function reportText(report: SimReport): string {
@@ -106,10 +73,10 @@ export function reportText(report: SimReport): string {
     lines.push("", "No seed was run twice: whether runs repeat is not known");
   for (const { seed, findings, file, faultsNeeded } of failed) {
     lines.push("", `Seed ${seed}:`, ...findings.map((text) => `  ${text}`));
-    if (file !== null)
+    if (file !== undefined)
       lines.push(`  cut down to ${faultsNeeded} faults: npm run sim -- --replay ${file} --trace`);
   }
-  return `${lines.join("\n")}\n`;
+  return lines.join("\n");
 }
 
 function columns(entries: readonly (readonly [string, number])[]): readonly string[] {

@@ -1,13 +1,11 @@
 import { nodeAt } from "@quorate/testkit";
-import { act } from "./act.ts";
-import { ByzantinePeer } from "./byzantine-peer.ts";
+import { act } from "./faults/act.ts";
+import { ByzantinePeer } from "./faults/byzantine-peer.ts";
 import { Client } from "./client.ts";
-import type { FaultKind } from "./faults.ts";
-import type { Finding } from "./laws/law.ts";
-import type { Mutant } from "./mutants.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
+import { textOf } from "./seat.ts";
 import { unsettled } from "./settled.ts";
 import { SubmitterSeat } from "./submitter-seat.ts";
 import { World, type WorldOptions } from "./world.ts";
@@ -20,28 +18,20 @@ const STORM_STEP_MS = 500;
 /** Receipts are counted in windows of ten seconds, and whoever settles early may still be wrong. */
 const CALM_MS_MIN = 20_000;
 
-export interface RunResult {
-  readonly seed: number;
-  readonly findings: readonly Finding[];
-  /** Of the whole trace. */
-  readonly digest: string;
-  readonly lines: number;
-  readonly virtualMs: number;
-  readonly struck: ReadonlyMap<FaultKind, number>;
-  readonly byzantine: readonly string[];
-  readonly transactions: { readonly confirmed: number; readonly aborted: number };
-  readonly tail: readonly string[];
-}
+export type RunResult = Awaited<ReturnType<typeof runPlan>>;
 
 /** Runs one plan from beginning to end. */
-export async function runPlan(plan: Plan, options: WorldOptions = {}): Promise<RunResult> {
+export async function runPlan(plan: Plan, options: WorldOptions = {}) {
   const world = new World(plan, options);
   const { clock, witness, trace, weather } = world;
-  const strays = watchForStrays(world);
+  // What nobody catches would end a real process: it is a finding, not the end of the simulator.
+  const stray = (error: unknown): void =>
+    witness.accuse("no assertion fails", `nobody caught: ${textOf(error)}`);
+  process.on("unhandledRejection", stray);
   const restoreSignals = usePlainSignals();
   try {
     await world.etcdServer.initCluster(world.cluster.set);
-    await takeSeats(world, options.mutant ?? null);
+    await takeSeats(world);
     for (const fault of plan.faults) clock.schedule(fault.atMs, () => act(world, fault));
     mine(world);
     world.liar?.begin();
@@ -49,7 +39,7 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}): Promise<R
       await clock.advance(Math.min(STORM_STEP_MS, plan.stormMs - clock.monotonicMs()));
       witness.lookAtTrustees();
     }
-    weather.clear();
+    weather.on.clear();
     world.liar?.end();
     trace.note("the storm is over");
     for (let calmMs = 0; witness.findings.length === 0; ) {
@@ -68,34 +58,34 @@ export async function runPlan(plan: Plan, options: WorldOptions = {}): Promise<R
     }
     witness.atEnd();
   } finally {
-    strays.stop();
+    process.off("unhandledRejection", stray);
     restoreSignals();
   }
   const folds = [...witness.tally.transactions.values()];
   return {
     seed: plan.seed,
     findings: witness.findings,
-    lines: trace.count,
-    tail: trace.tail,
+    lines: trace.lines,
+    faults: plan.faults.length,
     virtualMs: clock.monotonicMs(),
     struck: weather.struck,
-    byzantine: plan.storeLies ? [LYING_STORE] : plan.byzantine.map(({ kind }) => kind),
+    byzantine: plan.storeLies ? [LYING_STORE] : plan.byzantine.map(({ kind }): string => kind),
     transactions: {
       confirmed: folds.filter(({ status }) => status === "CONFIRMED").length,
       aborted: folds.filter(({ status }) => status === "ABORTED_BYZANTINE").length,
     },
-    digest: trace.digest(),
+    digest: trace.hash.digest("hex"),
   };
 }
 
-async function takeSeats(world: World, mutant: Mutant | null): Promise<void> {
+async function takeSeats(world: World): Promise<void> {
   const { plan, cluster } = world;
   world.nodes = cluster.nodes
-    .map((identity, index) => new NodeSeat(world, identity, index, mutant?.node ?? null))
+    .map((identity, index) => new NodeSeat(world, identity, index))
     .filter(({ index }) => !world.isByzantine(index));
   world.submitters = Array.from(
     { length: plan.submitters },
-    (_, index) => new SubmitterSeat(world, index, mutant?.submitter ?? null),
+    (_, index) => new SubmitterSeat(world, index),
   );
   for (const bad of plan.byzantine)
     await new ByzantinePeer(world, bad, nodeAt(cluster, bad.index)).begin();
@@ -126,14 +116,4 @@ function mine(world: World): void {
     });
   };
   next();
-}
-
-/** What nobody catches would end a real process: it is a finding, not the end of the simulator. */
-function watchForStrays(world: World): { stop(): void } {
-  const note = (error: unknown): void => {
-    const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-    world.witness.accuse("no assertion fails", `nobody caught: ${text}`);
-  };
-  process.on("unhandledRejection", note);
-  return { stop: () => void process.off("unhandledRejection", note) };
 }

@@ -4,8 +4,8 @@ import type { World } from "./world.ts";
 export function unsettled(world: World): readonly string[] {
   const { witness, clients, nodes, submitters, audit } = world;
   const open: string[] = [];
-  for (const seat of nodes) if (seat.node === null) open.push(`${seat.name} is not up`);
-  for (const seat of submitters) if (seat.service === null) open.push(`${seat.name} is not up`);
+  for (const { service, name } of [...nodes, ...submitters])
+    if (service === null) open.push(`${name} is not up`);
   if (!submitters.some(({ service }) => service?.leading === true)) open.push("nobody leads");
   for (const client of clients)
     if (client.outcome === null) open.push(`${client.text} is unanswered`);
@@ -17,11 +17,11 @@ export function unsettled(world: World): readonly string[] {
       !witness.tally.isLone(txId)
     )
       open.push(`${txId} is ${status ?? "without a status"}`);
-  for (const { node, name } of nodes)
+  for (const { service: node, name } of nodes)
     for (const peerId of node?.view.bans.keys() ?? [])
       if (!witness.tally.bans.has(peerId))
         open.push(`${name} bans ${world.nameOf(peerId)} without evidence in etcd`);
-  for (const { node, name } of nodes)
+  for (const { service: node, name } of nodes)
     if (node !== null && node.pendingVotes > 0) open.push(`${name} has votes waiting`);
   open.push(...witness.conflicts.open);
   open.push(...witness.history.missing(audit));

@@ -1,12 +1,7 @@
 import type { LawName } from "./laws/law.ts";
-import type { Mutant } from "./mutants.ts";
+import type { Mutant } from "./mutants/mutants.ts";
 import type { Plan } from "./plan.ts";
 import { runPlan } from "./run-seed.ts";
-
-export interface Shrunk {
-  readonly plan: Plan;
-  readonly runs: number;
-}
 
 /** Runs at most; each costs as much as a seed. */
 const RUNS_MAX = 120;
@@ -20,7 +15,7 @@ export async function shrink(
   law: LawName,
   mutant: Mutant | null = null,
   runsMax: number = RUNS_MAX,
-): Promise<Shrunk> {
+): Promise<Plan> {
   let runs = 0;
   const fails = async (candidate: Plan): Promise<boolean> => {
     if (runs >= runsMax) return false;
@@ -29,35 +24,17 @@ export async function shrink(
     return findings.some((finding) => finding.law === law);
   };
   let best = plan;
-  const cut = async <T>(
-    of: (plan: Plan) => readonly T[],
-    put: (items: readonly T[]) => Partial<Plan>,
-  ) => {
-    const kept = await fewest(of(best), async (items) => await fails({ ...best, ...put(items) }));
-    best = { ...best, ...put(kept) };
-  };
-  await cut(
-    (p) => p.faults,
-    (faults) => ({ faults }),
-  );
-  await cut(
-    (p) => p.transactions,
-    (transactions) => ({
-      transactions,
-      casts: best.casts.filter(({ txId }) => transactions.some((tx) => tx.txId === txId)),
-    }),
-  );
-  await cut(
-    (p) => p.byzantine,
-    (byzantine) => ({ byzantine }),
-  );
-  await cut(
-    (p) => p.faults,
-    (faults) => ({ faults }),
-  );
+  for (const part of ["faults", "transactions", "byzantine", "faults"] as const) {
+    const keeping = (items: readonly unknown[]): Plan => {
+      const cut = { ...best, [part]: items };
+      const ids = new Set(cut.transactions.map(({ txId }) => txId));
+      return { ...cut, casts: cut.casts.filter(({ txId }) => ids.has(txId)) };
+    };
+    best = keeping(await fewest<unknown>(best[part], (items) => fails(keeping(items))));
+  }
   if (best.submitters > 1 && (await fails({ ...best, submitters: 1 })))
     best = { ...best, submitters: 1 };
-  return { plan: best, runs };
+  return best;
 }
 
 /** The items without which it does not fail: none of them can be left out alone. */

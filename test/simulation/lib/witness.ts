@@ -11,7 +11,7 @@ import type { GossipDelivery, MemoryAuditLog, MemorySubmissionStore } from "@quo
 import { describeChanges } from "./describe.ts";
 import { ConflictLaw } from "./laws/conflict-law.ts";
 import { HistoryLaw } from "./laws/history-law.ts";
-import { type Finding, type LawName, type Roll, TRUST_LAWS } from "./laws/law.ts";
+import { type Finding, type LawName, Roll, TRUST_LAWS } from "./laws/law.ts";
 import { ReceiptLaw } from "./laws/receipt-law.ts";
 import { SubmissionLaw } from "./laws/submission-law.ts";
 import { TallyLaw } from "./laws/tally-law.ts";
@@ -40,16 +40,8 @@ export class Witness {
   constructor(world: World) {
     this.#world = world;
     const { cluster, plan } = world;
-    const roll: Roll = {
-      epochs: new Map(),
-      strictAbort: plan.policy === "strict-abort",
-      members: cluster.nodes.map(({ nodeId, peerId, signer: { publicKey } }, i) => ({
-        nodeId,
-        peerId,
-        publicKey,
-        isHonest: !plan.byzantine.some(({ index }) => index === i),
-      })),
-    };
+    const members = cluster.nodes.map((node, i) => ({ ...node, isHonest: !world.isByzantine(i) }));
+    const roll = new Roll(members, plan.policy === "strict-abort");
     this.#roll = roll;
     this.epochBegins(cluster.set);
     const accuse = (law: LawName, text: string): void => this.accuse(law, text);
@@ -68,7 +60,7 @@ export class Witness {
 
   accuse(law: LawName, text: string): void {
     // Whoever holds all of etcd may stop everything, and write there what he likes.
-    if (this.#world.plan.storeLies && !TRUST_LAWS.has(law)) return;
+    if (this.#world.plan.storeLies && !TRUST_LAWS.some((one) => one === law)) return;
     this.#world.trace.note(`VIOLATION ${law}: ${text}`);
     if (this.findings.length < FINDINGS_MAX)
       this.findings.push({ law, text, atMs: this.#world.clock.monotonicMs() });
@@ -93,8 +85,7 @@ export class Witness {
         this.conflicts.recorded(change.txId, change.vote.vote.nodeId, change.vote.vote.value);
       if (change.kind === "ban" && change.ban !== null && !this.#isForging)
         this.#banned(change.ban, "etcd");
-      if (change.kind === "receipts")
-        this.receipts.published(change.receipts, (nodeId, atMs) => this.#processOf(nodeId, atMs));
+      if (change.kind === "receipts") this.receipts.published(change.receipts);
       if (change.kind === "archived") this.#forgetPromises(change.txId);
     }
   }
@@ -114,21 +105,6 @@ export class Witness {
     });
     if (reason !== "MINORITY_VOTE" || !dissents)
       this.accuse("no honest trustee is banned", `${where} bans ${seat.name} for ${reason}`);
-  }
-
-  /** A trustee's processes by when they began, by their own clocks. */
-  readonly #begun = new Map<string, string>();
-
-  #processOf(nodeId: string, atMs: number): string | null {
-    return this.#begun.get(`${nodeId} ${atMs}`) ?? null;
-  }
-
-  nodeBegins(nodeId: string, atMs: number, processName: string): void {
-    this.#begun.set(`${nodeId} ${atMs}`, processName);
-  }
-
-  nodeEnded(processName: string): void {
-    this.conflicts.ended(processName);
   }
 
   /** What an honest process said to a message. */
@@ -168,7 +144,6 @@ export class Witness {
 
   /** What a process logged. Of a bug it tells by an assertion that did not hold, or by what no server's failure explains. */
   logged(processName: string, level: string, message: string, { error }: LogFields): void {
-    if (level === "debug" || level === "info") return;
     const cause = error instanceof Error ? `: ${error.name}: ${error.message}` : "";
     this.#world.trace.note(`${processName} logs ${level} ${message}${cause}`);
     if (error instanceof Error && BUGS.has(error.name))
@@ -240,7 +215,7 @@ export class Witness {
   lookAtTrustees(): void {
     const { nodes, plan } = this.#world;
     const trustees = nodes.flatMap(({ now }) => now ?? []);
-    for (const { node, name } of nodes)
+    for (const { service: node, name } of nodes)
       for (const ban of node?.view.banRecords.values() ?? []) this.#banned(ban, name);
     this.trust.look(
       trustees,

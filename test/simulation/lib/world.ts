@@ -1,4 +1,5 @@
-import { parseEvmAddress, type Rules, unwrap } from "@quorate/core";
+import { createHash } from "node:crypto";
+import { parseEvmAddress, unwrap } from "@quorate/core";
 import {
   createMemoryAuditLog,
   createMemorySubmissionStore,
@@ -18,13 +19,12 @@ import {
   testCluster,
 } from "@quorate/testkit";
 import type { Client } from "./client.ts";
-import { Liar } from "./liar.ts";
-import type { Mutant } from "./mutants.ts";
+import { Liar } from "./faults/liar.ts";
+import type { Mutant } from "./mutants/mutants.ts";
 import type { NodeSeat } from "./node-seat.ts";
 import type { Plan } from "./plan.ts";
 import type { SubmitterSeat } from "./submitter-seat.ts";
-import { Trace } from "./trace.ts";
-import { Weather } from "./weather.ts";
+import { Weather } from "./faults/weather.ts";
 import { Witness } from "./witness.ts";
 
 const ETHER = 10n ** 18n;
@@ -33,7 +33,6 @@ export const SENDER_ADDRESS = unwrap(parseEvmAddress(`0x${"aa".repeat(20)}`));
 export const FINAL_DEPTH = 4;
 
 export interface WorldOptions {
-  readonly keepLines?: number;
   readonly onLine?: ((line: string) => void) | null;
   readonly mutant?: Mutant | null;
 }
@@ -42,7 +41,8 @@ export interface WorldOptions {
 export class World {
   readonly plan: Plan;
   readonly clock = new SimClock();
-  readonly trace: Trace;
+  readonly mutant: Mutant | null;
+  readonly trace: ReturnType<typeof traceOf>;
   readonly weather = new Weather();
   readonly witness: Witness;
   readonly cluster: TestCluster;
@@ -50,7 +50,7 @@ export class World {
   readonly etcd = new SimServer("etcd");
   /** A client without faults, which carries out what arrives at the server. */
   readonly etcdServer: MemoryTallyStore;
-  readonly postgres = new SimServer("postgres");
+  readonly pg = new SimServer("postgres");
   readonly submissions: MemorySubmissionStore;
   readonly audit: MemoryAuditLog;
   readonly rpc = new SimServer("rpc");
@@ -64,10 +64,11 @@ export class World {
   readonly liar: Liar | null;
   readonly #streams = new Map<string, SeededRandom>();
 
-  constructor(plan: Plan, { keepLines = 0, onLine = null, mutant = null }: WorldOptions = {}) {
+  constructor(plan: Plan, { onLine = null, mutant = null }: WorldOptions = {}) {
     this.plan = plan;
     const { clock } = this;
-    this.trace = new Trace(() => clock.monotonicMs(), { keep: keepLines, listener: onLine });
+    this.mutant = mutant;
+    this.trace = traceOf(clock, onLine);
     this.cluster = testCluster({
       trustees: plan.trustees,
       threshold: plan.threshold,
@@ -117,11 +118,6 @@ export class World {
     this.liar = plan.storeLies ? new Liar(this) : null;
   }
 
-  /** By what all judge alike. */
-  get rules(): Rules {
-    return this.cluster.set.rules;
-  }
-
   /** A stream of draws of its own for each purpose, so that one more draw here changes nothing there. */
   stream(name: string): SeededRandom {
     const known = this.#streams.get(name);
@@ -148,6 +144,21 @@ export class World {
   isByzantine(index: number): boolean {
     return this.plan.byzantine.some((bad) => bad.index === index);
   }
+}
+
+/** What happened, each line at a virtual time. Two runs of one seed have the same lines to the byte. */
+function traceOf(clock: SimClock, onLine: ((line: string) => void) | null) {
+  const trace = {
+    lines: 0,
+    hash: createHash("sha256"),
+    note(text: string): void {
+      const line = `${clock.monotonicMs().toFixed(3).padStart(11)} ${text}`;
+      trace.lines++;
+      trace.hash.update(`${line}\n`);
+      onLine?.(line);
+    },
+  };
+  return trace;
 }
 
 /** FNV-1a over the name, mixed with the seed. */

@@ -1,13 +1,11 @@
 import { readFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { basename, join } from "node:path";
-import * as checker from "tla-checker";
+import { type Answer, check } from "./checker.ts";
 import { type Counterexample, counterexampleOf } from "./counterexample.ts";
 import { instanceOf, parseCfg, TLA_DIRECTORY } from "./source.ts";
 
 /** Far above the largest instance: to run into it is an error, never a pass. */
 const STATES_MAX = 200_000;
-const DEPTH_MAX = 10_000;
 
 export type Verdict =
   | { readonly kind: "holds" }
@@ -32,25 +30,6 @@ export interface InstanceReport {
   readonly properties: readonly string[];
 }
 
-interface CheckerAnswer {
-  readonly success: boolean;
-  readonly error_type: string | null;
-  readonly error_message: string | null;
-  readonly states_explored: number;
-  readonly trace: readonly string[] | null;
-}
-
-let ready = false;
-
-function started(): typeof checker {
-  if (!ready) {
-    const path = createRequire(import.meta.url).resolve("tla-checker/tla_checker_bg.wasm");
-    checker.initSync({ module: readFileSync(path) });
-    ready = true;
-  }
-  return checker;
-}
-
 /** The module that an instance is of: the part of its file's name before the first "-". */
 export function moduleOf(file: string): string {
   return basename(file).split("-")[0] ?? "";
@@ -64,19 +43,7 @@ export function checkInstance(file: string, directory: string = TLA_DIRECTORY): 
   const startedMs = performance.now();
   const cfg = parseCfg(readFileSync(join(directory, file), "utf8"), file);
   const instance = instanceOf(moduleOf(file), cfg, directory);
-  const engine = started();
-  const run = (source: string, cfgSource: string): CheckerAnswer =>
-    JSON.parse(
-      engine.check_spec_with_options(
-        source,
-        JSON.stringify({
-          cfg_source: cfgSource,
-          max_states: STATES_MAX,
-          max_depth: DEPTH_MAX,
-          allow_deadlock: false,
-        }),
-      ),
-    ) as CheckerAnswer;
+  const run = (source: string, text: string): Answer => check({ source, cfg: text }, STATES_MAX);
   const answer = run(instance.source, instance.cfg);
   let broken = brokenProperty(answer, cfg.invariants);
   // The checker says which formula fails, not its name: each is asked for by itself, and the last one only if it is the only one.
@@ -106,7 +73,7 @@ export function checkInstance(file: string, directory: string = TLA_DIRECTORY): 
     };
   else if (broken !== null) {
     const step = instance.steps.has(broken) ? broken : null;
-    const counterexample = counterexampleOf(engine, instance, answer.trace ?? [], step);
+    const counterexample = counterexampleOf(instance, answer.trace ?? [], step);
     verdict = { kind: "broken", property: broken, counterexample };
   }
   return {
@@ -120,7 +87,7 @@ export function checkInstance(file: string, directory: string = TLA_DIRECTORY): 
 }
 
 function brokenProperty(
-  { error_type, error_message }: CheckerAnswer,
+  { error_type, error_message }: Answer,
   invariants: readonly string[],
 ): string | null {
   const message = error_message ?? "";

@@ -1,4 +1,4 @@
-import type * as Checker from "tla-checker";
+import { initialStates, type State, successors, type Transition } from "./checker.ts";
 import type { Instance } from "./source.ts";
 
 /** One step of a counterexample: the action, and what it changed. */
@@ -11,17 +11,6 @@ export interface Counterexample {
   readonly steps: readonly TraceStep[];
   /** Of a broken liveness property: what goes on for ever after those steps. Empty: nothing happens any more. */
   readonly cycle: readonly TraceStep[] | null;
-}
-
-type Explorer = Pick<typeof Checker, "explore_init" | "explore_next">;
-
-interface ExploredState {
-  readonly json: Readonly<Record<string, unknown>>;
-  readonly display: Readonly<Record<string, string>>;
-}
-interface Transition {
-  readonly action: string | null;
-  readonly state: ExploredState;
 }
 
 /** The states of one of the checker's printed traces, each as one text that two equal states share. */
@@ -40,7 +29,7 @@ function printedStates(text: string | undefined): readonly string[] {
     );
 }
 
-const textOf = (state: ExploredState): string =>
+const textOf = (state: State): string =>
   Object.entries(state.display)
     .map(([name, value]) => `${name} = ${value}`)
     .sort()
@@ -48,21 +37,18 @@ const textOf = (state: ExploredState): string =>
 
 /** Walks the checker's states again, to name the action of each step. */
 export function counterexampleOf(
-  explorer: Explorer,
   instance: Instance,
   printed: readonly string[],
   brokenStep: string | null,
 ): Counterexample {
   const prefix = printedStates(printed[0]);
-  const initial = JSON.parse(
-    explorer.explore_init(instance.plainSource, instance.plainCfg, "{}"),
-  ) as { readonly states: readonly ExploredState[] };
-  let at = initial.states.find((state) => textOf(state) === prefix[0]);
+  const plain = { source: instance.plainSource, cfg: instance.plainCfg };
+  let at = initialStates(plain).find((state) => textOf(state) === prefix[0]);
   const walk = (states: readonly string[]): TraceStep[] => {
     const steps: TraceStep[] = [];
     for (const text of states) {
       if (at === undefined) break;
-      const taken = successors(explorer, instance, at).find((t) => textOf(t.state) === text);
+      const taken = successors(plain, at).find((t) => textOf(t.state) === text);
       if (taken !== undefined) steps.push(stepOf(at, taken));
       else if (textOf(at) !== text) steps.push({ action: "?", changes: [] });
       at = taken?.state ?? at;
@@ -71,42 +57,27 @@ export function counterexampleOf(
   };
   const steps = walk(prefix.slice(1));
   if (brokenStep !== null && at !== undefined) {
-    const culprit = offending(explorer, instance, at, brokenStep);
+    const culprit = offending(instance, at, brokenStep);
     if (culprit !== null) steps.push(stepOf(at, culprit));
   }
   const loop = printed[1] === undefined ? null : walk(printedStates(printed[1]).slice(1));
   return { steps, cycle: loop };
 }
 
-function successors(
-  explorer: Explorer,
-  { plainSource, plainCfg }: Pick<Instance, "plainSource" | "plainCfg">,
-  from: ExploredState,
-): readonly Transition[] {
-  const answer = JSON.parse(
-    explorer.explore_next(plainSource, plainCfg, "{}", JSON.stringify(from.json)),
-  ) as { readonly transitions?: readonly Transition[] };
-  return answer.transitions ?? [];
-}
-
 /** The step from a state that the property forbids: one that is gone when the property is made a condition of every step. */
-function offending(
-  explorer: Explorer,
-  instance: Instance,
-  from: ExploredState,
-  property: string,
-): Transition | null {
+function offending(instance: Instance, from: State, property: string): Transition | null {
   const box = instance.steps.get(property);
   if (box === undefined) return null;
   const conditioned = instance.source.replaceAll(/^ {2}\/\\ Assert\((\w+), "\w+"\)$/gm, (_, a) =>
     a === box ? `  /\\ ${box}` : "  /\\ TRUE",
   );
-  const allowed = successors(explorer, { ...instance, plainSource: conditioned }, from);
+  const { plainSource: source, plainCfg: cfg } = instance;
+  const allowed = successors({ source: conditioned, cfg }, from);
   const texts = new Set(allowed.map((t) => textOf(t.state)));
-  return successors(explorer, instance, from).find((t) => !texts.has(textOf(t.state))) ?? null;
+  return successors({ source, cfg }, from).find((t) => !texts.has(textOf(t.state))) ?? null;
 }
 
-function stepOf(before: ExploredState, taken: Transition): TraceStep {
+function stepOf(before: State, taken: Transition): TraceStep {
   const changes: string[] = [];
   for (const name of Object.keys(taken.state.json))
     differences(name, before.json[name], taken.state.json[name], changes);

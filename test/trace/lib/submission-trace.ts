@@ -224,12 +224,10 @@ function traceOf(
     return once === undefined || told.size < told.add(`${once} ${Number(n)}`).size;
   };
   const steps = inOrder([...entries, ...taking]).flatMap(({ call, steps: some }) =>
-    some
-      .filter(isNew)
-      .map((fields) => ({
-        call,
-        fields: "p" in fields ? { ...fields, p: leader(fields["p"]) } : fields,
-      })),
+    some.filter(isNew).map((fields) => ({
+      call,
+      fields: "p" in fields ? { ...fields, p: leader(fields["p"]) } : fields,
+    })),
   );
   const epochs = Math.max(1, leader.count());
   const mishaps = ["Replaced", "Foreign", "Reverts", "Reorgs", "Delivered", "Resigned"];

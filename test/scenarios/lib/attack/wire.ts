@@ -1,6 +1,15 @@
 import { randomBytes } from "node:crypto";
 import { envelopeSigningBytes, peerIdBytesOf } from "@quorate/core";
-import { bytesField, numberField, readFields, readVarint, textField, varint } from "./protobuf.ts";
+import {
+  bytesField,
+  numberField,
+  readFields,
+  readVarint,
+  textField,
+  varint,
+  writeMessage,
+  writeRpc,
+} from "../../../lib/protobuf.ts";
 
 /** A gossip message as it goes over the wire, with every field in the attacker's hand. */
 export interface WireMessage {
@@ -36,20 +45,8 @@ export function envelop(
 
 /** One RPC that carries messages. */
 export function messagesRpc(messages: readonly WireMessage[]): Uint8Array {
-  return Buffer.concat(
-    messages.map((m) =>
-      bytesField(
-        2,
-        Buffer.concat([
-          bytesField(1, m.from),
-          bytesField(2, m.data),
-          bytesField(3, m.seqno),
-          textField(4, m.topic),
-          bytesField(5, m.signature),
-        ]),
-      ),
-    ),
-  );
+  const written = messages.map((m) => writeMessage({ ...m, sequenceNumber: m.seqno, key: null }));
+  return writeRpc({ messages: written });
 }
 
 /** One RPC that subscribes to topics. */

@@ -1,8 +1,6 @@
 import {
   encodeVote,
   leafHash,
-  merkleTree,
-  merkleRoot,
   openFrame,
   parseBytes32,
   parseEpoch,
@@ -16,8 +14,9 @@ import {
 } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { expect, test } from "vitest";
+import { readVote, writeVote } from "../../../lib/signed-bytes.ts";
 import { blake3 } from "./blake3.ts";
-import { keyOf, readVoteBytes, rootOver, verifiedVote, voteBytes } from "./canonical.ts";
+import { keyOf, verifiedVote } from "./canonical.ts";
 
 const signer = createVoteSigner(new Uint8Array(32).fill(7));
 const key = keyOf(Buffer.from(signer.publicKey).toString("hex"));
@@ -45,13 +44,13 @@ test("the digest is BLAKE3's", () => {
 test("the bytes written down here are the product's, and read back as one vote only", () => {
   const { epoch, issuedAtMs, ...rest } = vote(1);
   const spoken = { ...rest, epoch: BigInt(epoch), issuedAtMs: BigInt(issuedAtMs) };
-  expect([...voteBytes(spoken)]).toEqual([...encodeVote(vote(1))]);
-  expect(readVoteBytes(voteBytes(spoken))).toEqual(spoken);
-  expect(readVoteBytes(Buffer.concat([voteBytes(spoken), Buffer.of(0)]))).toBeNull();
+  expect([...writeVote(spoken)]).toEqual([...encodeVote(vote(1))]);
+  expect(readVote(writeVote(spoken))).toEqual(spoken);
+  expect(readVote(Buffer.concat([writeVote(spoken), Buffer.of(0)]))).toBeNull();
 });
 
 test("a vote of a frame of any size verifies, and no other word does", () => {
-  for (const size of [1, 2, 3, 5, 8, 13]) {
+  for (const size of [1, 2, 3, 5, 7, 8, 13]) {
     const votes = Array.from({ length: size }, (_, n) => vote(n));
     const opened = unwrap(openFrame(signFrame(votes, (message) => signer.sign(message))));
     for (const [n, signed] of opened.votes.entries()) {
@@ -61,19 +60,5 @@ test("a vote of a frame of any size verifies, and no other word does", () => {
       expect(verifiedVote({ ...stored, leaf }, key)).toBeNull();
       expect(verifiedVote({ ...stored, size: size + 1 }, key)).toBeNull();
     }
-  }
-});
-
-test("a root is RFC 6962's", () => {
-  const leaves = Array.from({ length: 7 }, (_, n) => encodeVote(vote(n)));
-  const hashes = leaves.map(leafHash);
-  for (const [n, path] of merkleTree(hashes).paths.entries()) {
-    const root = rootOver(
-      Buffer.from(leaves[n] ?? []),
-      n,
-      7,
-      Buffer.concat(path.map((p) => Buffer.from(p))),
-    );
-    expect([...(root ?? [])]).toEqual([...merkleRoot(hashes)]);
   }
 });

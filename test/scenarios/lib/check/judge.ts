@@ -1,8 +1,9 @@
 import { encodeAbiParameters, keccak256, stringToHex } from "viem";
-import { keyOf, type SpokenVote, type StoredVote, verifiedVote } from "./canonical.ts";
+import type { RawVote } from "../../../lib/signed-bytes.ts";
+import { keyOf, verifiedVote } from "./canonical.ts";
 import { DUPLICATE, type Found, RECORDED, type SubmissionFound } from "./find.ts";
 
-// Shares no code with the product: signatures by node:crypto over bytes that canonical.ts writes down again, the contract's
+// Shares no code with the product: signatures by node:crypto over bytes that signed-bytes.ts writes down again, the contract's
 // keys from the contract's own comment. It is told what was offered and answered, and finds the rest itself.
 
 /** What is known of a run from outside of the cluster. */
@@ -114,7 +115,7 @@ function verifyVotes(truth: Truth, found: Found, broken: Broken): Spoken {
   for (const [place, json] of found.votes) {
     const [txId = "", nodeId = ""] = place.split("/");
     const key = keys.get(nodeId);
-    const stored: StoredVote = JSON.parse(json);
+    const stored: { readonly value: string } = JSON.parse(json);
     const vote = key === undefined ? null : verifiedVote(stored, key);
     if (vote === null) {
       broken("votes are signed", `${place} is not signed by ${nodeId}`);
@@ -180,7 +181,7 @@ function judgeDecisions(truth: Truth, found: Found, spoken: Spoken, broken: Brok
 }
 
 /** A later charter is known to nobody here but by its epoch. */
-const isUnderCharter = ({ epoch, charter }: SpokenVote, truth: Truth): boolean =>
+const isUnderCharter = ({ epoch, charter }: RawVote, truth: Truth): boolean =>
   epoch === 1n ? charter === truth.charter : charter !== truth.charter;
 
 /** keccak256(abi.encode(keccak256("quorate/record/v1"), clusterId, txId)), as the contract has it. */

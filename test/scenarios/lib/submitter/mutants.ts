@@ -1,6 +1,6 @@
+import { overriding } from "@quorate/engine";
 import type { Chain, ChainSigner, SubmissionStore } from "@quorate/ports";
 import type { SendingPorts } from "../../../hooks/faults/faulty-ports.ts";
-import { replacing } from "../../../simulation/lib/replacing.ts";
 import type { WeatherKind } from "./weather.ts";
 
 export interface Mutant {
@@ -22,9 +22,9 @@ const changing = (
   },
 ): SendingPorts => ({
   store: ports.store,
-  submissions: replacing(ports.submissions, change.submissions ?? {}),
-  chain: replacing(ports.chain, change.chain ?? {}),
-  signer: replacing(ports.signer, change.signer ?? {}),
+  submissions: overriding(ports.submissions, change.submissions ?? {}),
+  chain: overriding(ports.chain, change.chain ?? {}),
+  signer: overriding(ports.signer, change.signer ?? {}),
 });
 
 /** Mistakes that real submitters make, each of which the same command must catch. */

@@ -1,6 +1,5 @@
-import type { Accuse, Roll } from "./law.ts";
+import type { Roll } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";
-import { isSignedBy, readFrame, readLeaf } from "./wire-reader.ts";
 
 /** What one process of an honest trustee has taken: votes by peer and transaction. */
 type Heard = Map<string, Set<bigint>>;
@@ -26,24 +25,10 @@ export class ConflictLaw {
 
   /** A frame that an honest process accepted. */
   accepted(processName: string, data: Uint8Array): void {
-    const frame = readFrame(data);
-    if (frame === null) return;
-    for (const leaf of frame.leaves) {
-      const vote = readLeaf(leaf);
-      const member = this.#roll.members.find((m) => m.nodeId === vote?.nodeId);
-      if (vote === null || member === undefined) continue;
-      // Of a frame of many it is believed that the product looked; of a single one it is checked.
-      if (
-        frame.leaves.length === 1 &&
-        !isSignedBy(member.publicKey, {
-          leaf,
-          index: 0,
-          size: 1,
-          path: [],
-          signature: frame.signature,
-        })
-      )
-        continue;
+    const frame = this.#roll.frame(data);
+    if (frame.kind !== "genuine") return;
+    const member = frame.named;
+    for (const vote of frame.votes) {
       const heard = this.#heard.get(processName) ?? new Map<string, Set<bigint>>();
       this.#heard.set(processName, heard);
       const key = `${member.peerId} ${vote.txId}`;
@@ -60,15 +45,9 @@ export class ConflictLaw {
    * owes a ban for that: whoever hears it has it on disk before anything else.
    */
   rejected(processName: string, author: string, data: Uint8Array): void {
-    const frame = readFrame(data);
-    const [leaf] = frame?.leaves ?? [];
-    if (frame === null || leaf === undefined || frame.leaves.length !== 1) return;
-    const vote = readLeaf(leaf);
-    const named = this.#roll.members.find((m) => m.nodeId === vote?.nodeId);
-    if (named === undefined || !this.#roll.members.some((m) => m.peerId === author)) return;
-    const proof = { leaf, index: 0, size: 1, path: [], signature: frame.signature };
-    if (isSignedBy(named.publicKey, proof)) return;
-    this.#forgers.set(author, `${vote?.txId}, rejected by ${processName}`);
+    const frame = this.#roll.frame(data);
+    if (frame.kind === "forged" && this.#roll.member(author) !== undefined)
+      this.#forgers.set(author, `${frame.votes[0]?.txId}, rejected by ${processName}`);
   }
 
   /** What a dead process alone had heard of dies with it, unless it had heard both: then it is on its disk. */
@@ -78,7 +57,7 @@ export class ConflictLaw {
 
   /** Recorded meanwhile: a live process that had heard another value knows both now. */
   recorded(txId: string, nodeId: string, value: bigint): void {
-    const peerId = this.#roll.members.find((m) => m.nodeId === nodeId)?.peerId;
+    const peerId = this.#roll.member(nodeId)?.peerId;
     if (peerId === undefined) return;
     for (const [processName, heard] of this.#heard)
       for (const other of heard.get(`${peerId} ${txId}`) ?? [])
@@ -95,13 +74,6 @@ export class ConflictLaw {
   #unpunished(owed: ReadonlyMap<string, string>, what: string): readonly string[] {
     return [...owed]
       .filter(([peerId]) => this.#tally.bans.get(peerId)?.grade !== "PROOF")
-      .map(([peerId, where]) => {
-        const name = this.#roll.members.find((m) => m.peerId === peerId)?.nodeId ?? peerId;
-        return `${name} ${what} ${where}, and is not banned for it`;
-      });
-  }
-
-  atEnd(accuse: Accuse): void {
-    for (const text of this.open) accuse("I4 conflicts end in a proof", text);
+      .map(([id, where]) => `${this.#roll.nameOf(id)} ${what} ${where}, and is not banned for it`);
   }
 }

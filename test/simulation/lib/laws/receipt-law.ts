@@ -1,8 +1,7 @@
 import type { Receipt } from "@quorate/core";
 import type { GossipVerdict } from "@quorate/ports";
-import type { Accuse } from "./law.ts";
+import { type RawVote, readFrame, readVote } from "../../../lib/signed-bytes.ts";
 import type { TallyLaw } from "./tally-law.ts";
-import { type ReadVote, readFrame, readLeaf } from "./wire-reader.ts";
 
 interface Run {
   readonly seen: Set<string>;
@@ -13,38 +12,29 @@ interface Run {
 
 /** I9: what a process refused it has receipted, each message once, as far as it lived to write that down. */
 export class ReceiptLaw {
-  /** By trustee and when its process began. */
+  /** By the process's name, and also by its trustee and its start as receipts tell them. */
   readonly #runs = new Map<string, Run>();
+
+  begins(nodeId: string, atMs: number, processName: string): void {
+    const run: Run = { seen: new Set(), refused: 0, receipts: new Map() };
+    this.#runs.set(processName, run).set(`${nodeId} ${atMs}`, run);
+  }
 
   /** One verdict of an honest trustee's process. */
   judged(processName: string, data: Uint8Array, verdict: GossipVerdict, tally: TallyLaw): void {
-    const run = this.#run(processName);
-    const votes = readFrame(data)?.leaves.map(readLeaf) ?? [null];
-    const keyOf = (v: ReadVote): string => `${v.charter} ${v.txId} ${v.nodeId} ${v.value}`;
-    const isRepeated = (v: ReadVote): boolean =>
+    const run = this.#runs.get(processName)!;
+    const votes = readFrame(data)?.leaves.map(readVote) ?? [null];
+    const keyOf = (v: RawVote): string => `${v.charter} ${v.txId} ${v.nodeId} ${v.value}`;
+    const isRepeated = (v: RawVote): boolean =>
       run.seen.has(keyOf(v)) || tally.transactions.get(v.txId)?.votes.get(v.nodeId) === v.value;
     if (verdict === "ACCEPT") {
       for (const vote of votes) if (vote !== null) run.seen.add(keyOf(vote));
     } else if (!votes.every((vote) => vote !== null && isRepeated(vote))) run.refused++;
   }
 
-  /** @param processOf names the process of a node's that began at this time of its own clock */
-  published(
-    receipts: readonly Receipt[],
-    processOf: (nodeId: string, atMs: number) => string | null,
-  ): void {
-    for (const { nodeId, runStartedAtMs, sequence, count } of receipts) {
-      const processName = processOf(nodeId, runStartedAtMs);
-      if (processName !== null) this.#run(processName).receipts.set(sequence, count);
-    }
-  }
-
-  #run(processName: string): Run {
-    const known = this.#runs.get(processName);
-    if (known !== undefined) return known;
-    const made: Run = { seen: new Set(), refused: 0, receipts: new Map() };
-    this.#runs.set(processName, made);
-    return made;
+  published(receipts: readonly Receipt[]): void {
+    for (const { nodeId, runStartedAtMs, sequence, count } of receipts)
+      this.#runs.get(`${nodeId} ${runStartedAtMs}`)?.receipts.set(sequence, count);
   }
 
   /** Live processes with refusals that no receipt counts so far. */
@@ -64,9 +54,5 @@ export class ReceiptLaw {
         ...(gap ? [`${processName}'s receipts have a gap`] : []),
       ];
     });
-  }
-
-  atEnd(alive: readonly string[], accuse: Accuse): void {
-    for (const text of this.open(alive)) accuse("I9 refusals have receipts", text);
   }
 }

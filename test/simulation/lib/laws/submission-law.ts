@@ -1,11 +1,6 @@
-import type { SubmissionStore } from "@quorate/ports";
+import type { Slot, SubmissionStore } from "@quorate/ports";
 import type { Accuse } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";
-
-interface OpenSlot {
-  readonly txIds: readonly string[];
-  readonly attempts: Set<string>;
-}
 
 /** Calls that only a leader may make, each with its lease first. */
 const LEADERS_CALLS: ReadonlySet<string> = new Set([
@@ -28,11 +23,10 @@ export class SubmissionLaw {
   readonly #accuse: Accuse;
   readonly #tally: TallyLaw;
   #leaderEpoch = 0n;
-  readonly #open = new Map<bigint, OpenSlot>();
+  /** The ids that each live nonce carries. */
+  readonly #open = new Map<bigint, readonly string[]>();
   /** Every transaction that a committed row holds, as text. */
   readonly #stored = new Set<string>();
-  /** What the contract recorded in canonical blocks, by transaction id. */
-  readonly finalized = new Set<string>();
 
   constructor(tally: TallyLaw, accuse: Accuse) {
     this.#tally = tally;
@@ -61,9 +55,7 @@ export class SubmissionLaw {
     if (kind === "assigned" || kind === "reserved") this.#opened(result);
     if (operation === "addAttempt" && kind === "done") {
       const { raw } = third as { readonly raw: Uint8Array };
-      this.#carries(raw, second as bigint);
-      this.#stored.add(text(raw));
-      this.#open.get(second as bigint)?.attempts.add(text(raw));
+      this.#store(raw, second as bigint);
     }
     if (operation === "markFinalized" && kind === "done") this.#open.delete(second as bigint);
   }
@@ -80,31 +72,24 @@ export class SubmissionLaw {
   }
 
   #opened(result: unknown): void {
-    const { slot } = result as {
-      readonly slot: {
-        readonly nonce: bigint;
-        readonly items: readonly { readonly txId: string }[];
-        readonly attempts: readonly { readonly raw: Uint8Array }[];
-      };
-    };
+    const { slot } = result as { readonly slot: Slot };
     const txIds = slot.items.map(({ txId }) => txId);
     for (const [nonce, other] of this.#open)
       for (const txId of txIds)
-        if (other.txIds.includes(txId))
+        if (other.includes(txId))
           this.#accuse("one live nonce", `${txId} has nonces ${nonce} and ${slot.nonce} at once`);
     if (this.#open.has(slot.nonce))
       this.#accuse("one live nonce", `nonce ${slot.nonce} was taken twice`);
-    for (const { raw } of slot.attempts) this.#carries(raw, slot.nonce);
-    const raws = slot.attempts.map(({ raw }) => text(raw));
-    for (const raw of raws) this.#stored.add(raw);
-    this.#open.set(slot.nonce, { txIds, attempts: new Set(raws) });
+    for (const { raw } of slot.attempts) this.#store(raw, slot.nonce);
+    this.#open.set(slot.nonce, txIds);
     for (const txId of txIds)
       if (this.#tally.transactions.get(txId)?.decision?.kind !== "SUBMIT")
         this.#accuse("I3 no submission after an abort", `${txId} got a nonce without a decision`);
   }
 
-  /** The simulated chain's transactions are JSON. */
-  #carries(raw: Uint8Array, nonce: bigint): void {
+  /** Bytes were committed for a nonce. The simulated chain's transactions are JSON. */
+  #store(raw: Uint8Array, nonce: bigint): void {
+    this.#stored.add(text(raw));
     const { nonce: signed } = JSON.parse(Buffer.from(raw).toString("utf8")) as { nonce?: unknown };
     if (String(signed) !== nonce.toString())
       this.#accuse(

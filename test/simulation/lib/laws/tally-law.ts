@@ -1,7 +1,6 @@
 import type { Change, ChangeSet } from "@quorate/ports";
-import { whyUnproven } from "./evidence-reader.ts";
+import { fromBase64, readVote } from "../../../lib/signed-bytes.ts";
 import type { Accuse, Roll } from "./law.ts";
-import { isSignedBy, readLeaf } from "./wire-reader.ts";
 
 /** One transaction as the change stream told it so far. */
 export interface TxFold {
@@ -109,13 +108,9 @@ export class TallyLaw {
   /** Too few have voted to start its clock. */
   isLone(txId: string): boolean {
     const tx = this.fold(txId);
-    const t = this.#thresholdOf(tx);
+    const t = this.#roll.thresholdOf(tx.epoch);
     const trustees = this.#roll.epochs.get(tx.epoch)?.nodeIds.size ?? 0;
     return tx.votes.size < Math.min(t, Math.max(2, trustees - t + 1));
-  }
-
-  #thresholdOf({ epoch }: TxFold): number {
-    return this.#roll.epochs.get(epoch)?.threshold ?? Number.POSITIVE_INFINITY;
   }
 
   #vote(
@@ -123,19 +118,14 @@ export class TallyLaw {
     bannedBefore: ReadonlySet<string>,
   ): void {
     const tx = this.fold(txId);
-    const read = readLeaf(vote.proof.leaf);
-    const member = this.#roll.members.find((m) => m.nodeId === read?.nodeId);
+    const read = this.#roll.vote(vote.proof);
     const isGenuine =
       read !== null &&
-      member !== undefined &&
-      member.peerId === peerId &&
+      read.by.peerId === peerId &&
       read.txId === txId &&
-      read.charter === this.#roll.epochs.get(tx.epoch)?.charter &&
       read.nodeId === vote.vote.nodeId &&
       read.value === vote.vote.value &&
-      Number(read.epoch) === tx.epoch &&
-      this.#roll.epochs.get(tx.epoch)?.nodeIds.has(read.nodeId) === true &&
-      isSignedBy(member.publicKey, vote.proof);
+      Number(read.epoch) === tx.epoch;
     if (!isGenuine) return this.#accuse("votes are genuine", `${txId} got a vote that is none`);
     if (tx.votes.has(read.nodeId))
       this.#accuse("I8 no accepted vote is lost", `${txId}: ${read.nodeId}'s vote was overwritten`);
@@ -180,14 +170,14 @@ export class TallyLaw {
     }
     tx.decision = { kind: "SUBMIT", value: decision.value };
     const agreeing = [...tx.votes.values()].filter((value) => value === decision.value).length;
-    if (agreeing < this.#thresholdOf(tx))
+    if (agreeing < this.#roll.thresholdOf(tx.epoch))
       this.#accuse(
         "I2 no effect without votes",
-        `${txId} is claimed with ${agreeing} votes of ${this.#thresholdOf(tx)}`,
+        `${txId} is claimed with ${agreeing} votes of ${this.#roll.thresholdOf(tx.epoch)}`,
       );
     for (const [nodeId, value] of tx.votes) {
       if (value === decision.value) continue;
-      const peerId = this.#roll.members.find((m) => m.nodeId === nodeId)?.peerId ?? "";
+      const peerId = this.#roll.member(nodeId)?.peerId ?? "";
       if (this.#roll.strictAbort)
         this.#accuse("dissent is not forgotten", `${txId} is claimed against ${nodeId}'s vote`);
       else if (!this.bans.has(peerId))
@@ -214,19 +204,19 @@ export class TallyLaw {
       this.#accuse("the state machine", `${txId} is aborted without a decision to abort`);
     if (status !== "THRESHOLD_REACHED") return;
     const most = Math.max(0, ...tx.counts.values());
-    if (most < this.#thresholdOf(tx))
+    if (most < this.#roll.thresholdOf(tx.epoch))
       this.#accuse("I2 no effect without votes", `${txId} has its threshold with ${most} votes`);
   }
 
   #violation({ violation }: Extract<Change, { kind: "violation" }>): void {
     const { txId, peerId, type, grade, evidence } = violation;
-    const why = whyUnproven(this.#roll, peerId, evidence);
-    const is = `${this.#nameOf(peerId)}'s ${type} in ${txId}`;
+    const why = this.#whyUnproven(peerId, evidence);
+    const is = `${this.#roll.nameOf(peerId)}'s ${type} in ${txId}`;
     if (why !== null) this.#accuse("I5 no ban without evidence", `${is}: ${why}`);
     const isProof = type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE";
     if ((grade === "PROOF") !== isProof)
       this.#accuse("I5 no ban without evidence", `${is} is of grade ${grade}`);
-    if (isProof && this.#isHonest(peerId))
+    if (isProof && this.#roll.member(peerId)?.isHonest)
       this.#accuse("I6 honest trustees are never proven guilty", is);
     this.violations.set(`${txId}/${peerId}/${type}`, { type, peerId });
   }
@@ -235,21 +225,24 @@ export class TallyLaw {
     if (ban === null)
       return this.#accuse(
         "I4 conflicts end in a proof",
-        `${this.#nameOf(peerId)}'s ban was deleted`,
+        `${this.#roll.nameOf(peerId)}'s ban was deleted`,
       );
     const { grade, reason, evidence } = ban;
     const before = this.bans.get(peerId);
     if (before?.grade === "PROOF" && grade === "OPINION")
-      this.#accuse("I4 conflicts end in a proof", `${this.#nameOf(peerId)}'s proof was replaced`);
-    const is = `${this.#nameOf(peerId)} is banned for ${reason}`;
-    const why = whyUnproven(this.#roll, peerId, evidence);
+      this.#accuse(
+        "I4 conflicts end in a proof",
+        `${this.#roll.nameOf(peerId)}'s proof was replaced`,
+      );
+    const is = `${this.#roll.nameOf(peerId)} is banned for ${reason}`;
+    const why = this.#whyUnproven(peerId, evidence);
     if (why !== null) this.#accuse("I5 no ban without evidence", `${is}: ${why}`);
     const dissent =
       why === null && evidence.type === "MINORITY_VOTE"
-        ? readLeaf(Buffer.from(evidence.vote.leaf, "base64"))
+        ? readVote(fromBase64(evidence.vote.leaf))
         : null;
     this.bans.set(peerId, { grade, reason, lastEpoch: Number(dissent?.epoch ?? Infinity) });
-    if (grade === "PROOF" && this.#isHonest(peerId))
+    if (grade === "PROOF" && this.#roll.member(peerId)?.isHonest)
       this.#accuse("I6 honest trustees are never proven guilty", is);
     if (grade === "PROOF" && !["DOUBLE_VOTING", "INVALID_SIGNATURE"].includes(reason))
       this.#accuse("I5 no ban without evidence", `${is} with grade PROOF`);
@@ -263,11 +256,10 @@ export class TallyLaw {
       this.#accuse("I5 no ban without evidence", `${is}, and no violation is recorded with it`);
   }
 
-  #isHonest(peerId: string): boolean {
-    return this.#roll.members.find((m) => m.peerId === peerId)?.isHonest ?? false;
-  }
-
-  #nameOf(peerId: string): string {
-    return this.#roll.members.find((m) => m.peerId === peerId)?.nodeId ?? peerId;
+  #whyUnproven(peerId: string, evidence: { readonly type: string }): string | null {
+    // An observation of the cluster: no signature can support it, and no PROOF may rest on it.
+    if (evidence.type === "SILENT_FAILURE") return null;
+    const accused = this.#roll.member(peerId);
+    return accused ? this.#roll.whyUnproven(accused, evidence) : "the peer is unknown";
   }
 }

@@ -1,5 +1,5 @@
 import type { Charter } from "@quorate/core";
-import type { TrustedCharters } from "@quorate/engine";
+import { overriding, type TrustedCharters } from "@quorate/engine";
 import type {
   ClusterConfig,
   CommitOutcome,
@@ -8,17 +8,19 @@ import type {
   TxCommit,
 } from "@quorate/ports";
 import { valueOf } from "@quorate/testkit";
-import { readFrame, readLeaf } from "./laws/wire-reader.ts";
+import { readFrame, readVote } from "../../../lib/signed-bytes.ts";
 import type { Mutant } from "./mutants.ts";
-import type { NodePorts } from "./node-seat.ts";
-import { replacing } from "./replacing.ts";
+import type { NodePorts } from "../node-seat.ts";
+import { spoiler } from "./spoiling.ts";
+
+const spoiling = spoiler<NodePorts>();
 
 type Commit = TallyStore["commit"];
 
 /** A node whose commits go another way. */
 function committing(ports: NodePorts, commit: (real: Commit) => Commit): NodePorts {
   const real: Commit = (...args) => ports.store.commit(...args);
-  return { ...ports, store: replacing(ports.store, { commit: commit(real) }) };
+  return { ...ports, store: overriding(ports.store, { commit: commit(real) }) };
 }
 
 /** A node that commits other writes than it decided. */
@@ -75,7 +77,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "count-before-vote",
     wrong: "counts votes in one step and stores them in another",
-    node: (ports, { world }) =>
+    node: (ports, world) =>
       committing(ports, (real) => async (commits, ...rest) => {
         for (const { writes } of commits) {
           const { txId } = writes;
@@ -91,7 +93,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
     wrong: "looks for a minority only in votes that come after the threshold",
     node: (ports) =>
       writing(
-        { ...ports, store: replacing(ports.store, { restoreBan: async () => false }) },
+        { ...ports, store: overriding(ports.store, { restoreBan: async () => false }) },
         ({ version, writes }) => {
           const isMinority = writes.violations.some(({ type }) => type === "MINORITY_VOTE");
           if (!isMinority || writes.decision?.kind !== "ABORT") return { version, writes };
@@ -110,7 +112,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         (message) => {
           const leaves = readFrame(message.data)?.leaves ?? [];
           const keys = leaves.map((leaf) => {
-            const vote = readLeaf(leaf);
+            const vote = readVote(leaf);
             return `${vote?.nodeId} ${vote?.txId}`;
           });
           if (keys.length > 0 && keys.every((key) => seen.has(key))) return "ACCEPT";
@@ -119,7 +121,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
         };
       return {
         ...ports,
-        gossip: replacing(ports.gossip, {
+        gossip: overriding(ports.gossip, {
           setValidator: (validator) => ports.gossip.setValidator(deaf(validator)),
         }),
       };
@@ -128,13 +130,10 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "bad-signature-unpunished",
     wrong: "drops a message with a bad signature and accuses nobody",
-    node: (ports) => ({
-      ...ports,
-      store: replacing(ports.store, {
-        recordViolation: async () => false,
-        restoreBan: async () => false,
-      }),
-    }),
+    node: spoiling("store", () => ({
+      recordViolation: async () => false,
+      restoreBan: async () => false,
+    })),
   },
   {
     name: "ban-without-evidence",
@@ -163,40 +162,28 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "journal-not-consulted",
     wrong: "forgets what it has signed",
-    node: (ports) => ({
-      ...ports,
-      journal: replacing(ports.journal, { get: () => undefined }),
-    }),
+    node: spoiling("journal", () => ({ get: () => undefined })),
   },
   {
     name: "publishes-before-journal",
     wrong: "publishes a vote before it is on its disk",
-    node: (ports) => ({
-      ...ports,
-      journal: replacing(ports.journal, {
-        append: async (entries) => {
-          ports.journal.append(entries).catch(() => {});
-        },
-      }),
-    }),
+    node: spoiling("journal", (journal) => ({
+      append: async (entries) => {
+        journal.append(entries).catch(() => {});
+      },
+    })),
   },
   {
     name: "outcomes-forgotten",
     wrong: "forgets which outcome it has signed for a transaction",
-    node: (ports) => ({
-      ...ports,
-      outcomes: replacing(ports.outcomes, { get: () => undefined }),
-    }),
+    node: spoiling("outcomes", () => ({ get: () => undefined })),
   },
   {
     name: "contract-not-read",
     wrong: "takes what etcd calls CONFIRMED for something that the contract holds",
-    node: (ports) => ({
-      ...ports,
-      chain: replacing(ports.chain, {
-        recordsOf: async (txIds) => txIds.map(() => ({ value: valueOf(1), blockNumber: 1n })),
-      }),
-    }),
+    node: spoiling("chain", () => ({
+      recordsOf: async (txIds) => txIds.map(() => ({ value: valueOf(1), blockNumber: 1n })),
+    })),
   },
   {
     name: "charters-of-etcd",
@@ -211,7 +198,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       return {
         ...ports,
         charters: (real) =>
-          replacing(real, {
+          overriding(real, {
             readConfig,
             follow: readConfig,
             run: async () => {},
@@ -223,10 +210,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
   {
     name: "receipts-dropped",
     wrong: "keeps no receipts",
-    node: (ports) => ({
-      ...ports,
-      store: replacing(ports.store, { recordReceipts: async () => {} }),
-    }),
+    node: spoiling("store", () => ({ recordReceipts: async () => {} })),
   },
   {
     name: "threshold-minus-one",
@@ -241,7 +225,7 @@ export const NODE_MUTANTS: readonly Mutant[] = [
       return {
         ...ports,
         charters: (real) =>
-          replacing(real, {
+          overriding(real, {
             readConfig: async (options) => lowered(await real.readConfig(options)),
             follow: async (options) => lowered(await real.follow(options)),
           }),

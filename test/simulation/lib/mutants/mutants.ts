@@ -1,27 +1,16 @@
-import type { SimProcess, TallyGuard } from "@quorate/testkit";
+import type { TallyGuard } from "@quorate/testkit";
 import { NODE_MUTANTS } from "./mutants-of-nodes.ts";
 import { SUBMITTER_MUTANTS } from "./mutants-of-submitters.ts";
-import type { NodePorts } from "./node-seat.ts";
-import type { AllSubmitterPorts } from "./submitter-seat.ts";
-import type { World } from "./world.ts";
-
-export interface Surroundings {
-  readonly world: World;
-  readonly process: SimProcess;
-}
-
-export type NodeMutation = (ports: NodePorts, around: Surroundings) => NodePorts;
-export type SubmitterMutation = (
-  ports: AllSubmitterPorts,
-  around: Surroundings,
-) => AllSubmitterPorts;
+import type { NodePorts } from "../node-seat.ts";
+import type { AllSubmitterPorts } from "../submitter-seat.ts";
+import type { World } from "../world.ts";
 
 /** A mistake that is planted on purpose, to see that the laws find it. Production code carries no switch for it: it sits at a seam. */
 export interface Mutant {
   readonly name: string;
   readonly wrong: string;
-  readonly node?: NodeMutation;
-  readonly submitter?: SubmitterMutation;
+  readonly node?: (ports: NodePorts, world: World) => NodePorts;
+  readonly submitter?: (ports: AllSubmitterPorts) => AllSubmitterPorts;
   /** Guards that the commit's Txn goes without. */
   readonly forgottenGuards?: readonly TallyGuard[];
   /** The leader epoch is not looked at in the database. */

@@ -1,7 +1,7 @@
 import type { BlockRef, ChainReceipt, Hex } from "@quorate/ports";
 import type { Lie, SeededRandom } from "@quorate/testkit";
 import type { Fault } from "./faults.ts";
-import type { World } from "./world.ts";
+import type { World } from "../world.ts";
 
 /** What an endpoint says that is wrong on purpose, or far behind. Each lie is of one kind, drawn with the fault. */
 const LIES: readonly ((world: World, random: SeededRandom) => Lie)[] = [

@@ -1,6 +1,6 @@
 import { parseTxId, type TxRecord, unwrap } from "@quorate/core";
 import type { Fault } from "./faults.ts";
-import type { World } from "./world.ts";
+import type { World } from "../world.ts";
 
 /** Somebody with write access to etcd makes up a proven ban of an honest trustee, with evidence that proves nothing. */
 export function forgeBan(world: World, fault: Fault): boolean {

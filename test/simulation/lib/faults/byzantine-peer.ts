@@ -9,8 +9,9 @@ import {
   type Vote,
 } from "@quorate/core";
 import { MemoryGossip, MemoryTallyStore, type SeededRandom, type TestNode } from "@quorate/testkit";
-import { BYZANTINE_KINDS, type Byzantine, type ByzantineKind, type Plan, pick } from "./plan.ts";
-import type { World } from "./world.ts";
+import { pick } from "../../../lib/pick.ts";
+import { BYZANTINE_KINDS, type Byzantine, type ByzantineKind, type Plan } from "../plan.ts";
+import type { World } from "../world.ts";
 
 /** Keeps a flood within a second of CPU. */
 const FLOOD_FRAMES = 12;
@@ -108,9 +109,9 @@ export class ByzantinePeer {
 
   /** Within a time, or as long after the transaction's deadline. */
   #later(ms: number, work: () => void): void {
-    const { clock, rules } = this.#world;
+    const { clock, plan } = this.#world;
     const isLate = ms > 2_000 || this.#random.next() < 0.25;
-    clock.schedule((isLate ? rules.deadlineMs : 0) + this.#random.below(ms), work);
+    clock.schedule((isLate ? plan.deadlineMs : 0) + this.#random.below(ms), work);
   }
 
   #equivocate(txId: string, one: bigint, other: bigint): void {
@@ -146,8 +147,7 @@ export class ByzantinePeer {
 
   #someoneElse(): NodeId {
     const others = this.#world.cluster.nodes.filter((node) => node !== this.#identity);
-    const chosen = others[this.#random.below(others.length)];
-    return (chosen ?? this.#identity).nodeId;
+    return pick(this.#random, others).nodeId;
   }
 
   #frame(

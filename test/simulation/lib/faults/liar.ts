@@ -20,11 +20,11 @@ import {
   unwrap,
   type Value,
 } from "@quorate/core";
+import { overriding } from "@quorate/engine";
 import type { Change, ChangeSet, ClusterConfig, VersionedSnapshot } from "@quorate/ports";
 import { memoryChainSigner, type SeededRandom, type TallyClient } from "@quorate/testkit";
-import { pick } from "./plan.ts";
-import { replacing } from "./replacing.ts";
-import type { World } from "./world.ts";
+import { pick } from "../../../lib/pick.ts";
+import type { World } from "../world.ts";
 
 /** Whoever holds the store has an account as anybody has. */
 const ACCOUNT: EvmAddress = unwrap(parseEvmAddress(`0x${"bb".repeat(20)}`));
@@ -62,7 +62,7 @@ export class Liar {
   readonly #waiting = new Map<number, Change[]>();
   readonly #collected = new Map<Bytes32, Collected>();
   readonly #earlier = new Map<TxId, VersionedSnapshot[]>();
-  readonly #forgedCharter: Charter | null;
+  readonly #forgedCharter: Charter;
   #isOver = false;
 
   constructor(world: World) {
@@ -86,7 +86,7 @@ export class Liar {
 
   /** What a process gets in place of its client. @param place among trustees, then submitters */
   client(honest: TallyClient, place: number): TallyClient {
-    return replacing(honest, {
+    return overriding(honest, {
       read: async (txId, options) => {
         const truth = await honest.read(txId, options);
         return this.#isOver ? truth : this.#readAs(place, truth);
@@ -98,9 +98,7 @@ export class Liar {
       readProposals: async (options) => {
         const truth = await honest.readProposals(options);
         const charter = this.#forgedCharter;
-        return this.#isOver || charter === null
-          ? truth
-          : [{ charter, signatures: new Map() }, ...truth];
+        return this.#isOver ? truth : [{ charter, signatures: new Map() }, ...truth];
       },
       asked: async (options) => {
         const truth = await honest.asked(options);
@@ -132,7 +130,7 @@ export class Liar {
       pick<Outlook>(this.#random, ["claimed", "claimed", "aborted", "as it is"]),
     );
     this.#schemes.set(txId, { txId, value, outlooks });
-    const charters = [cluster.set, this.#forgedCharter].filter((charter) => charter !== null);
+    const charters = [cluster.set, this.#forgedCharter];
     const asked = charters.flatMap(({ fingerprint: charter }): readonly Batch[] => [
       { kind: "results", charter, items: [{ txId, value }] },
       { kind: "aborts", charter, txIds: [txId] },
@@ -233,7 +231,6 @@ export class Liar {
 
   #configFor(truth: ClusterConfig): ClusterConfig {
     const charter = this.#forgedCharter;
-    if (charter === null) return truth;
     return {
       ...truth,
       set: charter,
@@ -250,9 +247,9 @@ export class Liar {
     collected.signatures.set(signer, signature);
     const { batch, signatures } = collected;
     const charter = [cluster.set, this.#forgedCharter].find(
-      (one) => one?.fingerprint === batch.charter,
+      (one) => one.fingerprint === batch.charter,
     );
-    if (charter === undefined || charter === null || batch.kind !== "results") return;
+    if (charter === undefined || batch.kind !== "results") return;
     if (signatures.size !== signaturesNeeded("results", charter)) return;
     const named = batch.items.map(({ txId, value }) => `${txId}=${value}`);
     trace.note(`liar: delivers ${named.join()}`);
@@ -276,7 +273,7 @@ export class Liar {
 }
 
 /** The same trustees, of whom one is enough. Nobody has signed it. */
-function forgedCharter(set: Charter): Charter | null {
+function forgedCharter(set: Charter): Charter {
   const charter = makeCharter({
     ...set,
     epoch: unwrap(parseEpoch(set.epoch + 1)),
@@ -284,5 +281,5 @@ function forgedCharter(set: Charter): Charter | null {
     threshold: 1,
     validUntilSeconds: 4_000_000_000,
   });
-  return charter.ok ? charter.value : null;
+  return unwrap(charter);
 }

@@ -1,12 +1,13 @@
-import { FAULT_POINTS, NODE_POINTS, PROJECTOR_POINTS } from "../../hooks/faults/faulty-ports.ts";
-import { Client } from "./client.ts";
+import { prng } from "@quorate/testkit";
+import { pick } from "../../../lib/pick.ts";
+import { FAULT_POINTS, NODE_POINTS, PROJECTOR_POINTS } from "../../../hooks/faults/faulty-ports.ts";
+import { Client } from "../client.ts";
 import { changeEpoch } from "./epoch-change.ts";
-import { type Fault, randomOf } from "./faults.ts";
+import type { Fault } from "./faults.ts";
 import { forgeBan, forgeStatus } from "./intruder.ts";
-import type { NodeSeat } from "./node-seat.ts";
-import { pick } from "./plan.ts";
-import { LEASE_TTL_SECONDS, type SubmitterSeat } from "./submitter-seat.ts";
-import { FINAL_DEPTH, SENDER_ADDRESS, type World } from "./world.ts";
+import type { NodeSeat } from "../node-seat.ts";
+import { LEASE_TTL_SECONDS, type SubmitterSeat } from "../submitter-seat.ts";
+import { FINAL_DEPTH, SENDER_ADDRESS, type World } from "../world.ts";
 
 const GWEI = 10n ** 9n;
 
@@ -19,14 +20,14 @@ export function act(world: World, fault: Fault): void {
   clock.schedule(fault.forMs, () => {
     trace.note(`fault ${fault.id} ${fault.kind} ends`);
     end();
-    weather.end(fault);
+    weather.on.delete(fault);
   });
 }
 
 /** @returns what ends it; null when it is done already */
 function begin(world: World, fault: Fault): (() => void) | null {
-  const { weather, chain, etcd, postgres, tally } = world;
-  const random = randomOf(fault);
+  const { weather, chain, etcd, pg, tally } = world;
+  const random = prng(fault.salt);
   const node = (): NodeSeat => pickAt(world.nodes, fault.target);
   const submitter = (): SubmitterSeat => pickAt(world.submitters, fault.target);
   const strike = (): void => weather.strike(fault.kind);
@@ -34,11 +35,8 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "node-crash":
       if (node().crash(fault.forMs, "killed")) strike();
       return null;
-    case "node-crash-at-point": {
-      const seat = node();
-      seat.arm(pick(random, NODE_POINTS), 1 + random.below(3));
-      return () => seat.disarm();
-    }
+    case "node-crash-at-point":
+      return node().arm(pick(random, NODE_POINTS), 1 + random.below(3));
     case "node-pause": {
       const { process } = node();
       if (process === null) return null;
@@ -53,37 +51,22 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "epoch-change":
       void changeEpoch(world, random);
       return null;
-    case "node-disk-full": {
+    case "node-disk-full":
       strike();
-      const { disk } = node();
-      disk.isFull = true;
-      return () => {
-        disk.isFull = false;
-      };
-    }
-    case "node-disk-slow": {
+      return setting(node().disk, "isFull", true, false);
+    case "node-disk-slow":
       strike();
-      const { disk } = node();
-      disk.syncMs = 20 + 800 * fault.extent;
-      return () => {
-        disk.syncMs = 1;
-      };
-    }
+      return setting(node().disk, "syncMs", 20 + 800 * fault.extent, 1);
     case "node-clock-jump":
       strike();
       // Mostly as NTP would correct it; now and then as somebody types it.
       node().skewMs = Math.round((fault.extent - 0.5) * (random.next() < 0.25 ? 200_000 : 20_000));
       return null;
-    case "node-clock-60s-off": {
+    case "node-clock-60s-off":
       strike();
-      const seat = node();
-      seat.skewMs = fault.extent < 0.5 ? -60_000 : 60_000;
-      return () => {
-        seat.skewMs = 0;
-      };
-    }
+      return setting(node(), "skewMs", fault.extent < 0.5 ? -60_000 : 60_000, 0);
     case "node-overload":
-      if (node().node === null) return null;
+      if (node().service === null) return null;
       strike();
       multiplyLoad(world, fault);
       starve(world, node(), fault.forMs);
@@ -93,7 +76,7 @@ function begin(world: World, fault: Fault): (() => void) | null {
       return null;
     case "node-double":
       // An etcd that lies could have each of the two sign another outcome.
-      if (world.plan.storeLies || node().node === null) return null;
+      if (world.plan.storeLies || node().service === null) return null;
       strike();
       return startDouble(world, node(), fault);
     case "upgrade":
@@ -102,11 +85,11 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "submitter-crash":
       if (submitter().crash(fault.forMs, "killed")) strike();
       return null;
-    case "submitter-crash-at-point": {
-      const seat = submitter();
-      seat.arm(pick(random, [...FAULT_POINTS, ...PROJECTOR_POINTS]), 1 + random.below(3));
-      return () => seat.disarm();
-    }
+    case "submitter-crash-at-point":
+      return submitter().arm(
+        pick(random, [...FAULT_POINTS, ...PROJECTOR_POINTS]),
+        1 + random.below(3),
+      );
     case "submitter-zombie": {
       const { process } = submitter();
       if (process === null) return null;
@@ -137,8 +120,8 @@ function begin(world: World, fault: Fault): (() => void) | null {
     }
     case "pg-restart":
       strike();
-      postgres.stop();
-      return () => postgres.start();
+      pg.stop();
+      return () => pg.start();
     case "chain-reorg":
     case "chain-reorg-to-pool": {
       const depth = 1 + random.below(FINAL_DEPTH - 1);
@@ -153,10 +136,7 @@ function begin(world: World, fault: Fault): (() => void) | null {
       return null;
     case "chain-full-blocks":
       // It strikes with each block that leaves a transaction waiting.
-      chain.poolHeld = true;
-      return () => {
-        chain.poolHeld = false;
-      };
+      return setting(chain, "poolHeld", true, false);
     case "chain-fee-spike":
       strike();
       chain.setBaseFee(BigInt(2 + random.below(20)) * GWEI);
@@ -197,7 +177,7 @@ function begin(world: World, fault: Fault): (() => void) | null {
     case "rpc-reply-lost":
     case "rpc-down":
     case "rpc-lies":
-      weather.begin(fault);
+      weather.on.add(fault);
       return () => {};
   }
 }
@@ -240,7 +220,7 @@ function startDouble(world: World, first: NodeSeat, { atMs, extent }: Fault): ()
 async function upgrade(world: World, { kind, forMs }: Fault): Promise<void> {
   for (const seat of world.nodes) {
     await seat.stop(forMs);
-    while (seat.node === null) await world.clock.sleep(200);
+    while (seat.service === null) await world.clock.sleep(200);
   }
   for (const seat of world.submitters) seat.crash(forMs, "upgraded");
   world.weather.strike(kind);
@@ -251,8 +231,10 @@ function pause(process: { pause(): void; resume(): void }): () => void {
   return () => process.resume();
 }
 
-function pickAt<T>(items: readonly T[], at: number): T {
-  const item = items[at % items.length];
-  if (item === undefined) throw new Error("nobody to befall");
-  return item;
+/** @returns sets the field to its other value */
+function setting<Of, Key extends keyof Of>(of: Of, key: Key, now: Of[Key], then: Of[Key]) {
+  of[key] = now;
+  return (): void => void (of[key] = then);
 }
+
+const pickAt = <T>(items: readonly T[], at: number): T => items[at % items.length]!;

@@ -1,6 +1,6 @@
 import { type Charter, makeCharter, parseEpoch, signingDigest, unwrap } from "@quorate/core";
 import { type SeededRandom, signedCharter } from "@quorate/testkit";
-import type { World } from "./world.ts";
+import type { World } from "../world.ts";
 
 /** Below it nothing can be taken out. */
 const TRUSTEES_MIN = 3;
