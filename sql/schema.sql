@@ -7,7 +7,7 @@
 --   QU001  a move that the state machine does not have
 --   QU002  a change to something that is written once
 -- "SET search_path FROM CURRENT" ties a function to this schema, whatever path its caller has.
--- Row triggers do not see TRUNCATE, so guarded tables have a trigger no_truncate too.
+-- Row triggers do not see TRUNCATE, so a table with one has a trigger no_truncate too.
 
 -- One row, written by the program that runs this file. A release refuses any other version.
 CREATE TABLE schema_version (version integer PRIMARY KEY);
@@ -88,9 +88,8 @@ CREATE TABLE certificate (
   CONSTRAINT certificate_id_of_body CHECK (id = sha256(convert_to(body::text, 'UTF8')))
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON certificate
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON certificate EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON certificate
+  EXECUTE FUNCTION refuse_change();
 
 -- One nonce of one sender. The spec's UNIQUE (nonce) forgets chain and sender.
 -- certificate is what its calldata is made of: it stays true when a submission has moved
@@ -211,9 +210,8 @@ CREATE TABLE slot_history (
 
 CREATE INDEX slot_history_slot ON slot_history (chain_id, sender, nonce, id);
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON slot_history
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON slot_history EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON slot_history
+  EXECUTE FUNCTION refuse_change();
 
 -- Every transaction ever signed for a nonce. Only bytes read back from here are sent.
 CREATE TABLE attempt (
@@ -289,9 +287,8 @@ CREATE TABLE tombstone (
   CONSTRAINT tombstone_tx_id CHECK (tx_id ~ '^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$')
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON tombstone
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON tombstone EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON tombstone
+  EXECUTE FUNCTION refuse_change();
 
 -- What the submitter itself found aborted, before it asks trustees to sign that: none of
 -- these ids is ever queued.
@@ -474,9 +471,8 @@ CREATE TABLE submission_former_slot (
   PRIMARY KEY (tx_id, chain_id, sender, nonce)
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON submission_former_slot
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON submission_former_slot EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON submission_former_slot
+  EXECUTE FUNCTION refuse_change();
 
 -- Confirmed submissions that retention has moved out of the way. Their tombstones stay.
 CREATE TABLE submission_archive (
@@ -487,9 +483,8 @@ CREATE TABLE submission_archive (
   CONSTRAINT submission_archive_confirmed CHECK (state = 'FINALIZED' AND confirmed_at IS NOT NULL)
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON submission_archive
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON submission_archive EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON submission_archive
+  EXECUTE FUNCTION refuse_change();
 
 -- What people decided, and every freeze.
 CREATE TABLE operator_log (
@@ -503,9 +498,8 @@ CREATE TABLE operator_log (
   reason text NOT NULL
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON operator_log
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON operator_log EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON operator_log
+  EXECUTE FUNCTION refuse_change();
 
 -- =================================================================================================
 -- History: what the projector copies from etcd, and the reputations that follow [spec §3.3, §7.3]
@@ -561,9 +555,8 @@ CREATE TABLE history_restart (
   reason text NOT NULL
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON history_restart
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON history_restart EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON history_restart
+  EXECUTE FUNCTION refuse_change();
 
 -- What an earlier etcd had said and a later one says otherwise. The earlier word
 -- stands; two votes of one trustee are the proof of a double vote.
@@ -581,9 +574,8 @@ CREATE TABLE history_contradiction (
   UNIQUE (kind, tx_id, node_id, found_md5)
 );
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON history_contradiction
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON history_contradiction EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON history_contradiction
+  EXECUTE FUNCTION refuse_change();
 
 -- A vote key is written once in etcd, so a row here is never changed. Retention may remove old ones.
 CREATE TABLE vote_history (
@@ -686,9 +678,8 @@ CREATE TABLE byzantine_violations (
 CREATE INDEX byzantine_violations_peer_id ON byzantine_violations (peer_id);
 CREATE INDEX byzantine_violations_detected_at ON byzantine_violations (detected_at);
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON byzantine_violations
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON byzantine_violations EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON byzantine_violations
+  EXECUTE FUNCTION refuse_change();
 
 CREATE TABLE banned_peers (
   peer_id text PRIMARY KEY,
@@ -702,30 +693,23 @@ CREATE TABLE banned_peers (
   epoch bigint
 );
 
--- A node's signed word that it did not take a vote. Sequences begin anew with each
--- run of a node. The receipt itself is what was signed; the columns are for searching.
+-- A node's signed word that it did not take a vote. Sequences begin anew with each run of a node.
 CREATE TABLE discard_receipts (
   id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
-  node_id text NOT NULL,
-  run_started_at_ms bigint NOT NULL,
-  sequence bigint NOT NULL,
-  issued_at timestamptz NOT NULL,
-  reason text NOT NULL,
-  count bigint NOT NULL,
-  tx_id text,
-  voter text,
-  author text,
   receipt jsonb NOT NULL,
   revision bigint NOT NULL,
-  UNIQUE (node_id, run_started_at_ms, sequence)
+  -- For searching.
+  tx_id text GENERATED ALWAYS AS (receipt ->> 'txId') STORED,
+  author text GENERATED ALWAYS AS (receipt ->> 'author') STORED
 );
 
+CREATE UNIQUE INDEX discard_receipts_place ON discard_receipts
+  ((receipt ->> 'nodeId'), (receipt ->> 'runStartedAtMs'), (receipt ->> 'sequence'));
 CREATE INDEX discard_receipts_author ON discard_receipts (author, id);
 CREATE INDEX discard_receipts_tx_id ON discard_receipts (tx_id) WHERE tx_id IS NOT NULL;
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON discard_receipts
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON discard_receipts EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON discard_receipts
+  EXECUTE FUNCTION refuse_change();
 
 -- The score is 1 - penalty, and the penalty decays from penalty_at on. Once a violation is proven
 -- the score is 0 for ever. reputation_score is the score as it was at penalty_at, for SQL and for
@@ -766,9 +750,8 @@ CREATE TABLE backup_made (
 
 CREATE INDEX backup_made_taken_at ON backup_made (taken_at);
 
-CREATE TRIGGER append_only BEFORE UPDATE OR DELETE ON backup_made
-  FOR EACH ROW EXECUTE FUNCTION refuse_change();
-CREATE TRIGGER no_truncate BEFORE TRUNCATE ON backup_made EXECUTE FUNCTION refuse_change();
+CREATE TRIGGER append_only BEFORE UPDATE OR DELETE OR TRUNCATE ON backup_made
+  EXECUTE FUNCTION refuse_change();
 
 -- =================================================================================================
 -- Views in the words of spec §7.3, with its three states. The program does not read them.

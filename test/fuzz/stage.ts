@@ -229,7 +229,7 @@ export class Stage {
     // Counted here as well, beside the book itself: its books are what is checked.
     const refuse = node.receipts.refuse.bind(node.receipts);
     node.receipts.refuse = (refusal) => {
-      this.oracle.refusals += refusal.count ?? 1;
+      this.oracle.refusals++;
       return refuse(refusal);
     };
     return node;

@@ -20,7 +20,7 @@ import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import {
   castVotes,
-  createMemoryRetentionStore,
+  MemoryRetentionStore,
   memoryLogger,
   memoryMetrics,
   TallyFixture,
@@ -109,7 +109,7 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   const raw = new Etcd3({ hosts: [...cluster.endpoints] });
   for (let i = 0; i < BALLAST_KEYS; i++)
     await raw.put(`ballast/${i}`).value("x".repeat(BALLAST_BYTES));
-  const retention = createMemoryRetentionStore({ clock: systemClock() });
+  const retention = new MemoryRetentionStore(systemClock());
   const ids: TxId[] = [];
   let refused: unknown = null;
   for (let batch = 0; batch < BATCHES_MAX && refused === null; batch++) {

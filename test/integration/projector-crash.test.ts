@@ -176,8 +176,7 @@ const TABLES: Readonly<Record<string, string>> = {
   violations: `SELECT tx_id, peer_id, violation_type, evidence_json, verified, revision::text
     FROM byzantine_violations ORDER BY id`,
   bans: "SELECT peer_id, reason, grade, evidence_json, revision::text FROM banned_peers ORDER BY 1",
-  receipts:
-    "SELECT node_id, sequence::text, receipt, revision::text FROM discard_receipts ORDER BY id",
+  receipts: "SELECT receipt, revision::text FROM discard_receipts ORDER BY id",
   transactions: `SELECT tx_id, status, record, revision::text, decided_revision::text
     FROM transaction_history ORDER BY 1`,
   reputations: "SELECT * FROM node_reputation ORDER BY peer_id",

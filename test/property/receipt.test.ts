@@ -9,7 +9,6 @@ import {
   type Receipt,
   receiptFromJson,
   receiptSigningBytes,
-  receiptToJson,
   refusedMessageHash,
   signReceipt,
   toBase64,
@@ -142,15 +141,14 @@ describe("a receipt", () => {
 
   it("is the same after a way through JSON", () => {
     forAll(100, receipts, (receipt) => {
-      const json: unknown = JSON.parse(JSON.stringify(receiptToJson(receipt)));
+      const json: unknown = JSON.parse(JSON.stringify(receipt));
       expect(receiptFromJson(json)).toEqual({ ok: true, value: receipt });
     });
   });
 
   it("is not read with a field missing, of another kind, out of bounds or too many", () => {
     const wrong = [undefined, null, "", "\n", {}, [], true, -1, 1.5, 2 ** 60, "x".repeat(10_000)];
-    forAll(10, receipts, (receipt) => {
-      const json = receiptToJson(receipt);
+    forAll(10, receipts, (json) => {
       const reads = (change: object): boolean => receiptFromJson({ ...json, ...change }).ok;
       for (const name of Object.keys(json)) {
         const may = ["txId", "voter", "author", "forwarder"].includes(name) ? [null] : [];

@@ -1,207 +1,213 @@
-import type { AttemptKind, SlotState } from "@quorate/core";
+import { type Bytes32, parseEvmAddress, unwrap } from "@quorate/core";
+import type { Sender, SenderLease, Slot } from "@quorate/ports";
+import { type SubmissionStoreWorld, submissionRows, txIdOf } from "@quorate/testkit";
 import fc from "fast-check";
 
-export const SUBMISSION_TXS = ["tx-a", "tx-b", "tx-c"] as const;
+const {
+  attempt,
+  certifiedAborts,
+  certifiedBatch,
+  GAS_LIMIT,
+  hexOf,
+  inclusion,
+  itemOf,
+  SENDER,
+  submission,
+} = submissionRows;
+
+export const TXS = ["tx-a", "tx-b", "tx-c"].map(txIdOf);
 /** Two accounts on one chain share a queue. */
-export const SENDERS = ["ann", "bob"] as const;
+export const SENDERS = {
+  ann: SENDER,
+  bob: { ...SENDER, address: unwrap(parseEvmAddress(`0x${"b2".repeat(20)}`)) },
+};
 
-export type SubmissionTx = (typeof SUBMISSION_TXS)[number];
-export type SenderName = (typeof SENDERS)[number];
-export type FinalState = Exclude<SlotState, "RESERVED" | "SIGNED" | "INCLUDED">;
+export type Database = Pick<SubmissionStoreWorld, "store" | "archive" | "operatorLog">;
 
-interface Item {
-  readonly tx: SubmissionTx;
-  readonly value: 7 | 8;
+/** What a command is about, chosen by what the model holds before it. */
+export interface Subject {
+  readonly lease: SenderLease;
+  readonly nonce: bigint;
+  /** The nonce's slot when it was last seen alive. */
+  readonly slot: Slot | undefined;
+  readonly batch: Bytes32;
 }
 
-/** A lease as it was taken so many leaders ago; 0 is the one in force. */
-interface ByLeader {
-  readonly sender: SenderName;
+export interface Command {
+  readonly sender: Sender;
+  /** The lease was taken so many leaders ago. */
   readonly age: number;
+  /** Which of the nonces or batches that matter now. */
+  readonly pick: number;
+  readonly run: (database: Database, subject: Subject) => Promise<unknown>;
+  /** For the report of a failure. */
+  toString(): string;
 }
 
-export type SubmissionCommand =
-  | { readonly kind: "lead"; readonly sender: SenderName; readonly floor: number }
-  | ({ readonly kind: "floor"; readonly floor: number } & ByLeader)
-  | { readonly kind: "enqueue"; readonly items: readonly Item[] }
-  | ({ readonly kind: "certify"; readonly items: readonly Item[] } & ByLeader)
-  | ({ readonly kind: "certify-aborts"; readonly txs: readonly SubmissionTx[] } & ByLeader)
-  /** Which of the batches that were ever certified. */
-  | ({ readonly kind: "uncertify"; readonly batch: number } & ByLeader)
-  | ({
-      readonly kind: "assign" | "reserve";
-      readonly batch: number;
-      readonly windowMax: number;
-    } & ByLeader)
-  | ({
-      readonly kind: "attempt";
-      /** Which of the nonces that matter now. */
-      readonly pick: number;
-      readonly as: AttemptKind;
-      readonly name: string;
-    } & ByLeader)
-  | ({
-      readonly kind: "included";
-      readonly pick: number;
-      readonly attempt: number;
-      readonly block: number;
-      readonly success: boolean;
-    } & ByLeader)
-  | ({ readonly kind: "reorged"; readonly pick: number } & ByLeader)
-  | ({
-      readonly kind: "finalized";
-      readonly pick: number;
-      readonly state: FinalState;
-      /** For the items of the batch, in turn. */
-      readonly outcomes: readonly ("finalized" | "again" | "quarantine")[];
-      /** Says nothing of the last item, or speaks of a stranger. */
-      readonly mistake: "none" | "forgets" | "stranger";
-    } & ByLeader)
-  | ({ readonly kind: "already" | "quarantine"; readonly tx: SubmissionTx } & ByLeader)
-  | ({ readonly kind: "abort"; readonly txs: readonly SubmissionTx[] } & ByLeader)
-  | { readonly kind: "release" | "archive"; readonly tx: SubmissionTx }
-  | { readonly kind: "freeze"; readonly sender: SenderName; readonly reason: string }
-  | { readonly kind: "unfreeze"; readonly sender: SenderName }
-  | { readonly kind: "confirm"; readonly txs: readonly SubmissionTx[] }
-  | ({ readonly kind: "sent"; readonly pick: number; readonly attempt: number } & ByLeader);
+const of = fc.constantFrom;
+const tx = of(...TXS);
+const txs = fc.uniqueArray(tx, { minLength: 1 });
+const item = fc.tuple(tx, of(7n, 7n, 7n, 7n, 7n, 8n));
+const items = fc.uniqueArray(item, { selector: ([txId]) => txId, minLength: 1, maxLength: 3 });
+const anybody = fc.record({
+  sender: of("ann", "ann", "ann", "ann", "ann", "bob"),
+  age: of(0, 0, 0, 0, 0, 0, 0, 0, 0, 1),
+  pick: fc.nat(7),
+});
+type Who = { readonly sender: keyof typeof SENDERS; readonly age: number; readonly pick: number };
+type Item = readonly [tx: string, value: bigint];
 
-/** What only a leader may do. */
-export type LedCommand = Exclude<
-  Extract<SubmissionCommand, { readonly age: number }>,
-  { readonly kind: "sent" }
->;
-
-export function isLed(command: SubmissionCommand): command is LedCommand {
-  return "age" in command && command.kind !== "sent";
+/** A kind of command: `with` makes one, and `arbitrary` draws one. */
+function kind<Input>(
+  name: string,
+  weight: number,
+  inputs: fc.Arbitrary<Input>,
+  call: (on: Database & Subject, input: Input) => Promise<unknown>,
+) {
+  const make = (who: Who, input: Input): Command => ({
+    ...who,
+    sender: SENDERS[who.sender],
+    run: (database, subject) => call({ ...database, ...subject }, input),
+    toString: () => `${name} ${fc.stringify([who, input])}`,
+  });
+  return {
+    with: make,
+    weight,
+    arbitrary: fc.tuple(anybody, inputs).map((drawn) => make(...drawn)),
+  };
 }
 
-const FREEZE_REASONS = ["maintenance", "somebody looks into it"] as const;
+/** One of the slot's own attempts, or a transaction that nobody signed. */
+function hashOf(slot: Slot | undefined, pick: number) {
+  return slot?.attempts[pick % slot.attempts.length]?.hash ?? hexOf("a stranger's transaction");
+}
 
-const COMMANDS_MAX = 24;
+const lead = kind("lead", 2, fc.bigInt(0n, 6n), ({ store, lease }, floor) =>
+  store.becomeLeader(lease, floor),
+);
+// Also the same id more than once, with either value.
+const enqueue = kind<readonly Item[]>(
+  "enqueue",
+  5,
+  fc.array(item, { minLength: 1, maxLength: 3 }),
+  ({ store }, all) =>
+    store.enqueue(
+      all.map((each) => submission(...each)),
+      SENDER,
+    ),
+);
+const certify = kind<readonly Item[]>("certify", 6, items, ({ store, lease }, all) =>
+  store.certify(lease, certifiedBatch(all.map((each) => itemOf(submission(...each)))).certificate),
+);
+const take = kind(
+  "take",
+  8,
+  fc.tuple(of("assign", "assign", "reserve"), of(1, 8, 8, 8)),
+  ({ store, lease, batch }, [how, windowMax]) => {
+    const sign = async (nonce: bigint) => attempt("ORIGINAL", `${lease.address} ${nonce} ${batch}`);
+    const request = { batch, windowMax, gasLimit: GAS_LIMIT, sign };
+    return store[how](lease, request);
+  },
+);
 
-const tx = fc.constantFrom(...SUBMISSION_TXS);
-const txs = fc.uniqueArray(tx, { minLength: 1, maxLength: 3 });
-const sender = fc.constantFrom<SenderName>("ann", "ann", "ann", "ann", "ann", "bob");
-const age = fc.constantFrom(0, 0, 0, 0, 0, 0, 0, 0, 0, 1);
-const value = fc.constantFrom<7 | 8>(7, 7, 7, 7, 7, 8);
-const item: fc.Arbitrary<Item> = fc.record({ tx, value });
-const items = fc.uniqueArray(item, { selector: (each) => each.tx, minLength: 1, maxLength: 3 });
-const pick = fc.nat(7);
-const block = fc.integer({ min: 1, max: 2 });
-const of = <K extends string>(...kinds: readonly K[]): fc.Arbitrary<K> => fc.constantFrom(...kinds);
+const endings = fc.record({
+  state: of("FINALIZED_OK", "FINALIZED_REVERTED", "FINALIZED_FOREIGN", "FINALIZED_CANCEL"),
+  outcomes: fc.array(of("finalized", "again", "again", "quarantine"), {
+    minLength: 3,
+    maxLength: 3,
+  }),
+  // It says nothing of the last item, or speaks of a stranger.
+  mistake: of("none", "none", "none", "none", "forgets", "stranger"),
+});
+const finalize = kind(
+  "finalize",
+  5,
+  endings,
+  ({ store, lease, nonce, slot }, { state, outcomes, mistake }) => {
+    const named = slot?.items.map(({ txId }) => txId) ?? [];
+    if (mistake === "forgets") named.pop();
+    if (mistake === "stranger") named.push(...TXS.filter((txId) => !named.includes(txId)));
+    const items = named.map((txId, at) => {
+      const outcome = outcomes[at] ?? "again";
+      return { txId, outcome, txHash: outcome === "finalized" ? hexOf("mined", txId) : null };
+    });
+    const blockNumber = state === "FINALIZED_FOREIGN" ? null : 9n;
+    return store.markFinalized(lease, nonce, { state, blockNumber, items, requeuesMax: 1 });
+  },
+);
 
-const weighted: readonly (readonly [number, fc.Arbitrary<SubmissionCommand>])[] = [
-  [2, fc.record({ kind: of("lead"), sender, floor: fc.nat(6) })],
-  [1, fc.record({ kind: of("floor"), sender, age, floor: fc.nat(8) })],
-  // Also the same id more than once, with either value.
-  [5, fc.record({ kind: of("enqueue"), items: fc.array(item, { minLength: 1, maxLength: 3 }) })],
-  [6, fc.record({ kind: of("certify"), sender, age, items })],
-  [1, fc.record({ kind: of("certify-aborts"), sender, age, txs })],
-  [2, fc.record({ kind: of("uncertify"), sender, age, batch: pick })],
-  [
-    8,
-    fc.record({
-      kind: of("assign", "assign", "reserve"),
-      sender,
-      age,
-      batch: pick,
-      windowMax: fc.constantFrom(1, 8, 8, 8),
-    }),
-  ],
-  [
-    4,
-    fc.record({
-      kind: of("attempt"),
-      sender,
-      age,
-      pick,
-      as: of<AttemptKind>("ORIGINAL", "BUMP", "BUMP", "CANCEL", "GAPFILL"),
-      name: fc.constantFrom("x", "y", "z", "v", "w"),
-    }),
-  ],
-  [
-    6,
-    fc.record({
-      kind: of("included"),
-      sender,
-      age,
-      pick,
-      attempt: fc.nat(2),
-      block,
-      success: fc.constantFrom(true, true, false),
-    }),
-  ],
-  [2, fc.record({ kind: of("reorged"), sender, age, pick })],
-  [
-    5,
-    fc.record({
-      kind: of("finalized"),
-      sender,
-      age,
-      pick,
-      state: of<FinalState>(
-        "FINALIZED_OK",
-        "FINALIZED_REVERTED",
-        "FINALIZED_FOREIGN",
-        "FINALIZED_CANCEL",
-      ),
-      outcomes: fc.array(
-        of<"finalized" | "again" | "quarantine">("finalized", "again", "again", "quarantine"),
-        { minLength: 3, maxLength: 3 },
-      ),
-      mistake: fc.constantFrom("none" as const, "none", "none", "none", "forgets", "stranger"),
-    }),
-  ],
-  [1, fc.record({ kind: of("already"), sender, age, tx })],
-  [2, fc.record({ kind: of("quarantine"), sender, age, tx })],
-  [1, fc.record({ kind: of("abort"), sender, age, txs })],
-  [4, fc.record({ kind: of("release"), tx })],
-  [2, fc.record({ kind: of("archive"), tx })],
-  [1, fc.record({ kind: of("freeze"), sender, reason: fc.constantFrom(...FREEZE_REASONS) })],
-  [2, fc.record({ kind: of("unfreeze"), sender })],
-  [2, fc.record({ kind: of("confirm"), txs })],
-  [1, fc.record({ kind: of("sent"), sender, age, pick, attempt: fc.nat(2) })],
+const none = fc.constant(null);
+const attempts = fc.tuple(
+  of("ORIGINAL", "BUMP", "BUMP", "CANCEL", "GAPFILL"),
+  of("v", "w", "x", "y", "z"),
+);
+const inclusions = fc.tuple(fc.nat(2), fc.bigInt(1n, 2n), of("success", "success", "reverted"));
+const KINDS = [
+  lead,
+  enqueue,
+  certify,
+  take,
+  finalize,
+  kind("raise floor", 1, fc.bigInt(0n, 8n), ({ store, lease }, floor) =>
+    store.raiseFloor(lease, floor),
+  ),
+  kind("certify aborts", 1, txs, ({ store, lease }, ids) =>
+    store.certify(lease, certifiedAborts(...ids).certificate),
+  ),
+  kind("uncertify", 2, none, ({ store, lease, batch }) => store.uncertify(lease, batch)),
+  kind("attempt", 4, attempts, ({ store, lease, nonce }, [as, name]) =>
+    store.addAttempt(lease, nonce, attempt(as, lease.address + name)),
+  ),
+  kind("included", 6, inclusions, ({ store, lease, nonce, slot }, [pick, block, status]) =>
+    store.markIncluded(lease, nonce, inclusion(hashOf(slot, pick), block, status)),
+  ),
+  kind("reorged", 2, none, ({ store, lease, nonce }) => store.markReorged(lease, nonce, "reorg")),
+  kind("recorded", 1, tx, ({ store, lease }, txId) => store.markAlreadyRecorded(lease, txId, 8n)),
+  kind("quarantine", 2, tx, ({ store, lease }, txId) => store.quarantine(lease, txId, "by order")),
+  kind("abort", 1, txs, ({ store, lease }, ids) => store.abort(lease, ids, "by its votes")),
+  kind("release", 4, tx, ({ store }, txId) => store.release(txId, "a person", "looked at it")),
+  kind("freeze", 1, of("first", "second"), ({ store, lease }, why) => store.freeze(lease, why)),
+  kind("unfreeze", 2, none, ({ store, lease }) => store.unfreeze(lease, "a person")),
+  kind("confirm", 2, txs, ({ store }, ids) => store.markConfirmed(ids)),
+  kind("sent", 1, fc.nat(2), ({ store, slot }, pick) =>
+    store.noteSent(hashOf(slot, pick), "accepted"),
+  ),
+  kind("archive", 2, tx, async ({ store, archive }, txId) => {
+    const row = await store.get(txId);
+    if (row?.archivedAtMs === null && row.confirmedAtMs !== null) await archive(txId);
+  }),
 ];
 
-/** Most histories begin with somebody who leads, may take nonces and has taken some, for without that little else happens. */
-const opening: fc.Arbitrary<readonly SubmissionCommand[]> = fc
+/** Most histories begin with a leader that has taken some nonces, for without that little else happens. */
+const opening = fc
   .record({
-    empty: fc.constantFrom(false, false, false, false, false, false, true),
-    rival: fc.boolean(),
-    floor: fc.nat(3),
+    leaders: of<Who["sender"][]>(["ann"], ["bob", "ann"]),
+    floor: fc.bigInt(0n, 3n),
     takes: fc.array(
-      fc.record({
-        kind: of("assign", "assign", "reserve"),
-        txs: fc.uniqueArray(tx, { minLength: 1, maxLength: 2 }),
-      }),
+      fc.tuple(
+        of("assign", "assign", "reserve"),
+        fc.uniqueArray(tx, { minLength: 1, maxLength: 2 }),
+      ),
       { maxLength: 2 },
     ),
   })
-  .map(({ empty, rival, floor, takes }): readonly SubmissionCommand[] => {
-    if (empty) return [];
-    const leaders: readonly SenderName[] = rival ? ["ann", "bob"] : ["ann"];
+  .map(({ leaders, floor, takes }) => {
+    const ann = { sender: "ann", age: 0, pick: 0 } as const;
+    const sevens = (ids: readonly string[]) => ids.map((txId): Item => [txId, 7n]);
     return [
-      ...leaders.map((name): SubmissionCommand => ({ kind: "lead", sender: name, floor })),
-      { kind: "enqueue", items: SUBMISSION_TXS.map((each) => ({ tx: each, value: 7 })) },
-      ...takes.flatMap(({ kind, txs: some }, batch): SubmissionCommand[] => [
-        {
-          kind: "certify",
-          sender: "ann",
-          age: 0,
-          items: some.map((each) => ({ tx: each, value: 7 })),
-        },
-        { kind, sender: "ann", age: 0, batch, windowMax: 8 },
+      ...leaders.map((sender) => lead.with({ ...ann, sender }, floor)),
+      enqueue.with(ann, sevens(TXS)),
+      ...takes.flatMap(([how, ids], pick) => [
+        certify.with(ann, sevens(ids)),
+        take.with({ ...ann, pick }, [how, 8]),
       ]),
     ];
   });
 
-export const submissionCommands: fc.Arbitrary<readonly SubmissionCommand[]> = fc
+const anyCommand = fc.oneof(...KINDS.map(({ weight, arbitrary }) => ({ weight, arbitrary })));
+export const submissionCommands: fc.Arbitrary<readonly Command[]> = fc
   .tuple(
-    opening,
-    fc.array(fc.oneof(...weighted.map(([weight, arbitrary]) => ({ weight, arbitrary }))), {
-      minLength: 1,
-      maxLength: COMMANDS_MAX,
-      size: "max",
-    }),
+    fc.option(opening, { freq: 7 }),
+    fc.array(anyCommand, { minLength: 1, maxLength: 24, size: "max" }),
   )
-  .map(([first, rest]) => [...first, ...rest]);
+  .map(([first, rest]) => [...(first ?? []), ...rest]);

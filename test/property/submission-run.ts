@@ -1,79 +1,112 @@
-import { isLiveSlot, slotMayMove, submissionMayMove } from "@quorate/core";
-import type { Submission, SubmissionStore } from "@quorate/ports";
-import { txIdOf } from "@quorate/testkit";
+import { type Bytes32, isLiveSlot, slotMayMove, submissionMayMove } from "@quorate/core";
+import { type Slot, StoreError, type SubmissionDetail, type SubmissionStore } from "@quorate/ports";
+import { createMemorySubmissionStore, submissionRows } from "@quorate/testkit";
 import { expect } from "vitest";
-import { SUBMISSION_TXS, type SubmissionCommand } from "./submission-commands.ts";
-import type { SubmissionDriver } from "./submission-driver.ts";
-import { SubmissionModel } from "./submission-model.ts";
+import { canonical } from "./canonical.ts";
+import { type Command, type Database, SENDERS, type Subject, TXS } from "./submission-commands.ts";
+
+const ALL = 100;
 
 /**
- * Carries the commands out on each store, and holds every answer and everything readable against the model and, in all
- * details, store against store, step by step; besides, what must hold whatever the model says.
+ * Runs the commands on the store in memory, which must keep the laws at each step. It is the model
+ * for `real`: that must give the same answers, and the same to every read.
  */
-export async function runSubmissions(
-  drivers: readonly SubmissionDriver[],
-  commands: readonly SubmissionCommand[],
-): Promise<void> {
-  const model = new SubmissionModel();
-  // Of the first one only: the others are held against it in every detail.
-  const laws = drivers.slice(0, 1).map(({ world }) => new SubmissionLaws(world.name, world.store));
-  for (const [at, command] of commands.entries()) {
-    const answers: unknown[] = [];
-    for (const driver of drivers) answers.push(await driver.perform(command, model));
-    const expected = model.apply(command);
-    const details: unknown[] = [];
-    for (const [i, driver] of drivers.entries()) {
-      const where = `${driver.world.name}, command ${at + 1}`;
-      expect(answers[i], `the answer of ${where}`).toEqual(expected);
-      expect(await driver.state(), `what is read of ${where}`).toEqual(model.state());
-      await laws[i]?.check();
-      details.push(await driver.details());
-    }
-    for (const [i, driver] of drivers.entries())
-      expect(details[i], `all details of ${driver.world.name}, command ${at + 1}`).toEqual(
-        details[0],
-      );
+export async function runSubmissions(commands: readonly Command[], real?: Database): Promise<void> {
+  // The clock moves once a call, as PostgreSQL's now() does.
+  let nowMs = 1_000;
+  const store = createMemorySubmissionStore({
+    nowMs: () => nowMs,
+    faults: { before: () => void nowMs++ },
+  });
+  const model: Database = {
+    store,
+    archive: async (txId) => store.archive(txId),
+    operatorLog: async () => store.operatorLog(),
+  };
+  const choose = subjects(store);
+  let before = await readAll(model);
+  for (const command of commands) {
+    const subject = await choose(command);
+    const answer = await command.run(model, subject).catch(asAnswer);
+    const after = await readAll(model);
+    for (const [at, detail] of after.details.entries())
+      expectLaws(before.details[at] ?? null, detail);
+    before = after;
+    if (real === undefined) continue;
+    const found = [await command.run(real, subject).catch(asAnswer), await readAll(real)];
+    expect(withoutTimes(found), command.toString()).toEqual(withoutTimes([answer, after]));
   }
 }
 
-/** What nobody needs a model for: the state machines, and a live nonce behind what has one. */
-class SubmissionLaws {
-  readonly #name: string;
-  readonly #store: SubmissionStore;
-  readonly #before = new Map<string, Submission>();
+/** Chooses mostly a nonce that is alive; else a final one, a gap, or one that was never taken. */
+function subjects(model: SubmissionStore): (command: Command) => Promise<Subject> {
+  const slots = new Map<string, Slot>();
+  const batches = new Set<Bytes32>();
+  return async ({ sender, age, pick }) => {
+    for (const each of Object.values(SENDERS))
+      for (const slot of await model.liveSlots(each))
+        slots.set(`${each.address} ${slot.nonce}`, slot);
+    for (const { id } of await model.peekCertified(sender, ALL)) batches.add(id);
+    const { leaderEpoch = 0n, nextNonce = 0n } = (await model.senderState(sender)) ?? {};
+    const live = (await model.liveSlots(sender)).map(({ nonce }) => nonce);
+    const all = Array.from({ length: Number(nextNonce) + 1 }, (_, i) => nextNonce - BigInt(i));
+    const nonces = [...live, ...live, ...live, ...all];
+    const nonce = nonces[pick % nonces.length] ?? nextNonce;
+    return {
+      lease: { ...sender, leaderEpoch: leaderEpoch - BigInt(age) },
+      nonce,
+      slot: slots.get(`${sender.address} ${nonce}`),
+      batch: [...batches][pick % batches.size] ?? submissionRows.certifiedBatch([]).id,
+    };
+  };
+}
 
-  constructor(name: string, store: SubmissionStore) {
-    this.#name = name;
-    this.#store = store;
-  }
+function asAnswer(error: unknown): string {
+  if (error instanceof StoreError && error.code === "REFUSED") return error.code;
+  throw error;
+}
 
-  async check(): Promise<void> {
-    for (const tx of SUBMISSION_TXS) {
-      const detail = await this.#store.detail(txIdOf(tx));
-      if (detail === null) {
-        expect(this.#before.has(tx), `${this.#name} forgets ${tx}`).toBe(false);
-        continue;
-      }
-      const { submission, slots, history } = detail;
-      const before = this.#before.get(tx);
-      this.#before.set(tx, submission);
-      if (before !== undefined) {
-        expect(submission.value, `${this.#name} changes the value of ${tx}`).toBe(before.value);
-        const { state: from } = before;
-        expect(
-          submissionMayMove(from, submission.state),
-          `${this.#name} moves ${tx} from ${from} to ${submission.state}`,
-        ).toBe(true);
-      }
-      const { state: now, nonce: own } = submission;
-      const live = slots.some(({ state, nonce }) => isLiveSlot(state) && nonce === own);
-      if (now === "ASSIGNED" || now === "INCLUDED") expect(live, `${tx} is ${now}`).toBe(true);
-      if (now === "QUEUED" || now === "CERTIFIED") expect(own, `${tx} is ${now}`).toBeNull();
-      for (const { nonce, from, to } of history)
-        expect(
-          from === null || slotMayMove(from, to),
-          `${this.#name} moves nonce ${nonce} from ${from} to ${to}`,
-        ).toBe(true);
-    }
-  }
+async function readAll({ store, operatorLog }: Database) {
+  const senders = Object.values(SENDERS);
+  const pages = [await store.list({ after: null, limit: 2 })];
+  for (const { next } of pages)
+    if (next !== null) pages.push(await store.list({ after: next, limit: 2 }));
+  return {
+    pages: pages.map(({ submissions }) => submissions),
+    senders: await Promise.all(senders.map((sender) => store.senderState(sender))),
+    live: await Promise.all(senders.map((sender) => store.liveSlots(sender))),
+    gaps: await Promise.all(senders.map((sender) => store.gaps(sender, 0n, ALL))),
+    submissions: await Promise.all(TXS.map((txId) => store.get(txId))),
+    details: await Promise.all(TXS.map((txId) => store.detail(txId))),
+    certificates: await Promise.all(TXS.map((txId) => store.certificateOf(txId))),
+    queued: await store.peekQueued(SENDERS.ann, ALL),
+    certified: await store.peekCertified(SENDERS.ann, ALL),
+    aborted: await store.abortedAmong(TXS),
+    unsignedAborts: await store.peekAborted(ALL),
+    unconfirmed: await store.unconfirmed(ALL),
+    counts: await store.counts(),
+    log: await operatorLog(),
+  };
+}
+
+/** Two stores agree on whether there is a time, not on the time. */
+function withoutTimes(value: unknown): unknown {
+  return JSON.parse(JSON.stringify(canonical(value)), (key, inner: unknown) =>
+    key.endsWith("Ms") ? inner !== null : inner,
+  );
+}
+
+/** What needs no model: the state machines, and a live nonce behind each submission that has one. */
+function expectLaws(before: SubmissionDetail | null, after: SubmissionDetail | null): void {
+  if (after === null) return expect(before, "a submission is never forgotten").toBeNull();
+  const { txId, value, state, nonce } = after.submission;
+  const was = (before ?? after).submission;
+  expect(value, `the value of ${txId}`).toBe(was.value);
+  expect(submissionMayMove(was.state, state), `${txId} from ${was.state} to ${state}`).toBe(true);
+  const isLive = after.slots.some((slot) => isLiveSlot(slot.state) && slot.nonce === nonce);
+  if (state === "ASSIGNED" || state === "INCLUDED")
+    expect(isLive, `${txId} is ${state}`).toBe(true);
+  if (state === "QUEUED" || state === "CERTIFIED") expect(nonce, `${txId} is ${state}`).toBeNull();
+  for (const { from, to } of after.history)
+    expect(from === null || slotMayMove(from, to), `a nonce from ${from} to ${to}`).toBe(true);
 }

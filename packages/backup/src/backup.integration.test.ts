@@ -1,15 +1,7 @@
-import {
-  appendFile,
-  mkdtemp,
-  open,
-  readdir,
-  readFile,
-  rm,
-  truncate,
-  writeFile,
-} from "node:fs/promises";
+import { hash } from "node:crypto";
+import { cp, mkdtemp, open, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 
 import { type ClusterId, parseClusterId, parseEvmAddress, unwrap } from "@quorate/core";
@@ -26,6 +18,7 @@ import {
   createAuditLog,
   createPool,
   createSubmissionStore,
+  lastBackupSeconds,
   migrate,
   schemaOf,
 } from "@quorate/store-postgres";
@@ -67,6 +60,7 @@ let pool: Pool;
 let good: string;
 let manifest: Manifest;
 let backups = 0;
+let secondsBeforeFirst: number;
 const storeFor = (hosts: readonly string[]): EtcdTallyStore =>
   createEtcdTallyStore(
     { hosts, clusterId, requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 },
@@ -85,7 +79,7 @@ const backupParameters = (into: string) => ({
 /** A backup to spoil. */
 async function freshBackup(): Promise<string> {
   const into = join(directory, `backup-${++backups}`);
-  await makeBackup(backupParameters(into), { clock, logger });
+  await cp(good, into, { recursive: true });
   return into;
 }
 
@@ -174,6 +168,7 @@ beforeAll(async () => {
   await migrate({ url: postgres.url, schema, logger });
   pool = createPool({ url: postgres.url, schema, logger });
   await makeHistory();
+  secondsBeforeFirst = await lastBackupSeconds(pool);
   good = join(directory, "good");
   manifest = await makeBackup(backupParameters(good), { clock, logger });
 });
@@ -274,81 +269,58 @@ test("what a person froze is not unfrozen by a restore", async () => {
   await old.end();
 });
 
-const SPOILED: readonly [what: string, spoil: (at: string) => Promise<unknown>, problem: string][] =
+const DUMP = "postgres.dump";
+const SNAPSHOT = "etcd.snapshot";
+/** Latin-1 keeps every byte as it is. */
+const edit = (change: (text: string) => string) => async (file: string) =>
+  writeFile(file, change(await readFile(file, "latin1")), "latin1");
+const flipByte = edit(
+  (text) => text.slice(0, 30) + (text[30] === "a" ? "b" : "a") + text.slice(31),
+);
+
+/** Damages the snapshot before the backup is signed off. */
+const signedOff = (spoil: (file: string) => Promise<void>) => async (file: string) => {
+  await spoil(file);
+  const bytes = await readFile(file);
+  const etcd = { ...manifest.etcd, bytes: bytes.length, sha256: hash("sha256", bytes) };
+  await writeFile(join(dirname(file), MANIFEST_FILE), manifestText({ ...manifest, etcd }));
+};
+
+const SPOILED: readonly [file: string, spoil: (file: string) => Promise<void>, problem: string][] =
   [
+    [DUMP, flipByte, "postgres.dump: its SHA-256"],
+    [DUMP, rm, "postgres.dump: it is missing"],
+    [DUMP, edit((text) => `${text}x`), "postgres.dump: it has"],
+    ["extra", (file) => writeFile(file, ""), "not in the manifest"],
+    [SNAPSHOT, (file) => truncate(file, 4_096), "etcd.snapshot: it has 4096 bytes"],
+    [SNAPSHOT, signedOff((file) => truncate(file, 4_096)), "the snapshot was cut off"],
+    [SNAPSHOT, signedOff(flipByte), "etcd's own checksum does not fit"],
+    [MANIFEST_FILE, rm, "no backup, or not a whole one"],
+    [MANIFEST_FILE, (file) => truncate(file, 100), "it is no JSON"],
     [
-      "a flipped byte",
-      async (at) => {
-        const handle = await open(join(at, "postgres.dump"), "r+");
-        const byte = Buffer.alloc(1);
-        await handle.read(byte, 0, 1, 30);
-        byte[0] = (byte[0] ?? 0) ^ 1;
-        await handle.write(byte, 0, 1, 30);
-        await handle.close();
-      },
-      "postgres.dump: its SHA-256",
-    ],
-    ["a missing dump", (at) => rm(join(at, "postgres.dump")), "postgres.dump: it is missing"],
-    ["a file too much", (at) => writeFile(join(at, "extra"), ""), "not in the manifest"],
-    [
-      "a snapshot that was cut",
-      (at) => truncate(join(at, "etcd.snapshot"), 4_096),
-      "etcd.snapshot: it has 4096 bytes",
-    ],
-    [
-      "a snapshot that was cut before the backup was signed off",
-      async (at) => {
-        await truncate(join(at, "etcd.snapshot"), 4_096);
-        const { createHash } = await import("node:crypto");
-        const bytes = await readFile(join(at, "etcd.snapshot"));
-        const sha256 = createHash("sha256").update(bytes).digest("hex");
-        const { manifest: known } = await verifyBackup(at);
-        if (known === null) throw new Error("it has a manifest");
-        const etcdEntry = { ...known.etcd, bytes: 4_096, sha256 };
-        await writeFile(join(at, MANIFEST_FILE), manifestText({ ...known, etcd: etcdEntry }));
-      },
-      "the snapshot was cut off",
-    ],
-    [
-      "a manifest that somebody edited",
-      async (at) => {
-        const text = await readFile(join(at, MANIFEST_FILE), "utf8");
-        await writeFile(
-          join(at, MANIFEST_FILE),
-          text.replace('"nextNonce": "6"', '"nextNonce": "0"'),
-        );
-      },
+      MANIFEST_FILE,
+      edit((text) => text.replace('"nextNonce": "6"', '"nextNonce": "0"')),
       "its digest does not fit",
     ],
-    ["no manifest", (at) => rm(join(at, MANIFEST_FILE)), "no backup, or not a whole one"],
-    ["a manifest that is cut", (at) => truncate(join(at, MANIFEST_FILE), 100), "it is no JSON"],
     [
-      "a form of another version",
-      async (at) => {
-        const text = await readFile(join(at, MANIFEST_FILE), "utf8");
-        await writeFile(join(at, MANIFEST_FILE), text.replace("backup/v1", "backup/v9"));
-      },
+      MANIFEST_FILE,
+      edit((text) => text.replace("/v1", "/v9")),
       'its format is "quorate/backup/v9"',
-    ],
-    [
-      "bytes behind the dump",
-      (at) => appendFile(join(at, "postgres.dump"), "x"),
-      "postgres.dump: it has",
     ],
   ];
 
 test("every kind of damage is named, all of it at once, and nothing of it is restored", async () => {
   const both = await freshBackup();
-  for (const [what, spoil, problem] of SPOILED) {
+  for (const [file, spoil, problem] of SPOILED) {
     const at = await freshBackup();
-    await spoil(at);
+    await spoil(join(at, file));
     const { problems } = await verifyBackup(at);
-    expect(problems.join("\n"), what).toContain(problem);
+    expect(problems.join("\n")).toContain(problem);
     const restoring = restorePostgres(
       { directory: at, env, url: postgres.url, schema: "quorate_never" },
       { clock },
     );
-    await expect(restoring, what).rejects.toMatchObject({ code: "NOT_GOOD" });
+    await expect(restoring, problem).rejects.toMatchObject({ code: "NOT_GOOD" });
   }
   await rm(join(both, "postgres.dump"));
   await truncate(join(both, "etcd.snapshot"), 10);
@@ -383,21 +355,50 @@ test("a disk that is full leaves nothing that looks like a backup", async () => 
   }
 });
 
-test("a backup overwrites nothing", async () => {
-  await expect(makeBackup(backupParameters(good), { clock, logger })).rejects.toMatchObject({
+test("a backup is as good by every way to write its path", async () => {
+  const below = relative(".", good);
+  const around = `${dirname(good)}/./nothing/../${basename(good)}`;
+  for (const path of [`${good}/`, `${good}//`, below, `./${below}`, around])
+    expect((await verifyBackup(path)).problems, path).toEqual([]);
+});
+
+test("a backup is recorded once, with the server's own time; a second one overwrites nothing and is not", async () => {
+  const into = join(directory, "recorded");
+  const facts =
+    "SELECT count(*)::int AS made, extract(epoch FROM now())::float8 AS at FROM backup_made";
+  const now = async () => (await pool.query(facts)).rows[0];
+  const before = await now();
+  await makeBackup(backupParameters(into), { clock, logger });
+  await expect(makeBackup(backupParameters(into), { clock, logger })).rejects.toMatchObject({
     code: "EXISTS",
   });
-  expect((await verifyBackup(good)).problems).toEqual([]);
+  expect((await verifyBackup(into)).problems).toEqual([]);
+  const after = await now();
+  expect([secondsBeforeFirst, after.made]).toEqual([0, before.made + 1]);
+  // Taken when it began, by another clock of this machine: a few ms before the first read at most.
+  expect(await lastBackupSeconds(pool)).toBeGreaterThan(before.at - 0.1);
+  expect(await lastBackupSeconds(pool)).toBeLessThan(after.at);
+});
+
+test("a backup that PostgreSQL can't keep the record of is whole, and says so", async () => {
+  await pool.query(`CREATE ROLE reader LOGIN PASSWORD 'reader' IN ROLE pg_read_all_data`);
+  const postgresSecurity = { user: { name: "reader", password: "reader" } };
+  const into = join(directory, "unrecorded");
+  const heard: unknown[] = [];
+  await makeBackup(
+    { ...backupParameters(into), postgresSecurity, onUnrecorded: (error) => heard.push(error) },
+    { clock, logger },
+  );
+  expect((await verifyBackup(into)).problems).toEqual([]);
+  expect(heard).toMatchObject([{ code: "REFUSED" }]);
 });
 
 test("a failed restore leaves the database as it was", async () => {
   const at = await freshBackup();
-  const { manifest: known } = await verifyBackup(at);
-  if (known === null) throw new Error("it has a manifest");
-  const tables = known.postgres.tables.map((table) =>
+  const tables = manifest.postgres.tables.map((table) =>
     table.name === "attempt" ? { ...table, rows: 2 } : table,
   );
-  const text = manifestText({ ...known, postgres: { ...known.postgres, tables } });
+  const text = manifestText({ ...manifest, postgres: { ...manifest.postgres, tables } });
   await writeFile(join(at, MANIFEST_FILE), text);
   expect((await verifyBackup(at)).problems).toEqual([]);
   const before = await contentOf(pool);

@@ -1,4 +1,5 @@
-import { mkdir, rename, rm, stat } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 
 import { type ClusterId, hostOf } from "@quorate/core";
@@ -6,7 +7,7 @@ import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports
 import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
 import { dumpPostgres, recordBackup } from "@quorate/store-postgres";
 import { BackupError } from "./errors.ts";
-import { createFile, type FileSink, syncDirectory, writeFileFrom } from "./files.ts";
+import { createFile, syncDirectory, writeFileFrom } from "./files.ts";
 import {
   BACKUP_FORMAT,
   ETCD_FILE,
@@ -42,7 +43,7 @@ export interface MakeBackupDependencies {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Makes the files; for tests of a disk that is full. */
-  readonly createFile?: (path: string) => Promise<FileSink>;
+  readonly createFile?: typeof createFile;
 }
 
 /**
@@ -64,7 +65,7 @@ export async function makeBackup(
   const directory = resolve(parameters.directory);
   const partial = `${directory}.partial`;
   for (const path of [directory, partial])
-    if (await exists(path))
+    if (existsSync(path))
       throw new BackupError(
         "EXISTS",
         path === partial
@@ -88,22 +89,12 @@ export async function makeBackup(
   }
   // Not cut short by the signal: the backup is there.
   const takenAgoMs = dependencies.clock.monotonicMs() - startedMs;
-  await record(manifest, { ...parameters, directory, takenAgoMs });
-  return manifest;
-}
-
-async function record(
-  manifest: Manifest,
-  made: MakeBackupParameters & { readonly takenAgoMs: number },
-): Promise<void> {
-  const { postgresUrl: url, postgresSecurity: security, schema } = made;
-  const { tool, directory, takenAgoMs, onUnrecorded } = made;
+  const { postgresUrl: url, postgresSecurity: security, schema, tool } = parameters;
   const bytes = manifest.etcd.bytes + manifest.postgres.bytes;
-  try {
-    await recordBackup({ url, security, schema }, { takenAgoMs, tool, directory, bytes });
-  } catch (error) {
-    onUnrecorded?.(error);
-  }
+  await recordBackup({ url, security, schema }, { takenAgoMs, tool, directory, bytes }).catch(
+    (error: unknown) => parameters.onUnrecorded?.(error),
+  );
+  return manifest;
 }
 
 async function writeAll(
@@ -122,15 +113,8 @@ async function writeAll(
   onProgress?.(`PostgreSQL: ${postgres.tables.length} tables, ${postgres.bytes} bytes`);
   const etcd = await writeEtcd(partial, parameters, dependencies);
   onProgress?.(`etcd: revision ${etcd.revisionAtLeast} or later, ${etcd.bytes} bytes`);
-  const manifest: Manifest = {
-    format: BACKUP_FORMAT,
-    clusterId,
-    createdAt,
-    tool,
-    etcd,
-    postgres,
-  };
-  await writeFileFrom(create, join(partial, MANIFEST_FILE), textChunks(manifestText(manifest)));
+  const manifest: Manifest = { format: BACKUP_FORMAT, clusterId, createdAt, tool, etcd, postgres };
+  await writeFileFrom(create, join(partial, MANIFEST_FILE), [Buffer.from(manifestText(manifest))]);
   await syncDirectory(partial);
   const { problems } = await verifyBackup(partial, { signal });
   if (problems.length > 0)
@@ -202,17 +186,6 @@ async function checkCluster(
   }
 }
 
-async function* textChunks(text: string): AsyncGenerator<Uint8Array> {
-  yield Buffer.from(text, "utf8");
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await stat(path).then(
-    () => true,
-    () => false,
-  );
-}
-
 function isRetryable(error: unknown): boolean {
   return error instanceof Error && "retryable" in error && error.retryable === true;
 }
@@ -220,12 +193,6 @@ function isRetryable(error: unknown): boolean {
 /** A disk's error, in words; everything else as it is. */
 function asBackupError(error: unknown): unknown {
   if (!(error instanceof Error) || !("syscall" in error)) return error;
-  return new BackupError(
-    "WRITE",
-    `the backup could not be written, nothing is left of it: ${error.message}`,
-    {
-      cause: error,
-      retryable: true,
-    },
-  );
+  const message = `the backup could not be written, nothing is left of it: ${error.message}`;
+  return new BackupError("WRITE", message, { cause: error, retryable: true });
 }

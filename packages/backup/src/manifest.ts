@@ -1,6 +1,7 @@
+import { hash } from "node:crypto";
+
 import { type ClusterId, err, ok, parseClusterId, type Result } from "@quorate/core";
 import type { DumpFacts } from "@quorate/store-postgres";
-import { sha256Hex } from "./files.ts";
 
 /** The only form so far. A change that an old program would read wrongly gets another number. */
 export const BACKUP_FORMAT = "quorate/backup/v1";
@@ -39,7 +40,7 @@ export function manifestText(manifest: Manifest): string {
 }
 
 function digestOf(manifest: object): string {
-  return sha256Hex(JSON.stringify(manifest));
+  return hash("sha256", JSON.stringify(manifest));
 }
 
 /** Reads a manifest, or says what is wrong with it. What it says of the files is not held against them here. */

@@ -1,7 +1,8 @@
-import { spawn } from "node:child_process";
+import { type ExecFileException, execFile } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { stat } from "node:fs/promises";
+import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import { promisify } from "node:util";
 
 import type { ClusterId } from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
@@ -22,13 +23,15 @@ export interface EtcdRestorePlan {
   readonly members: readonly EtcdMemberAddress[];
 }
 
+const OUTPUT_CHARS_MAX = 2_000;
+
 /** A token that no cluster had before. */
 export function freshToken(clusterId: ClusterId): string {
   return `quorate-${clusterId}-${randomBytes(8).toString("hex")}`;
 }
 
 /** The arguments with which one member's data directory is made out of the snapshot. @param tool `etcdctl` or `etcdutl` */
-export function etcdRestoreArguments(
+function etcdRestoreArguments(
   tool: string,
   { token, members }: EtcdRestorePlan,
   member: EtcdMemberAddress,
@@ -54,13 +57,9 @@ export function etcdRestoreArguments(
 }
 
 /** As a line for a shell. */
-export function etcdRestoreCommand(
-  tool: string,
-  plan: EtcdRestorePlan,
-  member: EtcdMemberAddress,
-  paths: { readonly snapshot: string; readonly dataDir: string },
-): string {
-  const words = [tool, ...etcdRestoreArguments(tool, plan, member, paths)].map(shellWord);
+export function etcdRestoreCommand(...restore: Parameters<typeof etcdRestoreArguments>): string {
+  const [tool] = restore;
+  const words = [tool, ...etcdRestoreArguments(...restore)].map(shellWord);
   return isEtcdutl(tool) ? words.join(" ") : `ETCDCTL_API=3 ${words.join(" ")}`;
 }
 
@@ -80,44 +79,20 @@ export async function restoreEtcdMember(
 ): Promise<void> {
   const { tool, plan, member, signal } = parameters;
   const dataDir = resolve(parameters.dataDir);
-  const present = await stat(dataDir).catch(() => null);
-  if (present !== null)
+  if (existsSync(dataDir))
     throw new BackupError("EXISTS", `${dataDir} is there already; move it away first`);
   const snapshot = join(parameters.directory, ETCD_FILE);
   const args = etcdRestoreArguments(tool, plan, member, { snapshot, dataDir });
-  const { code, output } = await runTool(tool, args, signal);
-  if (code === 0) return;
-  throw new BackupError("ETCD_TOOL", `${basename(tool)} ended with ${code}: ${output}`);
-}
-
-const OUTPUT_CHARS_MAX = 2_000;
-
-function runTool(
-  tool: string,
-  args: readonly string[],
-  signal: AbortSignal | undefined,
-): Promise<{ readonly code: number | null; readonly output: string }> {
-  return new Promise((resolved, reject) => {
-    const child = spawn(tool, args, {
-      stdio: ["ignore", "pipe", "pipe"],
-      // Settings for a client of the running cluster have no say in this.
-      env: { PATH: process.env["PATH"], HOME: process.env["HOME"], ETCDCTL_API: "3" },
-      ...(signal === undefined ? {} : { signal }),
-    });
-    let output = "";
-    const take = (chunk: Buffer): void => {
-      output = `${output}${chunk.toString("utf8")}`.slice(-OUTPUT_CHARS_MAX);
-    };
-    child.stdout.on("data", take);
-    child.stderr.on("data", take);
-    child.once("error", (error) => {
-      if (signal?.aborted === true) reject(signal.reason);
-      else
-        reject(
-          new BackupError("ETCD_TOOL", `${tool} can't be run: ${error.message}`, { cause: error }),
-        );
-    });
-    child.once("close", (code) => resolved({ code, output: output.trim() }));
+  // Settings for a client of the running cluster have no say in this.
+  const env = { PATH: process.env["PATH"], HOME: process.env["HOME"], ETCDCTL_API: "3" };
+  await promisify(execFile)(tool, args, { env, signal }).catch((cause: ExecFileException) => {
+    signal?.throwIfAborted();
+    const output = `${cause.stdout}${cause.stderr}`.trim().slice(-OUTPUT_CHARS_MAX);
+    const message =
+      typeof cause.code === "string"
+        ? `${tool} can't be run: ${cause.message}`
+        : `${basename(tool)} ended with ${cause.code}: ${output}`;
+    throw new BackupError("ETCD_TOOL", message, { cause });
   });
 }
 

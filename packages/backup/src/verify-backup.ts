@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { open, readdir, stat } from "node:fs/promises";
+import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { buffer } from "node:stream/consumers";
 
 import type { AbortOptions } from "@quorate/ports";
 import {
@@ -30,19 +31,17 @@ export async function verifyBackup(
   { signal }: AbortOptions = {},
 ): Promise<BackupVerdict> {
   const directory = resolve(path);
-  const read = await readManifest(directory);
-  if (typeof read === "string") return { manifest: null, problems: [read] };
-  const manifest = read;
+  const manifest = await readManifest(directory);
+  if (typeof manifest === "string") return { manifest: null, problems: [manifest] };
   const problems: string[] = [];
   const { etcd, postgres } = manifest;
   for (const entry of [etcd, postgres]) {
     signal?.throwIfAborted();
-    const problem = await fileProblem(directory, entry);
+    const file = join(directory, entry.file);
+    const problem =
+      (await fileProblem(file, entry)) ??
+      (entry === etcd ? await snapshotProblem(file, entry.bytes) : null);
     if (problem !== null) problems.push(`${entry.file}: ${problem}`);
-    else if (entry === etcd) {
-      const found = await snapshotProblem(join(directory, entry.file), entry.bytes);
-      if (found !== null) problems.push(`${entry.file}: ${found}`);
-    }
   }
   const named = new Set([MANIFEST_FILE, etcd.file, postgres.file]);
   for (const file of await readdir(directory))
@@ -56,47 +55,32 @@ async function readManifest(directory: string): Promise<Manifest | string> {
   if (info === null)
     return `${directory} is no backup, or not a whole one: it has no ${MANIFEST_FILE}`;
   if (info.size > MANIFEST_BYTES_MAX) return `${MANIFEST_FILE}: it is too large`;
-  const handle = await open(path, "r");
-  try {
-    const parsed = parseManifest(await handle.readFile("utf8"));
-    return parsed.ok ? parsed.value : `${MANIFEST_FILE}: ${parsed.error}`;
-  } finally {
-    await handle.close();
-  }
+  const parsed = parseManifest(await readFile(path, "utf8"));
+  return parsed.ok ? parsed.value : `${MANIFEST_FILE}: ${parsed.error}`;
 }
 
-async function fileProblem(directory: string, entry: FileEntry): Promise<string | null> {
-  const hash = createHash("sha256");
-  let bytes = 0;
+async function fileProblem(path: string, entry: FileEntry): Promise<string | null> {
   try {
-    for await (const chunk of createReadStream(join(directory, entry.file))) {
-      const part: Uint8Array = chunk;
-      hash.update(part);
-      bytes += part.length;
-    }
+    const { size } = await stat(path);
+    if (size !== entry.bytes) return `it has ${size} bytes, the manifest says ${entry.bytes}`;
+    return (await sha256Of(path)) === entry.sha256 ? null : "its SHA-256 is not the manifest's";
   } catch (error) {
     const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
     return missing ? "it is missing" : `it can't be read: ${String(error)}`;
   }
-  if (bytes !== entry.bytes) return `it has ${bytes} bytes, the manifest says ${entry.bytes}`;
-  return hash.digest("hex") === entry.sha256 ? null : "its SHA-256 is not the manifest's";
 }
 
 /** etcd's own mark: the file's pages, and their SHA-256 behind them. */
 async function snapshotProblem(path: string, bytes: number): Promise<string | null> {
-  const cut = "it ends before etcd's own checksum: the snapshot was cut off";
-  if (bytes % 512 !== SHA256_BYTES) return cut;
+  const start = bytes - SHA256_BYTES;
+  if (start <= 0 || start % 512 !== 0)
+    return "it ends before etcd's own checksum: the snapshot was cut off";
+  const stored = (await buffer(createReadStream(path, { start }))).toString("hex");
+  return (await sha256Of(path, start)) === stored ? null : "etcd's own checksum does not fit";
+}
+
+async function sha256Of(path: string, bytes = Number.POSITIVE_INFINITY): Promise<string> {
   const hash = createHash("sha256");
-  for await (const chunk of createReadStream(path, { end: bytes - SHA256_BYTES - 1 })) {
-    const part: Uint8Array = chunk;
-    hash.update(part);
-  }
-  const handle = await open(path, "r");
-  try {
-    const stored = Buffer.alloc(SHA256_BYTES);
-    await handle.read(stored, 0, SHA256_BYTES, bytes - SHA256_BYTES);
-    return hash.digest().equals(stored) ? null : "etcd's own checksum does not fit";
-  } finally {
-    await handle.close();
-  }
+  for await (const chunk of createReadStream(path, { end: bytes - 1 })) hash.update(chunk);
+  return hash.digest("hex");
 }

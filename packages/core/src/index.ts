@@ -144,7 +144,6 @@ export {
   type RefusalReason,
   receiptFromJson,
   receiptSigningBytes,
-  receiptToJson,
   refusedMessageHash,
   signReceipt,
   verifyReceipt,

@@ -10,7 +10,12 @@ import type {
 } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
 
-export interface VoteRow {
+interface Revised {
+  /** The etcd revision that made the change. */
+  readonly revision: bigint;
+}
+
+export interface VoteRow extends Revised {
   readonly kind: "vote";
   readonly txId: TxId;
   readonly nodeId: NodeId;
@@ -23,7 +28,7 @@ export interface VoteRow {
   readonly issuedAtMs: number;
 }
 
-export interface ViolationRow {
+export interface ViolationRow extends Revised {
   readonly kind: "violation";
   readonly txId: TxId;
   readonly peerId: PeerId;
@@ -37,7 +42,7 @@ export interface ViolationRow {
 }
 
 /** A ban whose evidence was verified. Of each peer history keeps the one that lasts longest. */
-export interface BanRow {
+export interface BanRow extends Revised {
   readonly kind: "ban";
   readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
@@ -49,12 +54,12 @@ export interface BanRow {
   readonly evidenceJson: string;
 }
 
-export interface ReceiptRow {
+export interface ReceiptRow extends Revised {
   readonly kind: "receipt";
   readonly receipt: Receipt;
 }
 
-export interface TransactionRow {
+export interface TransactionRow extends Revised {
   readonly kind: "transaction";
   readonly txId: TxId;
   readonly status: string;
@@ -73,7 +78,7 @@ export interface AuditBatch {
   readonly revision: bigint;
   /** More of the same revision follows: the rows are recorded, and the position stays where it is. */
   readonly partial?: true;
-  readonly rows: readonly (AuditRow & { readonly revision: bigint })[];
+  readonly rows: readonly AuditRow[];
 }
 
 /** What history makes of one peer. @see spec §7.3 node_reputation */
@@ -89,12 +94,6 @@ export interface ReputationRow {
   readonly lastSeenMs: number;
 }
 
-export interface ReceiptsPage {
-  readonly receipts: readonly Receipt[];
-  /** Where the next, older page begins; null at the end. */
-  readonly next: string | null;
-}
-
 /**
  * Which etcd the history is of. A restored snapshot makes another one out of it: revisions begin again at an older
  * one, and mean other changes.
@@ -104,18 +103,6 @@ export interface HistoryLineage {
   readonly id: string | null;
   /** How often history began again with another etcd. */
   readonly restarts: number;
-}
-
-/** Something recorded of an earlier etcd that the present one says otherwise. What was recorded stands. */
-export interface Contradiction {
-  readonly kind: "transaction" | "vote";
-  readonly txId: TxId;
-  /** Whose vote; null for a transaction. */
-  readonly nodeId: NodeId | null;
-  /** What stands: the decision record with its `status`, or the vote with its proof. JSON text. */
-  readonly recordedJson: string;
-  /** What etcd says now, in the same form. Two votes make the proof of a double vote. */
-  readonly foundJson: string;
 }
 
 /**
@@ -143,8 +130,6 @@ export interface AuditLog {
     next: { readonly id: string; readonly reason: string | null },
     options?: AbortOptions,
   ): Promise<"begun" | "stale">;
-  /** The newest contradictions between lineages, newest first. */
-  contradictions(limit: number, options?: AbortOptions): Promise<readonly Contradiction[]>;
   /**
    * Appends a batch if it starts after `expected`, in one transaction.
    * @returns "appended", or "stale" (another projector was faster; nothing changed).
@@ -156,9 +141,4 @@ export interface AuditLog {
   ): Promise<"appended" | "stale">;
   /** Everybody who ever voted or violated, by peer id; at most `LIMITS.reputationsMax`, the worst first to be in. */
   reputations(options?: AbortOptions): Promise<readonly ReputationRow[]>;
-  /** Recorded receipts, the last recorded first. @param page `before` is the `next` of the page before */
-  receipts(
-    page: { readonly before: string | null; readonly limit: number },
-    options?: AbortOptions,
-  ): Promise<ReceiptsPage>;
 }

@@ -321,7 +321,7 @@ export interface TallyRecorder {
    * @returns false when the key has changed since: nothing was written
    */
   restoreBan(entry: StandaloneViolation, version: bigint, options?: AbortOptions): Promise<boolean>;
-  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent by their sequence numbers. */
+  /** Keeps a node's receipts for `LIMITS.receiptsTtlSeconds`; at most `LIMITS.receiptsPerWriteMax`, all of one node's run. Idempotent; other receipts that begin with the same number replace them. */
   recordReceipts(receipts: readonly Receipt[], options?: AbortOptions): Promise<void>;
   /** Announces this node on a lease until aborted; keeps it alive, and makes a new lease when one is lost. */
   announce(presence: Presence, ttlSeconds: number, options: AbortOptions): Promise<void>;

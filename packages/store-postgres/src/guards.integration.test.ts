@@ -17,10 +17,7 @@ beforeAll(async () => {
   server = await startTestServer(startPostgres);
   ({ pool } = await server.world());
 });
-afterAll(async () => {
-  await pool.end();
-  await server.stop();
-});
+afterAll(() => server.stop());
 
 const HASH = `decode(repeat('ab', 32), 'hex')`;
 const ADDRESS = `decode(repeat('a1', 20), 'hex')`;
@@ -45,18 +42,12 @@ const FIXTURE = `
   INSERT INTO aborted (tx_id, reason) VALUES ('tx-no', 'dissent');
   INSERT INTO submission (tx_id, key, value, trustee_epoch, decision_revision, chain_id)
     VALUES ('tx-a', ${HASH}, 7, 1, 1, 1);
-  INSERT INTO operator_log (action, subject, by, reason) VALUES ('UNFREEZE', '1/0x', 'ada', 'why');
   INSERT INTO submission_former_slot (tx_id, chain_id, sender, nonce)
     VALUES ('tx-old', 1, ${ADDRESS}, 0);
   INSERT INTO submission_archive (tx_id, seq, key, value, trustee_epoch, decision_revision, state,
       chain_id, tries, queued_at, finalized_at, finalized_tx, finalized_block, confirmed_at)
     VALUES ('tx-old', 1, decode(repeat('ee', 32), 'hex'), 7, 1, 1, 'FINALIZED',
       1, 0, now(), now(), ${HASH}, 8, now());
-  INSERT INTO discard_receipts
-    (node_id, run_started_at_ms, sequence, issued_at, reason, count, receipt, revision)
-    VALUES ('node-a', 1, 0, now(), 'quota', 1, '{}', 2);
-  INSERT INTO byzantine_violations (peer_id, tx_id, violation_type, grade, evidence_json, revision)
-    VALUES ('peer', 'tx-a', 'DOUBLE_VOTING', 'PROOF', '{}', 1);
   INSERT INTO vote_history (tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision)
     VALUES ('tx-a', 'node', 'peer', 1, 7, 'signature', '{}', now(), 1);
   UPDATE projector_position SET revision = 5`;
@@ -209,20 +200,38 @@ describe("what is refused", () => {
   const OTHER_HASH = `decode(repeat('cd', 32), 'hex')`;
 
   test.each([
+    ["certificate", "body"],
+    ["slot_history", "reason"],
+    ["tombstone", "value"],
+    ["submission_former_slot", "nonce"],
+    ["submission_archive", "tries"],
+    ["operator_log", "reason"],
+    ["history_restart", "reason"],
+    ["history_contradiction", "found"],
+    ["byzantine_violations", "peer_id"],
+    ["discard_receipts", "receipt"],
+    ["backup_made", "taken_at"],
+  ])("table %s only grows", async (table, column) => {
+    for (const statement of [
+      `DELETE FROM ${table}`,
+      `UPDATE ${table} SET ${column} = ${column}`,
+      `TRUNCATE ${table} CASCADE`,
+    ])
+      expect(await inFixture((client) => refusalOf(client, statement)), statement).toBe("QU002");
+  });
+
+  test.each([
     ["a signed attempt is never rewritten", "UPDATE attempt SET raw = 'other'", "QU002"],
     ["a hash is never rewritten", `UPDATE attempt SET hash = ${OTHER_HASH}`, "QU002"],
     ["attempts of a live nonce are never deleted", "DELETE FROM attempt", "QU002"],
     ["attempts are never truncated", "TRUNCATE attempt", "QU002"],
     ["a live slot is never deleted", "DELETE FROM slot", "QU002"],
     ["a slot's batch is never rewritten", "UPDATE slot SET certificate = NULL", "QU002"],
-    ["a certificate is never deleted", "DELETE FROM certificate", "QU002"],
-    ["a certificate is never rewritten", "UPDATE certificate SET body = body", "QU002"],
     [
       "nothing takes the place of a certificate before it comes",
       `INSERT INTO certificate (id, body) VALUES (${idOf(OTHER_BODY)}, '${OTHER_VALUE}')`,
       "23514",
     ],
-    ["certificates are never truncated", "TRUNCATE certificate CASCADE", "QU002"],
     ["an abort is never forgotten", "DELETE FROM aborted", "QU002"],
     ["aborts are never truncated", "TRUNCATE aborted", "QU002"],
     [
@@ -261,35 +270,16 @@ describe("what is refused", () => {
     ],
     ["a decided value is never rewritten", "UPDATE submission SET value = 8", "QU002"],
     ["a submission that is not confirmed is never deleted", "DELETE FROM submission", "QU002"],
-    ["a tombstone is never deleted", "DELETE FROM tombstone", "QU002"],
-    ["a tombstone is never rewritten", "UPDATE tombstone SET value = 8", "QU002"],
-    ["tombstones are never truncated", "TRUNCATE tombstone CASCADE", "QU002"],
-    ["history is never deleted", "DELETE FROM slot_history", "QU002"],
-    ["history is never rewritten", "UPDATE slot_history SET reason = 'x'", "QU002"],
-    ["history is never truncated", "TRUNCATE slot_history", "QU002"],
-    ["what an operator did is never deleted", "DELETE FROM operator_log", "QU002"],
-    ["what an operator did is never rewritten", "UPDATE operator_log SET by = 'x'", "QU002"],
-    ["what operators did is never truncated", "TRUNCATE operator_log", "QU002"],
     [
       "only a freeze is done by nobody",
       "INSERT INTO operator_log (action, subject, reason) VALUES ('UNFREEZE', 'x', 'y')",
       "23514",
     ],
-    ["an archived submission is never deleted", "DELETE FROM submission_archive", "QU002"],
-    [
-      "an archived submission is never rewritten",
-      "UPDATE submission_archive SET tries = 1",
-      "QU002",
-    ],
-    ["the archive is never truncated", "TRUNCATE submission_archive", "QU002"],
     [
       "what is not confirmed is never archived",
       "INSERT INTO submission_archive SELECT * FROM submission",
       "23514",
     ],
-    ["a former slot is never forgotten", "DELETE FROM submission_former_slot", "QU002"],
-    ["a former slot is never rewritten", "UPDATE submission_former_slot SET nonce = 5", "QU002"],
-    ["former slots are never truncated", "TRUNCATE submission_former_slot", "QU002"],
     ["a freeze has a reason", "UPDATE sender SET frozen = true", "23514"],
     [
       "a submission keeps its nonce until it goes again",
@@ -335,12 +325,6 @@ describe("what is refused", () => {
        VALUES (${OTHER_HASH}, 1, ${ADDRESS}, 0, 'ORIGINAL', 'bytes', 1, 1, 3)`,
       "23505",
     ],
-    ["evidence is never deleted", "DELETE FROM byzantine_violations", "QU002"],
-    ["evidence is never rewritten", "UPDATE byzantine_violations SET peer_id = 'x'", "QU002"],
-    ["evidence is never truncated", "TRUNCATE byzantine_violations", "QU002"],
-    ["a receipt is never deleted", "DELETE FROM discard_receipts", "QU002"],
-    ["a receipt is never rewritten", "UPDATE discard_receipts SET count = 2", "QU002"],
-    ["receipts are never truncated", "TRUNCATE discard_receipts", "QU002"],
     ["a recorded vote is never rewritten", "UPDATE vote_history SET value = 8", "QU002"],
     ["a sender is never deleted", "DELETE FROM sender", "QU002"],
     ["an epoch never goes down", "UPDATE sender SET epoch = 2", "QU001"],

@@ -14,23 +14,12 @@ afterAll(() => server.stop());
 
 const run = (schema: string) => migrate({ url: server.url, schema, logger: silentLogger });
 
-async function tablesOf(schema: string): Promise<readonly unknown[]> {
-  const pool = server.pool(schema);
-  try {
-    const text = "SELECT tablename FROM pg_tables WHERE schemaname = $1";
-    return (await pool.query(text, [schema])).rows;
-  } finally {
-    await pool.end();
-  }
-}
-
 test("the first run creates the schema, and the second changes nothing", async () => {
   const pool = server.pool("steps");
   expect(await schemaState(pool)).toEqual({ kind: "missing", exists: false, mayCreate: true });
   expect(await run("steps")).toBe(true);
   expect(await run("steps")).toBe(false);
   expect(await schemaState(pool)).toEqual({ kind: "current" });
-  await pool.end();
 });
 
 test("of processes that start at once one does the work and all succeed", async () => {
@@ -42,30 +31,26 @@ test("schemas in one database know nothing of each other", async () => {
   await Promise.all([run("one"), run("two")]);
   const one = server.pool("one");
   const two = server.pool("two");
-  try {
-    await one.query("INSERT INTO tombstone (tx_id, value) VALUES ('tx-a', 1)");
-    expect((await two.query("SELECT 1 FROM tombstone")).rows).toEqual([]);
-    // A function is tied to its own schema, whatever path its caller has.
-    await two.query(
-      "INSERT INTO sender (chain_id, address, epoch, next_nonce) VALUES (1, decode(repeat('00', 20), 'hex'), 1, 0)",
-    );
-    await one.query(`INSERT INTO two.slot (chain_id, sender, nonce, state, gas_limit, epoch)
+  await one.query("INSERT INTO tombstone (tx_id, value) VALUES ('tx-a', 1)");
+  expect((await two.query("SELECT 1 FROM tombstone")).rows).toEqual([]);
+  // A function is tied to its own schema, whatever path its caller has.
+  await two.query(
+    "INSERT INTO sender (chain_id, address, epoch, next_nonce) VALUES (1, decode(repeat('00', 20), 'hex'), 1, 0)",
+  );
+  await one.query(`INSERT INTO two.slot (chain_id, sender, nonce, state, gas_limit, epoch)
       VALUES (1, decode(repeat('00', 20), 'hex'), 0, 'SIGNED', 1, 1)`);
-    expect((await one.query("SELECT 1 FROM slot_history")).rows).toEqual([]);
-    expect((await two.query("SELECT 1 FROM slot_history")).rows).toHaveLength(1);
-  } finally {
-    await Promise.all([one.end(), two.end()]);
-  }
+  expect((await one.query("SELECT 1 FROM slot_history")).rows).toEqual([]);
+  expect((await two.query("SELECT 1 FROM slot_history")).rows).toHaveLength(1);
 });
 
 test("a run that fails leaves nothing behind", async () => {
   const pool = server.pool("broken");
   await pool.query("CREATE SCHEMA broken; CREATE TABLE backup_made (id bigint)");
   await expect(run("broken")).rejects.toMatchObject({ code: "SCHEMA", retryable: false });
-  expect(await tablesOf("broken")).toEqual([{ tablename: "backup_made" }]);
+  const tables = await pool.query("SELECT tablename FROM pg_tables WHERE schemaname = 'broken'");
+  expect(tables.rows).toEqual([{ tablename: "backup_made" }]);
   await pool.query("DROP TABLE backup_made");
   expect(await run("broken")).toBe(true);
-  await pool.end();
 });
 
 test("a schema of another version is refused with what to do", async () => {
@@ -76,7 +61,6 @@ test("a schema of another version is refused with what to do", async () => {
     retryable: false,
     message: `schema ${schema} has schema version 99, and this release needs ${SCHEMA_VERSION}: use the release that made it`,
   });
-  await pool.end();
 });
 
 test("a server that is not there is UNAVAILABLE, and may be tried again", async () => {
@@ -86,10 +70,6 @@ test("a server that is not there is UNAVAILABLE, and may be tried again", async 
 
 test("a store without its schema says SCHEMA, and that trying again is no use", async () => {
   const pool = server.pool("never_migrated");
-  try {
-    const call = createSubmissionStore(pool).counts();
-    await expect(call).rejects.toMatchObject({ code: "SCHEMA", retryable: false });
-  } finally {
-    await pool.end();
-  }
+  const call = createSubmissionStore(pool).counts();
+  await expect(call).rejects.toMatchObject({ code: "SCHEMA", retryable: false });
 });

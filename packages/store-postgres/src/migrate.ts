@@ -2,10 +2,11 @@ import { readFile } from "node:fs/promises";
 
 import { type AbortOptions, type Logger, StoreError } from "@quorate/ports";
 
-import { type Connection, withConnection } from "./connect/one-connection.ts";
+import { withConnection } from "./connect/one-connection.ts";
 import type { PostgresServer } from "./connect/server.ts";
 import { DEFAULT_SCHEMA } from "./schema-name.ts";
 import { readSchemaState, SCHEMA_VERSION } from "./schema-state.ts";
+import type { Session } from "./session.ts";
 
 /** The user must be allowed to create the schema, or to create in it where it is there already. */
 export interface MigrateParameters extends PostgresServer, AbortOptions {
@@ -49,7 +50,7 @@ export function schemaLockKey(schema: string): string {
 }
 
 // Closing the connection releases the lock, and rolls back after a failure.
-async function createUnlessThere(connection: Connection, schema: string): Promise<boolean> {
+async function createUnlessThere(connection: Session, schema: string): Promise<boolean> {
   const doing = `creating schema ${schema}`;
   // Before BEGIN: within a transaction the catalog's cache can miss what was created meanwhile.
   await connection.query(doing, `SELECT pg_advisory_lock(${schemaLockKey(schema)})`);

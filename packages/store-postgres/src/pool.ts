@@ -23,8 +23,6 @@ export interface PoolOptions extends PostgresServer {
   readonly lockTimeoutMs?: number;
   /** A transaction that waits for us (a signer that hangs holds the sender's lock), in ms. Default 15000. */
   readonly idleInTransactionTimeoutMs?: number;
-  /** A connection nobody uses is closed after this, in ms. Default 30000. */
-  readonly idleTimeoutMs?: number;
   readonly logger: Logger;
 }
 
@@ -78,7 +76,7 @@ export function createPool(options: PoolOptions): Pool {
     ...hooks,
     ...hosts[0],
     max: options.connectionsMax ?? 10,
-    idleTimeoutMillis: options.idleTimeoutMs ?? 30_000,
+    idleTimeoutMillis: 30_000,
     ...(statementTimeoutMs === 0
       ? {}
       : { query_timeout: statementTimeoutMs + CLIENT_TIMEOUT_EXTRA_MS }),

@@ -1,9 +1,90 @@
-import type { RetentionStore } from "@quorate/ports";
+import type { AbortOptions, PurgeLevel, RetentionStore } from "@quorate/ports";
 import type { Pool } from "pg";
 
-import { archiveSubmissions, countSubmissions, retireVotes } from "./retention/archive.ts";
-import { noteDropped, notePurged, readOverdue, readPurgeable } from "./retention/purgeable.ts";
+import { numberOf, textOf, txIdOf } from "./row.ts";
 import { withSession } from "./session.ts";
+import { refused } from "./store-error.ts";
+
+// Only what can't be submitted any more: an abort that has no submission under way, and
+// a confirmation that the submission itself, active or archived, and the tombstone support.
+const purgeableBy = (due: string): string => `
+  SELECT t.tx_id, t.settled_at::text AS settled_at FROM transaction_history t
+  WHERE t.${due} IS NULL AND t.settled_at IS NOT NULL AND t.settled_at < now() - make_interval(secs => $1)
+    AND ($2::timestamptz IS NULL OR (t.settled_at, t.tx_id) > ($2::timestamptz, $3::text))
+    AND CASE t.status
+      WHEN 'ABORTED_BYZANTINE' THEN
+        NOT EXISTS (SELECT 1 FROM submission s WHERE s.tx_id = t.tx_id AND s.state <> 'ABORTED')
+        AND NOT EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id)
+      WHEN 'CONFIRMED' THEN
+        EXISTS (SELECT 1 FROM tombstone b WHERE b.tx_id = t.tx_id)
+        AND (EXISTS (SELECT 1 FROM submission s
+            WHERE s.tx_id = t.tx_id AND s.state = 'FINALIZED' AND s.confirmed_at IS NOT NULL)
+          OR EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id))
+      ELSE false
+    END
+  ORDER BY t.settled_at, t.tx_id LIMIT $4`;
+
+const PURGEABLE: Readonly<Record<PurgeLevel, string>> = {
+  votes: purgeableBy("votes_purged_at"),
+  all: purgeableBy("purged_at"),
+};
+
+const NOTE_PURGED = `
+  UPDATE transaction_history SET
+    votes_purged_at = COALESCE(votes_purged_at, now()),
+    purged_at = CASE WHEN $2 THEN COALESCE(purged_at, now()) ELSE purged_at END
+  WHERE tx_id = ANY ($1::text[]) AND settled_at IS NOT NULL
+    AND (votes_purged_at IS NULL OR ($2 AND purged_at IS NULL))`;
+
+const IS_OVERDUE = `status = 'COLLECTING' AND recorded_at IS NOT NULL
+  AND (recorded_at < now() - make_interval(secs => $1) OR epoch < $2)`;
+const OVERDUE = `
+  SELECT tx_id FROM transaction_history WHERE ${IS_OVERDUE} AND tx_id > $3 ORDER BY tx_id LIMIT $4`;
+const NOTE_DROPPED = `
+  UPDATE transaction_history SET recorded_at = NULL WHERE ${IS_OVERDUE} AND tx_id = ANY ($3::text[])`;
+
+const SUBMISSION_COLUMNS = `
+  tx_id, seq, key, value, trustee_epoch, decision_revision, state, certificate, chain_id, sender, nonce,
+  tries, queued_at, finalized_at, finalized_block, finalized_tx, confirmed_at, reason`;
+
+// One statement, and so one transaction: a row is in one of the two tables, always.
+const ARCHIVE_SUBMISSIONS = `
+  WITH old AS (
+    SELECT tx_id FROM submission
+    WHERE confirmed_at IS NOT NULL AND confirmed_at < now() - make_interval(secs => $1) AND state = 'FINALIZED'
+    ORDER BY confirmed_at, tx_id LIMIT $2 FOR UPDATE SKIP LOCKED
+  ), moved AS (
+    DELETE FROM submission s USING old WHERE s.tx_id = old.tx_id RETURNING s.*
+  ), archived AS (
+    INSERT INTO submission_archive (${SUBMISSION_COLUMNS})
+    SELECT ${SUBMISSION_COLUMNS} FROM moved RETURNING 1
+  )
+  SELECT count(*)::integer AS count FROM archived`;
+
+const VOTE_COLUMNS = `
+  tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision, received_at`;
+
+const OLD_VOTES = `
+  old AS (
+    SELECT tx_id, node_id FROM vote_history WHERE received_at < now() - make_interval(secs => $1)
+    ORDER BY received_at LIMIT $2 FOR UPDATE SKIP LOCKED
+  ), gone AS (
+    DELETE FROM vote_history v USING old
+    WHERE v.tx_id = old.tx_id AND v.node_id = old.node_id RETURNING v.*
+  )`;
+const DELETE_VOTES = `WITH ${OLD_VOTES} SELECT count(*)::integer AS count FROM gone`;
+const ARCHIVE_VOTES = `
+  WITH ${OLD_VOTES}, archived AS (
+    INSERT INTO vote_history_archive (${VOTE_COLUMNS})
+    SELECT ${VOTE_COLUMNS} FROM gone RETURNING 1
+  )
+  SELECT count(*)::integer AS count FROM archived`;
+
+// Counting reads the whole table. For a large one, autovacuum's last count is near enough for a gauge.
+const countOf = (table: string): string => `(
+  SELECT CASE WHEN reltuples > 200000 THEN reltuples::bigint ELSE (SELECT count(*) FROM ${table}) END
+  FROM pg_class WHERE oid = '${table}'::regclass)`;
+const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission_archive")} AS archived`;
 
 /**
  * What PostgreSQL knows of when things may go, and what of its own it lets go, in the schema that the pool was opened
@@ -11,19 +92,55 @@ import { withSession } from "./session.ts";
  * @see spec §9
  */
 export function createRetentionStore(pool: Pool): RetentionStore {
+  const run = (
+    doing: string,
+    text: string,
+    values: readonly unknown[],
+    options: AbortOptions = {},
+  ) => withSession(pool, options, (session) => session.query(doing, text, values));
   return {
-    purgeable: (query, options = {}) =>
-      withSession(pool, options, (session) => readPurgeable(session, query)),
-    notePurged: (txIds, level, options = {}) =>
-      withSession(pool, options, (session) => notePurged(session, txIds, level)),
-    overdue: (query, options = {}) =>
-      withSession(pool, options, (session) => readOverdue(session, query)),
-    noteDropped: (txIds, due, options = {}) =>
-      withSession(pool, options, (session) => noteDropped(session, txIds, due)),
-    archiveSubmissions: (query, options = {}) =>
-      withSession(pool, options, (session) => archiveSubmissions(session, query)),
-    retireVotes: (query, options = {}) =>
-      withSession(pool, options, (session) => retireVotes(session, query)),
-    submissionCounts: (options = {}) => withSession(pool, options, countSubmissions),
+    purgeable: async ({ level, settledForMs, after, limit }, options) => {
+      const values = [settledForMs / 1_000, ...placeOf(after), limit + 1];
+      const rows = await run("listing what may be purged", PURGEABLE[level], values, options);
+      const last = rows.length > limit ? rows[limit - 1] : undefined;
+      return {
+        txIds: rows.slice(0, limit).map((row) => txIdOf(row, "tx_id")),
+        next: last === undefined ? null : `${textOf(last, "settled_at")}|${textOf(last, "tx_id")}`,
+      };
+    },
+    notePurged: async (txIds, level, options) => {
+      // In the order of ids: the projector locks them in that order too.
+      await run("noting what is purged", NOTE_PURGED, [txIds.toSorted(), level === "all"], options);
+    },
+    overdue: async ({ waitingForMs, beforeEpoch, after, limit }, options) => {
+      const values = [waitingForMs / 1_000, beforeEpoch, after ?? "", limit];
+      const rows = await run("listing what waits for votes", OVERDUE, values, options);
+      return rows.map((row) => txIdOf(row, "tx_id"));
+    },
+    noteDropped: async (txIds, { waitingForMs, beforeEpoch }, options) => {
+      const values = [waitingForMs / 1_000, beforeEpoch, txIds];
+      await run("noting what is dropped", NOTE_DROPPED, values, options);
+    },
+    archiveSubmissions: async ({ confirmedForMs, limit }, options) => {
+      const values = [confirmedForMs / 1_000, limit];
+      const [row = {}] = await run("archiving submissions", ARCHIVE_SUBMISSIONS, values, options);
+      return numberOf(row, "count");
+    },
+    retireVotes: async ({ recordedForMs, limit, to }, options) => {
+      const text = to === "archive" ? ARCHIVE_VOTES : DELETE_VOTES;
+      const [row = {}] = await run("retiring votes", text, [recordedForMs / 1_000, limit], options);
+      return numberOf(row, "count");
+    },
+    submissionCounts: async (options) => {
+      const [row = {}] = await run("counting submissions", COUNTS, [], options);
+      return { active: numberOf(row, "active"), archived: numberOf(row, "archived") };
+    },
   };
+}
+
+function placeOf(after: string | null): readonly [settledAt: string | null, txId: string | null] {
+  if (after === null) return [null, null];
+  const bar = after.indexOf("|");
+  if (bar <= 0) throw refused("unknown place to continue the list at");
+  return [after.slice(0, bar), after.slice(bar + 1)];
 }

@@ -3,7 +3,7 @@ import type { Pool, PoolClient } from "pg";
 
 import { connect } from "./pool.ts";
 import type { Row } from "./row.ts";
-import { toStoreError } from "./store-error.ts";
+import { refused, toStoreError } from "./store-error.ts";
 
 /** Runs one statement. `doing` is what it is for, in the words of an error message. */
 export interface Queries {
@@ -12,6 +12,7 @@ export interface Queries {
 
 /** One connection, held for the time of a call. */
 export interface Session extends Queries {
+  readonly client: PoolClient;
   /**
    * Runs `body` in one transaction and commits what it returns. Whatever it throws
    * rolls back and is thrown on, unchanged. A connection that is lost during the
@@ -26,26 +27,15 @@ export interface Session extends Queries {
 const BEGIN =
   "BEGIN TRANSACTION ISOLATION LEVEL READ COMMITTED READ WRITE; SET LOCAL synchronous_commit TO on";
 
-/** Holds a connection while `work` runs, as `withClient` does. */
-export function withSession<T>(
-  pool: Pool,
-  options: AbortOptions,
-  work: (session: Session) => Promise<T>,
-): Promise<T> {
-  return withClient(pool, options, (client) =>
-    work(sessionOn(client, () => options.signal?.throwIfAborted())),
-  );
-}
-
 /**
  * Holds a connection while `work` runs. An aborted signal closes the connection, and
  * the server rolls back what was not committed; the call rejects at once, with the
  * signal's reason.
  */
-export async function withClient<T>(
+export async function withSession<T>(
   pool: Pool,
   { signal }: AbortOptions,
-  work: (client: PoolClient) => Promise<T>,
+  work: (session: Session) => Promise<T>,
 ): Promise<T> {
   signal?.throwIfAborted();
   const client = await connectUnlessAborted(pool, signal);
@@ -56,13 +46,12 @@ export async function withClient<T>(
     client.release(broken);
   };
   // Between statements nobody else listens, and an unheard "error" ends the process.
-  const onError = (): void => release(true);
-  const onAbort = (): void => release(true);
-  client.on("error", onError);
-  signal?.addEventListener("abort", onAbort, { once: true });
+  const close = (): void => release(true);
+  client.on("error", close);
+  signal?.addEventListener("abort", close, { once: true });
   try {
     signal?.throwIfAborted();
-    const result = await work(client);
+    const result = await work(sessionOn(client, signal));
     release(false);
     return result;
   } catch (error) {
@@ -71,8 +60,8 @@ export async function withClient<T>(
     signal?.throwIfAborted();
     throw error;
   } finally {
-    client.off("error", onError);
-    signal?.removeEventListener("abort", onAbort);
+    client.off("error", close);
+    signal?.removeEventListener("abort", close);
   }
 }
 
@@ -102,9 +91,9 @@ function isConnectionLoss(error: unknown): boolean {
   return error instanceof StoreError && (error.code === "UNAVAILABLE" || error.code === "TIMEOUT");
 }
 
-function sessionOn(client: PoolClient, throwIfAborted: () => void): Session {
+function sessionOn(client: PoolClient, signal: AbortSignal | undefined): Session {
   const query: Queries["query"] = async (doing, text, values = []) => {
-    throwIfAborted();
+    signal?.throwIfAborted();
     try {
       return (await client.query<Row>(text, [...values])).rows;
     } catch (error) {
@@ -112,6 +101,7 @@ function sessionOn(client: PoolClient, throwIfAborted: () => void): Session {
     }
   };
   return {
+    client,
     query,
     transaction: async (body) => {
       await query("beginning a transaction", BEGIN).catch((error: unknown) => {
@@ -126,7 +116,7 @@ function sessionOn(client: PoolClient, throwIfAborted: () => void): Session {
       });
       try {
         const result = await body({ query });
-        throwIfAborted();
+        signal?.throwIfAborted();
         await commit(client);
         return result;
       } catch (error) {
@@ -146,7 +136,5 @@ async function commit(client: PoolClient): Promise<void> {
     throw toStoreError(error, "committing, outcome unknown");
   }
   // PostgreSQL answers COMMIT of a failed transaction with ROLLBACK, not with an error.
-  if (tag !== "COMMIT") {
-    throw new StoreError("REFUSED", `commit was answered with ${tag}`, { retryable: false });
-  }
+  if (tag !== "COMMIT") throw refused(`commit was answered with ${tag}`);
 }

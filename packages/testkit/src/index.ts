@@ -37,6 +37,7 @@ export {
 } from "./contracts/journals.contract.ts";
 export { type RetentionWorld, retentionContract } from "./contracts/retention.contract.ts";
 export { certifiedBatch, type SubmissionStoreWorld } from "./contracts/submission-fixture.ts";
+export * as submissionRows from "./contracts/submission-fixture.ts";
 export { submissionStoreContract } from "./contracts/submission-store.contract.ts";
 export {
   castVotes,
@@ -56,9 +57,6 @@ export {
   type AuditRecords,
   createMemoryAuditLog,
   type MemoryAuditLog,
-  type MemoryAuditLogOptions,
-  type Recorded,
-  type ReputationRecord,
 } from "./database/memory-audit-log.ts";
 export {
   type ChainFault,
@@ -81,11 +79,8 @@ export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger
 export { type MemoryMetrics, memoryMetrics } from "./memory-metrics.ts";
 export { type MemoryOutcomeJournal, memoryOutcomeJournal } from "./memory-outcome-journal.ts";
 export type { RecorderCall } from "./chain/memory-recorder.ts";
-export {
-  createMemoryRetentionStore,
-  type MemoryRetentionStore,
-  type MemoryRetentionStoreOptions,
-} from "./database/memory-retention-store.ts";
+export * as auditRows from "./database/audit-rows.ts";
+export { MemoryRetentionStore } from "./database/memory-retention-store.ts";
 export {
   createMemorySubmissionStore,
   type MemorySubmissionStore,

@@ -96,18 +96,18 @@ const FIELDS = {
   /** Ed25519 by the refusing node over the canonical bytes. */
   signature: base64Of(SIGNATURE_BYTES),
 };
-const NAMES = Object.keys(FIELDS) as readonly (keyof typeof FIELDS)[];
 // In any order: PostgreSQL sorts the keys.
 const readFields = fieldsOf(FIELDS);
 
 /**
  * A node's signed word that it did not take a message, and why (I9). One receipt may stand for
  * many messages of one peer that were refused for one reason: under flood it counts instead of naming each.
+ * All fields are texts and numbers, so etcd, PostgreSQL and the API hold it as it is.
  */
 export type Receipt = ReadBy<typeof readFields>;
 
 /** A receipt before it is signed. */
-export type ReceiptFields = Omit<Receipt, "signature">;
+type ReceiptFields = Omit<Receipt, "signature">;
 
 /** The text form of a refused message's hash. */
 export function refusedMessageHash(bytes: Uint8Array): string {
@@ -176,11 +176,6 @@ export function verifyReceipt(
   return ok(receipt);
 }
 
-/** A receipt as etcd, PostgreSQL and the API hold it: its fields alone, in one order. */
-export function receiptToJson(receipt: Receipt): Receipt {
-  return Object.fromEntries(NAMES.map((name) => [name, receipt[name]])) as Receipt;
-}
-
 /** Reads a stored receipt: these fields and no others, each within its bounds. The signature is not checked. */
 export function receiptFromJson(json: unknown): Result<Receipt, string> {
   const read = readFields(json, "receipt");
@@ -189,6 +184,6 @@ export function receiptFromJson(json: unknown): Result<Receipt, string> {
   if (count === 0) return err("receipt stands for no message");
   if (firstAtMs > lastAtMs) return err("receipt's first message comes after its last");
   // What is not signed must not travel with it.
-  const hasOthers = Object.keys(json as object).length !== NAMES.length;
+  const hasOthers = Object.keys(json as object).length !== Object.keys(FIELDS).length;
   return hasOthers ? err("receipt has fields that are none of its") : read;
 }

@@ -1,5 +1,5 @@
 import { DEFAULT_RETENTION, emptySnapshot, LIMITS } from "@quorate/core";
-import { createMemoryRetentionStore, memoryLogger, memoryMetrics, vote } from "@quorate/testkit";
+import { MemoryRetentionStore, memoryLogger, memoryMetrics, vote } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { dropLone } from "./drop-lone.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
@@ -9,7 +9,7 @@ async function open() {
   const world = await World.open({ running: 1 });
   onTestFinished(() => world.close());
   const { store, clock, cluster } = world;
-  const retention = createMemoryRetentionStore({ clock });
+  const retention = new MemoryRetentionStore(clock);
   const cast = async (id: string, voters: readonly number[], under = cluster): Promise<void> => {
     for (const i of voters) world.nodes[0]?.pipeline.offer(vote(under, i, id, 7));
     await clock.advance(100);

@@ -11,10 +11,10 @@ import {
   type TxWrites,
   unwrap,
 } from "@quorate/core";
-import type { Clock, TallyStorage } from "@quorate/ports";
+import type { TallyStorage } from "@quorate/ports";
 import {
   castVotes,
-  createMemoryRetentionStore,
+  MemoryRetentionStore,
   type MemoryLogger,
   type MemoryMetrics,
   MemoryTallyStore,
@@ -33,13 +33,15 @@ import { overriding } from "../util/port-overrides.ts";
 const SEVEN = unwrap(parseValue(7n));
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
+const FULL = { dbSizeBytes: 1_000, dbSizeInUseBytes: 400, quotaBytes: 1_000, alarms: ["NOSPACE"] };
+const NOTHING = { purgedVotes: 0, purgedRecords: 0, archivedSubmissions: 0, retiredVotes: 0 };
 
 /** A tally with its history, and a collector over them, under one simulated clock. */
 class GarbageWorld {
   readonly clock = new SimClock();
   readonly shared = new SharedTally({ clock: this.clock });
   readonly store = new MemoryTallyStore(this.shared, { clock: this.clock });
-  readonly retention = createMemoryRetentionStore({ clock: this.clock });
+  readonly retention = new MemoryRetentionStore(this.clock);
   readonly fixture = new TallyFixture(testClusterId("garbage"), 4);
   readonly logger: MemoryLogger = memoryLogger();
   readonly metrics: MemoryMetrics = memoryMetrics();
@@ -71,12 +73,7 @@ class GarbageWorld {
     turn = 0,
   ): GarbageCollector {
     const { store, clock, logger, retention } = this;
-    const skewed: Clock = {
-      nowMs: () => clock.nowMs() + this.skewMs,
-      monotonicMs: () => clock.monotonicMs(),
-      sleep: (ms, call) => clock.sleep(ms, call),
-      schedule: (ms, task) => clock.schedule(ms, task),
-    };
+    const skewed = overriding(clock, { nowMs: () => clock.nowMs() + this.skewMs });
     const lineage = async () => ({ id: "same", revision: this.shared.revision });
     const step = <T>(name: string, call: Promise<T>) => call.finally(() => this.afterStep(name));
     return new GarbageCollector(
@@ -169,6 +166,12 @@ class GarbageWorld {
     return txId;
   }
 
+  async confirmMany(count: number): Promise<readonly TxId[]> {
+    const ids: TxId[] = [];
+    for (let i = 0; i < count; i++) ids.push(await this.confirm(`tx-${10 + i}`));
+    return ids;
+  }
+
   async left(txId: TxId): Promise<"all" | "status" | "decision" | "nothing"> {
     const { snapshot } = await this.store.read(txId);
     if (snapshot.votes.size > 0) return "all";
@@ -201,12 +204,7 @@ test("a collector whose clock is wrong takes nothing before its time", async () 
   await world.clock.advance(HOUR_MS);
   for (const skewMs of [400 * DAY_MS, -400 * DAY_MS]) {
     world.skewMs = skewMs;
-    expect(await world.collect()).toMatchObject({
-      purgedVotes: 0,
-      purgedRecords: 0,
-      archivedSubmissions: 0,
-      retiredVotes: 0,
-    });
+    expect(await world.collect()).toMatchObject(NOTHING);
   }
   expect(await world.left(txId)).toBe("all");
   await world.clock.advance(100 * DAY_MS);
@@ -237,8 +235,7 @@ test("a collection that ends at any step is made good by the next, and a finishe
   const points: string[] = [];
   for (let crashAt = 0; ; crashAt++) {
     const world = await GarbageWorld.open();
-    const ids: TxId[] = [];
-    for (let i = 0; i < 3; i++) ids.push(await world.confirm(`tx-${i}`));
+    const ids = await world.confirmMany(3);
     for (const txId of ids) world.retention.recordVote(txId, world.clock.nowMs());
     await world.clock.advance(91 * DAY_MS);
     let passed = 0;
@@ -261,12 +258,7 @@ test("a collection that ends at any step is made good by the next, and a finishe
     expect([...world.retention.archived].sort()).toEqual([...ids].sort());
     expect(world.retention.votes).toEqual([]);
     const revision = world.shared.revision;
-    expect(await world.collect()).toMatchObject({
-      purgedVotes: 0,
-      purgedRecords: 0,
-      archivedSubmissions: 0,
-      retiredVotes: 0,
-    });
+    expect(await world.collect()).toMatchObject(NOTHING);
     expect(world.shared.revision).toBe(revision);
     if (crashed === null) break;
   }
@@ -329,8 +321,7 @@ function sized(world: GarbageWorld, ids: readonly TxId[], quotaBytes = 10_000): 
 
 test("above the high mark what is final goes early, oldest first, and only until below the low mark", async () => {
   const world = await GarbageWorld.open();
-  const ids: TxId[] = [];
-  for (let i = 0; i < 32; i++) ids.push(await world.confirm(`tx-${10 + i}`));
+  const ids = await world.confirmMany(32);
   await world.clock.advance(HOUR_MS);
   sized(world, ids, 40_000);
   const report = await world.collect();
@@ -345,8 +336,7 @@ test("above the high mark what is final goes early, oldest first, and only until
 
 test("what goes early is forgotten only when watchers had fifteen seconds to see it", async () => {
   const world = await GarbageWorld.open();
-  const ids: TxId[] = [];
-  for (let i = 0; i < 8; i++) ids.push(await world.confirm(`tx-${i}`));
+  const ids = await world.confirmMany(8);
   const { revision } = world.shared;
   await world.clock.advance(HOUR_MS);
   sized(world, ids);
@@ -379,8 +369,7 @@ test("what was settled only minutes ago is kept, however full the tally is", asy
 
 test("nothing goes before its charter's deadline, however full the tally is and early the rules", async () => {
   const world = await GarbageWorld.open({ deadlineMs: HOUR_MS });
-  const ids: TxId[] = [];
-  for (let i = 0; i < 8; i++) ids.push(await world.confirm(`tx-${i}`));
+  const ids = await world.confirmMany(8);
   sized(world, ids);
   await world.clock.advance(HOUR_MS - 60_000);
   expect(await world.collect()).toMatchObject({ earlyVotes: 0, earlyRecords: 0 });
@@ -390,8 +379,7 @@ test("nothing goes before its charter's deadline, however full the tally is and 
 
 test("below the high mark nothing goes early", async () => {
   const world = await GarbageWorld.open();
-  const ids: TxId[] = [];
-  for (let i = 0; i < 7; i++) ids.push(await world.confirm(`tx-${i}`));
+  const ids = await world.confirmMany(7);
   await world.clock.advance(HOUR_MS);
   sized(world, ids);
   expect(await world.collect()).toMatchObject({ earlyVotes: 0 });
@@ -424,12 +412,7 @@ test("a full etcd is compacted, defragmented and disarmed, whoever leads", async
   const running = world.collector().run({ signal: stop.signal });
   await world.clock.advance(60_000);
   expect(world.compactions).toEqual([]);
-  world.shared.storage = {
-    dbSizeBytes: 1_000,
-    dbSizeInUseBytes: 400,
-    quotaBytes: 1_000,
-    alarms: ["NOSPACE"],
-  };
+  world.shared.storage = { ...FULL };
   for (let i = 0; i < 10; i++) await world.clock.advance(10_000);
   expect(world.shared.storage).toMatchObject({ alarms: [], dbSizeBytes: 400 });
   expect(world.compactions.length).toBeGreaterThan(0);
@@ -461,12 +444,7 @@ test("a file beyond the quota is rewritten, though what is free in it was not co
 test("of the collectors that see the alarm one defragments, and the others look again in their turn", async () => {
   const world = await GarbageWorld.open();
   await world.confirm("tx-1");
-  world.shared.storage = {
-    dbSizeBytes: 1_000,
-    dbSizeInUseBytes: 400,
-    quotaBytes: 1_000,
-    alarms: ["NOSPACE"],
-  };
+  world.shared.storage = { ...FULL };
   world.defragmentMs = 2_000;
   // The second sees the alarm before the first is done, the third after it.
   const collecting = [0, 0.25, 0.99].map((turn) =>

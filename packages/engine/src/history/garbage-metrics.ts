@@ -1,7 +1,7 @@
 import type { MetricsFactory } from "@quorate/ports";
 
 /** What a collector takes away, by where it was. */
-export const GARBAGE_KINDS = [
+const GARBAGE_KINDS = [
   "votes",
   "records",
   "submissions",
@@ -11,11 +11,7 @@ export const GARBAGE_KINDS = [
   "lone",
 ] as const;
 
-export type GarbageKind = (typeof GARBAGE_KINDS)[number];
-
 /** @see spec §9.2 Algorithm 7 step 5 */
-export type GarbageMetrics = ReturnType<typeof garbageMetrics>;
-
 export function garbageMetrics(factory: MetricsFactory) {
   return {
     lastSuccess: factory.gauge({

@@ -4,16 +4,13 @@ import {
   type PeerId,
   REFUSAL_REASONS,
   type Receipt,
-  type RefusalReason,
   receiptFromJson,
-  receiptToJson,
   refusedMessageHash,
   utf8,
   verifyReceipt,
 } from "@quorate/core";
 import type { TallyStore, VoteSigner } from "@quorate/ports";
 import {
-  type MemoryMetrics,
   memoryLogger,
   memoryMetrics,
   nodeAt,
@@ -23,8 +20,7 @@ import {
   txIdOf,
 } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { ReceiptBook } from "./receipt-book.ts";
-import { RECEIPT_BOUNDS } from "./receipt-budget.ts";
+import { RECEIPT_BOUNDS, ReceiptBook } from "./receipt-book.ts";
 import type { Refusal } from "./refusal.ts";
 
 const cluster = testCluster({ trustees: 9, threshold: 6 });
@@ -70,16 +66,7 @@ class Shelf implements Pick<TallyStore, "recordReceipts"> {
   }
 }
 
-interface World {
-  readonly clock: SimClock;
-  readonly shelf: Shelf;
-  readonly metrics: MemoryMetrics;
-  readonly logger: ReturnType<typeof memoryLogger>;
-  readonly book: ReceiptBook;
-  readonly end: AbortController;
-}
-
-function world(signer: VoteSigner = node.signer): World {
+function world(signer: VoteSigner = node.signer) {
   const clock = new SimClock();
   const shelf = new Shelf();
   const metrics = memoryMetrics();
@@ -93,7 +80,7 @@ function world(signer: VoteSigner = node.signer): World {
   return { clock, shelf, metrics, logger, book, end };
 }
 
-function refusal(fields: Partial<Refusal> & { readonly reason?: RefusalReason } = {}): Refusal {
+function refusal(fields: Partial<Refusal> = {}): Refusal {
   const base = { txId: txIdOf("tx"), voter: null, author, forwarder };
   return { reason: "stale", bytes: utf8("message"), ...base, ...fields };
 }
@@ -124,12 +111,10 @@ describe("a refusal", () => {
     });
     if (receipt === null) throw new Error("there is a receipt");
     expect(verifyReceipt(receipt, onlySet(cluster.set), cluster.verify).ok).toBe(true);
-    expect(receiptFromJson(receiptToJson(receipt)).ok).toBe(true);
-    expect(book.recent(10)).toEqual([receipt]);
+    expect(receiptFromJson(receipt).ok).toBe(true);
+    expect(book.recent()).toEqual([receipt]);
     const next = book.refuse(refusal());
-    expect(book.recent(10)).toEqual([next, receipt]);
-    expect(book.recent(1)).toEqual([next]);
-    expect(book.recent(0)).toEqual([]);
+    expect(book.recent()).toEqual([next, receipt]);
     await clock.advance(RECEIPT_BOUNDS.flushMs);
     expect(shelf.receipts).toEqual([receipt, next]);
   });
@@ -139,8 +124,8 @@ describe("a refusal", () => {
     const startMs = clock.nowMs();
     times(20, () => expect(book.refuse(refusal())).not.toBeNull());
     await clock.advance(500);
-    times(7, () => expect(book.refuse(refusal())).toBeNull());
-    expect(book.refuse({ ...refusal({ bytes: utf8("last") }), count: 3 })).toBeNull();
+    times(9, () => expect(book.refuse(refusal())).toBeNull());
+    expect(book.refuse(refusal({ bytes: utf8("last") }))).toBeNull();
     // Another's budget is its own.
     expect(book.refuse(refusal({ author: self }))).not.toBeNull();
     await clock.advance(RECEIPT_BOUNDS.windowMs);
@@ -242,12 +227,8 @@ describe("while the store is away", () => {
         }
       await clock.advance(1_000);
     }
-    expect(metrics.value("receipts_unwritten")).toBeLessThan(
-      RECEIPT_BOUNDS.unwrittenMax + RECEIPT_BOUNDS.signedPerFlushMax,
-    );
-    expect(book.recent(10_000).length).toBeGreaterThanOrEqual(
-      metrics.value("receipts_unwritten") ?? 0,
-    );
+    expect(metrics.value("receipts_unwritten")).toBeLessThan(RECEIPT_BOUNDS.recentMax);
+    expect(book.recent().length).toBeGreaterThanOrEqual(metrics.value("receipts_unwritten") ?? 0);
     // 1, 2, 4, 8, 16, then every 30 seconds.
     expect(shelf.writes.length).toBeLessThan(20);
     expect(logger.records.filter((r) => r.level === "warn")).toHaveLength(1);
@@ -328,8 +309,7 @@ describe("the counts of all receipts", () => {
       for (let step = 0; step < 60; step++) {
         const flood = random.below(5) === 0 ? 400 : random.below(6);
         for (let i = 0; i < flood; i++) {
-          const count = random.below(20) === 0 ? 1 + random.below(5) : 1;
-          refused += count;
+          refused++;
           const receipt = book.refuse({
             reason: REFUSAL_REASONS[random.below(REFUSAL_REASONS.length)] ?? "stale",
             bytes: random.bytes(8),
@@ -337,7 +317,6 @@ describe("the counts of all receipts", () => {
             voter: null,
             author: peers[random.below(peers.length + 1)] ?? null,
             forwarder: forwarders[random.below(forwarders.length)] ?? null,
-            count,
           });
           if (receipt !== null) handed.push(receipt);
         }
@@ -360,7 +339,7 @@ describe("the counts of all receipts", () => {
       );
       for (const receipt of shelf.receipts.slice(0, 50)) {
         expect(verifyReceipt(receipt, onlySet(cluster.set), cluster.verify).ok).toBe(true);
-        expect(receiptFromJson(receiptToJson(receipt)).ok).toBe(true);
+        expect(receiptFromJson(receipt).ok).toBe(true);
       }
     },
   );

@@ -1,11 +1,9 @@
 import {
-  backoffMs,
-  type ClusterId,
+  isAuthorVerified,
   LIMITS,
-  type NodeId,
   type PeerId,
+  REFUSAL_REASONS,
   type Receipt,
-  type RefusalReason,
   refusedMessageHash,
   signReceipt,
 } from "@quorate/core";
@@ -17,19 +15,41 @@ import type {
   TallyRecorder,
   VoteSigner,
 } from "@quorate/ports";
-import { RECEIPT_BOUNDS, ReceiptBudget } from "./receipt-budget.ts";
-import { type ReceiptMetrics, receiptMetrics } from "./receipt-metrics.ts";
+import { LRUCache } from "lru-cache";
+import { TokenBucket } from "../util/token-bucket.ts";
 import type { Refusal, RefusalSink } from "./refusal.ts";
-import type { RefusedMessages } from "./refusal-tally.ts";
 
-export interface ReceiptBookOptions {
-  readonly clusterId: ClusterId;
-  readonly nodeId: NodeId;
-  /** Of the signer's key. */
-  readonly peerId: PeerId;
-}
+export const RECEIPT_BOUNDS = {
+  /** Single receipts for one peer: enough for every honest mistake. A faster flood is counted. */
+  ownPerPeer: { burst: 20, perSecond: 1 / 3 },
+  /** Peers whose budget is remembered: more than the trustees of all charters that count. */
+  peersMax: 1_024,
+  /** Aggregated receipts for single peers in a window. Each costs a signature and a row for ever. */
+  namedPerWindow: 64,
+  /** How long refusals are counted into one aggregated receipt, in ms. */
+  windowMs: 10_000,
+  /** How often receipts are written, in ms. */
+  flushMs: 1_000,
+  /** The longest pause between two attempts while the store is away, in ms. */
+  retryMsMax: 30_000,
+  /** Receipts kept while the store is away, 0.5 MB. Further refusals are counted, never dropped. */
+  unwrittenMax: 900,
+  /** The newest receipts, for the API. All unwritten ones fit. */
+  recentMax: 1_000,
+} as const;
 
-export interface ReceiptBookDependencies {
+/** Attempts to write at `stop`, and their pause in ms: a hiccup passes, and a shutdown goes on. */
+const LAST_ROUNDS = 3;
+const LAST_PAUSE_MS = 500;
+
+/** The refusing node. `peerId` is that of the signer's key. */
+type Refuser = Pick<Receipt, "clusterId" | "nodeId" | "peerId">;
+
+/** What a receipt says of the messages that it stands for. */
+type Messages = Omit<Refusal, "bytes"> &
+  Pick<Receipt, "count" | "firstAtMs" | "lastAtMs" | "messageHash">;
+
+interface Dependencies {
   readonly store: Pick<TallyRecorder, "recordReceipts">;
   readonly signer: VoteSigner;
   readonly clock: Clock;
@@ -37,189 +57,139 @@ export interface ReceiptBookDependencies {
   readonly metrics: MetricsFactory;
 }
 
-/** How often the last receipts are written at `stop`, and the pause after a failure, in ms: a store's hiccup passes, and a shutdown is not held up. */
-const LAST_ROUNDS = 3;
-const LAST_PAUSE_MS = 500;
-
 /**
- * Gives every refused message a signed receipt (I9): one of its own while the peer's budget lasts, else a
- * share in an aggregated one. The counts of all receipts together are the number of refused messages, always:
- * while the store is away refusals are counted into ever longer windows, and none is dropped.
+ * Gives every refused message a signed receipt (I9): its own while the peer's budget lasts, else a
+ * share in an aggregated one. The counts of all receipts add up to the number of refused messages.
  */
 export class ReceiptBook implements RefusalSink {
-  readonly #options: ReceiptBookOptions;
-  readonly #deps: ReceiptBookDependencies;
-  readonly #budget: ReceiptBudget;
-  readonly #runStartedAtMs: number;
-  readonly #metrics: ReceiptMetrics;
+  readonly #run: Refuser & Pick<Receipt, "runStartedAtMs">;
+  readonly #deps: Dependencies;
+  readonly #metrics: ReturnType<typeof receiptMetrics>;
   readonly #running = new AbortController();
-  #sequence = 0;
-  /** Messages not yet in the metric: a label look-up for each would cost more than all the rest. */
-  readonly #uncounted = new Map<RefusalReason, number>();
-  #uncountedAggregated = 0;
-  #windowEndsMs: number;
-  /** Closed windows whose receipts are not signed yet. */
-  #closed: RefusedMessages[] = [];
-  /** Oldest first. */
+  readonly #budgets = new LRUCache<PeerId, TokenBucket>({ max: RECEIPT_BOUNDS.peersMax });
+  /** Refusals that wait for their aggregated receipt: by peer and reason, then by reason alone. */
+  readonly #counted = new Map<string, Messages>();
+  /** Both oldest first. */
   readonly #unwritten: Receipt[] = [];
-  /** What is being written. Kept until it is known to be: a repeated write must be the same. */
-  #group: readonly Receipt[] = [];
-  #failures = 0;
-  #retryAtMs = Number.NEGATIVE_INFINITY;
-  /** Oldest first. */
   readonly #recent: Receipt[] = [];
+  /** How many of the unwritten are being written. A write that failed is repeated as it was. */
+  #writing = 0;
+  #sequence = 0;
   #loop: Promise<void> | null = null;
   #stopped: Promise<void> | null = null;
   #ended = false;
 
-  constructor(options: ReceiptBookOptions, dependencies: ReceiptBookDependencies) {
-    const { clock, metrics } = dependencies;
-    const { clusterId, nodeId, peerId } = options;
-    // Nothing else that the object may hold belongs into a receipt.
-    this.#options = { clusterId, nodeId, peerId };
+  constructor({ clusterId, nodeId, peerId }: Refuser, dependencies: Dependencies) {
+    const runStartedAtMs = Math.floor(dependencies.clock.nowMs());
+    this.#run = { clusterId, nodeId, peerId, runStartedAtMs };
     this.#deps = dependencies;
-    this.#budget = new ReceiptBudget(options.peerId);
-    this.#runStartedAtMs = Math.floor(clock.nowMs());
-    this.#windowEndsMs = clock.monotonicMs() + RECEIPT_BOUNDS.windowMs;
-    this.#metrics = receiptMetrics(metrics, () => this.#unwritten.length);
+    this.#metrics = receiptMetrics(dependencies.metrics, () => this.#unwritten.length);
   }
 
   /**
-   * Takes note of a refusal. Synchronous, never throws, and cheap: what is beyond its budget is only counted.
-   * @param refusal `count` is the number of messages it stands for, 1 by default.
+   * Notes a refusal. Synchronous, never throws, and neither hashes nor signs beyond the budget.
    * @returns the signed receipt, or null when the refusal will be part of an aggregated one.
    */
-  refuse(refusal: Refusal & { readonly count?: number }): Receipt | null {
-    const { clock } = this.#deps;
-    const { reason, count: given } = refusal;
-    const count = given !== undefined && Number.isSafeInteger(given) && given > 1 ? given : 1;
-    const atMs = Math.floor(clock.nowMs());
-    const nowMs = clock.monotonicMs();
-    this.#uncounted.set(reason, (this.#uncounted.get(reason) ?? 0) + count);
-    // Nobody will do it later.
-    if (this.#ended) this.#countMetrics();
-    const room = this.#unwritten.length < RECEIPT_BOUNDS.unwrittenMax;
-    if (room && this.#budget.take(refusal, nowMs)) {
-      const messageHash = refusedMessageHash(refusal.bytes);
-      const { txId, voter, author, forwarder } = refusal;
-      const times = { firstAtMs: atMs, lastAtMs: atMs };
-      const own = { reason, count, ...times, messageHash, txId, voter, author, forwarder };
-      const receipt = this.#trySign(own, atMs);
-      if (receipt !== null) return receipt;
-    }
-    if (this.#ended) {
-      this.#metrics.lost.inc({}, count);
-      return null;
-    }
-    this.#uncountedAggregated += count;
-    this.#budget.count(refusal, count, atMs, nowMs);
+  refuse(refusal: Refusal): Receipt | null {
+    const { reason, author, forwarder } = refusal;
+    const atMs = Math.floor(this.#deps.clock.nowMs());
+    this.#metrics.issued.inc({ reason });
+    if (this.#ended) this.#metrics.lost.inc({});
+    // Anybody can write another's name, so the forwarder pays for an author that is only claimed.
+    const peer = (isAuthorVerified(reason) ? author : (forwarder ?? author)) ?? this.#run.peerId;
+    const isSingle = this.#hasRoom() && this.#takeBudget(peer);
+    const receipt = isSingle ? this.#trySign(oneMessage(refusal, atMs)) : null;
+    if (receipt !== null || this.#ended) return receipt;
+    this.#metrics.aggregated.inc({});
+    const named = `${peer} ${reason}`;
+    const isNamed = this.#counted.has(named) || this.#counted.size < RECEIPT_BOUNDS.namedPerWindow;
+    const key = isNamed ? named : reason;
+    const before = this.#counted.get(key);
+    this.#counted.set(key, before ? oneMore(before, refusal, atMs) : oneMessage(refusal, atMs));
     return null;
   }
 
-  /** This run's newest receipts, newest first; what the store does not have yet is among them. */
-  recent(limit: number): readonly Receipt[] {
-    return limit < 1 ? [] : this.#recent.slice(-limit).reverse();
+  /** This run's newest receipts, newest first. Those that the store lacks are among them. */
+  recent(): readonly Receipt[] {
+    return this.#recent.toReversed();
   }
 
-  /** Writes until the signal aborts, or `stop`. What was refused before is written too. */
+  /** Writes until the signal aborts, or until `stop`. */
   run({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     this.#loop ??= this.#writeUntil(AbortSignal.any([signal, this.#running.signal]));
     return this.#loop;
   }
 
-  /**
-   * Signs and writes what is left, and is to be called when nothing is refused any more but before the store stops.
-   * Later refusals still get their receipt, which then is in nobody's hands but the caller's.
-   */
+  /** Signs and writes the rest. Call it before the store stops. Only the caller gets later receipts. */
   stop(options: AbortOptions = {}): Promise<void> {
     this.#stopped ??= this.#finish(options);
     return this.#stopped;
   }
 
+  #hasRoom(): boolean {
+    return this.#unwritten.length < RECEIPT_BOUNDS.unwrittenMax;
+  }
+
+  #takeBudget(peer: PeerId): boolean {
+    const nowMs = this.#deps.clock.monotonicMs();
+    const budget = this.#budgets.get(peer) ?? new TokenBucket(RECEIPT_BOUNDS.ownPerPeer, nowMs);
+    this.#budgets.set(peer, budget);
+    return budget.take(1, nowMs);
+  }
+
   async #writeUntil(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
+    const { clock, logger } = this.#deps;
+    const { flushMs, retryMsMax, windowMs } = RECEIPT_BOUNDS;
+    let windowEndsMs = clock.monotonicMs() + windowMs;
+    for (let pauseMs: number = flushMs; ; ) {
       try {
-        await this.#deps.clock.sleep(RECEIPT_BOUNDS.flushMs, { signal });
-        await this.#flush(signal);
+        await clock.sleep(pauseMs, { signal });
+        if (clock.monotonicMs() >= windowEndsMs && this.#hasRoom()) {
+          windowEndsMs = clock.monotonicMs() + windowMs;
+          this.#signCounted();
+        }
+        await this.#writeAll(signal);
+        if (pauseMs > flushMs) logger.info("receipts are written again", {});
+        pauseMs = flushMs;
       } catch (error) {
         if (signal.aborted) return;
-        this.#deps.logger.error("receipts were not flushed, it is tried again", { error });
+        // Once an outage, not once an attempt.
+        if (pauseMs === flushMs)
+          logger.warn("receipts can't be written; they are kept here and tried again", { error });
+        pauseMs = Math.min(2 * pauseMs, retryMsMax);
       }
     }
   }
 
-  async #flush(signal: AbortSignal): Promise<void> {
-    const { clock } = this.#deps;
-    this.#countMetrics();
-    const room = this.#unwritten.length < RECEIPT_BOUNDS.unwrittenMax;
-    if (this.#closed.length === 0 && clock.monotonicMs() >= this.#windowEndsMs) this.#closeWindow();
-    if (room) this.#signClosed(RECEIPT_BOUNDS.signedPerFlushMax);
-    if (clock.monotonicMs() < this.#retryAtMs) return;
-    try {
-      await this.#writeAll(signal);
-    } catch (error) {
-      if (!signal.aborted) this.#putOff(error);
-    }
-  }
-
-  #putOff(error: unknown): void {
-    const { clock, logger } = this.#deps;
-    const pauseMs = backoffMs(this.#failures, RECEIPT_BOUNDS.flushMs, RECEIPT_BOUNDS.retryMsMax);
-    this.#retryAtMs = clock.monotonicMs() + pauseMs;
-    // Once an outage, not once an attempt.
-    if (this.#failures === 0)
-      logger.warn("receipts can't be written; they are kept here and tried again", { error });
-    // More would overflow to infinity some day.
-    this.#failures = Math.min(this.#failures + 1, 16);
-  }
-
-  #closeWindow(): void {
-    this.#windowEndsMs = this.#deps.clock.monotonicMs() + RECEIPT_BOUNDS.windowMs;
-    this.#closed.push(...this.#budget.close());
-  }
-
-  #signClosed(most: number): void {
-    const nowMs = Math.floor(this.#deps.clock.nowMs());
-    for (let signed = 0; signed < most; signed++) {
-      const [next] = this.#closed;
-      if (next === undefined || this.#trySign(next, nowMs) === null) return;
-      this.#closed.shift();
+  #signCounted(): void {
+    for (const [key, messages] of this.#counted) {
+      if (this.#trySign(messages) === null) return;
+      this.#counted.delete(key);
     }
   }
 
   /** @returns null when the signer fails: then nothing has happened. */
-  #trySign(messages: RefusedMessages, issuedAtMs: number): Receipt | null {
-    const { signer, logger } = this.#deps;
-    const place = { sequence: this.#sequence + 1, runStartedAtMs: this.#runStartedAtMs };
-    let receipt: Receipt;
+  #trySign(messages: Messages): Receipt | null {
+    const { signer, clock, logger } = this.#deps;
+    const place = { sequence: this.#sequence + 1, issuedAtMs: Math.floor(clock.nowMs()) };
     try {
-      receipt = signReceipt({ ...this.#options, ...place, issuedAtMs, ...messages }, (bytes) =>
-        signer.sign(bytes),
-      );
+      const receipt = signReceipt({ ...this.#run, ...place, ...messages }, (b) => signer.sign(b));
+      this.#sequence++;
+      if (this.#recent.push(receipt) > RECEIPT_BOUNDS.recentMax) this.#recent.shift();
+      if (!this.#ended) this.#unwritten.push(receipt);
+      return receipt;
     } catch (error) {
       logger.error("a receipt was not signed, its messages are counted into another", { error });
       return null;
     }
-    this.#sequence++;
-    this.#recent.push(receipt);
-    if (this.#recent.length > RECEIPT_BOUNDS.recentMax) this.#recent.shift();
-    if (this.#ended) this.#metrics.lost.inc({}, receipt.count);
-    else this.#unwritten.push(receipt);
-    return receipt;
   }
 
-  /** Idempotent by the sequence numbers: a write whose end is unknown is repeated as it was. */
   async #writeAll(signal: AbortSignal | undefined): Promise<void> {
-    const { store, logger } = this.#deps;
     while (this.#unwritten.length > 0) {
-      if (this.#group.length === 0)
-        this.#group = this.#unwritten.slice(0, LIMITS.receiptsPerWriteMax);
-      await store.recordReceipts(this.#group, { signal });
-      this.#unwritten.splice(0, this.#group.length);
-      this.#group = [];
-      if (this.#failures > 0) logger.info("receipts are written again", {});
-      this.#failures = 0;
-      this.#retryAtMs = Number.NEGATIVE_INFINITY;
+      this.#writing ||= Math.min(this.#unwritten.length, LIMITS.receiptsPerWriteMax);
+      await this.#deps.store.recordReceipts(this.#unwritten.slice(0, this.#writing), { signal });
+      this.#unwritten.splice(0, this.#writing);
+      this.#writing = 0;
     }
   }
 
@@ -228,9 +198,8 @@ export class ReceiptBook implements RefusalSink {
     this.#running.abort(new Error("the receipt book stops"));
     await this.#loop;
     for (let round = 1; round <= LAST_ROUNDS; round++) {
-      // Again each round: something may have been refused while the round before was being written.
-      this.#closeWindow();
-      this.#signClosed(Number.POSITIVE_INFINITY);
+      // In each round: a message may have been refused during the write before.
+      this.#signCounted();
       if (this.#unwritten.length === 0) break;
       try {
         await this.#writeAll(signal);
@@ -241,18 +210,55 @@ export class ReceiptBook implements RefusalSink {
       }
     }
     this.#ended = true;
-    this.#closeWindow();
-    const left = [...this.#unwritten, ...this.#closed];
+    const left = [...this.#unwritten, ...this.#counted.values()];
     const messages = left.reduce((sum, { count }) => sum + count, 0);
     this.#metrics.lost.inc({}, messages);
-    this.#countMetrics();
     if (messages > 0) logger.error("refused messages have no receipt in the store", { messages });
   }
+}
 
-  #countMetrics(): void {
-    for (const [reason, count] of this.#uncounted) this.#metrics.issued.inc({ reason }, count);
-    this.#uncounted.clear();
-    if (this.#uncountedAggregated > 0) this.#metrics.aggregated.inc({}, this.#uncountedAggregated);
-    this.#uncountedAggregated = 0;
-  }
+function oneMessage({ reason, bytes, txId, voter, author, forwarder }: Refusal, atMs: number) {
+  const messageHash = refusedMessageHash(bytes);
+  const times = { firstAtMs: atMs, lastAtMs: atMs };
+  return { reason, count: 1, ...times, messageHash, txId, voter, author, forwarder };
+}
+
+/** An id stays only while all messages have it in common. */
+function oneMore(before: Messages, refusal: Refusal, atMs: number): Messages {
+  return {
+    ...before,
+    count: before.count + 1,
+    // The wall clock may jump, either way.
+    firstAtMs: Math.min(before.firstAtMs, atMs),
+    lastAtMs: Math.max(before.lastAtMs, atMs),
+    txId: before.txId === refusal.txId ? before.txId : null,
+    voter: before.voter === refusal.voter ? before.voter : null,
+    author: before.author === refusal.author ? before.author : null,
+    forwarder: before.forwarder === refusal.forwarder ? before.forwarder : null,
+  };
+}
+
+/** @param unwritten receipts that wait at present */
+export function receiptMetrics(factory: MetricsFactory, unwritten: () => number) {
+  factory.gauge({
+    name: "receipts_unwritten",
+    help: "Signed receipts that are not in the store yet.",
+    collect: unwritten,
+  });
+  return {
+    issued: factory.counter({
+      name: "receipts_total",
+      help: "Refused messages, by reason; each is in a receipt.",
+      labels: ["reason"],
+      initial: REFUSAL_REASONS.map((reason) => ({ reason })),
+    }),
+    aggregated: factory.counter({
+      name: "receipts_aggregated_total",
+      help: "Refused messages that were counted into a receipt with others.",
+    }),
+    lost: factory.counter({
+      name: "receipts_lost_total",
+      help: "Refused messages whose receipt could not be written before this process ended.",
+    }),
+  };
 }

@@ -5,7 +5,6 @@ import {
   type NodeId,
   type PeerId,
   type Receipt,
-  receiptToJson,
   type RefusalReason,
   type TxId,
   utf8,
@@ -33,7 +32,5 @@ export function refuseRequest(
   const { txId, nodeId, peerId } = who;
   // Of a body that is missing there is nothing to hash.
   const bytes = utf8(JSON.stringify(request) ?? "");
-  const refusal = { reason, bytes, txId, voter: nodeId, author: peerId, forwarder: null };
-  const receipt: Receipt | null = receipts.refuse(refusal);
-  return receipt === null ? null : receiptToJson(receipt);
+  return receipts.refuse({ reason, bytes, txId, voter: nodeId, author: peerId, forwarder: null });
 }

@@ -89,7 +89,7 @@ describe("GET /v1/receipts", () => {
     const other = bookOf(1);
     await refuse(other, "stale", "a");
     await refuse(own, "stale", "b");
-    await Promise.all([other.stop(), store.recordReceipts(own.recent(1))]);
+    await Promise.all([other.stop(), store.recordReceipts(own.recent())]);
     await refuse(own, "quota", "c");
     const { json } = await ask();
     expect(sequences(json)).toEqual(["1:2", "1:1", "2:1"]);

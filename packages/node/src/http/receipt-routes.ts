@@ -1,6 +1,6 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
-import { type Receipt, receiptToJson, type Verify, verifyReceipt } from "@quorate/core";
-import { RECEIPT_BOUNDS, type ReceiptBook } from "@quorate/engine";
+import { type Receipt, type Verify, verifyReceipt } from "@quorate/core";
+import type { ReceiptBook } from "@quorate/engine";
 import { type ClusterConfig, type Ed25519, StoreError, type TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
@@ -34,12 +34,11 @@ async function answer(context: ReceiptContext, query: Query): Promise<ReceiptLis
   const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
   const filtered = (query.tx ?? query.reason ?? query.node) !== undefined;
   const stored = await readStored(context, filtered ? SCANNED_MAX : query.limit);
-  const own = node.receipts.recent(RECEIPT_BOUNDS.recentMax);
-  const receipts = merge(own, stored.receipts)
+  const receipts = merge(node.receipts.recent(), stored.receipts)
     .filter((receipt) => isWanted(receipt, query))
     .slice(0, query.limit)
     .map((receipt) => ({
-      ...receiptToJson(receipt),
+      ...receipt,
       verified: verifyReceipt(receipt, node.config.sets, verify).ok,
     }));
   const all = !filtered || stored.receipts.length < SCANNED_MAX;
@@ -65,7 +64,7 @@ async function readStored(
 function merge(own: readonly Receipt[], stored: readonly Receipt[]): readonly Receipt[] {
   const byContent = new Map<string, Receipt>();
   for (const receipt of [...own, ...stored])
-    byContent.set(JSON.stringify(receiptToJson(receipt)), receipt);
+    byContent.set(JSON.stringify(receipt, Object.keys(receipt).sort()), receipt);
   return [...byContent.values()].sort(
     (a, b) => b.issuedAtMs - a.issuedAtMs || b.sequence - a.sequence,
   );

@@ -81,9 +81,9 @@ export const unchangedSince = (prefix: string, revision: bigint): ICompare => ({
 });
 
 /** Writes it unless it stands there already. What somebody else has put in its place is replaced. */
-export const putOnce = (key: string, value: string): ITxnRequest => ({
+export const putOnce = (key: string, value: string, lease?: string): ITxnRequest => ({
   compare: [{ key: keyBytes(key), target: "Value", result: "Equal", value: Buffer.from(value) }],
-  failure: [put(key, value)],
+  failure: [put(key, value, lease)],
 });
 
 /**

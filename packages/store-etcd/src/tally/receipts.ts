@@ -1,18 +1,10 @@
-import {
-  assert,
-  err,
-  LIMITS,
-  ok,
-  type Receipt,
-  receiptFromJson,
-  receiptToJson,
-} from "@quorate/core";
+import { assert, err, LIMITS, ok, type Receipt, receiptFromJson } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import type { IKeyValue, IRequestOp } from "etcd3";
+import type { IRequestOp } from "etcd3";
 import { type CallOptions, type EtcdHosts, untilAborted } from "../client/etcd-hosts.ts";
-import { type ParsedKey, parseKey } from "../layout/keys.ts";
+import { parseKey } from "../layout/keys.ts";
 import { grantLease, type Lease } from "../client/lease.ts";
-import { get, keyBytes, kvOf, put, rangeEnd, textOf, unchanged } from "../client/ops.ts";
+import { keyBytes, putOnce, rangeEnd, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { storeErrorOf } from "../client/store-error.ts";
@@ -25,7 +17,7 @@ const LIMIT_MAX = 10_000;
 // Values of 60 kB each in one reply.
 const GETS_PER_TXN = 50;
 
-type ReceiptsKey = Extract<ParsedKey, { readonly kind: "receipts" }>;
+type ReceiptsKey = Pick<Receipt, "nodeId" | "runStartedAtMs" | "sequence">;
 
 /** What a value under `/receipts/` says; all of it is by the node and the run that its key names. */
 export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly Receipt[]> {
@@ -65,59 +57,20 @@ export class ReceiptShelf {
     this.#clock = clock;
   }
 
-  /**
-   * Each key is written once, so a repetition after a lost reply changes nothing; what it
-   * holds beyond the first writing goes under a key of its own.
-   */
+  /** The first receipt names the key, so a repetition after a lost reply changes nothing. */
   async record(receipts: readonly Receipt[], options: CallOptions): Promise<void> {
-    checkBatch(receipts, this.#reading.clusterId);
-    const { keys, logger } = this.#reading;
-    let rest = receipts;
-    let version = 0n;
-    for (let first = rest[0]; first !== undefined; first = rest[0]) {
-      const { nodeId, runStartedAtMs, sequence } = first;
-      const key = keys.receipts(nodeId, runStartedAtMs, sequence);
-      const stored = await this.#putOnce(key, version, rest, options);
-      if (stored === "written") return;
-      const place = { kind: "receipts", nodeId, runStartedAtMs, sequence } as const;
-      const read = stored === null ? null : readReceiptsValue(textOf(stored.value), place);
-      const own = rest;
-      const isOwn =
-        read?.ok === true && read.value.every((r, i) => r.signature === (own[i] ?? r).signature);
-      if (read?.ok === true && isOwn) {
-        const last = read.value.at(-1)?.sequence ?? sequence;
-        rest = rest.filter((receipt) => receipt.sequence > last);
-        version = 0n;
-      } else {
-        // Expired, or put in this node's place by somebody else.
-        version = BigInt(stored?.mod_revision ?? 0);
-        if (read !== null)
-          logger.warn("receipts in etcd that are not this node's are replaced", { etcdPath: key });
-      }
-    }
-  }
-
-  async #putOnce(
-    key: string,
-    version: bigint,
-    receipts: readonly Receipt[],
-    options: CallOptions,
-  ): Promise<IKeyValue | null | "written"> {
-    const value = JSON.stringify(receipts.map(receiptToJson));
+    const [first] = receipts;
+    if (first === undefined) return;
+    const { keys, clusterId } = this.#reading;
+    const value = JSON.stringify(receipts);
+    const isReadable = readReceiptsValue(value, first).ok && first.clusterId === clusterId;
+    assert(isReadable, "receipts of one write are few, in order, and of one run in this cluster");
+    const key = keys.receipts(first.nodeId, first.runStartedAtMs, first.sequence);
     for (let renewed = false; ; renewed = true) {
-      const lease = await this.#leaseInUse(options);
-      const request = {
-        compare: [unchanged(key, version)],
-        success: [put(key, value, lease.id)],
-        failure: [get(key)],
-      };
+      const txn = putOnce(key, value, (await this.#leaseInUse(options)).id);
       try {
-        const reply = await this.#hosts.once(
-          "receipts",
-          (client, call) => client.kv.txn(request, call),
-          options,
-        );
-        return reply.succeeded ? "written" : kvOf(reply.responses[0]);
+        await this.#hosts.once("receipts", (client, call) => client.kv.txn(txn, call), options);
+        return;
       } catch (error) {
         const failure = storeErrorOf(error, "receipts");
         if (renewed || failure.code !== "REFUSED") throw failure;
@@ -190,20 +143,4 @@ function newestFirst(a: Receipt, b: Receipt): number {
     b.issuedAtMs - a.issuedAtMs ||
     (a.nodeId === b.nodeId ? b.sequence - a.sequence : a.nodeId < b.nodeId ? -1 : 1)
   );
-}
-
-function checkBatch(receipts: readonly Receipt[], clusterId: string): void {
-  assert(
-    receipts.length <= LIMITS.receiptsPerWriteMax,
-    `at most ${LIMITS.receiptsPerWriteMax} receipts are written at once`,
-  );
-  const [first] = receipts;
-  let before = -1;
-  for (const receipt of receipts) {
-    assert(receipt.clusterId === clusterId, "receipts are of this cluster");
-    assert(receipt.nodeId === first?.nodeId, "receipts that are written at once are one node's");
-    assert(receipt.runStartedAtMs === first.runStartedAtMs, "and of one run of it");
-    assert(receipt.sequence > before, "receipts come in the order of their sequence numbers");
-    before = receipt.sequence;
-  }
 }

@@ -1,9 +1,7 @@
-import { parseNodeId, unwrap } from "@quorate/core";
-import type { Contradiction, TransactionRow, VoteRow } from "@quorate/ports";
+import type { TransactionRow, VoteRow } from "@quorate/ports";
 
-import { jsonParameter, oneOf, textOf, txIdOf } from "../row.ts";
+import { jsonParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
-import type { Revised } from "./revised.ts";
 
 /** SQL that says whether a row `n` of this etcd may follow the row `t` of an earlier one: what was decided stays so. */
 export const MAY_FOLLOW = `(
@@ -37,20 +35,13 @@ const NOTE_VOTES = `
   ORDER BY n.revision
   ON CONFLICT (kind, tx_id, node_id, found_md5) DO NOTHING`;
 
-const NEWEST = `
-  SELECT kind, tx_id, node_id, recorded::text AS recorded, found::text AS found
-  FROM history_contradiction ORDER BY id DESC LIMIT $1`;
-
 /** Keeps what the rows say otherwise than those of an earlier etcd, up to revision `offset`. Before the rows are recorded. */
 export async function noteContradictions(
   tx: Queries,
   offset: bigint,
-  rows: {
-    readonly transactions: readonly Revised<TransactionRow>[];
-    readonly votes: readonly Revised<VoteRow>[];
-  },
+  transactions: readonly TransactionRow[],
+  votes: readonly VoteRow[],
 ): Promise<void> {
-  const { transactions, votes } = rows;
   if (transactions.length > 0)
     await tx.query("noting contradictions", NOTE_TRANSACTIONS, [
       transactions.map(({ txId }) => txId),
@@ -69,21 +60,4 @@ export async function noteContradictions(
       votes.map(({ revision }) => revision),
       offset,
     ]);
-}
-
-export async function readContradictions(
-  queries: Queries,
-  limit: number,
-): Promise<readonly Contradiction[]> {
-  const rows = await queries.query("reading contradictions", NEWEST, [limit]);
-  return rows.map((row) => {
-    const kind = oneOf(row, "kind", ["transaction", "vote"]);
-    return {
-      kind,
-      txId: txIdOf(row, "tx_id"),
-      nodeId: kind === "vote" ? unwrap(parseNodeId(textOf(row, "node_id"))) : null,
-      recordedJson: textOf(row, "recorded"),
-      foundJson: textOf(row, "found"),
-    };
-  });
 }

@@ -1,10 +1,9 @@
 import type { HistoryLineage } from "@quorate/ports";
 
-import { bigintOf, bigintOrNull, numberOf, type Row, textOf } from "../row.ts";
+import { bigintOf, bigintOrNull, numberOf, textOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 
 const READ = `SELECT revision, revision_offset, restarts, lineage_id FROM projector_position`;
-const LOCK = `${READ} FOR UPDATE`;
 const MOVE = `UPDATE projector_position SET revision = $1, updated_at = now()`;
 const ADOPT = `UPDATE projector_position SET lineage_id = $1`;
 // History begins again where it had come to: what the other etcd brings is later than all of it.
@@ -14,7 +13,7 @@ const RESTART = `
     updated_at = now()`;
 const NOTE_RESTART = `
   INSERT INTO history_restart (from_lineage, to_lineage, revision_offset, reason)
-  VALUES ($1, $2, $3, $4)`;
+  SELECT lineage_id, $1, COALESCE(revision, 0), $2 FROM projector_position`;
 
 /** Where history stands. */
 export interface Position {
@@ -25,15 +24,19 @@ export interface Position {
   readonly lineage: HistoryLineage;
 }
 
-export async function readPosition(queries: Queries): Promise<Position> {
-  const [row = {}] = await queries.query("reading the position", READ);
-  return positionOf(row);
-}
-
-/** Reads the position and keeps every other projector from moving it until the transaction ends. */
-export async function lockPosition(tx: Queries): Promise<Position> {
-  const [row = {}] = await tx.query("locking the position", LOCK);
-  return positionOf(row);
+/** @param lock "FOR UPDATE" keeps every other projector from moving it until the transaction ends. */
+export async function readPosition(
+  queries: Queries,
+  lock: "" | "FOR UPDATE" = "",
+): Promise<Position> {
+  const [row = {}] = await queries.query("reading the position", `${READ} ${lock}`);
+  const stored = bigintOrNull(row, "revision");
+  const offset = bigintOf(row, "revision_offset");
+  const restarts = numberOf(row, "restarts");
+  const id = row["lineage_id"] === null ? null : textOf(row, "lineage_id");
+  // Right after a restart the stored revision is the last one of the etcd before.
+  const fresh = stored === null || (restarts > 0 && stored === offset);
+  return { revision: fresh ? null : stored - offset, offset, lineage: { id, restarts } };
 }
 
 /** @param revision as the tables count, with the offset */
@@ -44,29 +47,8 @@ export async function movePosition(tx: Queries, revision: bigint): Promise<void>
 /** Must hold the lock on the position. */
 export async function setLineage(
   tx: Queries,
-  from: Position,
-  next: { readonly id: string; readonly reason: string | null },
+  { id, reason }: { readonly id: string; readonly reason: string | null },
 ): Promise<void> {
-  if (next.reason === null) {
-    await tx.query("adopting a lineage", ADOPT, [next.id]);
-    return;
-  }
-  await tx.query("beginning a lineage", RESTART, [next.id]);
-  const { offset } = await readPosition(tx);
-  await tx.query("noting the restart of history", NOTE_RESTART, [
-    from.lineage.id,
-    next.id,
-    offset,
-    next.reason,
-  ]);
-}
-
-function positionOf(row: Row): Position {
-  const stored = bigintOrNull(row, "revision");
-  const offset = bigintOf(row, "revision_offset");
-  const restarts = numberOf(row, "restarts");
-  const id = row["lineage_id"] === null ? null : textOf(row, "lineage_id");
-  // Right after a restart the stored revision is the last one of the etcd before.
-  const fresh = stored === null || (restarts > 0 && stored === offset);
-  return { revision: fresh ? null : stored - offset, offset, lineage: { id, restarts } };
+  if (reason !== null) await tx.query("noting the restart of history", NOTE_RESTART, [id, reason]);
+  await tx.query("beginning a lineage", reason === null ? ADOPT : RESTART, [id]);
 }

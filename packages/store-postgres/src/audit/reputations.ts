@@ -1,6 +1,5 @@
 import {
   LIMITS,
-  type NodeId,
   type PeerId,
   type ReputationEvent,
   type ReputationState,
@@ -21,11 +20,8 @@ import {
   timeParameter,
 } from "../row.ts";
 import type { Queries } from "../session.ts";
-import type { Noticed } from "./noticed.ts";
 import type { Decided } from "./transactions.ts";
-import type { NewViolation } from "./violations.ts";
-
-const STATE = `r.peer_id, r.penalty, r.penalty_at, r.proven`;
+import type { NewViolation } from "./rows.ts";
 
 const PENALISED = `SELECT peer_id FROM node_reputation WHERE penalty > 0`;
 
@@ -38,8 +34,7 @@ const GOOD_VOTES = `
   WHERE v.peer_id = ANY($4::text[])`;
 
 const LOCK_STATES = `
-  SELECT ${STATE} FROM node_reputation r
-  WHERE r.peer_id = ANY($1::text[]) ORDER BY r.peer_id FOR UPDATE OF r`;
+  SELECT * FROM node_reputation WHERE peer_id = ANY($1::text[]) ORDER BY peer_id FOR UPDATE`;
 
 const WRITE_STATES = `
   INSERT INTO node_reputation AS r
@@ -55,106 +50,81 @@ const WRITE_STATES = `
     last_seen = CASE WHEN r.total_votes = 0 THEN LEAST(r.last_seen, excluded.last_seen)
       ELSE r.last_seen END`;
 
-const READ = `
-  SELECT ${STATE}, r.node_id, r.total_votes, r.violations_count, r.last_seen
-  FROM node_reputation r
-  ORDER BY r.reputation_score, r.peer_id LIMIT $1`;
+const READ = `SELECT * FROM node_reputation ORDER BY reputation_score, peer_id LIMIT $1`;
 
-/** What a batch brought that was not there before. */
-export interface News {
-  readonly violations: readonly NewViolation[];
-  readonly decided: readonly Decided[];
-}
-
-/** All that is new of one peer. */
-interface Dossier {
-  nodeId: NodeId | null;
-  noticedAtMs: number;
-  violations: number;
-  readonly steps: { readonly revision: bigint; readonly event: ReputationEvent }[];
+/** What changes one peer's score, and the revision that brought it. */
+interface Step {
+  readonly peerId: PeerId;
+  readonly revision: bigint;
+  readonly event: ReputationEvent;
 }
 
 /**
- * Folds news into the scores with core's rules, peer by peer in order of revision, and within
- * one revision violations before good conduct, so that it is the same however changes
- * are cut into batches.
+ * Folds what is new in a batch into the scores, with core's rules: in order of revision, and within
+ * one revision violations before good conduct. So it does not matter how batches are cut.
  */
-export async function foldReputations(tx: Queries, news: News): Promise<void> {
-  const dossiers = dossiersOf(news);
-  await addGoodConduct(tx, news.decided, dossiers);
-  if (dossiers.size === 0) return;
-  const peerIds = [...dossiers.keys()].sort();
+export async function foldReputations(
+  tx: Queries,
+  violations: readonly NewViolation[],
+  decided: readonly Decided[],
+): Promise<void> {
+  const penalties = violations
+    .filter(({ verified }) => verified)
+    .map(
+      ({ peerId, revision, type, detectedAtMs: atMs }): Step => ({
+        peerId,
+        revision,
+        event: { kind: "violation", type, atMs },
+      }),
+    );
+  // The sort is stable.
+  const steps = [...penalties, ...(await goodConduct(tx, decided, penalties))].sort((a, b) =>
+    Number(a.revision - b.revision),
+  );
+  const accused = Map.groupBy(violations, ({ peerId }) => peerId);
+  const peerIds = [...new Set([...accused.keys(), ...steps.map(({ peerId }) => peerId)])].sort();
+  if (peerIds.length === 0) return;
   const stored = await tx.query("locking reputations", LOCK_STATES, [peerIds]);
   const states = new Map(stored.map((row) => [peerIdOf(row, "peer_id"), stateOf(row)]));
-  const written = peerIds.map((peerId) => {
-    const dossier = dossiers.get(peerId) ?? freshDossier(0);
-    const folded = dossier.steps
-      // Stable: within a revision the order in which they were put in.
-      .toSorted((a, b) => (a.revision < b.revision ? -1 : a.revision > b.revision ? 1 : 0))
-      .reduce((state, { event }) => reputationAfter(state, event), states.get(peerId) ?? SPOTLESS);
-    return { peerId, dossier, state: folded };
-  });
+  for (const { peerId, event } of steps)
+    states.set(peerId, reputationAfter(states.get(peerId) ?? SPOTLESS, event));
+  const folded = peerIds.map((peerId) => states.get(peerId) ?? SPOTLESS);
+  const charges = peerIds.map((peerId) => accused.get(peerId) ?? []);
   await tx.query("recording reputations", WRITE_STATES, [
     peerIds,
-    written.map(({ dossier }) => dossier.nodeId),
-    written.map(({ state }) => scoreAt(state, state.penaltyAtMs)),
-    written.map(({ state }) => state.penalty),
-    written.map(({ state }) => timeParameter(state.penaltyAtMs)),
-    written.map(({ state }) => state.proven),
-    written.map(({ dossier }) => dossier.violations),
-    written.map(({ dossier }) => timeParameter(dossier.noticedAtMs)),
+    charges.map((rows) => rows.find(({ nodeId }) => nodeId !== null)?.nodeId ?? null),
+    folded.map((state) => scoreAt(state, state.penaltyAtMs)),
+    folded.map(({ penalty }) => penalty),
+    folded.map(({ penaltyAtMs }) => timeParameter(penaltyAtMs)),
+    folded.map(({ proven }) => proven),
+    charges.map((rows) => rows.filter(({ verified }) => verified).length),
+    // A peer without a new violation has votes, and they say when it was last seen.
+    charges.map((rows) => timeParameter(Math.min(...rows.map(({ detectedAtMs }) => detectedAtMs)))),
   ]);
-}
-
-function freshDossier(noticedAtMs: number): Dossier {
-  return { nodeId: null, noticedAtMs, violations: 0, steps: [] };
-}
-
-function dossiersOf({ violations }: News): Map<PeerId, Dossier> {
-  const dossiers = new Map<PeerId, Dossier>();
-  const open = ({ peerId, nodeId, noticedAtMs }: Noticed): Dossier => {
-    const dossier = dossiers.get(peerId) ?? freshDossier(noticedAtMs);
-    dossier.nodeId ??= nodeId;
-    dossier.noticedAtMs = Math.min(dossier.noticedAtMs, noticedAtMs);
-    dossiers.set(peerId, dossier);
-    return dossier;
-  };
-  for (const violation of violations) {
-    const dossier = open(violation);
-    if (!violation.verified) continue;
-    const { revision, type, noticedAtMs: atMs } = violation;
-    dossier.violations += 1;
-    dossier.steps.push({ revision, event: { kind: "violation", type, atMs } });
-  }
-  return dossiers;
 }
 
 /** Only peers that have something to be forgiven are looked up: mostly none. */
-async function addGoodConduct(
+async function goodConduct(
   tx: Queries,
   decided: readonly Decided[],
-  dossiers: Map<PeerId, Dossier>,
-): Promise<void> {
-  if (decided.length === 0) return;
+  penalties: readonly Step[],
+): Promise<readonly Step[]> {
+  if (decided.length === 0) return [];
   const penalised = await tx.query("looking for penalties", PENALISED);
-  const peerIds = new Set([
-    ...penalised.map((row) => peerIdOf(row, "peer_id")),
-    ...[...dossiers].filter(([, { steps }]) => steps.length > 0).map(([peerId]) => peerId),
-  ]);
-  if (peerIds.size === 0) return;
+  const peerIds = new Set(penalised.map((row) => peerIdOf(row, "peer_id")));
+  for (const { peerId } of penalties) peerIds.add(peerId);
+  if (peerIds.size === 0) return [];
   const votes = await tx.query("looking up good conduct", GOOD_VOTES, [
     decided.map(({ txId }) => txId),
     decided.map(({ value }) => value),
     decided.map(({ revision }) => revision),
     [...peerIds],
   ]);
-  for (const row of votes) {
-    const peerId = peerIdOf(row, "peer_id");
-    const dossier = dossiers.get(peerId) ?? freshDossier(0);
-    dossiers.set(peerId, dossier);
-    const revision = bigintOf(row, "revision");
-    dossier.steps.push({ revision, event: { kind: "good-conduct" } });
-  }
+  return votes.map((row) => ({
+    peerId: peerIdOf(row, "peer_id"),
+    revision: bigintOf(row, "revision"),
+    event: { kind: "good-conduct" },
+  }));
 }
 
 /** By peer id. */

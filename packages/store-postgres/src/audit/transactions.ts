@@ -4,7 +4,6 @@ import type { TransactionRow } from "@quorate/ports";
 import { bigintOf, bigintOrNull, booleanOf, jsonParameter, textOf, timeParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { MAY_FOLLOW } from "./contradictions.ts";
-import type { Revised } from "./revised.ts";
 
 const KNOWN = `
   SELECT tx_id, revision, decided_revision, status = 'ABORTED_BYZANTINE' AND revision <= $2 AS closed
@@ -44,7 +43,7 @@ export interface Decided {
  */
 export async function upsertTransactions(
   tx: Queries,
-  rows: readonly Revised<TransactionRow>[],
+  rows: readonly TransactionRow[],
   offset: bigint,
 ): Promise<readonly Decided[]> {
   if (rows.length === 0) return [];
@@ -64,13 +63,13 @@ export async function upsertTransactions(
   return [...decided.values()];
 }
 
-function isDecided<R extends TransactionRow>(row: R): row is R & { readonly value: Value } {
+function isDecided(row: TransactionRow): row is TransactionRow & Decided {
   return (row.status === "SUBMITTED" || row.status === "CONFIRMED") && row.value !== null;
 }
 
 async function newlyDecided(
   tx: Queries,
-  rows: readonly Revised<TransactionRow>[],
+  rows: readonly TransactionRow[],
   offset: bigint,
 ): Promise<ReadonlyMap<TxId, Decided>> {
   const candidates = rows.filter(isDecided);

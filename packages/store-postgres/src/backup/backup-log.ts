@@ -1,7 +1,7 @@
 import { type AbortOptions, StoreError } from "@quorate/ports";
 import type { Pool } from "pg";
 import { type TaskParameters, withConnection } from "../connect/one-connection.ts";
-import { type Row, textOf } from "../row.ts";
+import { numberOf } from "../row.ts";
 import { withSession } from "../session.ts";
 
 export interface BackupMade {
@@ -18,9 +18,7 @@ const RECORD = `
   INSERT INTO backup_made (taken_at, tool, directory, bytes)
   VALUES (now() - make_interval(secs => $1), $2, $3, $4)`;
 
-const LAST = `
-  SELECT extract(epoch FROM taken_at)::text AS taken_at FROM backup_made
-  ORDER BY taken_at DESC LIMIT 1`;
+const LAST = `SELECT COALESCE(extract(epoch FROM max(taken_at)), 0)::float8 AS at FROM backup_made`;
 
 /**
  * Keeps that a backup was made, where the submitters' metrics find it. Called once the backup bears its name; repeating
@@ -46,15 +44,10 @@ export async function recordBackup(
  * @throws StoreError
  */
 export async function lastBackupSeconds(pool: Pool, options: AbortOptions = {}): Promise<number> {
-  const rows = await withSession(pool, options, (session) =>
+  const [row = {}] = await withSession(pool, options, (session) =>
     session.query("reading when the last backup was made", LAST),
   );
-  const [last] = rows;
-  return last === undefined ? 0 : secondsOf(last);
-}
-
-function secondsOf(row: Row): number {
-  const seconds = Number(textOf(row, "taken_at"));
+  const seconds = numberOf(row, "at");
   if (Number.isFinite(seconds)) return seconds;
   throw new StoreError("CORRUPT", "a backup's time is not readable", { retryable: false });
 }

@@ -8,8 +8,9 @@ import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, getCACertificates } from "node:tls";
 
 import type { AbortOptions } from "@quorate/ports";
-import type { Connection, TaskParameters } from "../connect/one-connection.ts";
+import type { TaskParameters } from "../connect/one-connection.ts";
 import { connectionPlan } from "../connect/server.ts";
+import type { Session } from "../session.ts";
 import { refused } from "../store-error.ts";
 
 export interface ProgramParameters extends TaskParameters {
@@ -84,7 +85,7 @@ export async function requireProgram(
  * same user, with the same TLS checks. Arguments would show the password to every local user.
  */
 export async function withLibpqEnvironment<T>(
-  { client }: Connection,
+  { client }: Session,
   parameters: ProgramParameters,
   task: (env: NodeJS.ProcessEnv) => Promise<T>,
 ): Promise<T> {

@@ -1,15 +1,7 @@
 import type { AbortOptions, Logger } from "@quorate/ports";
-import type { PoolClient } from "pg";
 import { createPool, type PoolOptions } from "../pool.ts";
-import type { Row } from "../row.ts";
-import { type Queries, withClient } from "../session.ts";
-import { toStoreError } from "../store-error.ts";
+import { type Session, withSession } from "../session.ts";
 import type { PostgresServer } from "./server.ts";
-
-/** One connection of its own, for a task that a pool's usual timeouts do not fit. */
-export interface Connection extends Queries {
-  readonly client: PoolClient;
-}
 
 export interface TaskParameters extends PostgresServer, AbortOptions {
   readonly schema: string;
@@ -28,13 +20,13 @@ export const SILENT: Logger = {
 };
 
 /**
- * Gives a task a connection that works in one schema, and closes it in any case. An abort closes it too: the server
+ * Gives a task a connection of its own in one schema, and closes it in any case. An abort closes it too: the server
  * then rolls back. A statement may take as long as it needs, unless told otherwise.
  * @throws StoreError
  */
 export async function withConnection<T>(
   { url, security, schema, signal }: TaskParameters,
-  task: (connection: Connection) => Promise<T>,
+  task: (session: Session) => Promise<T>,
   options: Partial<PoolOptions> = {},
 ): Promise<T> {
   const pool = createPool({
@@ -50,16 +42,7 @@ export async function withConnection<T>(
     ...options,
   });
   try {
-    return await withClient(pool, { signal }, async (client) => {
-      const query: Queries["query"] = async (doing, text, values = []) => {
-        try {
-          return (await client.query<Row>(text, [...values])).rows;
-        } catch (error) {
-          throw toStoreError(error, doing);
-        }
-      };
-      return await task({ client, query });
-    });
+    return await withSession(pool, { signal }, task);
   } finally {
     await pool.end();
   }

@@ -31,19 +31,16 @@ export function connectionPlan({ url, security = {} }: PostgresServer): Connecti
   const [first = { host: undefined, port: undefined }, ...others] = address.hosts.map(
     ({ host, port }) => ({ host, port: port ?? undefined }),
   );
-  const user = security.user?.name ?? address.user;
-  const password = security.user?.password ?? address.password;
-  const ssl = tlsOptions(address, security);
   return {
     hosts: [first, ...others],
     config: {
-      ...(user === null ? {} : { user }),
+      user: security.user?.name ?? address.user ?? undefined,
       // Without one pg looks into PGPASSWORD and PGPASSFILE.
-      ...(password === null ? {} : { password }),
-      ...(address.database === null ? {} : { database: address.database }),
-      ...(address.options === null ? {} : { options: address.options }),
+      password: security.user?.password ?? address.password ?? undefined,
+      database: address.database ?? undefined,
+      options: address.options ?? undefined,
+      ssl: tlsOptions(address, security),
       ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
-      ...(ssl === undefined ? {} : { ssl }),
       ...(address.directTls ? { sslnegotiation: "direct" } : {}),
     },
   };

@@ -1,34 +1,18 @@
-import {
-  type NodeId,
-  type PeerId,
-  parseClusterId,
-  parseEpoch,
-  parseNodeId,
-  parsePeerId,
-  parseTxId,
-  parseValue,
-  REPUTATION,
-  type Receipt,
-  scoreAt,
-  type TxId,
-  toBase64,
-  unwrap,
-  type ViolationType,
-} from "@quorate/core";
-import type {
-  AuditBatch,
-  AuditLog,
-  BanRow,
-  ReceiptRow,
-  ReputationRow,
-  TransactionRow,
-  ViolationRow,
-  VoteRow,
-} from "@quorate/ports";
-import { StoreError } from "@quorate/ports";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { REPUTATION, scoreAt } from "@quorate/core";
+import { type AuditLog, type AuditRow, StoreError } from "@quorate/ports";
+import { beforeEach, describe, expect, test } from "vitest";
 
-import type { AuditRecords, Recorded, ReputationRecord } from "../database/memory-audit-log.ts";
+import {
+  ban,
+  EPOCH,
+  receipt,
+  START_MS,
+  transaction,
+  trustee,
+  violation,
+  vote,
+} from "../database/audit-rows.ts";
+import type { AuditRecords } from "../database/memory-audit-log.ts";
 
 /** One database, empty at first, as one test sees it. */
 export interface AuditLogWorld {
@@ -37,117 +21,6 @@ export interface AuditLogWorld {
   readonly other: AuditLog;
   /** All that is recorded; lists in any order. */
   records(): Promise<AuditRecords>;
-  close(): Promise<void>;
-}
-
-const NOW_MS = Date.parse("2026-01-01T00:00:00Z");
-const EPOCH = unwrap(parseEpoch(1));
-
-function peer(letter: string): PeerId {
-  return unwrap(parsePeerId(`12D3KooW${letter.repeat(44)}`));
-}
-
-function node(letter: string): NodeId {
-  return unwrap(parseNodeId(`node-${letter.toLowerCase()}`));
-}
-
-function tx(name: string): TxId {
-  return unwrap(parseTxId(name));
-}
-
-function vote(revision: bigint, txName: string, letter: string, value = 7n): Recorded<VoteRow> {
-  return {
-    kind: "vote",
-    txId: tx(txName),
-    nodeId: node(letter),
-    peerId: peer(letter),
-    epoch: EPOCH,
-    value: unwrap(parseValue(value)),
-    signature: Uint8Array.of(1, 2, 3, 255),
-    proofJson: '{"leaf":"AAEC","path":[]}',
-    issuedAtMs: NOW_MS + Number(revision),
-    revision,
-  };
-}
-
-function violation(
-  revision: bigint,
-  txName: string,
-  letter: string,
-  type: ViolationType,
-): Recorded<ViolationRow> {
-  return {
-    kind: "violation",
-    txId: tx(txName),
-    peerId: peer(letter),
-    nodeId: node(letter),
-    type,
-    grade: type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE" ? "PROOF" : "OPINION",
-    evidenceJson: '{"kind":"test"}',
-    detectedAtMs: NOW_MS + Number(revision),
-    verified: true,
-    revision,
-  };
-}
-
-function ban(
-  revision: bigint,
-  letter: string,
-  grade: BanRow["grade"],
-  reason = "MINORITY_VOTE",
-): Recorded<BanRow> {
-  return {
-    kind: "ban",
-    peerId: peer(letter),
-    nodeId: node(letter),
-    reason,
-    grade,
-    epoch: grade === "PROOF" ? null : unwrap(parseEpoch(Number(revision))),
-    bannedAtMs: NOW_MS + Number(revision),
-    evidenceJson: `{"of":"${letter}"}`,
-    revision,
-  };
-}
-
-function receipt(revision: bigint, letter: string, sequence: number): Recorded<ReceiptRow> {
-  const whole: Receipt = {
-    clusterId: unwrap(parseClusterId("contract")),
-    nodeId: node(letter),
-    peerId: peer(letter),
-    sequence,
-    runStartedAtMs: NOW_MS,
-    issuedAtMs: NOW_MS + sequence,
-    reason: "bad_signature",
-    count: 2,
-    firstAtMs: NOW_MS,
-    lastAtMs: NOW_MS + 1,
-    messageHash: toBase64(new Uint8Array(32)),
-    txId: tx("tx-a"),
-    voter: null,
-    author: peer("Z"),
-    forwarder: null,
-    signature: toBase64(new Uint8Array(64)),
-  };
-  return { kind: "receipt", receipt: whole, revision };
-}
-
-function transaction(
-  revision: bigint,
-  name: string,
-  status: string,
-  value = 2n ** 64n - 1n,
-): Recorded<TransactionRow> {
-  return {
-    kind: "transaction",
-    txId: tx(name),
-    status,
-    reason: null,
-    value: status === "PENDING" ? null : unwrap(parseValue(value)),
-    epoch: EPOCH,
-    openedAtMs: NOW_MS,
-    recordJson: `{"status":"${status}"}`,
-    revision,
-  };
 }
 
 /** The contract of AuditLog: to be run on each implementation. */
@@ -160,26 +33,18 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
       world = await makeWorld();
       log = world.log;
     });
-    afterEach(() => world.close());
 
-    async function append(...rows: AuditBatch["rows"]): Promise<void> {
+    async function append(...rows: readonly AuditRow[]): Promise<void> {
       const expected = await log.position();
       const revision = rows.reduce((most, row) => (row.revision > most ? row.revision : most), 0n);
       expect(await log.append(expected, { revision, rows })).toBe("appended");
     }
 
-    /** What the log says of a peer, and the score that core makes of it at a time after the last row. */
-    async function standing(
-      letter: string,
-      atMs: number = NOW_MS + 1_000,
-    ): Promise<ReputationRow & { readonly score: number }> {
-      const row = (await log.reputations()).find(({ peerId }) => peerId === peer(letter));
+    /** What the log says of a peer, with its score: by default as it was at the last penalty. */
+    async function reputation(letter: string, atMs?: number) {
+      const row = (await log.reputations()).find(({ peerId }) => peerId === trustee(letter).peerId);
       if (row === undefined) throw new Error(`nothing is known of ${letter}`);
-      return { ...row, score: scoreAt(row.state, atMs) };
-    }
-
-    async function reputation(letter: string): Promise<ReputationRecord | undefined> {
-      return (await world.records()).reputations.find(({ peerId }) => peerId === peer(letter));
+      return { ...row, score: scoreAt(row.state, atMs ?? row.state.penaltyAtMs) };
     }
 
     describe("position", () => {
@@ -275,18 +140,10 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
 
       test("that says the same again adds nothing and moves nothing back", async () => {
         for (const row of before) await append(row);
-        const { votes, transactions, bans } = await world.records();
-        const peers = () => Promise.all(["A", "B", "C"].map((letter) => reputation(letter)));
-        const known = await peers();
+        const known = [await world.records(), await log.reputations()];
         await restart();
-        const again = before.filter(({ revision }) => revision < 4n);
-        for (const row of again)
-          expect(
-            await log.append(await log.position(), { revision: row.revision, rows: [row] }),
-          ).toBe("appended");
-        expect(await world.records()).toMatchObject({ votes, transactions, bans });
-        expect(await peers()).toEqual(known);
-        expect(await log.contradictions(10)).toEqual([]);
+        for (const row of before) if (row.revision < 4n) await append(row);
+        expect([await world.records(), await log.reputations()]).toEqual(known);
       });
 
       test("what it decides later is recorded, with smaller revisions than before", async () => {
@@ -307,29 +164,12 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         expect((await world.records()).transactions[0]).toMatchObject({ status: "COLLECTING" });
       });
 
-      test("a decision that it makes otherwise changes nothing and is kept as a contradiction, once", async () => {
+      test("a decision or a vote that it has otherwise changes nothing", async () => {
         await append(...before);
+        const known = await world.records();
         await restart();
-        await append(transaction(3n, "tx-a", "ABORTED_BYZANTINE", 7n));
-        await append(transaction(3n, "tx-a", "ABORTED_BYZANTINE", 7n));
-        expect((await world.records()).transactions[0]).toMatchObject({ status: "CONFIRMED" });
-        const found = await log.contradictions(10);
-        expect(found).toMatchObject([{ kind: "transaction", txId: "tx-a", nodeId: null }]);
-        expect(JSON.parse(found[0]?.recordedJson ?? "")).toMatchObject({ status: "CONFIRMED" });
-        expect(JSON.parse(found[0]?.foundJson ?? "")).toMatchObject({
-          status: "ABORTED_BYZANTINE",
-        });
-      });
-
-      test("another vote of the same trustee is kept beside the first, as proof", async () => {
-        await append(vote(4n, "tx-a", "C"));
-        await restart();
-        const other = { ...vote(2n, "tx-a", "C", 8n), proofJson: '{"leaf":"other"}' };
-        await append(other);
-        expect((await world.records()).votes).toMatchObject([{ value: 7n }]);
-        const [found] = await log.contradictions(10);
-        expect(found).toMatchObject({ kind: "vote", txId: "tx-a", nodeId: "node-c" });
-        expect(JSON.parse(found?.foundJson ?? "")).toEqual({ leaf: "other" });
+        await append(vote(2n, "tx-a", "C", 8n), transaction(3n, "tx-a", "ABORTED_BYZANTINE", 7n));
+        expect(await world.records()).toEqual(known);
       });
 
       test("rows of a partial batch are recorded and the position stays", async () => {
@@ -342,29 +182,17 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
     });
 
     describe("rows", () => {
-      test("each kind is recorded as given", async () => {
-        const rows = [
-          vote(1n, "tx-a", "A", 2n ** 64n - 1n),
-          violation(2n, "tx-a", "B", "DOUBLE_VOTING"),
-          ban(2n, "B", "PROOF"),
-          transaction(3n, "tx-a", "THRESHOLD_REACHED"),
-          receipt(5n, "A", 0),
-        ] as const;
-        await append(...rows);
-        const records = await world.records();
-        expect(records.votes).toEqual([rows[0]]);
-        expect(records.violations).toEqual([rows[1]]);
-        expect(records.bans).toEqual([rows[2]]);
-        expect(records.transactions).toEqual([rows[3]]);
-        expect(records.receipts).toEqual([rows[4]]);
-      });
-
-      test("a peer that is no trustee has no node id", async () => {
-        const outsider = { ...violation(1n, "tx-a", "C", "INVALID_SIGNATURE"), nodeId: null };
-        await append(outsider, { ...ban(1n, "C", "PROOF"), nodeId: null });
-        const records = await world.records();
-        expect(records.violations[0]?.nodeId).toBeNull();
-        expect(records.bans[0]?.nodeId).toBeNull();
+      test("each kind is recorded as given, also of a peer that is no trustee", async () => {
+        const outsider = { ...violation(2n, "tx-a", "C", "INVALID_SIGNATURE"), nodeId: null };
+        const records = {
+          votes: [vote(1n, "tx-a", "A", 2n ** 64n - 1n)],
+          violations: [violation(1n, "tx-a", "B", "DOUBLE_VOTING"), outsider],
+          bans: [ban(1n, "B", "PROOF"), { ...ban(2n, "C", "OPINION"), nodeId: null }],
+          transactions: [transaction(3n, "tx-a", "THRESHOLD_REACHED")],
+          receipts: [receipt(5n, "A", 0), receipt(5n, "A", 1), receipt(5n, "B", 0)],
+        };
+        await append(...Object.values(records).flat());
+        expect(await world.records()).toEqual(records);
       });
 
       test("rows that come again, as after a snapshot, add nothing", async () => {
@@ -399,50 +227,19 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
       test("a transaction stands at its newest revision, in whatever order they come", async () => {
         await append(transaction(1n, "tx-a", "PENDING"), transaction(4n, "tx-a", "CONFIRMED"));
         await append(transaction(4n, "tx-b", "PENDING"));
-        await log.append(4n, {
-          revision: 6n,
-          rows: [
-            transaction(2n, "tx-a", "THRESHOLD_REACHED"),
-            transaction(6n, "tx-b", "CONFIRMED"),
-          ],
-        });
-        const { transactions } = await world.records();
-        const statuses = new Map(transactions.map(({ txId, status }) => [txId, status]));
-        expect(statuses.get(tx("tx-a"))).toBe("CONFIRMED");
-        expect(statuses.get(tx("tx-b"))).toBe("CONFIRMED");
-        expect(transactions).toHaveLength(2);
+        await append(transaction(2n, "tx-a", "COLLECTING"), transaction(6n, "tx-b", "CONFIRMED"));
+        expect((await world.records()).transactions).toEqual([
+          transaction(4n, "tx-a", "CONFIRMED"),
+          transaction(6n, "tx-b", "CONFIRMED"),
+        ]);
       });
 
       test("a ban gives way only to one that lasts longer", async () => {
         await append(ban(1n, "A", "OPINION"), ban(1n, "B", "OPINION"));
-        await append(ban(2n, "A", "PROOF", "DOUBLE_VOTING"), ban(2n, "B", "OPINION", "again"));
+        const longer = [ban(2n, "A", "PROOF"), { ...ban(2n, "B", "OPINION"), reason: "again" }];
+        await append(...longer);
         await append(ban(3n, "A", "OPINION"), { ...ban(3n, "B", "OPINION"), epoch: EPOCH });
-        const { bans } = await world.records();
-        const reasons = new Map(bans.map(({ peerId, reason }) => [peerId, reason]));
-        expect(reasons.get(peer("A"))).toBe("DOUBLE_VOTING");
-        expect(reasons.get(peer("B"))).toBe("again");
-      });
-    });
-
-    describe("receipts", () => {
-      test("are unique by node, run and sequence", async () => {
-        await append(receipt(1n, "A", 0), receipt(1n, "A", 1), receipt(1n, "B", 0));
-        await append(receipt(2n, "A", 0));
-        expect((await world.records()).receipts).toHaveLength(3);
-      });
-
-      test("are read page by page, the last recorded first, none twice and none left out", async () => {
-        const all = Array.from({ length: 5 }, (_, i) => receipt(BigInt(i + 1), "A", i));
-        await append(...all);
-        const read: Receipt[] = [];
-        let before: string | null = null;
-        do {
-          const page = await log.receipts({ before, limit: 2 });
-          expect(page.receipts.length).toBeLessThanOrEqual(2);
-          read.push(...page.receipts);
-          before = page.next;
-        } while (before !== null);
-        expect(read).toEqual(all.map((row) => row.receipt).reverse());
+        expect((await world.records()).bans).toEqual(longer);
       });
     });
 
@@ -456,12 +253,10 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         );
         const records = await world.records();
         const counts = Object.values(records).map((list) => list.length);
-        // Votes, violations, bans, receipts, transactions, reputations.
-        expect(counts).toEqual([1, 1, 1, 0, 0, 1]);
-        const { path } = JSON.parse(records.violations[0]?.evidenceJson ?? "{}") as {
-          path: string;
-        };
-        expect(path).toBe("C:\\u0000");
+        // Votes, violations, bans, receipts, transactions.
+        expect(counts).toEqual([1, 1, 1, 0, 0]);
+        expect(await reputation("A")).toMatchObject({ totalVotes: 1, violationsCount: 1 });
+        expect(JSON.parse(records.violations[0]?.evidenceJson ?? "").path).toBe("C:\\u0000");
       });
     });
 
@@ -470,11 +265,12 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         await append(vote(3n, "tx-b", "A"), vote(1n, "tx-a", "A"), vote(2n, "tx-a", "B"));
         await append(vote(4n, "tx-c", "A"));
         expect(await reputation("A")).toEqual({
-          peerId: peer("A"),
+          ...trustee("A"),
+          state: { penalty: 0, penaltyAtMs: 0, proven: false },
           score: 1,
           totalVotes: 3,
           violationsCount: 0,
-          lastSeenMs: NOW_MS + 4,
+          lastSeenMs: START_MS + 4,
         });
       });
 
@@ -492,8 +288,8 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           violation(1n, "tx-a", "B", "MINORITY_VOTE"),
           ban(1n, "B", "OPINION"),
         );
-        expect((await reputation("A"))?.score).toBeCloseTo(0.5);
-        expect((await reputation("B"))?.score).toBeCloseTo(0.5);
+        expect((await reputation("A")).score).toBeCloseTo(0.5);
+        expect((await reputation("B")).score).toBeCloseTo(0.5);
       });
 
       test("each silence takes a tenth, and never more than there is", async () => {
@@ -501,7 +297,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           violation(BigInt(index + 1), `tx-${index}`, "A", "SILENT_FAILURE"),
         );
         await append(...silences.slice(0, 3));
-        expect((await reputation("A"))?.score).toBeCloseTo(0.7);
+        expect((await reputation("A")).score).toBeCloseTo(0.7);
         await append(...silences.slice(3));
         expect(await reputation("A")).toMatchObject({ score: 0, violationsCount: 12 });
       });
@@ -520,8 +316,8 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
         await append(...rowsOf("B").slice(2, 3), vote(6n, "tx-z", "B"));
         await append(...rowsOf("B").slice(3), vote(7n, "tx-y", "A"));
         // (1 - 0.1) / 2 = 0.45; - 0.1 - 0.1 = 0.25; / 2 = 0.125.
-        expect((await reputation("A"))?.score).toBeCloseTo(0.125, 6);
-        expect((await reputation("B"))?.score).toBe((await reputation("A"))?.score);
+        expect((await reputation("A")).score).toBeCloseTo(0.125, 6);
+        expect((await reputation("B")).score).toBe((await reputation("A")).score);
       });
 
       test("a score that reached zero by silence recovers with time, one by proof never", async () => {
@@ -531,9 +327,9 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           ),
           violation(1n, "tx-a", "B", "DOUBLE_VOTING"),
         );
-        const laterMs = NOW_MS + REPUTATION.halfLifeMs;
-        expect((await standing("A", laterMs)).score).toBeCloseTo(0.5, 3);
-        expect((await standing("B", 100 * laterMs)).score).toBe(0);
+        const laterMs = START_MS + REPUTATION.halfLifeMs;
+        expect((await reputation("A", laterMs)).score).toBeCloseTo(0.5, 3);
+        expect((await reputation("B", 100 * laterMs)).score).toBe(0);
       });
 
       test("what is not supported lowers nobody's score", async () => {
@@ -542,7 +338,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           verified: false,
         }));
         await append(...forged);
-        expect(await standing("A")).toMatchObject({ score: 1, violationsCount: 0 });
+        expect(await reputation("A")).toMatchObject({ score: 1, violationsCount: 0 });
         expect((await world.records()).violations).toHaveLength(2);
       });
 
@@ -573,11 +369,11 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
       test("an aborted transaction makes up for nothing", async () => {
         await append(violation(1n, "tx-z", "A", "MINORITY_VOTE"), vote(2n, "tx-a", "A", 7n));
         await append(transaction(3n, "tx-a", "ABORTED_BYZANTINE", 7n));
-        expect((await standing("A")).state.penalty).toBe(0.5);
+        expect((await reputation("A")).state.penalty).toBe(0.5);
       });
 
       test("how any history is cut into batches changes no state at all", async () => {
-        const rowsOf = (letter: string): AuditBatch["rows"] => [
+        const rowsOf = (letter: string): readonly AuditRow[] => [
           violation(1n, `${letter}-1`, letter, "SILENT_FAILURE"),
           vote(2n, `${letter}-2`, letter, 7n),
           transaction(3n, `${letter}-2`, "SUBMITTED", 7n),
@@ -588,7 +384,7 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
           transaction(6n, `${letter}-4`, "CONFIRMED", 7n),
           violation(7n, `${letter}-6`, letter, "SILENT_FAILURE"),
         ];
-        const until = (rows: AuditBatch["rows"], from: bigint, to: bigint) =>
+        const until = (rows: readonly AuditRow[], from: bigint, to: bigint) =>
           rows.filter(({ revision }) => revision > from && revision <= to);
         // B's rows come one revision at a time, C's in two batches, A's all at once (in the last).
         for (let revision = 1n; revision <= 7n; revision++)
@@ -608,38 +404,24 @@ export function auditLogContract(name: string, makeWorld: () => Promise<AuditLog
       test("when a peer was last seen does not depend on how changes are cut either", async () => {
         const old = (letter: string) => ({
           ...vote(3n, `${letter}-v`, letter),
-          issuedAtMs: NOW_MS - 9,
+          issuedAtMs: START_MS - 9,
         });
         const rowsOf = (letter: string) => [
           violation(2n, `${letter}-b`, letter, "SILENT_FAILURE"),
-          { ...violation(2n, `${letter}-a`, letter, "SILENT_FAILURE"), detectedAtMs: NOW_MS - 5 },
+          { ...violation(2n, `${letter}-a`, letter, "SILENT_FAILURE"), detectedAtMs: START_MS - 5 },
         ];
         await append(...rowsOf("A"), old("A"), ...rowsOf("C"));
         for (const row of [...rowsOf("B"), old("B"), ...rowsOf("D")])
           await log.append(await log.position(), { revision: 9n, rows: [row] });
-        const seen = (await log.reputations()).map(({ lastSeenMs }) => lastSeenMs - NOW_MS);
+        const seen = (await log.reputations()).map(({ lastSeenMs }) => lastSeenMs - START_MS);
         expect(seen).toEqual([-9, -9, -5, -5]);
       });
 
-      test("rows tell who it is, and what is known of them", async () => {
-        await append(vote(3n, "tx-b", "B"), violation(4n, "tx-c", "A", "SILENT_FAILURE"));
+      test("a peer that never voted was last seen at its violation", async () => {
+        await append(violation(4n, "tx-c", "A", "SILENT_FAILURE"));
+        const state = { penalty: 0.1, penaltyAtMs: START_MS + 4, proven: false };
         expect(await log.reputations()).toEqual([
-          {
-            peerId: peer("A"),
-            nodeId: node("A"),
-            state: { penalty: 0.1, penaltyAtMs: NOW_MS + 4, proven: false },
-            totalVotes: 0,
-            violationsCount: 1,
-            lastSeenMs: NOW_MS + 4,
-          },
-          {
-            peerId: peer("B"),
-            nodeId: node("B"),
-            state: { penalty: 0, penaltyAtMs: 0, proven: false },
-            totalVotes: 1,
-            violationsCount: 0,
-            lastSeenMs: NOW_MS + 3,
-          },
+          { ...trustee("A"), state, totalVotes: 0, violationsCount: 1, lastSeenMs: START_MS + 4 },
         ]);
       });
     });

@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
 import type { PurgeLevel, RetentionStore } from "@quorate/ports";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import { txIdOf } from "../builders.ts";
 
 /** One history, empty at first, as one test sees it. Whatever is told of it happens now. */
@@ -25,7 +25,6 @@ export interface RetentionWorld {
     readonly votes: readonly TxId[];
     readonly archivedVotes: readonly TxId[];
   }>;
-  close(): Promise<void>;
 }
 
 const HOUR_MS = 3_600_000;
@@ -37,7 +36,6 @@ export function retentionContract(name: string, makeWorld: () => Promise<Retenti
     beforeEach(async () => {
       world = await makeWorld();
     });
-    afterEach(() => world.close());
 
     const confirmed = async (txId: TxId): Promise<void> => {
       await world.submission(txId, "confirmed");

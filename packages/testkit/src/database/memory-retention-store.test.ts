@@ -1,9 +1,9 @@
 import { retentionContract } from "../contracts/retention.contract.ts";
-import { createMemoryRetentionStore } from "./memory-retention-store.ts";
+import { MemoryRetentionStore } from "./memory-retention-store.ts";
 
 retentionContract("memory", async () => {
   let nowMs = 1_000;
-  const store = createMemoryRetentionStore({ clock: { nowMs: () => ++nowMs } });
+  const store = new MemoryRetentionStore({ nowMs: () => ++nowMs });
   return {
     store,
     other: store,
@@ -22,6 +22,5 @@ retentionContract("memory", async () => {
       const { active, archived, votes, archivedVotes } = store;
       return { active, archived, votes, archivedVotes };
     },
-    close: async () => {},
   };
 });

@@ -1,82 +1,28 @@
 import type { TxId } from "@quorate/core";
-import type {
-  AbortOptions,
-  Clock,
-  Overdue,
-  PurgeablePage,
-  PurgeLevel,
-  RetentionStore,
-} from "@quorate/ports";
+import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/ports";
+
+type Query<Name extends keyof RetentionStore> = Parameters<RetentionStore[Name]>[0];
 
 interface Settled {
   readonly status: "CONFIRMED" | "ABORTED_BYZANTINE";
-  readonly settledAtMs: number;
+  readonly atMs: number;
   purged: PurgeLevel | null;
 }
 
-export interface MemorySubmissionRow {
-  readonly txId: TxId;
-  /** Null while it is not confirmed. */
-  readonly confirmedAtMs: number | null;
-}
-
-/** What history is told of, and what it holds: for tests, which play the projector and the submitter. */
-export interface MemoryRetentionStore extends RetentionStore {
-  open(txId: TxId, epoch: number, atMs: number): void;
-  settle(txId: TxId, status: Settled["status"], atMs: number): void;
-  submit(row: MemorySubmissionRow): void;
-  recordVote(txId: TxId, atMs: number): void;
-  purgedOf(txId: TxId): PurgeLevel | null;
-  readonly active: readonly TxId[];
-  readonly archived: readonly TxId[];
-  readonly votes: readonly TxId[];
-  readonly archivedVotes: readonly TxId[];
-}
-
-export interface MemoryRetentionStoreOptions {
-  /** The store's own, which tells how old what is. */
-  readonly clock: Pick<Clock, "nowMs">;
-  /** Faults: `before` may throw (nothing has happened), `after` may throw (it has, and the reply is lost). */
-  readonly faults?: {
-    readonly before?: (operation: keyof RetentionStore) => void;
-    readonly after?: (operation: keyof RetentionStore) => void;
-  };
-}
-
-/** A RetentionStore in memory, with the semantics of the one in PostgreSQL. */
-export function createMemoryRetentionStore(
-  options: MemoryRetentionStoreOptions,
-): MemoryRetentionStore {
-  return new Memory(options);
-}
-
-class Memory implements MemoryRetentionStore {
-  readonly #options: MemoryRetentionStoreOptions;
+/** A RetentionStore in memory. Tests play the projector and the submitter, by the first methods. */
+export class MemoryRetentionStore implements RetentionStore {
+  readonly archived: TxId[] = [];
+  readonly archivedVotes: TxId[] = [];
+  readonly #clock: Pick<Clock, "nowMs">;
   readonly #settled = new Map<TxId, Settled>();
   readonly #waiting = new Map<TxId, { readonly epoch: number; readonly atMs: number }>();
+  /** When each was confirmed; null while it is not. */
   readonly #active = new Map<TxId, number | null>();
-  readonly #archived = new Set<TxId>();
   #votes: { readonly txId: TxId; readonly atMs: number }[] = [];
-  readonly #archivedVotes: TxId[] = [];
 
-  constructor(options: MemoryRetentionStoreOptions) {
-    this.#options = options;
-  }
-
-  get active(): readonly TxId[] {
-    return [...this.#active.keys()];
-  }
-
-  get archived(): readonly TxId[] {
-    return [...this.#archived];
-  }
-
-  get votes(): readonly TxId[] {
-    return this.#votes.map(({ txId }) => txId);
-  }
-
-  get archivedVotes(): readonly TxId[] {
-    return [...this.#archivedVotes];
+  /** @param clock the store's own, which tells all ages */
+  constructor(clock: Pick<Clock, "nowMs">) {
+    this.#clock = clock;
   }
 
   open(txId: TxId, epoch: number, atMs: number): void {
@@ -85,12 +31,11 @@ class Memory implements MemoryRetentionStore {
 
   settle(txId: TxId, status: Settled["status"], atMs: number): void {
     this.#waiting.delete(txId);
-    if (!this.#settled.has(txId))
-      this.#settled.set(txId, { status, settledAtMs: atMs, purged: null });
+    if (!this.#settled.has(txId)) this.#settled.set(txId, { status, atMs, purged: null });
   }
 
-  submit({ txId, confirmedAtMs }: MemorySubmissionRow): void {
-    this.#active.set(txId, confirmedAtMs);
+  submit(row: { readonly txId: TxId; readonly confirmedAtMs: number | null }): void {
+    this.#active.set(row.txId, row.confirmedAtMs);
   }
 
   recordVote(txId: TxId, atMs: number): void {
@@ -101,119 +46,76 @@ class Memory implements MemoryRetentionStore {
     return this.#settled.get(txId)?.purged ?? null;
   }
 
-  purgeable(
-    query: Parameters<RetentionStore["purgeable"]>[0],
-    options: AbortOptions = {},
-  ): Promise<PurgeablePage> {
-    return this.#call("purgeable", options, () => {
-      const { level, settledForMs, after, limit } = query;
-      const beforeMs = this.#options.clock.nowMs() - settledForMs;
-      const place = ([txId, { settledAtMs }]: readonly [TxId, Settled]): string =>
-        `${String(settledAtMs).padStart(16, "0")} ${txId}`;
-      const rest = [...this.#settled]
-        .filter(([txId, row]) => row.settledAtMs < beforeMs && this.#isFinal(txId, row))
-        .filter(([, row]) => (level === "votes" ? row.purged === null : row.purged !== "all"))
-        .map((entry) => [place(entry), entry[0]] as const)
-        .filter(([at]) => after === null || at > after)
-        .sort(([a], [b]) => (a < b ? -1 : 1));
-      const page = rest.slice(0, limit);
-      return {
-        txIds: page.map(([, txId]) => txId),
-        next: rest.length > limit ? (page.at(-1)?.[0] ?? null) : null,
-      };
-    });
+  get active(): readonly TxId[] {
+    return [...this.#active.keys()];
   }
 
-  notePurged(txIds: readonly TxId[], level: PurgeLevel, options: AbortOptions = {}): Promise<void> {
-    return this.#call("notePurged", options, () => {
-      for (const txId of txIds) {
-        const row = this.#settled.get(txId);
-        if (row !== undefined && row.purged !== "all") row.purged = level;
-      }
-    });
+  get votes(): readonly TxId[] {
+    return this.#votes.map(({ txId }) => txId);
   }
 
-  overdue(
-    query: Parameters<RetentionStore["overdue"]>[0],
-    options: AbortOptions = {},
-  ): Promise<readonly TxId[]> {
-    return this.#call("overdue", options, () => {
-      const rest = this.#overdue(query).filter((txId) => txId > (query.after ?? ""));
-      return rest.sort().slice(0, query.limit);
-    });
+  async purgeable({ level, settledForMs, after, limit }: Query<"purgeable">) {
+    const beforeMs = this.#clock.nowMs() - settledForMs;
+    const rest = [...this.#settled]
+      .filter(([txId, row]) => row.atMs < beforeMs && this.#isFinal(txId, row))
+      .filter(([, row]) => (level === "votes" ? row.purged === null : row.purged !== "all"))
+      .map(([txId, { atMs }]) => ({ txId, place: `${String(atMs).padStart(16, "0")} ${txId}` }))
+      .filter(({ place }) => place > (after ?? ""))
+      .sort((a, b) => (a.place < b.place ? -1 : 1));
+    const next = rest.length > limit ? (rest[limit - 1]?.place ?? null) : null;
+    return { txIds: rest.slice(0, limit).map(({ txId }) => txId), next };
   }
 
-  noteDropped(txIds: readonly TxId[], due: Overdue, options: AbortOptions = {}): Promise<void> {
-    return this.#call("noteDropped", options, () => {
-      for (const txId of this.#overdue(due)) if (txIds.includes(txId)) this.#waiting.delete(txId);
-    });
+  async notePurged(txIds: readonly TxId[], level: PurgeLevel) {
+    for (const row of txIds.map((txId) => this.#settled.get(txId)))
+      if (row !== undefined && row.purged !== "all") row.purged = level;
+  }
+
+  async overdue(query: Query<"overdue">) {
+    const rest = this.#overdue(query).filter((txId) => txId > (query.after ?? ""));
+    return rest.sort().slice(0, query.limit);
+  }
+
+  async noteDropped(txIds: readonly TxId[], due: Overdue) {
+    for (const txId of this.#overdue(due)) if (txIds.includes(txId)) this.#waiting.delete(txId);
+  }
+
+  async archiveSubmissions({ confirmedForMs, limit }: Query<"archiveSubmissions">) {
+    const confirmed = [...this.#active].flatMap(([txId, atMs]) =>
+      atMs === null ? [] : { txId, atMs },
+    );
+    const old = this.#oldest(confirmed, confirmedForMs, limit).map(({ txId }) => txId);
+    for (const txId of old) this.#active.delete(txId);
+    this.archived.push(...old);
+    return old.length;
+  }
+
+  async retireVotes({ recordedForMs, limit, to }: Query<"retireVotes">) {
+    const old = this.#oldest(this.#votes, recordedForMs, limit);
+    this.#votes = this.#votes.filter((vote) => !old.includes(vote));
+    if (to === "archive") this.archivedVotes.push(...old.map(({ txId }) => txId));
+    return old.length;
+  }
+
+  async submissionCounts() {
+    return { active: this.#active.size, archived: this.archived.length };
+  }
+
+  #oldest<Row extends { readonly atMs: number }>(rows: Row[], ageMs: number, limit: number): Row[] {
+    const beforeMs = this.#clock.nowMs() - ageMs;
+    const old = rows.filter(({ atMs }) => atMs < beforeMs);
+    return old.sort((a, b) => a.atMs - b.atMs).slice(0, limit);
   }
 
   #overdue({ waitingForMs, beforeEpoch }: Overdue): readonly TxId[] {
-    const beforeMs = this.#options.clock.nowMs() - waitingForMs;
+    const beforeMs = this.#clock.nowMs() - waitingForMs;
     return [...this.#waiting].flatMap(([txId, { epoch, atMs }]) =>
       atMs < beforeMs || epoch < beforeEpoch ? [txId] : [],
     );
   }
 
-  archiveSubmissions(
-    { confirmedForMs, limit }: Parameters<RetentionStore["archiveSubmissions"]>[0],
-    options: AbortOptions = {},
-  ): Promise<number> {
-    return this.#call("archiveSubmissions", options, () => {
-      const beforeMs = this.#options.clock.nowMs() - confirmedForMs;
-      const old = [...this.#active]
-        .filter(([, atMs]) => atMs !== null && atMs < beforeMs)
-        .sort(([, a], [, b]) => (a ?? 0) - (b ?? 0))
-        .slice(0, limit);
-      for (const [txId] of old) {
-        this.#active.delete(txId);
-        this.#archived.add(txId);
-      }
-      return old.length;
-    });
-  }
-
-  retireVotes(
-    { recordedForMs, limit, to }: Parameters<RetentionStore["retireVotes"]>[0],
-    options: AbortOptions = {},
-  ): Promise<number> {
-    return this.#call("retireVotes", options, () => {
-      const beforeMs = this.#options.clock.nowMs() - recordedForMs;
-      const old = this.#votes
-        .filter(({ atMs }) => atMs < beforeMs)
-        .sort((a, b) => a.atMs - b.atMs)
-        .slice(0, limit);
-      this.#votes = this.#votes.filter((vote) => !old.includes(vote));
-      if (to === "archive") this.#archivedVotes.push(...old.map(({ txId }) => txId));
-      return old.length;
-    });
-  }
-
-  submissionCounts(
-    options: AbortOptions = {},
-  ): Promise<{ readonly active: number; readonly archived: number }> {
-    return this.#call("submissionCounts", options, () => ({
-      active: this.#active.size,
-      archived: this.#archived.size,
-    }));
-  }
-
   #isFinal(txId: TxId, { status }: Settled): boolean {
-    const confirmed = (this.#active.get(txId) ?? null) !== null || this.#archived.has(txId);
+    const confirmed = (this.#active.get(txId) ?? null) !== null || this.archived.includes(txId);
     return status === "CONFIRMED" ? confirmed : !confirmed && !this.#active.has(txId);
-  }
-
-  async #call<T>(
-    operation: keyof RetentionStore,
-    { signal }: AbortOptions,
-    effect: () => T,
-  ): Promise<T> {
-    signal?.throwIfAborted();
-    await Promise.resolve();
-    this.#options.faults?.before?.(operation);
-    const result = effect();
-    this.#options.faults?.after?.(operation);
-    return result;
   }
 }

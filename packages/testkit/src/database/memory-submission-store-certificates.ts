@@ -4,19 +4,7 @@ import type { SubmissionStore } from "@quorate/ports";
 import { certifiedBatchOf, type SubmissionTables } from "./memory-submission-store-tables.ts";
 
 /** What trustees have signed, and what nobody may queue any more. */
-export function certificateCalls(
-  tables: SubmissionTables,
-): Pick<
-  SubmissionStore,
-  | "certify"
-  | "peekCertified"
-  | "uncertify"
-  | "certificateOf"
-  | "abort"
-  | "abortedAmong"
-  | "knownAmong"
-  | "peekAborted"
-> {
+export function certificateCalls(tables: SubmissionTables) {
   return {
     certify: (lease, certificate, options = {}) =>
       tables.fenced("certify", lease, options, () => {
@@ -90,7 +78,7 @@ export function certificateCalls(
           .slice(0, limit)
           .map(([txId]) => txId),
       ),
-  };
+  } satisfies Partial<SubmissionStore>;
 }
 
 function keepAbort(tables: SubmissionTables, txId: TxId, reason: string): void {

@@ -4,19 +4,7 @@ import type { SubmissionStore } from "@quorate/ports";
 import { refused, type SubmissionTables, senderKey } from "./memory-submission-store-tables.ts";
 
 /** Leadership, and what a person does. */
-export function operatorCalls(
-  tables: SubmissionTables,
-): Pick<
-  SubmissionStore,
-  | "becomeLeader"
-  | "isLeader"
-  | "raiseFloor"
-  | "lowerNonce"
-  | "senderState"
-  | "freeze"
-  | "unfreeze"
-  | "release"
-> {
+export function operatorCalls(tables: SubmissionTables) {
   return {
     becomeLeader: (sender, nextNonceFloor, options = {}) =>
       tables.run("becomeLeader", options, () => {
@@ -99,7 +87,7 @@ export function operatorCalls(
         tables.log({ action: "RELEASE", subject: txId, by, reason });
         return "released";
       }),
-  };
+  } satisfies Partial<SubmissionStore>;
 }
 
 function checkJump(nextNonce: bigint, floor: bigint): void {

@@ -10,21 +10,7 @@ import {
 } from "./memory-submission-store-tables.ts";
 
 /** What comes in, what the chain says of it, and what is read of it. */
-export function queueCalls(
-  tables: SubmissionTables,
-): Pick<
-  SubmissionStore,
-  | "enqueue"
-  | "peekQueued"
-  | "markAlreadyRecorded"
-  | "quarantine"
-  | "list"
-  | "detail"
-  | "get"
-  | "unconfirmed"
-  | "markConfirmed"
-  | "counts"
-> {
+export function queueCalls(tables: SubmissionTables) {
   return {
     enqueue: (submissions, sender, options = {}) =>
       tables.run("enqueue", options, () => {
@@ -118,7 +104,7 @@ export function queueCalls(
         for (const { state } of tables.submissions.values()) counts[state] += 1;
         return counts;
       }),
-  };
+  } satisfies Partial<SubmissionStore>;
 }
 
 function anywhere(tables: SubmissionTables, txId: TxId): SubmissionRow | undefined {

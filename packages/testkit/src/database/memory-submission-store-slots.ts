@@ -25,20 +25,7 @@ const GAPFILL_GAS_LIMIT = 21_000n;
 type Final = Parameters<SubmissionStore["markFinalized"]>[2];
 
 /** What takes nonces and follows them. */
-export function slotCalls(
-  tables: SubmissionTables,
-): Pick<
-  SubmissionStore,
-  | "assign"
-  | "reserve"
-  | "addAttempt"
-  | "gaps"
-  | "liveSlots"
-  | "noteSent"
-  | "markIncluded"
-  | "markReorged"
-  | "markFinalized"
-> {
+export function slotCalls(tables: SubmissionTables) {
   return {
     assign: (lease, request, options = {}) =>
       tables.run<Awaited<ReturnType<SubmissionStore["assign"]>>>("assign", options, async () => {
@@ -139,7 +126,7 @@ export function slotCalls(
       tables.fenced("markFinalized", lease, options, () =>
         finalizeSlot(tables, lease, slotAt(tables, lease, nonce), final),
       ),
-  };
+  } satisfies Partial<SubmissionStore>;
 }
 
 interface Claim {

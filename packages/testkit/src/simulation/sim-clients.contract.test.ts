@@ -1,3 +1,4 @@
+import { onTestFinished } from "vitest";
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import { testCluster } from "../builders.ts";
 import { auditLogContract } from "../contracts/audit-log.contract.ts";
@@ -93,13 +94,13 @@ submissionStoreContract("simulated PostgreSQL", async () => {
 
 auditLogContract("simulated PostgreSQL", async () => {
   const running = new RunningWorld();
+  onTestFinished(() => running.close());
   const tables = createMemoryAuditLog();
   const postgres = steadyServer();
   return {
     log: simAuditLog(running.link("one", postgres, databaseError), tables),
     other: simAuditLog(running.link("other", postgres, databaseError), tables),
     records: async () => tables.records(),
-    close: async () => running.close(),
   };
 });
 

@@ -1,7 +1,6 @@
 import { assert, LIMITS, type Receipt } from "@quorate/core";
 import type { SharedTally } from "./memory-tally-shared.ts";
 
-/** Keeps what is not kept yet. */
 export function recordReceipts(shared: SharedTally, receipts: readonly Receipt[]): void {
   const [first] = receipts;
   if (first === undefined) return;
@@ -18,19 +17,11 @@ export function recordReceipts(shared: SharedTally, receipts: readonly Receipt[]
     );
   }
   shared.expireReceipts();
-  const keyOf = ({ nodeId, runStartedAtMs, sequence }: Receipt): string =>
-    `${nodeId}/${runStartedAtMs}/${sequence}`;
-  let rest = receipts;
-  for (let head = rest[0]; head !== undefined; head = rest[0]) {
-    const stored = shared.receipts.get(keyOf(head));
-    if (stored === undefined) {
-      shared.keepReceipts(keyOf(head), rest);
-      shared.publish([{ kind: "receipts", receipts: rest }]);
-      return;
-    }
-    const last = stored.receipts.at(-1)?.sequence ?? head.sequence;
-    rest = rest.filter(({ sequence }) => sequence > last);
-  }
+  const key = `${first.nodeId}/${first.runStartedAtMs}/${first.sequence}`;
+  if (JSON.stringify(shared.receipts.get(key)?.receipts) === JSON.stringify(receipts)) return;
+  shared.receipts.delete(key);
+  shared.keepReceipts(key, receipts);
+  shared.publish([{ kind: "receipts", receipts }]);
 }
 
 export function newestReceipts(shared: SharedTally, limit: number): readonly Receipt[] {

@@ -1,0 +1,140 @@
+import { VIOLATION_TYPES } from "@quorate/core";
+import type { BanRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
+
+import {
+  bigintOf,
+  booleanOf,
+  jsonParameter,
+  nodeIdOrNull,
+  oneOf,
+  peerIdOf,
+  textParameter,
+  timeMsOf,
+  timeParameter,
+} from "../row.ts";
+import type { Queries } from "../session.ts";
+
+// Only votes that were not there before count for reputation: a batch that is
+// repeated, or a snapshot taken anew after a compaction, adds nothing.
+const INSERT_VOTES = `
+  WITH added AS (
+    INSERT INTO vote_history
+      (tx_id, node_id, peer_id, epoch, value, signature, proof, issued_at, revision)
+    SELECT * FROM unnest(
+      $1::text[], $2::text[], $3::text[], $4::bigint[], $5::numeric[],
+      $6::bytea[], $7::jsonb[], $8::timestamptz[], $9::bigint[])
+    ON CONFLICT (tx_id, node_id) DO NOTHING
+    RETURNING peer_id, node_id, issued_at
+  ), per_peer AS (
+    SELECT peer_id, max(node_id) AS node_id, count(*) AS votes, max(issued_at) AS last_seen
+    FROM added GROUP BY peer_id ORDER BY peer_id
+  )
+  INSERT INTO node_reputation AS r (peer_id, node_id, total_votes, last_seen)
+  SELECT peer_id, node_id, votes, last_seen FROM per_peer
+  ON CONFLICT (peer_id) DO UPDATE SET
+    node_id = excluded.node_id,
+    total_votes = r.total_votes + excluded.total_votes,
+    -- Before its first vote it is when the peer was noticed, which may be later than what it then signed.
+    last_seen = CASE WHEN r.total_votes = 0 THEN excluded.last_seen
+      ELSE GREATEST(r.last_seen, excluded.last_seen) END`;
+
+export async function insertVotes(tx: Queries, rows: readonly VoteRow[]): Promise<void> {
+  if (rows.length === 0) return;
+  await tx.query("recording votes", INSERT_VOTES, [
+    rows.map(({ txId }) => txId),
+    rows.map(({ nodeId }) => nodeId),
+    rows.map(({ peerId }) => peerId),
+    rows.map(({ epoch }) => epoch),
+    rows.map(({ value }) => value),
+    rows.map(({ signature }) => signature),
+    rows.map(({ proofJson }) => jsonParameter(proofJson)),
+    rows.map(({ issuedAtMs }) => timeParameter(issuedAtMs)),
+    rows.map(({ revision }) => revision),
+  ]);
+}
+
+const INSERT_VIOLATIONS = `
+  INSERT INTO byzantine_violations
+    (tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, verified, revision)
+  SELECT tx_id, peer_id, node_id, violation_type, grade, evidence_json, detected_at, verified, revision
+  FROM unnest(
+    $1::text[], $2::text[], $3::text[], $4::text[], $5::text[],
+    $6::jsonb[], $7::timestamptz[], $8::boolean[], $9::bigint[])
+    WITH ORDINALITY AS new (tx_id, peer_id, node_id, violation_type, grade,
+      evidence_json, detected_at, verified, revision, position)
+  ORDER BY revision, position
+  ON CONFLICT (tx_id, peer_id, violation_type) DO NOTHING
+  RETURNING peer_id, node_id, violation_type, detected_at, verified, revision`;
+
+export type NewViolation = Pick<
+  ViolationRow,
+  "peerId" | "nodeId" | "type" | "detectedAtMs" | "verified" | "revision"
+>;
+
+/** @returns the ones that were not there before, in order of revision. */
+export async function insertViolations(
+  tx: Queries,
+  rows: readonly ViolationRow[],
+): Promise<readonly NewViolation[]> {
+  if (rows.length === 0) return [];
+  const recorded = await tx.query("recording violations", INSERT_VIOLATIONS, [
+    rows.map(({ txId }) => txId),
+    rows.map(({ peerId }) => peerId),
+    rows.map(({ nodeId }) => nodeId),
+    rows.map(({ type }) => type),
+    rows.map(({ grade }) => grade),
+    rows.map(({ evidenceJson }) => jsonParameter(evidenceJson)),
+    rows.map(({ detectedAtMs }) => timeParameter(detectedAtMs)),
+    rows.map(({ verified }) => verified),
+    rows.map(({ revision }) => revision),
+  ]);
+  return recorded.map((row) => ({
+    peerId: peerIdOf(row, "peer_id"),
+    nodeId: nodeIdOrNull(row, "node_id"),
+    detectedAtMs: timeMsOf(row, "detected_at"),
+    type: oneOf(row, "violation_type", VIOLATION_TYPES),
+    verified: booleanOf(row, "verified"),
+    revision: bigintOf(row, "revision"),
+  }));
+}
+
+// A ban gives way only to one that lasts longer, so that old evidence changes nothing when it comes again (R7).
+const UPSERT_BANS = `
+  INSERT INTO banned_peers AS b
+    (peer_id, node_id, reason, grade, banned_at, evidence_json, revision, epoch)
+  SELECT DISTINCT ON (peer_id) *
+  FROM unnest(
+    $1::text[], $2::text[], $3::text[], $4::text[], $5::timestamptz[], $6::jsonb[], $7::bigint[],
+    $8::bigint[]) AS new (peer_id, node_id, reason, grade, banned_at, evidence_json, revision, epoch)
+  ORDER BY peer_id, epoch DESC NULLS FIRST, revision
+  ON CONFLICT (peer_id) DO UPDATE SET
+    node_id = excluded.node_id, reason = excluded.reason, grade = excluded.grade,
+    banned_at = excluded.banned_at, evidence_json = excluded.evidence_json,
+    revision = excluded.revision, epoch = excluded.epoch
+    WHERE b.epoch IS NOT NULL AND (excluded.epoch IS NULL OR excluded.epoch > b.epoch)`;
+
+export async function upsertBans(tx: Queries, rows: readonly BanRow[]): Promise<void> {
+  if (rows.length === 0) return;
+  await tx.query("recording bans", UPSERT_BANS, [
+    rows.map(({ peerId }) => peerId),
+    rows.map(({ nodeId }) => nodeId),
+    rows.map(({ reason }) => textParameter(reason)),
+    rows.map(({ grade }) => grade),
+    rows.map(({ bannedAtMs }) => timeParameter(bannedAtMs)),
+    rows.map(({ evidenceJson }) => jsonParameter(evidenceJson)),
+    rows.map(({ revision }) => revision),
+    rows.map(({ epoch }) => epoch),
+  ]);
+}
+
+const INSERT_RECEIPTS = `
+  INSERT INTO discard_receipts (receipt, revision)
+  SELECT * FROM unnest($1::jsonb[], $2::bigint[]) ON CONFLICT DO NOTHING`;
+
+export async function insertReceipts(tx: Queries, rows: readonly ReceiptRow[]): Promise<void> {
+  if (rows.length === 0) return;
+  await tx.query("recording receipts", INSERT_RECEIPTS, [
+    rows.map(({ receipt }) => JSON.stringify(receipt)),
+    rows.map(({ revision }) => revision),
+  ]);
+}
