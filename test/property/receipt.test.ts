@@ -153,7 +153,7 @@ describe("a receipt", () => {
       for (const name of Object.keys(json)) {
         const may = ["txId", "voter", "author", "forwarder"].includes(name) ? [null] : [];
         for (const value of wrong.filter((w) => !may.some((m) => m === w)))
-          expect(reads({ [name]: value }), `${name} ${String(value)}`).toBe(false);
+          expect(reads({ [name]: value }), `${name} ${JSON.stringify(value)}`).toBe(false);
         const { [name as keyof typeof json]: _, ...without } = json;
         expect(receiptFromJson(without).ok, name).toBe(false);
       }

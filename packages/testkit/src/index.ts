@@ -37,7 +37,7 @@ export {
 } from "./contracts/journals.contract.ts";
 export { type RetentionWorld, retentionContract } from "./contracts/retention.contract.ts";
 export { certifiedBatch, type SubmissionStoreWorld } from "./contracts/submission-fixture.ts";
-export * as submissionRows from "./contracts/submission-fixture.ts";
+export { submissionRows } from "./contracts/submission-fixture.ts";
 export { submissionStoreContract } from "./contracts/submission-store.contract.ts";
 export {
   castVotes,
@@ -79,7 +79,7 @@ export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger
 export { type MemoryMetrics, memoryMetrics } from "./memory-metrics.ts";
 export { type MemoryOutcomeJournal, memoryOutcomeJournal } from "./memory-outcome-journal.ts";
 export type { RecorderCall } from "./chain/memory-recorder.ts";
-export * as auditRows from "./database/audit-rows.ts";
+export { auditRows } from "./database/audit-rows.ts";
 export { MemoryRetentionStore } from "./database/memory-retention-store.ts";
 export {
   createMemorySubmissionStore,

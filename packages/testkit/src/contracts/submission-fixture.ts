@@ -217,3 +217,18 @@ function slotIn(outcome: { readonly slot: Slot } | TakeRefusal): Slot {
   if ("slot" in outcome) return outcome.slot;
   throw new Error(`no nonce was taken: ${outcome.kind}`);
 }
+
+/** For other packages, where these names alone would be taken. */
+export const submissionRows = {
+  attempt,
+  certifiedAborts,
+  certifiedBatch,
+  GAS_LIMIT,
+  hexOf,
+  inclusion,
+  itemOf,
+  SENDER,
+  sign,
+  submission,
+  submissionSteps,
+};

@@ -84,3 +84,6 @@ export function transaction(
     revision,
   };
 }
+
+/** For other packages, where these names alone would be taken. */
+export const auditRows = { receipt, transaction, violation, vote };
