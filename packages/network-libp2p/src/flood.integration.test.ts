@@ -1,15 +1,15 @@
 import { connect } from "node:net";
-import { LIMITS } from "@quorate/core";
+import { LIMITS, utf8 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
+import { realClock } from "@quorate/testkit";
 import { afterEach, describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
 import { RawPeer, stopRawPeers } from "./testing/raw-peer.ts";
 import {
   addressOf,
-  bytes,
   deadline,
   eventually,
-  realClock,
+  pair,
   seedOf,
   stopAll,
   type TestNode,
@@ -21,27 +21,18 @@ afterEach(async () => {
   await stopAll();
 });
 
+// The attacker is a trustee too.
 const ATTACKER = 9;
 const attackerId = peerIdFromSeed(seedOf(ATTACKER));
-
-/** Two trustees, connected. The attacker is a trustee too. */
-async function trustees(clock = realClock): Promise<readonly [TestNode, TestNode]> {
-  const a = testNode(1, { clock });
-  await a.gossip.start();
-  const b = testNode(2, { dials: [a.gossip] });
-  await b.gossip.start();
-  await Promise.all([a, b].map(({ gossip }) => gossip.waitForPeers(1, { signal: deadline() })));
-  return [a, b];
-}
 
 const peersOf = ({ gossip }: TestNode): string[] =>
   gossip.status().connections.map(({ peerId }) => peerId);
 
 async function stillTalk(a: TestNode, b: TestNode, text: string): Promise<void> {
-  await a.gossip.publish(bytes(`${text} of a`));
-  await b.gossip.publish(bytes(`${text} of b`));
-  await b.received.next(`${text} of a`);
-  await a.received.next(`${text} of b`);
+  await a.gossip.publish(utf8(`${text} of a`));
+  await b.gossip.publish(utf8(`${text} of b`));
+  await b.received.hears(`${text} of a`);
+  await a.received.hears(`${text} of b`);
 }
 
 async function attackerOf({ gossip }: TestNode): Promise<RawPeer> {
@@ -52,33 +43,36 @@ async function attackerOf({ gossip }: TestNode): Promise<RawPeer> {
 
 describe("a trustee", () => {
   it("that sends beyond its share keeps the excess in its own memory, and loses neither a message nor its connection", async () => {
-    const [a, b] = await trustees();
+    const [a, b] = await pair();
     const peer = await attackerOf(a);
     const messageIDs = Array.from({ length: 2_000 }, () => new Uint8Array(32));
     const control = { ihave: [{ messageIDs }], iwant: [], graft: [], prune: [], idontwant: [] };
     // 14 MB, and twice the burst.
     for (let i = 0; i < 200; i++)
-      peer.send({ control, messages: [await peer.message(bytes(`${i}`))] });
-    await a.received.next("120");
+      peer.send({ control, messages: [await peer.message(utf8(`${i}`))] });
+    await a.received.hears("120");
     expect(peer.backlogBytes).toBeGreaterThan(1_000_000);
-    await a.received.next("199");
-    expect([a.received.messages.length, peer.connections]).toEqual([200, 1]);
+    await a.received.hears("199");
+    expect([a.received.heard.length, peer.connections]).toEqual([200, 1]);
     await stillTalk(a, b, "after");
   });
 
   it("that floods with valid messages is passed on only in part", async () => {
     // No share grows back, however slow this machine is.
-    const [a, b] = await trustees({ ...realClock, monotonicMs: () => 0 });
+    const [a, b] = await pair({ clock: { ...realClock, monotonicMs: () => 0 } });
     const peer = await attackerOf(a);
     await eventually("b is in a's mesh", () => a.gossip.status().mesh.length > 0);
-    for (let i = 0; i < 450; i++) peer.send({ messages: [await peer.message(bytes(`${i}`))] });
-    await a.received.next("449");
+    for (let i = 0; i < 450; i++) peer.send({ messages: [await peer.message(utf8(`${i}`))] });
+    await a.received.hears("449");
     await stillTalk(a, b, "after");
-    expect([b.received.has("390"), b.received.has("410")]).toEqual([true, false]);
+    expect([b.received.texts.includes("390"), b.received.texts.includes("410")]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it("that reads too slowly gets a new stream on the same connection", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const peer = await attackerOf(a);
     peer.send({ subscriptions: [{ topic: RawPeer.topic, subscribe: true }] });
     await a.gossip.waitForPeers(2, { signal: deadline() });
@@ -90,7 +84,7 @@ describe("a trustee", () => {
   });
 
   it("that floods with pings loses that stream", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const connection = await (await attackerOf(a)).dial(addressOf(a.gossip));
     const stream = await connection.newStream("/ipfs/ping/1.0.0");
     let echoed = 0;
@@ -105,7 +99,7 @@ describe("a trustee", () => {
 
 describe("outsiders", () => {
   it("that hold all handshakes they can get stop neither a trustee's dial nor the node's own", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const port = Number(addressOf(a.gossip).split("/")[4]);
     const sockets = Array.from({ length: 400 }, (_, i) =>
       connect({ port, host: "127.0.0.1", localAddress: `127.0.1.${1 + (i % 200)}` }).on(
@@ -124,7 +118,7 @@ describe("outsiders", () => {
   });
 
   it("are refused before they have a connection", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const outsider = await RawPeer.start(seedOf(200));
     await outsider.dial(addressOf(a.gossip)).catch(() => {});
     await eventually("it is out", () => outsider.connections === 0);
@@ -134,23 +128,21 @@ describe("outsiders", () => {
 
 describe("limits of one peer", () => {
   it("a frame that is too large is refused and told of, and the next good one gets through", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const refusals: GossipRefusal[] = [];
     a.gossip.onRefused((refusal) => refusals.push(refusal));
-    const peer = await RawPeer.start(seedOf(ATTACKER));
-    await peer.join(addressOf(a.gossip));
+    const peer = await attackerOf(a);
     const large = new Uint8Array(LIMITS.voteFrameBytesMax + 1);
-    peer.send({ messages: [await peer.message(large), await peer.message(bytes("good"))] });
-    await a.received.next("good");
+    peer.send({ messages: [await peer.message(large), await peer.message(utf8("good"))] });
+    await a.received.hears("good");
     expect(refusals.map(({ reason, claimedAuthor }) => [reason, claimedAuthor])).toEqual([
       ["oversized", attackerId],
     ]);
   });
 
   it("an RPC longer than any honest one ends its stream, and others are heard on", async () => {
-    const [a, b] = await trustees();
-    const peer = await RawPeer.start(seedOf(ATTACKER));
-    await peer.join(addressOf(a.gossip));
+    const [a, b] = await pair();
+    const peer = await attackerOf(a);
     peer.sendBytes(new Uint8Array(6 << 20));
     await eventually("the stream has ended", () => !peer.send({}));
     await stillTalk(a, b, "after");
@@ -159,7 +151,7 @@ describe("limits of one peer", () => {
 
 describe("connections", () => {
   it("one peer holds only a few, the newest, though it be a trustee", async () => {
-    const [a] = await trustees();
+    const [a] = await pair();
     const sockets = await Promise.all(
       Array.from({ length: 8 }, () => RawPeer.start(seedOf(ATTACKER))),
     );

@@ -1,15 +1,5 @@
 import type { GossipRefusalReason, GossipVerdict, MetricsFactory } from "@quorate/ports";
 
-/** What the adapter counts. */
-export interface GossipMetrics {
-  received(verdict: GossipVerdict): void;
-  /** A message was dropped before the validator. */
-  refused(reason: GossipRefusalReason): void;
-  published(): void;
-  duplicate(): void;
-  paused(ms: number): void;
-}
-
 const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
   "unknown_author",
   "author_banned",
@@ -17,26 +7,14 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
   "oversized",
 ];
 
-/** Nothing counted: no factory was given. */
-export const NO_GOSSIP_METRICS: GossipMetrics = {
-  received: () => {},
-  refused: () => {},
-  published: () => {},
-  duplicate: () => {},
-  paused: () => {},
-};
-
 /**
  * Makes the adapter's metrics; call once per factory.
  * @see spec §13.1
  */
 export function createGossipMetrics(
   factory: MetricsFactory,
-  gauges: {
-    readonly connections: () => number;
-    readonly meshPeers: () => number;
-  },
-): GossipMetrics {
+  gauges: { readonly connections: () => number; readonly meshPeers: () => number },
+) {
   const messages = factory.counter({
     name: "gossipsub_messages_total",
     help: "Gossip messages: received ones by verdict (also those refused before the validator), published ones as ACCEPT.",
@@ -75,10 +53,10 @@ export function createGossipMetrics(
     initial: [{}],
   });
   return {
-    received: (verdict) => messages.inc({ direction: "in", verdict }),
-    refused: (reason) => refused.inc({ reason }),
+    received: (verdict: GossipVerdict) => messages.inc({ direction: "in", verdict }),
+    refused: (reason: GossipRefusalReason) => refused.inc({ reason }),
     published: () => messages.inc({ direction: "out", verdict: "ACCEPT" }),
     duplicate: () => duplicates.inc({}),
-    paused: (ms) => paused.inc({}, ms / 1_000),
+    paused: (ms: number) => paused.inc({}, ms / 1_000),
   };
 }

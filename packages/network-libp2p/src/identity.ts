@@ -2,15 +2,7 @@ import { createPrivateKey, createPublicKey } from "node:crypto";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import type { PeerId as Libp2pPeerId, PrivateKey } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
-import {
-  assert,
-  concatBytes,
-  equalBytes,
-  type PeerId,
-  parsePeerId,
-  toBase58,
-  unwrap,
-} from "@quorate/core";
+import { assert, concatBytes, equalBytes, type PeerId, parsePeerId, peerIdOf } from "@quorate/core";
 import { LRUCache } from "lru-cache";
 
 /**
@@ -30,19 +22,9 @@ function publicKeyOfSeed(seed: Uint8Array): Uint8Array {
   return Uint8Array.from(spki.subarray(spki.length - 32));
 }
 
-/**
- * The peer id of an Ed25519 seed.
- * @param seed 32 bytes.
- * @see spec §5.1
- */
+/** The peer id of an Ed25519 seed of 32 bytes. @see spec §5.1 */
 export function peerIdFromSeed(seed: Uint8Array): PeerId {
-  return peerIdFromPublicKey(publicKeyOfSeed(seed));
-}
-
-/** The peer id of a 32-byte Ed25519 public key. */
-export function peerIdFromPublicKey(publicKey: Uint8Array): PeerId {
-  assert(publicKey.length === 32, "an Ed25519 public key has 32 bytes");
-  return unwrap(parsePeerId(toBase58(concatBytes(MULTIHASH_PREFIX, publicKey))));
+  return peerIdOf(publicKeyOfSeed(seed));
 }
 
 /** libp2p's form of a private key: the seed and the public key after it. */
@@ -74,7 +56,7 @@ export function peerIdFromCanonicalMultihash(from: Uint8Array): PeerId | null {
   const key = latin1(from);
   const known = textOfMultihash.get(key);
   if (known !== undefined) return known;
-  const peerId = peerIdFromPublicKey(Uint8Array.from(from.subarray(MULTIHASH_PREFIX.length)));
+  const peerId = peerIdOf(Uint8Array.from(from.subarray(MULTIHASH_PREFIX.length)));
   textOfMultihash.set(key, peerId);
   return peerId;
 }

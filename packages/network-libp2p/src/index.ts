@@ -1,5 +1,3 @@
-export { GossipError } from "./errors.ts";
-export { createGossipMetrics, type GossipMetrics } from "./gossip-metrics.ts";
-export { peerIdFromPublicKey, peerIdFromSeed } from "./identity.ts";
-export { createGossip, type GossipDeps, type Libp2pGossip } from "./libp2p-gossip.ts";
-export { type GossipOptions, voteTopic } from "./options.ts";
+export { createGossipMetrics } from "./gossip-metrics.ts";
+export { createGossip } from "./libp2p-gossip.ts";
+export { voteTopic } from "./options.ts";

@@ -1,20 +1,10 @@
 import { afterEach, expect, it } from "vitest";
-import {
-  addressOf,
-  deadline,
-  eventually,
-  stopAll,
-  type TestNode,
-  testNode,
-} from "./testing/test-kit.ts";
+import { addressOf, deadline, eventually, startedNode, stopAll } from "./testing/test-kit.ts";
 
 afterEach(stopAll);
 
-async function started(...given: Parameters<typeof testNode>): Promise<TestNode["gossip"]> {
-  const { gossip } = testNode(...given);
-  await gossip.start();
-  return gossip;
-}
+const started = async (...given: Parameters<typeof startedNode>) =>
+  (await startedNode(...given)).gossip;
 
 it("twelve nodes on one host that all dial at once get a mesh", async () => {
   const all = await Promise.all(Array.from({ length: 12 }, (_, i) => started(i + 1)));

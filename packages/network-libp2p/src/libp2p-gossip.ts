@@ -1,4 +1,4 @@
-import type { GossipsubMessage } from "@chainsafe/libp2p-gossipsub";
+import { type GossipsubMessage, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import type { Connection, PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
 import type {
@@ -13,17 +13,15 @@ import type {
   GossipVerdict,
   Logger,
   MetricsFactory,
-  Random,
 } from "@quorate/ports";
 import { Changes } from "./changes.ts";
 import { dialPeer, findAddresses, parseAddresses } from "./peers/dial.ts";
 import { messageOf } from "./router/envelope.ts";
 import { GossipError } from "./errors.ts";
 import { FrontDoor } from "./peers/front-door.ts";
-import { createGossipMetrics, type GossipMetrics, NO_GOSSIP_METRICS } from "./gossip-metrics.ts";
-import { peerIdFromSeed, privateKeyFromSeed, toPeerId } from "./identity.ts";
+import { createGossipMetrics } from "./gossip-metrics.ts";
+import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node } from "./libp2p-node.ts";
-import { cutPeer, gossipStatusOf, isConnected, subscribersOf } from "./peers/node-queries.ts";
 import {
   COST_MS,
   checkAddresses,
@@ -34,18 +32,21 @@ import {
   voteTopic,
 } from "./options.ts";
 import { Redialer } from "./peers/redialer.ts";
-import type { GuardRules } from "./router/router-guard.ts";
+import { BY_FORM, type GuardRules } from "./router/router-guard.ts";
 import { RpcReader } from "./router/rpc-reader.ts";
-import { systemRandom } from "./system-random.ts";
-import { toValidatorResult } from "./router/verdict.ts";
 import { WorkBudget } from "./work-budget.ts";
 
-export interface GossipDeps {
+/** The only place where our verdicts become libp2p's. */
+const RESULTS: Readonly<Record<GossipVerdict, TopicValidatorResult>> = {
+  ACCEPT: TopicValidatorResult.Accept,
+  IGNORE: TopicValidatorResult.Ignore,
+  REJECT: TopicValidatorResult.Reject,
+};
+
+interface GossipDeps {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly metrics?: MetricsFactory | undefined;
-  /** For the jitter of re-dials; the system's generator when absent. */
-  readonly random?: Random | undefined;
 }
 
 /**
@@ -65,7 +66,7 @@ export class Libp2pGossip implements Gossip {
   readonly #topic: string;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  readonly #metrics: GossipMetrics;
+  readonly #metrics: ReturnType<typeof createGossipMetrics> | undefined;
   readonly #redialer: Redialer;
   readonly #door: FrontDoor;
   readonly #reader: RpcReader;
@@ -89,20 +90,20 @@ export class Libp2pGossip implements Gossip {
     this.#clock = deps.clock;
     this.#logger = deps.logger;
     this.#door = new FrontDoor((peer) => this.#admits(peer), deps.clock);
-    this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics.paused(ms));
+    this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =
-      deps.metrics === undefined
-        ? NO_GOSSIP_METRICS
-        : createGossipMetrics(deps.metrics, {
-            connections: () => this.#node?.getConnections().length ?? 0,
-            meshPeers: () => this.#node?.services.router.mesh.get(this.#topic)?.size ?? 0,
-          });
-    this.#redialer = new Redialer(GOSSIP_LIMITS.redial, {
+      deps.metrics &&
+      createGossipMetrics(deps.metrics, {
+        connections: () => this.#node?.getConnections().length ?? 0,
+        meshPeers: () => this.#node?.services.router.mesh.get(this.#topic)?.size ?? 0,
+      });
+    this.#redialer = new Redialer({
+      ...GOSSIP_LIMITS.redial,
       clock: deps.clock,
       logger: deps.logger,
-      random: deps.random ?? systemRandom,
-      isConnected: (peer) => isConnected(this.#node, peer),
+      random: Math.random,
+      isConnected: (peer) => this.#connectionsOf(peer).some(({ status }) => status === "open"),
       dial: (peer, failures) => this.#dial(peer, failures),
     });
   }
@@ -163,7 +164,7 @@ export class Libp2pGossip implements Gossip {
       );
     // A copy, because the router keeps the message to serve it again.
     const { recipients } = await node.services.router.publish(this.#topic, Uint8Array.from(data));
-    this.#metrics.published();
+    this.#metrics?.published();
     return { recipients: recipients.length };
   }
 
@@ -179,14 +180,25 @@ export class Libp2pGossip implements Gossip {
   }
 
   status(): GossipStatus {
-    return gossipStatusOf(this.#node, this.#listeners());
+    const node = this.#node;
+    const subscribers = this.#subscribers();
+    const mesh = node?.services.router.mesh.get(this.#topic);
+    const connections = (node?.getConnections() ?? []).flatMap((connection) => {
+      const { remotePeer, remoteAddr, direction, timeline, rtt: roundTripMs = null } = connection;
+      const peerId = toPeerId(remotePeer);
+      if (peerId === null || connection.status !== "open") return [];
+      const address = remoteAddr.toString();
+      return [{ peerId, address, direction, openedAtMs: timeline.open, roundTripMs }];
+    });
+    const listening = node?.getMultiaddrs().map(String) ?? [];
+    return { listening, connections, mesh: subscribers.filter((p) => mesh?.has(p)), subscribers };
   }
 
   /** @throws GossipError STOPPED when stopped meanwhile. @see Gossip.waitForPeers */
   waitForPeers(count: number, options?: AbortOptions): Promise<void> {
     return this.#changes.until(() => {
       if (this.#stopping !== null) throw new GossipError("STOPPED", "gossip was stopped");
-      return this.#node !== null && subscribersOf(this.#node, this.#listeners()).length >= count;
+      return this.#node !== null && this.#subscribers().length >= count;
     }, options);
   }
 
@@ -226,7 +238,7 @@ export class Libp2pGossip implements Gossip {
       read: (peer, stream) => this.#reader.read(peer, stream),
       charge: (peer, workMs) => this.#reader.budget.charge(peer, workMs),
       onRefused: (refusal) => this.#onRefused(refusal),
-      onDuplicate: () => this.#metrics.duplicate(),
+      onDuplicate: () => this.#metrics?.duplicate(),
     };
   }
 
@@ -287,23 +299,19 @@ export class Libp2pGossip implements Gossip {
   }
 
   #onRefused(refusal: GossipRefusal): void {
-    this.#metrics.received(
-      refusal.reason === "malformed_envelope" || refusal.reason === "oversized"
-        ? "REJECT"
-        : "IGNORE",
-    );
-    this.#metrics.refused(refusal.reason);
+    this.#metrics?.received(BY_FORM.has(refusal.reason) ? "REJECT" : "IGNORE");
+    this.#metrics?.refused(refusal.reason);
     this.#refusedListener(refusal);
   }
 
   #onMessage(node: Node, received: GossipsubMessage): void {
     const report = (verdict: GossipVerdict): void => {
-      this.#metrics.received(verdict);
+      this.#metrics?.received(verdict);
       if (this.#stopping !== null) return;
       node.services.router.reportMessageValidationResult(
         received.msgId,
         received.propagationSource.toString(),
-        toValidatorResult(verdict),
+        RESULTS[verdict],
       );
     };
     const message = messageOf(received);
@@ -350,8 +358,13 @@ export class Libp2pGossip implements Gossip {
     this.#redialer.setTargets(new Set(this.#admits(self) ? others : []));
     const node = this.#node;
     if (node === null) return;
-    for (const peer of node.getPeers().map(toPeerId))
-      if (peer !== null && !this.#admits(peer)) cutPeer(node, peer);
+    for (const peer of node.getPeers().map(toPeerId)) {
+      if (peer === null || this.#admits(peer)) continue;
+      // Out of the mesh first, so that nothing more is forwarded to it.
+      for (const mesh of node.services.router.mesh.values()) mesh.delete(peer);
+      // Aborted, not closed: an orderly close would wait for the peer's part in it.
+      for (const one of this.#connectionsOf(peer)) one.abort(new Error("the peer is not admitted"));
+    }
     this.#changes.notify();
   }
 
@@ -366,7 +379,15 @@ export class Libp2pGossip implements Gossip {
     }
   }
 
-  #listeners(): Parameters<typeof gossipStatusOf>[1] {
-    return { topic: this.#topic, isShut: (peer) => !this.#admits(peer) };
+  #connectionsOf(peer: PeerId): readonly Connection[] {
+    return this.#node?.getConnections(toLibp2pPeerId(peer)) ?? [];
+  }
+
+  /** Peers that subscribe and to whom a stream is open: a publish reaches them. */
+  #subscribers(): PeerId[] {
+    if (this.#node === null) return [];
+    const { router } = this.#node.services;
+    const peers = router.getSubscribers(this.#topic).flatMap((id) => toPeerId(id) ?? []);
+    return peers.filter((peer) => this.#admits(peer) && router.streamsOutbound.has(peer));
   }
 }

@@ -62,19 +62,13 @@ export async function createNode(init: NodeInit): Promise<Node> {
     start: false,
   });
   // Identify and the DHT store whatever a trustee tells of itself and of others.
-  node.addEventListener(
-    "peer:update",
-    ({
-      detail: {
-        peer: { id, addresses },
-      },
-    }) => {
-      const peer = toPeerId(id);
-      if (peer === null || init.rules.isShut(peer) || addresses.length > STORED_ADDRESSES_MAX)
-        // It fails only while the node stops.
-        node.peerStore.delete(id).catch(() => {});
-    },
-  );
+  node.addEventListener("peer:update", ({ detail }) => {
+    const { id, addresses } = detail.peer;
+    const peer = toPeerId(id);
+    if (peer === null || init.rules.isShut(peer) || addresses.length > STORED_ADDRESSES_MAX)
+      // It fails only while the node stops.
+      node.peerStore.delete(id).catch(() => {});
+  });
   return node;
 }
 
@@ -82,10 +76,7 @@ export async function createNode(init: NodeInit): Promise<Node> {
 function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
   return {
     privateKey: init.privateKey,
-    addresses: {
-      listen: [...init.listen],
-      announce: [...init.announce],
-    },
+    addresses: { listen: [...init.listen], announce: [...init.announce] },
     // A listen address that cannot be had is the operator's to know, at once.
     transportManager: { faultTolerance: FaultTolerance.FATAL_ALL },
     transports: [

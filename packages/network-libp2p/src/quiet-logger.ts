@@ -1,19 +1,9 @@
 import type { ComponentLogger, Logger } from "@libp2p/interface";
 
+const nothing = (): void => {};
+const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };
+const silent: Logger = Object.assign((): void => {}, members);
+
 // libp2p logs through `debug` to stderr whenever DEBUG is set, network bytes included,
 // and formats several lines per message. What an operator needs comes from our own log.
-function silent(): Logger {
-  const nothing = (): void => {};
-  const logger: Logger = Object.assign(nothing, {
-    error: nothing,
-    trace: nothing,
-    enabled: false,
-    newScope: (): Logger => logger,
-  });
-  return logger;
-}
-
-const logger = silent();
-
-/** A libp2p logger that says nothing. */
-export const quietLogger: ComponentLogger = { forComponent: () => logger };
+export const quietLogger: ComponentLogger = { forComponent: () => silent };

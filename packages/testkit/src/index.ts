@@ -29,7 +29,7 @@ export {
 } from "./builders.ts";
 export { type AuditLogWorld, auditLogContract } from "./contracts/audit-log.contract.ts";
 export { CHAIN_CLUSTER, type ChainWorld, chainContract } from "./contracts/chain.contract.ts";
-export { type GossipWorld, gossipContract } from "./contracts/gossip.contract.ts";
+export { gossipContract, Listener as GossipListener } from "./contracts/gossip.contract.ts";
 export {
   charterFileContract,
   outcomeJournalContract,

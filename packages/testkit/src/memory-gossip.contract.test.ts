@@ -1,29 +1,14 @@
-import type { Clock } from "@quorate/ports";
 import { nodeAt, testCluster } from "./builders.ts";
 import { gossipContract } from "./contracts/gossip.contract.ts";
 import { MemoryGossip, MemoryNetwork } from "./memory-gossip.ts";
-import { SimClock } from "./sim-clock.ts";
+import { realClock } from "./real-clock.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 3 });
-
-/** Time that runs by itself: a frame needs no help to arrive. */
-function runningClock(): Clock {
-  const clock = new SimClock();
-  return {
-    nowMs: () => clock.nowMs(),
-    monotonicMs: () => clock.monotonicMs(),
-    sleep: (ms, options) => clock.sleep(ms, options),
-    schedule: (ms, callback) => {
-      const timer = setTimeout(callback, ms);
-      return () => clearTimeout(timer);
-    },
-  };
-}
 
 gossipContract("memory", async () => {
   let isLine = false;
   const net = new MemoryNetwork(
-    { clock: runningClock() },
+    { clock: realClock },
     {
       forwards: true,
       // In a line only neighbours are linked.

@@ -1,43 +1,16 @@
 import type { PeerId } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import { memoryLogger, SimClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "../identity.ts";
 import { Redialer } from "./redialer.ts";
-import { recordingLogger, seedOf } from "../testing/test-kit.ts";
+import { seedOf } from "../testing/test-kit.ts";
 
-/** Time that only moves when told. */
-class ManualClock implements Clock {
-  #nowMs = 0;
-  #timers: { readonly atMs: number; readonly run: () => void }[] = [];
-
-  nowMs(): number {
-    return this.#nowMs;
-  }
-  monotonicMs(): number {
-    return this.#nowMs;
-  }
-  sleep(): Promise<void> {
-    throw new Error("not used here");
-  }
-  schedule(ms: number, callback: () => void): () => void {
-    const timer = { atMs: this.#nowMs + ms, run: callback };
-    this.#timers.push(timer);
-    return () => {
-      this.#timers = this.#timers.filter((one) => one !== timer);
-    };
-  }
-  /** Runs the next timer and lets its promises settle; gives the time it waited, or null without one. */
+class ManualClock extends SimClock {
+  /** Runs the next timer; gives the time it waited, or null without one. */
   async next(): Promise<number | null> {
-    const timer = this.#timers.sort((a, b) => a.atMs - b.atMs).shift();
-    if (timer === undefined) return null;
-    const waitedMs = timer.atMs - this.#nowMs;
-    this.#nowMs = timer.atMs;
-    timer.run();
-    await new Promise((resolve) => setImmediate(resolve));
-    return waitedMs;
-  }
-  advance(ms: number): void {
-    this.#nowMs += ms;
+    const waitMs = this.untilNextMs;
+    await this.advance(waitMs ?? 0);
+    return waitMs;
   }
 }
 
@@ -47,20 +20,19 @@ function setUp(dial: () => Promise<unknown> = () => Promise.reject(new Error("do
   const clock = new ManualClock();
   const dialled: PeerId[] = [];
   const state = { connected: false };
-  const redialer = new Redialer(
-    { firstMs: 100, maxMs: 1_000 },
-    {
-      clock,
-      // The longest pauses: next() at its upper end.
-      random: { next: () => 1, bytes: (length) => new Uint8Array(length) },
-      logger: recordingLogger(),
-      dial: (one) => {
-        dialled.push(one);
-        return dial();
-      },
-      isConnected: () => state.connected,
+  const redialer = new Redialer({
+    firstMs: 100,
+    maxMs: 1_000,
+    clock,
+    // The longest pauses.
+    random: () => 1,
+    logger: memoryLogger(),
+    dial: (one) => {
+      dialled.push(one);
+      return dial();
     },
-  );
+    isConnected: () => state.connected,
+  });
   redialer.setTargets(new Set([peer]));
   redialer.start();
   return { clock, dialled, state, redialer };
@@ -81,7 +53,7 @@ describe("re-dialling", () => {
     state.connected = true;
     redialer.onConnect(peer);
     expect(await clock.next()).toBeNull();
-    clock.advance(60_000);
+    await clock.advance(60_000);
     state.connected = false;
     redialer.onDisconnect(peer);
     expect(await clock.next()).toBe(100);

@@ -1,9 +1,12 @@
 import { backoffMs, type PeerId } from "@quorate/core";
-import type { Clock, Logger, Random } from "@quorate/ports";
+import type { Clock, Logger } from "@quorate/ports";
 
-export interface RedialerDeps {
+interface RedialerDeps {
+  readonly firstMs: number;
+  readonly maxMs: number;
   readonly clock: Clock;
-  readonly random: Random;
+  /** From 0 to 1, for the jitter. */
+  readonly random: () => number;
   readonly logger: Logger;
   /** @param failures how often in a row it has failed */
   readonly dial: (peer: PeerId, failures: number) => Promise<unknown>;
@@ -27,15 +30,11 @@ const SETTLED_MS = 10_000;
  */
 export class Redialer {
   readonly #deps: RedialerDeps;
-  readonly #firstMs: number;
-  readonly #maxMs: number;
   readonly #targets = new Map<PeerId, Target>();
   #running = false;
 
-  constructor(options: { readonly firstMs: number; readonly maxMs: number }, deps: RedialerDeps) {
+  constructor(deps: RedialerDeps) {
     this.#deps = deps;
-    this.#firstMs = options.firstMs;
-    this.#maxMs = options.maxMs;
   }
 
   /** Replaces the peers to keep. Those that stay keep their backoff. */
@@ -47,13 +46,7 @@ export class Redialer {
     }
     for (const peer of targets) {
       if (this.#targets.has(peer)) continue;
-      const target: Target = {
-        peer,
-        failures: 0,
-        isDialling: false,
-        connectedAtMs: null,
-        cancel: null,
-      };
+      const target = { peer, failures: 0, isDialling: false, connectedAtMs: null, cancel: null };
       this.#targets.set(peer, target);
       if (this.#running) this.#schedule(target, 0);
     }
@@ -140,7 +133,7 @@ export class Redialer {
 
   /** Doubling, capped, and spread over half its length, so that peers do not all come back at one instant. */
   #pauseMs(failures: number): number {
-    const full = backoffMs(failures, this.#firstMs, this.#maxMs);
-    return full * (0.5 + this.#deps.random.next() / 2);
+    const full = backoffMs(failures, this.#deps.firstMs, this.#deps.maxMs);
+    return full * (0.5 + this.#deps.random() / 2);
   }
 }

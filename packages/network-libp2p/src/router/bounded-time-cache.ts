@@ -11,19 +11,10 @@ export class BoundedTimeCache<T extends NonNullable<unknown>> {
   readonly #onHit: () => void;
 
   /** @param onHit called when `get` finds an entry. */
-  constructor(options: {
-    readonly entriesMax: number;
-    readonly ttlMs: number;
-    readonly onHit?: () => void;
-  }) {
-    this.#entries = new LRUCache({
-      max: options.entriesMax,
-      ttl: options.ttlMs,
-      // A duplicate does not prolong an entry's life: 60 s counts from the first sight.
-      updateAgeOnGet: false,
-      updateAgeOnHas: false,
-    });
-    this.#onHit = options.onHit ?? (() => {});
+  constructor(bounds: { readonly max: number; readonly ttl: number }, onHit = () => {}) {
+    // A duplicate does not prolong an entry's life: 60 s counts from the first sight.
+    this.#entries = new LRUCache({ ...bounds, updateAgeOnGet: false, updateAgeOnHas: false });
+    this.#onHit = onHit;
   }
 
   get size(): number {

@@ -225,11 +225,7 @@ describe("identity", () => {
 describe("duplicate cache", () => {
   it("forgets the oldest entry beyond its bound, and reports hits", () => {
     let hits = 0;
-    const cache = new BoundedTimeCache<string>({
-      entriesMax: 2,
-      ttlMs: 60_000,
-      onHit: () => hits++,
-    });
+    const cache = new BoundedTimeCache<string>({ max: 2, ttl: 60_000 }, () => void hits++);
     expect(cache.put("a", "1")).toBe(false);
     expect(cache.put("a", "2")).toBe(true);
     cache.put("b", "1");

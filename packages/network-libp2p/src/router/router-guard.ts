@@ -61,9 +61,9 @@ const BACKOFF_SECONDS_MAX = 600;
  */
 export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
   if (!isRouter(router)) throw new Error("this version of gossipsub is not the one known here");
-  const bounds = { entriesMax: LIMITS.gossipSeenMax, ttlMs: LIMITS.gossipSeenTtlMs };
+  const bounds = { max: LIMITS.gossipSeenMax, ttl: LIMITS.gossipSeenTtlMs };
   const seen = new BoundedTimeCache<true>(bounds);
-  const fast = new BoundedTimeCache<string>({ ...bounds, onHit: () => rules.onDuplicate() });
+  const fast = new BoundedTimeCache<string>(bounds, rules.onDuplicate);
   router.seenCache = seen;
   router.fastMsgIdCache = fast;
   router.publishedMessageIds = new BoundedTimeCache<true>(bounds);
@@ -98,7 +98,7 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
 }
 
 /** Refusals that show in the message itself: no honest peer can have sent it. */
-const BY_FORM: ReadonlySet<GossipRefusalReason> = new Set(["malformed_envelope", "oversized"]);
+export const BY_FORM = new Set<GossipRefusalReason>(["malformed_envelope", "oversized"]);
 
 function costOf({ messages, control }: RPC, seen: { has(id: string): boolean }): number {
   const lists =
@@ -168,11 +168,8 @@ function trimIhave(rpc: RPC, isSeen: (id: string) => boolean): void {
 }
 
 function isRouter(router: GossipSub): router is Router & Internals {
-  const score: unknown = Reflect.get(router, "score");
   return (
-    typeof score === "object" &&
-    score !== null &&
-    has(score, "rejectInvalidMessage", "function") &&
+    has(Object(Reflect.get(router, "score")), "rejectInvalidMessage", "function") &&
     has(router, "mesh", "object") &&
     has(router, "streamsOutbound", "object") &&
     has(router, "peers", "object") &&

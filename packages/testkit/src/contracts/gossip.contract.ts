@@ -1,4 +1,3 @@
-import { createPublicKey, verify } from "node:crypto";
 import { envelopeSigningBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type {
   Gossip,
@@ -8,6 +7,7 @@ import type {
   GossipValidator,
 } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { nodeEd25519 } from "../node-ed25519.ts";
 
 /** One network, without a node at first, as one test sees it. */
 export interface GossipWorld {
@@ -39,7 +39,7 @@ async function until(what: string, holds: () => boolean): Promise<void> {
 }
 
 /** A node with what its validator was shown. */
-class Listener {
+export class Listener {
   readonly gossip: Gossip;
   readonly heard: GossipMessage[] = [];
   readonly #waiting = new Set<() => void>();
@@ -111,29 +111,28 @@ async function three(world: GossipWorld): Promise<readonly [Listener, Listener, 
   return [a, b, c];
 }
 
-/** The contract of Gossip: to be run on each implementation. */
-export function gossipContract(name: string, makeWorld: () => Promise<GossipWorld>): void {
-  describe(`Gossip contract: ${name}`, () => {
-    let world: GossipWorld;
-    beforeEach(async () => {
-      world = await makeWorld();
-    });
-    afterEach(() => world.close());
-    const current = (): GossipWorld => world;
-
-    deliveryLaws(current);
-    forwardingLaws(current);
-    authorLaws(current);
-    publishLaws(current);
-    banLaws(current);
-    statusLaws(current);
-    lifeLaws(current);
+function refusalsOf({ gossip }: Listener): readonly GossipRefusal[] {
+  const refusals: GossipRefusal[] = [];
+  gossip.onRefused(({ reason, claimedAuthor, forwarder, data }) => {
+    refusals.push({ reason, claimedAuthor, forwarder, data: Uint8Array.from(data) });
   });
+  return refusals;
 }
 
-function deliveryLaws(current: () => GossipWorld): void {
+/** The contract of Gossip: to be run on each implementation. */
+export function gossipContract(name: string, makeWorld: () => Promise<GossipWorld>): void {
+  describe(`Gossip contract: ${name}`, () => laws(makeWorld));
+}
+
+function laws(makeWorld: () => Promise<GossipWorld>): void {
+  let world: GossipWorld;
+  beforeEach(async () => {
+    world = await makeWorld();
+  });
+  afterEach(() => world.close());
+
   test("a published frame reaches every other node's validator once, and not its publisher's", async () => {
-    const [a, b, c] = await three(current());
+    const [a, b, c] = await three(world);
     expect(await a.say("first")).toBe(2);
     await Promise.all([b.hears("first"), c.hears("first")]);
     // An answer from each: what would still be delivered twice comes before it.
@@ -149,7 +148,7 @@ function deliveryLaws(current: () => GossipWorld): void {
   });
 
   test("between two nodes the author is the forwarder, and the envelope is what the author signed", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     await a.say("signed");
     await a.say("signed");
     const message = await b.hears("signed");
@@ -166,9 +165,13 @@ function deliveryLaws(current: () => GossipWorld): void {
     // The key is inside the peer id: its multihash ends with the 32 bytes.
     const publicKey = envelope.from.slice(-32);
     expect(peerIdOf(publicKey)).toBe(message.author);
-    expect(verifies(publicKey, envelopeSigningBytes(envelope), envelope.signature)).toBe(true);
+    expect(nodeEd25519.verify(publicKey, envelopeSigningBytes(envelope), envelope.signature)).toBe(
+      true,
+    );
     const changed = { ...envelope, topic: `${envelope.topic}x` };
-    expect(verifies(publicKey, envelopeSigningBytes(changed), envelope.signature)).toBe(false);
+    expect(nodeEd25519.verify(publicKey, envelopeSigningBytes(changed), envelope.signature)).toBe(
+      false,
+    );
     // The same bytes published twice are two messages.
     await until("the second is there too", () => b.heard.length === 2);
     expect(b.texts).toEqual(["signed", "signed"]);
@@ -177,7 +180,7 @@ function deliveryLaws(current: () => GossipWorld): void {
   });
 
   test("a validator that is replaced is asked no more", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     await a.say("to the first");
     await b.hears("to the first");
     const second = new Listener(b.gossip);
@@ -187,7 +190,7 @@ function deliveryLaws(current: () => GossipWorld): void {
   });
 
   test("a validator that throws is asked about the next message all the same", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     b.judge(() => {
       throw new Error("no verdict");
     });
@@ -197,23 +200,15 @@ function deliveryLaws(current: () => GossipWorld): void {
     }
     expect(b.gossip.status().subscribers).toEqual([a.gossip.localPeerId]);
   });
-}
 
-function verifies(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
-  const x = Buffer.from(publicKey).toString("base64url");
-  const key = createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x } });
-  return verify(null, message, key, signature);
-}
-
-function forwardingLaws(current: () => GossipWorld): void {
-  async function line(verdict: GossipValidator): Promise<readonly [Listener, Listener, Listener]> {
-    const [a, b, c] = await current().line();
+  async function line(verdict?: GossipValidator): Promise<readonly [Listener, Listener, Listener]> {
+    const [a, b, c] = await world.line();
     return [new Listener(a), new Listener(b, verdict), new Listener(c)];
   }
   const textOf = ({ data }: GossipMessage): string => Buffer.from(data).toString();
 
   test("an accepted message is forwarded: its author stays, its forwarder is named, its envelope is the same", async () => {
-    const [a, b, c] = await line(() => "ACCEPT");
+    const [a, b, c] = await line();
     await a.say("through the middle");
     const near = await b.hears("through the middle");
     const far = await c.hears("through the middle");
@@ -237,7 +232,7 @@ function forwardingLaws(current: () => GossipWorld): void {
   });
 
   test("a banned author is not heard through a third node either, which is not blamed", async () => {
-    const [a, b, c] = await line(() => "ACCEPT");
+    const [a, b, c] = await line();
     c.gossip.ban(a.gossip.localPeerId);
     await a.say("from the banned");
     await b.hears("from the banned");
@@ -249,24 +244,9 @@ function forwardingLaws(current: () => GossipWorld): void {
     expect(c.texts).toEqual(["from the middle", "end"]);
     expect(c.gossip.status().subscribers).toEqual([b.gossip.localPeerId]);
   });
-}
-
-function refusalsOf({ gossip }: Listener): readonly GossipRefusal[] {
-  const refusals: GossipRefusal[] = [];
-  gossip.onRefused(({ reason, claimedAuthor, forwarder, data }) => {
-    refusals.push({ reason, claimedAuthor, forwarder, data: Uint8Array.from(data) });
-  });
-  return refusals;
-}
-
-function authorLaws(current: () => GossipWorld): void {
-  async function line(): Promise<readonly [Listener, Listener, Listener]> {
-    const [a, b, c] = await current().line();
-    return [new Listener(a), new Listener(b), new Listener(c)];
-  }
 
   test("a peer is disconnected when it stops counting, and gets in when it counts", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     a.gossip.setAuthors([a.gossip.localPeerId]);
     expect(a.gossip.status().connections).toEqual([]);
     await until("the other sees it", () => b.gossip.status().subscribers.length === 0);
@@ -314,17 +294,15 @@ function authorLaws(current: () => GossipWorld): void {
       },
     ]);
   });
-}
 
-function publishLaws(current: () => GossipWorld): void {
   test("with nobody there a frame has 0 recipients, and is no error", async () => {
-    const alone = current().node();
+    const alone = world.node();
     await alone.start();
     expect(await alone.publish(utf8("alone"))).toEqual({ recipients: 0 });
   });
 
   test("the largest frame arrives whole, one byte more or none is refused, and bytes are taken as they are", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     const largest = "x".repeat(LIMITS.voteFrameBytesMax);
     expect(await a.say(largest)).toBe(1);
     await b.hears(largest);
@@ -340,7 +318,7 @@ function publishLaws(current: () => GossipWorld): void {
   });
 
   test("nothing is published before the start, after the stop, or with an aborted signal", async () => {
-    const node = current().node();
+    const node = world.node();
     await expect(node.publish(utf8("early"))).rejects.toThrow();
     await node.start();
     const reason = new Error("enough");
@@ -349,11 +327,9 @@ function publishLaws(current: () => GossipWorld): void {
     await node.stop();
     await expect(node.publish(utf8("late"))).rejects.toThrow();
   });
-}
 
-function banLaws(current: () => GossipWorld): void {
   test("a ban is in force when it returns and shuts out both ways, until it is lifted", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     a.gossip.ban(b.gossip.localPeerId);
     a.gossip.ban(b.gossip.localPeerId);
     expect(a.gossip.status().subscribers).toEqual([]);
@@ -376,7 +352,7 @@ function banLaws(current: () => GossipWorld): void {
   });
 
   test("what a peer said before its ban is not shown after it", async () => {
-    const [a, b, c] = await three(current());
+    const [a, b, c] = await three(world);
     for (let i = 0; i < 20; i++) await b.say(`on its way ${i}`);
     a.gossip.ban(b.gossip.localPeerId);
     const shown = a.texts.length;
@@ -389,7 +365,6 @@ function banLaws(current: () => GossipWorld): void {
   });
 
   test("a ban from before the start holds for the first connection, and others get in", async () => {
-    const world = current();
     const [a, b] = await pair(world);
     const c = new Listener(world.node());
     c.gossip.ban(a.gossip.localPeerId);
@@ -408,7 +383,6 @@ function banLaws(current: () => GossipWorld): void {
   });
 
   test("a peer that nobody has met may be banned and let in", async () => {
-    const world = current();
     const [a, b] = await pair(world);
     const stranger = world.node();
     a.gossip.unban(stranger.localPeerId);
@@ -418,12 +392,10 @@ function banLaws(current: () => GossipWorld): void {
     await stranger.start();
     await a.gossip.waitForPeers(2, { signal: deadline() });
   });
-}
 
-function statusLaws(current: () => GossipWorld): void {
   test("a status is empty before the start and after the stop, and tells where a running node listens", async () => {
     const empty: GossipStatus = { listening: [], connections: [], mesh: [], subscribers: [] };
-    const node = current().node();
+    const node = world.node();
     expect(node.status()).toEqual(empty);
     await node.start();
     expect(node.status()).toEqual({ ...empty, listening: [expect.any(String)] });
@@ -432,7 +404,7 @@ function statusLaws(current: () => GossipWorld): void {
   });
 
   test("both ends of a connection tell it, one as inbound and the other as outbound", async () => {
-    const [a, b] = await pair(current());
+    const [a, b] = await pair(world);
     await until("both are in each other's mesh", () =>
       [a, b].every(({ gossip }) => gossip.status().mesh.length === 1),
     );
@@ -451,7 +423,6 @@ function statusLaws(current: () => GossipWorld): void {
   });
 
   test("a wait for peers ends when they are there, and at once when they were", async () => {
-    const world = current();
     const a = world.node();
     const before = a.waitForPeers(1, { signal: deadline() });
     await a.start();
@@ -465,7 +436,7 @@ function statusLaws(current: () => GossipWorld): void {
   });
 
   test("a wait for peers rejects with the signal's reason, and when the node stops meanwhile", async () => {
-    const [a] = await pair(current());
+    const [a] = await pair(world);
     const reason = new Error("enough");
     const abort = new AbortController();
     const waiting = a.gossip.waitForPeers(2, { signal: abort.signal });
@@ -477,11 +448,8 @@ function statusLaws(current: () => GossipWorld): void {
     await stopped;
     await expect(a.gossip.waitForPeers(1)).rejects.toThrow("stopped");
   });
-}
 
-function lifeLaws(current: () => GossipWorld): void {
   test("start and stop may be repeated, a stop may come first, and nothing starts after a stop", async () => {
-    const world = current();
     const node = world.node();
     await Promise.all([node.start(), node.start()]);
     const { listening } = node.status();
@@ -497,14 +465,14 @@ function lifeLaws(current: () => GossipWorld): void {
   });
 
   test("a start with an aborted signal rejects with its reason and opens nothing", async () => {
-    const node = current().node();
+    const node = world.node();
     const reason = new Error("not today");
     await expect(node.start({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
     expect(node.status().listening).toEqual([]);
   });
 
   test("a stopped node is no peer any more and hears nothing", async () => {
-    const [a, b, c] = await three(current());
+    const [a, b, c] = await three(world);
     await b.gossip.stop();
     await until("its leaving is seen", () =>
       [a, c].every(({ gossip }) => gossip.status().subscribers.length === 1),
