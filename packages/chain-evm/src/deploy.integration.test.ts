@@ -2,9 +2,9 @@ import { parseEvmAddress, unwrap } from "@quorate/core";
 import { startAnvil } from "@quorate/devkit";
 import { ChainError } from "@quorate/ports";
 import { signedCharter } from "@quorate/testkit";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
-import { type AnvilWorld, evmCluster, startAnvilWorld } from "./testing/anvil-world.ts";
+import { evmCluster, useAnvilWorld } from "./testing/anvil-world.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
 import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";
@@ -12,13 +12,7 @@ import { createListLogger, item, systemClock } from "./testing/test-world.ts";
 
 const dependencies = { clock: systemClock, logger: createListLogger() };
 
-let world: AnvilWorld;
-beforeAll(async () => {
-  world = await startAnvilWorld();
-});
-afterAll(async () => {
-  await world.stop();
-});
+const world = await useAnvilWorld();
 
 /** One of Anvil's rich accounts, which every Anvil has. */
 function payer(changes: Partial<PayerOptions> = {}, index = 3): PayerOptions {

@@ -73,10 +73,7 @@ export async function deployRecorder(
 ): Promise<DeployedRecorder> {
   const payer = createPayer(payerOptions, dependencies);
   const hasCode = (address: EvmAddress, block = "latest"): Promise<boolean> =>
-    payer.pool.read(
-      async (call) => (await codeAt(call, addressHex(address), block, options)) !== "0x",
-      options,
-    );
+    payer.pool.read(async (call) => (await codeAt(call, address, block)) !== "0x", options);
 
   let factory = given ?? WELL_KNOWN_FACTORY;
   if (!(await hasCode(factory))) {

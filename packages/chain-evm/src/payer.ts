@@ -10,9 +10,8 @@ import {
 import { getContractAddress, keccak256 } from "viem";
 
 import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
-import { createEndpointPool, type EndpointPool } from "./client/endpoint-pool.ts";
-import { type FeePolicy, feesFor, readMarket } from "./client/fees.ts";
-import { TipMemory } from "./client/tip-memory.ts";
+import { createEndpointPool } from "./client/endpoint-pool.ts";
+import { feesFor, readMarket } from "./client/fees.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { toAccount } from "./signer/local-signer.ts";
 
@@ -22,11 +21,6 @@ export interface PayerOptions {
   readonly chainId: number;
   /** In hexadecimal, as `loadKeyFile` gives it. */
   readonly privateKey: string;
-  readonly feePolicy?: FeePolicy | undefined;
-  /** Bound of one RPC call, in ms. Default 10,000. */
-  readonly timeoutMs?: number | undefined;
-  /** How long to wait for the receipt, in ms. Default 120,000. */
-  readonly waitMs?: number | undefined;
 }
 
 export interface PayerDependencies {
@@ -40,21 +34,8 @@ export interface OneCall {
   readonly data: Hex;
 }
 
-export interface PaidCall {
-  /** With the events of `to`. */
-  readonly receipt: ChainReceipt;
-  /** The contract that it made; null when it called one. */
-  readonly created: EvmAddress | null;
-}
-
-/** An account that sends transactions one by one, for a person who waits. The submitter's own way is another: it must not lose one. */
-export interface Payer {
-  readonly pool: EndpointPool;
-  send(call: OneCall, options?: AbortOptions): Promise<PaidCall>;
-}
-
-const TIMEOUT_MS_DEFAULT = 10_000;
-const WAIT_MS_DEFAULT = 120_000;
+const TIMEOUT_MS = 10_000;
+const WAIT_MS = 120_000;
 const POLL_MS = 200;
 // From 0.001 gwei doubled each time: above what any known chain asks for.
 const OFFERS_MAX = 20;
@@ -75,37 +56,30 @@ export async function sendCall(
   return (await createPayer(payer, dependencies).send(call, options)).receipt;
 }
 
-export function createPayer(options: PayerOptions, dependencies: PayerDependencies): Payer {
+/** An account that sends transactions one by one, for a person who waits. The submitter's own way is another: it must not lose one. */
+export function createPayer(options: PayerOptions, dependencies: PayerDependencies) {
   const account = toAccount(options.privateKey);
   const from = addressHex(toEvmAddress(account.address));
-  const tips = new TipMemory(dependencies);
-  const pool = createEndpointPool(
-    {
-      rpcUrls: options.rpcUrls,
-      chainId: options.chainId,
-      timeoutMs: options.timeoutMs ?? TIMEOUT_MS_DEFAULT,
-      unhealthyMs: 0,
-      stopSignal: new AbortController().signal,
-    },
-    { ...dependencies, tips },
-  );
+  const { rpcUrls, chainId } = options;
+  const settings = { rpcUrls, chainId, timeoutMs: TIMEOUT_MS, unhealthyMs: 0 };
+  const pool = createEndpointPool(settings, dependencies);
 
-  const send = async ({ to, data }: OneCall, { signal }: AbortOptions = {}): Promise<PaidCall> => {
+  /** @returns the receipt with the events of `to`, and the contract that it made, if any */
+  const send = async ({ to, data }: OneCall, { signal }: AbortOptions = {}) => {
     const target = to === null ? {} : { to: addressHex(to) };
     const { nonce, gas } = await pool.read(
       async (call) => {
-        const estimate = await estimateGas(call, { from, data, ...target }, { signal });
-        const count = await transactionCountAt(call, from, "pending", { signal });
+        const estimate = await estimateGas(call, { from, data, ...target });
+        const count = await transactionCountAt(call, from, "pending");
         return { nonce: count, gas: (estimate * GAS_HEADROOM_PERCENT) / 100n };
       },
       { signal },
     );
     const offer = async () => {
-      const market = await pool.read((call) => readMarket(call, { signal }), { signal });
-      const fees = feesFor(market, tips.leastWei, options.feePolicy);
+      const fees = feesFor(await pool.read(readMarket, { signal }), pool.tips.leastWei);
       const raw = await account.signTransaction({
         type: "eip1559",
-        chainId: options.chainId,
+        chainId,
         nonce: Number(nonce),
         data,
         gas,
@@ -140,18 +114,12 @@ export function createPayer(options: PayerOptions, dependencies: PayerDependenci
     { signal }: AbortOptions,
   ): Promise<ChainReceipt> => {
     const { clock } = dependencies;
-    const waitMs = options.waitMs ?? WAIT_MS_DEFAULT;
-    const deadlineMs = clock.monotonicMs() + waitMs;
+    const to = contract === null ? null : addressHex(contract);
+    const deadlineMs = clock.monotonicMs() + WAIT_MS;
     for (;;) {
       let problem = "";
       try {
-        const receipt = await pool.read(
-          (call) =>
-            canonicalReceipt(call, hash, contract === null ? null : addressHex(contract), {
-              signal,
-            }),
-          { signal },
-        );
+        const receipt = await pool.read((call) => canonicalReceipt(call, hash, to), { signal });
         if (receipt !== null) return receipt;
       } catch (error) {
         // It is sent: an endpoint that fails now, or is still indexing, may tell in a moment.
@@ -161,7 +129,7 @@ export function createPayer(options: PayerOptions, dependencies: PayerDependenci
       if (clock.monotonicMs() >= deadlineMs)
         throw new ChainError(
           "RPC_ERROR",
-          `transaction ${hash} is in no block after ${waitMs} ms; it may still come${problem}`,
+          `transaction ${hash} is in no block after ${WAIT_MS} ms; it may still come${problem}`,
           { retryable: false },
         );
       await clock.sleep(POLL_MS, { signal });

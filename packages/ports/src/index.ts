@@ -60,7 +60,7 @@ export type {
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, PurgeablePage, RetentionStore } from "./retention.ts";
-export { parseHttpUrl, splitCredentials } from "./servers/http-url.ts";
+export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export {
   type PostgresAddress,
   type PostgresTls,

@@ -1,25 +1,15 @@
-import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
+import { isRecord } from "@quorate/core";
+import { describe, expect, test } from "vitest";
 
-import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
-import { isRecord } from "../rpc/json-rpc.ts";
+import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { failure } from "../testing/scripted-chain.ts";
-import { item, type Scripted, type ScriptedRpc, startScriptedRpc } from "../testing/test-world.ts";
+import { item, type Scripted, startScriptedRpc } from "../testing/test-world.ts";
 
 // A real node, and a proxy before the same node that alters what it says.
 
 const AGREED = { agreed: true };
 
-let world: AnvilWorld;
-const proxies: ScriptedRpc[] = [];
-beforeAll(async () => {
-  world = await startAnvilWorld();
-});
-afterEach(async () => {
-  await Promise.all(proxies.splice(0).map((proxy) => proxy.close()));
-});
-afterAll(async () => {
-  await world.stop();
-});
+const world = await useAnvilWorld();
 
 type Alter = (method: string, params: readonly unknown[], honest: unknown) => unknown;
 
@@ -28,7 +18,6 @@ async function proxy(alter: Alter): Promise<string> {
     const honest = await world.rpc(method, ...params);
     return { result: alter(method, params, honest) };
   });
-  proxies.push(server);
   return server.url;
 }
 
@@ -90,7 +79,6 @@ describe("against a node and a proxy that lies", () => {
       const asked = which === "latest" ? hex(end) : which;
       return { result: beyond ? null : await world.rpc(method, asked, false) };
     });
-    proxies.push(server);
     const chain = world.connect({ rpcUrls: [world.anvil.rpcUrl, server.url] });
     const newest = { kind: "confirmations", blocks: 0 } as const;
     expect((await chain.finalizedHead(newest, AGREED))?.number).toBe(end);

@@ -1,10 +1,9 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   block,
   CONTRACT,
   chainOf,
-  closeEndpoints,
   failure,
   HASH,
   log,
@@ -14,8 +13,6 @@ import {
   serve,
 } from "../testing/scripted-chain.ts";
 import { createListLogger, item, type ScriptedRpc } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 const AGREED = { agreed: true };
 const OTHER_HASH = `0x${"ee".repeat(32)}`;

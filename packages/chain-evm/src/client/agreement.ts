@@ -1,10 +1,18 @@
 import { isDeepStrictEqual } from "node:util";
 
 import { assert } from "@quorate/core";
-import { type AbortOptions, type BlockRef, ChainError, type Clock } from "@quorate/ports";
+import { type AbortOptions, type BlockRef, ChainError } from "@quorate/ports";
 
 import { blockByNumber } from "./chain-reads.ts";
-import { type EndpointPool, type Reply, summarize, type Work } from "./endpoint-pool.ts";
+import {
+  answersOf,
+  type EndpointPool,
+  failuresOf,
+  type Reply,
+  summarize,
+  type Work,
+} from "./endpoint-pool.ts";
+import { ascending } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
 
 // One endpoint may lie, lag or stand on a branch of its own. What decides for good (a nonce is
@@ -41,15 +49,19 @@ export async function readAgreed<T>(
         if (agreed !== null) resolve(agreed.value);
         if (replies.length < asked.length) return;
         // The late ones are judged too, so that a slow liar is known for the next read.
-        if (agreed === null) reject(disagreement(what, replies));
-        else setOthersAside(pool, what, agreed, replies);
+        if (agreed === null) return reject(disagreement(what, replies));
+        for (const { from, value } of answersOf(replies))
+          if (!isDeepStrictEqual(value, agreed.value))
+            pool.outvoted(from, `of the ${what} it says otherwise than two others`);
       }, reject);
     }
   });
 }
 
-function answersOf<T>(replies: readonly Reply<T>[]): readonly Answer<T>[] {
-  return replies.filter((reply): reply is Answer<T> => reply.kind === "answer");
+/** The replies that are there a moment after two endpoints have answered. */
+function gatherTwo<T>({ clock }: EndpointPool, asked: readonly Promise<Reply<T>>[]) {
+  const enough = (there: readonly Reply<T>[]): boolean => answersOf(there).length >= 2;
+  return gather(asked, { enough, graceMs: FINAL_GRACE_MS }, clock);
 }
 
 /** An answer that is there twice. Earlier ones are preferred, so that it stays the same as more come in. */
@@ -61,19 +73,8 @@ function agreedAnswer<T>(replies: readonly Reply<T>[]): Answer<T> | null {
   return null;
 }
 
-function setOthersAside<T>(
-  pool: EndpointPool,
-  what: string,
-  agreed: Answer<T>,
-  replies: readonly Reply<T>[],
-): void {
-  for (const { from, value } of answersOf(replies))
-    if (!isDeepStrictEqual(value, agreed.value))
-      pool.outvoted(from, `of the ${what} it says otherwise than two others`);
-}
-
 function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError {
-  const failures = replies.filter((reply) => reply.kind === "failure");
+  const failures = failuresOf(replies);
   const told = new Map<string, ChainError>();
   for (const { error } of failures) {
     if (!(error instanceof ChainError)) continue;
@@ -110,17 +111,12 @@ function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError
 export async function readAgreedFinal(
   pool: EndpointPool,
   finalOf: Work<BlockRef | null>,
-  dependencies: { readonly clock: Clock },
   { signal }: AbortOptions = {},
 ): Promise<BlockRef | null> {
   signal?.throwIfAborted();
   if (pool.labels.length === 1) return await pool.read(finalOf, { signal });
   const asked = pool.askAll(finalOf, { signal });
-  const first = await gather(
-    asked,
-    { enough: (there) => answersOf(there).length >= 2, graceMs: FINAL_GRACE_MS },
-    dependencies,
-  );
+  const first = await gatherTwo(pool, asked);
   const early = await commonBlock(pool, first, { signal });
   if (early !== "none") return early;
   const all = first.length === asked.length ? first : await Promise.all(asked);
@@ -138,23 +134,18 @@ export async function readAgreedFinal(
 export async function readSeveral<T>(
   pool: EndpointPool,
   work: Work<T>,
-  dependencies: { readonly clock: Clock },
   { signal }: AbortOptions = {},
 ): Promise<readonly T[]> {
   if (pool.labels.length === 1) return [await pool.read(work, { signal })];
-  const replies = await gather(
-    pool.askAll(work, { signal }),
-    { enough: (there) => answersOf(there).length >= 2, graceMs: FINAL_GRACE_MS },
-    dependencies,
-  );
+  const replies = await gatherTwo(pool, pool.askAll(work, { signal }));
   const answers = answersOf(replies);
-  if (answers.length === 0) throw summarize(replies.filter((reply) => reply.kind === "failure"));
+  if (answers.length === 0) throw summarize(failuresOf(replies));
   return answers.map(({ value }) => value);
 }
 
 /** The middle one of several figures: whatever one endpoint of three says, it lies between what the others say. */
 export function middleOf(figures: readonly bigint[], ofTwo: "lower" | "higher" = "lower"): bigint {
-  const sorted = figures.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  const sorted = ascending(figures);
   const middle = sorted[Math.floor((sorted.length - (ofTwo === "lower" ? 1 : 0)) / 2)];
   assert(middle !== undefined, "there is at least one figure");
   return middle;
@@ -169,38 +160,21 @@ async function commonBlock(
   const blocks = answers
     .flatMap(({ from, value }) => (value === null ? [] : [{ from, block: value }]))
     .toSorted((a, b) => Number(b.block.number - a.block.number));
-  for (const [index, { from, block }] of blocks.entries()) {
+  for (const [index, { block }] of blocks.entries()) {
+    const { number, hash } = block;
     for (const higher of blocks.slice(0, index)) {
+      const canonical: Work<BlockRef | null> = (call) => blockByNumber(call, number);
       const there =
-        higher.block.number === block.number
+        higher.block.number === number
           ? higher.block
-          : await canonicalAt(pool, higher.from, block.number, { signal });
-      if (there?.hash !== block.hash) continue;
-      judge(pool, block, from, blocks);
+          : answersOf([await pool.ask(higher.from, canonical, { signal })])[0]?.value;
+      if (there?.hash !== hash) continue;
+      // Who has another block at the very height that two agree on is on a branch of its own.
+      for (const other of blocks)
+        if (other.block.number === number && other.block.hash !== hash)
+          pool.outvoted(other.from, `its block ${number} is another than two others have`);
       return block;
     }
   }
   return answers.length - blocks.length >= 2 ? null : "none";
-}
-
-async function canonicalAt(
-  pool: EndpointPool,
-  from: number,
-  number: bigint,
-  { signal }: AbortOptions,
-): Promise<BlockRef | null> {
-  const reply = await pool.ask(from, (call) => blockByNumber(call, number, { signal }), { signal });
-  return reply.kind === "answer" ? reply.value : null;
-}
-
-/** Who has another block at the very height that two agree on is on a branch of its own. */
-function judge(
-  pool: EndpointPool,
-  agreed: BlockRef,
-  by: number,
-  blocks: readonly { readonly from: number; readonly block: BlockRef }[],
-): void {
-  for (const { from, block } of blocks)
-    if (from !== by && block.number === agreed.number && block.hash !== agreed.hash)
-      pool.outvoted(from, `its block ${block.number} is another than two others have`);
 }

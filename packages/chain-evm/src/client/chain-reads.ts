@@ -1,22 +1,15 @@
-import { assert } from "@quorate/core";
+import { assert, isRecord } from "@quorate/core";
 import {
-  type AbortOptions,
   type BlockRef,
   ChainError,
   type ChainReceipt,
   type FinalityMode,
   type Hex,
-  type RecordEvent,
 } from "@quorate/ports";
 
 import type { Work } from "./endpoint-pool.ts";
-import { isRecord, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import {
-  decodeInForce,
-  decodeRecordEvent,
-  decodeRevert,
-  encodeInForce,
-} from "../recorder/recorder-codec.ts";
+import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { decodeRecordEvent, decodeRevert, IN_FORCE } from "../recorder/recorder-codec.ts";
 import {
   isBlockMissing,
   isGasCapped,
@@ -29,8 +22,8 @@ import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc
 // Reads against ONE endpoint; the pool decides against which.
 
 /** The newest block. @throws ChainError WRONG_CHAIN when it has no base fee: what we sign would never be valid there. */
-export async function newestBlock(call: RpcCall, options: AbortOptions): Promise<BlockRef> {
-  const answer = await call("eth_getBlockByNumber", ["latest", false], options);
+export async function newestBlock(call: RpcCall): Promise<BlockRef> {
+  const answer = await call("eth_getBlockByNumber", ["latest", false]);
   if (isRecord(answer) && (answer["baseFeePerGas"] ?? null) === null) {
     throw new ChainError(
       "WRONG_CHAIN",
@@ -44,37 +37,27 @@ export async function newestBlock(call: RpcCall, options: AbortOptions): Promise
 }
 
 /** The block that the chain itself calls final or safe; null when it names none, or only the one before all transactions. */
-async function blockByTag(
-  call: RpcCall,
-  tag: "finalized" | "safe",
-  options: AbortOptions,
-): Promise<BlockRef | null> {
+async function blockByTag(call: RpcCall, tag: "finalized" | "safe"): Promise<BlockRef | null> {
   try {
-    const block = readBlock(await call("eth_getBlockByNumber", [tag, false], options));
+    const block = readBlock(await call("eth_getBlockByNumber", [tag, false]));
     return block?.number === 0n ? null : block;
   } catch (error) {
-    if (!(error instanceof RpcFailure) || error.kind !== "error" || isRateLimited(error.words))
-      throw error;
+    if (!isRefusal(error) || isRateLimited(error.words)) throw error;
     // Chains without such blocks refuse the tag in as many ways as there are parsers of block numbers. But an endpoint that
     // refuses whatever it is asked says nothing about the chain.
-    await call("eth_getBlockByNumber", ["latest", false], options);
+    await call("eth_getBlockByNumber", ["latest", false]);
     return null;
   }
 }
 
 /** The canonical block at a height; null when there is none. */
-export async function blockByNumber(
-  call: RpcCall,
-  number: bigint,
-  options: AbortOptions,
-): Promise<BlockRef | null> {
+export async function blockByNumber(call: RpcCall, number: bigint): Promise<BlockRef | null> {
   let block: BlockRef | null;
   try {
-    block = readBlock(await call("eth_getBlockByNumber", [quantity(number), false], options));
+    block = readBlock(await call("eth_getBlockByNumber", [quantity(number), false]));
   } catch (error) {
     // Some endpoints answer with an error instead of null.
-    if (error instanceof RpcFailure && error.kind === "error" && isBlockMissing(error.words))
-      return null;
+    if (isRefusal(error) && isBlockMissing(error.words)) return null;
     throw error;
   }
   if (block !== null && block.number !== number) {
@@ -84,23 +67,19 @@ export async function blockByNumber(
 }
 
 /** The newest block that is final by the mode; null when the chain is not that long yet. */
-export async function finalBlock(
-  call: RpcCall,
-  mode: FinalityMode,
-  options: AbortOptions,
-): Promise<BlockRef | null> {
-  if (mode.kind !== "confirmations") return await blockByTag(call, mode.kind, options);
+export async function finalBlock(call: RpcCall, mode: FinalityMode): Promise<BlockRef | null> {
+  if (mode.kind !== "confirmations") return await blockByTag(call, mode.kind);
   assert(
     Number.isSafeInteger(mode.blocks) && mode.blocks >= 0,
     "confirmations must be a whole number from 0 up",
   );
-  const newest = await newestBlock(call, options);
+  const newest = await newestBlock(call);
   const number = newest.number - BigInt(mode.blocks);
-  return number < 0n ? null : await blockByNumber(call, number, options);
+  return number < 0n ? null : await blockByNumber(call, number);
 }
 
 /**
- * A read that needs what an endpoint may have dropped: the state at a height, or old events.
+ * A read that needs what an endpoint may have dropped: the state at a height.
  * @param at "latest" is never dropped.
  * @throws ChainError STATE_PRUNED
  */
@@ -110,8 +89,7 @@ export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Wor
     try {
       return await work(call, label);
     } catch (error) {
-      if (!(error instanceof RpcFailure) || error.kind !== "error" || !isPruned(error.words))
-        throw error;
+      if (!isRefusal(error) || !isPruned(error.words)) throw error;
       throw new ChainError(
         "STATE_PRUNED",
         `endpoint ${label} no longer has what is asked of block ${at}, only an archive node has: ${error.text}`,
@@ -124,15 +102,13 @@ export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Wor
 /** The account's next nonce. Where an endpoint knows no "pending" it is that of the newest block. */
 export async function transactionCountAt(
   call: RpcCall,
-  address: Hex,
+  address: string,
   at: "latest" | "pending" | bigint,
-  options: AbortOptions,
 ): Promise<bigint> {
   const params = [address, typeof at === "bigint" ? quantity(at) : at];
-  const answer = await call("eth_getTransactionCount", params, options).catch((error: unknown) => {
-    const isRefused = error instanceof RpcFailure && error.kind === "error";
-    if (at !== "pending" || !isRefused || isRateLimited(error.words)) throw error;
-    return call("eth_getTransactionCount", [address, "latest"], options);
+  const answer = await call("eth_getTransactionCount", params).catch((error: unknown) => {
+    if (at !== "pending" || !isRefusal(error) || isRateLimited(error.words)) throw error;
+    return call("eth_getTransactionCount", [address, "latest"]);
   });
   const count = readQuantity(answer, "transaction count");
   // No account gets there; an endpoint that says so would burn every nonce below.
@@ -146,81 +122,47 @@ export async function canonicalReceipt(
   call: RpcCall,
   hash: Hex,
   contract: Hex | null,
-  options: AbortOptions,
 ): Promise<ChainReceipt | null> {
-  const answer = await call("eth_getTransactionReceipt", [hash], options);
+  const answer = await call("eth_getTransactionReceipt", [hash]);
   const receipt = readReceipt(answer, hash, contract);
   if (receipt === null) return null;
   // An endpoint may go on serving the receipt of a block that was reorged away.
-  const block = await blockByNumber(call, receipt.blockNumber, options);
+  const block = await blockByNumber(call, receipt.blockNumber);
   if (block?.hash !== receipt.blockHash) return null;
-  await checkReached(call, receipt.blockNumber, "receipt", options);
-  const events = receipt.logs
-    .map(decodeRecordEvent)
-    .filter((event): event is RecordEvent => event !== null);
-  return {
-    hash,
-    status: receipt.status,
-    blockNumber: receipt.blockNumber,
-    blockHash: receipt.blockHash,
-    gasUsed: receipt.gasUsed,
-    events,
-  };
-}
-
-/**
- * Passes when the endpoint itself has come to the block. Asked after the answer that names it: heads go up. Without it, one
- * endpoint could hide for ever that a nonce is unused, behind a block that nobody will ever reach.
- * @throws RpcFailure malformed.
- */
-async function checkReached(
-  call: RpcCall,
-  number: bigint,
-  what: string,
-  options: AbortOptions,
-): Promise<void> {
-  const head = await newestBlock(call, options);
-  if (number > head.number)
+  // Asked after the answer that names the block: heads go up. Without it, one endpoint could hide
+  // for ever that a nonce is unused, behind a block that nobody will ever reach.
+  const { number } = await newestBlock(call);
+  if (receipt.blockNumber > number)
     throw new RpcFailure(
       "malformed",
-      `the answer has a ${what} of block ${number}, but the endpoint's own head is block ${head.number}`,
+      `the answer has a receipt of block ${receipt.blockNumber}, but the endpoint's own head is block ${number}`,
     );
+  const { logs, ...rest } = receipt;
+  return { ...rest, events: logs.flatMap((log) => decodeRecordEvent(log) ?? []) };
+}
+
+export async function balanceOf(call: RpcCall, address: string): Promise<bigint> {
+  return readQuantity(await call("eth_getBalance", [address, "latest"]), "balance");
 }
 
 /** What a call to the contract answers; "0x" when there is no code. */
-export async function callContract(
-  call: RpcCall,
-  request: { readonly contract: Hex; readonly data: Hex; readonly block: string },
-  options: AbortOptions,
-): Promise<Hex> {
-  const params = [{ to: request.contract, data: request.data }, request.block];
-  return readData(await call("eth_call", params, options), "contract answer");
+export async function callContract(call: RpcCall, to: string, data: Hex, block: string) {
+  return readData(await call("eth_call", [{ to, data }, block]), "contract answer");
 }
 
 /** The code at an address; "0x" when there is none. */
-export async function codeAt(
-  call: RpcCall,
-  contract: Hex,
-  block: string,
-  options: AbortOptions,
-): Promise<Hex> {
-  return readData(await call("eth_getCode", [contract, block], options), "code");
+export async function codeAt(call: RpcCall, contract: string, block: string): Promise<Hex> {
+  return readData(await call("eth_getCode", [contract, block]), "code");
 }
 
 /** Passes when a recorder stands at the address. @throws ChainError NO_CONTRACT. */
-export async function checkContract(
-  call: RpcCall,
-  label: string,
-  contract: Hex,
-  options: AbortOptions,
-): Promise<void> {
-  if ((await codeAt(call, contract, "latest", options)) === "0x") throw noContract(label, contract);
+export async function checkContract(call: RpcCall, label: string, contract: string): Promise<void> {
+  if ((await codeAt(call, contract, "latest")) === "0x") throw noContract(label, contract);
   try {
     // One of an earlier build has no charter.
-    const request = { contract, data: encodeInForce(), block: "latest" };
-    const answer = await callContract(call, request, options);
+    const answer = await callContract(call, contract, IN_FORCE.data, "latest");
     if (answer !== "0x") {
-      decodeInForce(answer);
+      IN_FORCE.decode(answer);
       return;
     }
   } catch (error) {
@@ -235,7 +177,7 @@ export async function checkContract(
 }
 
 /** The error for an address without the contract. An endpoint whose node is behind the deployment has none yet. */
-export function noContract(label: string, contract: Hex): ChainError {
+export function noContract(label: string, contract: string): ChainError {
   return new ChainError(
     "NO_CONTRACT",
     `endpoint ${label} has no code at ${contract}: expected the QuorateRecorder contract there; unless it was deployed a moment ago, correct chain.contractAddress`,
@@ -249,14 +191,13 @@ export function noContract(label: string, contract: Hex): ChainError {
  */
 export async function estimateGas(
   call: RpcCall,
-  transaction: { readonly from: Hex; readonly to?: Hex; readonly data: Hex },
-  options: AbortOptions,
+  transaction: { readonly from: string; readonly to?: string; readonly data: Hex },
 ): Promise<bigint> {
   try {
     // Without a block, which some endpoints refuse: all of them take the newest then.
-    return readQuantity(await call("eth_estimateGas", [transaction], options), "gas");
+    return readQuantity(await call("eth_estimateGas", [transaction]), "gas");
   } catch (error) {
-    if (!(error instanceof RpcFailure) || error.kind !== "error") throw error;
+    if (!isRefusal(error)) throw error;
     const failed = (code: ChainError["code"], message: string): ChainError =>
       new ChainError(code, message, { retryable: false, cause: error });
     if (isGasCapped(error.words))
@@ -268,8 +209,8 @@ export async function estimateGas(
 }
 
 /** The gas that a block may use; null when the endpoint does not tell. */
-export async function blockGasLimit(call: RpcCall, options: AbortOptions): Promise<bigint | null> {
-  const block = await call("eth_getBlockByNumber", ["latest", false], options);
+export async function blockGasLimit(call: RpcCall): Promise<bigint | null> {
+  const block = await call("eth_getBlockByNumber", ["latest", false]);
   const limit = isRecord(block) ? (block["gasLimit"] ?? null) : null;
   return limit === null ? null : readQuantity(limit, "block gas limit");
 }

@@ -7,7 +7,7 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/ports";
-import type { TipMemory } from "./tip-memory.ts";
+import { TipMemory } from "./tip-memory.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
@@ -45,43 +45,10 @@ export type Reply<T> = {
 /** What an endpoint is held against, for a person and for a counter. */
 export type EndpointTrouble = "failed" | "disagreed";
 
-/** A read against ONE endpoint, whole, so that its answers belong together. */
+/** A read against ONE endpoint, whole, so that its answers belong together. `call` has the read's signal. */
 export type Work<T> = (call: RpcCall, label: string) => Promise<T>;
 
-/** The endpoints of one chain: reads go to the first healthy one, raw transactions to all. */
-export interface EndpointPool {
-  /** Host and port of each endpoint; safe to log. */
-  readonly labels: readonly string[];
-  /**
-   * Runs a read against one endpoint, and against the next one when that fails. Each call inside
-   * is bounded by the timeout.
-   * @throws ChainError when every endpoint failed; a ChainError of `work` at once, unless another endpoint may do better.
-   */
-  read<T>(work: Work<T>, options?: AbortOptions): Promise<T>;
-  /**
-   * Runs a read against one endpoint. Rejects only with the signal's reason and for bugs.
-   * @param options `clears`: whether an answer ends the time aside of an endpoint that failed. Default true.
-   */
-  ask<T>(
-    from: EndpointIndex,
-    work: Work<T>,
-    options?: AbortOptions & { readonly clears?: boolean },
-  ): Promise<Reply<T>>;
-  /** The same against every endpoint at once, in the order of `labels`. */
-  askAll<T>(work: Work<T>, options?: AbortOptions): readonly Promise<Reply<T>>[];
-  /** Sets an endpoint aside that said something else than two others. */
-  outvoted(from: EndpointIndex, what: string): void;
-  /** Notes why an endpoint is behind the others: it is read from last until null is noted. Raw transactions still go to it. */
-  lagging(from: EndpointIndex, why: string | null): void;
-  /** Why an endpoint is tried last for now; null when it is not. */
-  whyAside(from: EndpointIndex): string | null;
-  /** Sends to all. Resolves at the first good outcome, or with the most telling of all bad ones. */
-  sendRaw(raw: Hex, options?: AbortOptions): Promise<SendOutcome>;
-  /** Asks every endpoint for its chain id. Those on another chain are set aside. @throws ChainError WRONG_CHAIN when all are; RPC_UNREACHABLE when none is left. */
-  verifyAll(options?: AbortOptions): Promise<void>;
-  /** Waits for sends and reads that are still on their way. */
-  drain(): Promise<void>;
-}
+export type EndpointPool = ReturnType<typeof createEndpointPool>;
 
 interface Member extends RpcEndpoint {
   /** Its chain id was seen to be right since it last failed. */
@@ -97,32 +64,29 @@ interface Member extends RpcEndpoint {
   readonly troubles: Record<EndpointTrouble, number>;
 }
 
+/** The endpoints of one chain: reads go to the first healthy one, raw transactions to all. */
 export function createEndpointPool(
   options: {
     readonly rpcUrls: readonly string[];
     readonly chainId: number;
     readonly timeoutMs: number;
     readonly unhealthyMs: number;
-    readonly stopSignal: AbortSignal;
+    readonly stopSignal?: AbortSignal;
   },
   dependencies: {
     readonly clock: Clock;
     readonly logger: Logger;
     /** Called each time, with the endpoint's label. */
     readonly onEndpointTrouble?: ((label: string, trouble: EndpointTrouble) => void) | undefined;
-    /** Hears of tips that every endpoint refuses. */
-    readonly tips: TipMemory;
   },
-): EndpointPool {
+) {
   const { clock, logger } = dependencies;
+  const tips = new TipMemory({ clock });
   // The same URL twice is one endpoint: it must not agree with itself.
   const urls = new Map(options.rpcUrls.map((url) => [parseRpcUrl(url).url, url]));
   const hosts = new Map<string, number>();
   const members = [...urls.values()].map((url): Member => {
-    const endpoint = createRpcEndpoint(
-      { url, timeoutMs: options.timeoutMs, stopSignal: options.stopSignal },
-      { clock },
-    );
+    const endpoint = createRpcEndpoint({ ...options, url }, { clock });
     // Two with one host differ in a part that can't be shown.
     const nth = (hosts.get(endpoint.label) ?? 0) + 1;
     hosts.set(endpoint.label, nth);
@@ -180,13 +144,18 @@ export function createEndpointPool(
     member.verified = true;
   };
 
-  const ask: EndpointPool["ask"] = async (from, work, { signal, clears = true } = {}) => {
+  /** @param clears whether an answer ends the time aside of an endpoint that failed */
+  const ask = async <T>(
+    from: EndpointIndex,
+    work: Work<T>,
+    { signal, clears = true }: AbortOptions & { readonly clears?: boolean } = {},
+  ): Promise<Reply<T>> => {
     signal?.throwIfAborted();
     const member = memberAt(from);
     const { label } = member;
     try {
       await verify(member, { signal });
-      const value = await work(member.call, label);
+      const value = await work((method, params) => member.call(method, params, { signal }), label);
       if (clears && member.aside?.trouble === "failed") member.aside = null;
       return { from, label, kind: "answer", value };
     } catch (error) {
@@ -196,7 +165,8 @@ export function createEndpointPool(
       } else if (error instanceof RpcFailure) {
         // An error answer says nothing about the endpoint's health; silence and nonsense do.
         // Nor does what our own stop broke off.
-        if (error.kind !== "error" && !options.stopSignal.aborted) setAside(member, error.text);
+        if (error.kind !== "error" && options.stopSignal?.aborted !== true)
+          setAside(member, error.text);
       } else {
         throw error;
       }
@@ -204,7 +174,11 @@ export function createEndpointPool(
     }
   };
 
-  const read: EndpointPool["read"] = async (work, { signal } = {}) => {
+  /**
+   * Runs a read against one endpoint, and against the next one when that fails.
+   * @throws ChainError when every endpoint failed; a ChainError of `work` at once, unless another endpoint may do better.
+   */
+  const read = async <T>(work: Work<T>, { signal }: AbortOptions = {}): Promise<T> => {
     signal?.throwIfAborted();
     const failures: Failure[] = [];
     for (const index of inOrder()) {
@@ -223,7 +197,8 @@ export function createEndpointPool(
     return said;
   };
 
-  const sendRaw: EndpointPool["sendRaw"] = async (raw, { signal } = {}) => {
+  /** Sends to all. Resolves at the first good outcome, or with the most telling of all bad ones. */
+  const sendRaw = async (raw: Hex, { signal }: AbortOptions = {}): Promise<SendOutcome> => {
     signal?.throwIfAborted();
     const sends = members.map((member) => sendTo(member, raw, { signal }));
     for (const send of sends) void track(send).catch(() => null);
@@ -238,7 +213,6 @@ export function createEndpointPool(
 
   /** A least tip is learnt from two endpoints that ask for one, where two are configured: one alone must not set the price. */
   const learnTip = (raw: Hex, said: readonly Said[]): void => {
-    const { tips } = dependencies;
     const needed = Math.min(2, members.length);
     const refusals = said.filter(({ kind }) => kind === "tip-too-low");
     const takers = said.filter(({ kind }) => kind === "accepted");
@@ -246,7 +220,8 @@ export function createEndpointPool(
     else if (takers.length >= needed && tips.leastWei > 0n) tips.accepted(offeredTip(raw));
   };
 
-  const verifyAll: EndpointPool["verifyAll"] = async ({ signal } = {}) => {
+  /** Sets aside the endpoints on another chain. @throws ChainError WRONG_CHAIN when all are; RPC_UNREACHABLE when none is left. */
+  const verifyAll = async ({ signal }: AbortOptions = {}): Promise<void> => {
     const outcomes = await Promise.allSettled(members.map((member) => verify(member, { signal })));
     signal?.throwIfAborted();
     const failures: Failure[] = [];
@@ -262,18 +237,28 @@ export function createEndpointPool(
   };
 
   return {
+    clock,
+    /** Which tips the endpoints refuse. */
+    tips,
+    /** Host and port of each endpoint; safe to log. */
     labels: members.map((member) => member.label),
     read,
-    ask: (from, work, options) => track(ask(from, work, options)),
-    askAll: (work, options) => members.map((_, index) => track(ask(index, work, options))),
-    outvoted: (from, what) => setAside(memberAt(from), what, "disagreed"),
-    lagging: (from, why) => {
+    /** Runs a read against one endpoint. Rejects only with the signal's reason and for bugs. */
+    ask: <T>(...asked: Parameters<typeof ask<T>>) => track(ask(...asked)),
+    /** The same against every endpoint at once, in the order of `labels`. */
+    askAll: <T>(work: Work<T>, how?: AbortOptions) =>
+      members.map((_, i) => track(ask(i, work, how))),
+    /** Sets an endpoint aside that said something else than two others. */
+    outvoted: (from: EndpointIndex, what: string) => setAside(memberAt(from), what, "disagreed"),
+    /** Notes why an endpoint is behind: it is read from last until null is noted. Raw transactions still go to it. */
+    lagging: (from: EndpointIndex, why: string | null): void => {
       const member = memberAt(from);
       if (why !== null && member.lag === null)
         logger.warn("chain endpoint lags", { endpoint: member.label, reason: why });
       member.lag = why;
     },
-    whyAside: (from) => {
+    /** Why an endpoint is tried last for now; null when it is not. */
+    whyAside: (from: EndpointIndex) => {
       const member = memberAt(from);
       // One that is of no use stays named until it has answered again.
       return member.aside !== null && (isAside(member) || !member.verified)
@@ -282,9 +267,8 @@ export function createEndpointPool(
     },
     sendRaw,
     verifyAll,
-    drain: async () => {
-      await Promise.all(underWay);
-    },
+    /** Waits for sends and reads that are still on their way. */
+    drain: () => Promise.all(underWay),
   };
 }
 
@@ -311,13 +295,13 @@ export function summarize(failures: readonly Failure[]): ChainError {
   const answered = failures.some(
     ({ error }) => error instanceof RpcFailure && error.kind !== "unreachable",
   );
-  return answered
-    ? new ChainError("RPC_ERROR", `no chain endpoint can be used: ${words}`, {
-        retryable: true,
-        cause: first,
-      })
-    : new ChainError("RPC_UNREACHABLE", `no chain endpoint can be used: ${words}`, {
-        retryable: true,
-        cause: first,
-      });
+  const message = `no chain endpoint can be used: ${words}`;
+  const code = answered ? "RPC_ERROR" : "RPC_UNREACHABLE";
+  return new ChainError(code, message, { retryable: true, cause: first });
 }
+
+export const answersOf = <T>(replies: readonly Reply<T>[]) =>
+  replies.filter((reply) => reply.kind === "answer");
+
+export const failuresOf = <T>(replies: readonly Reply<T>[]) =>
+  replies.filter((reply) => reply.kind === "failure");

@@ -1,19 +1,12 @@
 import type { Chain } from "@quorate/ports";
 import { chainContract } from "@quorate/testkit";
-import { afterAll, beforeAll } from "vitest";
 
-import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
+import { useAnvilWorld } from "../testing/anvil-world.ts";
 
 const BLOCK_GAS_LIMIT = "0x1c9c380";
 
-let world: AnvilWorld;
-beforeAll(async () => {
-  world = await startAnvilWorld();
-  await world.rpc("evm_setAutomine", false);
-});
-afterAll(async () => {
-  await world.stop();
-});
+const world = await useAnvilWorld();
+await world.rpc("evm_setAutomine", false);
 
 chainContract("Anvil", async () => {
   const { rpcUrl } = world.anvil;

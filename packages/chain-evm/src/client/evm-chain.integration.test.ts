@@ -1,28 +1,17 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
-import { type BlockRef, ChainError } from "@quorate/ports";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { ChainError } from "@quorate/ports";
+import { describe, expect, test } from "vitest";
 
-import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
+import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { readRecordedEvents } from "../recorder/read-events.ts";
-import { item, items, systemClock } from "../testing/test-world.ts";
+import { failureAs, item, items, systemClock } from "../testing/test-world.ts";
 
-let world: AnvilWorld;
-beforeAll(async () => {
-  world = await startAnvilWorld();
-});
-afterAll(async () => {
-  await world.stop();
-});
+const world = await useAnvilWorld();
 
 const NOBODY = unwrap(parseEvmAddress(`0x${"99".repeat(20)}`));
 
-async function failure(work: Promise<unknown>): Promise<ChainError> {
-  const error = await work.catch((thrown: unknown) => thrown);
-  if (!(error instanceof ChainError))
-    throw new Error(`expected a ChainError, got ${String(error)}`);
-  return error;
-}
+const failure = failureAs(ChainError);
 
 describe("a start against a real node", () => {
   test("refuses another chain and names both", async () => {
@@ -65,15 +54,6 @@ describe("a start against a real node", () => {
     const starting = world.connect().start({ signal: AbortSignal.abort(reason) });
     await expect(starting).rejects.toBe(reason);
   });
-
-  test("may be repeated, and so may a stop", async () => {
-    const chain = world.connect();
-    await chain.start();
-    await chain.start();
-    await chain.stop();
-    await chain.stop();
-    expect((await failure(chain.head())).code).toBe("RPC_UNREACHABLE");
-  });
 });
 
 describe("sending to a real node", () => {
@@ -87,26 +67,6 @@ describe("sending to a real node", () => {
       await world.rpc("anvil_mine", "0x1");
       expect((await world.chain.receipt(hash))?.status).toBe("success");
       expect((await world.chain.send(raw)).kind).toBe("nonce-too-low");
-    } finally {
-      await world.rpc("evm_setAutomine", true);
-    }
-  });
-
-  test("another transaction under a used nonce is too low", async () => {
-    await world.record([item("low", 1n)]);
-    const { raw } = await world.sign([item("low-2", 1n)], { nonce: 0n });
-    expect((await world.chain.send(raw)).kind).toBe("nonce-too-low");
-  });
-
-  test("a replacement that does not pay more is underpriced", async () => {
-    await world.rpc("evm_setAutomine", false);
-    try {
-      const nonce = await world.chain.transactionCount(world.submitter.address, "latest");
-      const first = await world.sign([item("replaced", 1n)], { nonce, gasLimit: 200_000n });
-      expect((await world.chain.send(first.raw)).kind).toBe("accepted");
-      const second = await world.sign([item("replaced", 1n)], { nonce, gasLimit: 200_001n });
-      expect((await world.chain.send(second.raw)).kind).toBe("underpriced");
-      await world.rpc("anvil_mine", "0x1");
     } finally {
       await world.rpc("evm_setAutomine", true);
     }
@@ -141,22 +101,6 @@ describe("sending to a real node", () => {
 });
 
 describe("reading from a real node", () => {
-  test("a receipt and a record go with the block that a reorg removes, and the same bytes bring them back", async () => {
-    const { hash, raw } = await world.sign([item("reorged", 11n)]);
-    await world.chain.send(raw);
-    const before = await world.mined(hash);
-    expect(await world.recordOf("reorged")).not.toBeNull();
-
-    await world.rpc("anvil_reorg", 1, []);
-    expect(await world.chain.receipt(hash)).toBeNull();
-    expect(await world.recordOf("reorged")).toBeNull();
-    const replaced = await world.chain.blockAt(before.blockNumber);
-    expect(replaced?.hash).not.toBe(before.blockHash);
-
-    expect((await world.chain.send(raw)).kind).toBe("accepted");
-    expect((await world.mined(hash)).events).toEqual(before.events);
-  });
-
   test("a receipt is gone after a return to an older state", async () => {
     const snapshot = await world.rpc("evm_snapshot");
     const { hash, raw } = await world.sign([item("reverted", 1n)]);
@@ -166,53 +110,19 @@ describe("reading from a real node", () => {
     expect(await world.chain.receipt(hash)).toBeNull();
   });
 
-  test("a receipt tells a reverted transaction, without events", async () => {
-    const { hash, raw } = await world.sign([item("refused", 1n)], {
-      by: [0, 1],
-      gasLimit: 200_000n,
-    });
-    await world.chain.send(raw);
-    expect(await world.mined(hash)).toMatchObject({ status: "reverted", events: [] });
-  });
-
-  test("a record is read as it stood at the height given", async () => {
-    const { blockNumber } = await world.record([item("at-height", 3n)]);
-    expect(await world.recordOf("at-height", blockNumber - 1n)).toBeNull();
-    expect(await world.recordOf("at-height", blockNumber)).toEqual({ value: 3n, blockNumber });
-  });
-
   test("before the contract there was neither record nor charter", async () => {
     const { chain, cluster, recorder } = world;
     const before = (recorder.made?.blockNumber ?? 0n) - 1n;
     const { epoch, fingerprint } = cluster.set;
+    await world.record([item("at-height", 3n)]);
     expect(await world.recordOf("at-height", before)).toBeNull();
     expect(await chain.charterInForce(before)).toBeNull();
     expect(await chain.charterAt(epoch, before)).toBeNull();
     expect(await chain.charterAt(epoch, before + 1n)).toBe(fingerprint);
   });
 
-  test("a transaction count is read as it stood at the height given", async () => {
-    const { chain, submitter } = world;
-    const { blockNumber } = await world.record([item("count", 1n)]);
-    const latest = await chain.transactionCount(submitter.address, "latest");
-    expect(await chain.transactionCount(submitter.address, blockNumber)).toBe(latest);
-    expect(await chain.transactionCount(submitter.address, blockNumber - 1n)).toBe(latest - 1n);
-    expect(await chain.transactionCount(submitter.address, "pending")).toBe(latest);
-    expect(await chain.balanceWei(submitter.address)).toBeGreaterThan(0n);
-    expect(await chain.balanceWei(NOBODY)).toBe(0n);
-  });
-
-  test("finality lies behind the head, each mode as deep as it says", async () => {
+  test("safe and finalized are the blocks that the node calls so", async () => {
     const { chain } = world;
-    const head = await chain.head();
-    expect(await chain.blockAt(head.number)).toEqual(head);
-    expect(await chain.blockAt(head.number + 1_000n)).toBeNull();
-    expect(await chain.finalizedHead({ kind: "confirmations", blocks: 0 })).toEqual(head);
-    const deep = await chain.finalizedHead({ kind: "confirmations", blocks: 5 });
-    expect(deep).toEqual(await chain.blockAt(head.number - 5n));
-    expect(
-      await chain.finalizedHead({ kind: "confirmations", blocks: Number(head.number) + 1 }),
-    ).toBeNull();
     await world.rpc("anvil_mine", "0x80");
     const top = (await chain.head()).number;
     expect((await chain.finalizedHead({ kind: "safe" }))?.number).toBe(top - 32n);
@@ -265,37 +175,6 @@ describe("reading from a real node", () => {
       await world.anvil.resume();
     }
     expect((await world.connect().head()).number).toBeGreaterThan(0n);
-  });
-
-  test("heads are seen as they come, also after a reorg", async () => {
-    const controller = new AbortController();
-    const heads: BlockRef[] = [];
-    let waiting = Promise.withResolvers<BlockRef>();
-    const watching = world.chain.watchHeads(
-      (head) => {
-        heads.push(head);
-        waiting.resolve(head);
-      },
-      { signal: controller.signal },
-    );
-    const first = await waiting.promise;
-    expect(first).toEqual(await world.chain.head());
-
-    // With a transaction in it: an empty block could come out of the reorg as it was.
-    waiting = Promise.withResolvers();
-    await world.record([item("in-a-head", 1n)]);
-    const second = await waiting.promise;
-    expect(second.number).toBe(first.number + 1n);
-
-    waiting = Promise.withResolvers();
-    await world.rpc("anvil_reorg", 1, []);
-    const third = await waiting.promise;
-    expect(third.number).toBe(second.number);
-    expect(third.hash).not.toBe(second.hash);
-
-    controller.abort();
-    await watching;
-    expect(new Set(heads.map(({ hash }) => hash)).size).toBe(heads.length);
   });
 });
 

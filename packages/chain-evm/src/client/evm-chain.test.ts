@@ -1,7 +1,7 @@
 import { AssertionError } from "@quorate/core";
 import { testCluster } from "@quorate/testkit";
 import { encodeErrorResult, hexToBytes, keccak256 } from "viem";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import {
   BLOCK_HASH,
@@ -9,7 +9,6 @@ import {
   CLUSTER,
   CONTRACT,
   chainOf,
-  closeEndpoints,
   delivery,
   failure,
   HASH,
@@ -24,8 +23,6 @@ import { item, items, type Scripted, systemClock } from "../testing/test-world.t
 
 const RAW = hexToBytes("0x02c0");
 const RAW_HASH = keccak256(RAW);
-
-afterEach(closeEndpoints);
 
 describe("a receipt", () => {
   test("is given with the contract's events when its block is canonical", async () => {
@@ -265,7 +262,7 @@ describe("a send", () => {
         await serve({}, () => ({ hang: true })),
         await serve({}, () => refused("replacement transaction underpriced")),
       ],
-      { timeoutMs: 100 },
+      { timeoutMs: 1_000 },
     );
     const outcome = await chain.send(RAW);
     expect(outcome.kind).toBe("underpriced");

@@ -7,11 +7,9 @@ import {
   recordKeyOf,
 } from "@quorate/core";
 import {
-  type AbortOptions,
   type BlockRef,
   type Chain,
   ChainError,
-  type ChainReceipt,
   type Clock,
   type Hex,
   type Logger,
@@ -19,48 +17,26 @@ import {
 } from "@quorate/ports";
 import { bytesToHex } from "viem";
 
-import { readAgreed, readAgreedFinal } from "./agreement.ts";
-import {
-  blockByNumber,
-  callContract,
-  canonicalReceipt,
-  checkContract,
-  codeAt,
-  estimateGas,
-  finalBlock,
-  keptBy,
-  newestBlock,
-  noContract,
-  transactionCountAt,
-} from "./chain-reads.ts";
-import { createEndpointPool, type EndpointTrouble, summarize, type Work } from "./endpoint-pool.ts";
-import { reportEndpoints } from "./endpoint-reports.ts";
-import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
-import { TipMemory } from "./tip-memory.ts";
-import {
-  checkFitsBlock,
-  estimateAmong,
-  gasFloor,
-  gasLeast,
-  gasLimitFor,
-  transferGas,
-} from "./gas.ts";
-import { createHeadWatch, type HeadWatch } from "./head-watch.ts";
+import * as codec from "../recorder/recorder-codec.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
-import { nonceFloorOf } from "./nonce-floor.ts";
-import {
-  decodeCharterAt,
-  decodeInForce,
-  decodeRecordsOf,
-  encodeAdvance,
-  encodeCharterAt,
-  encodeDelivery,
-  encodeInForce,
-  encodeRecordsOf,
-} from "../recorder/recorder-codec.ts";
 import { isIndexing } from "../rpc/rpc-errors.ts";
-import { quantity, readQuantity } from "../rpc/rpc-shapes.ts";
+import { quantity } from "../rpc/rpc-shapes.ts";
+import { readAgreed, readAgreedFinal } from "./agreement.ts";
+import * as reads from "./chain-reads.ts";
+import {
+  answersOf,
+  createEndpointPool,
+  type EndpointTrouble,
+  failuresOf,
+  summarize,
+  type Work,
+} from "./endpoint-pool.ts";
+import { reportEndpoints } from "./endpoint-reports.ts";
+import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
+import * as gas from "./gas.ts";
+import { createHeadWatch } from "./head-watch.ts";
+import { type AccountCounts, nonceFloorOf } from "./nonce-floor.ts";
 
 export interface EvmChainOptions {
   /** JSON-RPC endpoints over http(s), preferred first. They may hold secrets: only host and port are ever logged. */
@@ -109,62 +85,63 @@ export function createEvmChain(
   const logger = dependencies.logger.child({ chainId: options.chainId });
   const contract = addressHex(options.contractAddress);
   const stopped = new AbortController();
-  const tips = new TipMemory({ clock });
   const pool = createEndpointPool(
     {
-      rpcUrls: options.rpcUrls,
-      chainId: options.chainId,
-      timeoutMs: options.timeoutMs,
+      ...options,
       unhealthyMs: options.unhealthyMs ?? UNHEALTHY_MS_DEFAULT,
       stopSignal: stopped.signal,
     },
-    { clock, logger, tips, onEndpointTrouble: dependencies.onEndpointTrouble },
+    { ...dependencies, logger },
   );
-  const readMarket = createMarketReader(pool, { clock });
+  const readMarket = createMarketReader(pool);
   let started = false;
   /** Since when a start has found no contract, by the monotonic clock. */
   let missingSinceMs: number | null = null;
 
-  const read = <T>(what: string, work: Work<T>, { signal, agreed }: ReadOptions): Promise<T> =>
-    agreed === true ? readAgreed(pool, what, work, { signal }) : pool.read(work, { signal });
+  const read = <T>(what: string, work: Work<T>, how?: ReadOptions): Promise<T> =>
+    how?.agreed === true ? readAgreed(pool, what, work, how) : pool.read(work, how);
 
   /** A call of a view; null before the contract's deployment, when there was truly nothing. */
   const view = <T>(
     what: string,
-    request: {
-      readonly data: Hex;
-      readonly at: "latest" | bigint;
-      readonly decode: (answer: Hex) => T;
-    },
-    readOptions: ReadOptions,
-  ): Promise<T | null> => {
-    const { data, at, decode } = request;
+    asked: codec.View<T>,
+    at: "latest" | bigint,
+    how?: ReadOptions,
+  ) => {
     const block = typeof at === "bigint" ? quantity(at) : at;
-    const { signal } = readOptions;
     const work: Work<T | null> = async (call, label) => {
-      const answer = await callContract(call, { contract, data, block }, { signal });
-      if (answer !== "0x") return decode(answer);
+      const answer = await reads.callContract(call, contract, asked.data, block);
+      if (answer !== "0x") return asked.decode(answer);
       // Nothing answered. Other than before the deployment an empty answer must not pass for "not recorded".
-      if (typeof at === "bigint" && (await codeAt(call, contract, block, { signal })) === "0x")
-        return null;
-      throw noContract(label, contract);
+      if (at !== "latest" && (await reads.codeAt(call, contract, block)) === "0x") return null;
+      throw reads.noContract(label, contract);
     };
-    return read(what, keptBy(work, at), readOptions);
+    return read(what, reads.keptBy(work, at), how);
   };
 
   return {
     chainId: options.chainId,
     contractAddress: options.contractAddress,
     domain: { chainId: options.chainId, contract: options.contractAddress },
-    encodeDelivery,
-    encodeAdvance,
-    head: ({ signal } = {}) => pool.read((call) => newestBlock(call, { signal }), { signal }),
+    encodeDelivery: codec.encodeDelivery,
+    encodeAdvance: codec.encodeAdvance,
+    head: (how) => pool.read(reads.newestBlock, how),
+    blockAt: (number, how) => read("block", (call) => reads.blockByNumber(call, number), how),
+    balanceWei: (address, how) => read("balance", (call) => reads.balanceOf(call, address), how),
+    charterInForce: (at, how) => view("charter", codec.IN_FORCE, at, how),
+    charterAt: (epoch, at, how) => view("charter", codec.charterAtView(epoch), at, how),
+    endpointReports: (address, mode, how) =>
+      reportEndpoints(pool, { address, contract, mode }, how),
+    suggestFees: async (how) =>
+      feesFor(await readMarket(how), pool.tips.leastWei, options.feePolicy),
+    emptyTransferGas: (address, how = {}) => gas.transferGas(pool, address, how),
+    send: (raw, how) => pool.sendRaw(bytesToHex(raw), how),
 
     start: async ({ signal } = {}) => {
       if (started) return;
       const look: Work<void> = async (call, label) => {
-        await newestBlock(call, { signal });
-        await checkContract(call, label, contract, { signal });
+        await reads.newestBlock(call);
+        await reads.checkContract(call, label, contract);
       };
       try {
         await pool.verifyAll({ signal });
@@ -192,45 +169,25 @@ export function createEvmChain(
       await pool.drain();
     },
 
-    finalizedHead: (mode, { signal, agreed } = {}) => {
-      const finalOf: Work<BlockRef | null> = (call) => finalBlock(call, mode, { signal });
-      return agreed === true
-        ? readAgreedFinal(pool, finalOf, { clock }, { signal })
-        : pool.read(finalOf, { signal });
+    finalizedHead: (mode, how) => {
+      const finalOf: Work<BlockRef | null> = (call) => reads.finalBlock(call, mode);
+      return how?.agreed === true ? readAgreedFinal(pool, finalOf, how) : pool.read(finalOf, how);
     },
 
-    blockAt: (number, readOptions = {}) =>
-      read(
-        "block",
-        (call) => blockByNumber(call, number, { signal: readOptions.signal }),
-        readOptions,
-      ),
-
-    transactionCount: (address, at, readOptions = {}) => {
-      const { signal } = readOptions;
-      const work: Work<bigint> = (call) =>
-        transactionCountAt(call, addressHex(address), at, { signal });
-      return read("transaction count", keptBy(work, at), readOptions);
+    transactionCount: (address, at, how) => {
+      const work: Work<bigint> = (call) => reads.transactionCountAt(call, address, at);
+      return read("transaction count", reads.keptBy(work, at), how);
     },
 
-    nonceFloor: async (address, { signal } = {}) => {
-      signal?.throwIfAborted();
-      const replies = await Promise.all(
-        pool.askAll(
-          async (call) => {
-            const [latest, pending] = await Promise.all(
-              (["latest", "pending"] as const).map((at) =>
-                transactionCountAt(call, addressHex(address), at, { signal }),
-              ),
-            );
-            assert(latest !== undefined && pending !== undefined, "two were asked for");
-            return { latest, pending };
-          },
-          { signal },
-        ),
-      );
-      const counts = replies.flatMap((reply) => (reply.kind === "answer" ? [reply.value] : []));
-      const failures = replies.filter((reply) => reply.kind === "failure");
+    nonceFloor: async (address, how) => {
+      const work: Work<AccountCounts> = async (call) => {
+        const count = (at: "latest" | "pending") => reads.transactionCountAt(call, address, at);
+        const [latest, pending] = await Promise.all([count("latest"), count("pending")]);
+        return { latest, pending };
+      };
+      const replies = await Promise.all(pool.askAll(work, how));
+      const counts = answersOf(replies).map(({ value }) => value);
+      const failures = failuresOf(replies);
       if (counts.length === 0) throw summarize(failures);
       // A nonce is never given back: what one says while the others are busy must not count.
       if (counts.length < Math.min(2, pool.labels.length))
@@ -242,82 +199,46 @@ export function createEvmChain(
       return nonceFloorOf(counts);
     },
 
-    balanceWei: (address, readOptions = {}) => {
-      const { signal } = readOptions;
-      const work: Work<bigint> = async (call) =>
-        readQuantity(await call("eth_getBalance", [address, "latest"], { signal }), "balance");
-      return read("balance", work, readOptions);
-    },
-
-    receipt: async (hash, readOptions = {}) => {
-      const { signal, agreed } = readOptions;
+    receipt: async (hash, how) => {
       try {
-        const work: Work<ChainReceipt | null> = (call) =>
-          canonicalReceipt(call, hash, contract, { signal });
-        return await read("receipt", work, readOptions);
+        return await read("receipt", (call) => reads.canonicalReceipt(call, hash, contract), how);
       } catch (error) {
         const why = error instanceof ChainError ? error.cause : null;
-        if (agreed !== true && why instanceof RpcFailure && isIndexing(why.words)) return null;
+        if (how?.agreed !== true && why instanceof RpcFailure && isIndexing(why.words)) return null;
         throw error;
       }
     },
 
-    charterInForce: (at, readOptions = {}) =>
-      view("charter", { data: encodeInForce(), at, decode: decodeInForce }, readOptions),
-
-    charterAt: (epoch, at, readOptions = {}) =>
-      view("charter", { data: encodeCharterAt(epoch), at, decode: decodeCharterAt }, readOptions),
-
-    recordsOf: async (txIds, at, readOptions = {}) => {
+    recordsOf: async (txIds, at, how) => {
       assert(txIds.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
-      readOptions.signal?.throwIfAborted();
+      how?.signal?.throwIfAborted();
       if (txIds.length === 0) return [];
-      const data = encodeRecordsOf(txIds.map((txId) => recordKeyOf(options.clusterId, txId)));
-      const decode = (answer: Hex) => decodeRecordsOf(answer, txIds.length);
-      const records = await view("records", { data, at, decode }, readOptions);
-      return records ?? txIds.map(() => null);
+      const keys = txIds.map((txId) => recordKeyOf(options.clusterId, txId));
+      return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
     },
 
-    endpointReports: (address, mode, { signal } = {}) =>
-      reportEndpoints(
-        pool,
-        { address: addressHex(address), contract, mode },
-        { clock },
-        { signal },
-      ),
-
-    suggestFees: async ({ signal } = {}) => {
-      const market = await readMarket({ signal });
-      return feesFor(market, tips.leastWei, options.feePolicy);
-    },
-
-    simulateDelivery: async (from, delivery, { signal } = {}) => {
-      const data = encodeDelivery(delivery);
-      const floor = gasFloor(delivery);
-      const estimate = await estimateAmong(
-        pool,
-        (call) => estimateGas(call, { from: addressHex(from), to: contract, data }, { signal }),
-        { least: gasLeast(delivery), floor },
-        { clock },
-        { signal },
-      );
-      const gasLimit = gasLimitFor(estimate, floor);
-      await checkFitsBlock(pool, gasLimit, { clock }, { signal });
+    simulateDelivery: async (from, delivery, how = {}) => {
+      const transaction = { from, to: contract, data: codec.encodeDelivery(delivery) };
+      const estimate: Work<bigint> = (call) => reads.estimateGas(call, transaction);
+      const needed = { least: gas.gasLeast(delivery), floor: gas.gasFloor(delivery) };
+      const taken = await gas.estimateAmong(pool, estimate, needed, how);
+      const gasLimit = gas.gasLimitFor(taken, needed.floor);
+      await gas.checkFitsBlock(pool, gasLimit, how);
       return { gasLimit };
     },
 
-    emptyTransferGas: (address, { signal } = {}) =>
-      transferGas(pool, addressHex(address), { clock }, { signal }),
-
-    send: (raw, { signal } = {}) => pool.sendRaw(bytesToHex(raw), { signal }),
-
     watchHeads: async (onHead, { signal }) => {
-      const heads = createHeadWatch(pool, { clock });
+      const ended = AbortSignal.any([stopped.signal, ...(signal === undefined ? [] : [signal])]);
+      const { headPollIntervalMs = HEAD_POLL_INTERVAL_MS_DEFAULT } = options;
+      const heads = createHeadWatch(pool);
       let lastHash: Hex | null = null;
       const pace = new LogPace();
       try {
-        while (signal?.aborted !== true && !stopped.signal.aborted) {
-          const outcome = await lookUnlessAborted(heads, { signal });
+        while (!ended.aborted) {
+          const outcome = await heads.look({ signal }).catch((error: unknown) => {
+            if (signal?.aborted === true) return null;
+            throw error;
+          });
           if (outcome instanceof ChainError) {
             if (pace.isDue(outcome.message, clock.monotonicMs()))
               logger.warn("head polling fails", { code: outcome.code, reason: outcome.message });
@@ -326,49 +247,12 @@ export function createEvmChain(
             if (outcome.hash !== lastHash) await onHead(outcome);
             lastHash = outcome.hash;
           }
-          await pause(clock, options.headPollIntervalMs ?? HEAD_POLL_INTERVAL_MS_DEFAULT, [
-            signal,
-            stopped.signal,
-          ]);
+          // An abort ends the sleep early, and then the loop.
+          await clock.sleep(headPollIntervalMs, { signal: ended }).catch(() => {});
         }
       } finally {
         heads.close();
       }
     },
   };
-}
-
-/** A look at the heads; null when aborted. */
-async function lookUnlessAborted(
-  heads: HeadWatch,
-  { signal }: AbortOptions,
-): Promise<BlockRef | ChainError | null> {
-  try {
-    return await heads.look({ signal });
-  } catch (error) {
-    if (signal?.aborted === true) return null;
-    throw error;
-  }
-}
-
-/** Waits `ms`, or until one of the signals fires; never rejects for that. */
-function pause(
-  clock: Clock,
-  ms: number,
-  signals: readonly (AbortSignal | undefined)[],
-): Promise<void> {
-  return new Promise((resolve) => {
-    const undo: (() => void)[] = [];
-    const end = (): void => {
-      for (const step of undo) step();
-      resolve();
-    };
-    undo.push(clock.schedule(ms, end));
-    for (const signal of signals) {
-      if (signal === undefined) continue;
-      signal.addEventListener("abort", end, { once: true });
-      undo.push(() => signal.removeEventListener("abort", end));
-      if (signal.aborted) end();
-    }
-  });
 }

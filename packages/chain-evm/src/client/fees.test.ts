@@ -1,20 +1,11 @@
 import fc from "fast-check";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { feesFor, readMarket } from "./fees.ts";
 import { TipMemory } from "./tip-memory.ts";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import {
-  block,
-  chainOf,
-  closeEndpoints,
-  failure,
-  type Script,
-  serve,
-} from "../testing/scripted-chain.ts";
+import { block, chainOf, failure, type Script, serve } from "../testing/scripted-chain.ts";
 import { rawTransaction, systemClock } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 const GWEI = 1_000_000_000n;
 const hex = (wei: bigint): string => `0x${wei.toString(16)}`;
@@ -50,15 +41,6 @@ describe("fees", () => {
       maxFeePerGasWei: 0n,
       maxPriorityFeePerGasWei: 0n,
     });
-  });
-
-  test("never exceed the cap, and the tip never exceeds the max fee", () => {
-    const policy = { maxFeeCapWei: 2n * GWEI };
-    expect(feesFor(market(10n * GWEI, 3n * GWEI), 0n, policy)).toEqual({
-      maxFeePerGasWei: 2n * GWEI,
-      maxPriorityFeePerGasWei: 2n * GWEI,
-    });
-    expect(feesFor(market(0n, GWEI), 0n, policy).maxFeePerGasWei).toBe(GWEI);
   });
 });
 
@@ -100,8 +82,7 @@ describe("a refused tip", () => {
 
   test("raises what is suggested from then on", async () => {
     const chain = chainOf([await refusing(25n * GWEI)]);
-    const { raw, tipWei } = await rawTransaction(GWEI);
-    expect(tipWei).toBe(GWEI);
+    const { raw } = await rawTransaction(GWEI);
     expect((await chain.send(raw)).kind).toBe("tip-too-low");
     expect((await chain.suggestFees()).maxPriorityFeePerGasWei).toBe(25n * GWEI);
   });
@@ -221,7 +202,7 @@ describe("a fee history", () => {
       eth_feeHistory: answer,
       eth_maxPriorityFeePerGas: hex(2n * GWEI),
     });
-    expect(await readMarket(call, {})).toEqual(market(7n * GWEI, 2n * GWEI));
+    expect(await readMarket(call)).toEqual(market(7n * GWEI, 2n * GWEI));
   });
 
   test.each([
@@ -236,22 +217,22 @@ describe("a fee history", () => {
       eth_feeHistory: { baseFeePerGas: ["0x1", hex(7n * GWEI)], reward, gasUsedRatio },
       eth_maxPriorityFeePerGas: hex(2n * GWEI),
     });
-    expect(await readMarket(call, {})).toMatchObject({ baseFeeWei: 7n * GWEI, tipWei: 2n * GWEI });
+    expect(await readMarket(call)).toMatchObject({ baseFeeWei: 7n * GWEI, tipWei: 2n * GWEI });
   });
 
   test("with plain numbers is read", async () => {
     const call = answering({
       eth_feeHistory: { baseFeePerGas: [1, 7_000], reward: [[30]], gasUsedRatio: ["0.5"] },
     });
-    expect(await readMarket(call, {})).toEqual(market(7_000n, 30n));
+    expect(await readMarket(call)).toEqual(market(7_000n, 30n));
   });
 
   test("that fails is passed over, and so is every other source but the newest block", async () => {
     const base = withBase(7n * GWEI);
-    expect((await readMarket(answering(base), {})).tipWei).toBe((7n * GWEI) / 10n);
+    expect((await readMarket(answering(base))).tipWei).toBe((7n * GWEI) / 10n);
     const priced = answering({ ...base, eth_gasPrice: hex(8n * GWEI) });
-    expect((await readMarket(priced, {})).tipWei).toBe(GWEI);
-    await expect(readMarket(answering({}), {})).rejects.toBeInstanceOf(RpcFailure);
+    expect((await readMarket(priced)).tipWei).toBe(GWEI);
+    await expect(readMarket(answering({}))).rejects.toBeInstanceOf(RpcFailure);
   });
 });
 
@@ -280,15 +261,6 @@ describe("fees by history", () => {
     expect(
       await feesOf({ eth_feeHistory: none, eth_maxPriorityFeePerGas: hex(4n * GWEI) }),
     ).toEqual({ maxFeePerGasWei: 18n * GWEI, maxPriorityFeePerGasWei: 4n * GWEI });
-  });
-
-  test("stay within the cap", async () => {
-    const server = await serve({ eth_feeHistory: history([1n, 1n, 1n]) });
-    const capped = chainOf([server], { feePolicy: { maxFeeCapWei: 10n * GWEI } });
-    expect(await capped.suggestFees()).toEqual({
-      maxFeePerGasWei: 10n * GWEI,
-      maxPriorityFeePerGasWei: 1n,
-    });
   });
 
   test("of a chain without EIP-1559 are refused though its history answers", async () => {
@@ -342,7 +314,7 @@ describe("the price that is paid", () => {
           eth_maxPriorityFeePerGas: hex(leastTipWei),
         });
         const memory = new TipMemory({ clock: systemClock });
-        const read = await readMarket(call, {});
+        const read = await readMarket(call);
         let fees = feesFor(read, memory.leastWei);
         let refusals = 0;
         while (fees.maxPriorityFeePerGasWei < leastTipWei) {

@@ -1,17 +1,17 @@
-import { type AbortOptions, ChainError, type Clock, type Fees } from "@quorate/ports";
+import { isRecord } from "@quorate/core";
+import { type AbortOptions, ChainError, type Fees } from "@quorate/ports";
 
 import { middleOf, readSeveral } from "./agreement.ts";
 import { newestBlock } from "./chain-reads.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
-import { isRecord, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { ascending, max, min } from "../rpc/figures.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 
 /** How fees are chosen. */
 export interface FeePolicy {
   /** Least tip offered, in wei per gas. Default: what the chain asks for. */
   readonly minPriorityFeeWei?: bigint | undefined;
-  /** Most ever offered as max fee, in wei per gas. Default: no cap. */
-  readonly maxFeeCapWei?: bigint | undefined;
 }
 
 // Twice the base fee outlives six full blocks in a row (each raises it by at most 12.5 %).
@@ -38,9 +38,9 @@ export interface Market {
 }
 
 /**
- * Fees for a market: maxFee = 2 × base fee + tip, both cut at the cap. All may be zero, where gas is free.
+ * Fees for a market: maxFee = 2 × base fee + tip. All may be zero, where gas is free.
  * The tip is what others pay, but no more than the base fee as long as blocks are seen to take less: so the price is at most
- * twice what the chain asks for. A cap below the base fee gives fees that wait until the chain is cheaper.
+ * twice what the chain asks for.
  * @param leastTipWei what endpoints were heard to ask for
  */
 export function feesFor(market: Market, leastTipWei: bigint, policy: FeePolicy = {}): Fees {
@@ -48,18 +48,7 @@ export function feesFor(market: Market, leastTipWei: bigint, policy: FeePolicy =
   const modest = min(tipWei, max(baseFeeWei, lowestTipWei));
   const credible = max(ASKED_PRICES_MAX * (baseFeeWei + tipWei), ASKED_TIP_WEI);
   const tip = max(modest, max(min(leastTipWei, credible), policy.minPriorityFeeWei ?? 0n));
-  const wanted = BASE_FEE_MULTIPLIER * baseFeeWei + tip;
-  const maxFeePerGasWei = min(wanted, policy.maxFeeCapWei ?? wanted);
-  // A tip above the max fee would make the transaction invalid.
-  return { maxFeePerGasWei, maxPriorityFeePerGasWei: min(tip, maxFeePerGasWei) };
-}
-
-function min(a: bigint, b: bigint): bigint {
-  return a < b ? a : b;
-}
-
-function max(a: bigint, b: bigint): bigint {
-  return a > b ? a : b;
+  return { maxFeePerGasWei: BASE_FEE_MULTIPLIER * baseFeeWei + tip, maxPriorityFeePerGasWei: tip };
 }
 
 /**
@@ -67,15 +56,10 @@ function max(a: bigint, b: bigint): bigint {
  * configured, is believed up to twice what two supported last: the others may be busy because it wants them to be.
  * @throws ChainError RPC_DISAGREE when one answers alone and nothing was supported yet; as `readMarket`.
  */
-export function createMarketReader(
-  pool: EndpointPool,
-  dependencies: { readonly clock: Clock },
-): (options: AbortOptions) => Promise<Market> {
+export function createMarketReader(pool: EndpointPool) {
   let verified: Market | null = null;
-  return async ({ signal }) => {
-    const markets = await readSeveral(pool, (call) => readMarket(call, { signal }), dependencies, {
-      signal,
-    });
+  return async (options?: AbortOptions): Promise<Market> => {
+    const markets = await readSeveral(pool, readMarket, options);
     const figure = (name: keyof Market): bigint => middleOf(markets.map((one) => one[name]));
     const market: Market = {
       baseFeeWei: figure("baseFeeWei"),
@@ -104,29 +88,22 @@ export function createMarketReader(
  * The market by one endpoint: its fee history, and where that is missing or odd its newest block and its own suggestions.
  * @throws RpcFailure when it has no newest block either; ChainError as `newestBlock`.
  */
-export async function readMarket(call: RpcCall, options: AbortOptions): Promise<Market> {
-  const history = await feeHistory(call, options);
+export async function readMarket(call: RpcCall): Promise<Market> {
+  const history = await feeHistory(call);
   // Before EIP-1559 the history is made of zeros, and so is that of a chain without a base fee: the newest block tells.
-  const baseFeeWei = history.nextBaseFeeWei ?? (await newestBlock(call, options)).baseFeePerGasWei;
+  const baseFeeWei = history.nextBaseFeeWei ?? (await newestBlock(call)).baseFeePerGasWei;
   const { tips } = history;
   // The middle one, of two the higher. Where gas has a price, none at all is paid by those who pay the miner otherwise.
   const middle = tips[Math.floor(tips.length / 2)] ?? null;
   const telling = middle !== null && (middle > 0n || baseFeeWei === 0n);
-  const tipWei = telling ? middle : await suggestedTip(call, baseFeeWei, options);
+  const tipWei = telling ? middle : await suggestedTip(call, baseFeeWei);
   return { baseFeeWei, tipWei, lowestTipWei: tips[0] ?? tipWei };
 }
 
-interface FeeHistory {
-  /** Null when it is not known to be above zero. */
-  readonly nextBaseFeeWei: bigint | null;
-  /** Of the blocks that had transactions, the lowest first. */
-  readonly tips: readonly bigint[];
-}
-
 /** As much of the fee history as can be read. Endpoints lack it, refuse it, or leave parts of it out. */
-async function feeHistory(call: RpcCall, options: AbortOptions): Promise<FeeHistory> {
+async function feeHistory(call: RpcCall) {
   const params = [`0x${HISTORY_BLOCKS.toString(16)}`, "latest", [HISTORY_PERCENTILE]];
-  const answer = await unlessFailed(call("eth_feeHistory", params, options));
+  const answer = await unlessFailed(call("eth_feeHistory", params));
   const { baseFeePerGas, gasUsedRatio, reward } = isRecord(answer) ? answer : {};
   const next = quantityOrNull(listOf(baseFeePerGas).at(-1));
   const used = listOf(gasUsedRatio);
@@ -134,21 +111,15 @@ async function feeHistory(call: RpcCall, options: AbortOptions): Promise<FeeHist
     // An empty block has a reward of zero, which nobody offered.
     .filter((_, index) => Number(used[index]) > 0)
     .flatMap((row) => quantityOrNull(listOf(row)[0]) ?? []);
-  return {
-    nextBaseFeeWei: next === 0n ? null : next,
-    tips: tips.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0)),
-  };
+  // A base fee that is known to be above zero; the tips of the blocks that had transactions.
+  return { nextBaseFeeWei: next === 0n ? null : next, tips: ascending(tips) };
 }
 
 /** The endpoint's idea of a tip: by itself, or within its idea of a price. */
-async function suggestedTip(
-  call: RpcCall,
-  baseFeeWei: bigint,
-  options: AbortOptions,
-): Promise<bigint> {
-  const tip = quantityOrNull(await unlessFailed(call("eth_maxPriorityFeePerGas", [], options)));
+async function suggestedTip(call: RpcCall, baseFeeWei: bigint): Promise<bigint> {
+  const tip = quantityOrNull(await unlessFailed(call("eth_maxPriorityFeePerGas", [])));
   if (tip !== null) return tip;
-  const price = quantityOrNull(await unlessFailed(call("eth_gasPrice", [], options)));
+  const price = quantityOrNull(await unlessFailed(call("eth_gasPrice", [])));
   return price !== null && price >= baseFeeWei
     ? price - baseFeeWei
     : baseFeeWei / TIP_SHARE_OF_BASE_FEE;

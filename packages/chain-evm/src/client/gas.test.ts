@@ -1,18 +1,8 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { gasFloor, gasLeast } from "./gas.ts";
-import {
-  block,
-  CONTRACT,
-  chainOf,
-  closeEndpoints,
-  delivery,
-  failure,
-  serve,
-} from "../testing/scripted-chain.ts";
+import { block, CONTRACT, chainOf, delivery, failure, serve } from "../testing/scripted-chain.ts";
 import { items, type Scripted, type ScriptedRpc } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 const COUNT = 100;
 const LIE = 60_000_000n;

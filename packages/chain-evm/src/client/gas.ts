@@ -1,11 +1,12 @@
 import { assert } from "@quorate/core";
-import { type AbortOptions, ChainError, type Clock, type Delivery, type Hex } from "@quorate/ports";
+import { type AbortOptions, ChainError, type Delivery } from "@quorate/ports";
 
 import { middleOf, readSeveral } from "./agreement.ts";
 import { blockGasLimit } from "./chain-reads.ts";
-import type { EndpointPool, Work } from "./endpoint-pool.ts";
+import { answersOf, type EndpointPool, type Work } from "./endpoint-pool.ts";
+import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
-import { RpcFailure } from "../rpc/json-rpc.ts";
+import { isRefusal } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 
 // Gas. An estimate holds for one state only: when it was made against keys that a reorg
@@ -38,6 +39,8 @@ const TRANSFER_GAS_MIN = 21_000n;
 // Every chain has room for so many empty transfers in a block. One that needs more gas is an error, or a lie.
 const TRANSFERS_PER_BLOCK_MIN = 100n;
 
+const REFUSALS: readonly ChainError["code"][] = ["REVERTED", "BATCH_TOO_LARGE"];
+
 type Simulated =
   | { readonly kind: "estimate"; readonly gas: bigint; readonly label: string }
   | { readonly kind: "refused"; readonly error: ChainError; readonly label: string };
@@ -63,8 +66,7 @@ export function gasLeast({ certificate }: Delivery): bigint {
 
 /** The gas limit for an estimate: with headroom, and never below the worst case. */
 export function gasLimitFor(estimate: bigint, floor: bigint): bigint {
-  const padded = (estimate * GAS_HEADROOM_PERCENT) / 100n + GAS_HEADROOM_CONSTANT;
-  return padded > floor ? padded : floor;
+  return max((estimate * GAS_HEADROOM_PERCENT) / 100n + GAS_HEADROOM_CONSTANT, floor);
 }
 
 /**
@@ -79,15 +81,14 @@ export async function estimateAmong(
   pool: EndpointPool,
   estimate: Work<bigint>,
   needed: { readonly least: bigint; readonly floor: bigint },
-  dependencies: { readonly clock: Clock },
   { signal }: AbortOptions,
 ): Promise<bigint> {
   const simulate: Work<Simulated> = async (call, label) => {
     try {
       return { kind: "estimate", gas: await estimate(call, label), label };
     } catch (error) {
-      if (error instanceof ChainError && isRefusal(error)) return { kind: "refused", error, label };
-      throw error;
+      if (!(error instanceof ChainError) || !REFUSALS.includes(error.code)) throw error;
+      return { kind: "refused", error, label };
     }
   };
   const believable = (said: Simulated): boolean =>
@@ -104,15 +105,10 @@ export async function estimateAmong(
       enough: (there) => there.some((reply) => reply.kind === "answer" && believable(reply.value)),
       graceMs: GAS_GRACE_MS,
     },
-    dependencies,
+    pool.clock,
   );
-  const said = [
-    first,
-    ...replies.flatMap((reply) => (reply.kind === "answer" ? [reply.value] : [])),
-  ];
-  const estimates = said
-    .flatMap((one) => (one.kind === "estimate" ? [one.gas] : []))
-    .toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  const said = [first, ...answersOf(replies).map(({ value }) => value)];
+  const estimates = ascending(said.flatMap((one) => (one.kind === "estimate" ? [one.gas] : [])));
   const taken = estimates.find((gas) => gas >= needed.least) ?? estimates.at(-1);
   if (taken !== undefined) return taken;
   const refusals = said.flatMap((one) => (one.kind === "refused" ? [one.error] : []));
@@ -122,18 +118,13 @@ export async function estimateAmong(
   throw refusal;
 }
 
-function isRefusal({ code }: ChainError): boolean {
-  return code === "REVERTED" || code === "BATCH_TOO_LARGE";
-}
-
 /** Passes when a block has room for so much gas, or no endpoint tells. @throws ChainError BATCH_TOO_LARGE. */
 export async function checkFitsBlock(
   pool: EndpointPool,
   gasLimit: bigint,
-  dependencies: { readonly clock: Clock },
   options: AbortOptions,
 ): Promise<void> {
-  const limit = await blockGas(pool, dependencies, options);
+  const limit = await blockGas(pool, options);
   if (limit === null || gasLimit <= (limit * BLOCK_SHARE_PERCENT) / 100n) return;
   throw new ChainError(
     "BATCH_TOO_LARGE",
@@ -143,18 +134,9 @@ export async function checkFitsBlock(
 }
 
 /** The gas of a block as several endpoints name it; null when none does. Of two the higher: a batch too many is refused, one too few never sent. */
-async function blockGas(
-  pool: EndpointPool,
-  dependencies: { readonly clock: Clock },
-  { signal }: AbortOptions,
-): Promise<bigint | null> {
+async function blockGas(pool: EndpointPool, { signal }: AbortOptions): Promise<bigint | null> {
   try {
-    const limits = await readSeveral(
-      pool,
-      (call) => blockGasLimit(call, { signal }),
-      dependencies,
-      { signal },
-    );
+    const limits = await readSeveral(pool, blockGasLimit, { signal });
     const named = limits.filter((limit) => limit !== null);
     return named.length === 0 ? null : middleOf(named, "higher");
   } catch (error) {
@@ -169,30 +151,25 @@ async function blockGas(
  */
 export async function transferGas(
   pool: EndpointPool,
-  address: Hex,
-  dependencies: { readonly clock: Clock },
+  address: string,
   { signal }: AbortOptions,
 ): Promise<bigint> {
   const transfer = { from: address, to: address, value: "0x0" };
-  const estimates = await readSeveral(
-    pool,
-    async (call) => {
-      try {
-        return readQuantity(await call("eth_estimateGas", [transfer], { signal }), "gas");
-      } catch (error) {
-        if (!(error instanceof RpcFailure) || error.kind !== "error") throw error;
-        return null;
-      }
-    },
-    dependencies,
-    { signal },
-  );
+  const estimate: Work<bigint | null> = async (call) => {
+    try {
+      return readQuantity(await call("eth_estimateGas", [transfer]), "gas");
+    } catch (error) {
+      if (isRefusal(error)) return null;
+      throw error;
+    }
+  };
+  const estimates = await readSeveral(pool, estimate, { signal });
   const named = estimates.filter((gas) => gas !== null);
   const gas = named.length === 0 ? TRANSFER_GAS_MIN : middleOf(named);
   if (gas <= TRANSFER_GAS_MIN) return TRANSFER_GAS_MIN;
   // What is above the minimum pays for data at a price that moves: room for twice as much.
   const wanted = TRANSFER_GAS_MIN + 2n * (gas - TRANSFER_GAS_MIN);
-  const limit = await blockGas(pool, dependencies, { signal });
+  const limit = await blockGas(pool, { signal });
   const most = limit === null ? wanted : limit / TRANSFERS_PER_BLOCK_MIN;
-  return wanted <= most ? wanted : most > TRANSFER_GAS_MIN ? most : TRANSFER_GAS_MIN;
+  return max(min(wanted, most), TRANSFER_GAS_MIN);
 }

@@ -1,13 +1,11 @@
 import type { BlockRef, Chain } from "@quorate/ports";
 import { hexToBytes } from "viem";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import type { EvmChainOptions } from "./evm-chain.ts";
 import { HEAD_LAG_BLOCKS_MAX } from "./head-watch.ts";
-import { block, CONTRACT, chainOf, closeEndpoints, serve } from "../testing/scripted-chain.ts";
+import { block, CONTRACT, chainOf, serve } from "../testing/scripted-chain.ts";
 import { createListLogger, type Scripted, type ScriptedRpc } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 const LATEST = { kind: "confirmations", blocks: 0 } as const;
 const LAG = Number(HEAD_LAG_BLOCKS_MAX);

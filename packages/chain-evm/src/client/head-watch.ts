@@ -1,7 +1,13 @@
-import type { AbortOptions, BlockRef, ChainError, Clock, Hex } from "@quorate/ports";
+import type { AbortOptions, BlockRef, ChainError, Hex } from "@quorate/ports";
 
 import { newestBlock } from "./chain-reads.ts";
-import { type EndpointIndex, type EndpointPool, type Reply, summarize } from "./endpoint-pool.ts";
+import {
+  type EndpointIndex,
+  type EndpointPool,
+  failuresOf,
+  type Reply,
+  summarize,
+} from "./endpoint-pool.ts";
 import { gather } from "../rpc/gather.ts";
 
 // An endpoint that stands still must not make the submitter stand still, so the head is looked for
@@ -17,16 +23,6 @@ export const HEAD_LAG_BLOCKS_MAX = 10n;
 // are in step, and a slow one is heard at the next look.
 const HEAD_GRACE_MS = 200;
 
-export interface HeadWatch {
-  /**
-   * Asks every endpoint and resolves with the highest head; a ChainError when none answers. Sets aside for reads
-   * who lags or stands still, until it catches up. Rejects only with the signal's reason and for bugs.
-   */
-  look(options: AbortOptions): Promise<BlockRef | ChainError>;
-  /** Forgets who lags: nobody would notice any more that one has caught up. */
-  close(): void;
-}
-
 interface Named {
   readonly from: EndpointIndex;
   readonly head: BlockRef;
@@ -38,10 +34,7 @@ interface Standing {
   readonly others: Map<EndpointIndex, bigint>;
 }
 
-export function createHeadWatch(
-  pool: EndpointPool,
-  dependencies: { readonly clock: Clock },
-): HeadWatch {
+export function createHeadWatch(pool: EndpointPool) {
   const underWay = new Map<EndpointIndex, Promise<Reply<BlockRef>>>();
   const heads = new Map<EndpointIndex, BlockRef>();
   const standings = new Map<EndpointIndex, Standing>();
@@ -51,11 +44,8 @@ export function createHeadWatch(
   const ask = (from: EndpointIndex, { signal }: AbortOptions): Promise<Reply<BlockRef>> => {
     const before = underWay.get(from);
     if (before !== undefined) return before;
-    const asked = pool.ask(from, (call) => newestBlock(call, { signal }), {
-      signal,
-      // What failed at something else may well name its head.
-      clears: false,
-    });
+    // What failed at something else may well name its head.
+    const asked = pool.ask(from, newestBlock, { signal, clears: false });
     // It may end when nobody waits for it any more.
     asked.catch(() => null);
     underWay.set(from, asked);
@@ -83,12 +73,16 @@ export function createHeadWatch(
   };
 
   return {
-    look: async ({ signal }) => {
+    /**
+     * Asks every endpoint and resolves with the highest head; a ChainError when none answers. Sets aside for reads
+     * who lags or stands still, until it catches up. Rejects only with the signal's reason and for bugs.
+     */
+    look: async ({ signal }: AbortOptions): Promise<BlockRef | ChainError> => {
       const asked = pool.labels.map((_, from) => ask(from, { signal }));
       const replies = await gather(
         asked,
         { enough: (there) => there.some(({ kind }) => kind === "answer"), graceMs: HEAD_GRACE_MS },
-        dependencies,
+        pool.clock,
       );
       for (const reply of replies) {
         underWay.delete(reply.from);
@@ -101,8 +95,7 @@ export function createHeadWatch(
       const moving = judged.filter(({ still }) => !still).toSorted(byHeight);
       // Whoever changed its head last is among them.
       const [highest, second] = moving;
-      if (highest === undefined)
-        return summarize(replies.filter((reply) => reply.kind === "failure"));
+      if (highest === undefined) return summarize(failuresOf(replies));
       // Of three the second highest is supported.
       const measure = (needsTwo ? second : highest) ?? highest;
       for (const { from, head, still } of judged) {
@@ -118,12 +111,11 @@ export function createHeadWatch(
       }
       return highest.head;
     },
+    /** Forgets who lags: nobody would notice any more that one has caught up. */
     close: () => {
       for (const from of pool.labels.keys()) pool.lagging(from, null);
     },
   };
 }
 
-function byHeight(a: Named, b: Named): number {
-  return a.head.number < b.head.number ? 1 : a.head.number > b.head.number ? -1 : 0;
-}
+const byHeight = (a: Named, b: Named): number => Number(b.head.number - a.head.number);

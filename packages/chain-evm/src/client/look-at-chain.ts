@@ -27,7 +27,7 @@ export async function lookAtChain(
 ): Promise<ChainLook> {
   const { call, label } = createRpcEndpoint({ url, timeoutMs }, dependencies);
   try {
-    return await look(call, options);
+    return await look((method, params) => call(method, params, options));
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
@@ -39,12 +39,12 @@ export async function lookAtChain(
   }
 }
 
-async function look(call: RpcCall, options: AbortOptions): Promise<ChainLook> {
-  const chainId = Number(readQuantity(await call("eth_chainId", [], options), "chain id"));
-  const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call, options);
+async function look(call: RpcCall): Promise<ChainLook> {
+  const chainId = Number(readQuantity(await call("eth_chainId", []), "chain id"));
+  const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call);
   const blocks = number < BLOCKS ? number : BLOCKS;
-  const earlier = blocks === 0n ? null : await blockByNumber(call, number - blocks, options);
-  const final = await finalBlock(call, { kind: "finalized" }, options);
+  const earlier = blocks === 0n ? null : await blockByNumber(call, number - blocks);
+  const final = await finalBlock(call, { kind: "finalized" });
   return {
     chainId,
     blockMs:

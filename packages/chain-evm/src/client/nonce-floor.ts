@@ -1,4 +1,5 @@
 import { LIMITS } from "@quorate/core";
+import { ascending, max, min } from "../rpc/figures.ts";
 
 /** One endpoint's counts for an account. */
 export interface AccountCounts {
@@ -13,12 +14,7 @@ export interface AccountCounts {
  * @param counts of every endpoint that answered; with one it is that one's word
  */
 export function nonceFloorOf(counts: readonly AccountCounts[]): bigint {
-  const latest = counts.map((c) => c.latest).toSorted((a, b) => (a < b ? 1 : a > b ? -1 : 0));
-  const verified = latest[1] ?? latest[0] ?? 0n;
-  const limit = verified + BigInt(LIMITS.pooledNoncesMax);
-  return counts.reduce((floor, { latest: mined, pending }) => {
-    const named = mined > pending ? mined : pending;
-    const taken = named < limit ? named : limit;
-    return taken > floor ? taken : floor;
-  }, 0n);
+  const mined = ascending(counts.map(({ latest }) => latest));
+  const limit = (mined.at(-2) ?? mined.at(-1) ?? 0n) + BigInt(LIMITS.pooledNoncesMax);
+  return min(counts.flatMap(({ latest, pending }) => [latest, pending]).reduce(max, 0n), limit);
 }

@@ -1,11 +1,10 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   BLOCK_HASH,
   block,
   CONTRACT,
   chainOf,
-  closeEndpoints,
   failure,
   HASH,
   log,
@@ -15,8 +14,6 @@ import {
   serve,
 } from "../testing/scripted-chain.ts";
 import { item } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 describe("what an endpoint writes in its own way", () => {
   const same = {

@@ -1,10 +1,9 @@
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import {
   BLOCK_HASH,
   block,
   chainOf,
-  closeEndpoints,
   failure,
   HASH,
   receipt,
@@ -12,8 +11,6 @@ import {
   serve,
 } from "../testing/scripted-chain.ts";
 import { item, type ScriptedRpc } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 const FAR = "0xe8d4a51000";
 const { txId } = item("far", 0n);

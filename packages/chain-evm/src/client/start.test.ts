@@ -1,18 +1,9 @@
 import type { Chain } from "@quorate/ports";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { createEvmChain } from "./evm-chain.ts";
-import { encodeInForce } from "../recorder/recorder-codec.ts";
-import {
-  CLUSTER,
-  CONTRACT,
-  chainOf,
-  closeEndpoints,
-  failure,
-  serve,
-} from "../testing/scripted-chain.ts";
+import { IN_FORCE } from "../recorder/recorder-codec.ts";
+import { CLUSTER, CONTRACT, chainOf, failure, serve } from "../testing/scripted-chain.ts";
 import { createListLogger, type Scripted, systemClock } from "../testing/test-world.ts";
-
-afterEach(closeEndpoints);
 
 /** Whether a start at each of these times, in ms, failed with hope for the next one. */
 async function hopeAt(
@@ -47,7 +38,7 @@ describe("a start", () => {
     ];
     for (const answer of answers) {
       const server = await serve({}, (method, params) =>
-        method === "eth_call" && JSON.stringify(params).includes(encodeInForce()) ? answer : null,
+        method === "eth_call" && JSON.stringify(params).includes(IN_FORCE.data) ? answer : null,
       );
       const error = await failure(chainOf([server]).start());
       expect(error).toMatchObject({ code: "NO_CONTRACT", retryable: false });

@@ -1,4 +1,5 @@
 import {
+  isRecord,
   assert,
   type Bytes32,
   type Charter,
@@ -23,12 +24,12 @@ import {
 } from "viem";
 
 import { addressHex, parseHex } from "../rpc/hex.ts";
-import { isRecord, RpcFailure } from "../rpc/json-rpc.ts";
-import { recorderAbi } from "./recorder.generated.ts";
+import { RpcFailure } from "../rpc/json-rpc.ts";
+import { recorderAbi as abi } from "./recorder.generated.ts";
 import type { EventShape } from "../rpc/rpc-shapes.ts";
 
-const [RECORDED_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Recorded" });
-const [DUPLICATE_TOPIC] = encodeEventTopics({ abi: recorderAbi, eventName: "Duplicate" });
+const [RECORDED_TOPIC] = encodeEventTopics({ abi, eventName: "Recorded" });
+const [DUPLICATE_TOPIC] = encodeEventTopics({ abi, eventName: "Duplicate" });
 
 const NO_CHARTER: Hex = `0x${"0".repeat(64)}`;
 
@@ -64,7 +65,7 @@ export function encodeDelivery({ certificate, charter }: Delivery): Hex {
   assert(items.length > 0, "a batch holds at least one item");
   assert(items.length <= LIMITS.chainBatchMax, "a batch holds at most LIMITS.chainBatchMax items");
   return encodeFunctionData({
-    abi: recorderAbi,
+    abi,
     functionName: "record",
     args: [
       charterStruct(charter),
@@ -78,62 +79,57 @@ export function encodeDelivery({ certificate, charter }: Delivery): Hex {
 /** The call that puts the next charter in force. Pure. */
 export function encodeAdvance(current: Charter, { charter, signatures }: SignedCharter): Hex {
   return encodeFunctionData({
-    abi: recorderAbi,
+    abi,
     functionName: "advance",
     args: [charterStruct(current), charterStruct(charter), signatures.map(signatureStruct)],
   });
 }
 
-export function encodeInForce(): Hex {
-  return encodeFunctionData({ abi: recorderAbi, functionName: "inForce" });
+/** A call of one of the contract's views, and how its answer is read. */
+export interface View<T> {
+  readonly data: Hex;
+  readonly decode: (answer: Hex) => T;
 }
 
-export function encodeCharterAt(epoch: Epoch): Hex {
-  return encodeFunctionData({
-    abi: recorderAbi,
-    functionName: "charterAt",
-    args: [BigInt(epoch)],
-  });
-}
+export const IN_FORCE: View<CharterInForce> = {
+  data: encodeFunctionData({ abi, functionName: "inForce" }),
+  decode: (data) => {
+    const [epoch, hash, since] = decoding("inForce result", () =>
+      decodeFunctionResult({ abi, functionName: "inForce", data }),
+    );
+    const parsed = parseEpoch(Number(epoch));
+    if (!parsed.ok || hash === NO_CHARTER)
+      throw new RpcFailure("malformed", "the answer has no charter in force");
+    const fingerprint = unwrap(parseBytes32(hash));
+    return { epoch: parsed.value, fingerprint, sinceSeconds: Number(since) };
+  },
+};
 
-export function encodeRecordsOf(keys: readonly Hex[]): Hex {
-  return encodeFunctionData({ abi: recorderAbi, functionName: "recordsOf", args: [keys] });
-}
+/** Null when the epoch has no charter. */
+export const charterAtView = (epoch: Epoch): View<Bytes32 | null> => ({
+  data: encodeFunctionData({ abi, functionName: "charterAt", args: [BigInt(epoch)] }),
+  decode: (data) => {
+    const fingerprint = decoding("charterAt result", () =>
+      decodeFunctionResult({ abi, functionName: "charterAt", data }),
+    );
+    return fingerprint === NO_CHARTER ? null : unwrap(parseBytes32(fingerprint));
+  },
+});
 
-/** Reads what `inForce` returned. */
-export function decodeInForce(data: Hex): CharterInForce {
-  const [epoch, fingerprint, since] = decoding("inForce result", () =>
-    decodeFunctionResult({ abi: recorderAbi, functionName: "inForce", data }),
-  );
-  const parsed = parseEpoch(Number(epoch));
-  if (!parsed.ok || fingerprint === NO_CHARTER)
-    throw new RpcFailure("malformed", "the answer has no charter in force");
-  return {
-    epoch: parsed.value,
-    fingerprint: unwrap(parseBytes32(fingerprint)),
-    sinceSeconds: Number(since),
-  };
-}
-
-/** Reads what `charterAt` returned; null when the epoch has no charter. */
-export function decodeCharterAt(data: Hex): Bytes32 | null {
-  const fingerprint = decoding("charterAt result", () =>
-    decodeFunctionResult({ abi: recorderAbi, functionName: "charterAt", data }),
-  );
-  return fingerprint === NO_CHARTER ? null : unwrap(parseBytes32(fingerprint));
-}
-
-/** Reads what `recordsOf` returned for `count` keys; null for each without a record. */
-export function decodeRecordsOf(data: Hex, count: number): readonly (ChainRecord | null)[] {
-  const records = decoding("recordsOf result", () =>
-    decodeFunctionResult({ abi: recorderAbi, functionName: "recordsOf", data }),
-  );
-  if (records.length !== count)
-    throw new RpcFailure("malformed", "the answer has another number of records than was asked");
-  return records.map(({ set, value, blockNumber }) =>
-    set ? { value: toValue(value), blockNumber } : null,
-  );
-}
+/** Null for each key without a record. */
+export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | null)[]> => ({
+  data: encodeFunctionData({ abi, functionName: "recordsOf", args: [keys] }),
+  decode: (data) => {
+    const records = decoding("recordsOf result", () =>
+      decodeFunctionResult({ abi, functionName: "recordsOf", data }),
+    );
+    if (records.length !== keys.length)
+      throw new RpcFailure("malformed", "the answer has another number of records than was asked");
+    return records.map(({ set, value, blockNumber }) =>
+      set ? { value: toValue(value), blockNumber } : null,
+    );
+  },
+});
 
 /** Reads one log of the contract; null when it is an event of another kind (a new charter, an anchor). */
 export function decodeRecordEvent(log: EventShape): RecordEvent | null {
@@ -143,7 +139,7 @@ export function decodeRecordEvent(log: EventShape): RecordEvent | null {
     throw new RpcFailure("malformed", "the answer has a bad event of the contract");
   }
   const event = decoding("event of the contract", () =>
-    decodeEventLog({ abi: recorderAbi, topics: [topic, key], data: log.data, strict: true }),
+    decodeEventLog({ abi, topics: [topic, key], data: log.data, strict: true }),
   );
   if (event.eventName === "Recorded") {
     return { kind: "recorded", key, value: toValue(event.args.value) };
@@ -163,7 +159,7 @@ export function decodeRevert(errorData: unknown): string | null {
   const data = findRevertData(errorData);
   if (data === null) return null;
   try {
-    const { errorName, args } = decodeErrorResult({ abi: recorderAbi, data });
+    const { errorName, args } = decodeErrorResult({ abi, data });
     return `${errorName}(${(args ?? []).map(String).join(", ")})`;
   } catch {
     return null;

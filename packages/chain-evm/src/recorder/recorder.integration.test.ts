@@ -17,11 +17,11 @@ import {
   numberToHex,
   stringToHex,
 } from "viem";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
-import { type AnvilWorld, startAnvilWorld } from "../testing/anvil-world.ts";
+import { useAnvilWorld } from "../testing/anvil-world.ts";
 import { recorderAbi, recorderBytecode, recorderRuntimeBytecode } from "./recorder.generated.ts";
-import { charterStruct, encodeRecordsOf } from "./recorder-codec.ts";
+import { charterStruct, recordsView } from "./recorder-codec.ts";
 import { type Batch, nextCharter, RecorderStage, revertOf } from "../testing/recorder-stage.ts";
 import { item, items } from "../testing/test-world.ts";
 
@@ -30,14 +30,8 @@ import { item, items } from "../testing/test-world.ts";
 const abi = recorderAbi;
 const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
-let world: AnvilWorld;
+const world = await useAnvilWorld();
 let clusters = 0;
-beforeAll(async () => {
-  world = await startAnvilWorld();
-});
-afterAll(async () => {
-  await world.stop();
-});
 
 /** A contract of its own: 3 of 4 unless told otherwise. */
 const stage = (shape: { readonly trustees?: number; readonly threshold?: number } = {}) =>
@@ -123,7 +117,7 @@ describe("records", () => {
     const { blockNumber } = await world.record([item("view-a", 0n), item("view-b", 9n)]);
     const [a, b, none] = [world.keyOf("view-a"), world.keyOf("view-b"), world.keyOf("view-none")];
     const many = [b, none, a, b, ...Array.from({ length: 400 }, () => none)];
-    const data = encodeRecordsOf(many);
+    const { data } = recordsView(many);
     const answer = await world.rpc("eth_call", { to: world.recorder.address, data }, "latest");
     const records = decodeFunctionResult({
       abi,

@@ -24,7 +24,7 @@ import {
   type TypedDocument,
   typedCharter,
   typedDomain,
-} from "./typed-documents.ts";
+} from "../testing/typed-documents.ts";
 
 // Core writes the hashes out by hand, for it has no library for them: here viem's are the judge.
 

@@ -7,7 +7,7 @@ import type { Clock } from "@quorate/ports";
 export function gather<T>(
   asked: readonly Promise<T>[],
   rule: { readonly enough: (there: readonly T[]) => boolean; readonly graceMs: number },
-  { clock }: { readonly clock: Clock },
+  clock: Clock,
 ): Promise<readonly T[]> {
   if (asked.length === 0) return Promise.resolve([]);
   return new Promise((resolve, reject) => {

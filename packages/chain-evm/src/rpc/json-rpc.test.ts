@@ -1,37 +1,16 @@
 import { createServer, type ServerResponse } from "node:http";
 import { gzipSync } from "node:zlib";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { createRpcEndpoint, RpcFailure } from "./json-rpc.ts";
 import { parseRpcUrl } from "./rpc-url.ts";
-import {
-  type Scripted,
-  type ScriptedRpc,
-  startScriptedRpc,
-  systemClock,
-} from "../testing/test-world.ts";
-
-const open: ScriptedRpc[] = [];
-afterEach(async () => {
-  await Promise.all(open.splice(0).map((server) => server.close()));
-});
-
-async function serve(answer: (method: string) => Scripted): Promise<ScriptedRpc> {
-  const server = await startScriptedRpc(answer);
-  open.push(server);
-  return server;
-}
+import { failureAs, startScriptedRpc as serve, systemClock } from "../testing/test-world.ts";
 
 function endpoint(url: string, timeoutMs = 5_000): ReturnType<typeof createRpcEndpoint> {
   return createRpcEndpoint({ url, timeoutMs }, { clock: systemClock });
 }
 
-async function failure(work: Promise<unknown>): Promise<RpcFailure> {
-  const error = await work.catch((thrown: unknown) => thrown);
-  if (!(error instanceof RpcFailure))
-    throw new Error(`expected an RpcFailure, got ${String(error)}`);
-  return error;
-}
+const failure = failureAs(RpcFailure);
 
 test("a password in a URL may hold a bare percent sign", () => {
   const { authorization } = parseRpcUrl("https://user:50%off@host.example");

@@ -1,3 +1,4 @@
+import { isRecord } from "@quorate/core";
 import { type AbortOptions, type Clock, tlsProblemOf } from "@quorate/ports";
 
 import { DeadlineError, withDeadline } from "./deadline.ts";
@@ -63,6 +64,10 @@ export class RpcFailure extends Error {
   }
 }
 
+/** Whether the endpoint understood a call and said no. */
+export const isRefusal = (error: unknown): error is RpcFailure & { readonly kind: "error" } =>
+  error instanceof RpcFailure && error.kind === "error";
+
 /** One JSON-RPC call. Rejects with RpcFailure, or with the signal's reason when aborted. Never retries. */
 export type RpcCall = (
   method: string,
@@ -102,21 +107,12 @@ export function createRpcEndpoint(
   const clean = (text: string): string => redactHeader(target.redact(printable(text)));
   let lastId = 0;
 
-  const exchange = async (
-    method: string,
-    body: string,
-    signal: AbortSignal,
-  ): Promise<[Response, string]> => {
-    const response = await fetch(target.url, {
-      method: "POST",
-      headers,
-      body,
-      signal,
-      redirect: "manual",
-    });
+  const exchange = async (method: string, body: string, signal: AbortSignal) => {
+    const request = { method: "POST", headers, body, signal, redirect: "manual" } as const;
+    const response = await fetch(target.url, request);
     refuseRedirect(response, target.url);
     const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX[method] ?? OTHER_BYTES_MAX;
-    return [response, await readBounded(response, bytesMax)];
+    return [response, await readBounded(response, bytesMax)] as const;
   };
 
   const call: RpcCall = async (method, params, { signal } = {}) => {
@@ -280,8 +276,4 @@ function reasonOf(error: unknown): string {
 
 function shorten(text: string): string {
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text;
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

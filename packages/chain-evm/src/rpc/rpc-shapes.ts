@@ -1,7 +1,8 @@
+import { isRecord } from "@quorate/core";
 import type { BlockRef, Hex } from "@quorate/ports";
 
 import { parseHex } from "./hex.ts";
-import { isRecord, RpcFailure } from "./json-rpc.ts";
+import { RpcFailure } from "./json-rpc.ts";
 
 // What an endpoint answers is checked field by field: a wrong shape is a failure
 // of the endpoint ("malformed"), never a value that goes on into the program. Chains add fields, leave some out, and write
@@ -17,15 +18,6 @@ export interface EventShape {
 /** An event, and where it is. */
 export interface LogShape extends EventShape {
   readonly transactionHash: Hex;
-}
-
-export interface ReceiptShape {
-  readonly transactionHash: Hex;
-  readonly status: "success" | "reverted";
-  readonly blockNumber: bigint;
-  readonly blockHash: Hex;
-  readonly gasUsed: bigint;
-  readonly logs: readonly EventShape[];
 }
 
 const QUANTITY = /^0x0*[0-9a-f]{1,64}$/;
@@ -106,11 +98,7 @@ export function readLogs(value: unknown): readonly LogShape[] {
 }
 
 /** The receipt of `hash` with the events of `contract`, or null when the endpoint has none. */
-export function readReceipt(
-  value: unknown,
-  hash: Hex,
-  contract: Hex | null = null,
-): ReceiptShape | null {
+export function readReceipt(value: unknown, hash: Hex, contract: Hex | null) {
   if (value === null) return null;
   if (!isRecord(value)) throw malformed("receipt");
   // A pending transaction's "receipt" on some endpoints: not in a block, hence none.
@@ -125,7 +113,7 @@ export function readReceipt(
     throw malformed("receipt (it holds another transaction's log)");
   }
   return {
-    transactionHash,
+    hash,
     status: readStatus(value["status"], logs.length),
     blockNumber: readQuantity(value["blockNumber"], "receipt blockNumber"),
     blockHash: readBytes(value["blockHash"], 32, "receipt blockHash"),
@@ -134,7 +122,7 @@ export function readReceipt(
   };
 }
 
-function readStatus(value: unknown, logCount: number): ReceiptShape["status"] {
+function readStatus(value: unknown, logCount: number): "success" | "reverted" {
   // What is reverted has no events: one of ours tells, where there is no status.
   if ((value ?? null) === null && logCount > 0) return "success";
   const status = readQuantity(value, "receipt status");

@@ -1,3 +1,5 @@
+import { percentDecoded, splitCredentials } from "@quorate/ports";
+
 /** An endpoint's address, taken apart so that nothing secret is left in what is logged. */
 export interface RpcUrl {
   /** What to fetch: the URL without credentials. */
@@ -25,27 +27,18 @@ export function parseRpcUrl(input: string): RpcUrl {
       "an RPC endpoint must be an http:// or https:// URL (it is not shown: it may hold a key)",
     );
   }
-  const user = decoded(parsed.username);
-  const password = decoded(parsed.password);
-  const authorization =
-    user === "" && password === ""
-      ? null
-      : `Basic ${Buffer.from(`${user}:${password}`, "utf8").toString("base64")}`;
   // fetch refuses a URL with credentials in it.
-  parsed.username = "";
-  parsed.password = "";
+  const { url, credentials } = splitCredentials(input);
+  const { name = "", password = "" } = credentials ?? {};
+  const authorization =
+    credentials && `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
   const secrets = [
-    user,
+    name,
     password,
-    ...parsed.pathname.split("/"),
-    ...parsed.search.slice(1).split(/[&=]/),
+    ...url.pathname.split("/"),
+    ...url.search.slice(1).split(/[&=]/),
   ];
-  return {
-    url: parsed.href,
-    authorization,
-    label: parsed.host,
-    redact: createRedactor(secrets),
-  };
+  return { url: url.href, authorization, label: url.host, redact: createRedactor(secrets) };
 }
 
 /**
@@ -54,7 +47,7 @@ export function parseRpcUrl(input: string): RpcUrl {
  */
 export function createRedactor(secrets: readonly string[]): (text: string) => string {
   const pieces = new Map<number, Set<string>>();
-  for (const secret of secrets.flatMap((one) => [one, decoded(one)]).map(lowerCased)) {
+  for (const secret of secrets.flatMap((one) => [one, percentDecoded(one)]).map(lowerCased)) {
     if (secret.length < SECRET_CHARS_MIN) continue;
     // What has no digit may be a network's name, and parts of that are words that errors need.
     const isKey = secret.length >= 2 * PIECE_CHARS && /\d/.test(secret);
@@ -81,13 +74,4 @@ export function createRedactor(secrets: readonly string[]): (text: string) => st
 /** ASCII only, so that every character keeps its place. */
 function lowerCased(text: string): string {
   return text.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase());
-}
-
-/** A password may hold a bare percent sign, which is no encoding. */
-function decoded(text: string): string {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return text;
-  }
 }

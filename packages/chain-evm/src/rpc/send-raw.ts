@@ -1,6 +1,7 @@
 import type { AbortOptions, Hex, SendOutcome } from "@quorate/ports";
 import { keccak256, parseTransaction } from "viem";
 
+import { ascending } from "./figures.ts";
 import { parseHex } from "./hex.ts";
 import { type RpcEndpoint, RpcFailure } from "./json-rpc.ts";
 import { classifySendError, leastTipNamed } from "./rpc-errors.ts";
@@ -31,14 +32,9 @@ export async function sendOnce(
       : told("unknown", "answered without the transaction's hash");
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
-    switch (error.kind) {
-      case "unreachable":
-        return told("unreachable", error.text);
-      case "malformed":
-        return told("unknown", error.text);
-      case "error":
-        return told(classifySendError(error.words), error.text, error.words);
-    }
+    if (error.kind === "error")
+      return told(classifySendError(error.words), error.text, error.words);
+    return told(error.kind === "malformed" ? "unknown" : "unreachable", error.text);
   }
 }
 
@@ -53,7 +49,7 @@ export function offeredTip(raw: Hex): bigint {
  */
 export function leastTipOf(refusals: readonly Said[], needed: number): bigint | null {
   const named = refusals.flatMap(({ leastTipWei }) => leastTipWei ?? []);
-  const [least = null] = named.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
+  const [least = null] = ascending(named);
   return named.length < needed ? null : least;
 }
 

@@ -16,8 +16,8 @@ const KEY_FILE_BYTES_MAX = 128;
  * @throws KeyError KEY_FILE_UNREADABLE, KEY_FILE_EXPOSED or KEY_INVALID; none holds the key.
  */
 export async function loadKeyFile(path: string, options: AbortOptions = {}): Promise<Hex> {
-  const what = { what: "key file", bytesMax: KEY_FILE_BYTES_MAX, holds: "one private key" };
-  return parsePrivateKey((await readSecretFile(path, what, options)).trim());
+  const text = await readSecretFile(path, "key file", KEY_FILE_BYTES_MAX, options);
+  return parsePrivateKey(text.trim());
 }
 
 /**
@@ -26,11 +26,8 @@ export async function loadKeyFile(path: string, options: AbortOptions = {}): Pro
  */
 export async function readSecretFile(
   path: string,
-  {
-    what,
-    bytesMax,
-    holds,
-  }: { readonly what: string; readonly bytesMax: number; readonly holds: string },
+  what: string,
+  bytesMax: number,
   { signal }: AbortOptions = {},
 ): Promise<string> {
   signal?.throwIfAborted();
@@ -54,7 +51,7 @@ export async function readSecretFile(
       );
     }
     if (status.size > bytesMax) {
-      throw new KeyError("KEY_INVALID", `${what} ${path} is too long to hold ${holds}`);
+      throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
     }
     return await file.readFile({ encoding: "utf8", signal });
   } finally {

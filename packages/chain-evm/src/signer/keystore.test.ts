@@ -1,12 +1,9 @@
-import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-
 import { TEST_KEYSTORE } from "@quorate/testkit";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { KeyError } from "./key-error.ts";
 import { decryptKeystore, loadKeystore } from "./keystore.ts";
+import { failureAs, secretFile as write } from "../testing/test-world.ts";
 
 const { key: KEY, password: PASSWORD } = TEST_KEYSTORE;
 const ADDRESS = TEST_KEYSTORE.file.address;
@@ -74,13 +71,7 @@ const GETH = {
   mac: "8961b210ea6e22e8e2d2bad1ef6d6077e43398bb21e1b866721baf87e52a1f63",
 };
 
-async function failure(work: () => unknown): Promise<KeyError> {
-  const error = await Promise.resolve()
-    .then(work)
-    .catch((thrown: unknown) => thrown);
-  if (!(error instanceof KeyError)) throw new Error(`expected a KeyError, got ${String(error)}`);
-  return error;
-}
+const failure = failureAs(KeyError);
 
 type Tree = { [key: string]: unknown };
 
@@ -192,32 +183,13 @@ describe("a keystore", () => {
 });
 
 describe("keystore files", () => {
-  let directory = "";
-  let files = 0;
-  const write = async (text: string, mode = 0o600): Promise<string> => {
-    const path = join(directory, `file-${files++}`);
-    await writeFile(path, text);
-    await chmod(path, mode);
-    return path;
-  };
-  beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), "quorate-keystore-"));
-  });
-  afterAll(async () => {
-    await rm(directory, { recursive: true });
-  });
-
   test("open with the password of a file, whose line end is not part of it", async () => {
     const file = await write(TEXT);
     for (const end of ["", "\n", "\r\n"])
       expect(await loadKeystore({ file, passwordFile: await write(PASSWORD + end) })).toBe(KEY);
-    expect(
-      (
-        await failure(async () =>
-          loadKeystore({ file, passwordFile: await write(`${PASSWORD}\n\n`) }),
-        )
-      ).code,
-    ).toBe("KEYSTORE_PASSWORD_WRONG");
+    const passwordFile = await write(`${PASSWORD}\n\n`);
+    const error = await failure(loadKeystore({ file, passwordFile }));
+    expect(error.code).toBe("KEYSTORE_PASSWORD_WRONG");
   });
 
   test("must both be closed to others, and of a sensible size", async () => {
@@ -228,9 +200,7 @@ describe("keystore files", () => {
     expect(await codeOf({ file, passwordFile: await write(PASSWORD, 0o604) })).toBe(
       "KEY_FILE_EXPOSED",
     );
-    expect(await codeOf({ file: join(directory, "none"), passwordFile })).toBe(
-      "KEY_FILE_UNREADABLE",
-    );
+    expect(await codeOf({ file: `${file}.none`, passwordFile })).toBe("KEY_FILE_UNREADABLE");
     expect(await codeOf({ file: await write(" ".repeat(20_000)), passwordFile })).toBe(
       "KEY_INVALID",
     );

@@ -1,8 +1,8 @@
+import { isRecord } from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
 import * as Keystore from "ox/Keystore";
 import { pad } from "viem";
 import { z } from "zod";
-import { isRecord } from "../rpc/json-rpc.ts";
 import { KeyError } from "./key-error.ts";
 import { readSecretFile } from "./key-file.ts";
 import { toAccount } from "./local-signer.ts";
@@ -94,16 +94,9 @@ export async function loadKeystore(
   paths: { readonly file: string; readonly passwordFile: string },
   options: AbortOptions = {},
 ): Promise<Hex> {
-  const text = await readSecretFile(
-    paths.file,
-    { what: "keystore", bytesMax: KEYSTORE_BYTES_MAX, holds: "one key" },
-    options,
-  );
-  const password = await readSecretFile(
-    paths.passwordFile,
-    { what: "password file", bytesMax: PASSWORD_BYTES_MAX, holds: "one password" },
-    options,
-  );
+  const { file, passwordFile } = paths;
+  const text = await readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX, options);
+  const password = await readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX, options);
   return decryptKeystore(text, password.replace(/\r?\n$/, ""));
 }
 

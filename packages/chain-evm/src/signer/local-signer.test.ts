@@ -1,36 +1,15 @@
-import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
 
 import { AssertionError } from "@quorate/core";
-import type { UnsignedTransaction } from "@quorate/ports";
 import { bytesToHex, keccak256, parseTransaction, recoverTransactionAddress } from "viem";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
-import { toEvmAddress } from "../rpc/hex.ts";
 import { KeyError } from "./key-error.ts";
 import { loadKeyFile } from "./key-file.ts";
 import { createLocalSigner } from "./local-signer.ts";
+import { ADDRESS, failureAs, KEY, secretFile as file, transaction } from "../testing/test-world.ts";
 
-// Anvil's first account: public knowledge.
-const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
-const ADDRESS = "0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266";
-
-const transaction: UnsignedTransaction = {
-  chainId: 31_337,
-  nonce: 7n,
-  to: toEvmAddress("0x00000000000000000000000000000000000000AA"),
-  data: "0xdeadbeef",
-  valueWei: 0n,
-  gasLimit: 100_000n,
-  fees: { maxFeePerGasWei: 30n, maxPriorityFeePerGasWei: 2n },
-};
-
-async function failure(work: Promise<unknown>): Promise<KeyError> {
-  const error = await work.catch((thrown: unknown) => thrown);
-  if (!(error instanceof KeyError)) throw new Error(`expected a KeyError, got ${String(error)}`);
-  return error;
-}
+const failure = failureAs(KeyError);
 
 describe("a local signer", () => {
   const signer = createLocalSigner({ privateKey: KEY });
@@ -99,33 +78,14 @@ describe("a local signer", () => {
     ["not hexadecimal", `0x${"zz".repeat(32)}`],
     ["zero", `0x${"00".repeat(32)}`],
     ["beyond the curve's order", `0x${"ff".repeat(32)}`],
-  ])("refuses a key that is %s, without showing it", (_why, bad) => {
-    try {
-      createLocalSigner({ privateKey: bad });
-      expect.unreachable();
-    } catch (error) {
-      if (!(error instanceof KeyError)) throw error;
-      expect(error.code).toBe("KEY_INVALID");
-      expect(`${error.message} ${error.stack} ${String(error.cause)}`).not.toContain(bad.slice(2));
-    }
+  ])("refuses a key that is %s, without showing it", async (_why, bad) => {
+    const error = await failure(() => createLocalSigner({ privateKey: bad }));
+    expect(error.code).toBe("KEY_INVALID");
+    expect(`${error.message} ${error.stack} ${String(error.cause)}`).not.toContain(bad.slice(2));
   });
 });
 
 describe("a key file", () => {
-  let directory = "";
-  const file = async (text: string, mode: number): Promise<string> => {
-    const path = join(directory, `key-${mode.toString(8)}-${text.length}`);
-    await writeFile(path, text);
-    await chmod(path, mode);
-    return path;
-  };
-  beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), "quorate-key-"));
-  });
-  afterAll(async () => {
-    await rm(directory, { recursive: true });
-  });
-
   test("is read with or without 0x and a line end", async () => {
     expect(await loadKeyFile(await file(`${KEY}\n`, 0o600))).toBe(KEY);
     expect(await loadKeyFile(await file(KEY.slice(2), 0o400))).toBe(KEY);
@@ -148,9 +108,9 @@ describe("a key file", () => {
   });
 
   test("that is not there, or is a directory, is named with the reason", async () => {
-    const missing = await failure(loadKeyFile(join(directory, "none")));
+    const missing = await failure(loadKeyFile(`${await file("")}.none`));
     expect(missing.code).toBe("KEY_FILE_UNREADABLE");
     expect(missing.message).toContain("ENOENT");
-    expect((await failure(loadKeyFile(directory))).code).toBe("KEY_FILE_UNREADABLE");
+    expect((await failure(loadKeyFile(tmpdir()))).code).toBe("KEY_FILE_UNREADABLE");
   });
 });

@@ -45,21 +45,10 @@ export async function openSigner(
     case "keystore":
       return local(await loadKeystore(source, options));
     case "remote": {
-      const { url, address, timeoutMs, authorizationFile } = source;
-      const authorization =
-        authorizationFile === undefined
-          ? undefined
-          : (
-              await readSecretFile(
-                authorizationFile,
-                {
-                  what: "authorization file",
-                  bytesMax: AUTHORIZATION_BYTES_MAX,
-                  holds: "one authorization header",
-                },
-                options,
-              )
-            ).trim();
+      const { url, address, timeoutMs, authorizationFile: file } = source;
+      const read = (path: string): Promise<string> =>
+        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX, options);
+      const authorization = file === undefined ? undefined : (await read(file)).trim();
       const remote = createRemoteSigner({ url, address, timeoutMs, authorization }, dependencies);
       return { signer: remote, check: (checkOptions) => remote.check(checkOptions) };
     }

@@ -1,42 +1,28 @@
-import { parseEvmAddress, unwrap } from "@quorate/core";
+import { isRecord } from "@quorate/core";
 import { SignerError, type UnsignedTransaction } from "@quorate/ports";
 import { fromRlp, parseTransaction, serializeTransaction, toRlp } from "viem";
 import { privateKeyToAccount } from "viem/accounts";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 
 import { addressHex, toEvmAddress } from "../rpc/hex.ts";
-import { isRecord } from "../rpc/json-rpc.ts";
 import { createLocalSigner } from "./local-signer.ts";
 import { createRemoteSigner, type RemoteSignerOptions } from "./remote-signer.ts";
 import {
+  ADDRESS,
+  failureAs,
+  KEY,
+  transaction,
   createListLogger,
   type Scripted,
   type ScriptedRpc,
-  startScriptedRpc,
+  startScriptedRpc as serve,
   systemClock,
 } from "../testing/test-world.ts";
 
-// Anvil's first two accounts: public knowledge.
-const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+// Anvil's second account: public knowledge.
 const OTHER_KEY = "0x59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d";
-const ADDRESS = unwrap(parseEvmAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266"));
 const TOKEN = "t0ken-of-the-signer";
 const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
-
-const open: ScriptedRpc[] = [];
-afterEach(async () => {
-  await Promise.all(open.splice(0).map((server) => server.close()));
-});
-
-const transaction: UnsignedTransaction = {
-  chainId: 31_337,
-  nonce: 7n,
-  to: toEvmAddress("0x00000000000000000000000000000000000000AA"),
-  data: "0xdeadbeef",
-  valueWei: 5n,
-  gasLimit: 100_000n,
-  fees: { maxFeePerGasWei: 30n, maxPriorityFeePerGasWei: 2n },
-};
 
 /** Reads a request as a signer does. */
 function readRequest(params: readonly unknown[]): UnsignedTransaction {
@@ -84,14 +70,6 @@ async function signing(
   });
 }
 
-async function serve(
-  answer: (method: string, params: readonly unknown[]) => Scripted | Promise<Scripted>,
-): Promise<ScriptedRpc> {
-  const server = await startScriptedRpc(answer);
-  open.push(server);
-  return server;
-}
-
 const logger = createListLogger();
 const signerAt = (server: ScriptedRpc, options: Partial<RemoteSignerOptions> = {}) =>
   createRemoteSigner(
@@ -99,12 +77,7 @@ const signerAt = (server: ScriptedRpc, options: Partial<RemoteSignerOptions> = {
     { clock: systemClock, logger },
   );
 
-async function failure(work: Promise<unknown>): Promise<SignerError> {
-  const error = await work.catch((thrown: unknown) => thrown);
-  if (!(error instanceof SignerError))
-    throw new Error(`expected a SignerError, got ${String(error)}`);
-  return error;
-}
+const failure = failureAs(SignerError);
 
 describe("a remote signer", () => {
   test("gives the same bytes as the key itself, and asks for nothing else", async () => {
@@ -171,19 +144,7 @@ describe("a remote signer", () => {
     ["bytes after it", (raw) => `${raw}00`],
     ["an odd digit", (raw) => `${raw}0`],
     ["another type", (raw) => raw.replace("0x02", "0x01")],
-    [
-      "no signature",
-      (raw) => {
-        const {
-          r: _r,
-          s: _s,
-          yParity: _y,
-          v: _v,
-          ...unsigned
-        } = parseTransaction(raw as `0x02${string}`);
-        return serializeTransaction(unsigned);
-      },
-    ],
+    ["no signature", () => serializeTransaction(unsignedOf(transaction))],
     [
       "an access list",
       async () =>

@@ -1,4 +1,4 @@
-import { assert, type EvmAddress } from "@quorate/core";
+import { assert, isRecord, type EvmAddress } from "@quorate/core";
 import {
   type AbortOptions,
   type ChainSigner,
@@ -17,7 +17,7 @@ import {
 
 import { DeadlineError } from "../rpc/deadline.ts";
 import { addressHex, parseHex } from "../rpc/hex.ts";
-import { createRpcEndpoint, isRecord, RpcFailure } from "../rpc/json-rpc.ts";
+import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { KeyError } from "./key-error.ts";
 import { isMethodMissing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
@@ -70,15 +70,8 @@ export function createRemoteSigner(
       "the authorization header must be one line of printable ASCII (it is not shown)",
     );
   }
-  const { call, label } = createRpcEndpoint(
-    {
-      url: options.url,
-      timeoutMs: options.timeoutMs,
-      authorization: options.authorization,
-      responseBytesMax: ANSWER_BYTES_MAX,
-    },
-    { clock: dependencies.clock },
-  );
+  const endpoint = { ...options, responseBytesMax: ANSWER_BYTES_MAX };
+  const { call, label } = createRpcEndpoint(endpoint, dependencies);
   const from = addressHex(options.address);
 
   return {
@@ -157,7 +150,9 @@ async function verify(
   from: Hex,
   label: string,
 ): Promise<void> {
-  const { signed, sender } = await decode(raw, label);
+  const { signed, sender } = await decodeSigned(raw).catch(() => {
+    throw mismatch(label, "what came back can't be decoded");
+  });
   const fields: readonly (readonly [string, unknown, unknown])[] = [
     ["chain id", signed.chainId, asked.chainId],
     ["nonce", BigInt(signed.nonce ?? 0), asked.nonce],
@@ -179,14 +174,6 @@ async function verify(
   // Other bytes than these would have another hash than the network gives the transaction.
   if (serializeTransaction(signed, { r, s, yParity }) !== raw)
     throw mismatch(label, "what came back is not encoded as it must be");
-}
-
-async function decode(raw: TransactionSerializedEIP1559, label: string) {
-  try {
-    return await decodeSigned(raw);
-  } catch {
-    throw mismatch(label, "what came back can't be decoded");
-  }
 }
 
 function mismatch(label: string, why: string): SignerError {

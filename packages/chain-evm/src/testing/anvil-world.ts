@@ -1,6 +1,6 @@
-import { type EvmAddress, parseTxId, type ResultItem, recordKeyOf, unwrap } from "@quorate/core";
-import { type AnvilServer, startAnvil, waitUntil } from "@quorate/devkit";
-import type { Chain, ChainReceipt, ChainRecord, ChainSigner, Delivery, Hex } from "@quorate/ports";
+import { parseTxId, type ResultItem, recordKeyOf, unwrap } from "@quorate/core";
+import { startAnvil, waitUntil } from "@quorate/devkit";
+import type { ChainReceipt, Hex } from "@quorate/ports";
 import {
   CHAIN_CLUSTER,
   deliveryOf,
@@ -8,50 +8,16 @@ import {
   type TestClusterOptions,
   testCluster,
 } from "@quorate/testkit";
+import { afterAll, expect } from "vitest";
 
 import { createCertificateSigner, recoverSigner } from "../signer/certificate-signer.ts";
-import { type DeployedRecorder, deployRecorder } from "../deploy.ts";
+import { deployRecorder } from "../deploy.ts";
 import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
 import { addressHex, parseHex } from "../rpc/hex.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
 import { createListLogger, rpc, systemClock } from "./test-world.ts";
 
-/** A running Anvil with the contract on it, and everyone who plays a part. */
-export interface AnvilWorld {
-  readonly anvil: AnvilServer;
-  readonly recorder: DeployedRecorder;
-  readonly chain: Chain;
-  /** Whose first charter the contract has. */
-  readonly cluster: TestCluster;
-  /** Pays, and is nobody to the contract. */
-  readonly submitter: ChainSigner;
-  /** A client of the same contract, with other options. */
-  connect(options?: Partial<EvmChainOptions>): Chain;
-  /** A batch with signatures of as many trustees as must, or of those given by index. */
-  delivery(items: readonly ResultItem[], by?: readonly number[]): Delivery;
-  /** Signs the submitter's transaction with a batch, without sending it. */
-  sign(
-    items: readonly ResultItem[],
-    options?: {
-      readonly nonce?: bigint;
-      readonly gasLimit?: bigint;
-      readonly by?: readonly number[];
-    },
-  ): Promise<{ readonly hash: Hex; readonly raw: Uint8Array }>;
-  /** Waits until the transaction is in a block: Anvil answers a send a moment before it mines. */
-  mined(hash: Hex): Promise<ChainReceipt>;
-  /** Signs, sends and waits for the receipt. */
-  record(items: readonly ResultItem[]): Promise<ChainReceipt>;
-  /** Sends a call of the contract as it is, or of another one. */
-  transact(
-    data: Hex,
-    options?: { readonly to?: EvmAddress; readonly valueWei?: bigint },
-  ): Promise<ChainReceipt>;
-  keyOf(txId: string): Hex;
-  recordOf(txId: string, at?: "latest" | bigint): Promise<ChainRecord | null>;
-  rpc(method: string, ...params: unknown[]): Promise<unknown>;
-  stop(): Promise<void>;
-}
+export type AnvilWorld = Awaited<ReturnType<typeof useAnvilWorld>>;
 
 /** A cluster whose trustees have real EVM keys. */
 export function evmCluster(options: TestClusterOptions): TestCluster {
@@ -68,8 +34,10 @@ export function evmCluster(options: TestClusterOptions): TestCluster {
 // A reorg must not reach the deployment, or it would take the contract away.
 const BLOCKS_AFTER_DEPLOYMENT = "0x10";
 
-export async function startAnvilWorld(): Promise<AnvilWorld> {
+/** Starts an Anvil with the contract on it, for all tests of a file. */
+export async function useAnvilWorld() {
   const anvil = await startAnvil({ chainId: 31_337 });
+  afterAll(() => anvil.stop());
   const [deployer, sender] = anvil.accounts;
   if (deployer === undefined || sender === undefined) throw new Error("anvil has no accounts");
   const submitter = createLocalSigner({ privateKey: sender.privateKey });
@@ -79,10 +47,11 @@ export async function startAnvilWorld(): Promise<AnvilWorld> {
     { first: cluster.set },
     { clock: systemClock, logger: createListLogger() },
   );
-  const call: AnvilWorld["rpc"] = (method, ...params) => rpc(anvil.rpcUrl, method, ...params);
+  const call = (method: string, ...params: unknown[]) => rpc(anvil.rpcUrl, method, ...params);
   await call("anvil_mine", BLOCKS_AFTER_DEPLOYMENT);
 
-  const connect: AnvilWorld["connect"] = (options = {}) =>
+  /** A client of the same contract, with other options. */
+  const connect = (options: Partial<EvmChainOptions> = {}) =>
     createEvmChain(
       {
         rpcUrls: [anvil.rpcUrl],
@@ -98,14 +67,16 @@ export async function startAnvilWorld(): Promise<AnvilWorld> {
   const chain = connect();
   await chain.start();
 
-  const delivery: AnvilWorld["delivery"] = (items, by) =>
+  /** A batch with signatures of as many trustees as must, or of those given by index. */
+  const delivery = (items: readonly ResultItem[], by?: readonly number[]) =>
     deliveryOf(cluster, items, chain.domain, by);
 
-  const sign: AnvilWorld["sign"] = async (items, { nonce, gasLimit, by } = {}) => {
-    const batch = delivery(items, by);
+  /** Signs the submitter's transaction with a batch, without sending it. */
+  const sign = async (items: readonly ResultItem[], { gasLimit }: { gasLimit?: bigint } = {}) => {
+    const batch = delivery(items);
     return await submitter.sign({
       chainId: anvil.chainId,
-      nonce: nonce ?? (await chain.transactionCount(submitter.address, "pending")),
+      nonce: await chain.transactionCount(submitter.address, "pending"),
       to: recorder.address,
       data: chain.encodeDelivery(batch),
       valueWei: 0n,
@@ -114,19 +85,11 @@ export async function startAnvilWorld(): Promise<AnvilWorld> {
     });
   };
 
+  /** Waits until the transaction is in a block: Anvil answers a send a moment before it mines. */
   const mined = async (hash: Hex, reader = chain): Promise<ChainReceipt> => {
-    const found: ChainReceipt[] = [];
-    await waitUntil(
-      async ({ signal }) => {
-        const receipt = await reader.receipt(hash, { signal });
-        if (receipt !== null) found.push(receipt);
-        return receipt !== null;
-      },
-      { timeoutMs: 10_000, what: `the receipt of ${hash}` },
-    );
-    const [receipt] = found;
-    if (receipt === undefined) throw new Error("waited for a receipt and have none");
-    return receipt;
+    const isMined = async (): Promise<boolean> => (await reader.receipt(hash)) !== null;
+    await waitUntil(isMined, { timeoutMs: 10_000, what: `the receipt of ${hash}` });
+    return (await reader.receipt(hash)) ?? expect.fail("the receipt is gone");
   };
 
   return {
@@ -138,15 +101,16 @@ export async function startAnvilWorld(): Promise<AnvilWorld> {
     connect,
     delivery,
     sign,
-    mined: (hash) => mined(hash),
+    mined,
     rpc: call,
-    record: async (items) => {
+    record: async (items: readonly ResultItem[]) => {
       const { hash, raw } = await sign(items);
       const outcome = await chain.send(raw);
       if (outcome.kind !== "accepted") throw new Error(`not accepted: ${outcome.detail}`);
       return await mined(hash);
     },
-    transact: async (data, { to = recorder.address, valueWei = 0n } = {}) => {
+    /** Sends a call of the contract as it is, or of another one. */
+    transact: async (data: Hex, { to = recorder.address, valueWei = 0n } = {}) => {
       const hash = await call("eth_sendTransaction", {
         from: addressHex(submitter.address),
         to: addressHex(to),
@@ -158,14 +122,10 @@ export async function startAnvilWorld(): Promise<AnvilWorld> {
       if (parsed === null) throw new Error("anvil answered no hash");
       return await mined(parsed, connect({ contractAddress: to }));
     },
-    keyOf: (txId) => recordKeyOf(cluster.set.clusterId, unwrap(parseTxId(txId))),
-    recordOf: async (txId, at = "latest") => {
+    keyOf: (txId: string) => recordKeyOf(cluster.set.clusterId, unwrap(parseTxId(txId))),
+    recordOf: async (txId: string, at: "latest" | bigint = "latest") => {
       const [record = null] = await chain.recordsOf([unwrap(parseTxId(txId))], at);
       return record;
-    },
-    stop: async () => {
-      await chain.stop();
-      await anvil.stop();
     },
   };
 }

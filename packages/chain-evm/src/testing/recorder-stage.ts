@@ -1,4 +1,5 @@
 import {
+  isRecord,
   type Charter,
   type EvmAddress,
   hexToBytes,
@@ -13,7 +14,6 @@ import { decodeErrorResult, encodeFunctionData, hashTypedData } from "viem";
 import { type AnvilWorld, evmCluster } from "./anvil-world.ts";
 import { deployRecorder } from "../deploy.ts";
 import { addressHex, parseHex } from "../rpc/hex.ts";
-import { isRecord } from "../rpc/json-rpc.ts";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import { charterStruct, signatureStruct } from "../recorder/recorder-codec.ts";
 import { createListLogger, systemClock } from "./test-world.ts";
@@ -22,7 +22,7 @@ import {
   type TypedDocument,
   typedCharter,
   typedDomain,
-} from "../recorder/typed-documents.ts";
+} from "./typed-documents.ts";
 
 const abi = recorderAbi;
 

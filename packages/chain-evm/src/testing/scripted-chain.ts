@@ -11,6 +11,7 @@ import {
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import {
   createListLogger,
+  failureAs,
   type Scripted,
   type ScriptedRpc,
   startScriptedRpc,
@@ -25,13 +26,6 @@ export const CONTRACT = unwrap(parseEvmAddress(`0x${"c0".repeat(20)}`));
 export const OTHER = `0x${"0d".repeat(20)}`;
 export const HASH: Hex = `0x${"11".repeat(32)}`;
 export const BLOCK_HASH = `0x${"bb".repeat(32)}`;
-
-const open: ScriptedRpc[] = [];
-
-/** Closes every endpoint served so far. */
-export async function closeEndpoints(): Promise<void> {
-  await Promise.all(open.splice(0).map((server) => server.close()));
-}
 
 export type Script = Readonly<Record<string, unknown>>;
 
@@ -96,7 +90,7 @@ export async function serve(
     eth_getCode: "0x6000",
     eth_call: IN_FORCE,
   };
-  const server = await startScriptedRpc((method, params) => {
+  return await startScriptedRpc((method, params) => {
     const scripted = respond(method, params);
     if (scripted !== null) return scripted;
     const known = method in script ? script[method] : honest[method];
@@ -104,8 +98,6 @@ export async function serve(
       ? { error: { code: -32_601, message: "Method not found" } }
       : { result: known };
   });
-  open.push(server);
-  return server;
 }
 
 export function chainOf(
@@ -126,9 +118,4 @@ export function chainOf(
   );
 }
 
-export async function failure(work: Promise<unknown>): Promise<ChainError> {
-  const error = await work.catch((thrown: unknown) => thrown);
-  if (!(error instanceof ChainError))
-    throw new Error(`expected a ChainError, got ${String(error)}`);
-  return error;
-}
+export const failure = failureAs(ChainError);

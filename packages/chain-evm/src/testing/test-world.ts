@@ -1,49 +1,54 @@
+import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";
-import { setTimeout as delay } from "node:timers/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 
-import { parseTxId, parseValue, type ResultItem, unwrap } from "@quorate/core";
-import type { Clock, Hex, Logger } from "@quorate/ports";
+import { isRecord, type ResultItem } from "@quorate/core";
+import type { UnsignedTransaction } from "@quorate/ports";
+import { memoryLogger, realClock, txIdOf, valueOf } from "@quorate/testkit";
+import { onTestFinished } from "vitest";
 
-import { isRecord } from "../rpc/json-rpc.ts";
+import { toEvmAddress } from "../rpc/hex.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
 
 // What this package's tests share. Nothing of it is exported from the package.
 
-/** The machine's own clock. */
-export const systemClock: Clock = {
-  nowMs: () => Date.now(),
-  monotonicMs: () => performance.now(),
-  sleep: async (ms, { signal } = {}) => {
-    await delay(ms, undefined, signal === undefined ? {} : { signal });
-  },
-  schedule: (ms, callback) => {
-    const timer = setTimeout(callback, ms);
-    return () => clearTimeout(timer);
-  },
-};
+export const systemClock = realClock;
 
-/** A logger that keeps each line as JSON. */
-export function createListLogger(): Logger & { readonly lines: string[] } {
-  const lines: string[] = [];
-  const write =
-    (level: string): Logger["info"] =>
-    (message, fields = {}) => {
-      lines.push(JSON.stringify({ level, message, ...fields }));
-    };
-  const logger = {
-    lines,
-    error: write("error"),
-    warn: write("warn"),
-    info: write("info"),
-    debug: write("debug"),
-    child: () => logger,
+/** A logger that shows each line as JSON. */
+export function createListLogger() {
+  const logger = memoryLogger();
+  return {
+    ...logger,
+    get lines(): string[] {
+      return logger.records.map(({ fields, ...line }) => JSON.stringify({ ...line, ...fields }));
+    },
   };
-  return logger;
+}
+
+/** Makes a function that gives the error of this class with which some work fails. */
+export const failureAs =
+  <E extends Error>(kind: abstract new (...parameters: never[]) => E) =>
+  async (work: Promise<unknown> | (() => unknown)): Promise<E> => {
+    const running = typeof work === "function" ? Promise.resolve().then(work) : work;
+    const error = await running.catch((thrown: unknown) => thrown);
+    if (!(error instanceof kind)) throw new Error(`expected a ${kind.name}, got ${String(error)}`);
+    return error;
+  };
+
+/** A file that lasts until the test ends. @returns its path */
+export async function secretFile(text: string, mode = 0o600): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-secret-"));
+  onTestFinished(() => rm(directory, { recursive: true }));
+  const path = join(directory, "file");
+  await writeFile(path, text);
+  await chmod(path, mode);
+  return path;
 }
 
 /** An item to record. */
 export function item(txId: string, value: bigint): ResultItem {
-  return { txId: unwrap(parseTxId(txId)), value: unwrap(parseValue(value)) };
+  return { txId: txIdOf(txId), value: valueOf(value) };
 }
 
 /** `count` items with ids that start with `prefix`. */
@@ -51,23 +56,24 @@ export function items(prefix: string, count: number): readonly ResultItem[] {
   return Array.from({ length: count }, (_, index) => item(`${prefix}-${index}`, BigInt(index)));
 }
 
-const KEY = `0x${"42".repeat(32)}` as const;
+// Anvil's first account: public knowledge.
+export const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
+export const ADDRESS = toEvmAddress("0xf39fd6e51aad88f6f4ce6ab8827279cfffb92266");
+
+export const transaction: UnsignedTransaction = {
+  chainId: 31_337,
+  nonce: 7n,
+  to: toEvmAddress("0x00000000000000000000000000000000000000AA"),
+  data: "0xdeadbeef",
+  valueWei: 5n,
+  gasLimit: 100_000n,
+  fees: { maxFeePerGasWei: 30n, maxPriorityFeePerGasWei: 2n },
+};
 
 /** A signed transaction that offers a tip. */
-export async function rawTransaction(
-  tipWei: bigint,
-): Promise<{ readonly raw: Uint8Array; readonly hash: Hex; readonly tipWei: bigint }> {
-  const signer = createLocalSigner({ privateKey: KEY });
-  const signed = await signer.sign({
-    chainId: 1_337,
-    nonce: 0n,
-    to: signer.address,
-    data: "0x",
-    valueWei: 0n,
-    gasLimit: 21_000n,
-    fees: { maxFeePerGasWei: 2n * tipWei, maxPriorityFeePerGasWei: tipWei },
-  });
-  return { ...signed, tipWei };
+export function rawTransaction(tipWei: bigint) {
+  const fees = { maxFeePerGasWei: 2n * tipWei, maxPriorityFeePerGasWei: tipWei };
+  return createLocalSigner({ privateKey: KEY }).sign({ ...transaction, fees });
 }
 
 /** Sends one JSON-RPC request, past all code under test. Throws on an error answer. */
@@ -102,12 +108,11 @@ export interface ScriptedRpc {
   close(): Promise<void>;
 }
 
-/** An HTTP endpoint that answers what a test wants: the lying and failing endpoints that no real node can play. */
+/** An HTTP endpoint that answers what a test wants: the lying and failing endpoints that no real node can play. It closes when the test ends. */
 export async function startScriptedRpc(
   answer: (method: string, params: readonly unknown[]) => Scripted | Promise<Scripted>,
 ): Promise<ScriptedRpc> {
-  const seen: { method: string; params: readonly unknown[]; authorization: string | undefined }[] =
-    [];
+  const seen: ScriptedRpc["seen"] = [];
   const server: Server = createServer((request, response) => {
     const chunks: Buffer[] = [];
     request.on("data", (chunk: Buffer) => chunks.push(chunk));
@@ -135,13 +140,11 @@ export async function startScriptedRpc(
   });
   const address = server.address();
   if (address === null || typeof address === "string") throw new Error("no port");
-  return {
-    url: `http://127.0.0.1:${address.port}`,
-    seen,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve());
-        server.closeAllConnections();
-      }),
-  };
+  const close = (): Promise<void> =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+    });
+  onTestFinished(close);
+  return { url: `http://127.0.0.1:${address.port}`, seen, close };
 }

@@ -1,17 +1,5 @@
-import {
-  changeThreshold,
-  parseEvmAddress,
-  type ResultItem,
-  recordKeyOf,
-  unwrap,
-} from "@quorate/core";
-import {
-  type BlockRef,
-  type ChainRecord,
-  type Hex,
-  type SignedTransaction,
-  SignerError,
-} from "@quorate/ports";
+import { changeThreshold, parseEvmAddress, type ResultItem, unwrap } from "@quorate/core";
+import { type ChainRecord, type SignedTransaction, SignerError } from "@quorate/ports";
 import { expect, test } from "vitest";
 import { testCluster, txIdOf, valueOf } from "../builders.ts";
 import {
@@ -29,8 +17,6 @@ const item = (id: string, value: number): ResultItem => ({
   txId: txIdOf(id),
   value: valueOf(value),
 });
-
-const keyOf = (id: string): Hex => recordKeyOf(cluster.set.clusterId, txIdOf(id));
 
 async function recordOf(
   chain: MemoryChain,
@@ -62,32 +48,6 @@ function world(fault: (operation: ChainOperation) => ChainFault | null = () => n
     });
   return { clock, chain, sign };
 }
-
-test("a key is recorded once for ever, and a second try says what stands", async () => {
-  const { chain, sign } = world();
-  await chain.send((await sign(0n, [item("a", 1)])).raw);
-  const again = await sign(1n, [item("a", 2), item("b", 3)]);
-  await chain.send(again.raw);
-  chain.mine();
-  expect((await recordOf(chain, "a"))?.value).toBe(1n);
-  expect((await chain.receipt(again.hash))?.events).toEqual([
-    { kind: "duplicate", key: keyOf("a"), value: 1n, same: false },
-    { kind: "recorded", key: keyOf("b"), value: 3n },
-  ]);
-});
-
-test("a gap in the nonces holds back what follows", async () => {
-  const { chain, sign } = world();
-  const second = await sign(1n, [item("b", 2)]);
-  await chain.send(second.raw);
-  chain.mine();
-  expect(await chain.receipt(second.hash)).toBeNull();
-  await chain.send((await sign(0n, [item("a", 1)])).raw);
-  chain.mine();
-  expect((await chain.receipt(second.hash))?.blockNumber).toBe(2n);
-  expect(await chain.transactionCount(address, "latest")).toBe(2n);
-  expect(await chain.transactionCount(address, 1n)).toBe(0n);
-});
 
 test("a reorg takes receipts, records, counts and costs back", async () => {
   const { chain, sign } = world();
@@ -164,22 +124,6 @@ test("somebody else's transaction takes the account's nonce", async () => {
   chain.mine();
   expect(await chain.receipt(mine.hash)).toBeNull();
   expect(await chain.transactionCount(address, "latest")).toBe(1n);
-});
-
-test("a watcher sees new heads one after the other, reorgs included", async () => {
-  const { chain, clock } = world();
-  const heads: BlockRef[] = [];
-  const stop = new AbortController();
-  const watch = chain.watchHeads((head) => void heads.push(head), { signal: stop.signal });
-  await clock.advance(1);
-  chain.mine();
-  await clock.advance(1);
-  chain.reorg(1);
-  await clock.advance(1);
-  stop.abort();
-  await watch;
-  expect(heads.map((h) => h.number)).toEqual([0n, 1n, 1n]);
-  expect(new Set(heads.map((h) => h.hash)).size).toBe(3);
 });
 
 test("what offers less than the base fee waits in the pool until the base fee falls", async () => {

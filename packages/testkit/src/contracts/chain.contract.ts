@@ -144,31 +144,22 @@ class Steps {
 
 /** The contract of Chain: to be run on each implementation. */
 export function chainContract(name: string, makeWorld: () => Promise<ChainWorld>): void {
-  describe(`Chain contract: ${name}`, () => {
-    let steps: Steps;
-    beforeEach(async () => {
-      steps = new Steps(await makeWorld());
-    });
-    afterEach(() => steps.world.close());
-    const current = (): Steps => steps;
-
-    recordLaws(current);
-    charterLaws(current);
-    encodingLaws(current);
-    sendLaws(current);
-    gasLaws(current);
-    blockLaws(current);
-    manyReadsLaws(current);
-    transferLaws(current);
-    watchLaws(current);
-    lifeLaws(current);
-  });
+  describe(`Chain contract: ${name}`, () => laws(makeWorld));
 }
 
-function recordLaws(current: () => Steps): void {
+function laws(makeWorld: () => Promise<ChainWorld>): void {
+  let steps: Steps;
+  let chain: Chain;
+  let signer: ChainSigner;
+  let cluster: TestCluster;
+  let mine: ChainWorld["mine"];
+  beforeEach(async () => {
+    steps = new Steps(await makeWorld());
+    ({ chain, signer, cluster, mine } = steps.world);
+  });
+  afterEach(() => steps.world.close());
+
   test("a recorded value is told by the receipt and read from then on, and not before", async () => {
-    const steps = current();
-    const { chain } = steps.world;
     const { txId, value } = item("once", 42n);
     expect(await steps.recordOf(txId)).toBeNull();
     const receipt = await steps.record({ txId, value });
@@ -188,7 +179,6 @@ function recordLaws(current: () => Steps): void {
   ])(
     "%s for a recorded key changes nothing and is told with the one that stands",
     async (_, second, same) => {
-      const steps = current();
       const { txId } = item("twice", 7n);
       const first = await steps.record(item("twice", 7n));
       const receipt = await steps.record(item("twice", second));
@@ -202,7 +192,6 @@ function recordLaws(current: () => Steps): void {
   );
 
   test("the value 0 is a record like any other, and so is the largest", async () => {
-    const steps = current();
     const ends = [item("zero", 0n), item("largest", LIMITS.valueMax)];
     const { events } = await steps.record(...ends);
     for (const [index, { txId, value }] of ends.entries()) {
@@ -214,8 +203,7 @@ function recordLaws(current: () => Steps): void {
   });
 
   test("a reorg takes a receipt, its record and its nonce away, and the same bytes bring them back", async () => {
-    const steps = current();
-    const { chain, mine, reorg } = steps.world;
+    const { reorg } = steps.world;
     const { txId } = item("reorged", 11n);
     const countBefore = await steps.latestCount();
     const { hash, raw } = await steps.sign([item("reorged", 11n)]);
@@ -239,26 +227,22 @@ function recordLaws(current: () => Steps): void {
     expect(after.blockNumber).toBeGreaterThan(before.blockNumber);
     expect(await steps.latestCount()).toBe(countBefore + 1n);
   });
-}
 
-function charterLaws(current: () => Steps): void {
   /** The next charter: the same trustees, another threshold. */
-  const nextOf = async ({ world }: Steps, threshold: number, validSeconds = 3_600) => {
-    const { timestampSeconds } = await world.chain.head();
+  const nextOf = async (threshold: number, validSeconds = 3_600) => {
+    const { timestampSeconds } = await chain.head();
     const validUntilSeconds = Number(timestampSeconds) + validSeconds;
-    return unwrap(changeThreshold(world.cluster.set, { threshold, validUntilSeconds }));
+    return unwrap(changeThreshold(cluster.set, { threshold, validUntilSeconds }));
   };
 
   test("the first charter is in force until enough of its trustees have signed the next", async () => {
-    const steps = current();
-    const { chain, cluster } = steps.world;
     const { set } = cluster;
     const { number: before } = await chain.head();
     const first = await chain.charterInForce("latest");
     expect(first).toMatchObject({ epoch: 1, fingerprint: set.fingerprint });
     expect(await chain.charterAt(set.epoch, "latest")).toBe(set.fingerprint);
 
-    const next = await nextOf(steps, 2);
+    const next = await nextOf(2);
     const quorum = [1, 2, 3];
     const advance = (by: readonly number[]): Hex =>
       chain.encodeAdvance(set, signedCharter(cluster, next, chain.domain, by));
@@ -283,13 +267,8 @@ function charterLaws(current: () => Steps): void {
   });
 
   test("of two complete rivals the first that comes stands, and one whose time is over never does", async () => {
-    const steps = current();
-    const { chain, cluster, pass } = steps.world;
-    const [expired, one, other] = [
-      await nextOf(steps, 1, 60),
-      await nextOf(steps, 2),
-      await nextOf(steps, 4),
-    ];
+    const { pass } = steps.world;
+    const [expired, one, other] = [await nextOf(1, 60), await nextOf(2), await nextOf(4)];
     await pass(61);
     const bring = async (charter: Charter): Promise<string> => {
       const signed = signedCharter(cluster, charter, chain.domain);
@@ -304,14 +283,13 @@ function charterLaws(current: () => Steps): void {
   });
 
   test("results of a replaced charter are taken for a day, and no longer", async () => {
-    const steps = current();
-    const { chain, cluster, pass } = steps.world;
-    const next = signedCharter(cluster, await nextOf(steps, 2), chain.domain);
+    const { pass } = steps.world;
+    const next = signedCharter(cluster, await nextOf(2), chain.domain);
     await steps.call(chain.encodeAdvance(cluster.set, next));
     await pass(LIMITS.charterGraceSeconds - 60);
     expect((await steps.record(item("late", 1n))).events).toMatchObject([{ kind: "recorded" }]);
     await pass(61);
-    await steps.world.mine(1);
+    await mine(1);
     await expect(steps.gasLimit([item("too-late", 1n)])).rejects.toMatchObject({
       code: "REVERTED",
       retryable: false,
@@ -326,8 +304,6 @@ function charterLaws(current: () => Steps): void {
   });
 
   test("a batch is refused without enough signatures for this contract on this chain", async () => {
-    const steps = current();
-    const { chain, cluster, signer } = steps.world;
     const batch = [item("unsigned", 1n)];
     const { contract, chainId } = chain.domain;
     const by = (signers: readonly number[], domain = chain.domain): Delivery =>
@@ -356,13 +332,10 @@ function charterLaws(current: () => Steps): void {
     expect(await steps.recordOf("unsigned")).toBeNull();
     expect((await steps.call(chain.encodeDelivery(by([1, 2, 3])))).status).toBe("success");
   });
-}
 
-function encodingLaws(current: () => Steps): void {
   test("a batch is encoded the same each time, with its ids, values and order", () => {
-    const steps = current();
     const encode = (batch: readonly ResultItem[]): Hex =>
-      steps.world.chain.encodeDelivery(steps.delivery(batch));
+      chain.encodeDelivery(steps.delivery(batch));
     const [a, b] = [item("a", 1n), item("b", 2n)];
     expect(encode([a, b])).toBe(encode([a, b]));
     const different = [[a, b], [b, a], [a], [a, item("b", 3n)]].map(encode);
@@ -370,18 +343,12 @@ function encodingLaws(current: () => Steps): void {
   });
 
   test("a batch of none and a batch above the limit are refused", () => {
-    const steps = current();
-    const { chain } = steps.world;
     const tooMany = items(LIMITS.chainBatchMax + 1);
     expect(() => chain.encodeDelivery(steps.delivery([]))).toThrow();
     expect(() => chain.encodeDelivery(steps.delivery(tooMany))).toThrow();
   });
-}
 
-function sendLaws(current: () => Steps): void {
   test("the same bytes sent again have one effect, while they wait and when they are mined", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     const count = await steps.latestCount();
     const { hash, raw } = await steps.sign([item("again", 1n)]);
     expect(await steps.sendKind(raw)).toBe("accepted");
@@ -397,8 +364,6 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("another transaction under a used nonce is too low and has no effect", async () => {
-    const steps = current();
-    const { chain, mine } = steps.world;
     const nonce = await steps.latestCount();
     await steps.record(item("first", 1n));
     const late = await steps.sign([item("late", 1n)], { nonce });
@@ -409,8 +374,6 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("of two under one nonce the second must pay more, and then only it takes effect", async () => {
-    const steps = current();
-    const { chain, mine } = steps.world;
     const nonce = await steps.latestCount();
     const fees = await chain.suggestFees();
     const more = {
@@ -431,8 +394,6 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("a transaction behind a gap in the nonces waits until the gap is filled", async () => {
-    const steps = current();
-    const { chain, mine } = steps.world;
     const nonce = await steps.latestCount();
     const second = await steps.sign([item("second", 2n)], { nonce: nonce + 1n });
     expect(await steps.sendKind(second.raw)).toBe("accepted");
@@ -447,7 +408,6 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("more than the account has is insufficient-funds, also as the value that is sent", async () => {
-    const steps = current();
     const tooMuch = 10n ** 30n;
     const batch = [item("poor", 1n)];
     const fees = { maxFeePerGasWei: tooMuch, maxPriorityFeePerGasWei: 1n };
@@ -459,8 +419,6 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("a count moves by one with each transaction, and is read as it stood at a height", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     const before = await steps.latestCount();
     const { raw } = await steps.sign([item("counted", 1n)]);
     await chain.send(raw);
@@ -476,22 +434,16 @@ function sendLaws(current: () => Steps): void {
   });
 
   test("there is no receipt of a hash nobody knows, nor of what waits in the pool", async () => {
-    const steps = current();
-    const { chain } = steps.world;
     const { hash, raw } = await steps.sign([item("waiting", 1n)]);
     await chain.send(raw);
     expect(await chain.receipt(UNKNOWN_HASH)).toBeNull();
     expect(await chain.receipt(hash)).toBeNull();
     expect(await steps.recordOf("waiting")).toBeNull();
   });
-}
 
-function gasLaws(current: () => Steps): void {
   test.each([1, LIMITS.chainBatchMax])(
     "the simulated gas suffices for a batch of %i, and simulating changes nothing",
     async (count) => {
-      const steps = current();
-      const { chain, signer } = steps.world;
       const before = await steps.latestCount();
       const gasLimit = await steps.gasLimit(items(count));
       expect(await chain.transactionCount(signer.address, "pending")).toBe(before);
@@ -503,8 +455,6 @@ function gasLaws(current: () => Steps): void {
   );
 
   test("a transaction that runs out of gas is reverted: its nonce is used, and nothing is recorded", async () => {
-    const steps = current();
-    const { chain, mine } = steps.world;
     const before = await steps.latestCount();
     const { hash, raw } = await steps.sign(items(10), { gasLimit: 100_000n });
     expect(await steps.sendKind(raw)).toBe("accepted");
@@ -515,14 +465,12 @@ function gasLaws(current: () => Steps): void {
   });
 
   test("less gas than any transaction needs is gas-too-low", async () => {
-    const steps = current();
     const { raw } = await steps.sign([item("no-gas", 1n)], { gasLimit: 100n });
     expect(await steps.sendKind(raw)).toBe("gas-too-low");
   });
 
   test("a batch with more gas than a block has is too large, and a smaller one is not", async () => {
-    const steps = current();
-    const { mine, setBlockGasLimit } = steps.world;
+    const { setBlockGasLimit } = steps.world;
     const whole = await steps.sign(items(LIMITS.chainBatchMax));
     await setBlockGasLimit(3_000_000n);
     await mine(1);
@@ -535,8 +483,6 @@ function gasLaws(current: () => Steps): void {
   });
 
   test("suggested fees outbid the base fee, and what is paid lies within them", async () => {
-    const steps = current();
-    const { chain, signer } = steps.world;
     const fees = await chain.suggestFees();
     expect(fees.maxPriorityFeePerGasWei).toBeGreaterThan(0n);
     const { baseFeePerGasWei } = await chain.head();
@@ -550,12 +496,8 @@ function gasLaws(current: () => Steps): void {
     expect(paid).toBeLessThanOrEqual(gasUsed * fees.maxFeePerGasWei);
     expect(await chain.balanceWei(NOBODY)).toBe(0n);
   });
-}
 
-function manyReadsLaws(current: () => Steps): void {
   test("many records are read in one call as each is by itself, in the order asked for", async () => {
-    const steps = current();
-    const { chain } = steps.world;
     const first = await steps.record(item("many-a", 0n), item("many-b", 2n));
     const second = await steps.record(item("many-c", 3n));
     const ids = ["many-c", "many-none", "many-a", "many-b", "many-c"].map(
@@ -585,7 +527,6 @@ function manyReadsLaws(current: () => Steps): void {
   });
 
   test("as many records as a batch holds are read at once, and more are refused", async () => {
-    const { chain } = current().world;
     const ids = items(LIMITS.chainBatchMax + 1).map(({ txId }) => txId);
     const some = ids.slice(0, LIMITS.chainBatchMax);
     expect(await chain.recordsOf(some, "latest")).toEqual(some.map(() => null));
@@ -593,8 +534,6 @@ function manyReadsLaws(current: () => Steps): void {
   });
 
   test("no nonce below the floor is free: it counts what is mined and what waits", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     const before = await steps.latestCount();
     expect(await chain.nonceFloor(signer.address)).toBe(before);
     const { raw } = await steps.sign([item("floor", 1n)]);
@@ -606,8 +545,6 @@ function manyReadsLaws(current: () => Steps): void {
   });
 
   test("agreed reads say what plain reads say when nobody lies, absence included", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     const { hash, blockNumber } = await steps.record(item("agreed", 5n));
     await mine(2);
     const agreed = { agreed: true };
@@ -629,8 +566,6 @@ function manyReadsLaws(current: () => Steps): void {
   });
 
   test("every endpoint reports its head, its final block and the account, and hides nothing", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     await mine(2);
     const { raw } = await steps.sign([item("reported", 1n)]);
     await chain.send(raw);
@@ -651,12 +586,8 @@ function manyReadsLaws(current: () => Steps): void {
       expect(report.latencyMs).toBeGreaterThanOrEqual(0);
     }
   });
-}
 
-function transferLaws(current: () => Steps): void {
   test("a transfer of nothing to oneself takes a nonce and records nothing", async () => {
-    const steps = current();
-    const { chain, mine, signer } = steps.world;
     const nonce = await steps.latestCount();
     const gap = await steps.sign([item("instead", 1n)], {
       nonce,
@@ -678,19 +609,14 @@ function transferLaws(current: () => Steps): void {
   });
 
   test("a call that is not the contract's records nothing, though it carries a batch", async () => {
-    const steps = current();
-    const { mine, signer } = steps.world;
     const { hash, raw } = await steps.sign([item("elsewhere", 1n)], { to: signer.address });
     expect(await steps.sendKind(raw)).toBe("accepted");
     await mine(1);
     expect((await steps.receiptOf(hash)).events).toEqual([]);
     expect(await steps.recordOf("elsewhere")).toBeNull();
   });
-}
 
-function blockLaws(current: () => Steps): void {
   test("the head moves on by one with each block, and every block is read by its height", async () => {
-    const { chain, mine } = current().world;
     const before = await chain.head();
     await mine(3);
     const head = await chain.head();
@@ -702,7 +628,6 @@ function blockLaws(current: () => Steps): void {
   });
 
   test("the final block lies as many blocks behind the head as confirmations are asked for", async () => {
-    const { chain, mine } = current().world;
     await mine(5);
     const head = await chain.head();
     const behind = (blocks: number) => chain.finalizedHead({ kind: "confirmations", blocks });
@@ -713,7 +638,6 @@ function blockLaws(current: () => Steps): void {
   });
 
   test("on a long chain finalized lies behind safe, and safe behind the head", async () => {
-    const { chain, mine } = current().world;
     await mine(100);
     const head = await chain.head();
     const safe = await chain.finalizedHead({ kind: "safe" });
@@ -723,12 +647,9 @@ function blockLaws(current: () => Steps): void {
     expect(finalized.number).toBeLessThanOrEqual(safe.number);
     expect(await chain.blockAt(safe.number)).toEqual(safe);
   });
-}
 
-function watchLaws(current: () => Steps): void {
   test("heads are told one after the other, the newest at last, a reorg's too", async () => {
-    const steps = current();
-    const { chain, mine, reorg } = steps.world;
+    const { reorg } = steps.world;
     const stop = new AbortController();
     const heads: BlockRef[] = [];
     let [running, runningMax] = [0, 0];
@@ -767,7 +688,6 @@ function watchLaws(current: () => Steps): void {
   });
 
   test("a watch ends in peace when aborted, before its first head too, and when the client stops", async () => {
-    const { chain } = current().world;
     const heads: BlockRef[] = [];
     const onHead = (head: BlockRef): void => void heads.push(head);
     await chain.watchHeads(onHead, { signal: AbortSignal.abort() });
@@ -784,12 +704,8 @@ function watchLaws(current: () => Steps): void {
     await chain.stop();
     await untilStopped;
   });
-}
 
-function lifeLaws(current: () => Steps): void {
   test("every call rejects with the signal's reason when aborted", async () => {
-    const steps = current();
-    const { chain, cluster, signer } = steps.world;
     const { raw } = await steps.sign([item("aborted", 1n)]);
     const reason = new Error("lease lost");
     const options = { signal: AbortSignal.abort(reason) };
@@ -818,8 +734,7 @@ function lifeLaws(current: () => Steps): void {
   });
 
   test("start and stop may be repeated, and a stopped client reads and sends no more", async () => {
-    const { chain, mine } = current().world;
-    const { raw } = await current().sign([item("stopped", 1n)]);
+    const { raw } = await steps.sign([item("stopped", 1n)]);
     await chain.start();
     await chain.start();
     await chain.stop();

@@ -2,7 +2,7 @@ import type { Charter, SigningDomain } from "@quorate/core";
 import type { TypedDataParameter } from "viem";
 
 import { addressHex } from "../rpc/hex.ts";
-import { charterStruct } from "./recorder-codec.ts";
+import { charterStruct } from "../recorder/recorder-codec.ts";
 
 // The signed documents as any other program would write them down for its EIP-712 library. Tests hold core and the contract
 // against it.
