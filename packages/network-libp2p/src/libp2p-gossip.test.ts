@@ -144,6 +144,8 @@ describe("metrics", () => {
     const messages = (direction: string, verdict: string) =>
       metrics.value("gossipsub_messages_total", { direction, verdict });
     const [{ gossip: b }, a] = await pair({ metrics });
+    // Before the REJECT, which costs the peer its place at the next heartbeat.
+    await eventually("the mesh has one peer", () => metrics.value("gossip_mesh_peers") === 1);
     b.setValidator((message) => (message.data[0] === 1 ? "ACCEPT" : "REJECT"));
     await a.gossip.publish(Uint8Array.of(1));
     await a.gossip.publish(Uint8Array.of(2));
@@ -157,7 +159,6 @@ describe("metrics", () => {
     const refused = () => metrics.value("gossip_refused_total", { reason: "author_banned" });
     await eventually("the refused one counted", () => refused() !== 0);
     expect(metrics.value("gossip_connections")).toBeGreaterThan(0);
-    await eventually("the mesh has one peer", () => metrics.value("gossip_mesh_peers") === 1);
   });
 });
 

@@ -3,7 +3,6 @@ import type { Change, Clock, Logger } from "@quorate/ports";
 import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
-import { readReceiptsValue } from "../tally/receipts.ts";
 import { type Keys, parseKey } from "./keys.ts";
 import * as values from "./values.ts";
 
@@ -50,7 +49,10 @@ export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
     case "ban":
       return change(values.readBan(text, key.peerId), (ban) => ({ ...key, ban }));
     case "receipts":
-      return change(readReceiptsValue(text, key), (receipts) => ({ kind: "receipts", receipts }));
+      return change(values.readReceiptsValue(text, key), (receipts) => ({
+        kind: "receipts",
+        receipts,
+      }));
     case "presence":
       return change(values.readPresence(text, key.peerId), (presence) => ({ ...key, presence }));
     case "config":

@@ -18,6 +18,8 @@ import {
   parseValue,
   type PeerId,
   readCertificate,
+  type Receipt,
+  receiptFromJson,
   recordFromJson,
   recordToJson,
   type Result,
@@ -273,4 +275,31 @@ export function readPresence(text: string, peerId: PeerId): Read<Presence> {
     signature: typeof f["signature"] === "string" ? f["signature"] : undefined,
   };
   return ok({ peerId, nodeId: nodeId.value, addresses, apiUrl, version, startedAtMs, ...signed });
+}
+
+type ReceiptsKey = Pick<Receipt, "nodeId" | "runStartedAtMs" | "sequence">;
+
+/** What a value under `/receipts/` says; all of it is by the node and the run that its key names. */
+export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly Receipt[]> {
+  let json: unknown;
+  try {
+    json = JSON.parse(text);
+  } catch {
+    return err("value is not JSON");
+  }
+  if (!Array.isArray(json) || json.length === 0 || json.length > LIMITS.receiptsPerWriteMax)
+    return err("value is no list of receipts");
+  const receipts: Receipt[] = [];
+  for (const item of json) {
+    const receipt = receiptFromJson(item);
+    if (!receipt.ok) return receipt;
+    const { nodeId, runStartedAtMs, sequence } = receipt.value;
+    if (nodeId !== key.nodeId || runStartedAtMs !== key.runStartedAtMs)
+      return err("receipt is by another node or of another run than its key says");
+    const before = receipts.at(-1)?.sequence;
+    if (before === undefined ? sequence !== key.sequence : sequence <= before)
+      return err("receipts are not in the order of their numbers");
+    receipts.push(receipt.value);
+  }
+  return ok(receipts);
 }

@@ -1,4 +1,4 @@
-import { assert, err, LIMITS, ok, type Receipt, receiptFromJson } from "@quorate/core";
+import { assert, LIMITS, type Receipt } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { IRequestOp } from "etcd3";
 import { type CallOptions, type EtcdHosts, untilAborted } from "../client/etcd-hosts.ts";
@@ -8,7 +8,7 @@ import { keyBytes, putOnce, rangeEnd, textOf } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { storeErrorOf } from "../client/store-error.ts";
-import type { Read } from "../layout/values.ts";
+import { readReceiptsValue } from "../layout/values.ts";
 
 // One lease serves what is written in this time, and so it lasts that much longer than the receipts must.
 const LEASE_USED_SECONDS = LIMITS.receiptsTtlSeconds / 4;
@@ -16,33 +16,6 @@ const LEASE_USED_SECONDS = LIMITS.receiptsTtlSeconds / 4;
 const LIMIT_MAX = 10_000;
 // Values of 60 kB each in one reply.
 const GETS_PER_TXN = 50;
-
-type ReceiptsKey = Pick<Receipt, "nodeId" | "runStartedAtMs" | "sequence">;
-
-/** What a value under `/receipts/` says; all of it is by the node and the run that its key names. */
-export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly Receipt[]> {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return err("value is not JSON");
-  }
-  if (!Array.isArray(json) || json.length === 0 || json.length > LIMITS.receiptsPerWriteMax)
-    return err("value is no list of receipts");
-  const receipts: Receipt[] = [];
-  for (const item of json) {
-    const receipt = receiptFromJson(item);
-    if (!receipt.ok) return receipt;
-    const { nodeId, runStartedAtMs, sequence } = receipt.value;
-    if (nodeId !== key.nodeId || runStartedAtMs !== key.runStartedAtMs)
-      return err("receipt is by another node or of another run than its key says");
-    const before = receipts.at(-1)?.sequence;
-    if (before === undefined ? sequence !== key.sequence : sequence <= before)
-      return err("receipts are not in the order of their numbers");
-    receipts.push(receipt.value);
-  }
-  return ok(receipts);
-}
 
 /** Receipts on leases: they vanish by themselves, long after history has them. */
 export class ReceiptShelf {

@@ -10,7 +10,6 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import type { SharedTally } from "../tally/memory-tally-shared.ts";
-import type { MemoryTallyStore } from "../tally/memory-tally-store.ts";
 import type { SimLink } from "./sim-link.ts";
 
 /** All that one tally does. */
@@ -36,7 +35,7 @@ const STREAMS: ReadonlySet<PropertyKey> = new Set(["watch", "announce", "campaig
  */
 export function simTallyClient(
   link: SimLink,
-  { shared, server }: { readonly shared: SharedTally; readonly server: MemoryTallyStore },
+  { shared, server }: { readonly shared: SharedTally; readonly server: TallyClient },
 ): TallyClient {
   const streams = new TallyStreams(link, shared);
   return new Proxy<TallyClient>(server, {
