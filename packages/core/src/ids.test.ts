@@ -13,14 +13,14 @@ const NOT_TEXTS: readonly unknown[] = [null, undefined, 1, true, [], ["tx"], {},
 /** Texts that an object lookup or an etcd key would take for something else. */
 const TRICKS: readonly string[] = [
   // Paths and URLs.
-  ...["", "../st/x", "..", ".", "a/b", "//", "a\\b", "{tx}", "a%2Fb", "a?b", "a#b"],
+  ["", "../st/x", "..", ".", "a/b", "//", "a\\b", "{tx}", "a%2Fb", "a?b", "a#b"],
   // Control characters and spaces.
-  ...["a\0", "\0", "a\n", "a\r\nb", " a", "a "],
+  ["a\0", "\0", "a\n", "a\r\nb", " a", "a "],
   // Unicode.
-  ...["\u200Fa", "a\u202Eb", "\u00e9", "e\u0301", "\uff41", "\ud800"],
+  ["\u200Fa", "a\u202Eb", "\u00e9", "e\u0301", "\uff41", "\ud800"],
   "__proto__",
   "x".repeat(70_000),
-];
+].flat();
 
 const PEER = `12D3KooW${"A".repeat(44)}`;
 const ADDRESS = `0x${"AbCdEf0123".repeat(4)}`;
@@ -52,7 +52,9 @@ describe.each([
     code: "PEER_ID_INVALID",
     good: [PEER],
     bad: [
-      ...[PEER.slice(0, -1), `${PEER}A`, PEER.toLowerCase()],
+      PEER.slice(0, -1),
+      `${PEER}A`,
+      PEER.toLowerCase(),
       ...["0", "O", "I", "l"].map((noDigit) => PEER.replace("A", noDigit)),
       // An RSA peer id: this cluster's keys are all Ed25519.
       "QmYyQSo1c1Ym7orWxLYvCrM2EmxFTANf8wXmmE7DWjhx5N",

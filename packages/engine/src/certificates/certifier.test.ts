@@ -43,7 +43,12 @@ class Stage {
   readonly logger = memoryLogger();
   readonly problems = new Problems(this);
   readonly ended = new AbortController();
-  readonly trustees: TestTrustees = new TestTrustees({ ...this, signal: this.ended.signal });
+  readonly trustees = new TestTrustees({
+    cluster: this.cluster,
+    store: this.store,
+    chain: this.chain,
+    signal: this.ended.signal,
+  });
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [this.cluster.set];
   certified = 0;

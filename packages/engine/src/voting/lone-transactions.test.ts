@@ -7,9 +7,9 @@ import { World } from "../testing/node-world.ts";
 test("one trustee's ids open at a pace, all in the end, and at once with a second vote", async () => {
   const world = await World.open({ running: 1 });
   const { cluster, clock } = world;
-  const node = world.nodes[0] ?? expect.unreachable();
+  const { view, pipeline } = world.node;
   const sets = () => onlySet(cluster.set);
-  const lone = new LoneTransactions({ ...node, sets, verify: cluster.verify, clock });
+  const lone = new LoneTransactions({ view, pipeline, sets, verify: cluster.verify, clock });
   const hear = (by: number, txId: string) => {
     const one = vote(cluster, by, txId, 7);
     expect(lone.take(one) && lone.offer(one)).toBe(true);
