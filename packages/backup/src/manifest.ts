@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 
-import { type ClusterId, err, ok, parseClusterId, type Result } from "@quorate/core";
+import { type ClusterId, err, isRecord, ok, parseClusterId, type Result } from "@quorate/core";
 import type { DumpFacts } from "@quorate/store-postgres";
 
 /** The only form so far. A change that an old program would read wrongly gets another number. */
@@ -51,7 +51,7 @@ export function parseManifest(text: string): Result<Manifest, string> {
   } catch {
     return err("it is no JSON");
   }
-  if (!isObject(json)) return err("it is no manifest");
+  if (!isRecord(json)) return err("it is no manifest");
   if (json["format"] !== BACKUP_FORMAT)
     return err(`its format is ${JSON.stringify(json["format"] ?? null)}, not ${BACKUP_FORMAT}`);
   const { digest, ...rest } = json;
@@ -61,14 +61,12 @@ export function parseManifest(text: string): Result<Manifest, string> {
   const { etcd, postgres } = rest;
   if (!isEntry(etcd, ETCD_FILE) || !isEntry(postgres, POSTGRES_FILE))
     return err("a part of it is missing");
-  if (!isList(postgres["tables"], isTable) || !isList(postgres["senders"], isObject))
+  if (!isList(postgres["tables"], isTable) || !isList(postgres["senders"], isRecord))
     return err("its list of tables or senders is not readable");
   // The digest says that this program wrote the rest of it.
   return ok(rest as unknown as Manifest);
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
 const isCount = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;
 
 function isList(value: unknown, isItem: (item: unknown) => boolean): boolean {
@@ -77,10 +75,10 @@ function isList(value: unknown, isItem: (item: unknown) => boolean): boolean {
 
 // Another file name would make a restore read what was not verified.
 function isEntry(value: unknown, file: string): value is Record<string, unknown> {
-  if (!isObject(value) || value["file"] !== file) return false;
+  if (!isRecord(value) || value["file"] !== file) return false;
   return isCount(value["bytes"]) && /^[0-9a-f]{64}$/.test(String(value["sha256"]));
 }
 
 function isTable(value: unknown): boolean {
-  return isObject(value) && typeof value["name"] === "string" && isCount(value["rows"]);
+  return isRecord(value) && typeof value["name"] === "string" && isCount(value["rows"]);
 }
