@@ -1,12 +1,10 @@
-import { spawn } from "node:child_process";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isAlive } from "./dev/process-ref.ts";
 import { readState } from "./dev/state.ts";
-
-const MAIN = join(import.meta.dirname, "main.ts");
+import { QUORATE, runProcess } from "./testing/fixtures.ts";
 
 let scratch: string;
 
@@ -19,28 +17,7 @@ afterEach(async () => {
   await rm(scratch, { recursive: true, force: true });
 });
 
-interface Ended {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function quorate(...argv: string[]): Promise<Ended> {
-  return new Promise((resolve) => {
-    const child = spawn(process.execPath, ["--conditions=@quorate/source", MAIN, ...argv], {
-      cwd: scratch,
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    const text = { stdout: "", stderr: "" };
-    child.stdout.on("data", (chunk: Buffer) => {
-      text.stdout += chunk.toString();
-    });
-    child.stderr.on("data", (chunk: Buffer) => {
-      text.stderr += chunk.toString();
-    });
-    child.once("close", (code) => resolve({ code, ...text }));
-  });
-}
+const quorate = (...argv: string[]) => runProcess([...QUORATE, ...argv], scratch);
 
 /** Trustees that make their own keys, each in a directory of its name. @returns their cards. */
 function createTrustees(...names: readonly string[]): Promise<readonly string[]> {
@@ -55,24 +32,6 @@ function createTrustees(...names: readonly string[]): Promise<readonly string[]>
 
 const textIn = async (...path: readonly string[]): Promise<string> =>
   (await readFile(join(scratch, ...path), "utf8")).trim();
-
-describe("quorate trustee create", () => {
-  it("a trustee's keys are neither told nor written over", async () => {
-    const out = join(scratch, "anna");
-    const create = ["trustee", "create", "anna", "--out", out];
-    const made = await quorate(...create, "--json");
-    expect(made.code, made.stderr).toBe(0);
-    const readKeys = () => Promise.all(["node.key", "evm.key"].map((file) => textIn("anna", file)));
-    const keys = await readKeys();
-    const told = made.stdout + made.stderr + (await textIn("anna", "card.json"));
-    for (const key of keys) expect(told).not.toContain(key);
-
-    const again = await quorate(...create);
-    expect(again).toMatchObject({ code: 1, stdout: "" });
-    expect(again.stderr).toContain(`${out} is not empty`);
-    expect(await readKeys()).toEqual(keys);
-  });
-});
 
 describe("quorate cluster create", () => {
   it("makes a cluster from cards, tells no key, and never writes over one", async () => {

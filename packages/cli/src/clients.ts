@@ -9,42 +9,39 @@ import {
 import { isExposed } from "@quorate/core";
 import { roleOfToken } from "@quorate/telemetry/api-tokens";
 import { CliError } from "./failure.ts";
-import { type ApiKind, clusterTokens, type Env, namedTokenFile, ownTokens } from "./find-tokens.ts";
-import { nodeUrlFrom, submitterUrlFrom } from "./options.ts";
+import { clusterTokens, namedTokenFile, ownTokens } from "./find-tokens.ts";
+import { type ApiKind, apiUrlFrom, type Env } from "./options.ts";
 
-const APIS = {
-  node: { urlFrom: nodeUrlFrom, role: "vote" },
-  submitter: { urlFrom: submitterUrlFrom, role: "operate" },
-} as const;
+const ROLES = { node: "vote", submitter: "operate" } as const;
 
 /** The node that is meant, with its token. @throws CliError when the token's file can't be used */
-export function nodeClientFrom(flag: string | undefined, env: Env): NodeClient {
-  return createNodeClient(accessTo("node", flag, env));
+export function nodeClientFrom(flag: string | undefined): NodeClient {
+  return createNodeClient(accessTo("node", flag, process.env));
 }
 
 /** The submitter that is meant, likewise. @throws CliError */
-export function submitterClientFrom(flag: string | undefined, env: Env): SubmitterClient {
+export function submitterClientFrom(flag: string | undefined): SubmitterClient {
   return createSubmitterClient(
-    accessTo("submitter", flag, env),
+    accessTo("submitter", flag, process.env),
     "--submitter URL or QUORATE_SUBMITTER names another",
   );
 }
 
 /** Only the token of `--token-file` goes to any URL. Each other token goes to the URL that it was found with. */
 export function accessTo(kind: ApiKind, flag: string | undefined, env: Env): ApiAccess {
-  const { urlFrom, role } = APIS[kind];
+  const role = ROLES[kind];
   // One token file may be named for both APIs. The submitter must not learn a token that votes, nor a node one that operates.
   const fitting = (file: string | undefined): string | undefined => {
     if (file === undefined) return undefined;
     const token = readToken(file);
     return roleOfToken(token) === role || roleOfToken(token) === "read" ? token : undefined;
   };
-  const asked = urlFrom(flag, env);
-  const isUsual = isSameUrl(asked, urlFrom(undefined, env));
+  const asked = apiUrlFrom(kind, flag, env);
+  const isUsual = isSameUrl(asked, apiUrlFrom(kind, undefined, env));
   const token = fitting(namedTokenFile() ?? (isUsual ? env["QUORATE_TOKEN_FILE"] : undefined));
   if (token !== undefined) return { url: asked, token };
   const own = ownTokens(kind, env);
-  const url = urlFrom(flag, env, own[0]?.url);
+  const url = apiUrlFrom(kind, flag, env, own[0]?.url);
   const found = [...own, ...clusterTokens(kind, env)].find((one) => isSameUrl(one.url, url));
   const beside = fitting(found?.file);
   return { url, token: roleOfToken(beside ?? "") === found?.role ? beside : undefined };

@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import {
   createEvmChain,
   loadKeyFile,
@@ -8,7 +7,7 @@ import {
 } from "@quorate/chain-evm";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
-import { withClusterStore } from "@quorate/localcluster";
+import { toolDependencies, withClusterStore } from "@quorate/localcluster";
 import type {
   Chain,
   ChainReceipt,
@@ -27,9 +26,11 @@ import {
   securityOf,
   submitterSchema,
 } from "@quorate/settings";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import { flag } from "./command.ts";
 import { CliError, usageError } from "./failure.ts";
-import type { Terminal } from "./terminal.ts";
+import { peekConfig } from "./find-tokens.ts";
+import type { ApiKind } from "./options.ts";
+import type { Output } from "./terminal.ts";
 
 /** What commands about charters and certificates work with. */
 export interface ClusterAccess {
@@ -48,8 +49,18 @@ export interface ClusterAccess {
   readonly send: (data: Hex, keyFile: string) => Promise<ChainReceipt>;
 }
 
-export interface ConfigOption {
-  readonly config?: string;
+export const CONFIG = flag(
+  "-c, --config <file>",
+  "a node's or the submitter's configuration; else node.json here",
+);
+export const PAY_WITH = flag("--pay-with <file>", "private key that pays; else the trustee's own");
+
+/** Makes a command's `run` of a task that needs the cluster of `--config`. */
+export function onCluster<Values extends { readonly config: string | undefined }>(
+  task: (values: Values, out: Output, cluster: ClusterAccess) => Promise<void>,
+) {
+  return (values: Values, out: Output) =>
+    withCluster(values.config, out, (cluster) => task(values, out, cluster));
 }
 
 /** Where a trustee's own commands find their configuration: they are given from its directory. */
@@ -60,17 +71,16 @@ const CONFIG_DEFAULT = "node.json";
  * @throws CliError, StoreError, ChainError
  */
 export async function withCluster<T>(
-  { config }: ConfigOption,
-  terminal: Terminal,
+  config: string | undefined,
+  out: Output,
   task: (cluster: ClusterAccess) => Promise<T>,
 ): Promise<T> {
   const file = config ?? process.env["QUORATE_CONFIG"] ?? CONFIG_DEFAULT;
-  const settings = await settingsIn(file);
+  const settings = settingsIn(file);
   const { clusterId, charter: first, etcd } = settings;
   const { factoryAddress, finality, pollMs, ...place } = settings.chain;
   const kept = createCharterFile(settings.chartersFile);
-  const clock = systemClock();
-  const logger = createLogger({ level: "error", pretty: false, destination: "stderr" });
+  const { clock, logger } = toolDependencies();
   const chain = createEvmChain(
     { ...place, clusterId, headPollIntervalMs: pollMs },
     { clock, logger },
@@ -94,8 +104,7 @@ export async function withCluster<T>(
           },
         );
         const verified = await charters.follow();
-        if (charters.problem !== null)
-          terminal.note(terminal.style.warn(`warning: ${charters.problem}`));
+        if (charters.problem !== null) out.warn(charters.problem);
         return await task({
           store,
           chain,
@@ -119,12 +128,9 @@ export async function withCluster<T>(
   }
 }
 
-async function settingsIn(file: string): Promise<NodeSettings | SubmitterSettings> {
-  const env = process.env;
-  const loaded =
-    (await kindOf(file)) === "node"
-      ? loadSettings({ schema: nodeSchema, file, env })
-      : loadSettings({ schema: submitterSchema, file, env });
+function settingsIn(file: string): NodeSettings | SubmitterSettings {
+  const schema = kindOf(file) === "node" ? nodeSchema : submitterSchema;
+  const loaded = loadSettings({ schema, file, env: process.env });
   if (loaded.ok) return loaded.value;
   if (loaded.error.some(({ path }) => path === "(file)"))
     throw usageError(
@@ -134,14 +140,10 @@ async function settingsIn(file: string): Promise<NodeSettings | SubmitterSetting
 }
 
 /** A configuration says by its settings whose it is; what can't be read is said by whoever loads it. */
-export async function kindOf(file: string | null): Promise<"node" | "submitter"> {
+export function kindOf(file: string | null): ApiKind {
   if (process.env["QUORATE_POSTGRES_URL"] !== undefined) return "submitter";
-  if (file === null) return "node";
-  const tree: unknown = await readFile(file, "utf8")
-    .then(JSON.parse)
-    .catch(() => null);
-  const has = (key: string): boolean =>
-    typeof tree === "object" && tree !== null && Object.hasOwn(tree, key);
+  const tree = peekConfig(file ?? "") ?? {};
+  const has = (key: string): boolean => Object.hasOwn(tree, key);
   if (has("nodeId") || has("network")) return "node";
   return has("postgres") || has("sender") || has("signer") ? "submitter" : "node";
 }

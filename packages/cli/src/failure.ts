@@ -1,3 +1,6 @@
+import { readFile } from "node:fs/promises";
+import type { Result } from "@quorate/core";
+
 /** Exit codes of the command. */
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
 
@@ -28,8 +31,29 @@ export function usageErrors(problems: readonly string[]): CliError {
   );
 }
 
+/** The value. @throws CliError with the result's problem */
+export function must<T>(result: Result<T, string>): T {
+  if (result.ok) return result.value;
+  throw new CliError(result.error);
+}
+
+/** @param what names the file's kind in the error */
+export const readText = (what: string, file: string): Promise<string> =>
+  readFile(file, "utf8").catch((cause: unknown) => {
+    throw new CliError(`${what} ${file} can't be read`, { cause });
+  });
+
+export const messageOf = (error: unknown): string =>
+  error instanceof Error ? error.message : String(error);
+
+/** Such as ENOENT. */
+export const codeOf = (error: unknown): string =>
+  error instanceof Error && "code" in error ? String(error.code) : "unknown";
+
+export const exitCodeIf = (ok: boolean): number => (ok ? EXIT.ok : EXIT.failed);
+
 /** What a person reads about an error; the stack only when asked for. */
-export function describeError(error: unknown, { debug }: { readonly debug: boolean }): string {
+export function describeError(error: unknown, { debug = false } = {}): string {
   if (!(error instanceof Error)) return String(error);
   if (debug) return `${error.stack ?? error.message}${causesOf(error)}`;
   // A bug's message says little without its name.
@@ -41,7 +65,7 @@ export function describeError(error: unknown, { debug }: { readonly debug: boole
 /** What to do when an API has refused the token, or got none. Empty for other errors. */
 function tokenAdvice(error: unknown): string {
   if (!(error instanceof Error)) return "";
-  const code = "code" in error ? error.code : null;
+  const code = codeOf(error);
   if (code !== "TOKEN_MISSING" && code !== "TOKEN_UNKNOWN" && code !== "ROLE_MISSING")
     return tokenAdvice(error.cause);
   return (
@@ -54,9 +78,4 @@ function tokenAdvice(error: unknown): string {
 function causesOf(error: Error): string {
   if (!(error.cause instanceof Error)) return "";
   return `\ncaused by ${error.cause.stack ?? error.cause.message}${causesOf(error.cause)}`;
-}
-
-/** The code to end with. */
-export function exitCodeOf(error: unknown): number {
-  return error instanceof CliError ? error.exitCode : EXIT.failed;
 }

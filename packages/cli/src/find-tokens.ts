@@ -1,9 +1,6 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { DEV_DIRECTORY_DEFAULT } from "./options.ts";
-
-export type Env = Readonly<Record<string, string | undefined>>;
-export type ApiKind = "node" | "submitter";
+import { type ApiKind, DEV_DIRECTORY_DEFAULT, type Env } from "./options.ts";
 
 /** A token's file, and the only URL that may get the token. */
 export interface FoundToken {
@@ -35,7 +32,7 @@ export function clusterTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
       names
         .map((name) => join(directory, name, `${kind}.json`))
         // Such a process runs in a container, and its port is another one here.
-        .filter((file) => !ANY_ADDRESS.has(readConfig(file)?.api?.host ?? ""))
+        .filter((file) => !ANY_ADDRESS.has(peekConfig(file)?.api?.host ?? ""))
         .flatMap((file) => tokensOf(kind, file, {}))
     );
   });
@@ -48,13 +45,14 @@ interface Config {
   readonly submitter?: { readonly url?: string; readonly tokenFile?: string };
 }
 
-function readConfig(file: string): Config | null {
+/** Null when it can't be read: its own process reports why. */
+export function peekConfig(file: string): Config | null {
   return attempt((): Config => JSON.parse(readFileSync(file, "utf8")));
 }
 
 /** @param env wins over the file, as it does for the process */
 function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundToken[] {
-  const config = readConfig(configFile);
+  const config = peekConfig(configFile);
   if (config === null) return [];
   const found = (url: unknown, name: unknown, role = "read"): readonly FoundToken[] => {
     if (typeof url !== "string" || typeof name !== "string" || !URL.canParse(url)) return [];

@@ -1,73 +1,42 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer, type Server } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
 import { createNodeClient } from "@quorate/api";
-import { parseClusterId, unwrap } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import {
-  type LocalCluster,
-  type LocalServers,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
+import { askJson, waitUntil } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { run } from "./program.ts";
-import { recordingTerminal } from "./testing/test-terminal.ts";
+import { listen, saidBy, startWorld } from "./testing/fixtures.ts";
 
 // What somebody sees who is woken at night: each outage by its own name, once, in whatever is looked at first.
 
 const EXPIRED = { error: { code: -32_000, message: "Your plan has expired" } };
 
-let scratch: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-let provider: Server;
 let isPaid = true;
+let anvilUrl = "";
+
+const provider = createServer(async (request, response) => {
+  const chunks: Buffer[] = [];
+  for await (const chunk of request) chunks.push(chunk);
+  if (!isPaid) return void response.writeHead(401).end(JSON.stringify(EXPIRED));
+  const answer = await fetch(anvilUrl, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: Buffer.concat(chunks),
+  });
+  response.end(await answer.text());
+});
+const rpcUrls = [`http://${await listen(provider)}`];
+afterAll(() => provider.close().closeAllConnections());
+
+const { servers, cluster } = await startWorld(({ anvil: { rpcUrl } }) => {
+  anvilUrl = rpcUrl;
+  const placeOf = (name: string) =>
+    name === "submitter" ? { settings: [{ chain: { rpcUrls } }] } : {};
+  return { trustees: 2, threshold: 2, placeOf };
+});
 
 beforeAll(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-night-"));
-  servers = await startLocalServers({ directory: join(scratch, "servers"), etcdMembers: 1 });
-  provider = createServer(async (request, response) => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk);
-    if (!isPaid) return void response.writeHead(401).end(JSON.stringify(EXPIRED));
-    const answer = await fetch(servers.anvil.rpcUrl, {
-      method: "POST",
-      headers: { "content-type": "application/json" },
-      body: Buffer.concat(chunks),
-    });
-    response.end(await answer.text());
-  });
-  await new Promise<void>((resolve) => void provider.listen(0, "127.0.0.1", resolve));
-  const address = provider.address();
-  const rpcUrl = `http://127.0.0.1:${typeof address === "object" ? address?.port : 0}`;
-  cluster = await startCluster({
-    servers,
-    directory: join(scratch, "cluster"),
-    clusterId: unwrap(parseClusterId("night")),
-    trustees: 2,
-    threshold: 2,
-    placeOf: (name) =>
-      name === "submitter" ? { settings: [{ chain: { rpcUrls: [rpcUrl] } }] } : {},
-  });
-  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
   // A submitter that stands by is ready too. One that has just begun to lead has a reason of its own for a moment.
   await waitUntil(isLeading, { timeoutMs: 40_000, pollMs: 250, what: "a leader" });
 });
-afterAll(async () => {
-  await cluster?.stop();
-  provider?.closeAllConnections();
-  provider?.close();
-  await servers?.stop();
-  await rm(scratch, { recursive: true, force: true });
-});
-
-async function quorate(...argv: readonly string[]): Promise<string> {
-  const terminal = recordingTerminal();
-  await run(argv, terminal);
-  return `${terminal.stdout()}\n${terminal.stderr()}`;
-}
 
 async function isLeading(): Promise<boolean> {
   const response = await fetch(`${cluster.submitter.url}/metrics`);
@@ -76,11 +45,8 @@ async function isLeading(): Promise<boolean> {
 
 /** The reasons of `/ready`, which names each failing check once. */
 async function reasons(): Promise<readonly string[]> {
-  const response = await fetch(`${cluster.submitter.url}/ready`);
-  const answer: unknown = await response.json();
-  const told: unknown =
-    typeof answer === "object" && answer !== null ? Reflect.get(answer, "reasons") : null;
-  return Array.isArray(told) ? told.map(String) : [];
+  const answer = await askJson<{ reasons: string[] }>(`${cluster.submitter.url}/ready`, undefined);
+  return answer === null ? ["it does not answer"] : (answer.reasons ?? []);
 }
 
 async function untilReasons(pattern: RegExp | null): Promise<void> {
@@ -113,8 +79,8 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
     /^chain endpoint: .*HTTP 401\): Your plan has expired: ask the provider, or add another endpoint$/,
   );
   for (const words of [["status"], ["tx", "tx-1"]])
-    expect(await quorate(...words, ...asked)).toMatch(/^submitter +not ready: chain endpoint: /m);
-  expect(await quorate("submissions", "list", "--submitter", cluster.submitter.url)).toContain(
+    expect(await saidBy(...words, ...asked)).toMatch(/^submitter +not ready: chain endpoint: /m);
+  expect(await saidBy("submissions", "list", "--submitter", cluster.submitter.url)).toContain(
     "the submitter: not ready: chain endpoint: ",
   );
   isPaid = true;
@@ -123,7 +89,7 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   const from = await sizeOf(cluster.submitter);
   await servers.postgres.stop();
   await untilReasons(/^postgres: PostgreSQL at .*ECONNREFUSED[^;]*$/);
-  expect(await quorate("status", ...asked)).toMatch(
+  expect(await saidBy("status", ...asked)).toMatch(
     /^submitter +not ready: postgres: PostgreSQL at/m,
   );
   const headers = { authorization: `Bearer ${cluster.submitter.token}` };

@@ -1,40 +1,50 @@
+import { parseTxId, type Result, type Rules } from "@quorate/core";
 import { parseHttpUrl, splitCredentials } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
+import { argument, choice, flag, type ValuesOf } from "./command.ts";
 import { usageError } from "./failure.ts";
+
+export type Env = Readonly<Record<string, string | undefined>>;
+export type ApiKind = "node" | "submitter";
 
 /** Where `dev up` keeps its files. */
 export const DEV_DIRECTORY_DEFAULT = ".quorate/dev";
 
-export const NODE_URL_DEFAULT = "http://127.0.0.1:7701";
+export const NODE = flag("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl);
+export const SUBMITTER = flag(
+  "--submitter <url>",
+  "submitter to ask, leading or not [QUORATE_SUBMITTER]",
+  httpUrl,
+);
+export const TX = argument("<tx>", "transaction id", parsedBy(parseTxId));
 
-/** The node to ask: the flag, else the environment, else the first node of a local cluster. */
-export function nodeUrlFrom(
-  flag: string | undefined,
-  env: Readonly<Record<string, string | undefined>>,
-  otherwise = NODE_URL_DEFAULT,
+/** Each API's variable, and where a local cluster has it. */
+const APIS = {
+  node: { variable: "QUORATE_NODE", local: "http://127.0.0.1:7701" },
+  submitter: { variable: "QUORATE_SUBMITTER", local: "http://127.0.0.1:7600" },
+};
+
+/** The API to ask: the flag, else the environment. The URL holds no password, so every message may show it. */
+export function apiUrlFrom(
+  kind: ApiKind,
+  given: string | undefined,
+  env: Env,
+  otherwise = APIS[kind].local,
 ): string {
-  return apiUrl(flag ?? env["QUORATE_NODE"] ?? otherwise);
-}
-
-/** Where the submitter of a local cluster listens. */
-export const SUBMITTER_URL_DEFAULT = "http://127.0.0.1:7600";
-
-/** The submitter to ask: the flag, else the environment, else the one of a local cluster. */
-export function submitterUrlFrom(
-  flag: string | undefined,
-  env: Readonly<Record<string, string | undefined>>,
-  otherwise = SUBMITTER_URL_DEFAULT,
-): string {
-  return apiUrl(flag ?? env["QUORATE_SUBMITTER"] ?? otherwise);
-}
-
-/** A URL that may be shown in every message: without a password. */
-function apiUrl(text: string): string {
-  const url = parseHttpUrl(text);
+  const url = parseHttpUrl(given ?? env[APIS[kind].variable] ?? otherwise);
   if (!url.ok)
     throw usageError("the URL of a node or submitter must be one such as http://127.0.0.1:7701");
   if (splitCredentials(url.value).credentials === null) return url.value;
   throw usageError("the URL of a node or submitter takes no password: use --token-file");
+}
+
+/** For commander: a parser of core's. Its problem is wrong usage. */
+export function parsedBy<T>(parse: (text: string) => Result<T, { readonly message: string }>) {
+  return (text: string): T => {
+    const parsed = parse(text);
+    if (parsed.ok) return parsed.value;
+    throw usageError(parsed.error.message);
+  };
 }
 
 /** For commander: an http URL, or a message that says what it should be. */
@@ -61,28 +71,31 @@ export function wholeNumber(min: number, max: number): (text: string) => number 
   };
 }
 
-/** For commander: when a block counts as final, as `chain.finality` has it. */
-export function finality(text: string): "finalized" | "safe" | number {
-  if (text === "finalized" || text === "safe") return text;
-  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
-}
-
 /** For commander: any number at all; what is wrong with it is said later, together with the rest. */
 export function anyNumber(text: string): number {
   return text.trim() === "" ? Number.NaN : Number(text);
 }
 
-/** For commander: 1 or 3, the sizes of an etcd that is started here. */
-export function etcdMembers(text: string): 1 | 3 {
-  if (text === "1") return 1;
-  if (text === "3") return 3;
-  throw new InvalidArgumentError("It must be 1 or 3.");
-}
+/** A flag for each rule. */
+export const RULES = {
+  policy: choice("--policy <policy>", "what dissent does to a transaction", [
+    "strict-abort",
+    "quarantine-and-continue",
+  ]),
+  settleMs: flag("--settle-ms <ms>", "how long a reached threshold waits for dissent", anyNumber),
+  deadlineMs: flag(
+    "--deadline-ms <ms>",
+    "how long a transaction waits for every trustee",
+    anyNumber,
+  ),
+};
 
-/** Servers on this machine, where a new cluster is told of no others. */
-export const SERVER_DEFAULTS = {
-  etcd: ["http://127.0.0.1:2379"],
-  postgres: "postgres://127.0.0.1:5432/postgres",
-  rpc: ["http://127.0.0.1:8545"],
-} as const;
+/** Those that were given. The others stay as they are. */
+export function rulesFrom({
+  policy,
+  settleMs,
+  deadlineMs,
+}: ValuesOf<typeof RULES>): Partial<Rules> {
+  const all = Object.entries({ policy, settleMs, deadlineMs });
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+}

@@ -1,15 +1,9 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { describe, expect, it } from "vitest";
-import { createContext } from "./context.ts";
-import { buildProgram, run } from "./program.ts";
+import { buildProgram } from "./program.ts";
+import { quorate } from "./testing/fixtures.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
 import { VERSION } from "./version.ts";
-
-async function quorate(...argv: string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
 
 function leaves(command: Command): readonly Command[] {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
@@ -28,8 +22,9 @@ function helpOf(command: Command): string {
   return written.join("");
 }
 
+const program = await buildProgram({ terminal: recordingTerminal(), setExitCode: () => {} });
+
 describe("the command line", () => {
-  const program = buildProgram(createContext(recordingTerminal()).context);
   // These hand everything to an app, which has its own help.
   const others = ["node", "submitter"];
   const own = leaves(program).filter((c) => !others.includes(c.name()));
@@ -75,6 +70,7 @@ describe("the command line", () => {
     [["status", "--node", "no-url"], "must be a URL"],
     [["status", "--node", "http://a:b@c"], "takes no password"],
     [["demo", "--etcd", "2"], "must be 1 or 3"],
+    [["dev", "attack"], "name an attack"],
     [["doctor"], "--config FILE"],
     [["cluster", "create", "--threshold", "2"], "--out"],
     [["cluster", "create", "--threshold", "2", "--out", "x"], "name the trustees' cards"],

@@ -1,29 +1,98 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { Command, CommanderError } from "commander";
+import type { CommandContext, Commands } from "./command.ts";
 import { addAppCommands, appInvocation, runAttached } from "./commands/app.ts";
-import { addBackupCommands } from "./commands/backup.ts";
-import { addBanCommands } from "./commands/trustee/bans.ts";
-import { addCertificateCommands } from "./commands/submissions/certificate.ts";
-import { addClusterCommands } from "./commands/cluster/cluster.ts";
-import { addDemoCommand } from "./commands/demo.ts";
-import { addDevCommands } from "./commands/dev.ts";
-import { addDoctorCommand } from "./commands/doctor.ts";
-import { addEvidenceCommands } from "./commands/evidence/evidence.ts";
-import { addHealthcheckCommand } from "./commands/healthcheck.ts";
-import { addQueryCommands } from "./commands/query.ts";
-import { addReceiptsCommand } from "./commands/receipts.ts";
-import { addSubmissionsCommands } from "./commands/submissions/submissions.ts";
-import { addTokenCommand } from "./commands/token.ts";
-import { addTrusteeCommands } from "./commands/trustee/trustee.ts";
-import { addVoteCommand } from "./commands/vote.ts";
-import { type CommandContext, createContext } from "./context.ts";
-import { describeError, EXIT, exitCodeOf } from "./failure.ts";
+import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameTokenFile } from "./find-tokens.ts";
 import type { Terminal } from "./terminal.ts";
 import { VERSION } from "./version.ts";
 
-/** The whole command. */
-export function buildProgram(context: CommandContext): Command {
+/**
+ * The words at the top, by the module that defines them. Only the module of the word that was typed is loaded: all of
+ * them take a second, and `evidence verify` must load nothing that could reach a network.
+ */
+const MODULES: readonly {
+  readonly load: () => Promise<{ readonly COMMANDS: Commands }>;
+  readonly about: Readonly<Record<string, string>>;
+}[] = [
+  {
+    load: () => import("./commands/dev.ts"),
+    about: {
+      dev: "run a whole cluster on this machine",
+      demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
+    },
+  },
+  {
+    load: () => import("./commands/vote.ts"),
+    about: { vote: "cast the vote of a node's trustee" },
+  },
+  {
+    load: () => import("./commands/query.ts"),
+    about: {
+      tx: "show a transaction: status, votes, violations, place on the chain",
+      status: "show a node and its cluster: trustees, bans, readiness",
+      receipts: "show what was refused in the last hour: by which node, why, how often",
+      bans: "who is banned: since when, why, how sure, and the evidence",
+    },
+  },
+  {
+    load: () => import("./commands/doctor.ts"),
+    about: { doctor: "check all that a node or a submitter needs, from its configuration" },
+  },
+  {
+    load: () => import("./commands/healthcheck.ts"),
+    about: { healthcheck: "ask a node or a submitter whether it serves; exit code 0 or 1" },
+  },
+  {
+    load: () => import("./commands/evidence/evidence.ts"),
+    about: {
+      evidence: "violations: what is recorded, what it proves, and files that prove it offline",
+    },
+  },
+  {
+    load: () => import("./commands/cluster/cluster.ts"),
+    about: { cluster: "make a cluster and put it in place" },
+  },
+  {
+    load: () => import("./commands/trustee/trustee.ts"),
+    about: {
+      trustee: "who may vote, how many must agree, and by which rules; the trustees decide it",
+      proposals: "what is proposed to the trustees, who has approved it, and until when",
+      approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
+      ban: "end a ban",
+    },
+  },
+  {
+    load: () => import("./commands/submissions/certificate.ts"),
+    about: {
+      certificate: "what trustees have signed about a transaction; anybody may deliver it",
+      deliver: "bring a certificate to the contract, whoever pays",
+    },
+  },
+  {
+    load: () => import("./commands/backup.ts"),
+    about: {
+      backup: "back up etcd and PostgreSQL of a cluster while it runs",
+      restore: "restore PostgreSQL, etcd or both from a backup",
+    },
+  },
+  {
+    load: () => import("./commands/submissions/submissions.ts"),
+    about: {
+      submissions: "what is on its way to the chain, and what a person may decide about it",
+    },
+  },
+  {
+    load: () => import("./commands/token.ts"),
+    about: { token: "tokens for the HTTP API of nodes and submitters" },
+  },
+];
+
+/** The whole command. @param argv the words whose commands are defined; without it, all are */
+export async function buildProgram(
+  context: CommandContext,
+  argv?: readonly string[],
+): Promise<Command> {
   const { terminal } = context;
   const program = new Command("quorate")
     .description("Threshold votes of trustees, decided in etcd and written to an EVM chain once.")
@@ -54,21 +123,11 @@ Examples:
 
 Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2: wrong usage.`,
     );
-  addDevCommands(program, context);
-  addDemoCommand(program, context);
-  addVoteCommand(program, context);
-  addQueryCommands(program, context);
-  addDoctorCommand(program, context);
-  addHealthcheckCommand(program, context);
-  addReceiptsCommand(program, context);
-  addEvidenceCommands(program, context);
-  addBanCommands(program, context);
-  addClusterCommands(program, context);
-  addTrusteeCommands(program, context);
-  addCertificateCommands(program, context);
-  addBackupCommands(program, context);
-  addSubmissionsCommands(program, context);
-  addTokenCommand(program, context);
+  for (const { load, about } of MODULES)
+    for (const [name, description] of Object.entries(about)) {
+      const self = program.command(name).description(description);
+      if (argv?.includes(name) ?? true) (await load()).COMMANDS[name]?.(self, context);
+    }
   addAppCommands(program);
   return program;
 }
@@ -79,17 +138,17 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
   tidyEnvironment(process.env);
   try {
     const invocation = appInvocation(argv);
-    if (invocation !== null) return await runAttached(invocation.app, invocation.args);
-    return await runCommand(argv, terminal);
+    if (invocation !== null) return await runAttached(invocation);
+    let exitCode: number = EXIT.ok;
+    const program = await buildProgram(
+      { terminal, setExitCode: (code) => (exitCode = code) },
+      argv,
+    );
+    await program.parseAsync([...argv], { from: "user" });
+    return exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.ok : EXIT.usage;
     terminal.note(`${terminal.style.bad("quorate:")} ${describeError(error, { debug })}`);
-    return exitCodeOf(error);
+    return error instanceof CliError ? error.exitCode : EXIT.failed;
   }
-}
-
-async function runCommand(argv: readonly string[], terminal: Terminal): Promise<number> {
-  const { context, exitCode } = createContext(terminal);
-  await buildProgram(context).parseAsync([...argv], { from: "user" });
-  return exitCode();
 }

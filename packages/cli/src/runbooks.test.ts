@@ -4,13 +4,12 @@ import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
 import { describe, expect, it } from "vitest";
 import { appInvocation } from "./commands/app.ts";
-import { createContext } from "./context.ts";
 import { buildProgram } from "./program.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
 
 const ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const RUNBOOKS = join(ROOT, "deploy/runbooks");
-const program = buildProgram(createContext(recordingTerminal()).context);
+const program = await buildProgram({ terminal: recordingTerminal(), setExitCode: () => {} });
 
 /** Each `quorate …` that a text tells its reader to type, without shell comments. */
 function commandsIn(text: string): readonly string[] {

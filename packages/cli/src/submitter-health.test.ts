@@ -1,12 +1,8 @@
-import { once } from "node:events";
-import { createServer, type Server } from "node:http";
 import { createNodeClient } from "@quorate/api";
-import { afterEach, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { healthFromNode, healthLine } from "./submitter-health.ts";
+import { serve } from "./testing/fixtures.ts";
 import { SUBMITTER_STATUS } from "./testing/test-answers.ts";
-
-let server: Server | null = null;
-afterEach(() => server?.close());
 
 const NO_PARTS = { explorerUrl: null, sender: null, reputations: [], submissions: [] };
 const failing = [
@@ -34,16 +30,11 @@ test.each([
   [{ configured: false, problem: null, status: null }, /^unknown: .*submitter\.url/],
   [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not tell"],
 ])("a node that says %j", async (answer, line) => {
-  server = createServer((_request, response) =>
+  const url = await serve((_request, response) =>
     response.end(JSON.stringify({ ...NO_PARTS, ...answer })),
   );
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  const port = typeof address === "object" ? address?.port : 0;
-  const told = healthLine(
-    await healthFromNode(createNodeClient({ url: `http://127.0.0.1:${port}`, token: undefined })),
-  );
+
+  const told = healthLine(await healthFromNode(createNodeClient({ url, token: undefined })));
   if (typeof line === "string") expect(told).toBe(line);
   else expect(told).toMatch(line);
 });

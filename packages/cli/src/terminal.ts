@@ -17,13 +17,29 @@ export interface Terminal {
   readonly dataStyle: Style;
 }
 
-export interface Style {
-  readonly bold: (text: string) => string;
-  readonly dim: (text: string) => string;
-  readonly good: (text: string) => string;
-  readonly bad: (text: string) => string;
-  readonly warn: (text: string) => string;
+/** A terminal that knows whether `--json` was given. */
+export interface Output extends Terminal {
+  readonly json: boolean;
+  /** The command's result: the document with `--json`, else the text, if there is one. */
+  readonly answer: (document: unknown, text: string | null) => void;
+  readonly warn: (text: string) => void;
 }
+
+export function outputOf(terminal: Terminal, json: boolean): Output {
+  return {
+    ...terminal,
+    json,
+    answer: (document, text) => {
+      if (json) terminal.data(jsonDocument(document));
+      else if (text !== null) terminal.data(text);
+    },
+    warn: (text) => terminal.note(terminal.style.warn(`warning: ${text}`)),
+  };
+}
+
+export type Style = Readonly<
+  Record<"bold" | "dim" | "good" | "bad" | "warn", (text: string) => string>
+>;
 
 /** This process's own. */
 export function processTerminal(): Terminal {
@@ -81,15 +97,6 @@ export function styleFor(stream: NodeJS.WriteStream): Style {
     warn: as("yellow"),
   };
 }
-
-/** No colours. */
-export const PLAIN: Style = {
-  bold: (text) => text,
-  dim: (text) => text,
-  good: (text) => text,
-  bad: (text) => text,
-  warn: (text) => text,
-};
 
 /** One JSON document, as every --json prints it. */
 export function jsonDocument(value: unknown): string {

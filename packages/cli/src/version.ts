@@ -1,12 +1,6 @@
 import { readFileSync } from "node:fs";
 
-// Beside src/ as beside dist/.
-const manifest: unknown = JSON.parse(
+/** The release, as in package.json, which lies beside src/ as beside dist/. */
+export const VERSION: string = JSON.parse(
   readFileSync(new URL("../package.json", import.meta.url), "utf8"),
-);
-
-/** The release, as in package.json. */
-export const VERSION: string =
-  typeof manifest === "object" && manifest !== null && "version" in manifest
-    ? String(manifest.version)
-    : "unknown";
+).version;

@@ -1,16 +1,12 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { Socket } from "node:net";
+import type { Cancellable } from "./wait-until.ts";
 
-/** A running child that this process answers for. */
-export type TrackedChild = {
-  readonly pid: number;
-  stop(options?: { signal?: AbortSignal | undefined }): Promise<void>;
-};
+export type Stoppable = { stop(options?: Cancellable): Promise<void> };
 
 // Process-wide by nature: what must not outlive this process is known here.
-const live = new Map<number, TrackedChild>();
+const live = new Map<number, Stoppable>();
 let watchdog: ChildProcess | null = null;
-let exitHookInstalled = false;
 
 // Children run in sessions of their own, so that Ctrl-C reaches only the
 // program, which then stops them in order. The price: nothing but us ends them.
@@ -31,8 +27,8 @@ done
 `;
 
 /** Lists a child as ours until `untrackChild`; it is killed when this process ends, however it ends. */
-export function trackChild(child: TrackedChild): void {
-  installExitHook();
+export function trackChild(child: Stoppable & { readonly pid: number }): void {
+  if (watchdog === null) process.on("exit", killAll);
   live.set(child.pid, child);
   tellWatchdog(`+ ${child.pid}\n`);
 }
@@ -42,39 +38,24 @@ export function untrackChild(pid: number): void {
   if (live.delete(pid)) tellWatchdog(`- ${pid}\n`);
 }
 
-/**
- * Stops every server this process has started and that still runs, last started first.
- *
- * Idempotent. Rejects with the first failure after all have been tried.
- */
-export async function stopAll({
-  signal,
-}: {
-  signal?: AbortSignal | undefined;
-} = {}): Promise<void> {
+/** Stops one after another. Rejects with the first failure after all have been tried. */
+export async function stopEach(all: readonly Stoppable[], options?: Cancellable): Promise<void> {
   const failures: unknown[] = [];
-  for (const child of [...live.values()].toReversed()) {
-    try {
-      await child.stop({ signal });
-    } catch (error) {
-      failures.push(error);
-    }
-  }
+  for (const one of all) await one.stop(options).catch((error: unknown) => failures.push(error));
   if (failures.length > 0) throw failures[0];
 }
 
-function installExitHook(): void {
-  if (exitHookInstalled) return;
-  exitHookInstalled = true;
-  process.on("exit", () => {
-    for (const pid of live.keys()) {
-      try {
-        process.kill(pid, "SIGKILL");
-      } catch {
-        // It ended by itself in the meantime, which is what was wanted.
-      }
+/** Stops every process that this one has started and that still runs, last started first. Idempotent. */
+export const stopAll = (options?: Cancellable): Promise<void> =>
+  stopEach([...live.values()].toReversed(), options);
+
+function killAll(): void {
+  for (const pid of live.keys())
+    try {
+      process.kill(pid, "SIGKILL");
+    } catch {
+      // It ended by itself in the meantime, which is what was wanted.
     }
-  });
 }
 
 function tellWatchdog(line: string): void {

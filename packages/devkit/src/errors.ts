@@ -6,23 +6,21 @@ export type DevkitErrorCode =
   | "NO_UNPRIVILEGED_USER"
   | "DATA_DIR_MISMATCH"
   | "PORT_TAKEN"
+  | "DATA_IN_USE"
   | "SERVER_EXITED"
   | "COMMAND_FAILED"
   | "WAIT_TIMEOUT";
 
-/** A failed operation on a local server. `retryable` says whether the same call may succeed later. */
+/** A failed operation on a local server. */
 export class DevkitError extends Error {
+  override readonly name = "DevkitError";
   readonly code: DevkitErrorCode;
-  readonly retryable: boolean;
 
-  constructor(
-    code: DevkitErrorCode,
-    message: string,
-    { cause, retryable = false }: { cause?: unknown; retryable?: boolean } = {},
-  ) {
-    super(message, { cause });
-    this.name = "DevkitError";
+  constructor(code: DevkitErrorCode, message: string, options?: ErrorOptions) {
+    super(message, options);
     this.code = code;
-    this.retryable = retryable;
   }
 }
+
+export const hasCode = (error: unknown, code: DevkitErrorCode): error is DevkitError =>
+  error instanceof DevkitError && error.code === code;

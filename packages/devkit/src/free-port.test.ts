@@ -1,6 +1,5 @@
 import { createServer } from "node:net";
 import { expect, test } from "vitest";
-
 import { freePort } from "./free-port.ts";
 
 test("no port is given out twice, one after another or side by side", async () => {

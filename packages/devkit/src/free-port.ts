@@ -1,7 +1,8 @@
 import { randomInt } from "node:crypto";
+import { once } from "node:events";
 import { createServer } from "node:net";
-
-import { DevkitError } from "./errors.ts";
+import { DevkitError, hasCode } from "./errors.ts";
+import type { Cancellable } from "./wait-until.ts";
 
 // Below the range the kernel hands out to outgoing connections (32768-60999 on
 // Linux, 49152-65535 on macOS). A port picked by listen(0) lies inside it, so
@@ -10,6 +11,7 @@ import { DevkitError } from "./errors.ts";
 const PORT_MIN = 20_000;
 const PORT_MAX_EXCLUSIVE = 32_000;
 const ATTEMPTS_MAX = 200;
+const STARTS_MAX = 5;
 
 // Two servers started side by side must not be given the same port before either has bound it.
 // So a process counts up from a random port, and two processes meet only where their runs overlap.
@@ -21,28 +23,34 @@ let last = randomInt(PORT_MIN, PORT_MAX_EXCLUSIVE);
  * The port is free when this returns, not reserved: whoever binds it must be
  * ready to lose the race and ask again.
  */
-export async function freePort({
-  signal,
-}: {
-  signal?: AbortSignal | undefined;
-} = {}): Promise<number> {
+export async function freePort({ signal }: Cancellable = {}): Promise<number> {
   for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     signal?.throwIfAborted();
     const port = last + 1 < PORT_MAX_EXCLUSIVE ? last + 1 : PORT_MIN;
     last = port;
-    if (await canBind(port)) return port;
+    if ((await listenProblem(port)) === null) return port;
   }
-  throw new DevkitError("PORT_TAKEN", `no free TCP port found in ${ATTEMPTS_MAX} attempts`, {
-    retryable: true,
-  });
+  throw new DevkitError("PORT_TAKEN", `no free TCP port found in ${ATTEMPTS_MAX} attempts`);
 }
 
-function canBind(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", () => resolve(false));
-    server.listen({ host: "127.0.0.1", port, exclusive: true }, () => {
-      server.close(() => resolve(true));
-    });
-  });
+/** Null when the port can be listened on; else the system's code, such as EADDRINUSE. */
+export async function listenProblem(port: number, host = "127.0.0.1"): Promise<string | null> {
+  const server = createServer().listen({ host, port, exclusive: true });
+  return await once(server, "listening").then(
+    () => once(server.close(), "close").then(() => null),
+    (error: NodeJS.ErrnoException) => error.code ?? error.message,
+  );
+}
+
+/** Starts a server again when another process has won the race for its ports. @param start chooses new ports at each attempt */
+export async function onFreePorts<T>(
+  start: (attempt: number) => Promise<T>,
+  { isFixed = false } = {},
+): Promise<T> {
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await start(attempt);
+    } catch (error) {
+      if (!hasCode(error, "PORT_TAKEN") || isFixed || attempt === STARTS_MAX) throw error;
+    }
 }

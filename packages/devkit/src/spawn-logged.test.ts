@@ -3,10 +3,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-
 import { stopAll } from "./child-registry.ts";
+import { waitReady } from "./server.ts";
 import { type LoggedProcess, spawnLogged } from "./spawn-logged.ts";
-import { waitReady } from "./wait-ready.ts";
 import { waitUntil } from "./wait-until.ts";
 
 let directory: string;
@@ -41,7 +40,7 @@ function isAlive(pid: number): boolean {
 test("a server that dies during start-up is reported with the last 20 lines of its log", async () => {
   const server = await shell("i=1; while [ $i -le 30 ]; do echo line $i; i=$((i+1)); done; exit 3");
   const ready = waitReady(server, () => Promise.resolve(false), { name: "it", timeoutMs: 10_000 });
-  await expect(ready).rejects.toMatchObject({ code: "SERVER_EXITED", retryable: false });
+  await expect(ready).rejects.toMatchObject({ code: "SERVER_EXITED" });
   const tail = (await server.logTail()).split("\n");
   expect(tail).toHaveLength(20);
   expect([tail[0], tail.at(-1)]).toEqual(["line 11", "line 30"]);
@@ -52,7 +51,7 @@ test("a server that answers but has died is not ready", async () => {
   const server = await shell("echo 'listen: address already in use'; exit 1");
   await server.exited;
   const ready = waitReady(server, () => Promise.resolve(true), { name: "it", timeoutMs: 10_000 });
-  await expect(ready).rejects.toMatchObject({ code: "PORT_TAKEN", retryable: true });
+  await expect(ready).rejects.toMatchObject({ code: "PORT_TAKEN" });
 });
 
 test("the log of an earlier run is not mistaken for this one's", async () => {

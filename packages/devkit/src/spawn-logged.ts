@@ -1,18 +1,15 @@
 import { spawn } from "node:child_process";
-import { closeSync, mkdirSync, openSync } from "node:fs";
-import { open, readFile } from "node:fs/promises";
+import { closeSync, createReadStream, mkdirSync, openSync, statSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
-
 import { trackChild, untrackChild } from "./child-registry.ts";
 import { DevkitError } from "./errors.ts";
-import { waitUntil } from "./wait-until.ts";
+import { type Cancellable, waitUntil } from "./wait-until.ts";
 
 const GRACE_MS = 10_000;
 const PAUSE_TIMEOUT_MS = 5_000;
 const TAIL_LINES = 20;
 const TAIL_BYTES_MAX = 64 * 1024;
-
-type Cancellable = { readonly signal?: AbortSignal | undefined };
 
 /** How a process ended: with an exit code, or by a signal. */
 export type ProcessExit = { readonly code: number | null; readonly signal: string | null };
@@ -60,49 +57,25 @@ export async function spawnLogged(parameters: SpawnLoggedParameters): Promise<Lo
   const { name, command, args, logFile, cwd, env, user, stopSignal = "SIGTERM" } = parameters;
   mkdirSync(dirname(logFile), { recursive: true });
   const log = openSync(logFile, "a");
-  const handle = await open(logFile, "r");
-  const logStart = (await handle.stat()).size;
-  await handle.close();
+  const logStart = statSync(logFile).size;
 
   const child = spawn(command, args, {
     stdio: ["ignore", log, log],
     detached: true,
-    ...(cwd === undefined ? {} : { cwd }),
-    ...(env === undefined ? {} : { env }),
-    ...(user === undefined || user === null ? {} : { uid: user.uid, gid: user.gid }),
+    cwd,
+    env,
+    ...user,
   });
   closeSync(log);
   const exited = new Promise<ProcessExit>((resolve) => {
     child.once("exit", (code, signal) => resolve({ code, signal }));
   });
   const failed = new Promise<Error>((resolve) => child.once("error", resolve));
-  if (child.pid === undefined) {
+  const { pid } = child;
+  if (pid === undefined)
     throw new DevkitError("COMMAND_FAILED", `cannot start ${name}: ${command}`, {
       cause: await failed,
     });
-  }
-  const control = processControl({ pid: child.pid, exited, name, stopSignal });
-  const running: LoggedProcess = {
-    pid: child.pid,
-    exited,
-    ...control,
-    logTail: () => readTail(logFile, logStart),
-  };
-  trackChild(running);
-  return running;
-}
-
-function processControl({
-  pid,
-  exited,
-  name,
-  stopSignal,
-}: {
-  pid: number;
-  exited: Promise<ProcessExit>;
-  name: string;
-  stopSignal: NodeJS.Signals;
-}): Pick<LoggedProcess, "exit" | "stop" | "kill" | "pause" | "resume"> {
   let ended: ProcessExit | null = null;
   void exited.then((exit) => {
     ended = exit;
@@ -118,31 +91,30 @@ function processControl({
     send("SIGKILL");
     await gone(GRACE_MS, signal);
   };
-  return {
+  const running: LoggedProcess = {
+    pid,
+    exited,
+    logTail: () => readTail(logFile, logStart),
     exit: () => ended,
     kill,
     stop: async ({ signal } = {}) => {
       send(stopSignal);
       // A paused process would sleep through the request.
       send("SIGCONT");
-      try {
-        await gone(GRACE_MS, signal);
-      } catch (error) {
+      await gone(GRACE_MS, signal).catch(() => {
         signal?.throwIfAborted();
-        if (!(error instanceof DevkitError)) throw error;
-        await kill({ signal });
-      }
+        return kill({ signal });
+      });
     },
     pause: async ({ signal } = {}) => {
       send("SIGSTOP");
-      await waitUntil(() => standsStill(pid), {
-        timeoutMs: PAUSE_TIMEOUT_MS,
-        what: `${name} to pause`,
-        signal,
-      });
+      const wait = { timeoutMs: PAUSE_TIMEOUT_MS, what: `${name} to pause`, signal };
+      await waitUntil(() => standsStill(pid), wait);
     },
     resume: async () => send("SIGCONT"),
   };
+  trackChild(running);
+  return running;
 }
 
 /** On Linux the kernel says so; elsewhere SIGSTOP is taken at its word. */
@@ -153,18 +125,10 @@ async function standsStill(pid: number): Promise<boolean> {
   return stat.slice(stat.lastIndexOf(")") + 2).startsWith("T");
 }
 
-async function readTail(logFile: string, start: number): Promise<string> {
-  const handle = await open(logFile, "r");
-  try {
-    const { size } = await handle.stat();
-    const from = Math.max(start, size - TAIL_BYTES_MAX);
-    const { buffer, bytesRead } = await handle.read({
-      buffer: Buffer.alloc(Math.max(size - from, 0)),
-      position: from,
-    });
-    const text = buffer.toString("utf8", 0, bytesRead);
-    return text.trimEnd().split("\n").slice(-TAIL_LINES).join("\n");
-  } finally {
-    await handle.close();
-  }
+async function readTail(logFile: string, ownStart: number): Promise<string> {
+  const start = Math.max(ownStart, statSync(logFile).size - TAIL_BYTES_MAX);
+  const tail = await text(createReadStream(logFile, { start }));
+  return tail.trimEnd().split("\n").slice(-TAIL_LINES).join("\n");
 }
+
+import { text } from "node:stream/consumers";

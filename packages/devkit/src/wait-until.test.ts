@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-
 import { waitUntil } from "./wait-until.ts";
 
 test("the wait ends at the first true answer", async () => {

@@ -1,8 +1,10 @@
+import { addAbortListener } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
-
 import { DevkitError } from "./errors.ts";
 
 const DEFAULT_POLL_MS = 20;
+
+export type Cancellable = { readonly signal?: AbortSignal | undefined };
 
 export type WaitUntilParameters = {
   readonly timeoutMs: number;
@@ -28,34 +30,22 @@ export async function waitUntil(
   const timer = setTimeout(() => deadline.abort(), timeoutMs);
   const either =
     signal === undefined ? deadline.signal : AbortSignal.any([signal, deadline.signal]);
-  const { aborted, forget } = whenAborted(either);
+  const aborted = Promise.withResolvers<never>();
+  const listener = addAbortListener(either, () => aborted.reject(either.reason));
+  // Between two polls nobody listens to this promise.
+  aborted.promise.catch(() => {});
   try {
     for (;;) {
       either.throwIfAborted();
-      if (await Promise.race([condition({ signal: either }), aborted])) return;
+      if (await Promise.race([condition({ signal: either }), aborted.promise])) return;
       await sleep(pollMs, undefined, { signal: either });
     }
   } catch (error) {
     signal?.throwIfAborted();
     if (!deadline.signal.aborted) throw error;
-    throw new DevkitError("WAIT_TIMEOUT", `timed out after ${timeoutMs} ms waiting for ${what}`, {
-      cause: error,
-      retryable: true,
-    });
+    throw new DevkitError("WAIT_TIMEOUT", `timed out after ${timeoutMs} ms waiting for ${what}`);
   } finally {
     clearTimeout(timer);
-    forget();
+    listener[Symbol.dispose]();
   }
-}
-
-function whenAborted(signal: AbortSignal): { aborted: Promise<never>; forget: () => void } {
-  let forget = (): void => {};
-  const aborted = new Promise<never>((_resolve, reject) => {
-    const onAbort = (): void => reject(signal.reason);
-    signal.addEventListener("abort", onAbort, { once: true });
-    forget = () => signal.removeEventListener("abort", onAbort);
-  });
-  // Between two polls nobody listens to this promise.
-  aborted.catch(() => {});
-  return { aborted, forget };
 }

@@ -13,9 +13,8 @@ const FROM_SOURCE = import.meta.url.endsWith(".ts");
 export function appCommand(app: AppName): readonly string[] {
   const manifestPath = findPackageJSON(app, import.meta.url);
   if (manifestPath === undefined) throw new Error(`${app} is not installed`);
-  const manifest: unknown = JSON.parse(readFileSync(manifestPath, "utf8"));
-  const entry = entryOf(manifest, FROM_SOURCE ? "@quorate/source" : "default");
-  if (entry === null) throw new Error(`${app} exports no "./main"`);
+  const { exports } = JSON.parse(readFileSync(manifestPath, "utf8"));
+  const entry: string = exports["./main"][FROM_SOURCE ? "@quorate/source" : "default"];
   return [...sourceOptions(), join(dirname(manifestPath), entry)];
 }
 
@@ -27,15 +26,6 @@ export function ownProgram(url: URL): readonly string[] {
 /** Node's options without which the workspace's source can't be resolved. */
 function sourceOptions(): readonly string[] {
   return FROM_SOURCE ? ["--conditions=@quorate/source"] : [];
-}
-
-function entryOf(manifest: unknown, condition: string): string | null {
-  const at = (value: unknown, key: string): unknown =>
-    typeof value === "object" && value !== null && Object.hasOwn(value, key)
-      ? Reflect.get(value, key)
-      : undefined;
-  const entry = at(at(at(manifest, "exports"), "./main"), condition);
-  return typeof entry === "string" ? entry : null;
 }
 
 // A node loads about 1,500 modules; compiled code that is kept takes a third off its start.

@@ -1,8 +1,10 @@
-import { type LoggedProcess, spawnLogged, waitUntil } from "@quorate/devkit";
+import { askJson, type LoggedProcess, spawnLogged, waitReady } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
 import { cleanEnvironment } from "./app-command.ts";
 import { LocalClusterError } from "./errors.ts";
 
+// Two cores shared with other clusters' starts.
+const READY_TIMEOUT_MS = 60_000;
 const READY_POLL_MS = 50;
 const PROBE_TIMEOUT_MS = 2_000;
 
@@ -29,47 +31,24 @@ export function startApp(parameters: {
   });
 }
 
-/**
- * Waits until an app's `/ready` says yes.
- * @throws LocalClusterError APP_ENDED with the last lines of its log, APP_NOT_READY with its reasons.
- */
+/** Waits until an app's `/ready` says yes. @throws LocalClusterError with its reasons and the last lines of its log */
 export async function awaitReady(
   running: LoggedProcess,
-  app: { readonly name: string; readonly url: string; readonly timeoutMs: number },
+  name: string,
+  url: string,
   { signal }: AbortOptions = {},
 ): Promise<void> {
-  let reasons = "it does not answer";
-  try {
-    await waitUntil(
-      async (options) => {
-        const exit = running.exit();
-        if (exit !== null) {
-          const how = exit.code === null ? `by ${exit.signal}` : `with exit code ${exit.code}`;
-          throw new LocalClusterError(
-            "APP_ENDED",
-            `${app.name} ended ${how} while it started:\n${await running.logTail()}`,
-          );
-        }
-        const answer = await readReadiness(app.url, options);
-        if (!answer.ready) reasons = answer.reasons;
-        return answer.ready;
-      },
-      {
-        timeoutMs: app.timeoutMs,
-        pollMs: READY_POLL_MS,
-        what: `${app.name} to become ready`,
-        signal,
-      },
-    );
-  } catch (error) {
+  let answer = { ready: false, reasons: "it does not answer" };
+  const isReady = async (asking: AbortSignal): Promise<boolean> => {
+    const now = await readReadiness(url, { signal: asking });
+    if (!asking.aborted) answer = now;
+    return now.ready;
+  };
+  const wait = { name, timeoutMs: READY_TIMEOUT_MS, pollMs: READY_POLL_MS, signal };
+  await waitReady(running, isReady, wait).catch((cause: Error) => {
     signal?.throwIfAborted();
-    if (error instanceof LocalClusterError) throw error;
-    throw new LocalClusterError(
-      "APP_NOT_READY",
-      `${app.name} (${app.url}) is not ready after ${app.timeoutMs / 1_000} s: ${reasons}`,
-      { cause: error, retryable: true },
-    );
-  }
+    throw new LocalClusterError(`${name} (${url}): ${answer.reasons}; ${cause.message}`, { cause });
+  });
 }
 
 /** Asks `/ready` once. Never throws: whoever does not answer is not ready. */
@@ -78,19 +57,8 @@ export async function readReadiness(
   { signal }: AbortOptions = {},
 ): Promise<{ readonly ready: boolean; readonly reasons: string }> {
   const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-  try {
-    const response = await fetch(`${url}/ready`, {
-      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-    });
-    const body: unknown = await response.json();
-    if (response.ok) return { ready: true, reasons: "" };
-    return { ready: false, reasons: reasonsOf(body) };
-  } catch {
-    return { ready: false, reasons: `nothing answers at ${url}` };
-  }
-}
-
-function reasonsOf(body: unknown): string {
-  if (typeof body !== "object" || body === null || !("reasons" in body)) return "it says no reason";
-  return Array.isArray(body.reasons) ? body.reasons.map(String).join("; ") : String(body.reasons);
+  const either = signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
+  const answer = await askJson<{ ready: boolean; reasons: string[] }>(`${url}/ready`, either);
+  if (answer?.ready === true) return { ready: true, reasons: "" };
+  return { ready: false, reasons: answer?.reasons?.join("; ") ?? `nothing answers at ${url}` };
 }

@@ -10,8 +10,7 @@ import {
 import { type Charter, progressOf, type Signature, signingDigest } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { createLogger, systemClock } from "@quorate/telemetry";
-import { withClusterStore } from "./cluster-store.ts";
+import { toolDependencies, withClusterStore } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 
@@ -29,10 +28,7 @@ export async function approveCharter(
   options: AbortOptions = {},
 ): Promise<void> {
   const { clusterId, etcd, chain } = place;
-  const dependencies = {
-    clock: systemClock(),
-    logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
-  };
+  const dependencies = toolDependencies();
   await withClusterStore(
     { clusterId, etcdHosts: etcd.hosts },
     async (store) => {
@@ -41,7 +37,6 @@ export async function approveCharter(
       const current = signed.find(({ charter }) => charter.fingerprint === next.previous)?.charter;
       if (current === undefined)
         throw new LocalClusterError(
-          "CHAIN_CALL_FAILED",
           `etcd does not hold charter ${next.previous}, which charter ${next.epoch} follows`,
         );
       const evm = createEvmChain({ ...chain, clusterId, timeoutMs: 10_000 }, dependencies);
@@ -59,7 +54,6 @@ export async function approveCharter(
       const [privateKey] = keys;
       if (complete === null || privateKey === undefined)
         throw new LocalClusterError(
-          "CHAIN_CALL_FAILED",
           `the keys in ${directory} are not those of charter ${current.epoch}`,
         );
       await store.propose(next, options);

@@ -1,8 +1,8 @@
 import { deployRecorder } from "@quorate/chain-evm";
 import type { Charter, EvmAddress } from "@quorate/core";
-import type { AnvilServer } from "@quorate/devkit";
+import { type AnvilServer, askRpc } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { createLogger, systemClock } from "@quorate/telemetry";
+import { toolDependencies } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
 
 /** Where a cluster's contract is, and since when. */
@@ -24,22 +24,21 @@ export async function deployOnAnvil(
   submitter: EvmAddress,
   options: AbortOptions = {},
 ): Promise<Deployment> {
-  await Promise.all(
-    [submitter, ...first.signers].map((address) => setBalance(anvil.rpcUrl, address, options)),
-  );
-  const before = deployments.get(anvil) ?? Promise.resolve();
+  for (const address of [submitter, ...first.signers]) {
+    const funds = [address, `0x${FUNDS_WEI.toString(16)}`];
+    const answer = await askRpc(anvil.rpcUrl, "anvil_setBalance", funds, options.signal);
+    if (answer === null || "error" in answer)
+      throw new LocalClusterError(
+        `${anvil.rpcUrl} did not fund ${address}: ${JSON.stringify(answer)}`,
+      );
+  }
+  const before = Promise.allSettled([deployments.get(anvil) ?? Promise.resolve()]);
   const deployment = before.then(() => deploy(anvil, first, options));
-  deployments.set(
-    anvil,
-    deployment.then(
-      () => {},
-      () => {},
-    ),
-  );
+  deployments.set(anvil, deployment);
   return await deployment;
 }
 
-const deployments = new WeakMap<AnvilServer, Promise<void>>();
+const deployments = new WeakMap<AnvilServer, Promise<Deployment>>();
 
 async function deploy(
   { accounts, rpcUrl, chainId }: AnvilServer,
@@ -47,42 +46,13 @@ async function deploy(
   options: AbortOptions,
 ): Promise<Deployment> {
   const [payer] = accounts;
-  if (payer === undefined)
-    throw new LocalClusterError("CHAIN_CALL_FAILED", "Anvil has no account to deploy with");
+  if (payer === undefined) throw new LocalClusterError("Anvil has no account to deploy with");
   const { address, made } = await deployRecorder(
     { rpcUrls: [rpcUrl], chainId, privateKey: payer.privateKey },
     { first },
-    {
-      clock: systemClock(),
-      logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
-    },
+    toolDependencies(),
     options,
   );
-  if (made === null)
-    throw new LocalClusterError("CHAIN_CALL_FAILED", `${address} was deployed before`);
+  if (made === null) throw new LocalClusterError(`${address} was deployed before`);
   return { address, blockNumber: made.blockNumber };
-}
-
-async function setBalance(
-  rpcUrl: string,
-  address: EvmAddress,
-  { signal }: AbortOptions,
-): Promise<void> {
-  const response = await fetch(rpcUrl, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({
-      jsonrpc: "2.0",
-      id: 1,
-      method: "anvil_setBalance",
-      params: [address, `0x${FUNDS_WEI.toString(16)}`],
-    }),
-    signal: signal ?? null,
-  });
-  const body: unknown = await response.json();
-  if (typeof body === "object" && body !== null && "error" in body)
-    throw new LocalClusterError(
-      "CHAIN_CALL_FAILED",
-      `${rpcUrl} refused to fund ${address}: ${JSON.stringify(body.error)}`,
-    );
 }

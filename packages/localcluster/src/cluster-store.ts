@@ -1,9 +1,15 @@
-import type { ClusterId } from "@quorate/core";
-import type { AbortOptions, ServerSecurity } from "@quorate/ports";
+import type { Charter, ClusterId } from "@quorate/core";
+import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
 import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
 
 const TIMEOUT_MS = 5_000;
+
+/** What an adapter needs in an operator's tool. Only errors are logged, on stderr. */
+export const toolDependencies = (): { readonly clock: Clock; readonly logger: Logger } => ({
+  clock: systemClock(),
+  logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
+});
 
 /**
  * Gives an operator's tool the cluster's store for the time of one task, past the nodes.
@@ -26,10 +32,7 @@ export async function withClusterStore<T>(
       requestTimeoutMs: TIMEOUT_MS,
       dialTimeoutMs: TIMEOUT_MS,
     },
-    {
-      clock: systemClock(),
-      logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
-    },
+    toolDependencies(),
   );
   try {
     await store.start(options);
@@ -37,4 +40,27 @@ export async function withClusterStore<T>(
   } finally {
     await store.stop();
   }
+}
+
+/** Whether the charter was written, stood there already, or etcd holds another cluster of this name. */
+export type InitOutcome = "created" | "exists" | "another";
+
+/**
+ * Writes a cluster's first charter into etcd. Idempotent; one that stands is never replaced.
+ * @throws StoreError when etcd can't be reached.
+ */
+export async function initCluster(
+  first: Charter,
+  etcdHosts: readonly string[],
+  { security, ...options }: AbortOptions & { readonly security?: ServerSecurity } = {},
+): Promise<InitOutcome> {
+  return await withClusterStore(
+    { clusterId: first.clusterId, etcdHosts, security },
+    async (store) => {
+      if ((await store.initCluster(first, options)) === "created") return "created";
+      const [standing] = (await store.readConfig(options)).signed;
+      return standing?.charter.fingerprint === first.fingerprint ? "exists" : "another";
+    },
+    options,
+  );
 }

@@ -12,8 +12,8 @@ import {
 } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { initCluster } from "./cluster-store.ts";
 import { readEtcdPrefix } from "./etcd-raw.ts";
-import { initCluster } from "./init-cluster.ts";
 import { type LocalCluster, type LocalNode, startCluster } from "./local-cluster.ts";
 import { type LocalServers, startLocalServers } from "./local-servers.ts";
 import { startMisbehavingPeer } from "./misbehaving-peer-process.ts";

@@ -10,16 +10,16 @@ import {
   type Rules,
   type Trustee,
 } from "@quorate/core";
-import { freePort, type LoggedProcess, type ProcessExit } from "@quorate/devkit";
+import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
-import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
 import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
-import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./plan/cluster-plan.ts";
+import { initCluster } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
-import { initCluster } from "./init-cluster.ts";
 import type { LocalServers } from "./local-servers.ts";
+import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
+import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./plan/cluster-plan.ts";
 import type { PlannedFile } from "./plan/planned-file.ts";
 import { writeCluster } from "./plan/write-cluster.ts";
 
@@ -138,9 +138,6 @@ export interface LocalCluster {
   stop(options?: AbortOptions): Promise<void>;
 }
 
-// Two cores shared with other clusters' starts.
-const READY_TIMEOUT_MS = 60_000;
-
 /**
  * Makes a cluster (new keys), puts its contract on the chain and its trustee set into etcd, and
  * starts a node for each trustee and the submitter, all on 127.0.0.1. Resolves when each is ready.
@@ -170,11 +167,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     },
     () => ({ ...loopback, nodes: addresses }),
   );
-  if (!planned.ok)
-    throw new LocalClusterError(
-      "CLUSTER_FILE_INVALID",
-      `no such cluster: ${planned.error.join("; ")}`,
-    );
+  if (!planned.ok) throw new LocalClusterError(`no such cluster: ${planned.error.join("; ")}`);
   const plan = planned.value;
   const recorder = await prepare(plan, parameters);
   const apis = [ports.submitterApi];
@@ -182,19 +175,15 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   await writeCluster({ files: filesOf(plan, apis, placeOf) }, directory, { signal });
   onProgress?.(`contract ${recorder.address} deployed, first charter written to etcd`);
 
-  const nodes = plan.charter.trustees.map(({ nodeId, peerId }): LocalNode & Managed => {
-    const own = addresses[Number(nodeId.split("-").at(-1)) - 1];
-    if (own === undefined) throw new Error(`${nodeId} has no address`);
-    const app = managedApp(parameters, { app: "@quorate/node", name: nodeId, api: own.api });
-    return Object.assign(app, { nodeId, peerId, address: `${own.reachable}/p2p/${peerId}` });
+  const byNumber = addresses.map(({ api, reachable }, i) => {
+    const trustee = plan.charter.trustees.find(({ nodeId }) => nodeId === `trustee-${i + 1}`);
+    if (trustee === undefined) throw new Error(`the charter has no trustee ${i + 1}`);
+    const { nodeId, peerId } = trustee;
+    const app = managedApp(parameters, "@quorate/node", nodeId, api);
+    return Object.assign(app, { nodeId, peerId, address: `${reachable}/p2p/${peerId}` });
   });
-  const byNumber = nodes.toSorted((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
   const submitters = apis.map((port, i) =>
-    managedApp(parameters, {
-      app: "@quorate/submitter",
-      name: submitterName(i),
-      api: { host: "127.0.0.1", port },
-    }),
+    managedApp(parameters, "@quorate/submitter", submitterName(i), { host: "127.0.0.1", port }),
   );
   const [submitter] = submitters;
   if (submitter === undefined) throw new Error("a cluster has a submitter");
@@ -206,7 +195,11 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
     const wanted = parameters.withSubmitter === false ? expected : [...expected, ...submitters];
-    await launchTogether(wanted, parameters);
+    // Side by side: nodes become ready only once they see each other.
+    const starts = wanted.map(
+      (app) => (either: AbortSignal) => app.start({ signal: either }).then(() => app),
+    );
+    await startTogether<LocalApp[]>(starts, { signal });
   } catch (error) {
     await stop().catch(() => {});
     throw error;
@@ -240,15 +233,12 @@ async function launchJoiner(
   const { trustee, files } = planJoin({ ...told, addresses: { listen, reachable: listen, api } });
   const { nodeId, peerId } = trustee;
   await writeCluster({ files }, join(parameters.directory, nodeId), options);
-  const app = managedApp(parameters, { app: "@quorate/node", name: nodeId, api });
+  const app = managedApp(parameters, "@quorate/node", nodeId, api);
   await app.launch();
   return Object.assign(app, { nodeId, peerId, address: `${listen}/p2p/${peerId}`, trustee });
 }
 
-async function freePorts(
-  trustees: number,
-  options: AbortOptions,
-): Promise<Parameters<typeof loopbackAddresses>[0]> {
+async function freePorts(trustees: number, options: AbortOptions) {
   const submitterApi = await freePort(options);
   const nodes = [];
   for (let i = 0; i < trustees; i++)
@@ -267,7 +257,6 @@ async function prepare(
   ]);
   if (outcome === "created") return recorder;
   throw new LocalClusterError(
-    "CLUSTER_FILE_INVALID",
     `etcd holds a cluster ${charter.clusterId} already; choose another cluster id`,
   );
 }
@@ -307,36 +296,12 @@ function withSettings(file: PlannedFile, layers: AppPlace["settings"] = []): Pla
   return { ...file, content: `${JSON.stringify(config, null, 2)}\n` };
 }
 
-interface Managed {
-  launch(env?: StartOptions["env"]): Promise<void>;
-  awaitReady(options?: AbortOptions): Promise<void>;
-}
-
-/** All processes first, then the waits: nodes become ready only once they see each other. */
-async function launchTogether(
-  apps: readonly (LocalApp & Managed)[],
-  { signal }: StartClusterParameters,
-): Promise<void> {
-  const givenUp = new AbortController();
-  const either = signal === undefined ? givenUp.signal : AbortSignal.any([signal, givenUp.signal]);
-  for (const app of apps) await app.launch();
-  try {
-    await Promise.all(apps.map((app) => app.awaitReady({ signal: either })));
-  } catch (error) {
-    givenUp.abort(error);
-    signal?.throwIfAborted();
-    throw error;
-  }
-}
-
 function managedApp(
   { directory, onDeath, programOf = appCommand, placeOf }: StartClusterParameters,
-  {
-    app,
-    name,
-    api,
-  }: { readonly app: AppName; readonly name: string; readonly api: NodeAddresses["api"] },
-): LocalApp & Managed {
+  app: AppName,
+  name: string,
+  api: NodeAddresses["api"],
+) {
   const url = `http://${api.host}:${api.port}`;
   const file = app === "@quorate/node" ? "node.json" : "submitter.json";
   const configFile = join(directory, name, file);
@@ -349,7 +314,7 @@ function managedApp(
     wanted = false;
     await current?.[how](options);
   };
-  const self: LocalApp & Managed = {
+  const self: LocalApp & { launch(env?: StartOptions["env"]): Promise<LoggedProcess> } = {
     name,
     url,
     token: tokenOf(app === "@quorate/node" ? "vote" : "operate"),
@@ -366,7 +331,7 @@ function managedApp(
       await current?.exited;
     },
     launch: async (env) => {
-      if (self.running) return;
+      if (current?.exit() === null) return current;
       const place = placeOf?.(name);
       const started = await startApp({
         program: programOf(app),
@@ -381,15 +346,9 @@ function managedApp(
       void started.exited.then((exit) => {
         if (wanted && current === started) onDeath?.(self, exit);
       });
+      return started;
     },
-    awaitReady: async (options) => {
-      if (current === null) throw new LocalClusterError("APP_ENDED", `${name} was not started`);
-      await awaitReady(current, { name, url, timeoutMs: READY_TIMEOUT_MS }, options);
-    },
-    start: async (options) => {
-      await self.launch(options?.env);
-      await self.awaitReady(options);
-    },
+    start: async (options) => awaitReady(await self.launch(options?.env), name, url, options),
     stop: (options) => end("stop", options),
     kill: (options) => end("kill", options),
     pause: async (options) => await current?.pause(options),

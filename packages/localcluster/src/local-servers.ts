@@ -6,6 +6,8 @@ import {
   startAnvil,
   startEtcd,
   startPostgres,
+  startTogether,
+  stopEach,
 } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
 
@@ -16,7 +18,7 @@ export interface StartLocalServersParameters {
   /** Anvil mines a block in this interval. Default 1. */
   readonly blockTimeSeconds?: number;
   /** Told as each one is up. */
-  readonly onStarted?: (what: string) => void;
+  readonly onStarted?: (message: string) => void;
   /** Cancels the start-up only. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -37,37 +39,20 @@ export interface LocalServers {
 export async function startLocalServers(
   parameters: StartLocalServersParameters,
 ): Promise<LocalServers> {
-  const { directory, etcdMembers, signal, onStarted, blockTimeSeconds = 1 } = parameters;
-  const givenUp = new AbortController();
-  const either = signal === undefined ? givenUp.signal : AbortSignal.any([signal, givenUp.signal]);
-  const starting = [
-    startEtcd({ dataDir: join(directory, "etcd"), members: etcdMembers, signal: either }),
-    startPostgres({ dataDir: join(directory, "postgres"), signal: either }),
-    startAnvil({ blockTimeSeconds, logFile: join(directory, "anvil.log"), signal: either }),
-  ] as const;
-  const [etcd, postgres, anvil] = starting;
-  const say = (what: string) => (): void => onStarted?.(what);
-  void etcd.then(say(etcdMembers === 1 ? "etcd" : `etcd (${etcdMembers} members)`), () => {});
-  void postgres.then(say("PostgreSQL"), () => {});
-  void anvil.then(say("Anvil"), () => {});
-  try {
-    const servers = { etcd: await etcd, postgres: await postgres, anvil: await anvil };
-    return { ...servers, stop: (options) => stopInOrder(servers, options) };
-  } catch (error) {
-    givenUp.abort(error);
-    for (const settled of await Promise.allSettled(starting))
-      if (settled.status === "fulfilled") await settled.value.stop().catch(() => {});
-    signal?.throwIfAborted();
-    throw error;
-  }
-}
-
-async function stopInOrder(
-  servers: Pick<LocalServers, "etcd" | "postgres" | "anvil">,
-  options: AbortOptions = {},
-): Promise<void> {
-  const failures: unknown[] = [];
-  for (const server of [servers.anvil, servers.postgres, servers.etcd])
-    await server.stop(options).catch((error: unknown) => failures.push(error));
-  if (failures.length > 0) throw failures[0];
+  const { directory, etcdMembers, onStarted, blockTimeSeconds = 1 } = parameters;
+  const told = async <T>(what: string, starting: Promise<T>): Promise<T> => {
+    const server = await starting;
+    onStarted?.(`${what} is up`);
+    return server;
+  };
+  const at = (name: string): string => join(directory, name);
+  const [etcd, postgres, anvil] = await startTogether<[EtcdCluster, PostgresServer, AnvilServer]>(
+    [
+      (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
+      (signal) => told("PostgreSQL", startPostgres({ dataDir: at("postgres"), signal })),
+      (signal) => told("Anvil", startAnvil({ blockTimeSeconds, logFile: at("anvil.log"), signal })),
+    ],
+    parameters,
+  );
+  return { etcd, postgres, anvil, stop: (options) => stopEach([anvil, postgres, etcd], options) };
 }

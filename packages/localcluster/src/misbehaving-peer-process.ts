@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { dirname, extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { NodeId, TxId, Value } from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
@@ -51,7 +51,7 @@ const STOP_TIMEOUT_MS = 5_000;
 /**
  * Takes a trustee's place in the gossip with a program that uses its key and keeps to no rule.
  * The trustee's own node must not run. Resolves when all running nodes hear it.
- * @throws LocalClusterError PEER_FAILED
+ * @throws LocalClusterError
  */
 export async function startMisbehavingPeer(
   cluster: LocalCluster,
@@ -59,7 +59,7 @@ export async function startMisbehavingPeer(
   { signal }: AbortOptions = {},
 ): Promise<MisbehavingPeer> {
   const options = await optionsFor(cluster, nodeId);
-  const [...args] = ownProgram(new URL(programFile(), import.meta.url));
+  const args = ownProgram(new URL(`misbehaving-peer${extname(import.meta.url)}`, import.meta.url));
   const child = spawn(process.execPath, args, {
     stdio: ["pipe", "pipe", "inherit"],
     env: cleanEnvironment(),
@@ -83,14 +83,11 @@ export async function startMisbehavingPeer(
     if ("failed" in report) throw new Error(report.failed);
     return report.peers;
   };
-  const send = async (message: PeerOptions | PeerCommand): Promise<number> => {
+  const send = (message: PeerOptions | PeerCommand): Promise<number> => {
     child.stdin.write(`${JSON.stringify(message)}\n`);
-    try {
-      return await answer();
-    } catch (cause) {
-      const said = cause instanceof Error ? cause.message : String(cause);
-      throw new LocalClusterError("PEER_FAILED", `the misbehaving ${nodeId}: ${said}`, { cause });
-    }
+    return answer().catch((cause: Error) => {
+      throw new LocalClusterError(`the misbehaving ${nodeId}: ${cause.message}`, { cause });
+    });
   };
   const stop = async (): Promise<void> => {
     child.stdin.end();
@@ -118,17 +115,10 @@ export async function startMisbehavingPeer(
   };
 }
 
-/** Beside this module, whether source or built. */
-function programFile(): string {
-  return import.meta.url.endsWith(".ts") ? "./misbehaving-peer.ts" : "./misbehaving-peer.js";
-}
-
 async function optionsFor(cluster: LocalCluster, nodeId: NodeId): Promise<PeerOptions> {
   const node = cluster.nodes.find((candidate) => candidate.nodeId === nodeId);
-  if (node === undefined)
-    throw new LocalClusterError("PEER_FAILED", `${nodeId} is not in ${cluster.clusterId}`);
-  if (node.running)
-    throw new LocalClusterError("PEER_FAILED", `${nodeId} runs; two peers can't share a key`);
+  if (node === undefined) throw new LocalClusterError(`${nodeId} is not in ${cluster.clusterId}`);
+  if (node.running) throw new LocalClusterError(`${nodeId} runs; two peers can't share a key`);
   const seedHex = (await readFile(join(dirname(node.configFile), "node.key"), "utf8")).trim();
   return {
     clusterId: cluster.clusterId,

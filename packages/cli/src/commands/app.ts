@@ -1,21 +1,18 @@
 import { spawn } from "node:child_process";
-import { constants } from "node:os";
+import { once } from "node:events";
 import { type AppName, appCommand } from "@quorate/localcluster/apps";
 import type { Command } from "commander";
+import { exitCodeAfter, handlingSignals } from "../signals.ts";
 
 const APPS: Readonly<Record<string, AppName>> = {
   node: "@quorate/node",
   submitter: "@quorate/submitter",
 };
-const FORWARDED = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
-/** Whether the command line belongs to an app, which then reads its own flags and prints its own help. */
-export function appInvocation(
-  argv: readonly string[],
-): { readonly app: AppName; readonly args: readonly string[] } | null {
-  const [name = "", ...args] = argv;
+/** Node's arguments, if the command line belongs to an app. It reads its own flags and prints its own help. */
+export function appInvocation([name = "", ...args]: readonly string[]): readonly string[] | null {
   const app = Object.hasOwn(APPS, name) ? APPS[name] : undefined;
-  return app === undefined ? null : { app, args };
+  return app === undefined ? null : [...appCommand(app), ...args];
 }
 
 /** For the list of commands only: these two never come to commander. */
@@ -30,31 +27,13 @@ export function addAppCommands(program: Command): void {
     .description("run the submitter (quorate submitter --config FILE; --help shows its flags)");
 }
 
-/** Runs an app as a child on this terminal; resolves to the exit code a shell would report. */
-export function runAttached(app: AppName, args: readonly string[]): Promise<number> {
-  return runNodeAttached([...appCommand(app), ...args]);
-}
-
-/** The same for any program of this Node's. @param args Node's own, the program, and the program's */
-export function runNodeAttached(args: readonly string[]): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, args, { stdio: "inherit" });
-    const forward = (signal: NodeJS.Signals): void => {
-      // Ctrl-C at a terminal reaches the child by itself; twice would look impatient.
-      if (signal === "SIGINT" && process.stdin.isTTY) return;
-      child.kill(signal);
-    };
-    for (const signal of FORWARDED) process.on(signal, forward);
-    const settled = (): void => {
-      for (const signal of FORWARDED) process.off(signal, forward);
-    };
-    child.once("error", (error) => {
-      settled();
-      reject(error);
-    });
-    child.once("exit", (code, signal) => {
-      settled();
-      resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal]));
-    });
-  });
+/** Runs a program of this Node's as a child on this terminal. @returns the exit code that a shell would report */
+export async function runAttached(args: readonly string[]): Promise<number> {
+  const child = spawn(process.execPath, args, { stdio: "inherit" });
+  const forward = (name: NodeJS.Signals): void => {
+    // Ctrl-C at a terminal reaches the child by itself; twice would look impatient.
+    if (name !== "SIGINT" || !process.stdin.isTTY) child.kill(name);
+  };
+  const [code, signal] = await handlingSignals(forward, () => once(child, "exit"));
+  return code ?? exitCodeAfter(signal);
 }

@@ -1,21 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { run } from "../program.ts";
-import { recordingTerminal } from "../testing/test-terminal.ts";
+import { describe, expect, it } from "vitest";
+import { quorate, useScratch } from "../testing/fixtures.ts";
 
-let directory: string;
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-cli-backup-"));
-});
-afterEach(() => rm(directory, { recursive: true, force: true }));
-
-async function quorate(...argv: readonly string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
+const at = useScratch();
 
 describe("backup and restore", () => {
   it("says all that is missing at once", async () => {
@@ -38,12 +24,12 @@ describe("backup and restore", () => {
   });
 
   it("what is no backup is not good, and is not restored", async () => {
-    const verified = await quorate("backup", "verify", directory, "--json");
+    const verified = await quorate("backup", "verify", at(), "--json");
     expect(verified.code).toBe(1);
     expect(JSON.parse(verified.stdout)).toMatchObject({ ok: false, manifest: null });
     expect(verified.stderr).toContain("it has no manifest.json");
-    const dataDir = join(directory, "etcd");
-    const restored = await quorate("restore", "--from", directory, "--etcd-data-dir", dataDir);
+    const dataDir = at("etcd");
+    const restored = await quorate("restore", "--from", at(), "--etcd-data-dir", dataDir);
     expect(restored).toMatchObject({ code: 1, stdout: "" });
     expect(restored.stderr).toContain("the backup is not good, and nothing was changed");
   });

@@ -1,95 +1,288 @@
-import { type Command, InvalidArgumentError } from "commander";
-import type { CommandContext } from "../context.ts";
-import { httpUrl, httpUrls } from "../options.ts";
-import type { BackupOptions, RestoreOptions } from "./backup-actions.ts";
+import { basename, join, resolve } from "node:path";
+import {
+  BackupError,
+  type EtcdMemberAddress,
+  etcdRestoreCommand,
+  freshToken,
+  goodBackup,
+  type Manifest,
+  makeBackup,
+  restoreEtcdMember,
+  restorePostgres,
+  verifyBackup,
+} from "@quorate/backup";
+import { parseClusterId } from "@quorate/core";
+import { locateEtcd, postgresClientEnvironment } from "@quorate/devkit";
+import { toolDependencies } from "@quorate/localcluster";
+import { parsePostgresUrl } from "@quorate/ports";
+import {
+  describeProblems,
+  envNameOf,
+  loadSettings,
+  securityOf,
+  submitterSchema,
+} from "@quorate/settings";
+import { schemaOf } from "@quorate/store-postgres";
+import { InvalidArgumentError } from "commander";
+import { argument, command, flag, flagOr, group, required, toggle } from "../command.ts";
+import { CliError, exitCodeIf, messageOf, usageError, usageErrors } from "../failure.ts";
+import { httpUrl, httpUrls, parsedBy } from "../options.ts";
+import { fields } from "../render/table.ts";
+import { handlingSignals } from "../signals.ts";
+import type { Output } from "../terminal.ts";
+import { VERSION } from "../version.ts";
 
-/** `backup`, `backup verify` and `restore`. */
-export function addBackupCommands(program: Command, { terminal, done }: CommandContext): void {
-  const actions = () => import("./backup-actions.ts");
-  const backup = program
-    .command("backup")
-    .description("back up etcd and PostgreSQL of a cluster while it runs")
-    .option("-o, --out <dir>", "directory to make; it must not exist")
-    .option(
+const backup = command({
+  inputs: {
+    directory: flag("-o, --out <dir>", "directory to make; it must not exist"),
+    config: flag(
       "-c, --config <file>",
       "the submitter's configuration, which names all of the following",
-    )
-    .option("--etcd <urls>", "etcd endpoints, separated by commas", httpUrls)
-    .option("--postgres <url>", "PostgreSQL, as postgres://user:password@host:port/database")
-    .option("--cluster-id <id>", "the cluster's id")
-    .option("--schema <name>", "its schema in PostgreSQL (default: made of the id)")
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-The directory appears when everything in it was written and read back. It holds what trustees voted and the
-transactions that were signed, but no keys: each trustee's and the submitter's key files, and the trustees' vote
-journals, are backed up where they are.
-It needs pg_dump, at least as new as the server, on PATH or in the directory QUORATE_PG_BIN.
+    ),
+    etcd: flag("--etcd <urls>", "etcd endpoints, separated by commas", httpUrls),
+    postgres: flag(
+      "--postgres <url>",
+      "PostgreSQL, as postgres://user:password@host:port/database",
+      checkedPostgresUrl,
+    ),
+    clusterId: flag("--cluster-id <id>", "the cluster's id", parsedBy(parseClusterId)),
+    schema: flag("--schema <name>", "its schema in PostgreSQL (default: made of the id)"),
+  },
+  examples: [
+    'quorate backup --config submitter.json --out "backup-$(date +%F)"',
+    "quorate backup --etcd http://127.0.0.1:2379 --postgres postgres://… --cluster-id main --out my-backup",
+    "quorate backup verify my-backup",
+  ],
+  notes: `The directory appears when everything in it was written and read back. It holds what trustees voted
+and the transactions that were signed, but no keys: each trustee's and the submitter's key files,
+and the trustees' vote journals, are backed up where they are. It needs pg_dump, at least as new as
+the server, on PATH or in the directory QUORATE_PG_BIN.`,
+  run: async ({ directory, config: file, ...given }, out) => {
+    const loaded =
+      file === undefined ? null : loadSettings({ schema: submitterSchema, file, env: process.env });
+    if (loaded?.ok === false) throw usageError(describeProblems(loaded.error));
+    const settings = loaded?.value;
+    const clusterId = given.clusterId ?? settings?.clusterId;
+    const etcdHosts = given.etcd ?? settings?.etcd.hosts;
+    const postgresUrl = given.postgres ?? settings?.postgres.url;
+    if (!directory || !clusterId || !etcdHosts || !postgresUrl)
+      throw usageErrors([
+        ...(directory ? [] : ["--out is missing: the directory to make"]),
+        ...(clusterId ? [] : ["--config or --cluster-id is missing"]),
+        ...(etcdHosts ? [] : ["--config or --etcd is missing"]),
+        ...(postgresUrl ? [] : ["--config or --postgres is missing"]),
+      ]);
+    let recorded = true;
+    const parameters = {
+      clusterId,
+      etcdHosts,
+      etcdSecurity: securityOf(settings?.etcd ?? accessOfEnvironment("etcd")),
+      postgresUrl,
+      postgresSecurity: securityOf(settings?.postgres ?? accessOfEnvironment("postgres")),
+      schema: given.schema ?? settings?.postgres.schema ?? schemaOf(clusterId),
+      env: await postgresClientEnvironment(),
+      directory,
+      tool: VERSION,
+      onProgress: out.note,
+      // The backup is good all the same, so the command succeeds. The operator has to know why the alert rings.
+      onUnrecorded: (error: unknown) => {
+        recorded = false;
+        out.warn(
+          `the backup is whole, but PostgreSQL did not keep that it was made, and LastBackupTooOld goes by that: ${messageOf(error)} (the role needs INSERT on backup_made)`,
+        );
+      },
+    };
+    const manifest = await untilInterrupted((signal) =>
+      makeBackup({ ...parameters, signal }, toolDependencies()),
+    );
+    out.answer(
+      { directory: resolve(directory), recorded, manifest },
+      renderManifest(directory, manifest),
+    );
+  },
+});
 
-Examples:
-  quorate backup --config submitter.json --out "backup-$(date +%F)"
-  quorate backup --etcd http://127.0.0.1:2379 --postgres postgres://… --cluster-id main --out my-backup
-  quorate backup verify my-backup`,
-    )
-    .action(
-      done(async (options: BackupOptions) => (await actions()).backupAction(options, terminal)),
+const verify = command({
+  about: "read a backup to its end and say all that is wrong with it",
+  inputs: { directory: argument("<dir>", "the backup") },
+  examples: ["quorate backup verify my-backup --json | jq .problems"],
+  run: async ({ directory }, out) => {
+    const { manifest, problems } = await untilInterrupted((signal) =>
+      verifyBackup(resolve(directory), { signal }),
     );
-  backup
-    .command("verify")
-    .description("read a backup to its end and say all that is wrong with it")
-    .argument("<dir>", "the backup")
-    .option("--json", "print one JSON document")
-    .addHelpText("after", "\nExample:\n  quorate backup verify my-backup --json | jq .problems")
-    .action(
-      done(async (directory: string, _options: unknown, command: Command) =>
-        // The parent has a --json too, and takes it.
-        (await actions()).verifyAction(directory, command.optsWithGlobals(), terminal),
-      ),
+    const ok = problems.length === 0;
+    out.answer(
+      { ok, problems, manifest },
+      ok && manifest ? renderManifest(directory, manifest) : null,
     );
-  program
-    .command("restore")
-    .description("restore PostgreSQL, etcd or both from a backup")
-    .requiredOption("-f, --from <dir>", "the backup")
-    .option("--postgres <url>", "restore PostgreSQL here")
-    .option("--schema <name>", "into this schema (default: that of the backup's cluster)")
-    .option("--replace", "put a schema that is there aside under another name, and keep it")
-    .option("--cluster-id <id>", "refuse a backup of any other cluster")
-    .option("--etcd-data-dir <dir>", "make a member's data directory here; it must not exist")
-    .option("--etcd-name <name>", "the member's name", "default")
-    .option(
+    for (const problem of problems) out.note(out.style.bad(problem));
+    out.note(ok ? out.style.good("the backup is good") : "the backup is NOT good");
+    return exitCodeIf(ok);
+  },
+});
+
+const restore = command({
+  inputs: {
+    directory: required("-f, --from <dir>", "the backup", (path) => resolve(path)),
+    url: flag("--postgres <url>", "restore PostgreSQL here", checkedPostgresUrl),
+    schema: flag("--schema <name>", "into this schema (default: that of the backup's cluster)"),
+    replace: toggle(
+      "--replace",
+      "put a schema that is there aside under another name, and keep it",
+    ),
+    clusterId: flag(
+      "--cluster-id <id>",
+      "refuse a backup of any other cluster",
+      parsedBy(parseClusterId),
+    ),
+    dataDir: flag(
+      "--etcd-data-dir <dir>",
+      "make a member's data directory here; it must not exist",
+    ),
+    name: flagOr("default", "--etcd-name <name>", "the member's name"),
+    peerUrl: flagOr(
+      "http://localhost:2380",
       "--etcd-peer-url <url>",
       "where other members reach it",
       httpUrl,
-      "http://localhost:2380",
-    )
-    .option("--etcd-members <list>", "all members of the new cluster: name=peer-url,…", members)
-    .option(
+    ),
+    members: flag(
+      "--etcd-members <list>",
+      "all members of the new cluster: name=peer-url,…",
+      membersFrom,
+    ),
+    token: flag(
       "--etcd-token <token>",
       "the new cluster's token, the same for all its members (default: a fresh one)",
-    )
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Stop all nodes and submitters first. The backup is checked before anything is changed. What is on the chain and not
-in the backup is found again when the submitter starts: until then nothing is sent. docs/OPERATIONS.md#restore has the steps.
-PostgreSQL needs pg_restore and psql, on PATH or in QUORATE_PG_BIN. A forged dump runs as SQL: restore only files that you kept safe.
-PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.
+    ),
+  },
+  examples: [
+    "quorate restore --from my-backup --postgres postgres://… --replace",
+    "quorate restore --from my-backup --etcd-data-dir /var/lib/etcd/default",
+    "quorate restore --from my-backup --etcd-data-dir /var/lib/etcd/e1 --etcd-name e1 \\",
+    "  --etcd-members e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380",
+  ],
+  notes: `Stop all nodes and submitters first. The backup is checked before anything is changed. What is on
+the chain and not in the backup is found again when the submitter starts: until then nothing is sent.
+docs/OPERATIONS.md#restore has the steps. PostgreSQL needs pg_restore and psql, on PATH or in
+QUORATE_PG_BIN. A forged dump runs as SQL: restore only files that you kept safe.
+PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.`,
+  run: ({ directory, url, schema, replace = false, clusterId, dataDir, ...own }, out) =>
+    untilInterrupted(async (signal) => {
+      if (url === undefined && dataDir === undefined)
+        throw usageError("say what to restore: --postgres <url>, --etcd-data-dir <dir>, or both");
+      const manifest = await goodBackup(directory, clusterId, { signal });
+      out.note(`the backup of ${manifest.clusterId} from ${manifest.createdAt} is good`);
+      const { name, peerUrl, members = [{ name, peerUrl }] } = own;
+      const member = members.find((each) => each.name === name);
+      let etcd = null;
+      if (dataDir !== undefined) {
+        if (member === undefined) throw usageError(`--etcd-members does not name ${name}`);
+        const plan = { token: own.token ?? freshToken(manifest.clusterId), members };
+        etcd = await restoreEtcd({ directory, plan, member, dataDir, signal }, manifest, out);
+      }
+      if (url === undefined)
+        return out.answer({ clusterId: manifest.clusterId, postgres: null, etcd }, null);
+      const security = securityOf(accessOfEnvironment("postgres"));
+      const env = await postgresClientEnvironment();
+      const postgres = await restorePostgres(
+        { directory, url, security, env, schema, clusterId, replace, signal },
+        toolDependencies(),
+      );
+      const lines = [
+        `PostgreSQL: ${postgres.rows} rows restored into ${postgres.schema}`,
+        ...(postgres.keptAs === null ? [] : [`what was there is kept as ${postgres.keptAs}`]),
+        "Start the submitter: it finds in the contract what was sent since the backup.",
+      ];
+      out.answer({ clusterId: manifest.clusterId, postgres, etcd }, lines.join("\n"));
+    }),
+});
 
-Examples:
-  quorate restore --from my-backup --postgres postgres://… --replace
-  quorate restore --from my-backup --etcd-data-dir /var/lib/etcd/default
-  quorate restore --from my-backup --etcd-data-dir /var/lib/etcd/e1 --etcd-name e1 \\
-    --etcd-members e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380`,
-    )
-    .action(
-      done(async (options: RestoreOptions) => (await actions()).restoreAction(options, terminal)),
-    );
+export const COMMANDS = { backup: group({ verify }, backup), restore };
+
+/** Makes this member's data directory, if this machine has a tool for it, and names the commands for the other members. */
+async function restoreEtcd(
+  request: Omit<Parameters<typeof restoreEtcdMember>[0], "tool">,
+  manifest: Manifest,
+  out: Output,
+) {
+  const { directory, plan, member, dataDir } = request;
+  const { token, members } = plan;
+  const tool =
+    process.env["QUORATE_ETCDCTL"] ?? (await locateEtcd().catch(() => null))?.etcdctl ?? null;
+  if (tool !== null) await restoreEtcdMember({ ...request, tool });
+  const left = members.filter((each) => tool === null || each !== member);
+  const commands = left.map((each) =>
+    etcdRestoreCommand(basename(tool ?? "etcdctl"), plan, each, {
+      snapshot: join(directory, manifest.etcd.file),
+      dataDir: each === member ? dataDir : `${dataDir}-${each.name}`,
+    }),
+  );
+  if (tool === null)
+    out.note("neither etcdctl nor etcdutl is on this machine; run this where it is:");
+  else out.note(`etcd: ${dataDir} was made for ${member.name}`);
+  if (tool !== null && commands.length > 0)
+    out.note("run this for the other members, each with the snapshot on its own machine:");
+  for (const line of commands) out.note(`  ${line}`);
+  const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+  out.note(
+    `start each with --initial-cluster-state new --initial-cluster-token ${token} --initial-cluster ${cluster}`,
+  );
+  return { token, restored: tool === null ? null : member.name, commands };
+}
+
+/** Runs a task that Ctrl-C ends in good order: a backup leaves nothing, a restore is rolled back. */
+async function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  const stop = new AbortController();
+  const abort = (): void => stop.abort(new CliError("interrupted, nothing was changed"));
+  return await handlingSignals(abort, () => task(stop.signal)).catch((cause: unknown) => {
+    if (!(cause instanceof BackupError) || cause.problems.length === 0) throw cause;
+    throw new CliError([`${cause.message}:`, ...cause.problems].join("\n  "), { cause });
+  });
+}
+
+/** Certificates and user of a server that a flag names: by a process's variables, such as QUORATE_ETCD_CA_FILE. */
+function accessOfEnvironment(server: "etcd" | "postgres") {
+  const names = ["caFile", "certFile", "keyFile", "userName", "passwordFile"];
+  return Object.fromEntries(
+    names.map((name) => [name, process.env[envNameOf(`${server}.${name}`)] || undefined]),
+  );
+}
+
+function renderManifest(
+  directory: string,
+  { etcd, postgres, clusterId, createdAt }: Manifest,
+): string {
+  const rows = postgres.tables.reduce((sum, each) => sum + each.rows, 0);
+  return fields([
+    ["backup", directory],
+    ["cluster", clusterId],
+    ["taken", createdAt],
+    ["etcd", `revision ${etcd.revisionAtLeast} or later of cluster ${etcd.lineage}`],
+    [
+      "PostgreSQL",
+      `${rows} rows in ${postgres.tables.length} tables, by pg_dump ${postgres.pgDumpMajor}`,
+    ],
+    ["projected", `to revision ${postgres.projectorPosition ?? "none"}`],
+    ...postgres.senders.map(
+      ({ chainId, address, nextNonce, epoch }) =>
+        [
+          "sender",
+          `${address} on chain ${chainId}: next nonce ${nextNonce}, epoch ${epoch}`,
+        ] as const,
+    ),
+    ["size", `${postgres.bytes + etcd.bytes} bytes`],
+  ]);
+}
+
+function checkedPostgresUrl(url: string): string {
+  const parsed = parsePostgresUrl(url);
+  if (!parsed.ok) throw usageError(`--postgres ${parsed.error}`);
+  return url;
 }
 
 /** For commander: `name=url` pairs separated by commas. */
-function members(text: string): readonly { readonly name: string; readonly peerUrl: string }[] {
+function membersFrom(text: string): readonly EtcdMemberAddress[] {
   return text.split(",").map((pair) => {
     const at = pair.indexOf("=");
     const name = pair.slice(0, Math.max(at, 0)).trim();

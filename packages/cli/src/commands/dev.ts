@@ -1,98 +1,230 @@
-import type { Command } from "commander";
-import { Option } from "commander";
-import type { CommandContext } from "../context.ts";
-import type { DevAttackOptions } from "../dev/attack.ts";
-import type { DevTarget } from "../dev/down.ts";
-import type { DevUpOptions } from "../dev/up.ts";
-import { anyNumber, DEV_DIRECTORY_DEFAULT, etcdMembers } from "../options.ts";
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { hostOf, thresholdProblems } from "@quorate/core";
+import { askRpc, isEtcdHealthy } from "@quorate/devkit";
+import { InvalidArgumentError, Option } from "commander";
+import { argument, command, flag, flagOr, group, option, toggle } from "../command.ts";
+import { COMMAND } from "../command-name.ts";
+import { startDetached } from "../dev/detach.ts";
+import { endsWithin, isAlive, signalProcess } from "../dev/process-ref.ts";
+import { type DevComponent, readState, runningState } from "../dev/state.ts";
+import { renderSummary } from "../dev/summary.ts";
+import { canDial } from "../doctor/network.ts";
+import { CliError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
+import { anyNumber, DEV_DIRECTORY_DEFAULT } from "../options.ts";
+import { table } from "../render/table.ts";
+import { runAttached } from "./app.ts";
+import { askHealth } from "./healthcheck.ts";
 
-/** `dev up`, `down`, `status`, `approve` and `attack`: a whole cluster on this machine. */
-export function addDevCommands(program: Command, { terminal, done }: CommandContext): void {
-  const dev = program.command("dev").description("run a whole cluster on this machine");
-  dev
-    .command("up")
-    .description(
-      "start etcd, PostgreSQL, Anvil, the trustees' nodes and the submitter; Ctrl-C stops all",
-    )
-    .option("--trustees <n>", "number of trustees", anyNumber, 5)
-    .option("--threshold <t>", "identical votes that decide", anyNumber, 4)
-    .option("--etcd <members>", "etcd members, 1 or 3", etcdMembers, 1)
-    .option("--detach", "return once all is ready; `quorate dev down` stops it")
-    .option(
+const ETCD = flagOr(1, "--etcd <members>", "etcd members, 1 or 3", (text): 1 | 3 => {
+  if (text === "1" || text === "3") return text === "1" ? 1 : 3;
+  throw new InvalidArgumentError("It must be 1 or 3.");
+});
+const DIR = flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "the directory given to `dev up`");
+/** A little more than the supervisor gives itself. */
+const STOP_TIMEOUT_MS = 35_000;
+const KILL_TIMEOUT_MS = 5_000;
+const PROBE_TIMEOUT_MS = 3_000;
+const KIT = "test/scenarios/main.ts";
+
+const up = command({
+  about: "start etcd, PostgreSQL, Anvil, the trustees' nodes and the submitter; Ctrl-C stops all",
+  inputs: {
+    trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
+    threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
+    etcd: ETCD,
+    detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
+    dir: flagOr(
+      DEV_DIRECTORY_DEFAULT,
       "--dir <dir>",
       "where data, keys and logs go; begins anew each time",
-      DEV_DIRECTORY_DEFAULT,
-    )
-    .option("--json", "print one JSON document once all is ready")
-    .addOption(new Option("--supervised", "is the process behind --detach").hideHelp())
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate dev up
-  quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach
-  quorate vote tx-1 42 --node http://127.0.0.1:7702`,
-    )
-    .action(
-      done(async (options: DevUpOptions) =>
-        (await import("../dev/up.ts")).devUp(options, terminal),
-      ),
+    ),
+    supervised: option<true | undefined>(
+      new Option("--supervised", "is the process behind --detach").hideHelp(),
+    ),
+  },
+  json: "print one JSON document once all is ready",
+  examples: [
+    "quorate dev up",
+    "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
+    "quorate vote tx-1 42 --node http://127.0.0.1:7702",
+  ],
+  run: async ({ detach, dir, supervised, ...size }, out) => {
+    const problems = thresholdProblems(size.trustees, size.threshold);
+    if (problems.length > 0) throw usageErrors(problems);
+    const options = { ...size, directory: resolve(dir) };
+    const stopIt = `stop it with: ${COMMAND} dev down --dir ${dir}`;
+    const running = await runningState(options.directory);
+    if (running !== null)
+      throw new CliError(
+        `a cluster runs in ${options.directory} already (${running.phase}, supervisor ${running.supervisor.pid}); ${stopIt}`,
+      );
+    if (detach) {
+      const summary = await startDetached(options, out);
+      out.answer(summary, renderSummary(summary, out.dataStyle));
+      return out.note(out.style.dim(`\n${stopIt}`));
+    }
+    const { supervise } = await import("../dev/supervise.ts");
+    await supervise(options, out, (summary) => {
+      out.answer(summary, renderSummary(summary, out.dataStyle));
+      if (!supervised) out.note(out.style.dim("\nrunning; Ctrl-C stops everything"));
+    });
+  },
+});
+
+/** Only processes that are still the ones of the state file are signalled: a number may belong to another by now. */
+const down = command({
+  about: "stop what `dev up` started",
+  inputs: { dir: DIR },
+  examples: ["quorate dev down"],
+  run: async ({ dir }, out) => {
+    const directory = resolve(dir);
+    const { supervisor, components = [] } = (await readState(directory)) ?? {};
+    const stopped = supervisor !== undefined && (await signalProcess(supervisor, "SIGTERM"));
+    if (stopped) out.note("stopping submitter, nodes, Anvil, PostgreSQL and etcd…");
+    if (stopped && !(await endsWithin(supervisor, STOP_TIMEOUT_MS))) {
+      await signalProcess(supervisor, "SIGKILL");
+      if (!(await endsWithin(supervisor, KILL_TIMEOUT_MS)))
+        throw new CliError(`the supervisor (process ${supervisor.pid}) can't be ended`);
+    }
+    const killed: string[] = [];
+    for (const component of components) {
+      // Its supervisor was killed, or gave up on it.
+      if (!(await signalProcess(component.process, "SIGKILL"))) continue;
+      killed.push(component.name);
+      await endsWithin(component.process, KILL_TIMEOUT_MS);
+    }
+    const otherwise =
+      killed.length > 0
+        ? `killed what a lost supervisor left behind: ${killed.join(", ")}`
+        : `no cluster runs in ${directory}`;
+    out.answer(
+      { directory, stopped, killed },
+      stopped ? `stopped the cluster in ${directory}` : otherwise,
     );
-  dev
-    .command("down")
-    .description("stop what `dev up` started")
-    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
-    .option("--json", "print one JSON document")
-    .addHelpText("after", "\nExample:\n  quorate dev down")
-    .action(
-      done(async (options: DevTarget) =>
-        (await import("../dev/down.ts")).devDown(options, terminal),
-      ),
+  },
+});
+
+const status = command({
+  about: "show the health of each part; exit code 1 when one is not well",
+  inputs: { dir: DIR },
+  examples: ["quorate dev status --json | jq .ok"],
+  run: async ({ dir }, out) => {
+    const directory = resolve(dir);
+    const state = await runningState(directory);
+    if (state === null) throw noCluster(directory);
+    const { phase, supervisor } = state;
+    const components = await Promise.all(
+      state.components.map(async (component) => {
+        const { name, kind, url } = component;
+        return { name, kind, url, pid: component.process.pid, ...(await healthOfPart(component)) };
+      }),
     );
-  dev
-    .command("status")
-    .description("show the health of each part; exit code 1 when one is not well")
-    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
-    .option("--json", "print one JSON document")
-    .addHelpText("after", "\nExample:\n  quorate dev status --json | jq .ok")
-    .action(
-      done(async (options: DevTarget) =>
-        (await import("../dev/status.ts")).devStatus(options, terminal),
-      ),
+    const ok = phase === "ready" && components.every((component) => component.ok);
+    const { good, bad, dim } = out.dataStyle;
+    const rows = components.map((part) => [
+      part.name,
+      part.ok ? good("ok") : bad("not ok"),
+      String(part.pid),
+      part.kind === "postgres" ? hostOf(part.url) : part.url,
+      part.detail,
+    ]);
+    out.answer(
+      { ok, phase, directory, supervisorPid: supervisor.pid, components },
+      `${directory}: ${phase}\n${table(["PART", "", "PID", "URL", "DETAIL"], rows, dim)}`,
     );
-  dev
-    .command("approve")
-    .description("approve a proposal to the trustees with all keys of the local cluster")
-    .argument("<hash>", "the whole hash of the proposal")
-    .option("--dir <dir>", "the directory given to `dev up`", DEV_DIRECTORY_DEFAULT)
-    .option("--json", "print one JSON document")
-    .addHelpText("after", "\nExample:\n  quorate dev approve 0x5d3c…")
-    .action(
-      done(async (hash: string, options: DevTarget) =>
-        (await import("../dev/approve.ts")).devApprove(hash, options, terminal),
-      ),
-    );
-  dev
-    .command("attack")
-    .description(
-      "rehearse attacks on a cluster that is started for it, and check how it takes each",
-    )
-    .argument("[names...]", "attacks to run")
-    .option("--list", "say which attacks there are")
-    .option("--all", "run every attack: several minutes")
-    .option("--short", "run those of the short run: about a minute")
-    .option("--dir <dir>", "keep keys, data and logs in a new folder there")
-    .option("--json", "print one JSON document; progress goes to stderr")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate dev attack --list
-  quorate dev attack split-equivocation --dir rehearsal`,
-    )
-    .action(
-      done(async (names: readonly string[], options: DevAttackOptions) =>
-        (await import("../dev/attack.ts")).devAttack(names, options),
-      ),
-    );
+    return exitCodeIf(ok);
+  },
+});
+
+const approve = command({
+  about: "approve a proposal to the trustees with all keys of the local cluster",
+  inputs: { hash: argument("<hash>", "the whole hash of the proposal"), dir: DIR },
+  examples: ["quorate dev approve 0x5d3c…"],
+  run: async ({ hash, dir }, out) => {
+    const summary = (await runningState(resolve(dir)))?.summary;
+    if (!summary) throw noCluster(resolve(dir));
+    const { withCluster } = await import("../cluster-access.ts");
+    const approval = await import("./trustee/approval.ts");
+    const home = join(summary.directory, "cluster");
+    const config = join(home, summary.nodes[0]?.nodeId ?? "", "node.json");
+    await withCluster(config, out, async (cluster) => {
+      for (const { nodeId } of cluster.config.set.trustees) {
+        const trustee = { ...cluster, evmKeyFile: join(home, nodeId, "evm.key") };
+        const proposal = await approval.findProposal(hash, cluster);
+        const signed = await approval.signProposal(proposal, {}, out, trustee);
+        if (signed.block === null) continue;
+        approval.showProposal(signed.charter, out, trustee);
+        return approval.reportSigned(signed, {}, out, trustee);
+      }
+      throw new CliError(`the keys in ${resolve(dir)} are too few for charter ${hash}`);
+    });
+  },
+});
+
+const attack = command({
+  about: "rehearse attacks on a cluster that is started for it, and check how it takes each",
+  inputs: {
+    names: argument<readonly string[]>("[names...]", "attacks to run"),
+    list: toggle("--list", "say which attacks there are"),
+    all: toggle("--all", "run every attack: several minutes"),
+    short: toggle("--short", "run those of the short run: about a minute"),
+    dir: flag("--dir <dir>", "keep keys, data and logs in a new folder there"),
+  },
+  json: "print one JSON document; progress goes to stderr",
+  examples: ["quorate dev attack --list", "quorate dev attack split-equivocation --dir rehearsal"],
+  run: async ({ names, list, all, short, dir }, out) => {
+    if (names.length === 0 && !list && !all && !short)
+      throw usageError("name an attack, or give --all, --short or --list");
+    // The kit is run as it lies in the checkout and is never built.
+    const kit = join(import.meta.dirname, "../../../..", KIT);
+    if (!existsSync(kit))
+      throw new CliError(
+        `the attack kit (${KIT}) is not here: it comes with the project's checkout and is in no installed package`,
+      );
+    const flags = [
+      list && "--list",
+      short && "--short",
+      out.json && "--json",
+      dir && `--dir=${dir}`,
+    ];
+    const words = ["--group", "attacks", ...flags.flatMap((word) => word || []), "--", ...names];
+    return await runAttached(["--conditions=@quorate/source", kit, ...words]);
+  },
+});
+
+const demo = command({
+  inputs: {
+    etcd: ETCD,
+    only: flag("--only <names>", "scenarios to run, separated by commas"),
+    keep: toggle("--keep", "keep the directory with keys, configurations, data and logs"),
+  },
+  json: "print one JSON document on stdout; the story goes to stderr",
+  examples: [
+    "quorate demo",
+    "quorate demo --only consensus,double-vote",
+    "quorate demo --json 2>/dev/null | jq '.scenarios[] | [.name, .status]'",
+  ],
+  notes: `Scenarios (t = 4 of 5): consensus, minority-late, minority-first, double-vote, bad-signature,
+silent, split. Exit code 0 only if each ended as it must.`,
+  run: async (options, out) =>
+    (await import("../demo/run-demo.ts")).runDemo({ ...options, json: out.json }, out),
+});
+
+export const COMMANDS = { dev: group({ up, down, status, approve, attack }), demo };
+
+const noCluster = (directory: string) =>
+  new CliError(`no cluster runs in ${directory}; start one with: ${COMMAND} dev up`);
+
+async function healthOfPart({ kind, url, process: ref, logFile }: DevComponent) {
+  if (!(await isAlive(ref))) return { ok: false, detail: `its process is gone; see ${logFile}` };
+  if (kind === "node" || kind === "submitter") return await askHealth(url, "/ready");
+  const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
+  const { hostname: host, port } = new URL(url);
+  const ok = await {
+    etcd: () => isEtcdHealthy(url, signal),
+    anvil: async () => (await askRpc(url, "eth_blockNumber", [], signal))?.result !== undefined,
+    postgres: () => canDial({ host, port: Number(port) }),
+  }[kind]();
+  return { ok, detail: ok ? "answers" : "does not answer, or is not healthy" };
 }

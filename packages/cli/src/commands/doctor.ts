@@ -1,34 +1,42 @@
-import type { Command } from "commander";
-import type { CommandContext } from "../context.ts";
-import type { DoctorOptions } from "./doctor-action.ts";
+import { systemClock } from "@quorate/telemetry";
+import { command, flag, repeated } from "../command.ts";
+import type { DoctorCheck } from "../doctor/check.ts";
+import { diagnose } from "../doctor/diagnose.ts";
+import { exitCodeIf, usageError } from "../failure.ts";
+import { table } from "../render/table.ts";
 
-/** `doctor`, for whatever the configuration is of. */
-export function addDoctorCommand(program: Command, { terminal, done }: CommandContext): void {
-  program
-    .command("doctor")
-    .description("check all that a node or a submitter needs, from its configuration")
-    .option("-c, --config <file>", "the configuration of a node or a submitter [QUORATE_CONFIG]")
-    .option("--set <path=value>", "any setting by its path; repeatable", collect, [])
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate doctor --config my-cluster/trustee-1/node.json
-  quorate doctor --config my-cluster/submitter/submitter.json
-  quorate doctor --config node.json --json | jq '.checks[] | select(.level != "ok")'
-
-Run it as the user, and on the machine, that the process runs as and on. It changes nothing and
+const doctor = command({
+  inputs: {
+    config: flag(
+      "-c, --config <file>",
+      "the configuration of a node or a submitter [QUORATE_CONFIG]",
+    ),
+    set: repeated("--set <path=value>", "any setting by its path; repeatable"),
+  },
+  examples: [
+    "quorate doctor --config my-cluster/trustee-1/node.json",
+    "quorate doctor --config my-cluster/submitter/submitter.json",
+    `quorate doctor --config node.json --json | jq '.checks[] | select(.level != "ok")'`,
+  ],
+  notes: `Run it as the user, and on the machine, that the process runs as and on. It changes nothing and
 sends nothing. Exit code 1 when a check failed; a warning alone is 0.`,
-    )
-    .action(
-      done(async (options: DoctorOptions) => {
-        const { doctorAction } = await import("./doctor-action.ts");
-        return doctorAction(options, terminal);
-      }),
-    );
-}
+  run: async ({ config, set }, out) => {
+    const file = config || (process.env["QUORATE_CONFIG"] ?? null);
+    if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)
+      throw usageError("give the configuration to check: --config FILE");
+    const checks = await diagnose({ file, set, env: process.env }, systemClock());
+    const count = (level: DoctorCheck["level"]) => checks.filter((c) => c.level === level).length;
+    const ok = count("fail") === 0;
+    const { good, warn, bad, dim } = out.dataStyle;
+    const rows = checks.flatMap(({ name, level, detail, advice }) => [
+      [name, { ok: good, warn, fail: bad }[level](level), detail],
+      ...(advice === null ? [] : [["", "", dim(`→ ${advice}`)]]),
+    ]);
+    const sum = `${count("ok")} ok, ${count("warn")} to look at, ${count("fail")} failed`;
+    const text = `${table(["CHECK", "", "DETAIL"], rows, dim)}\n\n${(ok ? good : bad)(sum)}`;
+    out.answer({ ok, checks }, text);
+    return exitCodeIf(ok);
+  },
+});
 
-function collect(value: string, before: readonly string[]): readonly string[] {
-  return [...before, value];
-}
+export const COMMANDS = { doctor };

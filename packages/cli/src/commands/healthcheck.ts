@@ -1,92 +1,54 @@
-import { readFile } from "node:fs/promises";
-import type { Command } from "commander";
-import type { CommandContext } from "../context.ts";
-import { EXIT } from "../failure.ts";
-import { httpUrl, nodeUrlFrom } from "../options.ts";
-import { jsonDocument } from "../terminal.ts";
-
-interface HealthOptions {
-  readonly url?: string;
-  readonly ready?: true;
-  readonly json?: true;
-}
+import { command, flag, toggle } from "../command.ts";
+import { exitCodeIf } from "../failure.ts";
+import { peekConfig } from "../find-tokens.ts";
+import { apiUrlFrom, type Env, httpUrl } from "../options.ts";
 
 const TIMEOUT_MS = 5_000;
 
-/** `healthcheck`: one question, answered by the exit code. For containers, which have no curl. [spec §12.3] */
-export function addHealthcheckCommand(program: Command, { terminal, done }: CommandContext): void {
-  program
-    .command("healthcheck")
-    .description("ask a node or a submitter whether it serves; exit code 0 or 1")
-    .option(
+/** One question, answered by the exit code. For containers, which have no curl. [spec §12.3] */
+const healthcheck = command({
+  inputs: {
+    url: flag(
       "--url <url>",
       "its API; else the one of QUORATE_CONFIG's file on this machine",
       httpUrl,
-    )
-    .option("--ready", "ask whether work may be sent to it, and say why not")
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate healthcheck
-  quorate healthcheck --url http://127.0.0.1:7701 --ready
+    ),
+    ready: toggle("--ready", "ask whether work may be sent to it, and say why not"),
+  },
+  examples: ["quorate healthcheck", "quorate healthcheck --url http://127.0.0.1:7701 --ready"],
+  notes: `In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and
+is not ready; to start it again would not help it, so a container's check asks without --ready.`,
+  run: async ({ url, ready }, out) => {
+    const base = (url ?? configuredUrl(process.env)).replace(/\/+$/, "");
+    const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health");
+    out.answer({ ok, url: base, detail }, ok ? `ok: ${detail}` : null);
+    if (!ok && !out.json) out.note(`${out.style.bad("not ok:")} ${detail}`);
+    return exitCodeIf(ok);
+  },
+});
 
-In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and is not
-ready; to start it again would not help it, so a container's check asks without --ready.`,
-    )
-    .action(
-      done(async ({ url, ready, json }: HealthOptions) => {
-        const base = (url ?? (await configuredUrl(process.env))).replace(/\/+$/, "");
-        const { ok, detail } = await ask(base, ready === true ? "/ready" : "/health");
-        if (json === true) terminal.data(jsonDocument({ ok, url: base, detail }));
-        else if (ok) terminal.data(`ok: ${detail}`);
-        else terminal.note(`${terminal.style.bad("not ok:")} ${detail}`);
-        return ok ? EXIT.ok : EXIT.failed;
-      }),
-    );
-}
+export const COMMANDS = { healthcheck };
 
-async function ask(
-  base: string,
-  path: "/health" | "/ready",
-): Promise<{ readonly ok: boolean; readonly detail: string }> {
+/** Never rejects. */
+export async function askHealth(base: string, path: "/health" | "/ready") {
   try {
     const response = await fetch(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const body: unknown = await response.json();
-    const field = (name: string): unknown =>
-      typeof body === "object" && body !== null ? Reflect.get(body, name) : undefined;
-    const reasons = field("reasons");
+    const { status, ready, reasons }: Record<string, unknown> = Object(await response.json());
     // Something else that has the port may well answer 200 to anything.
-    const isOurs = path === "/health" ? field("status") === "ok" : field("ready") !== undefined;
+    const isOurs = path === "/health" ? status === "ok" : ready !== undefined;
     if (!isOurs) return { ok: false, detail: `what answers at ${base} is not Quorate` };
     if (response.ok) return { ok: true, detail: path === "/health" ? "it serves" : "it is ready" };
     const why = Array.isArray(reasons) ? reasons.map(String).join("; ") : `HTTP ${response.status}`;
     return { ok: false, detail: why };
   } catch (error) {
     const late = error instanceof Error && error.name === "TimeoutError";
-    return {
-      ok: false,
-      detail: late ? `${base} does not answer in time` : `nothing answers at ${base}`,
-    };
+    const detail = late ? `${base} does not answer in time` : `nothing answers at ${base}`;
+    return { ok: false, detail };
   }
 }
 
 /** Where the process of this container listens: its environment wins over its file, as for the process itself. */
-async function configuredUrl(env: Readonly<Record<string, string | undefined>>): Promise<string> {
-  const file = env["QUORATE_CONFIG"];
-  let fromFile: unknown;
-  if (file !== undefined)
-    try {
-      const tree: unknown = JSON.parse(await readFile(file, "utf8"));
-      const api: unknown =
-        typeof tree === "object" && tree !== null ? Reflect.get(tree, "api") : {};
-      fromFile = typeof api === "object" && api !== null ? Reflect.get(api, "port") : undefined;
-    } catch {
-      // The process itself says what is wrong with it.
-    }
-  const port = env["QUORATE_API_PORT"] ?? fromFile;
-  return typeof port === "number" || typeof port === "string"
-    ? `http://127.0.0.1:${port}`
-    : nodeUrlFrom(undefined, env);
+function configuredUrl(env: Env): string {
+  const port = env["QUORATE_API_PORT"] ?? peekConfig(env["QUORATE_CONFIG"] ?? "")?.api?.port;
+  return port === undefined ? apiUrlFrom("node", undefined, env) : `http://127.0.0.1:${port}`;
 }

@@ -1,73 +1,94 @@
-import { parseTxId } from "@quorate/core";
-import type { Command } from "commander";
-import type { CommandContext } from "../context.ts";
-import { CliError, EXIT, usageError } from "../failure.ts";
-import { httpUrl } from "../options.ts";
+import { parseTxId, REFUSAL_REASONS } from "@quorate/core";
+import { nodeClientFrom } from "../clients.ts";
+import { choice, command, flag, flagOr } from "../command.ts";
+import { CliError } from "../failure.ts";
+import { NODE, parsedBy, TX, wholeNumber } from "../options.ts";
+import { renderReceipts } from "../render/receipts.ts";
 import { renderStatus } from "../render/status.ts";
-import { renderTransaction } from "../render/transaction.ts";
+import { table } from "../render/table.ts";
+import { paintGrade, renderTransaction } from "../render/transaction.ts";
 import { healthFromNode } from "../submitter-health.ts";
-import { jsonDocument } from "../terminal.ts";
 
-interface QueryOptions {
-  readonly node?: string;
-  readonly json?: true;
-}
+// What a node knows.
 
-/** `tx` and `status`: what a node knows. */
-export function addQueryCommands(program: Command, { terminal, done }: CommandContext): void {
-  program
-    .command("tx")
-    .description("show a transaction: status, votes, violations, place on the chain")
-    .argument("<tx>", "transaction id")
-    .option("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl)
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate tx tx-1
-  quorate tx tx-1 --json | jq -r .status`,
-    )
-    .action(
-      done(async (tx: string, options: QueryOptions) => {
-        const txId = parseTxId(tx);
-        if (!txId.ok) throw usageError(txId.error.message);
-        const { nodeClientFrom } = await import("../clients.ts");
-        const client = nodeClientFrom(options.node, process.env);
-        const found = await client.transaction(txId.value);
-        if (found === null) throw new CliError(`nobody has voted on ${txId.value} (${client.url})`);
-        if (options.json === true) terminal.data(jsonDocument(found));
-        else {
-          // What is final needs no submitter any more.
-          const health = found.final ? null : await healthFromNode(client);
-          terminal.data(renderTransaction(found, terminal.dataStyle, health));
-        }
-        return EXIT.ok;
-      }),
+const tx = command({
+  inputs: { txId: TX, node: NODE },
+  examples: ["quorate tx tx-1", "quorate tx tx-1 --json | jq -r .status"],
+  run: async ({ txId, node }, out) => {
+    const client = nodeClientFrom(node);
+    const found = await client.transaction(txId);
+    if (found === null) throw new CliError(`nobody has voted on ${txId} (${client.url})`);
+    // What is final needs no submitter any more.
+    const health = found.final || out.json ? null : await healthFromNode(client);
+    out.answer(found, renderTransaction(found, out.dataStyle, health));
+  },
+});
+
+const status = command({
+  inputs: { node: NODE },
+  examples: ["quorate status", "quorate status --node http://127.0.0.1:7702 --json | jq .ready"],
+  run: async ({ node }, out) => {
+    const client = nodeClientFrom(node);
+    const found = await client.status();
+    const health = out.json ? null : await healthFromNode(client);
+    out.answer(found, health && renderStatus(found, health, out.dataStyle));
+  },
+});
+
+/** As many as a node tells at once. */
+const receiptCount = wholeNumber(1, 500);
+
+const receipts = command({
+  inputs: {
+    tx: flag("--tx <id>", "only votes on this transaction", parsedBy(parseTxId)),
+    reason: choice("--reason <reason>", "only for this reason", REFUSAL_REASONS),
+    by: flag("--by <node>", "only what this node refused: a node id or a peer id"),
+    limit: flagOr(50, "-l, --limit <count>", "at most so many, the newest first", receiptCount),
+    node: NODE,
+  },
+  json: "print one JSON document, with whole ids, hashes and signatures",
+  examples: [
+    "quorate receipts",
+    "quorate receipts --tx tx-1",
+    "quorate receipts --reason bad_signature --by trustee-2 --limit 10",
+    "quorate receipts --json | jq '[.receipts[].count] | add'",
+  ],
+  notes: `A receipt is a node's signed word that it did not take a message. One may stand for many
+messages of a flood: COUNT says for how many, and only what all of them have in common is shown.
+"via" is who passed on a message whose author is not authenticated.`,
+  run: async ({ node, by, ...filter }, out) => {
+    const client = nodeClientFrom(node);
+    const list = await client.receipts({ ...filter, node: by });
+    out.answer(list, renderReceipts(list.receipts, out.dataStyle));
+    if (list.receipts.length === 0) out.note("no receipts");
+    if (!list.complete) out.note(`there may be more than ${client.url} could look through`);
+  },
+});
+
+const bans = command({
+  inputs: { node: NODE },
+  examples: [
+    "quorate bans",
+    `quorate bans --json | jq -r '.bans[] | select(.grade == "OPINION") | .nodeId'`,
+  ],
+  run: async ({ node }, out) => {
+    const list = await nodeClientFrom(node).bans();
+    const rows = list.bans.map((ban) => [
+      ban.nodeId ?? "-",
+      ban.bannedAt,
+      ban.reason,
+      paintGrade(ban.grade, out.dataStyle),
+      ban.peerId,
+      ban.evidenceId ?? "-",
+    ]);
+    const headings = ["TRUSTEE", "SINCE", "REASON", "GRADE", "PEER", "EVIDENCE"];
+    out.answer(
+      list,
+      rows.length === 0 ? "nobody is banned" : table(headings, rows, out.dataStyle.dim),
     );
-  program
-    .command("status")
-    .description("show a node and its cluster: trustees, bans, readiness")
-    .option("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl)
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate status
-  quorate status --node http://127.0.0.1:7702 --json | jq .ready`,
-    )
-    .action(
-      done(async (options: QueryOptions) => {
-        const { nodeClientFrom } = await import("../clients.ts");
-        const client = nodeClientFrom(options.node, process.env);
-        const status = await client.status();
-        if (options.json === true) terminal.data(jsonDocument(status));
-        else {
-          const health = await healthFromNode(client);
-          terminal.data(renderStatus(status, health, terminal.dataStyle));
-        }
-        return EXIT.ok;
-      }),
-    );
-}
+    if (!out.json && list.bans.some(({ grade }) => grade === "OPINION"))
+      out.note("The trustees can end a ban for a minority vote: quorate ban lift TRUSTEE");
+  },
+});
+
+export const COMMANDS = { tx, status, receipts, bans };

@@ -1,41 +1,21 @@
-import {
-  chmodSync,
-  cpSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { chmodSync, cpSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { parseTokenList } from "@quorate/telemetry";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { expect, it } from "vitest";
 import { accessTo } from "../clients.ts";
-import { run } from "../program.ts";
-import { recordingTerminal } from "../testing/test-terminal.ts";
+import { quorate, serve, useScratch } from "../testing/fixtures.ts";
 
-let directory: string;
-beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-token-"));
-});
-afterEach(() => {
-  rmSync(directory, { recursive: true });
-});
+const at = useScratch("test");
 
 it("a token is told once, and its file keeps what a server needs and nothing that opens it", async () => {
-  const file = join(directory, "tokens.json");
+  const file = at("tokens.json");
   const tokens: string[] = [];
   for (const [name, role] of [
     ["ada", "operate"],
     ["app", "vote"],
   ] as const) {
-    const terminal = recordingTerminal();
-    const argv = ["token", "create", "--name", name, "--role", role, "--file", file];
-    expect(await run(argv, terminal)).toBe(0);
-    tokens.push(terminal.stdout().trim());
+    const made = await quorate("token", "create", "--name", name, "--role", role, "--file", file);
+    expect(made.code).toBe(0);
+    tokens.push(made.stdout.trim());
   }
   const text = readFileSync(file, "utf8");
   const list = parseTokenList(text);
@@ -46,44 +26,37 @@ it("a token is told once, and its file keeps what a server needs and nothing tha
   for (const token of tokens) expect(text).not.toContain(token);
   expect(statSync(file).mode & 0o777).toBe(0o600);
 
-  const terminal = recordingTerminal();
-  const again = ["token", "create", "--name", "ada", "--role", "read", "--file", file];
-  expect(await run(again, terminal)).toBe(1);
-  expect(terminal.stderr()).toContain("the name ada is there twice; nothing was changed");
+  const again = await quorate("token", "create", "--name", "ada", "--role", "read", "--file", file);
+  expect(again.code).toBe(1);
+  expect(again.stderr).toContain("the name ada is there twice; nothing was changed");
   expect(readFileSync(file, "utf8")).toBe(text);
 });
 
 it("what --token-file names is sent with each request, and refused when others can read it", async () => {
   const seen: (string | undefined)[] = [];
-  const server = createServer((request, response) => {
+  const url = await serve((request, response) => {
     seen.push(request.headers.authorization);
     const ban = { peerId: "", nodeId: null, bannedAt: "", evidenceId: null };
     response.end(JSON.stringify({ bans: [{ ...ban, reason: "MINORITY_VOTE", grade: "OPINION" }] }));
   });
-  await new Promise<void>((done) => server.listen(0, "127.0.0.1", done));
-  const { port } = server.address() as AddressInfo;
-  const file = join(directory, "token");
+
+  const file = at("token");
   writeFileSync(file, "qrt_read_secret\n", { mode: 0o600 });
-  const argv = ["bans", "--node", `http://127.0.0.1:${port}`, "--token-file", file];
-  try {
-    const listed = recordingTerminal();
-    expect(await run(argv, listed)).toBe(0);
-    expect(listed.stderr()).toContain("quorate ban lift");
-    expect(seen).toEqual(["Bearer qrt_read_secret"]);
-    chmodSync(file, 0o644);
-    const terminal = recordingTerminal();
-    expect(await run(argv, terminal)).toBe(1);
-    expect(terminal.stderr()).toContain(`chmod 600 ${file}`);
-    expect(seen).toHaveLength(1);
-  } finally {
-    server.closeAllConnections();
-    server.close();
-  }
+  const bans = () => quorate("bans", "--node", url, "--token-file", file);
+  expect(await bans()).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining("quorate ban lift"),
+  });
+  expect(seen).toEqual(["Bearer qrt_read_secret"]);
+  chmodSync(file, 0o644);
+  expect(await bans()).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining(`chmod 600 ${file}`),
+  });
+  expect(seen).toHaveLength(1);
 });
 
 it("a token that is found goes only to the API that it was made for", async () => {
-  const at = (path: string): string => join(directory, path);
-  const quorate = (...argv: string[]) => run(argv, recordingTerminal());
   for (const name of ["anna", "ben"]) await quorate("trustee", "create", name, "--out", at(name));
   const cards = [at("anna/card.json"), at("ben/card.json")];
   await quorate("cluster", "create", ...cards, "--threshold", "2", "--out", at("ours"));

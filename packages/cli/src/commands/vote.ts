@@ -1,103 +1,71 @@
-import type { NodeClient, TransactionView } from "@quorate/api";
+import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
 import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
-import type { Command } from "commander";
+import { nodeClientFrom } from "../clients.ts";
+import { argument, command, flag, flagOr, toggle } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
-import type { CommandContext } from "../context.ts";
-import { CliError, EXIT, usageErrors } from "../failure.ts";
+import { CliError, exitCodeIf, usageErrors } from "../failure.ts";
 import { httpUrl, wholeNumber } from "../options.ts";
 import { receiptLine } from "../render/receipts.ts";
 import { isLone, paintStatus, renderTransaction } from "../render/transaction.ts";
-import { jsonDocument, type Terminal } from "../terminal.ts";
-
-interface VoteOptions {
-  readonly node?: string;
-  readonly wait?: true;
-  readonly timeout: number;
-  readonly json?: true;
-}
 
 const LONG_POLL_MS = 10_000;
-const TIMEOUT_SECONDS_DEFAULT = 120;
 
 /** Where a transaction has arrived when it ends. */
-export const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
+const FINAL_STATUSES: readonly TxStatus[] = ["CONFIRMED", "ABORTED_BYZANTINE"];
 
-export function addVoteCommand(program: Command, { terminal, done }: CommandContext): void {
-  program
-    .command("vote")
-    .description("cast the vote of a node's trustee")
-    .argument("<tx>", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -")
-    .argument("<value>", "whole number from 0 to 18446744073709551615")
-    .option("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl)
-    .option("-w, --wait", "follow the transaction to its end; exit code 1 if it is aborted")
-    .option(
+const vote = command({
+  inputs: {
+    tx: argument("<tx>", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
+    number: argument("<value>", "whole number from 0 to 18446744073709551615"),
+    node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
+    wait: toggle("-w, --wait", "follow the transaction to its end; exit code 1 if it is aborted"),
+    timeout: flagOr(
+      120,
       "-t, --timeout <seconds>",
       "how long --wait waits",
       wholeNumber(1, 86_400),
-      TIMEOUT_SECONDS_DEFAULT,
-    )
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate vote tx-1 42
-  quorate vote tx-1 42 --node http://127.0.0.1:7702 --wait
-  quorate vote tx-1 42 --json`,
-    )
-    .action(
-      done((tx: string, value: string, options: VoteOptions) => vote(tx, value, options, terminal)),
-    );
-}
-
-async function vote(
-  tx: string,
-  valueText: string,
-  options: VoteOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const { txId, value } = checkVote(tx, valueText);
-  const { nodeClientFrom } = await import("../clients.ts");
-  const client = nodeClientFrom(options.node, process.env);
-  let receipt: Awaited<ReturnType<NodeClient["vote"]>>;
-  try {
-    receipt = await client.vote(txId, value);
-  } catch (error) {
-    const { ApiError } = await import("@quorate/api");
-    if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
-    if (error.receipt !== null) terminal.note(receiptLine(error.receipt));
-    throw new CliError(`the vote was refused (${error.code}) by ${client.url}: ${error.message}`, {
-      cause: error,
+    ),
+  },
+  examples: [
+    "quorate vote tx-1 42",
+    "quorate vote tx-1 42 --node http://127.0.0.1:7702 --wait",
+    "quorate vote tx-1 42 --json",
+  ],
+  run: async ({ tx, number, node, wait, timeout }, out) => {
+    const { txId, value } = checkVote(tx, number);
+    const client = nodeClientFrom(node);
+    const receipt = await client.vote(txId, value).catch((cause: unknown) => {
+      if (!(cause instanceof ApiError) || cause.code === "UNREACHABLE") throw cause;
+      if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
+      const refused = `the vote was refused (${cause.code}) by ${client.url}`;
+      throw new CliError(`${refused}: ${cause.message}`, { cause });
     });
-  }
-  const { style } = terminal;
-  const line = `${receipt.nodeId} voted ${receipt.value} on ${receipt.txId}: ${receipt.outcome}`;
-  if (options.wait !== true) {
-    if (options.json === true) terminal.data(jsonDocument(receipt));
-    else if (receipt.outcome === "PENDING")
-      terminal.data(`${line} (published, not recorded yet; ask again with: ${COMMAND} tx ${txId})`);
-    else terminal.data(`${line}, status ${receipt.status ?? "unknown"}`);
-    return EXIT.ok;
-  }
-  terminal.note(line);
-  const end = await follow(client, txId, {
-    timeoutMs: options.timeout * 1_000,
-    onStatus: (tx_) =>
-      terminal.note(`${tx_.txId} is ${paintStatus(tx_.status, style)}${loneNote(tx_)}`),
-  });
-  if (options.json === true) terminal.data(jsonDocument({ ...receipt, transaction: end }));
-  else terminal.data(renderTransaction(end, terminal.dataStyle));
-  return end.status === "CONFIRMED" ? EXIT.ok : EXIT.failed;
-}
+    const line = `${receipt.nodeId} voted ${receipt.value} on ${receipt.txId}: ${receipt.outcome}`;
+    if (!wait)
+      return out.answer(
+        receipt,
+        receipt.outcome === "PENDING"
+          ? `${line} (published, not recorded yet; ask again with: ${COMMAND} tx ${txId})`
+          : `${line}, status ${receipt.status ?? "unknown"}`,
+      );
+    out.note(line);
+    const end = await follow(client, txId, {
+      timeoutMs: timeout * 1_000,
+      onStatus: (now) =>
+        out.note(`${txId} is ${paintStatus(now.status, out.style)}${loneNote(now)}`),
+    });
+    out.answer({ ...receipt, transaction: end }, renderTransaction(end, out.dataStyle));
+    return exitCodeIf(end.status === "CONFIRMED");
+  },
+});
+
+export const COMMANDS = { vote };
 
 const loneNote = (tx: TransactionView): string =>
   isLone(tx) ? "; it waits for more votes and has no deadline yet" : "";
 
 /** The arguments as ids, or all that is wrong with them, before any node is asked. */
-export function checkVote(
-  tx: string,
-  valueText: string,
-): { readonly txId: string; readonly value: string } {
+function checkVote(tx: string, valueText: string) {
   const txId = parseTxId(tx);
   const value = parseValue(valueText);
   if (txId.ok && value.ok) return { txId: txId.value, value: value.value.toString() };

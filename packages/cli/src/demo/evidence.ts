@@ -1,52 +1,24 @@
 import { createEvmChain, readRecordedEvents } from "@quorate/chain-evm";
 import { recordKeyOf, type TxId } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import { type LocalCluster, type LocalServers, readEtcdPrefix } from "@quorate/localcluster";
+import {
+  type LocalCluster,
+  type LocalServers,
+  readEtcdPrefix,
+  toolDependencies,
+} from "@quorate/localcluster";
 import { createPool, schemaOf } from "@quorate/store-postgres";
-import { createLogger, systemClock } from "@quorate/telemetry";
 import type { Expectation } from "./scenarios.ts";
 
 /** What the three stores hold about one transaction, each read past Quorate's own client of it. */
-export interface Evidence {
-  readonly chain: {
-    /** By a read of the contract at the head. */
-    readonly value: string | null;
-    readonly txHash: string | null;
-    /** Events of the contract for this transaction, and for any. */
-    readonly events: number;
-    readonly eventsOfAll: number;
-    readonly headBlock: string;
-  };
-  readonly etcd: {
-    readonly status: string | null;
-    /** Of the decision record. */
-    readonly value: string | null;
-    readonly reason: string | null;
-    /** Counter keys: value to count. */
-    readonly counts: Readonly<Record<string, number>>;
-    /** Vote keys: value to how many. */
-    readonly votes: Readonly<Record<string, number>>;
-    readonly banned: readonly string[];
-    readonly violations: readonly string[];
-    /** `/config/threshold` and `/config/total_nodes`, as the words they are. */
-    readonly threshold: string | null;
-    readonly totalNodes: string | null;
-    readonly keys: number;
-  };
-  readonly postgres: {
-    readonly voteHistory: number;
-    readonly byzantineViolations: number;
-    readonly blockchainSubmission: string | null;
-  };
-}
+export type Evidence = Awaited<ReturnType<typeof collectEvidence>>;
 
 /** Blocks that a submission would long have come into. */
 const EMPTY_BLOCKS = 3n;
 const BLOCKS_TIMEOUT_MS = 30_000;
-const CONFIRMATION_TIMEOUT_MS = 20_000;
-const PROJECTION_TIMEOUT_MS = 20_000;
+const CATCH_UP_TIMEOUT_MS = 20_000;
 
-interface Place {
+export interface Place {
   readonly servers: LocalServers;
   readonly cluster: LocalCluster;
   readonly txId: TxId;
@@ -54,33 +26,23 @@ interface Place {
 }
 
 /** Collects what is held. For an aborted transaction some blocks are let pass first: absence needs time. */
-export async function collectEvidence(
-  place: Place,
-  { status }: Pick<Expectation, "status">,
-): Promise<Evidence> {
+export async function collectEvidence(place: Place, { status }: Pick<Expectation, "status">) {
   const chain = await readChain(place, { aborted: status === "ABORTED_BYZANTINE" });
   // A node calls a transaction confirmed by the contract, and the submitter tells etcd after that.
-  const etcd = await latestOf(() => readEtcd(place), {
-    until: (read) => read.status === status,
-    timeoutMs: CONFIRMATION_TIMEOUT_MS,
-    signal: place.signal,
-  });
+  const etcd = await latestOf(
+    place,
+    () => readEtcd(place),
+    (read) => read.status === status,
+  );
   const postgres = await readPostgres(place, etcd);
   return { chain, etcd, postgres };
 }
 
 /** What is read last: as it is to be, or as it still is when the time is over. Then it is reported as a deviation. */
 async function latestOf<T>(
+  { signal }: Place,
   read: () => Promise<T>,
-  {
-    until,
-    timeoutMs,
-    signal,
-  }: {
-    readonly until: (latest: T) => boolean;
-    readonly timeoutMs: number;
-    readonly signal?: AbortSignal | undefined;
-  },
+  until: (latest: T) => boolean,
 ): Promise<T> {
   let latest = await read();
   const refresh = async (): Promise<boolean> => {
@@ -88,30 +50,18 @@ async function latestOf<T>(
     if (!isThere) latest = await read();
     return isThere;
   };
-  await waitUntil(refresh, {
-    timeoutMs,
-    what: "the stores to catch up",
-    pollMs: 100,
-    signal,
-  }).catch(() => signal?.throwIfAborted());
+  const wait = { timeoutMs: CATCH_UP_TIMEOUT_MS, what: "the stores", pollMs: 100, signal };
+  await waitUntil(refresh, wait).catch(() => signal?.throwIfAborted());
   return latest;
 }
 
 async function readChain(
   { servers, cluster, txId, signal }: Place,
   { aborted }: { readonly aborted: boolean },
-): Promise<Evidence["chain"]> {
-  const clock = systemClock();
-  const chain = createEvmChain(
-    {
-      rpcUrls: [servers.anvil.rpcUrl],
-      chainId: servers.anvil.chainId,
-      contractAddress: cluster.recorder.address,
-      clusterId: cluster.clusterId,
-      timeoutMs: 10_000,
-    },
-    { clock, logger: createLogger({ level: "error", pretty: false, destination: "stderr" }) },
-  );
+) {
+  const { clock, logger } = toolDependencies();
+  const { chain: where, clusterId } = cluster.place;
+  const chain = createEvmChain({ ...where, clusterId, timeoutMs: 10_000 }, { clock, logger });
   try {
     await chain.start({ signal });
     const from = (await chain.head({ signal })).number;
@@ -139,6 +89,7 @@ async function readChain(
     return {
       value: record?.value.toString() ?? null,
       txHash: own[0]?.txHash ?? null,
+      // Events of the contract for this transaction, and for any.
       events: own.length,
       eventsOfAll: events.length,
       headBlock: head.toString(),
@@ -148,15 +99,21 @@ async function readChain(
   }
 }
 
-async function readEtcd({ servers, cluster, txId, signal }: Place): Promise<Evidence["etcd"]> {
-  const root = `/quorate/${cluster.clusterId}/`;
-  const entries = await readEtcdPrefix(servers.etcd.endpoints[0] ?? "", root, { signal });
-  const under = (path: string): readonly (readonly [string, string])[] =>
-    entries.flatMap(({ key, value }) =>
-      key.startsWith(root + path) ? [[key.slice(root.length + path.length), value] as const] : [],
+/** The cluster's keys below a path, without it, and their values. */
+export async function readKeys({ servers, cluster, signal }: Place, path: string) {
+  const prefix = `/quorate/${cluster.clusterId}/${path}`;
+  const entries = await readEtcdPrefix(servers.etcd.endpoints[0] ?? "", prefix, { signal });
+  return entries.map(({ key, value }) => [key.slice(prefix.length), value] as const);
+}
+
+async function readEtcd(place: Place) {
+  const { cluster, txId } = place;
+  const entries = await readKeys(place, "");
+  const under = (path: string) =>
+    entries.flatMap(([key, value]) =>
+      key.startsWith(path) ? [[key.slice(path.length), value] as const] : [],
     );
-  const only = (path: string): string | null =>
-    entries.find(({ key }) => key === root + path)?.value ?? null;
+  const only = (path: string): string | null => entries.find(([key]) => key === path)?.[1] ?? null;
   const record = only(`transactions/${txId}`) ?? "{}";
   const votes: Record<string, number> = {};
   for (const [, json] of under(`votes/${txId}/`)) {
@@ -182,53 +139,37 @@ async function readEtcd({ servers, cluster, txId, signal }: Place): Promise<Evid
 }
 
 function fieldOf(json: string, name: string): string | null {
-  const parsed: unknown = JSON.parse(json);
-  const value: unknown =
-    typeof parsed === "object" && parsed !== null ? Reflect.get(parsed, name) : undefined;
+  const value: unknown = JSON.parse(json)?.[name];
   return typeof value === "string" ? value : null;
 }
 
 /** Rows are written behind etcd by the projector: waits until they have caught up, then reads once. */
-async function readPostgres(
-  { servers, cluster, txId, signal }: Place,
-  etcd: Evidence["etcd"],
-): Promise<Evidence["postgres"]> {
+async function readPostgres(place: Place, etcd: Awaited<ReturnType<typeof readEtcd>>) {
+  const { servers, cluster, txId } = place;
   const pool = createPool({
     url: servers.postgres.url,
     schema: schemaOf(cluster.clusterId),
     applicationName: "quorate-demo",
     connectionsMax: 1,
-    logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
+    logger: toolDependencies().logger,
   });
-  const count = async (table: "vote_history" | "byzantine_violations"): Promise<number> => {
-    const { rows } = await pool.query<{ n: bigint }>(
-      `SELECT count(*) AS n FROM ${table} WHERE tx_id = $1`,
+  const read = async () => {
+    const { rows } = await pool.query<{ votes: number; violations: number; state: string | null }>(
+      `SELECT (SELECT count(*)::int FROM vote_history WHERE tx_id = $1) AS votes,
+              (SELECT count(*)::int FROM byzantine_violations WHERE tx_id = $1) AS violations,
+              (SELECT state FROM blockchain_submissions WHERE tx_id = $1) AS state`,
       [txId],
     );
-    return Number(rows[0]?.n ?? 0n);
-  };
-  const read = async (): Promise<Evidence["postgres"]> => {
-    const submission = await pool.query<{ state: string }>(
-      "SELECT state FROM blockchain_submissions WHERE tx_id = $1",
-      [txId],
-    );
-    return {
-      voteHistory: await count("vote_history"),
-      byzantineViolations: await count("byzantine_violations"),
-      blockchainSubmission: submission.rows[0]?.state ?? null,
-    };
+    const { votes = 0, violations = 0, state = null } = rows[0] ?? {};
+    return { voteHistory: votes, byzantineViolations: violations, blockchainSubmission: state };
   };
   const votes = Object.values(etcd.votes).reduce((sum, n) => sum + n, 0);
-  try {
-    return await latestOf(read, {
-      until: ({ voteHistory, byzantineViolations, blockchainSubmission }) =>
-        voteHistory >= votes &&
-        byzantineViolations >= etcd.violations.length &&
-        blockchainSubmission === etcd.status,
-      timeoutMs: PROJECTION_TIMEOUT_MS,
-      signal,
-    });
-  } finally {
-    await pool.end();
-  }
+  return await latestOf(
+    place,
+    read,
+    (rows) =>
+      rows.voteHistory >= votes &&
+      rows.byzantineViolations >= etcd.violations.length &&
+      rows.blockchainSubmission === etcd.status,
+  ).finally(() => pool.end());
 }

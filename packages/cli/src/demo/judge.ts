@@ -29,7 +29,7 @@ export function deviations(expected: Expectation, found: Evidence): readonly str
   return problems;
 }
 
-function canonical(value: unknown): string {
+export function canonical(value: unknown): string {
   if (Array.isArray(value))
     return value.length === 0 ? "nobody or none" : value.map(String).toSorted().join(", ");
   if (typeof value === "object" && value !== null)

@@ -22,8 +22,8 @@ export interface Stage {
   publish(nodeId: string, value: string): Promise<void>;
   /** The same with the vote's own signature spoiled. */
   publishTampered(nodeId: string, value: string): Promise<void>;
-  /** Waits until the transaction has one of these statuses. */
-  reached(...statuses: readonly TxStatus[]): Promise<void>;
+  /** Waits until the transaction has this status. */
+  reached(status: TxStatus): Promise<void>;
   /** Waits until the trustee's vote is recorded. */
   recorded(nodeId: string): Promise<void>;
   /** Waits until the trustee is banned. */

@@ -1,6 +1,8 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
+import { waitUntil } from "@quorate/devkit";
+import { codeOf } from "../failure.ts";
 
 const execFileAsync = promisify(execFile);
 
@@ -29,7 +31,7 @@ export async function signalProcess(ref: ProcessRef, signal: NodeJS.Signals): Pr
     process.kill(ref.pid, signal);
     return true;
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "ESRCH") return false;
+    if (codeOf(error) === "ESRCH") return false;
     throw error;
   }
 }
@@ -50,3 +52,9 @@ export function startTimeInStat(stat: string): string | null {
   const rest = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return rest[0] === "Z" ? null : (rest[19] ?? null);
 }
+
+export const endsWithin = (ref: ProcessRef, timeoutMs: number): Promise<boolean> =>
+  waitUntil(async () => !(await isAlive(ref)), { timeoutMs, what: "its end" }).then(
+    () => true,
+    () => false,
+  );

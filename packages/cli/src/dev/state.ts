@@ -1,8 +1,9 @@
-import { mkdir, readFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { replaceFile } from "@quorate/settings";
-import { CliError } from "../failure.ts";
+import { CliError, codeOf } from "../failure.ts";
 import { isAlive, type ProcessRef } from "./process-ref.ts";
+import type { DevSummary } from "./summary-of.ts";
 
 /** One process of the local cluster. */
 export interface DevComponent {
@@ -11,38 +12,6 @@ export interface DevComponent {
   readonly url: string;
   readonly process: ProcessRef;
   readonly logFile: string;
-}
-
-/** What `dev up` prints and `dev status` repeats. */
-export interface DevSummary {
-  readonly clusterId: string;
-  readonly directory: string;
-  readonly threshold: number;
-  /** The first node's web page, with a token that only reads. */
-  readonly pageUrl: string;
-  readonly nodes: readonly {
-    readonly nodeId: string;
-    readonly url: string;
-    readonly pid: number | null;
-    readonly logFile: string;
-  }[];
-  readonly submitter: {
-    readonly url: string;
-    readonly pid: number | null;
-    readonly logFile: string;
-  };
-  readonly etcd: { readonly endpoints: readonly string[]; readonly etcdctl: string | null };
-  readonly postgres: {
-    readonly url: string;
-    readonly schema: string;
-    readonly psql: string | null;
-  };
-  readonly chain: {
-    readonly rpcUrl: string;
-    readonly chainId: number;
-    readonly contractAddress: string;
-    readonly submitterAddress: string;
-  };
 }
 
 /** The state file of a local cluster: who runs it, and what belongs to it. */
@@ -55,17 +24,13 @@ export interface DevState {
   readonly summary: DevSummary | null;
 }
 
-/** Where the state file of a directory is. */
-export function stateFileOf(directory: string): string {
-  return join(directory, "state.json");
-}
+const stateFileOf = (directory: string): string => join(directory, "state.json");
 
 /** Reads the state; null when nothing was ever started there. @throws CliError when it is no state file */
 export async function readState(directory: string): Promise<DevState | null> {
   const file = stateFileOf(directory);
   const text = await readFile(file, "utf8").catch((error: unknown) => {
-    const code = error instanceof Error && "code" in error ? error.code : null;
-    if (code === "ENOENT" || code === "ENOTDIR") return null;
+    if (["ENOENT", "ENOTDIR"].includes(codeOf(error))) return null;
     throw error;
   });
   if (text === null) return null;
@@ -83,10 +48,8 @@ export async function readState(directory: string): Promise<DevState | null> {
 
 /** Replaces the state file, whole or not at all. */
 export async function writeState(directory: string, state: DevState): Promise<void> {
-  const file = stateFileOf(directory);
-  await mkdir(dirname(file), { recursive: true });
   // It holds the local database's password.
-  await replaceFile(file, `${JSON.stringify(state, null, 2)}\n`);
+  await replaceFile(stateFileOf(directory), `${JSON.stringify(state, null, 2)}\n`);
 }
 
 /** The state of a cluster that runs there now; null when none does. */
@@ -96,15 +59,7 @@ export async function runningState(directory: string): Promise<DevState | null> 
 }
 
 function isState(json: unknown): json is DevState {
-  if (typeof json !== "object" || json === null) return false;
-  const supervisor: unknown = Reflect.get(json, "supervisor");
-  return (
-    Reflect.get(json, "version") === 1 &&
-    typeof Reflect.get(json, "phase") === "string" &&
-    Array.isArray(Reflect.get(json, "components")) &&
-    typeof supervisor === "object" &&
-    supervisor !== null &&
-    typeof Reflect.get(supervisor, "pid") === "number" &&
-    typeof Reflect.get(supervisor, "startedAt") === "string"
-  );
+  const { version, phase, components, supervisor }: Partial<DevState> = Object(json);
+  const isRef = typeof supervisor?.pid === "number" && typeof supervisor.startedAt === "string";
+  return version === 1 && typeof phase === "string" && Array.isArray(components) && isRef;
 }

@@ -3,7 +3,7 @@ import { COMMAND } from "../command-name.ts";
 import { DEV_DIRECTORY_DEFAULT } from "../options.ts";
 import { fields } from "../render/table.ts";
 import type { Style } from "../terminal.ts";
-import type { DevSummary } from "./state.ts";
+import type { DevSummary } from "./summary-of.ts";
 
 /** The running cluster for a person: addresses, and lines to try. */
 export function renderSummary(summary: DevSummary, style: Style): string {

@@ -1,5 +1,5 @@
 import type { BlockRef, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
-import { check, type DoctorCheck, notChecked, type Probe } from "./check.ts";
+import { check, type DoctorCheck, type Probe, verdicts } from "./check.ts";
 
 // Thresholds are for a person's attention only: nothing is decided by them.
 /** A head this old is no head: the slowest chain in use has a block every 12 s. */
@@ -79,17 +79,15 @@ export interface CommonHeight {
 }
 
 export function checkAgreement(common: Probe<CommonHeight>, endpoints: number): DoctorCheck {
-  if (endpoints === 1)
-    return check("agreement", "ok", "one endpoint only: its word is taken for everything");
-  if (!common.ok) return notChecked("agreement", common.problem);
+  const { ok, fail, skip } = verdicts("agreement");
+  if (endpoints === 1) return ok("one endpoint only: its word is taken for everything");
+  if (!common.ok) return skip(common.problem);
   const { height, hashes } = common.value;
   const distinct = new Set(hashes.map(({ hash }) => hash));
   if (distinct.size === 1 && !distinct.has(null))
-    return check("agreement", "ok", `${hashes.length} endpoints hold the same block ${height}`);
+    return ok(`${hashes.length} endpoints hold the same block ${height}`);
   const said = hashes.map(({ endpoint, hash }) => `${endpoint}: ${hash?.slice(0, 12) ?? "none"}`);
-  return check(
-    "agreement",
-    "fail",
+  return fail(
     `the endpoints differ about block ${height} (${said.join(", ")})`,
     "one of them follows another chain or lies: find out which, and take it out of chain.rpcUrls",
   );
@@ -106,16 +104,15 @@ export function checkFinality(facts: {
   readonly ownFinal: Probe<BlockRef | null>;
   readonly nowMs: number;
 }): DoctorCheck {
+  const { ok, warn, fail, skip } = verdicts("finality");
   const { finality, head, final, ownFinal, nowMs } = facts;
-  if (head === null) return notChecked("finality", "no endpoint can be used");
+  if (head === null) return skip("no endpoint can be used");
   const setting =
     finality.kind === "confirmations" ? `${finality.blocks} confirmations` : finality.kind;
   if (final === null)
     return finality.kind === "confirmations"
-      ? check("finality", "warn", `${setting}: the chain has only ${head.number} blocks yet`)
-      : check(
-          "finality",
-          "fail",
+      ? warn(`${setting}: the chain has only ${head.number} blocks yet`)
+      : fail(
           `the chain names no ${finality.kind} block, so no result would ever be confirmed`,
           "set chain.finality to a number of confirmations that this chain never takes back; a chain that has just begun may name one soon",
         );
@@ -123,20 +120,16 @@ export function checkFinality(facts: {
   const own = ownFinal.ok ? ownFinal.value : null;
   const isPublic = !DEVELOPMENT_CHAINS.includes(facts.chainId);
   if (isPublic && own !== null && own.number < final.number)
-    return check(
-      "finality",
-      "warn",
+    return warn(
       `${detail}; the chain itself calls final only what is ${head.number - own.number} behind`,
       "a reorg could take back what was confirmed: set chain.finality to finalized",
     );
   if (final.number < head.number && isOld(head, nowMs))
-    return check(
-      "finality",
-      "warn",
+    return warn(
       `${detail}; no new block comes, and the last results wait for some`,
       "where blocks are made only for transactions and never taken back set chain.finality to 0",
     );
-  return check("finality", "ok", detail);
+  return ok(detail);
 }
 
 function isOld({ timestampSeconds }: BlockRef, nowMs: number): boolean {
@@ -149,19 +142,18 @@ export function checkPolling(
   pollMs: number,
   blockMs: Probe<number | null>,
 ): DoctorCheck {
-  if (!blockMs.ok) return notChecked("polling", blockMs.problem);
+  const { ok, warn, skip } = verdicts("polling");
+  if (!blockMs.ok) return skip(blockMs.problem);
   const every = `a new head is looked for every ${pollMs} ms`;
-  if (blockMs.value === null) return check("polling", "ok", every);
+  if (blockMs.value === null) return ok(every);
   const detail = `${every}; a block takes ${Number((blockMs.value / 1_000).toPrecision(2))} s`;
   const tooOften = pollMs < POLL_WARN_MS && blockMs.value > LOOKS_PER_BLOCK_WARN * pollMs;
   return tooOften && !DEVELOPMENT_CHAINS.includes(chainId)
-    ? check(
-        "polling",
-        "warn",
+    ? warn(
         detail,
         `providers refuse who asks too often: set chain.pollMs to ${Math.round(blockMs.value / 3)}`,
       )
-    : check("polling", "ok", detail);
+    : ok(detail);
 }
 
 export function checkFees(facts: {
@@ -171,28 +163,25 @@ export function checkFees(facts: {
   readonly head: BlockRef | null;
   readonly feeCapWei: bigint;
 }): DoctorCheck {
+  const { ok, warn, fail, skip } = verdicts("fees");
   const { fees, batchGas, head, feeCapWei } = facts;
-  if (!fees.ok) return notChecked("fees", fees.problem);
+  if (!fees.ok) return skip(fees.problem);
   const { maxFeePerGasWei, maxPriorityFeePerGasWei } = fees.value;
-  if (maxFeePerGasWei === 0n) return check("fees", "ok", "gas costs nothing here");
+  if (maxFeePerGasWei === 0n) return ok("gas costs nothing here");
   const baseFeeWei = head?.baseFeePerGasWei ?? 0n;
   const detail = `base fee ${gweiOf(baseFeeWei)} gwei; offers a tip of ${gweiOf(maxPriorityFeePerGasWei)} and ${gweiOf(maxFeePerGasWei)} at most`;
   if (baseFeeWei + maxPriorityFeePerGasWei > feeCapWei)
-    return check(
-      "fees",
-      "fail",
+    return fail(
       `${detail}; that is above the cap of ${gweiOf(feeCapWei)} gwei, so nothing is mined`,
       "raise sender.feeCapGwei, or wait until gas is cheaper",
     );
   const costWei = batchGas * maxFeePerGasWei;
   if (costWei > COST_CAP_WEI)
-    return check(
-      "fees",
-      "warn",
+    return warn(
       `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
       "the submitter sends smaller batches then; on your own node raise --rpc.txfeecap",
     );
-  return check("fees", "ok", detail);
+  return ok(detail);
 }
 
 export function checkBalance(
@@ -200,16 +189,16 @@ export function checkBalance(
   fees: Probe<Fees>,
   batchGas: bigint,
 ): DoctorCheck {
-  if (!balance.ok) return notChecked("balance", balance.problem);
+  const { ok, warn, fail, skip } = verdicts("balance");
+  if (!balance.ok) return skip(balance.problem);
   const has = `${etherOf(balance.value)} ETH`;
-  if (fees.ok && fees.value.maxFeePerGasWei === 0n)
-    return check("balance", "ok", `${has}; gas costs nothing here`);
-  if (balance.value === 0n) return check("balance", "fail", "0 ETH", "send money to this account");
-  if (!fees.ok) return check("balance", "warn", `${has}; fees are unknown: ${fees.problem}`);
+  if (fees.ok && fees.value.maxFeePerGasWei === 0n) return ok(`${has}; gas costs nothing here`);
+  if (balance.value === 0n) return fail("0 ETH", "send money to this account");
+  if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
   const batchWei = batchGas * fees.value.maxFeePerGasWei;
   const batches = balance.value / batchWei;
   const detail = `${has}, enough for about ${batches} full batches at present fees`;
-  if (batches >= BATCHES_WARN) return check("balance", "ok", detail);
+  if (batches >= BATCHES_WARN) return ok(detail);
   return check("balance", batches === 0n ? "fail" : "warn", detail, "send money to this account");
 }
 

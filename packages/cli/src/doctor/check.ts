@@ -1,3 +1,5 @@
+import type { Logger } from "@quorate/ports";
+
 /** What one part said, or why it could not be asked. */
 export type Probe<T> =
   | { readonly ok: true; readonly value: T }
@@ -10,12 +12,6 @@ export interface DoctorCheck {
   readonly detail: string;
   /** What to do about it; null when there is nothing to do. */
   readonly advice: string | null;
-}
-
-export interface Diagnosis {
-  /** False when any check failed. */
-  readonly ok: boolean;
-  readonly checks: readonly DoctorCheck[];
 }
 
 /** The longest one part may take, in ms. */
@@ -33,9 +29,24 @@ export function notChecked(name: string, why: string): DoctorCheck {
   return check(name, "warn", `not checked: ${why}`);
 }
 
-export function diagnosisOf(checks: readonly DoctorCheck[]): Diagnosis {
-  return { ok: checks.every(({ level }) => level !== "fail"), checks };
-}
+/** The verdicts of one check. */
+export const verdicts = (name: string) => ({
+  ok: (detail: string) => check(name, "ok", detail),
+  warn: (detail: string, advice?: string) => check(name, "warn", detail, advice),
+  fail: (detail: string, advice?: string) => check(name, "fail", detail, advice),
+  skip: (why: string) => notChecked(name, why),
+});
+
+export const unasked = (problem: string): Probe<never> => ({ ok: false, problem });
+
+/** What is wrong is said in the checks; a log beside them would say it twice. */
+export const SILENT: Logger = {
+  error: () => {},
+  warn: () => {},
+  info: () => {},
+  debug: () => {},
+  child: () => SILENT,
+};
 
 /** What a part answered, or why not, in time. */
 export async function probe<T>(
@@ -63,8 +74,4 @@ function problemOf(error: unknown): string {
   if (code === "ECONNREFUSED") return "the connection is refused";
   if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "its host name is unknown";
   return typeof code === "string" ? code : cause.message;
-}
-
-export function mapped<T, U>(from: Probe<T>, to: (value: T) => U): Probe<U> {
-  return from.ok ? { ok: true, value: to(from.value) } : from;
 }

@@ -1,6 +1,6 @@
 import { LIMITS } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
-import { check, type DoctorCheck, notChecked, type Probe, probe } from "./check.ts";
+import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /** One other machine's time against this one's. */
 export interface ClockReading {
@@ -35,43 +35,29 @@ export async function readClock(
  * The middle of what the others say is taken for the time, so that one wrong one accuses nobody.
  */
 export function checkClock(readings: readonly ClockReading[]): DoctorCheck {
+  const { ok, warn, fail, skip } = verdicts("clock");
   const sorted = readings.map(({ offsetMs }) => offsetMs).toSorted((a, b) => a - b);
   const middle = sorted[Math.floor((sorted.length - 1) / 2)];
-  if (middle === undefined)
-    return notChecked("clock", "nobody answers whose clock it could be compared with");
+  if (middle === undefined) return skip("nobody answers whose clock it could be compared with");
   const off = Math.abs(middle);
   const said = `${seconds(off)} s ${middle > 0 ? "behind" : "ahead of"} ${readings.length === 1 ? (readings[0]?.source ?? "") : `the others (${readings.length} asked)`}`;
-  if (off > LIMITS.clockSkewRejectedMs)
-    return check(
-      "clock",
-      "fail",
-      said,
-      `set this machine's clock (chronyd or systemd-timesyncd): gossip more than ${LIMITS.clockSkewRejectedMs / 1_000} s off is refused`,
-    );
-  if (off > LIMITS.clockSkewToleratedMs)
-    return check("clock", "warn", said, "set this machine's clock (chronyd or systemd-timesyncd)");
-  const strays = readings.filter(
-    ({ offsetMs }) => Math.abs(offsetMs - middle) > LIMITS.clockSkewToleratedMs,
-  );
+  const { clockSkewRejectedMs: rejectedMs, clockSkewToleratedMs: toleratedMs } = LIMITS;
+  const advice = "set this machine's clock (chronyd or systemd-timesyncd)";
+  if (off > rejectedMs)
+    return fail(said, `${advice}: gossip more than ${rejectedMs / 1_000} s off is refused`);
+  if (off > toleratedMs) return warn(said, advice);
+  const strays = readings.flatMap(({ source, offsetMs }) => {
+    const by = Math.abs(offsetMs - middle);
+    return by > toleratedMs
+      ? `${source} is ${seconds(by)} s ${offsetMs > middle ? "ahead" : "behind"}`
+      : [];
+  });
   if (strays.length > 0)
-    return check(
-      "clock",
-      "warn",
-      strays
-        .map(({ source, offsetMs }) => {
-          const by = offsetMs - middle;
-          return `${source} is ${seconds(Math.abs(by))} s ${by > 0 ? "ahead" : "behind"}`;
-        })
-        .join(", "),
+    return warn(
+      strays.join(", "),
       "tell their operators; this machine's clock agrees with the rest",
     );
-  return check(
-    "clock",
-    "ok",
-    `within ${seconds(Math.max(off, 1_000))} s of ${readings.length} others`,
-  );
+  return ok(`within ${seconds(Math.max(off, 1_000))} s of ${readings.length} others`);
 }
 
-function seconds(ms: number): string {
-  return String(Math.round(ms / 1_000));
-}
+const seconds = (ms: number): number => Math.round(ms / 1_000);

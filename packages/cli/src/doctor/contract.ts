@@ -1,7 +1,7 @@
 import { recorderAddressOf } from "@quorate/chain-evm";
 import type { Chain, ClusterConfig } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
-import { check, type DoctorCheck, notChecked, type Probe, probe } from "./check.ts";
+import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /** Whether the settings, etcd and the contract are of one cluster: by them a process tells its trustees from others. */
 export async function checkContract(
@@ -12,9 +12,8 @@ export async function checkContract(
   chain: Pick<Chain, "charterAt">,
 ): Promise<DoctorCheck> {
   const { contractAddress, factoryAddress } = settings.chain;
-  const fail = (problem: string, advice: string): DoctorCheck =>
-    check("contract", "fail", problem, advice);
-  if (!config.ok) return notChecked("contract", "the cluster's first charter is not known");
+  const { ok, fail, skip } = verdicts("contract");
+  if (!config.ok) return skip("the cluster's first charter is not known");
   const first = config.value.signed[0]?.charter;
   if (first?.fingerprint !== settings.charter)
     return fail(
@@ -40,5 +39,5 @@ export async function checkContract(
         `there is no contract at ${contractAddress} yet`,
         "deploy it: quorate cluster deploy-contract DIR --pay-with FILE",
       )
-    : check("contract", "ok", `${contractAddress} holds the charters of this cluster`);
+    : ok(`${contractAddress} holds the charters of this cluster`);
 }

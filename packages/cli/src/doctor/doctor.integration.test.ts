@@ -1,61 +1,29 @@
 import { once } from "node:events";
-import { chmod, mkdtemp, rm } from "node:fs/promises";
+import { chmod } from "node:fs/promises";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { parseClusterId, parseNodeId, unwrap } from "@quorate/core";
-import { startAnvil, stopAll, waitUntil } from "@quorate/devkit";
-import {
-  type LocalCluster,
-  type LocalServers,
-  startCluster,
-  startLocalServers,
-  withClusterStore,
-} from "@quorate/localcluster";
-import type { Presence } from "@quorate/ports";
+import { parseNodeId, unwrap } from "@quorate/core";
+import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
+import { withClusterStore } from "@quorate/localcluster";
+import type { Clock, Presence } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
 import { testCluster } from "@quorate/testkit";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../testing/test-terminal.ts";
-import type { Diagnosis } from "./check.ts";
+import { describe, expect, it } from "vitest";
+import { startWorld } from "../testing/fixtures.ts";
+import { diagnose } from "./diagnose.ts";
 
-const CLUSTER_ID = unwrap(parseClusterId("faults"));
-
-let scratch: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-
-beforeAll(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-faults-"));
-  servers = await startLocalServers({ directory: join(scratch, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(scratch, "cluster"),
-    clusterId: CLUSTER_ID,
-    trustees: 2,
-    threshold: 2,
-    logLevel: "error",
-  });
-});
-afterAll(async () => {
-  await cluster?.stop();
-  await servers?.stop();
-  await stopAll();
-  await rm(scratch, { recursive: true, force: true });
-});
+const { scratch, servers, cluster } = await startWorld(() => ({
+  trustees: 2,
+  threshold: 2,
+  logLevel: "error",
+}));
 
 const file = (name: string): string => join(scratch, "cluster", name);
 const node = () => cluster.nodes[0] ?? expect.fail("there is a node");
 
-type Parts = Parameters<typeof doctorAction>[2];
-
-async function doctor(config: string, set: readonly string[] = [], parts: Parts = {}) {
-  const terminal = recordingTerminal();
-  const code = await doctorAction({ config, set, json: true }, terminal, parts);
-  const { ok, checks } = JSON.parse(terminal.stdout()) as Diagnosis;
-  expect(code).toBe(ok ? 0 : 1);
+async function doctor(config: string, set: readonly string[] = [], clock: Clock = systemClock()) {
+  const checks = await diagnose({ file: config, set, env: {} }, clock);
   const named = (level: string) => checks.filter((c) => c.level === level).map((c) => c.name);
   const text = (name: string) => {
     const found = checks.find((c) => c.name === name);
@@ -63,7 +31,7 @@ async function doctor(config: string, set: readonly string[] = [], parts: Parts 
   };
   return { failed: named("fail"), warned: named("warn"), text };
 }
-const ofNode = (set?: readonly string[], parts?: Parts) => doctor(node().configFile, set, parts);
+const ofNode = (set?: readonly string[], clock?: Clock) => doctor(node().configFile, set, clock);
 const ofSubmitter = (set?: readonly string[]) => doctor(cluster.submitter.configFile, set);
 
 describe("quorate doctor, on real parts", () => {
@@ -95,7 +63,7 @@ describe("quorate doctor, on real parts", () => {
   it("names a clock that is 40 s off, by etcd's and another node's", async () => {
     const real = systemClock();
     const clock = { ...real, nowMs: () => real.nowMs() + 40_000 };
-    const found = await ofNode([], { clock });
+    const found = await ofNode([], clock);
     expect([found.failed, found.warned]).toEqual([["clock"], []]);
     expect(found.text("clock")).toMatch(/^(39|40|41) s ahead of the others \(2 asked\)/);
   });
@@ -135,7 +103,7 @@ describe("quorate doctor, on real parts", () => {
   it("names a cluster id that etcd does not hold, and those that it does", async () => {
     const found = await ofNode(["clusterId=another"]);
     expect(found.failed).toEqual(["cluster"]);
-    expect(found.text("cluster")).toContain("no cluster called another; it holds faults →");
+    expect(found.text("cluster")).toContain("no cluster called another; it holds test →");
   });
 
   it("names an RPC endpoint that is on another chain", async () => {
@@ -168,13 +136,8 @@ describe("quorate doctor, on real parts", () => {
   });
 
   it("names an account without enough money", async () => {
-    const setBalance = async (wei: string): Promise<void> => {
-      const call = { jsonrpc: "2.0", id: 1, method: "anvil_setBalance" };
-      const params = [cluster.submitterAddress, wei];
-      const body = JSON.stringify({ ...call, params });
-      const headers = { "content-type": "application/json" };
-      await fetch(servers.anvil.rpcUrl, { method: "POST", headers, body });
-    };
+    const setBalance = (wei: string) =>
+      askRpc(servers.anvil.rpcUrl, "anvil_setBalance", [cluster.submitterAddress, wei]);
     await setBalance("0x2540be400");
     const found = await ofSubmitter();
     await setBalance("0x8ac7230489e80000");
@@ -186,7 +149,7 @@ describe("quorate doctor, on real parts", () => {
     const over = new AbortController();
     const old = testCluster({ trustees: 1, threshold: 1 }).nodes[0]?.peerId ?? expect.fail();
     await withClusterStore(
-      { clusterId: CLUSTER_ID, etcdHosts: servers.etcd.endpoints },
+      { clusterId: cluster.clusterId, etcdHosts: servers.etcd.endpoints },
       async (store) => {
         const presence: Presence = {
           peerId: old,
@@ -210,15 +173,22 @@ describe("quorate doctor, on real parts", () => {
     );
   });
 
+  it("names a node that is dead, at once and when etcd has dropped it", async () => {
+    await node().kill();
+    expect((await ofNode()).failed).toEqual(["process"]);
+    await expect
+      .poll(async () => (await ofNode()).text("process"), { timeout: 60_000 })
+      .toContain("does not run");
+  });
+
   it("names a port that another program has", async () => {
-    await node().stop();
     const squatter = createServer().listen(Number(new URL(node().url).port), "127.0.0.1");
     await once(squatter, "listening");
     const found = await ofNode();
     squatter.close();
-    expect(found.failed).toEqual(["ports"]);
+    expect(found.failed).toEqual(["ports", "process"]);
     expect(found.text("ports")).toMatch(/api.port 127.0.0.1:\d+ is taken by another program/);
-    expect((await ofNode()).failed).toEqual([]);
+    expect((await ofNode()).failed).toEqual(["process"]);
   });
 
   it("names a projector that stands still", async () => {

@@ -1,21 +1,162 @@
-import { check, type DoctorCheck } from "./check.ts";
+import { hostOf, type PeerId } from "@quorate/core";
+import { askJson } from "@quorate/devkit";
+import {
+  type Clock,
+  type ClusterConfig,
+  type Presence,
+  StoreError,
+  type TallyStore,
+} from "@quorate/ports";
+import { type NodeSettings, securityOf } from "@quorate/settings";
+import { createEtcdTallyStore } from "@quorate/store-etcd";
+import { VERSION } from "../version.ts";
+import {
+  type DoctorCheck,
+  notChecked,
+  type Probe,
+  probe,
+  SILENT,
+  unasked,
+  verdicts,
+} from "./check.ts";
+import { checkClock, readClock } from "./clock.ts";
+import { apiFrom } from "./network.ts";
+
+type EtcdSettings = Pick<NodeSettings, "etcd" | "clusterId">;
 
 /** Cluster ids named when the configured one is not there. */
 const CLUSTERS_SHOWN_MAX = 10;
+/** Nodes whose clocks are asked for. */
+const CLOCKS_MAX = 10;
 const ROOT = "/quorate/";
 const TIMEOUT_MS = 3_000;
 
 /**
- * The ids of the clusters that an etcd holds, read from its JSON gateway: one key each is looked
- * at, however many there are.
+ * What etcd and the other nodes say, for both kinds of process. Starts the store: an etcd that is away is an answer.
+ * @param self this node, whose own clock proves nothing; null for a submitter
  */
-export async function clustersIn(endpoint: string): Promise<readonly string[]> {
+export async function lookAtEtcd(
+  settings: EtcdSettings,
+  tally: TallyStore,
+  clock: Clock,
+  self: PeerId | null,
+) {
+  let uninitialised = false;
+  const [members, config] = await Promise.all([
+    askMembers(settings, clock),
+    probe(async (signal) => {
+      try {
+        await tally.start({ signal });
+        return await tally.readConfig({ signal });
+      } catch (error) {
+        uninitialised = error instanceof StoreError && error.code === "REFUSED";
+        throw error;
+      }
+    }),
+  ]);
+  const isUp = members.some(({ problem }) => problem === null) || config.ok || uninitialised;
+  const presence = config.ok
+    ? await probe((signal) => tally.readPresence({ signal }))
+    : unasked(isUp ? "the cluster is not known" : "etcd can't be asked");
+  const live = presence.ok ? presence.value : [];
+  const others = live.filter(({ peerId }) => peerId !== self);
+  const apis = others
+    .map((other) => ({ ...other, url: apiFrom(other) }))
+    .filter(({ url }) => url !== null);
+  const clocks = await Promise.all(
+    apis.slice(0, CLOCKS_MAX).map(({ nodeId, url }) => readClock(nodeId, `${url}/health`, clock)),
+  );
+  const readings = [...members.map(({ reading }) => reading), ...clocks];
+  return {
+    etcd: checkEtcdMembers(members),
+    cluster: isUp
+      ? await checkCluster(settings, config, uninitialised)
+      : notChecked("cluster", "etcd can't be asked"),
+    clock: checkClock(readings.flatMap((reading) => (reading.ok ? [reading.value] : []))),
+    versions: presence.ok ? checkVersions(others) : notChecked("versions", presence.problem),
+    config,
+    others,
+    own: live.find(({ peerId }) => peerId === self),
+  };
+}
+
+/** Asks each member of etcd alone, as a process with these settings would. */
+export function askMembers({ etcd, clusterId }: EtcdSettings, clock: Clock) {
+  const security = securityOf(etcd);
+  const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
+  return Promise.all(
+    etcd.hosts.map(async (url) => {
+      const host = hostOf(url);
+      const answer = await probe(async () => {
+        const own = { hosts: [url], security, clusterId, ...limits };
+        const store = createEtcdTallyStore(own, { clock, logger: SILENT });
+        await store.start().finally(() => store.stop());
+      });
+      // The whole sentence tells of members and attempts, the end of it why.
+      const problem = answer.ok ? null : answer.problem.replace(/^.* failed: /s, "");
+      // Where fetch knows the authority behind its certificate; other machines tell the time too.
+      const reading = answer.ok ? await readClock(`etcd ${host}`, `${url}/version`, clock) : answer;
+      return { host, problem, reading };
+    }),
+  );
+}
+
+export function checkEtcdMembers(members: Awaited<ReturnType<typeof askMembers>>): DoctorCheck {
+  const { ok, warn, fail } = verdicts("etcd");
+  const away = members.filter(({ problem }) => problem !== null);
+  const names = away.map(({ host, problem }) => `${host} (${problem})`).join(", ");
+  if (away.length === members.length)
+    return fail(
+      `no endpoint answers: ${names}`,
+      "start etcd, open the way to it, or correct the settings below etcd",
+    );
+  if (away.length > 0)
+    return warn(
+      `not answering: ${names}`,
+      "a cluster of three works with two; bring it back before another goes",
+    );
+  return ok(
+    members.length === 1 ? "one endpoint, which answers" : `${members.length} endpoints answer`,
+  );
+}
+
+async function checkCluster(
+  { clusterId, etcd }: EtcdSettings,
+  config: Probe<ClusterConfig>,
+  uninitialised: boolean,
+): Promise<DoctorCheck> {
+  const { ok, fail } = verdicts("cluster");
+  if (config.ok) {
+    const { epoch, threshold, trustees } = config.value.set;
+    return ok(`${clusterId}, epoch ${epoch}, ${threshold} of ${trustees.length} trustees`);
+  }
+  const others = uninitialised
+    ? await Promise.any(etcd.hosts.map(clustersIn)).catch(() => null)
+    : null;
+  if (!uninitialised || others?.includes(clusterId))
+    return fail(config.problem, "see what is stored below /quorate/ in etcd");
+  const held = others === null ? "" : `; it holds ${others.join(", ") || "no cluster yet"}`;
+  return fail(
+    `etcd holds no cluster called ${clusterId}${held}`,
+    others === null || others.length === 0
+      ? "write its first charter once: quorate cluster init DIR, as made by `cluster create`"
+      : "see clusterId in the configuration, and whether etcd.hosts leads to the right etcd",
+  );
+}
+
+/** The ids of the clusters that an etcd holds, from its JSON gateway: one key each is read, however many there are. */
+async function clustersIn(endpoint: string): Promise<readonly string[]> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const url = `${endpoint.replace(/\/+$/, "")}/v3/kv/range`;
   const found: string[] = [];
-  let from = ROOT;
-  while (found.length < CLUSTERS_SHOWN_MAX) {
-    const key = await firstKey(endpoint, from);
-    const id = key?.slice(ROOT.length).split("/")[0];
-    if (id === undefined || id === "") break;
+  for (let from = ROOT; found.length < CLUSTERS_SHOWN_MAX; ) {
+    const range = { key: btoa(from), range_end: btoa("/quorate0"), limit: 1, keys_only: true };
+    const answer = await askJson<{ kvs: { key: string }[] }>(url, signal, range);
+    if (answer === null) throw new Error(`${hostOf(endpoint)} does not answer`);
+    const [id] = atob(answer.kvs?.[0]?.key ?? "")
+      .slice(ROOT.length)
+      .split("/");
+    if (!id) break;
     found.push(id);
     // "0" is the character after "/": the first key that is not this cluster's.
     from = `${ROOT}${id}0`;
@@ -23,83 +164,15 @@ export async function clustersIn(endpoint: string): Promise<readonly string[]> {
   return found;
 }
 
-async function firstKey(endpoint: string, from: string): Promise<string | null> {
-  const base64 = (text: string): string => Buffer.from(text, "utf8").toString("base64");
-  const response = await fetch(`${endpoint.replace(/\/+$/, "")}/v3/kv/range`, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({
-      key: base64(from),
-      range_end: base64("/quorate0"),
-      limit: 1,
-      keys_only: true,
-    }),
-    signal: AbortSignal.timeout(TIMEOUT_MS),
-  });
-  const body: unknown = await response.json();
-  const kvs: unknown = typeof body === "object" && body !== null ? Reflect.get(body, "kvs") : null;
-  const [first] = Array.isArray(kvs) ? (kvs as readonly unknown[]) : [];
-  const key: unknown =
-    typeof first === "object" && first !== null ? Reflect.get(first, "key") : null;
-  return typeof key === "string" ? Buffer.from(key, "base64").toString("utf8") : null;
-}
-
-/** @param members each configured endpoint and whether it answers */
-export function checkEtcdMembers(
-  members: readonly { readonly host: string; readonly problem: string | null }[],
-): DoctorCheck {
-  const away = members.filter(({ problem }) => problem !== null);
-  const names = away.map(({ host, problem }) => `${host} (${problem})`).join(", ");
-  const [, second] = members;
-  if (away.length === members.length)
-    return check(
-      "etcd",
-      "fail",
-      `no endpoint answers: ${names}`,
-      "start etcd, open the way to it, or correct the settings below etcd",
-    );
-  if (away.length > 0)
-    return check(
-      "etcd",
-      "warn",
-      `not answering: ${names}`,
-      "a cluster of three works with two; bring it back before another goes",
-    );
-  return second === undefined
-    ? check("etcd", "ok", "one endpoint, which answers")
-    : check("etcd", "ok", `${members.length} endpoints answer`);
-}
-
-/** The cluster's trustee set, or why it is not had. */
-export function checkCluster(facts: {
-  readonly clusterId: string;
-  readonly set:
-    | {
-        readonly ok: true;
-        readonly epoch: number;
-        readonly threshold: number;
-        readonly trustees: number;
-      }
-    | { readonly ok: false; readonly uninitialised: boolean; readonly problem: string };
-  /** Clusters that etcd does hold; null when that could not be told. */
-  readonly others: readonly string[] | null;
-}): DoctorCheck {
-  const { clusterId, set, others } = facts;
-  if (set.ok)
-    return check(
-      "cluster",
-      "ok",
-      `${clusterId}, epoch ${set.epoch}, ${set.threshold} of ${set.trustees} trustees`,
-    );
-  if (!set.uninitialised || others?.includes(clusterId) === true)
-    return check("cluster", "fail", set.problem, "see what is stored below /quorate/ in etcd");
-  const held = others === null ? "" : `; it holds ${others.join(", ") || "no cluster yet"}`;
-  return check(
-    "cluster",
-    "fail",
-    `etcd holds no cluster called ${clusterId}${held}`,
-    others === null || others.length === 0
-      ? "write its first charter once: quorate cluster init DIR, as made by `cluster create`"
-      : "see clusterId in the configuration, and whether etcd.hosts leads to the right etcd",
+/** Whether all live nodes run this release. */
+function checkVersions(live: readonly Presence[]): DoctorCheck {
+  const { ok, warn } = verdicts("versions");
+  const others = live.filter(({ version }) => version !== VERSION);
+  if (live.length === 0) return ok(`${VERSION}; no node is up to compare with`);
+  if (others.length === 0) return ok(`${VERSION}, as ${live.length} live nodes`);
+  const names = others.map(({ nodeId, version }) => `${nodeId} runs ${version}`).join(", ");
+  return warn(
+    `this is ${VERSION}; ${names}`,
+    "bring all to one release, one node after the other; see docs/OPERATIONS.md#upgrade",
   );
 }

@@ -1,36 +1,31 @@
-import { constants, createReadStream, type Stats } from "node:fs";
+import { constants, createReadStream } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { hexToBytes, isExposed } from "@quorate/core";
-import { check, type DoctorCheck, type Probe } from "./check.ts";
+import { type NodeSettings, readSecret } from "@quorate/settings";
+import { readTokensFile, roleOfToken } from "@quorate/telemetry/api-tokens";
+import { codeOf, messageOf } from "../failure.ts";
+import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /** Whether a file with a secret is there, readable by this user and closed to all others. Nothing of it is shown. */
 export async function checkSecretFile(name: string, path: string): Promise<DoctorCheck> {
-  let file: Stats;
-  try {
-    file = await stat(path);
-    await access(path, constants.R_OK);
-  } catch (error) {
-    const code = codeOf(error);
-    if (code === "ENOENT")
-      return check(name, "fail", `${path} does not exist`, "put the key there, or name its place");
-    return check(
-      name,
-      "fail",
-      `${path} can't be read (${code})`,
+  const { ok, fail } = verdicts(name);
+  const closed = await accessProblem(path, constants.R_OK);
+  if (closed === "ENOENT")
+    return fail(`${path} does not exist`, "put the key there, or name its place");
+  if (closed !== null)
+    return fail(
+      `${path} can't be read (${closed})`,
       "run this as the user that the process runs as; that user must own the file",
     );
-  }
+  const file = await stat(path);
   const octal = (file.mode & 0o777).toString(8).padStart(4, "0");
-  if (isExposed(file, process.getuid?.()))
-    return check(
-      name,
-      "fail",
-      `${path} has permissions ${octal}: others than its owner can use it`,
-      `chmod 600 ${path}; if others may have read it, change the key`,
-    );
-  return check(name, "ok", `${path}, permissions ${octal}`);
+  if (!isExposed(file, process.getuid?.())) return ok(`${path}, permissions ${octal}`);
+  return fail(
+    `${path} has permissions ${octal}: others than its owner can use it`,
+    `chmod 600 ${path}; if others may have read it, change the key`,
+  );
 }
 
 /** A node's seed; a problem never holds any of it. */
@@ -46,22 +41,15 @@ export async function readSeedFile(path: string): Promise<Probe<Uint8Array>> {
 
 /** Whether a journal can be written, or made where there is none yet. */
 export async function checkJournal(name: string, path: string): Promise<DoctorCheck> {
-  const missing = await access(path, constants.R_OK | constants.W_OK).then(
-    () => null,
-    (error: unknown) => codeOf(error),
-  );
-  if (missing === null) return check(name, "ok", path);
+  const { ok, fail } = verdicts(name);
+  const missing = await accessProblem(path, constants.R_OK | constants.W_OK);
+  if (missing === null) return ok(path);
   const advice = "the user that the node runs as must be able to write there";
-  if (missing !== "ENOENT")
-    return check(name, "fail", `${path} can't be written (${missing})`, advice);
-  const folder = dirname(path);
-  const closed = await access(folder, constants.W_OK).then(
-    () => null,
-    (error: unknown) => codeOf(error),
-  );
-  if (closed === null) return check(name, "ok", `${path} will be made`);
+  if (missing !== "ENOENT") return fail(`${path} can't be written (${missing})`, advice);
+  const closed = await accessProblem(dirname(path), constants.W_OK);
+  if (closed === null) return ok(`${path} will be made`);
   const why = closed === "ENOENT" ? "does not exist" : `can't be written (${closed})`;
-  return check(name, "fail", `${folder} ${why}`, advice);
+  return fail(`${dirname(path)} ${why}`, advice);
 }
 
 const SQLITE_HEADER = "SQLite format 3\0";
@@ -79,6 +67,24 @@ export async function checkVoteJournal(path: string): Promise<DoctorCheck> {
   return check(place.name, "fail", `${path} is no SQLite database`, advice);
 }
 
-function codeOf(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "unknown";
+const accessProblem = (path: string, mode: number) => access(path, mode).then(() => null, codeOf);
+
+/** A process does not start without a usable list of tokens. */
+export function checkTokens(path: string): DoctorCheck {
+  const { ok, fail } = verdicts("API tokens");
+  try {
+    return ok(`${readTokensFile(path).length} in ${path}`);
+  } catch (error) {
+    return fail(messageOf(error), "use the tokens.json that was made with the keys");
+  }
+}
+
+/** A node that names a submitter and a token for it starts only with one that may just read. */
+export async function checkSubmitterToken({ url, tokenFile }: NodeSettings["submitter"]) {
+  const { ok, fail } = verdicts("submitter token");
+  if (url === undefined || tokenFile === undefined) return [];
+  const role = await probe(async () => roleOfToken(readSecret(tokenFile, "token file")));
+  if (role.ok && role.value === "read") return [ok(tokenFile)];
+  const problem = role.ok ? `${tokenFile} holds no token with the role read` : role.problem;
+  return [fail(problem, "get one from the submitter's operator, or leave submitter.url out")];
 }

@@ -8,8 +8,7 @@ import { describe, expect, it } from "vitest";
 import { probe } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkVoteJournal } from "./key-file.ts";
-import { apiFrom } from "./node-look.ts";
-import { checkPeers } from "./peers.ts";
+import { apiFrom, checkPeers } from "./network.ts";
 
 describe("where a node's API is for another machine", () => {
   it.each([

@@ -1,12 +1,5 @@
 import type { AuditLog, Clock, TallyStore } from "@quorate/ports";
-import { check, type DoctorCheck, notChecked, type Probe, probe } from "./check.ts";
-
-/** How history stands against etcd. */
-export type ProjectorState =
-  | { readonly kind: "current"; readonly position: bigint | null }
-  /** What came after the position was not taken within the time that was waited. */
-  | { readonly kind: "stale"; readonly position: bigint | null; readonly pending: bigint }
-  | { readonly kind: "other-etcd" };
+import { type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
 /** What comes after the position is told within this, by an etcd that answers. */
 const PENDING_WAIT_MS = 1_500;
@@ -14,33 +7,63 @@ const PENDING_WAIT_MS = 1_500;
 const ADVANCE_WAIT_MS = 5_000;
 const POLL_MS = 200;
 
-/** Watches etcd from where history stands, as the projector does, and whether it takes what is there. Writes nothing. */
-export async function lookAtProjector(
-  tally: Pick<TallyStore, "watch" | "lineage">,
-  audit: Pick<AuditLog, "position" | "lineage">,
+/**
+ * Watches etcd from where history stands, as the projector does, and whether it takes what is there.
+ * @param leader who leads now; only a leader's process projects
+ */
+export async function checkProjector(
+  tally: TallyStore,
+  audit: AuditLog,
   clock: Clock,
-): Promise<Probe<ProjectorState>> {
-  return await probe(async (signal) => {
-    const position = await audit.position({ signal });
+  leader: Probe<string | null>,
+): Promise<DoctorCheck> {
+  const { ok, warn, fail, skip } = verdicts("projector");
+  const verdict = await probe(async (signal) => {
+    let position = await audit.position({ signal });
     const known = await audit.lineage({ signal });
     const { id, revision } = await tally.lineage({ signal });
-    if (known.id !== null && (known.id !== id || (position !== null && position > revision)))
-      return { kind: "other-etcd" };
+    if (known.id !== null && (known.id !== id || (position ?? 0n) > revision))
+      return warn(
+        "history is of another etcd than the one that is there",
+        "a submitter that starts begins a new lineage; see docs/OPERATIONS.md#restore",
+      );
     const pending = await firstAfter(tally, position ?? 0n, signal);
-    if (pending === null) return { kind: "current", position };
+    const isBehind = (): boolean => pending !== null && (position ?? 0n) < pending;
     const until = clock.monotonicMs() + ADVANCE_WAIT_MS;
-    for (;;) {
-      const now = await audit.position({ signal });
-      if (now !== null && now >= pending) return { kind: "current", position: now };
-      if (clock.monotonicMs() >= until) return { kind: "stale", position: now, pending };
+    while (isBehind() && clock.monotonicMs() < until) {
       await clock.sleep(POLL_MS, { signal });
+      position = await audit.position({ signal });
     }
+    if (!isBehind())
+      return ok(
+        position === null
+          ? "nothing to project yet"
+          : `history is at revision ${position}, with etcd`,
+      );
+    if (!leader.ok) return skip(leader.problem);
+    const detail = `history stands still at revision ${position ?? 0n}; etcd has changes from ${pending} on`;
+    if (leader.value !== null)
+      return fail(
+        detail,
+        `${leader.value} leads and does not project: see its log and PostgreSQL's`,
+      );
+    if (position === null)
+      return warn("no submitter has projected anything yet", "start a submitter");
+    return fail(
+      `${detail}, and no submitter leads`,
+      "start a submitter, and see its log; while history stands still nothing is lost, but etcd is not purged",
+    );
   });
+  if (verdict.ok) return verdict.value;
+  return fail(
+    `history can't be compared with etcd: ${verdict.problem}`,
+    "see the submitter's log and docs/OPERATIONS.md#restore",
+  );
 }
 
 /** The first revision after this one that changed what history is made of; null when none comes. */
 async function firstAfter(
-  tally: Pick<TallyStore, "watch">,
+  tally: TallyStore,
   after: bigint,
   signal: AbortSignal,
 ): Promise<bigint | null> {
@@ -57,53 +80,4 @@ async function firstAfter(
     { signal: AbortSignal.any([signal, enough.signal, AbortSignal.timeout(PENDING_WAIT_MS)]) },
   );
   return first;
-}
-
-/** @param leader who leads now; only a leader's process projects */
-export function checkProjector(
-  state: Probe<ProjectorState>,
-  leader: Probe<string | null>,
-): DoctorCheck {
-  const begin =
-    "start a submitter, and see its log; while history stands still nothing is lost, but etcd is not purged";
-  if (!state.ok)
-    return check(
-      "projector",
-      "fail",
-      `history can't be compared with etcd: ${state.problem}`,
-      "see the submitter's log and docs/OPERATIONS.md#restore",
-    );
-  const { value } = state;
-  if (value.kind === "current")
-    return check(
-      "projector",
-      "ok",
-      value.position === null
-        ? "nothing to project yet"
-        : `history is at revision ${value.position}, with etcd`,
-    );
-  if (value.kind === "other-etcd")
-    return check(
-      "projector",
-      "warn",
-      "history is of another etcd than the one that is there",
-      "a submitter that starts begins a new lineage; see docs/OPERATIONS.md#restore",
-    );
-  const { position, pending } = value;
-  if (!leader.ok) return notChecked("projector", leader.problem);
-  if (position === null && leader.value === null)
-    return check(
-      "projector",
-      "warn",
-      "no submitter has projected anything yet",
-      "start a submitter",
-    );
-  return check(
-    "projector",
-    "fail",
-    `history stands still at revision ${position ?? 0n}; etcd has changes from ${pending} on${leader.value === null ? ", and no submitter leads" : ""}`,
-    leader.value === null
-      ? begin
-      : `${leader.value} leads and does not project: see its log and PostgreSQL's`,
-  );
 }

@@ -1,45 +1,27 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { createServer, type Server } from "node:http";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../testing/test-terminal.ts";
-import type { Diagnosis } from "./check.ts";
+import { writeFileSync } from "node:fs";
+import { expect, test } from "vitest";
+import { quorate, serve, useScratch } from "../testing/fixtures.ts";
+import type { DoctorCheck } from "./check.ts";
 
 const AWAY = "127.0.0.1:9";
 
-let directory = "";
-let provider: Server;
-let host = "";
-
-beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-doctor-"));
-  provider = createServer((_request, response) => response.writeHead(401).end("{}"));
-  await new Promise<void>((resolve) => void provider.listen(0, "127.0.0.1", resolve));
-  const address = provider.address();
-  host = `127.0.0.1:${typeof address === "object" ? address?.port : 0}`;
-});
-afterEach(() => {
-  provider.close();
-  rmSync(directory, { recursive: true });
-});
+const at = useScratch();
 
 async function doctor(file: string): Promise<readonly string[]> {
-  const terminal = recordingTerminal();
-  const options = { config: join(directory, file), set: [], json: true } as const;
-  expect(await doctorAction(options, terminal)).toBe(1);
-  const { checks }: Diagnosis = JSON.parse(terminal.stdout());
+  const { code, stdout } = await quorate("doctor", "--config", at(file), "--json");
+  expect(code).toBe(1);
+  const checks: readonly DoctorCheck[] = JSON.parse(stdout).checks;
   return checks.map(({ name, level, detail }) => `${level} ${name}: ${detail}`);
 }
 
 test("servers are looked at although the contract's address is missing", async () => {
+  const { host } = new URL(await serve((_request, response) => response.writeHead(401).end("{}")));
   const settings = {
     etcd: { hosts: [`http://${AWAY}`] },
     postgres: { url: `postgres://quorate@${AWAY}/quorate` },
     chain: { rpcUrls: [`http://${host}/s3cret-key`], chainId: 1 },
   };
-  writeFileSync(join(directory, "submitter.json"), JSON.stringify(settings));
+  writeFileSync(at("submitter.json"), JSON.stringify(settings));
   const told = await doctor("submitter.json");
   expect(told).toContainEqual(
     expect.stringMatching(/^fail config: chain\.contractAddress: is missing/),

@@ -6,9 +6,8 @@ import { join } from "node:path";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
 import { openAuthority } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { doctorAction } from "../commands/doctor-action.ts";
-import { recordingTerminal } from "../testing/test-terminal.ts";
-import type { Diagnosis } from "./check.ts";
+import { quorate } from "../testing/fixtures.ts";
+import type { DoctorCheck } from "./check.ts";
 
 // What operators meet and must change something about; servers are as much of one as shows it.
 
@@ -162,12 +161,18 @@ test.concurrent.each([
   ],
   ["a chain without EIP-1559", "chain.rpcUrls=http://OLD_CHAIN", /^fail rpc .*it lacks EIP-1559/],
 ])("%s is named, with what to change", async (_what, setting, said) => {
-  const terminal = recordingTerminal();
   const given = setting.replace(/[A-Z_]{3,}/g, (name) => Reflect.get(places, name) ?? name);
-  const options = { config: join(directory, "submitter.json"), set: [given], json: true } as const;
-  expect(await doctorAction(options, terminal)).toBe(1);
-  expect(terminal.stdout()).not.toContain(SECRET);
-  const { checks }: Diagnosis = JSON.parse(terminal.stdout());
+  const { code, stdout } = await quorate(
+    "doctor",
+    "-c",
+    join(directory, "submitter.json"),
+    "--set",
+    given,
+    "--json",
+  );
+  expect(code).toBe(1);
+  expect(stdout).not.toContain(SECRET);
+  const checks: readonly DoctorCheck[] = JSON.parse(stdout).checks;
   const lines = checks.map(
     ({ name, level, detail, advice }) => `${level} ${name}: ${detail} → ${advice}`,
   );

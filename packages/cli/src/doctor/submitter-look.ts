@@ -1,95 +1,101 @@
-import type { SubmitterSettings } from "@quorate/settings";
-import { diagnose } from "./submitter/diagnose.ts";
+import { createEvmChain, openSigner } from "@quorate/chain-evm";
+import type { Clock } from "@quorate/ports";
+import { type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
+import type { EtcdTallyStore } from "@quorate/store-etcd";
 import {
-  check,
-  type Diagnosis,
-  type DoctorCheck,
-  diagnosisOf,
-  notChecked,
-  type Probe,
-  probe,
-} from "./check.ts";
+  createAuditLog,
+  createPool,
+  createSubmissionStore,
+  schemaOf,
+  schemaState,
+} from "@quorate/store-postgres";
+import { type DoctorCheck, notChecked, SILENT } from "./check.ts";
 import { checkContract } from "./contract.ts";
-import { checkSecretFile } from "./key-file.ts";
-import { type CommonLook, lookAtCommon } from "./node-look.ts";
-import { checkTokens, isQuorateAt } from "./own-api.ts";
-import { checkPorts, type Listen, listenProblem } from "./ports.ts";
-import { checkProjector, lookAtProjector } from "./projector.ts";
-import type { SubmitterWorld } from "./submitter-world.ts";
-import { memberAsker } from "./tally.ts";
+import { lookAtEtcd } from "./etcd-look.ts";
+import { checkSecretFile, checkTokens } from "./key-file.ts";
+import { lookAtPorts } from "./network.ts";
+import { checkProjector } from "./projector.ts";
+import { lookAtSender } from "./sender-look.ts";
 
-/** Looks at every part a submitter needs, and changes nothing. */
-export async function diagnoseSubmitter(
-  world: SubmitterWorld,
+/** A person waits: an endpoint that takes longer is as good as away. */
+export const RPC_TIMEOUT_MS = 5_000;
+
+export const poolOf = (postgres: SubmitterSettings["postgres"], schema?: string) =>
+  createPool({
+    url: postgres.url,
+    security: securityOf(postgres),
+    ...(schema && { schema }),
+    applicationName: "quorate-doctor",
+    connectionsMax: 4,
+    logger: SILENT,
+  });
+
+/** Looks at every part that a submitter needs. Nothing is started that writes. */
+export async function lookAtSubmitter(
   settings: SubmitterSettings,
-  origin: string,
-  version: string,
-): Promise<Diagnosis> {
-  const askMember = memberAsker(settings, world.clock);
-  const common = { ...world, etcdHosts: settings.etcd.hosts, askMember, version };
-  const [secrets, ports, own, look] = await Promise.all([
-    secretsOf(settings),
-    portsOf(settings),
-    diagnose(world),
-    lookAtCommon(common, null),
-  ]);
-  const isPostgresUp = own.checks.some(({ name, level }) => name === "postgres" && level === "ok");
-  const contract = await checkContract(settings, look.config, world.chain);
-  const projector = await projectorCheck(world, look, isPostgresUp);
-  return diagnosisOf([
-    check("config", "ok", `submitter of ${settings.clusterId} (${origin})`),
-    ...secrets,
-    checkTokens(settings.api.tokensFile),
-    ports,
-    ...own.checks.flatMap((one) =>
-      one.name === "etcd" ? [look.etcd, look.cluster, contract] : [one],
-    ),
-    projector,
-    look.clock,
-    look.versions,
-  ]);
-}
+  tally: EtcdTallyStore,
+  clock: Clock,
+): Promise<readonly DoctorCheck[]> {
+  const { clusterId, api, sender } = settings;
+  const { rpcUrls, chainId, contractAddress, finality, pollMs } = settings.chain;
+  const dependencies = { clock, logger: SILENT };
+  const timeoutMs = Math.min(settings.chain.timeoutMs, RPC_TIMEOUT_MS);
+  const feePolicy = { minPriorityFeeWei: weiOfGwei(settings.chain.leastTipGwei ?? 0) };
+  const place = { chainId, contractAddress, clusterId, timeoutMs, feePolicy };
+  const schemaName = settings.postgres.schema ?? schemaOf(clusterId);
+  const pool = poolOf(settings.postgres, schemaName);
+  const chain = createEvmChain({ ...place, rpcUrls }, dependencies);
+  const endpoints = rpcUrls.map((url) =>
+    createEvmChain({ ...place, rpcUrls: [url] }, dependencies),
+  );
+  try {
+    const look = await lookAtEtcd(settings, tally, clock, null);
+    const { checks, leader, isPostgresUp } = await lookAtSender({
+      schemaName,
+      finality,
+      pollMs,
 
-async function secretsOf({ signer: source }: SubmitterSettings): Promise<readonly DoctorCheck[]> {
-  switch (source.kind) {
-    case "keyFile":
-      return [await checkSecretFile("key file", source.file)];
-    case "keystore":
-      return await Promise.all([
-        checkSecretFile("keystore", source.file),
-        checkSecretFile("password file", source.passwordFile),
-      ]);
-    case "remote":
-      return source.authorizationFile === undefined
-        ? []
-        : [await checkSecretFile("authorization file", source.authorizationFile)];
+      batchMax: sender.batchMax,
+      feeCapWei: weiOfGwei(sender.feeCapGwei),
+      address: async () => {
+        const opened = await openSigner(settings.signer, dependencies);
+        await opened.check();
+        return opened.signer.address;
+      },
+      election: look.config.ok ? tally : null,
+      schema: () => schemaState(pool),
+      submissions: createSubmissionStore(pool),
+      chain,
+      endpoints,
+      clock,
+    });
+    const missing = look.config.ok ? "PostgreSQL is not ready" : "the cluster is not known";
+    return [
+      ...(await Promise.all(checkSecrets(settings))),
+      checkTokens(api.tokensFile),
+      (await lookAtPorts(api)).ports,
+      look.etcd,
+      look.cluster,
+      await checkContract(settings, look.config, chain),
+      ...checks,
+      look.config.ok && isPostgresUp
+        ? await checkProjector(tally, createAuditLog(pool), clock, leader)
+        : notChecked("projector", missing),
+      look.clock,
+      look.versions,
+    ];
+  } finally {
+    await Promise.allSettled([pool.end(), ...[chain, ...endpoints].map((one) => one.stop())]);
   }
 }
 
-async function portsOf({ api }: SubmitterSettings): Promise<DoctorCheck> {
-  const listen: Listen = { setting: "api.port", ...api };
-  const problem = await listenProblem(listen);
-  const running = problem === "EADDRINUSE" && (await isQuorateAt(api));
-  return checkPorts([{ ...listen, problem }], running);
-}
-
-async function projectorCheck(
-  world: SubmitterWorld,
-  { config }: CommonLook,
-  isPostgresUp: boolean,
-): Promise<DoctorCheck> {
-  if (!config.ok) return notChecked("projector", "the cluster is not known");
-  if (!isPostgresUp) return notChecked("projector", "PostgreSQL is not ready");
-  const [state, leader] = await Promise.all([
-    lookAtProjector(world.tally, world.audit, world.clock),
-    leaderOf(world),
-  ]);
-  return checkProjector(state, leader);
-}
-
-async function leaderOf(world: SubmitterWorld): Promise<Probe<string | null>> {
-  return await probe(async (signal) => {
-    const address = await world.address();
-    return await world.etcd.leader(`submitter/${world.chain.chainId}/${address}`, { signal });
-  });
+function checkSecrets({ signer }: SubmitterSettings): readonly Promise<DoctorCheck>[] {
+  if (signer.kind === "keyFile") return [checkSecretFile("key file", signer.file)];
+  if (signer.kind === "keystore")
+    return [
+      checkSecretFile("keystore", signer.file),
+      checkSecretFile("password file", signer.passwordFile),
+    ];
+  const { authorizationFile: file } = signer;
+  return file === undefined ? [] : [checkSecretFile("authorization file", file)];
 }

@@ -21,7 +21,7 @@ export interface ClusterMembers {
 /** The charter in force for a person, with the nodes that have no say. */
 export function renderMembers(
   members: ClusterMembers,
-  { epochs }: { readonly epochs?: true },
+  { epochs }: { readonly epochs?: true | undefined },
   style: Style,
 ): string {
   const { config, presence, bans } = members;
@@ -66,7 +66,7 @@ export function renderMembers(
 /** The same as a document. */
 export function membersJson(
   { config, presence, bans }: ClusterMembers,
-  { epochs }: { readonly epochs?: true },
+  { epochs }: { readonly epochs?: true | undefined },
 ): object {
   const { set } = config;
   const online = new Map(presence.map((p) => [p.peerId, p]));
@@ -174,16 +174,8 @@ export function boundsText({ trustees, threshold }: Charter): string {
 
 const sizeOf = ({ threshold, trustees }: Charter): string => `${threshold} of ${trustees.length}`;
 
-interface EpochHistory {
-  readonly epoch: number;
-  readonly fingerprint: string;
-  readonly threshold: number;
-  readonly trustees: number;
-  readonly changes: readonly string[];
-}
-
 /** All charters, oldest first; the first has nothing before it to differ from. */
-function historyOf({ signed }: ClusterConfig): readonly EpochHistory[] {
+function historyOf({ signed }: ClusterConfig) {
   return signed.map(({ charter }, i) => {
     const before = signed[i - 1];
     return {

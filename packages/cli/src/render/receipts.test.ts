@@ -1,6 +1,6 @@
 import type { ReceiptView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
-import { PLAIN } from "../terminal.ts";
+import { PLAIN } from "../testing/test-terminal.ts";
 import { renderReceipts } from "./receipts.ts";
 
 const RECEIPT: ReceiptView = {

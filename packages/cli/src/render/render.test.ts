@@ -1,8 +1,8 @@
 import type { NodeStatus, TransactionView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
 import { healthOf } from "../submitter-health.ts";
-import { PLAIN } from "../terminal.ts";
 import { STATUS, trustee } from "../testing/test-answers.ts";
+import { PLAIN } from "../testing/test-terminal.ts";
 import { renderStatus } from "./status.ts";
 import { fields, table } from "./table.ts";
 import { renderTransaction } from "./transaction.ts";

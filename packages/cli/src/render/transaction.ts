@@ -12,6 +12,9 @@ export function paintStatus(status: TxStatus | null, style: Style): string {
   return status === "ABORTED_BYZANTINE" ? style.bad(status) : style.warn(status);
 }
 
+export const paintGrade = (grade: string, style: Style): string =>
+  grade === "PROOF" ? style.bad(grade) : style.warn(grade);
+
 /** Too few trustees have voted to start its clock. */
 export const isLone = (tx: TransactionView): boolean =>
   tx.status === "COLLECTING" && tx.deadlineAt === null;

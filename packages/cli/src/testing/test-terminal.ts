@@ -1,20 +1,20 @@
-import { PLAIN, type Terminal } from "../terminal.ts";
+import { outputOf, type Style, type Terminal } from "../terminal.ts";
 
-/** A terminal that keeps what it is told, for tests. */
-export interface RecordingTerminal extends Terminal {
-  readonly stdout: () => string;
-  readonly stderr: () => string;
-}
+export const PLAIN: Style = { bold: String, dim: String, good: String, bad: String, warn: String };
 
-export function recordingTerminal(): RecordingTerminal {
+/** A terminal that keeps what it is told. */
+export function recordingTerminal({ json = false } = {}) {
   const out: string[] = [];
   const err: string[] = [];
-  return {
+  const terminal: Terminal = {
     data: (text) => void out.push(text),
     note: (text) => void err.push(text),
     confirm: async () => true,
     style: PLAIN,
     dataStyle: PLAIN,
+  };
+  return {
+    ...outputOf(terminal, json),
     stdout: () => out.join("\n"),
     stderr: () => err.join("\n"),
   };

@@ -3,12 +3,12 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-
 import { stopAll } from "../child-registry.ts";
 import { freePort } from "../free-port.ts";
-import { serverVersions } from "../server-versions.ts";
-import { startAnvil } from "./start-anvil.ts";
+import { serverVersions } from "../locate.ts";
+import { askRpc } from "../server.ts";
 import { waitUntil } from "../wait-until.ts";
+import { startAnvil } from "./start-anvil.ts";
 
 let scratch: string;
 
@@ -27,14 +27,9 @@ async function rpc(
   params: readonly unknown[] = [],
   timeoutMs = 10_000,
 ): Promise<unknown> {
-  const response = await fetch(rpcUrl, {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
-    signal: AbortSignal.timeout(timeoutMs),
-  });
-  const body: unknown = await response.json();
-  if (typeof body === "object" && body !== null && "result" in body) return body.result;
+  const body = await askRpc(rpcUrl, method, [...params], AbortSignal.timeout(timeoutMs));
+  if (body === null) throw new Error("no answer before the timeout");
+  if ("result" in body) return body.result;
   throw new Error(JSON.stringify(body));
 }
 

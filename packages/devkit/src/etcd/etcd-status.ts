@@ -1,4 +1,4 @@
-import { isRecord } from "@quorate/core";
+import { askJson } from "../server.ts";
 
 const REQUEST_TIMEOUT_MS = 1_000;
 
@@ -9,45 +9,26 @@ export type EtcdStatus = {
   readonly raftTerm: bigint;
 };
 
-type Cancellable = { readonly signal?: AbortSignal | undefined };
+const ask = <Answer>(url: string, signal: AbortSignal, body?: object) =>
+  askJson<Answer>(url, AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]), body);
 
-/** Whether the member answers and sees a leader. Never rejects. */
-export async function isEtcdHealthy(
-  clientUrl: string,
-  { signal }: Cancellable = {},
-): Promise<boolean> {
-  const body = await fetchJson(`${clientUrl}/health`, { signal });
-  return isRecord(body) && (body["health"] === "true" || body["health"] === true);
-}
+/** Whether the member answers and sees a leader. */
+export const isEtcdHealthy = async (clientUrl: string, signal: AbortSignal): Promise<boolean> =>
+  String((await ask<{ health: unknown }>(`${clientUrl}/health`, signal))?.health) === "true";
 
-/** Whether the member answers its peers, with or without a leader. Never rejects. */
-export async function isEtcdAnswering(
-  peerUrl: string,
-  { signal }: Cancellable = {},
-): Promise<boolean> {
-  const body = await fetchJson(`${peerUrl}/version`, { signal });
-  return isRecord(body) && typeof body["etcdserver"] === "string";
-}
+/** Whether the member answers its peers, with or without a leader. */
+export const isEtcdAnswering = async (peerUrl: string, signal: AbortSignal): Promise<boolean> =>
+  (await ask<{ etcdserver: string }>(`${peerUrl}/version`, signal))?.etcdserver !== undefined;
 
 /** The member's view of the cluster, or null when it does not answer within a second. */
-export async function readEtcdStatus(
-  clientUrl: string,
-  { signal }: Cancellable = {},
-): Promise<EtcdStatus | null> {
-  const body = await fetchJson(`${clientUrl}/v3/maintenance/status`, { signal, body: "{}" });
-  return parseEtcdStatus(body);
-}
-
-/** Reads a status answer; null when it is something else. */
-export function parseEtcdStatus(body: unknown): EtcdStatus | null {
-  if (!isRecord(body) || !isRecord(body["header"])) return null;
-  const memberId = body["header"]["member_id"];
+export async function readEtcdStatus(url: string, signal: AbortSignal): Promise<EtcdStatus | null> {
+  type Answer = { header: { member_id: string }; leader: string; raftTerm: string };
+  const answer = await ask<Answer>(`${url}/v3/maintenance/status`, signal, {});
   // A member without a leader leaves both fields out.
-  const leaderId = body["leader"] ?? "0";
-  const raftTerm = body["raftTerm"] ?? "0";
-  if (typeof memberId !== "string" || typeof leaderId !== "string") return null;
-  if (typeof raftTerm !== "string" || !/^\d+$/.test(raftTerm)) return null;
-  return { memberId, leaderId, raftTerm: BigInt(raftTerm) };
+  const { header, leader = "0", raftTerm = "0" } = answer ?? {};
+  return header
+    ? { memberId: header.member_id, leaderId: leader, raftTerm: BigInt(raftTerm) }
+    : null;
 }
 
 /**
@@ -66,22 +47,4 @@ export function electedIndex(statuses: ReadonlyArray<EtcdStatus | null>): number
     if (followers.length >= majority) return index;
   }
   return null;
-}
-
-async function fetchJson(
-  url: string,
-  { signal, body }: Cancellable & { body?: string },
-): Promise<unknown> {
-  const timeout = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-  try {
-    const response = await fetch(url, {
-      method: body === undefined ? "GET" : "POST",
-      signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
-      ...(body === undefined ? {} : { body }),
-    });
-    return await response.json();
-  } catch {
-    // Not up yet, paused, or not JSON: all mean "no answer".
-    return null;
-  }
 }

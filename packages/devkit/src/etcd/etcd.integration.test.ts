@@ -4,11 +4,9 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-
 import { stopAll } from "../child-registry.ts";
-import { readEtcdPlan } from "./etcd-plan.ts";
-import { startEtcd } from "./start-etcd.ts";
 import { waitUntil } from "../wait-until.ts";
+import { startEtcd } from "./start-etcd.ts";
 
 let dataDir: string;
 
@@ -88,6 +86,7 @@ test("a cluster started again in its directory is the same cluster", async () =>
   const first = await startEtcd({ dataDir, members: 3 });
   await put(first.endpoints[0]!, "a", "1");
   await first.stop();
+  await expect(startEtcd({ dataDir, members: 1 })).rejects.toThrow("etcd cluster of 3");
   const second = await startEtcd({ dataDir, members: 3 });
   expect(second.endpoints).toEqual(first.endpoints);
   expect(await get(second.endpoints[1]!, "a")).toBe("1");
@@ -97,10 +96,10 @@ test("a single etcd moves to new ports and keeps its data when its old port is t
   const first = await startEtcd({ dataDir, members: 1 });
   await put(first.endpoints[0]!, "a", "1");
   await first.stop();
-  const plan = await readEtcdPlan({ dataDir, members: 1 });
+
   const squatter = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) =>
-    squatter.listen(plan?.members[0]?.clientPort, "127.0.0.1", resolve),
+    squatter.listen(Number(new URL(first.endpoints[0]!).port), "127.0.0.1", resolve),
   );
   try {
     const second = await startEtcd({ dataDir, members: 1 });
@@ -136,9 +135,7 @@ test("an aborted start leaves no process behind", async () => {
   await waitUntil(() => existsSync(launched), { timeoutMs: 10_000, what: "the third member" });
   caller.abort(new Error("changed my mind"));
   await rejected;
-  const plan = await readEtcdPlan({ dataDir, members: 3 });
-  expect(plan?.members).toHaveLength(3);
-  for (const { peerPort } of plan?.members ?? []) {
-    await expect(fetch(`http://127.0.0.1:${peerPort}/version`)).rejects.toThrow();
-  }
+  const { members } = JSON.parse(await readFile(join(dataDir, "cluster.json"), "utf8"));
+  expect(members).toHaveLength(3);
+  for (const { peerUrl } of members) await expect(fetch(`${peerUrl}/version`)).rejects.toThrow();
 });

@@ -1,37 +1,43 @@
-import { mkdir, rm } from "node:fs/promises";
+import { randomBytes } from "node:crypto";
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-
+import { stopEach } from "../child-registry.ts";
 import { DevkitError } from "../errors.ts";
-import {
-  type EtcdMember,
-  type EtcdTls,
-  launchMember,
-  type ManagedEtcdMember,
-} from "./etcd-member.ts";
-import { type EtcdPlan, newEtcdPlan, readEtcdPlan, writeEtcdPlan } from "./etcd-plan.ts";
-import { electedIndex, readEtcdStatus } from "./etcd-status.ts";
-import { locateEtcd } from "./locate-etcd.ts";
-import { waitUntil } from "../wait-until.ts";
+import { freePort, onFreePorts } from "../free-port.ts";
+import { locateEtcd } from "../locate.ts";
+import { environmentWithout } from "../run-program.ts";
+import { type Server, startServer, startTogether } from "../server.ts";
+import { type Cancellable, waitUntil } from "../wait-until.ts";
+import type { Certificate } from "./certificates.ts";
+import { electedIndex, isEtcdAnswering, isEtcdHealthy, readEtcdStatus } from "./etcd-status.ts";
 
 // etcd's own default, stated because storage limits are computed from it.
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
-const PORT_ATTEMPTS_MAX = 5;
 const LEADER_TIMEOUT_MS = 15_000;
 
-type Cancellable = { readonly signal?: AbortSignal | undefined };
-
-export type StartEtcdParameters = {
+type StartEtcdParameters = {
   /** Data, logs and the chosen ports; a cluster that already lives there is started again. */
   readonly dataDir: string;
   readonly members: 1 | 3;
   readonly quotaBytes?: number;
-  /** Has each member listen for TLS too, at its `tlsUrl`. The files are read anew for each connection. */
-  readonly tls?: EtcdTls | undefined;
+  /**
+   * Has each member listen for TLS too, at its `tlsUrl`. The files are read anew for each connection. With `clientCaFile`
+   * a client needs a certificate by that authority.
+   */
+  readonly tls?: (Certificate & { readonly clientCaFile?: string }) | undefined;
   /** How tokens of users are made, as etcd's `--auth-token` has it. */
   readonly authToken?: string | undefined;
   /** Cancels the start-up only. */
   readonly signal?: AbortSignal | undefined;
 };
+
+/** Where one member listens. */
+type MemberPlan = { readonly name: string; readonly clientUrl: string; readonly peerUrl: string };
+/** What a cluster must keep over restarts: etcd stores its peer addresses in its own log. */
+type EtcdPlan = { readonly token: string; readonly members: readonly MemberPlan[] };
+
+/** `restart` resolves when it sees a leader; when fewer than a majority run, when its peers can reach it. */
+export type EtcdMember = Server & MemberPlan & { readonly tlsUrl: string | null };
 
 export type EtcdCluster = {
   readonly version: string;
@@ -45,105 +51,118 @@ export type EtcdCluster = {
 };
 
 /**
- * Starts a real etcd of one or three members on 127.0.0.1 and waits until each sees a leader.
- *
- * Durability is real (fsync on). Ports are free ones; when another process wins
- * the race for one, new ports are tried.
- *
- * @throws DevkitError `ETCD_NOT_FOUND`, `DATA_DIR_MISMATCH`, `PORT_TAKEN`, `SERVER_EXITED`, `WAIT_TIMEOUT`.
+ * Starts a real etcd of one or three members on free ports of 127.0.0.1, and waits until each sees a leader. Durability is real (fsync on).
+ * @throws DevkitError
  */
-export async function startEtcd({
-  dataDir: requestedDir,
-  members,
-  quotaBytes = QUOTA_BYTES_DEFAULT,
-  tls,
-  authToken,
-  signal,
-}: StartEtcdParameters): Promise<EtcdCluster> {
-  const dataDir = resolve(requestedDir);
-  const { etcd, version } = await locateEtcd({ signal });
+export async function startEtcd(parameters: StartEtcdParameters): Promise<EtcdCluster> {
+  const { members: size, signal } = parameters;
+  const dataDir = resolve(parameters.dataDir);
+  const { etcd, version } = await locateEtcd();
   await mkdir(dataDir, { recursive: true });
-  const stored = await readEtcdPlan({ dataDir, members });
-  let plan = stored ?? (await newEtcdPlan({ members, signal }));
-  for (let attempt = 1; ; attempt++) {
-    await writeEtcdPlan(dataDir, plan);
-    try {
-      const servers = { etcd, dataDir, plan, quotaBytes, tls, authToken, signal };
-      return clusterOf(await launchAll(servers), version);
-    } catch (error) {
-      if (!(error instanceof DevkitError) || error.code !== "PORT_TAKEN") throw error;
-      // The members of an existing cluster of three know one another by port.
-      if ((stored !== null && members > 1) || attempt === PORT_ATTEMPTS_MAX) throw error;
-      plan = { ...(await newEtcdPlan({ members, signal })), token: plan.token };
-      if (stored === null) await removeMemberData(dataDir, plan);
-    }
-  }
-}
-
-async function launchAll({
-  plan,
-  signal,
-  ...rest
-}: Cancellable & {
-  etcd: string;
-  dataDir: string;
-  plan: EtcdPlan;
-  quotaBytes: number;
-  tls: EtcdTls | undefined;
-  authToken: string | undefined;
-}): Promise<readonly ManagedEtcdMember[]> {
-  const members: ManagedEtcdMember[] = [];
-  const majorityRuns = (): boolean =>
-    members.filter((member) => member.isRunning()).length > members.length / 2;
-  // The first failure of one member ends the others' wait too.
-  const givenUp = new AbortController();
-  const either = signal === undefined ? givenUp.signal : AbortSignal.any([signal, givenUp.signal]);
-  try {
-    const waits: Array<Promise<void>> = [];
-    for (const planned of plan.members) {
-      const launched = await launchMember({ ...rest, plan, member: planned, majorityRuns });
-      members.push(launched.member);
-      waits.push(launched.awaitHealthy({ signal: either }));
-      // Promise.all below reports the failure; until then it must not count as unhandled.
-      waits.at(-1)?.catch(() => {});
-    }
-    await Promise.all(waits);
-    return members;
-  } catch (error) {
-    givenUp.abort(error);
-    await Promise.all(members.map((member) => member.kill()));
-    throw error;
-  }
-}
-
-function clusterOf(members: readonly ManagedEtcdMember[], version: string): EtcdCluster {
+  const planFile = join(dataDir, "cluster.json");
+  const stored: EtcdPlan | null = await readFile(planFile, "utf8").then(JSON.parse, () => null);
+  if (stored !== null && stored.members.length !== size)
+    throw new DevkitError(
+      "DATA_DIR_MISMATCH",
+      `${dataDir} holds an etcd cluster of ${stored.members.length}, ${size} asked for`,
+    );
+  const token = stored?.token ?? `quorate-${randomBytes(6).toString("hex")}`;
+  const start = async (attempt: number) => {
+    const plan =
+      stored !== null && attempt === 1 ? stored : { token, members: await planMembers(size) };
+    if (stored === null && attempt > 1)
+      for (const { name } of plan.members)
+        await rm(join(dataDir, name), { recursive: true, force: true });
+    await writeFile(planFile, `${JSON.stringify(plan, null, 2)}\n`);
+    const own = { ...parameters, dataDir, etcd, plan };
+    const starts = plan.members.map(
+      (member) => (cancel: AbortSignal) => startMember(member, { ...own, signal: cancel }),
+    );
+    return await startTogether<EtcdMember[]>(starts, { signal });
+  };
+  // The members of an existing cluster of three know one another by port.
+  const members = await onFreePorts(start, { isFixed: stored !== null && size > 1 });
+  const endpoints = members.map(({ clientUrl }) => clientUrl);
   return {
     version,
-    endpoints: members.map(({ clientUrl }) => clientUrl),
+    endpoints,
     members,
-    leaderIndex: async ({ signal } = {}) => {
-      let leader: number | null = null;
-      await waitUntil(
-        async (options) => {
-          const statuses = members.map(({ clientUrl }) => readEtcdStatus(clientUrl, options));
-          leader = electedIndex(await Promise.all(statuses));
-          return leader !== null;
-        },
-        { timeoutMs: LEADER_TIMEOUT_MS, what: "etcd to elect a leader", signal },
-      );
-      if (leader === null) throw new Error("unreachable: the wait ends only with a leader");
+    leaderIndex: async (options) => {
+      let leader = -1;
+      const isElected = async (asking: { signal: AbortSignal }): Promise<boolean> => {
+        const statuses = endpoints.map((url) => readEtcdStatus(url, asking.signal));
+        leader = electedIndex(await Promise.all(statuses)) ?? -1;
+        return leader !== -1;
+      };
+      await waitUntil(isElected, {
+        timeoutMs: LEADER_TIMEOUT_MS,
+        what: "etcd to elect a leader",
+        ...options,
+      });
       return leader;
     },
-    stop: async ({ signal } = {}) => {
-      // One after another: a leader told to go together with its followers tries
-      // for seven seconds to hand over to one of them.
-      for (const member of members) await member.stop({ signal });
-    },
+    // One after another: a leader told to go together with its followers tries
+    // for seven seconds to hand over to one of them.
+    stop: (options) => stopEach(members, options),
   };
 }
 
-async function removeMemberData(dataDir: string, plan: EtcdPlan): Promise<void> {
-  for (const { name } of plan.members) {
-    await rm(join(dataDir, name), { recursive: true, force: true });
-  }
+function planMembers(size: number): Promise<MemberPlan[]> {
+  const url = async () => `http://127.0.0.1:${await freePort()}`;
+  return Promise.all(
+    Array.from({ length: size }, async (_, i) => ({
+      name: `etcd-${i + 1}`,
+      clientUrl: await url(),
+      peerUrl: await url(),
+    })),
+  );
+}
+
+async function startMember(
+  member: MemberPlan,
+  parameters: StartEtcdParameters & { readonly etcd: string; readonly plan: EtcdPlan },
+): Promise<EtcdMember> {
+  const { name, clientUrl, peerUrl } = member;
+  const { etcd, plan, dataDir, quotaBytes = QUOTA_BYTES_DEFAULT, tls, authToken } = parameters;
+  const tlsUrl = tls === undefined ? null : `https://127.0.0.1:${await freePort()}`;
+  // --max-txn-ops stays at its default of 128: production clusters have it too.
+  const args = [
+    ["--name", name],
+    ["--data-dir", join(dataDir, name)],
+    ["--listen-client-urls", tlsUrl === null ? clientUrl : `${clientUrl},${tlsUrl}`],
+    ["--advertise-client-urls", clientUrl],
+    ["--listen-peer-urls", peerUrl],
+    ["--initial-advertise-peer-urls", peerUrl],
+    ["--initial-cluster", plan.members.map((one) => `${one.name}=${one.peerUrl}`).join(",")],
+    ["--initial-cluster-token", plan.token],
+    ["--initial-cluster-state", "new"],
+    ["--heartbeat-interval", "100"],
+    ["--election-timeout", "1000"],
+    ["--quota-backend-bytes", String(quotaBytes)],
+    // Compaction is the system's own task; etcd must not drop history behind its back.
+    ["--auto-compaction-retention", "0"],
+    authToken === undefined ? [] : ["--auth-token", authToken],
+    tls === undefined ? [] : ["--cert-file", tls.certFile, "--key-file", tls.keyFile],
+    tls?.clientCaFile ? ["--client-cert-auth", "--trusted-ca-file", tls.clientCaFile] : [],
+  ].flat();
+  // Debian's etcd refuses to start on arm64 without this word from its user.
+  const env = environmentWithout("ETCD_", { ETCD_UNSUPPORTED_ARCH: process.arch });
+  let isRestart = false;
+  const isReady = async (signal: AbortSignal): Promise<boolean> => {
+    // Without a leader etcd does not open its client port, only the one for its peers.
+    if (isRestart) {
+      if (!(await isEtcdAnswering(peerUrl, signal))) return false;
+      const up = await Promise.all(plan.members.map((one) => isEtcdAnswering(one.peerUrl, signal)));
+      if (up.filter(Boolean).length <= up.length / 2) return true;
+    }
+    return await isEtcdHealthy(clientUrl, signal);
+  };
+  const logFile = join(dataDir, `${name}.log`);
+  const server = await startServer(
+    { name, command: etcd, args, logFile, env },
+    isReady,
+    parameters,
+  );
+  isRestart = true;
+  return Object.assign(server, member, { tlsUrl });
 }

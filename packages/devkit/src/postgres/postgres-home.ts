@@ -4,7 +4,6 @@ import {
   chmod,
   chown,
   cp,
-  lstat,
   mkdir,
   readdir,
   readFile,
@@ -14,9 +13,7 @@ import {
 } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
-
-import { type PostgresBinaries, postgresEnvironment } from "./locate-postgres.ts";
-import { CACHE_DIR } from "../repo-paths.ts";
+import { CACHE_DIR, PORTABLE_POSTGRES, postgresEnvironment, postgresVersion } from "../locate.ts";
 import { runProgram } from "../run-program.ts";
 import { canEnter, type UserIdentity } from "./unprivileged-user.ts";
 
@@ -32,47 +29,26 @@ type Options = {
   readonly signal?: AbortSignal | undefined;
 };
 
+type Installed = Options & { readonly binDir: string };
+
 /**
  * A bin directory the user can execute from.
  *
  * A checkout under /root is closed to everyone else; then the whole
  * installation is copied to the temporary directory, once per version.
  */
-export async function usableBinDir(
-  { binDir, portableRoot }: PostgresBinaries,
-  { user, signal }: Options,
-): Promise<string> {
-  if (user === null || portableRoot === null) return binDir;
-  const runs = await runProgram(join(binDir, "postgres"), ["--version"], {
-    user,
-    cwd: "/",
-    env: await postgresEnvironment(binDir),
-    signal,
-  }).then(
-    () => true,
-    () => false,
-  );
-  if (runs) return binDir;
-  signal?.throwIfAborted();
-  const version = await postgresVersion(binDir, { signal });
+export async function usableBinDir(binDir: string, { user }: Options): Promise<string> {
+  if (user === null || !binDir.startsWith(PORTABLE_POSTGRES) || (await canEnter(binDir, user)))
+    return binDir;
+  const version = await postgresVersion(binDir);
   const copy = join(tmpdir(), `quorate-postgres-${version}-${process.arch}-u${user.uid}`);
   if (!existsSync(copy)) {
     await buildOnce(copy, user, async (unfinished) => {
-      await cp(portableRoot, unfinished, { recursive: true, verbatimSymlinks: true });
-      await openForReading(unfinished);
+      await cp(PORTABLE_POSTGRES, unfinished, { recursive: true, verbatimSymlinks: true });
+      await runProgram("chmod", ["-R", "u+rwX,go=rX", unfinished]);
     });
   }
-  return join(copy, relative(portableRoot, binDir));
-}
-
-/** Reads "18.4" out of `postgres --version`. */
-export async function postgresVersion(
-  binDir: string,
-  { signal }: { signal?: AbortSignal | undefined } = {},
-): Promise<string> {
-  const env = await postgresEnvironment(binDir);
-  const output = await runProgram(join(binDir, "postgres"), ["--version"], { env, signal });
-  return /\d+(\.\d+)*/.exec(output)?.[0] ?? "unknown";
+  return join(copy, relative(PORTABLE_POSTGRES, binDir));
 }
 
 /**
@@ -114,7 +90,7 @@ async function removeOrphans(): Promise<void> {
  */
 export async function createDatabase(
   target: string,
-  { binDir, user, signal }: Options & { readonly binDir: string },
+  { binDir, user, signal }: Installed,
 ): Promise<void> {
   if (existsSync(join(target, "PG_VERSION"))) return;
   const template = await databaseTemplate({ binDir, user, signal });
@@ -124,12 +100,8 @@ export async function createDatabase(
   await rename(unfinished, target);
 }
 
-async function databaseTemplate({
-  binDir,
-  user,
-  signal,
-}: Options & { readonly binDir: string }): Promise<string> {
-  const version = await postgresVersion(binDir, { signal });
+async function databaseTemplate({ binDir, user, signal }: Installed): Promise<string> {
+  const version = await postgresVersion(binDir);
   const uid = user?.uid ?? process.getuid?.() ?? 0;
   const name = `postgres-template-${version}-u${uid}`;
   await mkdir(CACHE_DIR, { recursive: true });
@@ -140,10 +112,7 @@ async function databaseTemplate({
   return template;
 }
 
-async function initdb(
-  target: string,
-  { binDir, user, signal }: Options & { readonly binDir: string },
-): Promise<void> {
+async function initdb(target: string, { binDir, user, signal }: Installed): Promise<void> {
   const passwordFile = `${target}.password`;
   await writeFile(passwordFile, `${LOCAL_PASSWORD}\n`, { mode: 0o600 });
   if (user !== null) await chown(passwordFile, user.uid, user.gid);
@@ -184,12 +153,4 @@ async function buildOnce(
     await rm(unfinished, { recursive: true, force: true });
     if (!existsSync(target)) throw error;
   }
-}
-
-async function openForReading(path: string): Promise<void> {
-  const entry = await lstat(path);
-  if (entry.isSymbolicLink()) return;
-  await chmod(path, entry.isDirectory() || (entry.mode & 0o100) !== 0 ? 0o755 : 0o644);
-  if (!entry.isDirectory()) return;
-  for (const name of await readdir(path)) await openForReading(join(path, name));
 }

@@ -3,7 +3,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Client } from "pg";
 import { afterEach, beforeEach, expect, test } from "vitest";
-
 import { stopAll } from "../child-registry.ts";
 import { startPostgres } from "./start-postgres.ts";
 

@@ -1,6 +1,5 @@
 import { readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
-
 import { DevkitError } from "../errors.ts";
 
 /** A numeric user identity. */

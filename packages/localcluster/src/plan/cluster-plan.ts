@@ -23,8 +23,7 @@ import {
 import { createApiToken } from "@quorate/telemetry/api-tokens";
 import type { AddressPlan, NodeAddresses } from "./addresses.ts";
 import { type Member, makeEvmKey, makeMember } from "./member.ts";
-import { configFile, jsonFile, type PlannedFile, secretFile } from "./planned-file.ts";
-import { tokenFiles } from "./token-files.ts";
+import { configFile, jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
 
 /** Where the chain is, as configurations hold it. */
 export interface ChainPlace {

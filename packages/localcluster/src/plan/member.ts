@@ -9,8 +9,7 @@ import {
   type Trustee,
 } from "@quorate/core";
 import { createVoteSigner, generateSeed } from "@quorate/crypto-sodium";
-import { jsonFile, type PlannedFile, secretFile } from "./planned-file.ts";
-import { tokenFiles } from "./token-files.ts";
+import { jsonFile, type PlannedFile, secretFile, tokenFiles } from "./planned-file.ts";
 
 /** A trustee, with all that its directory holds at first: its two keys, its tokens, and the card that the others need of it. */
 export interface Member {

@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DEFAULT_RULES, parseClusterId, unwrap } from "@quorate/core";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { containerAddresses } from "./addresses.ts";
 import { readCharterFile } from "../charter-file.ts";
-import { planCluster } from "./cluster-plan.ts";
 import { LocalClusterError } from "../errors.ts";
+import { containerAddresses } from "./addresses.ts";
+import { planCluster } from "./cluster-plan.ts";
 import { writeCluster } from "./write-cluster.ts";
 
 let scratch: string;
@@ -57,8 +57,7 @@ test("an empty directory is taken, one that holds anything is refused and left a
   await mkdir(taken);
   await writeFile(join(taken, "mine"), "precious");
   await expect(writeCluster(plan, taken)).rejects.toMatchObject({
-    code: "DIRECTORY_NOT_EMPTY",
-    message: expect.stringContaining(taken),
+    message: expect.stringContaining(`${taken} is not empty`),
   });
   expect(await readdir(taken)).toEqual(["mine"]);
 });

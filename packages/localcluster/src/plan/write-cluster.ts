@@ -8,7 +8,7 @@ import type { PlannedFile } from "./planned-file.ts";
 /**
  * Writes a planned cluster, or a planned node, into a directory that does not exist or is empty. All of it or
  * nothing: it is built beside its place and renamed into it.
- * @throws LocalClusterError DIRECTORY_NOT_EMPTY
+ * @throws LocalClusterError
  */
 export async function writeCluster(
   plan: { readonly files: readonly PlannedFile[] },
@@ -27,9 +27,9 @@ export async function writeCluster(
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, file.content, { flag: "wx", mode: file.secret ? 0o600 : 0o644 });
     }
-    await rename(unfinished, target).catch((error: unknown) => {
+    await rename(unfinished, target).catch((error: NodeJS.ErrnoException) => {
       // Somebody filled it since it was looked at.
-      throw ["ENOTEMPTY", "EEXIST"].includes(codeOf(error) ?? "") ? notEmpty(target) : error;
+      throw ["ENOTEMPTY", "EEXIST"].includes(error.code ?? "") ? notEmpty(target) : error;
     });
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
@@ -38,8 +38,8 @@ export async function writeCluster(
 }
 
 async function refuseNonEmpty(target: string): Promise<void> {
-  const entries = await readdir(target).catch((error: unknown) => {
-    if (codeOf(error) === "ENOENT") return [];
+  const entries = await readdir(target).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return [];
     throw error;
   });
   if (entries.length > 0) throw notEmpty(target);
@@ -47,11 +47,6 @@ async function refuseNonEmpty(target: string): Promise<void> {
 
 function notEmpty(target: string): LocalClusterError {
   return new LocalClusterError(
-    "DIRECTORY_NOT_EMPTY",
     `${target} is not empty; a cluster's keys are never written over. Name another directory or remove it yourself`,
   );
-}
-
-function codeOf(error: unknown): string | null {
-  return error instanceof Error && "code" in error ? String(error.code) : null;
 }

@@ -1,10 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { createServer, type Server } from "node:http";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { beforeAll, expect, test } from "vitest";
+import { listen, quorate, serve, useScratch } from "../../testing/fixtures.ts";
 
 /** What a chain is like that the endpoint speaks of. */
 interface Chain {
@@ -16,30 +14,18 @@ interface Chain {
 
 const MAINNET: Chain = { id: 1, blockSeconds: 12, baseFeeGwei: 3, final: true };
 
-let scratch = "";
-let server: Server;
+const at = useScratch();
 let rpc = "";
 let chain = MAINNET;
 beforeAll(async () => {
-  scratch = mkdtempSync(join(tmpdir(), "quorate-chain-"));
   for (const name of ["anna", "ben", "cleo"])
-    await run(["trustee", "create", name, "--out", join(scratch, name)], recordingTerminal());
-  server = createServer(async (request, response) => {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk);
-    const { id, method, params } = JSON.parse(Buffer.concat(chunks).toString());
+    await quorate("trustee", "create", name, "--out", at(name));
+  const server = createServer(async (request, response) => {
+    const { id, method, params } = JSON.parse(Buffer.concat(await request.toArray()).toString());
     response.end(JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(method, params[0]) }));
   });
-  await new Promise<void>((resolve) => {
-    server.listen(0, "127.0.0.1", resolve);
-  });
-  const address = server.address();
-  rpc = `http://u:s3cret@127.0.0.1:${typeof address === "object" ? address?.port : 0}/s3cret-key`;
-});
-afterAll(() => {
-  server.closeAllConnections();
-  server.close();
-  rmSync(scratch, { recursive: true });
+  rpc = `http://u:s3cret@${await listen(server)}/s3cret-key`;
+  return () => server.close().closeAllConnections();
 });
 
 const hex = (number: number): string => `0x${number.toString(16)}`;
@@ -57,14 +43,13 @@ function answerTo(method: string, tag: string): unknown {
 }
 
 let clusters = 0;
-const cardOf = (name: string): string => join(scratch, name, "card.json");
+const cardOf = (name: string): string => at(name, "card.json");
 async function create(...flags: readonly string[]) {
-  const out = join(scratch, String(++clusters));
-  const terminal = recordingTerminal();
+  const out = at(String(++clusters));
   const cards = ["anna", "ben", "cleo"].map(cardOf);
   const words = ["cluster", "create", ...cards, "--threshold", "2", "--out", out];
-  const code = await run([...words, ...flags], terminal);
-  const said = terminal.stdout() + terminal.stderr();
+  const { code, stdout, stderr } = await quorate(...words, ...flags);
+  const said = stdout + stderr;
   expect(said).not.toContain("s3cret");
   if (code !== 0) return { code, said };
   const file = JSON.parse(readFileSync(join(out, "submitter", "submitter.json"), "utf8"));
@@ -113,18 +98,16 @@ test.each([
   [301, "redirects to https://other.example: use that URL"],
   [401, "refuses the key in this URL (HTTP 401)"],
 ])("an endpoint that answers %d is a wrong URL, whatever chain is named", async (status, why) => {
-  const wrong = createServer((_request, response) =>
-    response.writeHead(status, { location: "https://other.example/s3cret" }).end(),
+  const { host } = new URL(
+    await serve((_request, response) =>
+      response.writeHead(status, { location: "https://other.example/s3cret" }).end(),
+    ),
   );
-  await new Promise<void>((resolve) => void wrong.listen(0, "127.0.0.1", resolve));
-  const address = wrong.address();
-  const host = `127.0.0.1:${typeof address === "object" ? address?.port : 0}`;
   for (const flags of [[], ["--chain-id", "1"]]) {
     const refused = await create("--rpc", `http://${host}/s3cret-key`, ...flags);
     expect(refused).toMatchObject({ code: 2, said: expect.stringContaining(`${host}: it ${why}`) });
     expect(refused.said).not.toContain("--chain-id");
   }
-  wrong.close();
 });
 
 test("only a chain for development gets confirmations and a quick look without being asked", async () => {
@@ -133,18 +116,17 @@ test("only a chain for development gets confirmations and a quick look without b
 });
 
 test("trustees on machines of their own are never told that a server is on 127.0.0.1", async () => {
-  const away = ["dora", "--address", "/dns4/dora.example/tcp/4001", "--out", join(scratch, "dora")];
-  expect(await run(["trustee", "create", ...away], recordingTerminal())).toBe(0);
-  const words = [
+  const away = ["dora", "--address", "/dns4/dora.example/tcp/4001", "--out", at("dora")];
+  expect((await quorate("trustee", "create", ...away)).code).toBe(0);
+  const { code, stderr } = await quorate(
     "cluster",
     "create",
     cardOf("dora"),
-    "--threshold",
+    "-t",
     "1",
     "--out",
-    "/nonexistent/x",
-  ];
-  const terminal = recordingTerminal();
-  expect(await run(words, terminal)).toBe(2);
-  expect(terminal.stderr()).toMatch(/--etcd is missing.*\n.*--rpc is missing/);
+    at("x"),
+  );
+  expect(code).toBe(2);
+  expect(stderr).toMatch(/--etcd is missing.*\n.*--rpc is missing/);
 });

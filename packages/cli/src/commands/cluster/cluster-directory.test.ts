@@ -1,19 +1,14 @@
-import { chmod, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { chmod, readFile, stat, writeFile } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { useScratch } from "../../testing/fixtures.ts";
 import { updateConfig } from "./cluster-directory.ts";
 
-let scratch: string;
-beforeEach(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-directory-"));
-});
-afterEach(() => rm(scratch, { recursive: true, force: true }));
+const at = useScratch("test");
 
 test.each([0o600, 0o640])(
   "a configuration stays readable by the same users when settings are put into it: %i",
   async (mode) => {
-    const file = join(scratch, "submitter.json");
+    const file = at("submitter.json");
     const postgres = { url: "postgres://quorate:secret@db/quorate" };
     await writeFile(file, JSON.stringify({ etcd: { hosts: ["http://a"] }, postgres }));
     await chmod(file, mode);

@@ -9,7 +9,10 @@ import {
   type SubmitterSettings,
   submitterSchema,
 } from "@quorate/settings";
+import { argument } from "../../command.ts";
 import { CliError } from "../../failure.ts";
+
+export const DIRECTORY = argument("<dir>", "as made by `cluster create`");
 
 /** A directory as `cluster create` makes it. */
 export interface ClusterDirectory {

@@ -9,8 +9,7 @@ import {
   waitUntil,
 } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { quorate as inProcess } from "../../testing/fixtures.ts";
 
 const NAMES = ["anna", "ben", "cleo", "dora", "emil"] as const;
 
@@ -34,9 +33,8 @@ afterAll(async () => {
 });
 
 async function quorate(...argv: readonly string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), said: terminal.stdout() + terminal.stderr() };
+  const answer = await inProcess(...argv);
+  return { ...answer, said: answer.stdout + answer.stderr };
 }
 
 async function must(...argv: readonly string[]): Promise<string> {
@@ -66,6 +64,8 @@ it("five trustees make a cluster, and change it only together", async () => {
   expect(await must("cluster", "deploy-contract", dir, "--pay-with", funded)).toBe(contract);
   await must("cluster", "secure-etcd", dir);
   expect((await stat(join(dir, "ben", "etcd.password"))).mode & 0o777).toBe(0o600);
+  const early = await quorate("doctor", "--config", join(dir, "submitter", "submitter.json"));
+  expect(early.said).toMatch(/^cluster +fail .*\n.*quorate cluster init/m);
   expect(await must("cluster", "init", dir)).toContain("written");
   expect(await must("cluster", "init", dir)).toContain("already");
   // What each of them is handed.

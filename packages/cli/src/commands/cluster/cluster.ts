@@ -1,119 +1,87 @@
-import type { Command } from "commander";
-import type { CommandContext } from "../../context.ts";
-import { anyNumber, finality, httpUrls, wholeNumber } from "../../options.ts";
-import type { CreateOptions, InitOptions } from "./cluster-actions.ts";
-import type { DeployOptions } from "./deploy-contract.ts";
-import type { SecureOptions } from "./secure-etcd.ts";
-import { ruled } from "../trustee/trustee.ts";
+import {
+  deployRecorder,
+  loadKeyFile,
+  recorderAddressOf,
+  WELL_KNOWN_FACTORY,
+} from "@quorate/chain-evm";
+import { hostOf } from "@quorate/core";
+import { initCluster } from "@quorate/localcluster";
+import { securityOf } from "@quorate/settings";
+import { createLogger, systemClock } from "@quorate/telemetry";
+import { command, group, required } from "../../command.ts";
+import { CliError } from "../../failure.ts";
+import { charterSummary } from "../../render/charter.ts";
+import { DIRECTORY, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
+import { createCluster } from "./create-cluster.ts";
+import { secure } from "./secure-etcd.ts";
 
-/** The first of the ports that a cluster on one machine uses; the highest leaves room for 100 trustees and their APIs. */
-const BASE_PORT = { fallback: 7_600, min: 1_024, max: 65_335 };
+const init = command({
+  about: "write a cluster's first charter into etcd; one that stands is never replaced",
+  inputs: { directory: DIRECTORY },
+  examples: ["quorate cluster init my-cluster"],
+  run: async ({ directory }, out) => {
+    const { charter, settings } = await openClusterDirectory(directory);
+    const { etcd } = settings;
+    const outcome = await initCluster(charter, etcd.hosts, { security: securityOf(etcd) });
+    const { clusterId, fingerprint } = charter;
+    if (outcome === "another")
+      throw new CliError(
+        `etcd at ${etcd.hosts.map(hostOf).join(", ")} holds another cluster ${clusterId}, which did not begin with the charter in ${directory}; it was not changed`,
+      );
+    out.answer(
+      { ...charterSummary(charter), outcome },
+      outcome === "created"
+        ? `cluster ${clusterId}: first charter ${fingerprint} written to etcd`
+        : `cluster ${clusterId}: etcd holds its first charter already`,
+    );
+  },
+});
 
-/** `cluster create`, `deploy-contract`, `init` and `secure-etcd`. */
-export function addClusterCommands(program: Command, context: CommandContext): void {
-  const cluster = program.command("cluster").description("make a cluster and put it in place");
-  const { terminal, done } = context;
-  addCreate(cluster, context);
-  cluster
-    .command("deploy-contract")
-    .description("deploy the cluster's contract; where it stands follows from the first charter")
-    .argument("<dir>", "as made by `cluster create`")
-    .requiredOption("--pay-with <file>", "private key that pays; it gets no rights")
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      "\nExample:\n  quorate cluster deploy-contract my-cluster --pay-with funded.key",
-    )
-    .action(
-      done(async (directory: string, options: DeployOptions) =>
-        (await import("./deploy-contract.ts")).deployContractAction(directory, options, terminal),
-      ),
+/** Also writes where the contract is into all configurations. May be given again. */
+const deployContract = command({
+  about: "deploy the cluster's contract; where it stands follows from the first charter",
+  inputs: {
+    directory: DIRECTORY,
+    payWith: required("--pay-with <file>", "private key that pays; it gets no rights"),
+  },
+  examples: ["quorate cluster deploy-contract my-cluster --pay-with funded.key"],
+  run: async ({ directory, payWith }, out) => {
+    const privateKey = await loadKeyFile(payWith);
+    const { charter, settings, configs } = await openClusterDirectory(directory);
+    const { rpcUrls, chainId, contractAddress, factoryAddress } = settings.chain;
+    const expected = recorderAddressOf(charter, factoryAddress);
+    if (expected !== contractAddress)
+      throw new CliError(
+        `another version of Quorate has made ${directory}: the contract there is ${contractAddress}, and this version would deploy ${expected}, which knows no earlier result. Go on with that version, or begin a new cluster: quorate cluster create`,
+      );
+    out.note(`deploying to chain ${chainId} and waiting for a block…`);
+    const { address, factory, made } = await deployRecorder(
+      { rpcUrls, chainId, privateKey },
+      // Made here at an earlier call, where the chain lacks the well-known one.
+      {
+        first: charter,
+        factory: factoryAddress === WELL_KNOWN_FACTORY ? undefined : factoryAddress,
+      },
+      {
+        clock: systemClock(),
+        logger: createLogger({ level: "warn", pretty: false, destination: "stderr" }),
+      },
     );
-  cluster
-    .command("init")
-    .description("write a cluster's first charter into etcd; one that stands is never replaced")
-    .argument("<dir>", "as made by `cluster create`")
-    .option("--json", "print one JSON document")
-    .addHelpText("after", "\nExample:\n  quorate cluster init my-cluster")
-    .action(
-      done(async (directory: string, options: InitOptions) =>
-        (await import("./cluster-actions.ts")).initClusterAction(directory, options, terminal),
-      ),
-    );
-  cluster
-    .command("secure-etcd")
-    .description("give each process a certificate and a user, and close etcd to all others")
-    .argument("<dir>", "as made by `cluster create`")
-    .option("--certificates", "only make or renew the certificates, which etcd needs to start")
-    .option("--also <names...>", "trustees that came later", [])
-    .option("--revoke <names...>", "delete these users; no later run makes them again", [])
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate cluster secure-etcd my-cluster --certificates
-  quorate cluster secure-etcd my-cluster
-  quorate cluster secure-etcd my-cluster --also frida
-  quorate cluster secure-etcd my-cluster --revoke ben
+    // A chain without the well-known factory has the contract elsewhere than `cluster create` could know.
+    if (factory !== WELL_KNOWN_FACTORY)
+      for (const file of configs.values())
+        await updateConfig(file, "chain", { contractAddress: address, factoryAddress: factory });
 
-Certificates and passwords go into files beside each configuration. May be given again.`,
-    )
-    .action(
-      done(async (directory: string, options: SecureOptions) =>
-        (await import("./secure-etcd.ts")).secureEtcdAction(directory, options, terminal),
-      ),
-    );
-}
+    out.note(made === null ? "it was there already" : `in block ${made.blockNumber}`);
+    out.answer({ chainId, address, factory, ...made }, address);
+  },
+});
 
-function addCreate(cluster: Command, { terminal, done }: CommandContext): void {
-  ruled(
-    cluster
-      .command("create")
-      .description("make the first charter and all configurations in a new directory")
-      .argument("[cards...]", "each trustee's card.json, from `trustee create`")
-      .requiredOption("-t, --threshold <t>", "identical votes that decide", anyNumber)
-      .requiredOption("--out <dir>", "directory to make; must not exist or be empty")
-      .option("--name <id>", "the cluster's id", "quorate")
-      .option(
-        "--etcd <urls>",
-        "etcd endpoints, separated by commas; else on this machine",
-        httpUrls,
-      )
-      .option("--postgres <url>", "PostgreSQL of the submitter; else on this machine")
-      .option("--rpc <urls>", "EVM endpoints, separated by commas; else on this machine", httpUrls)
-      .option(
-        "--chain-id <number>",
-        "the chain's id; else what the endpoint says",
-        wholeNumber(1, 2 ** 48),
-      )
-      .option(
-        "--finality <depth>",
-        "finalized, safe or a number of confirmations; else what fits the chain",
-        finality,
-      ),
-  )
-    .option(
-      "--base-port <port>",
-      "for cards without addresses: submitter API; node i at base+i, its API at base+100+i",
-      wholeNumber(BASE_PORT.min, BASE_PORT.max),
-      BASE_PORT.fallback,
-    )
-    .option("--compose", "for docker-compose.yml, a rehearsal: this machine makes all keys itself")
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate cluster create cards/*.json --threshold 4 --out my-cluster
-  quorate cluster create --compose --threshold 4 --out cluster
-  quorate cluster create cards/*.json --threshold 5 --out prod --name prod \\
-    --etcd https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379 \\
-    --postgres postgres://quorate@db/quorate --rpc https://one.example,https://another.example`,
-    )
-    .action(
-      done(async (cards: readonly string[], options: CreateOptions) =>
-        (await import("./cluster-actions.ts")).createClusterAction(cards, options, terminal),
-      ),
-    );
-}
+export const COMMANDS = {
+  cluster: group({
+    create: createCluster,
+    "deploy-contract": deployContract,
+    init,
+    "secure-etcd": secure,
+  }),
+};

@@ -1,36 +1,31 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { loadSettings, nodeSchema, submitterSchema } from "@quorate/settings";
 import { holderOf, readTokensFile } from "@quorate/telemetry/api-tokens";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import { quorate, useScratch } from "../../testing/fixtures.ts";
 import { COMPOSE_TRUSTEES } from "./compose-files.ts";
 
 const compose = readFileSync(
   fileURLToPath(new URL("../../../../../docker-compose.yml", import.meta.url)),
   "utf8",
 );
-let scratch: string;
+const at = useScratch();
 let out: string;
 const file = (path: string): string => readFileSync(join(out, path), "utf8");
 const modeOf = (path: string): string => (statSync(join(out, path)).mode & 0o777).toString(8);
 
 async function create(...more: string[]) {
-  const terminal = recordingTerminal();
   const words = ["cluster", "create", "--compose", "--threshold", "4", "--out", out];
-  const code = await run([...words, ...more], terminal);
-  return { code, text: terminal.stdout() + terminal.stderr() };
+  const { code, stdout, stderr } = await quorate(...words, ...more);
+  return { code, text: stdout + stderr };
 }
 
 beforeAll(async () => {
-  scratch = mkdtempSync(join(tmpdir(), "quorate-compose-"));
-  out = join(scratch, "cluster");
+  out = at("cluster");
   expect((await create()).code).toBe(0);
 });
-afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
 describe("cluster create --compose", () => {
   it("writes every file that docker-compose.yml mounts or reads as a secret", () => {

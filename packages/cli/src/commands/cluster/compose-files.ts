@@ -1,12 +1,13 @@
 import { createHash, randomBytes } from "node:crypto";
-import { chmod, chown, mkdir, readdir, readFile, stat, writeFile } from "node:fs/promises";
+import { chmod, chown, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
-import type { EvmAddress } from "@quorate/core";
 import { nodeIdsOf } from "@quorate/localcluster";
+import { codeOf } from "../../failure.ts";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {
   nameUsers,
+  newPassword,
   PASSWORD_FILE,
   ROOT_PASSWORD_FILE,
   writeCertificates,
@@ -37,11 +38,10 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   const secrets = join(directory, "secrets");
   // Some servers read their password as a user of their own: its file is open, and its directory is not.
   await mkdir(secrets, { recursive: true, mode: 0o700 });
-  const password = await existing(join(secrets, "postgres-password"));
-  const postgres = password ?? randomBytes(24).toString("hex");
+  const postgres = (await existing(join(secrets, "postgres-password"))) ?? newPassword();
   const monitoring =
     (await existing(join(secrets, "monitoring-password"))) ?? randomBytes(16).toString("hex");
-  const address = await submitterAddress(directory);
+  const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
   const wanted = [
     { path: "secrets/postgres-password", content: postgres, mode: 0o644 },
     { path: "secrets/pgpass", content: `postgres:5432:*:quorate:${postgres}`, mode: 0o600 },
@@ -52,20 +52,20 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
       content: `admin:{SHA}${createHash("sha1").update(monitoring).digest("base64")}`,
       mode: 0o600,
     },
-    { path: ROOT_PASSWORD_FILE, content: randomBytes(24).toString("hex"), mode: 0o600 },
+    { path: ROOT_PASSWORD_FILE, content: newPassword(), mode: 0o600 },
     {
       path: "compose.env",
       content: [
         `QUORATE_CLUSTER_DIR=${resolve(directory)}`,
         `QUORATE_UID=${uid}`,
         `QUORATE_GID=${gid}`,
-        `QUORATE_SUBMITTER_ADDRESS=${address}`,
+        `QUORATE_SUBMITTER_ADDRESS=${createLocalSigner({ privateKey }).address}`,
       ].join("\n"),
       mode: 0o644,
     },
     ...[...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"].map((name) => ({
       path: `${name}/${PASSWORD_FILE}`,
-      content: randomBytes(24).toString("hex"),
+      content: newPassword(),
       mode: 0o600,
     })),
   ];
@@ -79,19 +79,9 @@ export async function writeComposeFiles(directory: string): Promise<readonly str
   return written;
 }
 
-/** Whether a cluster was made in this directory already. */
-export async function holdsCluster(directory: string): Promise<boolean> {
-  return (await stat(join(directory, "charter.json")).catch(() => null)) !== null;
-}
-
 function owner(): readonly [number, number] {
   const uid = process.getuid?.() ?? IMAGE_USER;
   return uid === 0 ? [IMAGE_USER, IMAGE_USER] : [uid, process.getgid?.() ?? IMAGE_USER];
-}
-
-async function submitterAddress(directory: string): Promise<EvmAddress> {
-  const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
-  return createLocalSigner({ privateKey }).address;
 }
 
 async function existing(path: string): Promise<string | null> {
@@ -106,7 +96,7 @@ async function writeNew(path: string, content: string, mode: number): Promise<bo
   try {
     await writeFile(path, content, { flag: "wx", mode });
   } catch (error) {
-    if (error instanceof Error && "code" in error && error.code === "EEXIST") return false;
+    if (codeOf(error) === "EEXIST") return false;
     throw error;
   }
   // Whatever the umask was.

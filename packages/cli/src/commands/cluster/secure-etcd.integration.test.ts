@@ -8,27 +8,21 @@ import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { checkCertificates } from "../../doctor/certificates.ts";
-import { memberAsker, SILENT } from "../../doctor/tally.ts";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { SILENT } from "../../doctor/check.ts";
+import { askMembers } from "../../doctor/etcd-look.ts";
+import { saidBy } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 
 const SERVER = "etcd-members/127.0.0.1/server";
 const scratch = await mkdtemp(join(tmpdir(), "quorate-secure-"));
 const at = (path = ""): string => join(scratch, "cluster", path);
 const access = async () => (await openClusterDirectory(at())).settings.etcd;
-const secure = (...more: string[]) => quorate("cluster", "secure-etcd", at(), ...more);
+const secure = (...more: string[]) => saidBy("cluster", "secure-etcd", at(), ...more);
 let etcd: EtcdCluster;
 
-async function quorate(...argv: readonly string[]): Promise<string> {
-  const terminal = recordingTerminal();
-  await run(argv, terminal);
-  return `${terminal.stdout()}\n${terminal.stderr()}`;
-}
-
 beforeAll(async () => {
-  await quorate("trustee", "create", "anna", "--out", join(scratch, "anna"));
-  await quorate("cluster", "create", join(scratch, "anna/card.json"), "-t", "1", "--out", at());
+  await saidBy("trustee", "create", "anna", "--out", join(scratch, "anna"));
+  await saidBy("cluster", "create", join(scratch, "anna/card.json"), "-t", "1", "--out", at());
   expect(await secure("--certificates")).toContain(SERVER);
   const shown = { certFile: at(`${SERVER}.pem`), keyFile: at(`${SERVER}.key`) };
   const tls = { ...shown, clientCaFile: at(`${SERVER}-ca.pem`) };
@@ -36,7 +30,7 @@ beforeAll(async () => {
   for (const file of ["anna/node.json", "submitter/submitter.json"])
     await updateConfig(at(file), "etcd", { hosts: [etcd.members[0]?.tlsUrl] });
   expect(await secure()).toContain("etcd asks for a user now");
-  expect(await quorate("cluster", "init", at())).toContain("written");
+  expect(await saidBy("cluster", "init", at())).toContain("written");
 });
 afterAll(async () => {
   await etcd?.stop();
@@ -61,10 +55,10 @@ it("a backup takes certificate and password: no certificate alone is a user", as
 it("a trustee that comes later needs only the files of --also, and can't be root", async () => {
   const home = join(scratch, "frida");
   const like = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
-  await quorate("trustee", "create", "frida", ...like, "--out", home);
+  await saidBy("trustee", "create", "frida", ...like, "--out", home);
   await secure("--also", "frida");
   await cp(at("frida"), home, { recursive: true });
-  const said = await quorate("doctor", "--config", join(home, "node.json"));
+  const said = await saidBy("doctor", "--config", join(home, "node.json"));
   expect(said).toMatch(/^cluster +ok/m);
   expect(said).toMatch(/^etcd certificates +ok/m);
   expect(await secure("--also", "root")).toContain("take another name");
@@ -76,8 +70,8 @@ it("a revoked user stays out, whatever its files and later runs say", async () =
   expect(await secure("--also", "frida")).toMatch(/now: submitter\n+revoked: anna, frida\n/);
   const anna = { ...(await access()), userName: "anna", passwordFile: at("anna/etcd.password") };
   const { clusterId } = (await openClusterDirectory(at())).charter;
-  const ask = memberAsker({ etcd: anna, clusterId }, systemClock());
-  await expect(ask(anna.hosts[0] ?? "")).rejects.toThrow("does not know this user");
+  const [member] = await askMembers({ etcd: anna, clusterId }, systemClock());
+  expect(member?.problem).toContain("does not know this user");
   expect(await secure("--revoke", "submitter")).toContain("take another name");
   expect(await secure("--revoke", "anna", "--certificates")).toContain("must ask etcd");
 });
@@ -101,7 +95,7 @@ it("the doctor says why a handshake fails", async () => {
     expect(await checkCertificates({ ...own, ...change }, Date.now())).toMatchObject([
       { level: "fail", detail: expect.stringContaining(cause) },
     ]);
-  const doctor = (set: string) => quorate("doctor", "--config", at("anna/node.json"), "--set", set);
+  const doctor = (set: string) => saidBy("doctor", "--config", at("anna/node.json"), "--set", set);
   expect(await doctor(`etcd.keyFile=${peer}.key`)).toMatch(/^etcd +fail .*not the key/m);
   expect(await doctor("etcd.caFile=away.pem")).toMatch(/^etcd +fail .*away.pem does not exist/m);
 });

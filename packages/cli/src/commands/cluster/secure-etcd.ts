@@ -1,12 +1,13 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { parseNodeId } from "@quorate/core";
+import { toolDependencies } from "@quorate/localcluster";
 import { securityOf } from "@quorate/settings";
 import { isWrongPassword, secureEtcd } from "@quorate/store-etcd";
-import { createLogger, systemClock } from "@quorate/telemetry";
-import { CliError, EXIT, usageError } from "../../failure.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
-import { openClusterDirectory } from "./cluster-directory.ts";
+import { command, flagOr, toggle, type ValuesOf } from "../../command.ts";
+import { CliError, usageError } from "../../failure.ts";
+import type { Output } from "../../terminal.ts";
+import { DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
 import {
   AUTHORITIES,
   MEMBERS,
@@ -18,25 +19,37 @@ import {
   writeCertificates,
 } from "./etcd-credentials.ts";
 
-export interface SecureOptions {
-  /** Trustees that came after the first charter. */
-  readonly also: readonly string[];
-  /** Trustees that lose their user, also for all later runs. */
-  readonly revoke: readonly string[];
-  /** Write certificates and ask no etcd: it needs them to start. */
-  readonly certificates?: true;
-  readonly json?: true;
-}
+const INPUTS = {
+  directory: DIRECTORY,
+  certificates: toggle(
+    "--certificates",
+    "only make or renew the certificates, which etcd needs to start",
+  ),
+  also: flagOr<readonly string[]>([], "--also <names...>", "trustees that came later"),
+  revoke: flagOr<readonly string[]>(
+    [],
+    "--revoke <names...>",
+    "delete these users; no later run makes them again",
+  ),
+};
 
-/**
- * Gives each process a user of etcd and closes etcd to all others. Passwords lie beside the configurations, which name them.
- * May be given again: passwords that are there stay.
- */
-export async function secureEtcdAction(
-  directory: string,
-  { also, revoke, certificates, json }: SecureOptions,
-  terminal: Terminal,
-): Promise<number> {
+export const secure = command({
+  about: "give each process a certificate and a user, and close etcd to all others",
+  inputs: INPUTS,
+  examples: [
+    "quorate cluster secure-etcd my-cluster --certificates",
+    "quorate cluster secure-etcd my-cluster",
+    "quorate cluster secure-etcd my-cluster --also frida",
+    "quorate cluster secure-etcd my-cluster --revoke ben",
+  ],
+  notes: "Certificates and passwords go into files beside each configuration. May be given again.",
+  run,
+});
+
+async function run(
+  { directory, also, revoke, certificates }: ValuesOf<typeof INPUTS>,
+  out: Output,
+) {
   const cluster = await openClusterDirectory(directory);
   const { charter, settings, configs } = cluster;
   for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
@@ -48,13 +61,10 @@ export async function secureEtcdAction(
   const isIssuer = certificates === true || existsSync(authorities);
   const issued = isIssuer ? await writeCertificates(directory, cluster, also) : [];
   if (certificates === true) {
-    terminal.data(
-      json === true ? jsonDocument({ issued }) : `issued: ${issued.join(", ") || "none"}`,
-    );
-    terminal.note(
+    out.answer({ issued }, `issued: ${issued.join(", ") || "none"}`);
+    return out.note(
       `Start each member of etcd with its directory of ${join(directory, MEMBERS)} (docs/OPERATIONS.md#etcd). Then give this command without --certificates.`,
     );
-    return EXIT.ok;
   }
   const names = [...configs.keys(), ...also];
   const users = await Promise.all(
@@ -77,40 +87,32 @@ export async function secureEtcdAction(
       revoke,
       security: securityOf(etcd),
     },
-    {
-      clock: systemClock(),
-      logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
-    },
+    toolDependencies(),
   ).catch((error: unknown) => {
     if (!isWrongPassword(error)) throw error;
     throw new CliError(`etcd has a root password, and it is not in ${rootFile}: put the file back`);
   });
   await nameUsers(cluster);
   const given = names.filter((name) => !revoked.includes(name));
-  if (json === true)
-    terminal.data(jsonDocument({ users: given, revoked, others, issued, rolesHold }));
-  else terminal.data(`etcd asks for a user now: ${given.join(", ")}`);
-  if (revoked.length > 0) terminal.note(`revoked: ${revoked.join(", ")}`);
+  out.answer(
+    { users: given, revoked, others, issued, rolesHold },
+    `etcd asks for a user now: ${given.join(", ")}`,
+  );
+  if (revoked.length > 0) out.note(`revoked: ${revoked.join(", ")}`);
   if (others.length > 0)
-    terminal.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
+    out.note(`other users of etcd, left as they are: ${others.join(", ")} (see --revoke)`);
   const unknown = revoke.filter((name) => !revoked.includes(name));
   if (unknown.length > 0) throw new CliError(`etcd has no user ${unknown.join(", ")} to revoke`);
   if (!rolesHold)
-    terminal.note(
-      terminal.style.warn(
-        "warning: this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.4.42, 3.5.28, 3.6.9 or later",
-      ),
+    out.warn(
+      "this release of etcd does not hold trustees to their roles (CVE-2026-33343): take 3.4.42, 3.5.28, 3.6.9 or later",
     );
-  if (etcd.certFile === undefined)
-    terminal.note(terminal.style.warn("warning: etcd asks for no certificate: see --certificates"));
+  if (etcd.certFile === undefined) out.warn("etcd asks for no certificate: see --certificates");
   else if (!isIssuer && also.length > 0)
-    terminal.note(
-      terminal.style.warn(`warning: no certificate was issued, since ${authorities} is not there`),
-    );
-  if (issued.length > 0) terminal.note(`issued: ${issued.join(", ")}`);
+    out.warn(`no certificate was issued, since ${authorities} is not there`);
+  if (issued.length > 0) out.note(`issued: ${issued.join(", ")}`);
   const offline = [rootFile, ...(isIssuer ? [authorities] : [])];
-  terminal.note(
+  out.note(
     `Each process needs its etcd* files beside its configuration. Keep ${offline.join(" and ")} offline.`,
   );
-  return EXIT.ok;
 }

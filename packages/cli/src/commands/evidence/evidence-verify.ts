@@ -1,37 +1,47 @@
-import { type FileHandle, open } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
 import { type EvidenceVerdict, LIMITS, parseBytes32, verifyEvidenceFile } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { readCharterFile } from "@quorate/localcluster/charter-file";
-import { EXIT } from "../../failure.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
-
-export interface VerifyOptions {
-  /** Fingerprints, or charter files. */
-  readonly charter: readonly string[];
-  readonly json?: true;
-}
+import { argument, command, repeated } from "../../command.ts";
+import { codeOf, exitCodeIf, messageOf } from "../../failure.ts";
+import type { Style } from "../../terminal.ts";
 
 export type FileVerdict =
   | ({ readonly file: string; readonly ok: true; readonly pinned: boolean } & EvidenceVerdict)
   | { readonly file: string; readonly ok: false; readonly problem: string };
 
 /** Checks each file, and says of each in one sentence what it proves. */
-export async function verifyFilesAction(
-  files: readonly string[],
-  options: VerifyOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const pins = await pinsOf(options);
-  const verdicts: FileVerdict[] = [];
-  for (const file of files) verdicts.push(await judgeFile(file, pins));
-  const ok = verdicts.every((verdict) => verdict.ok);
-  if (options.json === true) terminal.data(jsonDocument({ ok, files: verdicts }));
-  else for (const verdict of verdicts) terminal.data(sentenceOf(verdict, terminal));
-  return ok ? EXIT.ok : EXIT.failed;
-}
+export const verify = command({
+  about: "check evidence files, with no network and no database",
+  inputs: {
+    files: argument<readonly string[]>("<file...>", "files as exported"),
+    charter: repeated(
+      "--charter <hash or file>",
+      "a charter that you trust: its fingerprint, or charter.json; may be given several times",
+    ),
+  },
+  examples: [
+    "quorate evidence verify tx-1.evidence.json",
+    "quorate evidence verify *.evidence.json --charter my-cluster/charter.json",
+    "quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'",
+  ],
+  notes: `Nobody vouches for the charter inside a file. Without one to compare with, the answer names the
+fingerprint under which it holds; with --charter every charter of the file must be one that you
+named. Exit code 0: every file is good, 1: one is not.`,
+  run: async ({ files, charter }, out) => {
+    const pins = await pinsOf(charter);
+    const verdicts: FileVerdict[] = [];
+    for (const file of files) verdicts.push(await judgeFile(file, pins));
+    const ok = verdicts.every((verdict) => verdict.ok);
+    const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
+    out.answer({ ok, files: verdicts }, sentences.join("\n"));
+    return exitCodeIf(ok);
+  },
+});
 
 /** The charters that the caller vouches for, by their fingerprints; null when it vouches for none. */
-async function pinsOf({ charter }: VerifyOptions): Promise<ReadonlySet<string> | null> {
+async function pinsOf(charter: readonly string[]): Promise<ReadonlySet<string> | null> {
   const named = charter.map(async (text): Promise<string> => {
     const fingerprint = parseBytes32(text);
     return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).charter.fingerprint;
@@ -40,8 +50,17 @@ async function pinsOf({ charter }: VerifyOptions): Promise<ReadonlySet<string> |
 }
 
 async function judgeFile(file: string, pins: ReadonlySet<string> | null): Promise<FileVerdict> {
-  const bytes = await readBounded(file);
-  if (typeof bytes === "string") return { file, ok: false, problem: bytes };
+  let bytes: Uint8Array;
+  try {
+    // Never more than a byte beyond the limit: the file may be anything.
+    bytes = new Uint8Array(
+      await buffer(createReadStream(file, { end: LIMITS.evidenceFileBytesMax })),
+    );
+  } catch (error) {
+    const missing = codeOf(error) === "ENOENT";
+    const problem = missing ? "there is no such file" : `it can't be read: ${messageOf(error)}`;
+    return { file, ok: false, problem };
+  }
   return judgeBytes(file, bytes, pins);
 }
 
@@ -51,10 +70,7 @@ export function judgeBytes(
   bytes: Uint8Array,
   pins: ReadonlySet<string> | null,
 ): FileVerdict {
-  const ed25519 = createEd25519();
-  const read = verifyEvidenceFile(bytes, (key, message, signature) =>
-    ed25519.verify(key, message, signature),
-  );
+  const read = verifyEvidenceFile(bytes, (...signed) => createEd25519().verify(...signed));
   if (!read.ok) return { file, ok: false, problem: read.error };
   const foreign = read.value.sets.find((set) => pins?.has(set.fingerprint) === false);
   if (foreign !== undefined) {
@@ -65,33 +81,9 @@ export function judgeBytes(
   return { file, ok: true, pinned: pins !== null, ...read.value };
 }
 
-/** The file's bytes, or why there are none. Never more than a little beyond the limit: it may be anything. */
-async function readBounded(file: string): Promise<Uint8Array | string> {
-  let handle: FileHandle | null = null;
-  try {
-    handle = await open(file, "r");
-    const buffer = new Uint8Array(LIMITS.evidenceFileBytesMax + 1);
-    let length = 0;
-    for (;;) {
-      const { bytesRead } = await handle.read(buffer, length, buffer.length - length, null);
-      length += bytesRead;
-      if (bytesRead === 0 || length === buffer.length) return buffer.slice(0, length);
-    }
-  } catch (error) {
-    const missing = error instanceof Error && "code" in error && error.code === "ENOENT";
-    if (missing) return "there is no such file";
-    return `it can't be read: ${error instanceof Error ? error.message : String(error)}`;
-  } finally {
-    await handle?.close();
-  }
-}
-
 /** One sentence on one file. */
-export function sentenceOf(
-  verdict: FileVerdict,
-  { dataStyle }: Pick<Terminal, "dataStyle">,
-): string {
-  if (!verdict.ok) return `${verdict.file}: ${dataStyle.bad("NOT GOOD")}: ${verdict.problem}`;
+export function sentenceOf(verdict: FileVerdict, style: Style): string {
+  if (!verdict.ok) return `${verdict.file}: ${style.bad("NOT GOOD")}: ${verdict.problem}`;
   const { file, grade, finding, pinned, sets } = verdict;
   const proven = finding.replace(/\.$/, "");
   const list = new Intl.ListFormat("en");
@@ -102,5 +94,5 @@ export function sentenceOf(
   const holds = pinned
     ? `under the charter of ${epochs}, which you named`
     : `provided that the charter is real: ${named}`;
-  return `${file}: ${dataStyle.good(`GOOD, ${grade}`)}: ${proven}; ${holds}.`;
+  return `${file}: ${style.good(`GOOD, ${grade}`)}: ${proven}; ${holds}.`;
 }

@@ -1,96 +1,39 @@
-import { spawn } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { dirname, join, relative } from "node:path";
+import { readFile, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { type BanList, createNodeClient } from "@quorate/api";
-import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
+import { parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import {
-  type LocalCluster,
-  type LocalServers,
-  type MisbehavingPeer,
-  startCluster,
-  startLocalServers,
-  startMisbehavingPeer,
-} from "@quorate/localcluster";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { type MisbehavingPeer, startMisbehavingPeer } from "@quorate/localcluster";
+import { afterAll, expect, it } from "vitest";
+import { QUORATE, runProcess, startWorld } from "../../testing/fixtures.ts";
 
-const MAIN = join(import.meta.dirname, "..", "..", "main.ts");
 const CATCH_TIMEOUT_MS = 30_000;
 
-let directory: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
+const { scratch: directory, cluster } = await startWorld(() => ({
+  trustees: 5,
+  threshold: 3,
+  rules: { deadlineMs: 5_000 },
+  absent: ["trustee-4", "trustee-5"],
+  withSubmitter: false,
+}));
 let traitor: MisbehavingPeer | null = null;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-evidence-"));
-  servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(directory, "cluster"),
-    clusterId: unwrap(parseClusterId("evidence-test")),
-    trustees: 5,
-    threshold: 3,
-    rules: { deadlineMs: 5_000 },
-    absent: ["trustee-4", "trustee-5"],
-    withSubmitter: false,
-  });
-  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
-});
-
-afterAll(async () => {
-  await traitor?.stop();
-  await cluster?.stop();
-  await servers?.stop();
-  const moved = dirname(servers.postgres.databaseDir);
-  if (relative(directory, moved).startsWith(".."))
-    await rm(moved, { recursive: true, force: true });
-  await rm(directory, { recursive: true, force: true });
-});
+afterAll(() => traitor?.stop());
 
 const txId = (text: string) => unwrap(parseTxId(text));
 const value = (text: string) => unwrap(parseValue(text));
 const node = (number: number) => cluster.nodes[number - 1] ?? expect.fail("no such node");
 const url = (number: number): string => node(number).url;
-const as = (number: number) => [
-  "--config",
-  join(directory, "cluster", `trustee-${number}`, "node.json"),
-];
-
-interface Ended {
-  readonly code: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-}
-
-function command(program: string, args: readonly string[]): Promise<Ended> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
-    const text = { stdout: "", stderr: "" };
-    child.stdout.on("data", (chunk: Buffer) => {
-      text.stdout += chunk.toString();
-    });
-    child.stderr.on("data", (chunk: Buffer) => {
-      text.stderr += chunk.toString();
-    });
-    child.once("error", reject);
-    child.once("close", (code) => resolve({ code, ...text }));
-  });
-}
-
-const QUORATE = [process.execPath, "--conditions=@quorate/source", MAIN];
-const quorate = (...argv: readonly string[]): Promise<Ended> =>
-  command(process.execPath, [...QUORATE.slice(1), ...argv]);
+const as = (number: number) => ["--config", node(number).configFile];
+const quorate = (...argv: readonly string[]) => runProcess([...QUORATE, ...argv]);
 
 /** Without any network interface where the system allows to take it away, else as it is. */
-async function offline(...argv: readonly string[]): Promise<Ended> {
-  const alone = await command("unshare", ["-n", "true"]).catch(() => ({ code: 1 }));
+async function offline(...argv: readonly string[]) {
+  const alone = await runProcess(["unshare", "-n", "true"]).catch(() => ({ code: 1 }));
   // A build machine that is not root still checks the rest; that nothing opens a connection is tested by what is loaded.
   if (alone.code !== 0) return await quorate(...argv);
-  const seen = await command("unshare", ["-n", "cat", "/proc/net/route"]);
+  const seen = await runProcess(["unshare", "-n", "cat", "/proc/net/route"]);
   expect(seen.stdout.trim().split("\n")).toHaveLength(1);
-  return await command("unshare", ["-n", ...QUORATE, ...argv]);
+  return await runProcess(["unshare", "-n", ...QUORATE, ...argv]);
 }
 
 async function evidenceId(trustee: string, type: string): Promise<string> {

@@ -1,10 +1,4 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readdir, readFile, writeFile } from "node:fs/promises";
 import {
   charterToJson,
   DEFAULT_RULES,
@@ -31,9 +25,8 @@ import {
   verifyFrame,
 } from "@quorate/core";
 import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
-import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { beforeAll, describe, expect, it } from "vitest";
+import { QUORATE, quorate, runProcess, serve, useScratch } from "../../testing/fixtures.ts";
 
 const ed25519 = createEd25519();
 const verify = ed25519.verify.bind(ed25519);
@@ -101,26 +94,15 @@ const BAD = GOOD.replace("trustee-3 signed two", "trustee-2 signed two");
 const FINDING = "trustee-3 signed two votes for tx-1 in epoch 1: 1 and 2";
 const FINGERPRINT = set.fingerprint;
 
-let scratch: string;
-const at = (name: string): string => join(scratch, name);
+const at = useScratch();
 
 beforeAll(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-evidence-"));
   await writeFile(at("good.json"), GOOD);
   await writeFile(at("bad.json"), BAD);
   const charter = charterToJson({ charter: set, signatures: [] });
   await writeFile(at("charter.json"), JSON.stringify(charter));
   await writeFile(at("other.json"), JSON.stringify({ ...charter, threshold: 3 }));
 });
-afterAll(async () => {
-  await rm(scratch, { recursive: true, force: true });
-});
-
-async function quorate(...argv: string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
 
 describe("quorate evidence verify", () => {
   it("says in one sentence what is proven, and under which charter", async () => {
@@ -160,7 +142,9 @@ describe("quorate evidence verify", () => {
 
   it("judges every file and fails when one is not good, each in one line", async () => {
     await writeFile(at("huge.json"), " ".repeat(LIMITS.evidenceFileBytesMax + 10));
-    const files = ["good.json", "bad.json", "none.json", "huge.json", ".", "charter.json"].map(at);
+    const files = ["good.json", "bad.json", "none.json", "huge.json", ".", "charter.json"].map(
+      (name) => at(name),
+    );
     const { code, stdout } = await quorate("evidence", "verify", ...files);
     expect(code).toBe(1);
     const lines = stdout.split("\n");
@@ -205,16 +189,8 @@ describe("quorate evidence verify", () => {
         return found;
       } });`;
     await writeFile(at("hooks.mjs"), hooks);
-    const main = join(import.meta.dirname, "..", "..", "main.ts");
-    const flags = ["--conditions=@quorate/source", "--import", at("hooks.mjs")];
-    const child = spawn(process.execPath, [...flags, main, "evidence", "verify", at("good.json")], {
-      stdio: ["ignore", "ignore", "pipe"],
-    });
-    let stderr = "";
-    child.stderr.on("data", (chunk: Buffer) => {
-      stderr += chunk.toString();
-    });
-    const [code]: unknown[] = await once(child, "close");
+    const hooked = QUORATE.toSpliced(1, 0, "--import", at("hooks.mjs"));
+    const { code, stderr } = await runProcess([...hooked, "evidence", "verify", at("good.json")]);
     expect(code).toBe(0);
     const loaded = stderr.split("\n").flatMap((line) => /^loaded (.*)$/.exec(line)?.[1] ?? []);
     expect(loaded.some((url) => url.endsWith("/evidence-verify.ts"))).toBe(true);
@@ -226,26 +202,16 @@ describe("quorate evidence verify", () => {
   });
 });
 
-let server: Server | null = null;
-afterEach(() => {
-  server?.closeAllConnections();
-  server?.close();
-  server = null;
-});
-
 /** A server that answers requests in turn and keeps what it was asked. */
 async function node(...answers: readonly (readonly [number, string])[]) {
   const asked: string[] = [];
-  const started = createServer((request, response) => {
+  const url = await serve((request, response) => {
     asked.push(`${request.method} ${request.url}`);
     const [status, body] = answers[Math.min(asked.length, answers.length) - 1] ?? [500, ""];
     request.resume();
     response.writeHead(status, { "content-type": "application/json" }).end(body);
   });
-  server = started;
-  started.listen(0, "127.0.0.1");
-  await once(started, "listening");
-  return { url: `http://127.0.0.1:${(started.address() as AddressInfo).port}`, asked };
+  return { url, asked };
 }
 
 describe("quorate evidence export", () => {
@@ -266,7 +232,7 @@ describe("quorate evidence export", () => {
     expect(await readFile(out, "utf8")).toBe("mine");
     expect((await exported(url, "--out", out, "--force", "--json")).code).toBe(0);
     expect(await readFile(out, "utf8")).toBe(GOOD);
-    expect((await readdir(scratch)).filter((name) => name.endsWith(".tmp"))).toEqual([]);
+    expect((await readdir(at())).filter((name) => name.endsWith(".tmp"))).toEqual([]);
   });
 
   it("to stdout is the file itself", async () => {
@@ -284,7 +250,7 @@ describe("quorate evidence export", () => {
     const answer = await quorate("evidence", "export", id, "--node", url, "-o", at("never.json"));
     expect(answer).toMatchObject({ code: 1, stdout: "" });
     expect(answer.stderr).toContain(said);
-    expect(await readdir(scratch)).not.toContain("never.json");
+    expect(await readdir(at())).not.toContain("never.json");
   });
 });
 

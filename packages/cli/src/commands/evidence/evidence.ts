@@ -1,121 +1,132 @@
-import type { Command } from "commander";
-import type { CommandContext } from "../../context.ts";
-import { httpUrl, wholeNumber } from "../../options.ts";
-import type { ExportOptions, ListOptions, ShowOptions } from "./evidence-actions.ts";
-import type { VerifyOptions } from "./evidence-verify.ts";
+import { randomUUID } from "node:crypto";
+import { link, rename, rm, writeFile } from "node:fs/promises";
+import type { EvidenceSummary } from "@quorate/api";
+import { parseEvidenceId, parseTxId, utf8 } from "@quorate/core";
+import { argument, command, flag, flagOr, group, toggle } from "../../command.ts";
+import { CliError, codeOf, exitCodeIf } from "../../failure.ts";
+import { httpUrl, NODE, parsedBy, wholeNumber } from "../../options.ts";
+import { fields, table } from "../../render/table.ts";
+import { paintGrade } from "../../render/transaction.ts";
+import { judgeBytes, sentenceOf, verify } from "./evidence-verify.ts";
 
-/** Entries that a list shows unless asked for more. */
-const LIST_DEFAULT = 1_000;
-const LIST_MAX = 100_000;
+/** Entries asked for at a time. */
+const PAGE = 500;
 
-/**
- * `evidence list`, `show`, `export` and `verify`. The actions are loaded when they are called, so that
- * `verify` brings no module with it that could reach a network.
- */
-export function addEvidenceCommands(program: Command, context: CommandContext): void {
-  const evidence = program
-    .command("evidence")
-    .description("violations: what is recorded, what it proves, and files that prove it offline");
-  addList(evidence, context);
-  addShow(evidence, context);
-  addExport(evidence, context);
-  addVerify(evidence, context);
-}
+/** Loaded late, so that `verify` brings no module with it that could reach a network. */
+const nodeAt = async (url: string | undefined) =>
+  (await import("../../clients.ts")).nodeClientFrom(url);
 
-function addList(evidence: Command, { terminal, done }: CommandContext): void {
-  evidence
-    .command("list")
-    .description("list recorded violations")
-    .option("--tx <tx>", "only this transaction's")
-    .option("--trustee <id>", "only this trustee's: its node id or its peer id")
-    .option("--limit <n>", "at most so many", wholeNumber(1, LIST_MAX), LIST_DEFAULT)
-    .option("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl)
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate evidence list
-  quorate evidence list --trustee trustee-4
-  quorate evidence list --tx tx-1 --json | jq -r '.evidence[].id'`,
-    )
-    .action(
-      done(async (options: ListOptions) =>
-        (await import("./evidence-actions.ts")).listEvidenceAction(options, terminal),
-      ),
+const ID = argument("<id>", "evidence id as listed: TX/PEER/TYPE", (text) => {
+  parsedBy(parseEvidenceId)(text);
+  return text;
+});
+
+const list = command({
+  about: "list recorded violations",
+  inputs: {
+    tx: flag("--tx <tx>", "only this transaction's", parsedBy(parseTxId)),
+    trustee: flag("--trustee <id>", "only this trustee's: its node id or its peer id"),
+    limit: flagOr(1_000, "--limit <n>", "at most so many", wholeNumber(1, 100_000)),
+    node: NODE,
+  },
+  examples: [
+    "quorate evidence list",
+    "quorate evidence list --trustee trustee-4",
+    "quorate evidence list --tx tx-1 --json | jq -r '.evidence[].id'",
+  ],
+  run: async ({ tx, trustee, limit, node }, out) => {
+    const client = await nodeAt(node);
+    const found: EvidenceSummary[] = [];
+    let after: string | undefined;
+    do {
+      const left = Math.min(PAGE, limit - found.length);
+      const page = await client.evidence({ after, tx, node: trustee, limit: left });
+      found.push(...page.evidence);
+      after = page.next ?? undefined;
+    } while (after !== undefined && found.length < limit);
+    const more = after !== undefined || found.length > limit;
+    const evidence = found.slice(0, limit);
+    const style = out.dataStyle;
+    const rows = evidence.map((e) => [
+      e.detectedAt,
+      e.nodeId ?? "-",
+      e.type,
+      paintGrade(e.grade, style),
+      e.id,
+    ]);
+    const text = table(["DETECTED", "TRUSTEE", "TYPE", "GRADE", "ID"], rows, style.dim);
+    out.answer(
+      { evidence, more },
+      rows.length === 0 ? `no violation is recorded (${client.url})` : text,
     );
-}
+    if (more) out.note(`there may be more than these ${evidence.length}; see --limit`);
+  },
+});
 
-function addShow(evidence: Command, { terminal, done }: CommandContext): void {
-  evidence
-    .command("show")
-    .description("show one violation and what its evidence proves")
-    .argument("<id>", "evidence id as listed: TX/PEER/TYPE")
-    .option("-n, --node <url>", "node to ask [QUORATE_NODE]", httpUrl)
-    .option("--json", "print one JSON document, with the evidence as stored")
-    .addHelpText(
-      "after",
-      `
-Example:
-  quorate evidence show tx-1/12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV/DOUBLE_VOTING`,
-    )
-    .action(
-      done(async (id: string, options: ShowOptions) =>
-        (await import("./evidence-actions.ts")).showEvidenceAction(id, options, terminal),
+const show = command({
+  about: "show one violation and what its evidence proves",
+  inputs: { id: ID, node: NODE },
+  json: "print one JSON document, with the evidence as stored",
+  examples: ["quorate evidence show tx-1/12D3KooW…/DOUBLE_VOTING"],
+  run: async ({ id, node }, out) => {
+    const detail = await (await nodeAt(node)).evidenceOf(id);
+    const style = out.dataStyle;
+    const text = fields([
+      ["id", detail.id],
+      ["trustee", `${style.bold(detail.nodeId ?? "-")} (${detail.peerId})`],
+      ["violation", `${detail.type}, ${detail.grade}`],
+      ["detected", detail.detectedAt],
+      ["finding", detail.finding],
+      ["rule", detail.rule],
+      ["problem", detail.problem === null ? null : style.bad(detail.problem)],
+      ...detail.trusteeSets.map(
+        ({ epoch, threshold, trustees, fingerprint }) =>
+          ["trustee set", `epoch ${epoch}, ${threshold} of ${trustees}, ${fingerprint}`] as const,
       ),
-    );
-}
+    ]);
+    out.answer(detail, text);
+    return exitCodeIf(detail.problem === null);
+  },
+});
 
-function addExport(evidence: Command, { terminal, done }: CommandContext): void {
-  evidence
-    .command("export")
-    .description("write a file that proves the violation without the cluster")
-    .argument("<id>", "evidence id as listed: TX/PEER/TYPE")
-    .option("-o, --out <file>", "file to make; without it the file goes to stdout")
-    .option("-f, --force", "replace the file if it exists")
-    .option("-n, --node <url>", "node to ask, which signs the file [QUORATE_NODE]", httpUrl)
-    .option("--json", "with --out: print one JSON document on what was written")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate evidence export tx-1/12D3KooWQK1wnefoLrcVHbbnf5tLzbopUd3K3bFAoJpA7YJgL5pV/DOUBLE_VOTING \\
-    --out tx-1.evidence.json
-  quorate evidence list --tx tx-1 --json | jq -r '.evidence[0].id' | xargs quorate evidence export > e.json`,
-    )
-    .action(
-      done(async (id: string, options: ExportOptions) =>
-        (await import("./evidence-actions.ts")).exportEvidenceAction(id, options, terminal),
-      ),
-    );
-}
+const exportFile = command({
+  about: "write a file that proves the violation without the cluster",
+  inputs: {
+    id: ID,
+    file: flag("-o, --out <file>", "file to make; without it the file goes to stdout"),
+    force: toggle("-f, --force", "replace the file if it exists"),
+    node: flag("-n, --node <url>", "node to ask, which signs the file [QUORATE_NODE]", httpUrl),
+  },
+  json: "with --out: print one JSON document on what was written",
+  examples: [
+    "quorate evidence export tx-1/12D3KooW…/DOUBLE_VOTING --out tx-1.evidence.json",
+    "quorate evidence list --tx tx-1 --json | jq -r '.evidence[0].id' | xargs quorate evidence export > e.json",
+  ],
+  run: async ({ id, file, force, node }, out) => {
+    const client = await nodeAt(node);
+    const text = await client.evidenceFile(id);
+    // What a node hands out is not believed: it is checked before anything of it is kept.
+    const verdict = judgeBytes(file ?? "stdout", utf8(text), null);
+    if (!verdict.ok)
+      throw new CliError(`${client.url} exported a file that is not good: ${verdict.problem}`);
+    if (verdict.id !== id) throw new CliError(`${client.url} exported ${verdict.id} instead`);
+    if (file === undefined) {
+      out.data(text.trimEnd());
+      return out.note(sentenceOf(verdict, out.style));
+    }
+    // The whole file comes into place or none of it. Unlike rename, link replaces nothing.
+    const temporary = `${file}.${randomUUID()}.tmp`;
+    try {
+      await writeFile(temporary, text, { flag: "wx" });
+      await (force ? rename : link)(temporary, file);
+    } catch (cause) {
+      if (codeOf(cause) !== "EEXIST") throw cause;
+      throw new CliError(`${file} exists; --force replaces it`, { cause });
+    } finally {
+      await rm(temporary, { force: true });
+    }
+    out.answer(verdict, sentenceOf(verdict, out.dataStyle));
+  },
+});
 
-function addVerify(evidence: Command, { terminal, done }: CommandContext): void {
-  evidence
-    .command("verify")
-    .description("check evidence files, with no network and no database")
-    .argument("<file...>", "files as exported")
-    .option(
-      "--charter <hash or file>",
-      "a charter that you trust: its fingerprint, or charter.json; may be given several times",
-      (text: string, before: readonly string[]): readonly string[] => [...before, text],
-      [],
-    )
-    .option("--json", "print one JSON document")
-    .addHelpText(
-      "after",
-      `
-Nobody vouches for the charter inside a file. Without one to compare with, the answer names the
-fingerprint under which it holds; with --charter every charter of the file must be one that you named. Exit code 0: every file is good, 1: one is not.
-
-Examples:
-  quorate evidence verify tx-1.evidence.json
-  quorate evidence verify *.evidence.json --charter my-cluster/charter.json
-  quorate evidence verify tx-1.evidence.json --json | jq -r '.files[0].finding'`,
-    )
-    .action(
-      done(async (files: readonly string[], options: VerifyOptions) =>
-        (await import("./evidence-verify.ts")).verifyFilesAction(files, options, terminal),
-      ),
-    );
-}
+export const COMMANDS = { evidence: group({ list, show, export: exportFile, verify }) };

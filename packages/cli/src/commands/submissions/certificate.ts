@@ -1,34 +1,80 @@
-import type { Command } from "commander";
-import type { CommandContext } from "../../context.ts";
-import type { CertificateOptions, DeliverOptions } from "./certificate-actions.ts";
-import { configured, paid } from "../trustee/trustee.ts";
+import { writeFile } from "node:fs/promises";
+import { recoverSigner } from "@quorate/chain-evm";
+import { checkCertificate, parseCertificateFile } from "@quorate/core";
+import { ChainError } from "@quorate/ports";
+import { submitterClientFrom } from "../../clients.ts";
+import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
+import { argument, command, flag } from "../../command.ts";
+import { CliError, must, readText, usageError } from "../../failure.ts";
+import { SUBMITTER, TX } from "../../options.ts";
+import { jsonDocument } from "../../terminal.ts";
 
-/** `certificate` and `deliver`: a value's way to the chain without the submitter. */
-export function addCertificateCommands(program: Command, { terminal, done }: CommandContext): void {
-  program
-    .command("certificate")
-    .description("what trustees have signed about a transaction; anybody may deliver it")
-    .argument("<tx>", "transaction id")
-    .option("--submitter <url>", "the submitter's API [QUORATE_SUBMITTER]")
-    .option("--out <file>", "write it there, for `quorate deliver`")
-    .option("--json", "print one JSON document, as the certificate itself is one")
-    .addHelpText("after", "\nExample:\n  quorate certificate tx-1 --out tx-1.json")
-    .action(
-      done(async (txId: string, options: CertificateOptions) =>
-        (await import("./certificate-actions.ts")).certificateAction(txId, options, terminal),
-      ),
+// A value's way to the chain without the submitter.
+
+const certificate = command({
+  inputs: {
+    txId: TX,
+    submitter: SUBMITTER,
+    file: flag("--out <file>", "write it there, for `quorate deliver`"),
+  },
+  json: "print one JSON document, as the certificate itself is one",
+  examples: ["quorate certificate tx-1 --out tx-1.json"],
+  run: async ({ txId, submitter, file }, out) => {
+    const found = await submitterClientFrom(submitter).certificate(txId);
+    if (file === undefined) return out.data(jsonDocument(found));
+    await writeFile(file, `${jsonDocument(found)}\n`);
+    const { kind, items, signatures } = found;
+    out.answer(
+      { file, kind, items: items.length, signatures: signatures.length },
+      `${file}: ${kind} of ${items.length} transactions, ${signatures.length} signatures`,
     );
-  paid(configured(program.command("deliver")))
-    .description("bring a certificate to the contract, whoever pays")
-    .argument("<file>", "as `quorate certificate` writes it")
-    .addHelpText("after", "\nExample:\n  quorate deliver tx-1.json --pay-with funded.key")
-    .action(
-      done(async (file: string, options: DeliverOptions) => {
-        const { withCluster } = await import("../../cluster-access.ts");
-        const { deliverAction } = await import("./certificate-actions.ts");
-        return withCluster(options, terminal, (cluster) =>
-          deliverAction(file, options, terminal, cluster),
-        );
-      }),
+  },
+});
+
+/** Harmless when somebody else has delivered it already. */
+const deliver = command({
+  inputs: {
+    file: argument("<file>", "as `quorate certificate` writes it"),
+    config: CONFIG,
+    payWith: PAY_WITH,
+  },
+  examples: ["quorate deliver tx-1.json --pay-with funded.key"],
+  run: onCluster(async ({ file, payWith }, out, { chain, config, evmKeyFile, send }) => {
+    const { batch, signatures } = must(
+      parseCertificateFile(await readText("certificate", file), file),
     );
-}
+    if (batch.kind !== "results")
+      throw new CliError(
+        `${file} says that transactions are aborted: the contract records values only`,
+      );
+    const charter = config.signed.find((s) => s.charter.fingerprint === batch.charter)?.charter;
+    if (charter === undefined)
+      throw new CliError(
+        `${file} is signed under charter ${batch.charter}, which is none of this cluster`,
+      );
+    const checked = checkCertificate({ batch, signatures }, charter, chain.domain, recoverSigner);
+    if (!checked.ok) throw new CliError(`${file} is no certificate: ${checked.error}`);
+    const payer = payWith ?? evmKeyFile;
+    if (payer === null)
+      throw usageError("--pay-with is missing: a call of the contract costs money");
+    const data = chain.encodeDelivery({ certificate: { batch, signatures }, charter });
+    const { hash, blockNumber, events } = await send(data, payer).catch((cause: unknown) => {
+      if (!(cause instanceof ChainError) || cause.code !== "REVERTED") throw cause;
+      throw new CliError(
+        `the contract refuses ${file}: charter ${charter.epoch} counts no more (the one in force is ${config.set.epoch}), so its trustees must sign anew, which the submitter asks for by itself`,
+        { cause },
+      );
+    });
+    const recorded = events.filter(({ kind }) => kind === "recorded").length;
+    const otherValues = events.filter((event) => event.kind === "duplicate" && !event.same).length;
+    const standing = events.length - recorded;
+    out.answer(
+      { hash, blockNumber, recorded, standing, otherValues },
+      `${recorded} recorded in block ${blockNumber} by ${hash}; ${standing} were there already`,
+    );
+    if (otherValues > 0)
+      out.note(out.style.bad(`WARNING: ${otherValues} stand there with another value`));
+  }),
+});
+
+export const COMMANDS = { certificate, deliver };

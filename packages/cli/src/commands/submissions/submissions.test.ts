@@ -1,8 +1,7 @@
-import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
 import type { SenderView, SubmissionDetailView } from "@quorate/api";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { run } from "../../program.ts";
+import { quorate, serve } from "../../testing/fixtures.ts";
 import { SUBMITTER_STATUS } from "../../testing/test-answers.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 
@@ -87,7 +86,6 @@ const SENDER: SenderView = {
   chain: { latestNonce: "4", pendingNonce: "5", finalizedBlock: "71", problem: null },
 };
 
-let server: Server;
 let url: string;
 /** Method and path to the status and body it answers. */
 let answers: Map<string, readonly [number, unknown]>;
@@ -96,34 +94,19 @@ let asked: { readonly line: string; readonly body: unknown }[];
 beforeEach(async () => {
   answers = new Map([["GET /v1/status", [200, SUBMITTER_STATUS]]]);
   asked = [];
-  server = createServer((request, response) => {
-    const chunks: Buffer[] = [];
-    request.on("data", (chunk: Buffer) => chunks.push(chunk));
-    request.on("end", () => {
-      const line = `${request.method} ${request.url}`;
-      const text = Buffer.concat(chunks).toString();
-      asked.push({ line, body: text === "" ? null : JSON.parse(text) });
-      const [status, body] = answers.get(line) ?? [
-        404,
-        { error: { code: "NOT_FOUND", message: "there is no such route" } },
-      ];
-      response.writeHead(status, { "content-type": "application/json" });
-      response.end(JSON.stringify(body));
-    });
+  url = await serve(async (request, response) => {
+    const line = `${request.method} ${request.url}`;
+    const text = Buffer.concat(await request.toArray()).toString();
+    asked.push({ line, body: text === "" ? null : JSON.parse(text) });
+    const [status, body] = answers.get(line) ?? [
+      404,
+      refused("NOT_FOUND", "there is no such route"),
+    ];
+    response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   });
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-});
-afterEach(async () => {
-  server.closeAllConnections();
-  await new Promise((resolve) => server.close(resolve));
 });
 
-async function submissions(...argv: string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(["submissions", ...argv, "--submitter", url], terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
+const submissions = (...argv: string[]) => quorate("submissions", ...argv, "--submitter", url);
 
 const refused = (code: string, message: string) => ({ error: { code, message } });
 

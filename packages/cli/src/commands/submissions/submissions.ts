@@ -1,136 +1,201 @@
-import { LIMITS, SUBMISSION_MOVES, type SubmissionState } from "@quorate/core";
-import { type Command, InvalidArgumentError } from "commander";
-import type { CommandContext } from "../../context.ts";
-import { httpUrl, wholeNumber } from "../../options.ts";
-import { operatorDefault } from "../trustee/bans.ts";
-import type {
-  ListOptions,
-  OperatorOptions,
-  ShowOptions,
-  UnfreezeOptions,
-} from "./submissions-actions.ts";
+import { hostname, userInfo } from "node:os";
+import { ApiError, type SubmissionPage, type SubmitterClient } from "@quorate/api";
+import { LIMITS, PENDING_STATES, SUBMISSION_MOVES, type SubmissionState } from "@quorate/core";
+import { InvalidArgumentError } from "commander";
+import { submitterClientFrom } from "../../clients.ts";
+import { command, flag, flagOr, group, required, toggle } from "../../command.ts";
+import { CliError, exitCodeIf, messageOf, usageError } from "../../failure.ts";
+import { SUBMITTER, TX, wholeNumber } from "../../options.ts";
+import { renderSender, renderSubmission, renderSubmissions } from "../../render/submission.ts";
+import { healthLine, healthOf, unknownHealth } from "../../submitter-health.ts";
+import { differencesOf } from "./differences.ts";
 
-const LIST_LIMIT_DEFAULT = 50;
+const STATES = Object.keys(SUBMISSION_MOVES).join(", ");
 /** What the API gives at once. */
 const LIST_LIMIT_MAX = 500;
 
-/** `submissions list|show|retry|freeze|unfreeze|lower-nonce`: what is on its way to the chain, and what a person may decide about it. */
-export function addSubmissionsCommands(program: Command, { terminal, done }: CommandContext): void {
-  const submissions = program
-    .command("submissions")
-    .description("what is on its way to the chain, and what a person may decide about it");
-  const actions = () => import("./submissions-actions.ts");
+const filled = (problem: string) => (text: string) => {
+  if (text.trim() === "") throw usageError(problem);
+  return text;
+};
 
-  asks(submissions, "list")
-    .description("submissions that are not archived: the unfinished ones first, each oldest first")
-    .option("--state <states>", `only these, with commas: ${STATES.join(", ")}`, statesFrom)
-    .option("--limit <n>", "at most so many", wholeNumber(1, LIST_LIMIT_MAX), LIST_LIMIT_DEFAULT)
-    .option("--after <next>", "go on where the page before ended")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions list
-  quorate submissions list --state QUARANTINED --json | jq -r '.submissions[].txId'`,
-    )
-    .action(
-      done(async (options: ListOptions) =>
-        (await actions()).listSubmissionsAction(options, terminal),
-      ),
-    );
-  asks(submissions, "show")
-    .description("one submission: its nonces, all that was signed for them, and every move")
-    .argument("<tx>", "transaction id")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions show tx-1
-  quorate submissions show tx-1 --json | jq '.slots[].attempts'`,
-    )
-    .action(
-      done(async (tx: string, options: ShowOptions) =>
-        (await actions()).showSubmissionAction(tx, options, terminal),
-      ),
-    );
-  decides(asks(submissions, "retry"))
-    .description("put a quarantined submission back into the queue")
-    .argument("<tx>", "transaction id")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions retry tx-1 --reason "the account has money again"
+/** A person's decision, which the submitter records. */
+const DECISION = {
+  submitter: SUBMITTER,
+  reason: required(
+    "-r, --reason <text>",
+    `why, up to ${LIMITS.reasonCharsMax} characters; recorded`,
+    filled("--reason must say why"),
+  ),
+  operator: flagOr(
+    operatorDefault(),
+    "--operator <name>",
+    "who decides; recorded",
+    filled("--operator must say who"),
+  ),
+};
 
-Refused for what is not quarantined.`,
-    )
-    .action(
-      done(async (tx: string, options: OperatorOptions) =>
-        (await actions()).retrySubmissionAction(tx, options, terminal),
-      ),
+const list = command({
+  about: "submissions that are not archived: the unfinished ones first, each oldest first",
+  inputs: {
+    submitter: SUBMITTER,
+    states: flag("--state <states>", `only these, with commas: ${STATES}`, statesFrom),
+    limit: flagOr(50, "--limit <n>", "at most so many", wholeNumber(1, LIST_LIMIT_MAX)),
+    after: flag("--after <next>", "go on where the page before ended"),
+  },
+  examples: [
+    "quorate submissions list",
+    "quorate submissions list --state QUARANTINED --json | jq -r '.submissions[].txId'",
+  ],
+  run: async ({ submitter, states, limit, after }, out) => {
+    const client = submitterClientFrom(submitter);
+    const wholeList = states === undefined && after === undefined && !out.json;
+    const page = wholeList
+      ? await unfinishedFirst(client, limit)
+      : await client.list({ ...(states && { states }), after, limit });
+    const none = `${wholeList ? "nothing was queued yet" : "no such submission"} (${client.url})`;
+    const { submissions, next } = page;
+    out.answer(page, submissions.length > 0 ? renderSubmissions(submissions, out.dataStyle) : none);
+    if (next !== null) out.note(`there are more: --after ${next}`);
+    // What is listed is what PostgreSQL holds. Whether it moves is another question.
+    const health = await client.status().then(
+      ({ checks }) => healthOf(checks),
+      (error: unknown) => unknownHealth(messageOf(error)),
     );
-  decides(asks(submissions, "freeze"))
-    .description("sign nothing new; what was signed before goes on to finality")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions freeze --reason "the key may be known to others"`,
-    )
-    .action(
-      done(async (options: OperatorOptions) => (await actions()).freezeAction(options, terminal)),
-    );
-  decides(asks(submissions, "unfreeze"))
-    .description("show what differs between the database and the chain, then resume")
-    .option("--accept-differences", "resume although something differs")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions unfreeze --reason "the new key is in use"`,
-    )
-    .action(
-      done(async (options: UnfreezeOptions) => (await actions()).unfreezeAction(options, terminal)),
-    );
-  decides(asks(submissions, "lower-nonce"))
-    .description("take back a next nonce that a chain endpoint has put out of reach")
-    .addHelpText(
-      "after",
-      `
-Examples:
-  quorate submissions lower-nonce --reason "rpc.example.org named nonce 9007199254740990"
+    if (health.state !== "ready") out.note(out.style.bad(`the submitter: ${healthLine(health)}`));
+  },
+});
 
-Refused unless the sender is frozen and chain endpoints agree on the nonces that were used. The leader ends, and the
-next one compares the database with the chain.`,
-    )
-    .action(
-      done(async (options: OperatorOptions) =>
-        (await actions()).lowerNonceAction(options, terminal),
-      ),
+const show = command({
+  about: "one submission: its nonces, all that was signed for them, and every move",
+  inputs: { txId: TX, submitter: SUBMITTER },
+  examples: [
+    "quorate submissions show tx-1",
+    "quorate submissions show tx-1 --json | jq '.slots[].attempts'",
+  ],
+  run: async ({ txId, submitter }, out) => {
+    const found = await submitterClientFrom(submitter).submission(txId);
+    out.answer(found, renderSubmission(found, out.dataStyle));
+  },
+});
+
+const retry = command({
+  about: "put a quarantined submission back into the queue",
+  inputs: { txId: TX, ...DECISION },
+  examples: ['quorate submissions retry tx-1 --reason "the account has money again"'],
+  notes: "Refused for what is not quarantined.",
+  run: async ({ txId, submitter, ...request }, out) => {
+    const client = submitterClientFrom(submitter);
+    const done = await client.retry(txId, request).catch(refusedAs("nothing was retried"));
+    out.answer(
+      done,
+      `${done.txId} is QUEUED again; recorded: by ${done.by}, because: ${done.reason}`,
     );
+  },
+});
+
+const freeze = command({
+  about: "sign nothing new; what was signed before goes on to finality",
+  inputs: DECISION,
+  examples: ['quorate submissions freeze --reason "the key may be known to others"'],
+  run: async ({ submitter, ...request }, out) => {
+    const client = submitterClientFrom(submitter);
+    const sender = await client.freeze(request).catch(refusedAs("nothing was frozen"));
+    out.answer(sender, renderSender(sender, out.dataStyle));
+    if (!out.json)
+      out.note(
+        "no new nonce is taken; what was signed before goes on to finality. To resume: quorate submissions unfreeze --reason TEXT",
+      );
+  },
+});
+
+const unfreeze = command({
+  about: "show what differs between the database and the chain, then resume",
+  inputs: {
+    ...DECISION,
+    accept: toggle("--accept-differences", "resume although something differs"),
+  },
+  examples: ['quorate submissions unfreeze --reason "the new key is in use"'],
+  run: async ({ submitter, accept, ...request }, out) => {
+    const client = submitterClientFrom(submitter);
+    const before = await client.sender();
+    if (before.frozen === null)
+      return out.answer(
+        { outcome: "not-frozen", differences: [], sender: before },
+        `the sender ${before.address} is not frozen`,
+      );
+    const differences = differencesOf(before);
+    out.note(`frozen since ${before.frozen.since}: ${before.frozen.reason}`);
+    for (const difference of differences) out.note(`${out.style.warn("differs:")} ${difference}`);
+    if (differences.length === 0)
+      out.note("beyond that, nothing differs between the database and the chain");
+    else if (!accept)
+      throw new CliError(
+        "it stays frozen; look into what differs, and repeat with --accept-differences to resume all the same",
+      );
+    const sender = await client.unfreeze(request).catch(refusedAs("it stays frozen"));
+    out.answer({ outcome: "unfrozen", differences, sender }, renderSender(sender, out.dataStyle));
+    // A leader that finds finality broken may have frozen it again.
+    if (sender.frozen !== null && !out.json) out.note(`frozen again: ${sender.frozen.reason}`);
+    return exitCodeIf(sender.frozen === null);
+  },
+});
+
+const lowerNonce = command({
+  about: "take back a next nonce that a chain endpoint has put out of reach",
+  inputs: DECISION,
+  examples: [
+    'quorate submissions lower-nonce --reason "rpc.example.org named nonce 9007199254740990"',
+  ],
+  notes: `Refused unless the sender is frozen and chain endpoints agree on the nonces that were used.
+The leader ends, and the next one compares the database with the chain.`,
+  run: async ({ submitter, ...request }, out) => {
+    const client = submitterClientFrom(submitter);
+    const sender = await client.lowerNonce(request).catch(refusedAs("the next nonce stays"));
+    out.answer(sender, renderSender(sender, out.dataStyle));
+  },
+});
+
+export const COMMANDS = {
+  submissions: group({ list, show, retry, freeze, unfreeze, "lower-nonce": lowerNonce }),
+};
+
+/** What a person looks for; the rest of the page is what has arrived. */
+async function unfinishedFirst(client: SubmitterClient, limit: number): Promise<SubmissionPage> {
+  const pageOf = async (states: readonly SubmissionState[], left: number) => {
+    const { submissions, next } = await client.list({ states, limit: left });
+    return { submissions, next: next === null ? null : `${next} --state ${states.join(",")}` };
+  };
+  const open = await pageOf(["QUARANTINED", ...PENDING_STATES], limit);
+  const left = limit - open.submissions.length;
+  if (open.next !== null || left === 0) return open;
+  const done = await pageOf(["FINALIZED", "ABORTED"], left);
+  return { submissions: [...open.submissions, ...done.submissions], next: done.next };
 }
 
-function asks(parent: Command, name: string): Command {
-  return parent
-    .command(name)
-    .option("--submitter <url>", "submitter to ask, leading or not [QUORATE_SUBMITTER]", httpUrl)
-    .option("--json", "print one JSON document");
+/** Says first what did not happen; an API that can't be asked speaks for itself. */
+function refusedAs(what: string) {
+  return (cause: unknown): never => {
+    if (!(cause instanceof ApiError)) throw cause;
+    // A lost answer may have taken effect; saying otherwise would be a lie.
+    if (cause.code === "UNREACHABLE" || cause.code === "NOT_A_SUBMITTER") throw cause;
+    throw new CliError(`${what} (${cause.code}): ${cause.message}`, { cause });
+  };
 }
-
-function decides(command: Command): Command {
-  return command
-    .requiredOption(
-      "-r, --reason <text>",
-      `why, up to ${LIMITS.reasonCharsMax} characters; recorded`,
-    )
-    .option("--operator <name>", "who decides; recorded", operatorDefault());
-}
-
-const STATES = Object.keys(SUBMISSION_MOVES);
 
 function statesFrom(text: string): readonly SubmissionState[] {
   const isState = (word: string): word is SubmissionState => Object.hasOwn(SUBMISSION_MOVES, word);
   const words = text.split(",").map((word) => word.trim().toUpperCase());
   if (words.every(isState)) return words;
-  throw new InvalidArgumentError(`It must be one or more of ${STATES.join(", ")}.`);
+  throw new InvalidArgumentError(`It must be one or more of ${STATES}.`);
+}
+
+/** `user@host`, as the machine knows them. */
+function operatorDefault(): string {
+  try {
+    return `${userInfo().username}@${hostname()}`;
+  } catch {
+    // A container may run under a number that has no name.
+    return `uid-${process.getuid?.() ?? "unknown"}@${hostname()}`;
+  }
 }

@@ -1,30 +1,33 @@
+import { readFile, writeFile } from "node:fs/promises";
 import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
 import {
   type Charter,
+  charterToJson,
   checkProposal,
   type EvmAddress,
   type ProposalProgress,
   parseBytes32,
+  parseCharterFile,
   progressOf,
   proposalsToDrop,
+  type Signature,
   type SignedCharter,
+  type SigningDomain,
   signingDigest,
 } from "@quorate/core";
 import { ChainError, type CharterProposal, StoreError } from "@quorate/ports";
-import type { ClusterAccess, ConfigOption } from "../../cluster-access.ts";
+import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
-import { CliError, EXIT, usageError } from "../../failure.ts";
+import { CliError, must, usageError } from "../../failure.ts";
 import { charterSummary, warningsOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
-import { joinApprovals, writeApprovals } from "./approval-file.ts";
+import { jsonDocument, type Output } from "../../terminal.ts";
 
-export interface ApproveOptions extends ConfigOption {
+export interface ApproveOptions {
   /** File with the key that pays for the call that puts the charter in force. */
-  readonly payWith?: string;
+  readonly payWith?: string | undefined;
   /** File for the charter with its signatures, to be handed on. */
-  readonly out?: string;
-  readonly json?: true;
+  readonly out?: string | undefined;
 }
 
 /**
@@ -34,21 +37,21 @@ export interface ApproveOptions extends ConfigOption {
 export async function approveAction(
   named: readonly string[],
   options: ApproveOptions,
-  terminal: Terminal,
+  terminal: Output,
   cluster: ClusterAccess,
-): Promise<number> {
+): Promise<void> {
   const [hash = ""] = named;
   const isHash = named.length === 1 && hash.startsWith("0x");
   const proposal = isHash
     ? await findProposal(hash, cluster)
-    : await joinedProposal(named, cluster);
-  showProposal(proposal.charter, options, terminal, cluster);
+    : await joinApprovals(named, cluster.chain.domain);
+  checkOpen(proposal.charter, cluster);
+  showProposal(proposal.charter, terminal, cluster);
   if (!(await terminal.confirm("Sign it? A signature can't be taken back.")))
     throw new CliError("nothing is signed");
   if (!isHash) await offerProposal(proposal, options, terminal, cluster);
   const signed = await signProposal(proposal, options, terminal, cluster);
   reportSigned(signed, options, terminal, cluster);
-  return EXIT.ok;
 }
 
 /** @throws CliError when nobody proposes it, or it can't come into force any more */
@@ -65,46 +68,26 @@ export async function findProposal(hash: string, cluster: ClusterAccess): Promis
   throw new CliError(`nobody proposes ${fingerprint} now; see ${COMMAND} proposals`);
 }
 
-async function joinedProposal(
-  files: readonly string[],
-  cluster: ClusterAccess,
-): Promise<CharterProposal> {
-  const proposal = await joinApprovals(files, cluster.chain.domain);
-  checkOpen(proposal.charter, cluster);
-  return proposal;
-}
-
 /** @throws CliError when it can't come into force any more */
-function checkOpen(
-  charter: Charter,
-  { config, nowSeconds }: Pick<ClusterAccess, "config" | "nowSeconds">,
-): void {
+function checkOpen(charter: Charter, { config, nowSeconds }: ClusterAccess): void {
   const { epoch, fingerprint } = charter;
   if (config.signed.some((one) => one.charter.fingerprint === fingerprint))
     throw new CliError(`charter ${epoch} (${fingerprint}) came into force already`);
-  const fits = checkProposal(charter, config.set, nowSeconds);
-  if (!fits.ok) throw new CliError(fits.error);
+  must(checkProposal(charter, config.set, nowSeconds));
 }
 
 /** Says what a charter changes and what speaks against it, before anybody signs it. */
-export function showProposal(
-  charter: Charter,
-  { json }: Pick<ApproveOptions, "json">,
-  terminal: Terminal,
-  { config, bans }: Pick<ClusterAccess, "config" | "bans">,
-): void {
-  const text = describeProposal(config.set, charter, bans);
-  if (json === true) terminal.note(text);
-  else terminal.data(text);
+export function showProposal(charter: Charter, terminal: Output, cluster: ClusterAccess): void {
+  const { config, bans } = cluster;
+  (terminal.json ? terminal.note : terminal.data)(describeProposal(config.set, charter, bans));
   warn(charter, terminal, config.set);
 }
 
 /** @param before the charter that it would follow */
-export function warn(charter: Charter, terminal: Terminal, before?: Charter): void {
+export function warn(charter: Charter, terminal: Output, before?: Charter): void {
   for (const { loud, text } of warningsOf(charter, before))
-    terminal.note(
-      loud ? terminal.style.bad(`WARNING: ${text}`) : terminal.style.warn(`warning: ${text}`),
-    );
+    if (loud) terminal.note(terminal.style.bad(`WARNING: ${text}`));
+    else terminal.warn(text);
 }
 
 /**
@@ -114,7 +97,7 @@ export function warn(charter: Charter, terminal: Terminal, before?: Charter): vo
 export async function offerProposal(
   { charter, signatures }: CharterProposal,
   { out }: Pick<ApproveOptions, "out">,
-  terminal: Terminal,
+  terminal: Output,
   { store, chain, config, nowSeconds }: ClusterAccess,
 ): Promise<void> {
   try {
@@ -129,7 +112,7 @@ export async function offerProposal(
     const text = `etcd does not take the proposal: ${error.message}`;
     if (out === undefined)
       throw new CliError(`${text}. With --out FILE it can be handed on`, { cause: error });
-    terminal.note(terminal.style.warn(`warning: ${text}. Hand on ${out}`));
+    terminal.warn(`${text}. Hand on ${out}`);
   }
 }
 
@@ -147,7 +130,7 @@ export interface SignedProposal {
 export async function signProposal(
   { charter, signatures }: CharterProposal,
   options: Pick<ApproveOptions, "payWith" | "out">,
-  terminal: Terminal,
+  terminal: Output,
   cluster: ClusterAccess,
 ): Promise<SignedProposal> {
   const { payWith, out } = options;
@@ -166,7 +149,11 @@ export async function signProposal(
     await offerProposal(own, options, terminal, cluster);
   }
   const progress = progressOf(charter, all, current, chain.domain, recoverSigner);
-  if (out !== undefined) await writeApprovals(out, { charter, signatures: progress.signatures });
+  if (out !== undefined)
+    await writeFile(
+      out,
+      `${jsonDocument(charterToJson({ charter, signatures: progress.signatures }))}\n`,
+    );
   const payer = payWith ?? evmKeyFile;
   const block =
     progress.complete === null || payer === null
@@ -197,8 +184,8 @@ async function putInForce(
 /** Says how far the proposal has come, and what is next. */
 export function reportSigned(
   { charter, progress, signed, block }: SignedProposal,
-  { json, out }: Pick<ApproveOptions, "json" | "out">,
-  terminal: Terminal,
+  { out }: ApproveOptions,
+  terminal: Output,
   { config, evmKeyFile }: Pick<ClusterAccess, "config" | "evmKeyFile">,
 ): void {
   const { set: current } = config;
@@ -206,13 +193,12 @@ export function reportSigned(
     terminal.note(
       `not signed: ${evmKeyFile ?? "this configuration"} holds no key of a trustee of charter ${current.epoch}`,
     );
-  if (json === true) {
-    const inForce = block !== null;
-    const how = progressJson(charter, progress);
-    terminal.data(jsonDocument({ proposed: true, inForce, ...charterSummary(charter), ...how }));
-    return;
-  }
-  terminal.data(describeProgress(charter, progress));
+  const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
+  terminal.answer(
+    { proposed: true, inForce: block !== null, ...summary },
+    describeProgress(charter, progress),
+  );
+  if (terminal.json) return;
   const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
   if (block !== null)
     terminal.data(
@@ -224,4 +210,32 @@ export function reportSigned(
     terminal.note(
       `\nEnough have signed. To put it in force, name a key with money:\n  ${approve} --pay-with FILE`,
     );
+}
+
+/** One proposal out of files that trustees have handed on, with the signatures of all of them. */
+async function joinApprovals(
+  files: readonly string[],
+  domain: SigningDomain,
+): Promise<CharterProposal> {
+  const read = await Promise.all(files.map(readApprovals));
+  const charter = read[0]?.charter;
+  if (charter === undefined) throw usageError("name a proposal by its hash or by a file");
+  const other = read.findIndex((one) => one.charter.fingerprint !== charter.fingerprint);
+  if (other !== -1) throw usageError(`${files[0]} and ${files[other]} hold different charters`);
+  const digest = signingDigest(charter.fingerprint, domain);
+  const signatures = new Map<EvmAddress, Signature>();
+  for (const signature of read.flatMap((one) => one.signatures)) {
+    const signer = recoverSigner(digest, signature);
+    if (signer !== null) signatures.set(signer, signature);
+  }
+  return { charter, signatures };
+}
+
+async function readApprovals(file: string): Promise<SignedCharter> {
+  const text = await readFile(file, "utf8").catch(() => {
+    throw usageError(`${file} can't be read: name a proposal by its whole hash or by a file`);
+  });
+  const read = parseCharterFile(text, file);
+  if (read.ok) return read.value;
+  throw new CliError(`${file} holds no proposal: ${read.error}`);
 }

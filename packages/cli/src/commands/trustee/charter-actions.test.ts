@@ -1,6 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { writeFile } from "node:fs/promises";
 import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
 import {
   addTrustee,
@@ -27,6 +25,7 @@ import {
 } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ClusterAccess } from "../../cluster-access.ts";
+import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
 import { approveAction } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
@@ -39,7 +38,7 @@ const OPTIONS = { validFor: 7 };
 const ADD_FRIDA = (current: Charter, terms: Parameters<typeof addTrustee>[2]) =>
   addTrustee(current, FRIDA.trustee, terms);
 
-let scratch: string;
+const at = useScratch("test");
 let clock: SimClock;
 let store: MemoryTallyStore;
 let first: Charter;
@@ -48,11 +47,9 @@ let sent: string[];
 let terminal: ReturnType<typeof recordingTerminal>;
 
 beforeEach(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-charter-"));
   for (const { trustee, files } of [...MEMBERS, FRIDA])
     for (const { path, content } of files)
-      if (path === "evm.key")
-        await writeFile(join(scratch, trustee.nodeId), content, { mode: 0o600 });
+      if (path === "evm.key") await writeFile(at(trustee.nodeId), content, { mode: 0o600 });
   clock = new SimClock();
   store = new MemoryTallyStore(new SharedTally({ clock }), { clock });
   const { set } = testCluster({ trustees: 1, threshold: 1 });
@@ -63,10 +60,7 @@ beforeEach(async () => {
   sent = [];
   terminal = recordingTerminal();
 });
-afterEach(async () => {
-  await store.stop();
-  await rm(scratch, { recursive: true, force: true });
-});
+afterEach(() => store.stop());
 
 /** The cluster as one trustee's configuration opens it. */
 async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<ClusterAccess> {
@@ -78,7 +72,7 @@ async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<Clus
     config: await store.readConfig(),
     bans: new Map(),
     nowSeconds: NOW_SECONDS,
-    evmKeyFile: join(scratch, name),
+    evmKeyFile: at(name),
     send: async (_data, keyFile) => {
       sent.push(keyFile);
       return {
@@ -118,7 +112,7 @@ describe("a change of the charter", () => {
     expect(terminal.stdout()).toMatch(/^missing +dora, emil$/m);
     expect(terminal.stdout()).toContain("it may come into force until 2023-11-21T22:13:20.000Z");
     await approveAction([hash], {}, terminal, await as("dora"));
-    expect(sent).toEqual([join(scratch, "dora")]);
+    expect(sent).toEqual([at("dora")]);
     expect(terminal.stdout()).toContain("in force since block 9");
   });
 
@@ -159,7 +153,7 @@ describe("a change of the charter", () => {
       });
     };
     await propose(swap);
-    await proposalsAction({}, terminal, await as("cleo"));
+    await proposalsAction(terminal, await as("cleo"));
     expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
     const { evmAddress } = FRIDA.trustee;
     expect(terminal.stdout()).toContain(`${evmAddress} (before: ${accountOf("ben")})`);
@@ -184,7 +178,7 @@ describe("a change of the charter", () => {
     const fault = () => ({ failBefore: true });
     const refusing = new MemoryTallyStore(new SharedTally({ clock }), { clock }, { fault });
     const alone = (name: string): Promise<ClusterAccess> => as(name, { store: refusing });
-    const file = (name: string): string => join(scratch, `${name}.json`);
+    const file = (name: string): string => at(`${name}.json`);
     await expect(proposeAction(ADD_FRIDA, OPTIONS, terminal, await alone("anna"))).rejects.toThrow(
       "With --out FILE it can be handed on",
     );
@@ -195,7 +189,7 @@ describe("a change of the charter", () => {
     expect(sent).toEqual([]);
     const signed = [file("ben"), file("cleo")];
     await approveAction(signed, { out: file("dora") }, terminal, await alone("dora"));
-    expect(sent).toEqual([join(scratch, "dora")]);
+    expect(sent).toEqual([at("dora")]);
     const rival = { ...OPTIONS, out: file("rival") };
     await proposeAction(ADD_FRIDA, { ...rival, threshold: 5 }, terminal, await alone("anna"));
     await expect(
@@ -262,20 +256,20 @@ describe("proposals", () => {
       accountOf("ben"),
       forger.sign(new Uint8Array(32)),
     );
-    await proposalsAction({}, terminal, await as("dora"));
+    await proposalsAction(terminal, await as("dora"));
     expect(terminal.stdout()).toContain(hash);
     expect(terminal.stdout()).toContain(rival);
     expect(terminal.stdout()).toMatch(/^approved +1 of 4 needed: anna$/m);
     expect(terminal.stderr()).toContain("2 proposals are rivals");
     const later = await as("dora", { nowSeconds: NOW_SECONDS + 8 * 86_400 });
     const then = recordingTerminal();
-    await proposalsAction({}, then, later);
+    await proposalsAction(then, later);
     expect(then.stdout().match(/which is over: propose it again/g)).toHaveLength(2);
     await expect(approveAction([hash], {}, then, later)).rejects.toThrow("propose it again");
   });
 
   it("of one trustee, however many, keep nobody from proposing its removal", async () => {
-    const emil = createCertificateSigner({ privateKey: await loadKeyFile(join(scratch, "emil")) });
+    const emil = createCertificateSigner({ privateKey: await loadKeyFile(at("emil")) });
     const { domain } = (await as("emil")).chain;
     const fill = async (validUntilSeconds: number, isSigned: boolean): Promise<void> => {
       for (let i = (await proposed()).length; i < LIMITS.proposalsMax; i++) {
@@ -347,7 +341,7 @@ describe("trustee drain", () => {
     const signed = [...cluster.config.signed, { charter: smaller, signatures: [] }];
     const config = { ...cluster.config, set: smaller, signed };
     const drain = (name: string) =>
-      drainAction(unwrap(parseNodeId(name)), {}, terminal, { ...cluster, config });
+      drainAction(unwrap(parseNodeId(name)), terminal, { ...cluster, config });
     await drain("ben");
     expect(terminal.stdout()).toContain("its node may be stopped");
     await expect(drain("anna")).rejects.toThrow("anna is a trustee");

@@ -11,11 +11,11 @@ import {
 } from "@quorate/core";
 import { drainTrustee } from "@quorate/engine";
 import { systemClock } from "@quorate/telemetry";
-import type { ClusterAccess, ConfigOption } from "../../cluster-access.ts";
-import { CliError, EXIT, usageError } from "../../failure.ts";
+import type { ClusterAccess } from "../../cluster-access.ts";
+import { CliError, usageError } from "../../failure.ts";
 import { changesOf, charterSummary, membersJson, renderMembers } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
+import { jsonDocument, type Output } from "../../terminal.ts";
 import {
   type ApproveOptions,
   offerProposal,
@@ -25,32 +25,28 @@ import {
   warn,
 } from "./approval.ts";
 
-export interface ListOptions extends ConfigOption {
-  readonly epochs?: true;
-  readonly json?: true;
-}
-
 export interface ProposeOptions extends ApproveOptions {
-  readonly threshold?: number;
+  readonly threshold?: number | undefined;
   /** Days. */
   readonly validFor: number;
-  readonly dryRun?: true;
+  readonly dryRun?: true | undefined;
 }
 
 const DAY_SECONDS = 86_400;
 const VALID_DAYS_MAX = LIMITS.proposalSecondsMax / DAY_SECONDS;
 
 export async function listTrustees(
-  options: ListOptions,
-  terminal: Terminal,
+  options: { readonly epochs?: true | undefined },
+  terminal: Output,
   { store, config, bans }: ClusterAccess,
-): Promise<number> {
+): Promise<void> {
   const presence = await store.readPresence();
   const members = { config, presence, bans };
-  if (options.json === true) terminal.data(jsonDocument(membersJson(members, options)));
-  else terminal.data(renderMembers(members, options, terminal.dataStyle));
+  terminal.answer(
+    membersJson(members, options),
+    renderMembers(members, options, terminal.dataStyle),
+  );
   warn(config.set, terminal);
-  return EXIT.ok;
 }
 
 /**
@@ -60,10 +56,10 @@ export async function listTrustees(
 export async function proposeAction(
   edit: (current: Charter, terms: ChangeTerms) => CharterChange,
   options: ProposeOptions,
-  terminal: Terminal,
+  terminal: Output,
   cluster: ClusterAccess,
-): Promise<number> {
-  const { threshold, validFor, dryRun, json } = options;
+): Promise<void> {
+  const { threshold, validFor, dryRun } = options;
   if (!(validFor > 0 && validFor <= VALID_DAYS_MAX))
     throw usageError(`--valid-for must be up to ${VALID_DAYS_MAX} days`);
   const { set: current } = cluster.config;
@@ -72,26 +68,25 @@ export async function proposeAction(
   if (!next.ok)
     throw new CliError(`nothing is proposed to charter ${current.epoch}: ${next.error.join("; ")}`);
   const charter = next.value;
-  showProposal(charter, options, terminal, cluster);
-  if (dryRun === true) {
-    if (json === true) terminal.data(jsonDocument({ proposed: false, ...charterSummary(charter) }));
-    else terminal.data("nothing is proposed: a dry run");
-    return EXIT.ok;
-  }
+  showProposal(charter, terminal, cluster);
+  if (dryRun)
+    return terminal.answer(
+      { proposed: false, ...charterSummary(charter) },
+      "nothing is proposed: a dry run",
+    );
   const proposal = { charter, signatures: new Map() };
   await offerProposal(proposal, options, terminal, cluster);
   const signed = await signProposal(proposal, options, terminal, cluster);
   reportSigned(signed, options, terminal, cluster);
-  return EXIT.ok;
 }
 
 /** Proposes the charter in force again: a ban for a minority vote ends with its charter. */
 export async function liftAction(
   name: string,
   options: ProposeOptions,
-  terminal: Terminal,
+  terminal: Output,
   cluster: ClusterAccess,
-): Promise<number> {
+): Promise<void> {
   const { trustees, epoch } = cluster.config.set;
   const trustee = trustees.find(({ nodeId, peerId }) => nodeId === name || peerId === name);
   if (trustee === undefined) throw new CliError(`${name} is no trustee of charter ${epoch}`);
@@ -106,10 +101,9 @@ export async function liftAction(
 
 /** All that is proposed, for what it is. */
 export async function proposalsAction(
-  { json }: ListOptions,
-  terminal: Terminal,
+  terminal: Output,
   { store, chain, config, bans, nowSeconds }: ClusterAccess,
-): Promise<number> {
+): Promise<void> {
   const { set: current } = config;
   const proposals = (await store.readProposals()).map(({ charter, signatures }) => ({
     charter,
@@ -117,8 +111,8 @@ export async function proposalsAction(
     progress: progressOf(charter, signatures, current, chain.domain, recoverSigner),
   }));
   const open = proposals.filter(({ fits }) => fits.ok).length;
-  if (json === true) {
-    terminal.data(
+  if (terminal.json)
+    return terminal.data(
       jsonDocument({
         epoch: current.epoch,
         proposals: proposals.map(({ charter, fits, progress }) => ({
@@ -130,8 +124,6 @@ export async function proposalsAction(
         })),
       }),
     );
-    return EXIT.ok;
-  }
   if (proposals.length === 0) terminal.data(`nothing is proposed to charter ${current.epoch}`);
   for (const { charter, fits, progress } of proposals)
     terminal.data(
@@ -143,16 +135,15 @@ export async function proposalsAction(
     terminal.note(
       `${open} proposals are rivals: the contract takes the one that is complete first, and the others end with it`,
     );
-  return EXIT.ok;
 }
 
 /** Waits until no open transaction needs a trustee that has left. */
 export async function drainAction(
   nodeId: NodeId,
-  { json }: ListOptions,
-  terminal: Terminal,
+
+  terminal: Output,
   { store, config }: ClusterAccess,
-): Promise<number> {
+): Promise<void> {
   const { set: current, sets, signed } = config;
   if (current.byNodeId.has(nodeId))
     throw new CliError(`${nodeId} is a trustee: propose first to go on without it`);
@@ -167,7 +158,8 @@ export async function drainAction(
       if (open > 0) terminal.note(`open transactions that need ${nodeId}: ${open}`);
     },
   });
-  if (json === true) terminal.data(jsonDocument({ nodeId, drained: true }));
-  else terminal.data(`nothing needs ${nodeId} any more: its node may be stopped`);
-  return EXIT.ok;
+  terminal.answer(
+    { nodeId, drained: true },
+    `nothing needs ${nodeId} any more: its node may be stopped`,
+  );
 }

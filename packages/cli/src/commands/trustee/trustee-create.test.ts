@@ -1,33 +1,21 @@
-import { mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFile, rm, stat, writeFile } from "node:fs/promises";
 import { composeNode } from "@quorate/node";
 import { nodeSchema } from "@quorate/settings";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { checkSubmitterToken } from "../../doctor/own-api.ts";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { describe, expect, it } from "vitest";
+import { checkSubmitterToken } from "../../doctor/key-file.ts";
+import { quorate, useScratch } from "../../testing/fixtures.ts";
 
 const ADDRESS = ["--address", "/dns4/frida.example/tcp/4007"];
 
-let scratch: string;
-const at = (...path: readonly string[]): string => join(scratch, ...path);
-
-beforeEach(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-create-"));
-});
-afterEach(async () => {
-  await rm(scratch, { recursive: true, force: true });
-});
-
-async function quorate(...argv: readonly string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
+const at = useScratch("test");
 
 const create = (name: string, ...more: readonly string[]) =>
   quorate("trustee", "create", name, "--out", at(name), ...more);
+
+async function annasCluster(): Promise<void> {
+  await create("anna");
+  await quorate("cluster", "create", at("anna", "card.json"), "-t", "1", "--out", at("ours"));
+}
 
 describe("trustee create", () => {
   it("makes keys that only their owner can read, and shows none of them", async () => {
@@ -40,14 +28,14 @@ describe("trustee create", () => {
     for (const file of ["node.key", "evm.key", "vote.token", "read.token"]) {
       expect((await stat(at("anna", file))).mode & 0o777).toBe(0o600);
       const key = (await readFile(at("anna", file), "utf8")).trim();
-      expect(made.stdout + made.stderr).not.toContain(key);
+      expect(
+        made.stdout + made.stderr + (await readFile(at("anna", "card.json"), "utf8")),
+      ).not.toContain(key);
     }
   });
 
   it("joins the cluster of another node's configuration, at its own address", async () => {
-    await create("anna");
-    const card = at("anna", "card.json");
-    await quorate("cluster", "create", card, "--threshold", "1", "--out", at("ours"));
+    await annasCluster();
     const like = ["--like", at("ours", "anna", "node.json")];
     const made = await create("frida", ...ADDRESS, ...like);
     expect(made.code, made.stderr).toBe(0);
@@ -67,9 +55,7 @@ describe("trustee create", () => {
   });
 
   it("sees the chain by endpoints of its own", async () => {
-    await create("anna");
-    const card = at("anna", "card.json");
-    await quorate("cluster", "create", card, "--threshold", "1", "--out", at("ours"));
+    await annasCluster();
     const like = ["--like", at("ours", "anna", "node.json")];
     const rpc = ["--rpc", "https://one.example,https://two.example"];
     const made = await create("frida", ...ADDRESS, ...like, ...rpc);
@@ -79,9 +65,7 @@ describe("trustee create", () => {
   });
 
   it("makes a cluster whose contract only the version deploys that made it", async () => {
-    await create("anna");
-    const card = at("anna", "card.json");
-    await quorate("cluster", "create", card, "--threshold", "1", "--out", at("ours"));
+    await annasCluster();
     const file = at("ours", "submitter", "submitter.json");
     const text = await readFile(file, "utf8");
     await writeFile(file, text.replace(/("contractAddress": "0x)[0-9a-f]{4}/i, "$1abcd"));
@@ -92,9 +76,13 @@ describe("trustee create", () => {
 
   it("never writes over a key", async () => {
     await create("anna");
-    const before = await readFile(at("anna", "node.key"), "utf8");
-    expect(await create("anna")).toMatchObject({ code: 1, stdout: "" });
-    expect(await readFile(at("anna", "node.key"), "utf8")).toBe(before);
+    const keys = () =>
+      Promise.all(["node.key", "evm.key"].map((file) => readFile(at("anna", file), "utf8")));
+    const before = await keys();
+    const again = await create("anna");
+    expect(again).toMatchObject({ code: 1, stdout: "" });
+    expect(again.stderr).toContain(`${at("anna")} is not empty`);
+    expect(await keys()).toEqual(before);
   });
 
   it.each([
@@ -114,8 +102,7 @@ describe("trustee create", () => {
 
 describe("cluster create", () => {
   it("makes a submitter.token that the node and the doctor miss by its name", async () => {
-    await create("anna");
-    await quorate("cluster", "create", at("anna", "card.json"), "-t", "1", "--out", at("ours"));
+    await annasCluster();
     const made = nodeSchema.parse(JSON.parse(await readFile(at("ours/anna/node.json"), "utf8")));
     const submitter = { ...made.submitter, tokenFile: at("ours/anna/submitter.token") };
     expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "ok" }]);

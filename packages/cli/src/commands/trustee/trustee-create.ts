@@ -1,28 +1,41 @@
 import { join } from "node:path";
-import { hostOf, type NodeId } from "@quorate/core";
+import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
 import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/localcluster";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
+import { argument, command, flag, flagOr, required, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
-import { CliError, EXIT, usageError } from "../../failure.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
+import { CliError, usageError } from "../../failure.ts";
+import { httpUrls, parsedBy, wholeNumber } from "../../options.ts";
+import type { Output } from "../../terminal.ts";
 import { CERTIFICATE_FILES, PASSWORD_FILE } from "../cluster/etcd-credentials.ts";
 
-export interface CreateTrusteeOptions {
-  readonly out: string;
-  readonly address?: string;
-  readonly like?: string;
-  /** Endpoints of its own, in place of those that `like` names. */
-  readonly rpc?: readonly string[];
-  readonly apiPort: number;
-  readonly json?: true;
-}
+const INPUTS = {
+  nodeId: argument("<name>", "its name in the cluster", parsedBy(parseNodeId)),
+  out: required("--out <dir>", "directory to make; must not exist or be empty"),
+  address: flag("--address <addr>", "where others reach its node: /dns4/node.example/tcp/4001"),
+  like: flag("--like <file>", "another node's configuration, to join its cluster"),
+  rpc: flag(
+    "--rpc <urls>",
+    "its own EVM endpoints, separated by commas; else those of --like",
+    httpUrls,
+  ),
+  apiPort: flagOr(7_701, "--api-port <port>", "of its API, on 127.0.0.1", wholeNumber(1, 65_535)),
+};
 
-/** Makes a trustee's keys and card, and its configuration when a cluster is named. Asks nobody: no key leaves the directory. */
-export async function createTrusteeAction(
-  nodeId: NodeId,
-  { out, address, like, rpc, apiPort, json }: CreateTrusteeOptions,
-  terminal: Terminal,
-): Promise<number> {
+export const createTrustee = command({
+  about: "make a trustee's keys, and the card that the others need of it",
+  inputs: INPUTS,
+  examples: [
+    "quorate trustee create anna --address /dns4/anna.example/tcp/4001 --out anna     for a new cluster",
+    "quorate trustee create frida --address /dns4/frida.example/tcp/4001 --like node.json \\",
+    "  --rpc https://rpc.frida.example --out frida",
+  ],
+  run,
+});
+
+/** Also makes its configuration when a cluster is named. Asks nobody: no key leaves the directory. */
+async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
+  const { nodeId, out, address, like, rpc, apiPort } = given;
   const port = address === undefined ? null : portOf(address);
   if (like !== undefined && (address === undefined || port === null))
     throw usageError("--address is missing: the others could not reach this node");
@@ -44,17 +57,14 @@ export async function createTrusteeAction(
   await writeCluster({ files }, out);
   const { peerId, evmAddress } = trustee;
   const card = join(out, "card.json");
-  if (json === true)
-    terminal.data(
-      jsonDocument({ nodeId, peerId, evmAddress, card, files: files.map((file) => file.path) }),
-    );
-  else terminal.data(`${out}: keys of ${nodeId}\npeer id ${peerId}\nEVM account ${evmAddress}`);
+  terminal.answer(
+    { nodeId, peerId, evmAddress, card, files: files.map((file) => file.path) },
+    `${out}: keys of ${nodeId}\npeer id ${peerId}\nEVM account ${evmAddress}`,
+  );
   if (joined !== null && rpc === undefined) {
     const hosts = joined.chain.rpcUrls.map(hostOf).join(", ");
-    terminal.note(
-      terminal.style.warn(
-        `warning: ${like} chooses the endpoints too (${hosts}), and with them the chain that this node sees: name your own with --rpc, or in chain.rpcUrls`,
-      ),
+    terminal.warn(
+      `${like} chooses the endpoints too (${hosts}), and with them the chain that this node sees: name your own with --rpc, or in chain.rpcUrls`,
     );
   }
   const steps =
@@ -75,7 +85,6 @@ export async function createTrusteeAction(
     );
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
-  return EXIT.ok;
 }
 
 function portOf(address: string): string {

@@ -1,63 +1,20 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
-import { parseClusterId, unwrap } from "@quorate/core";
-import { stopAll, waitUntil } from "@quorate/devkit";
-import {
-  type LocalCluster,
-  type LocalServers,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { run } from "../../program.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
+import { waitUntil } from "@quorate/devkit";
+import { describe, expect, it } from "vitest";
+import { quorate, startWorld } from "../testing/fixtures.ts";
 
-const CLUSTER_ID = unwrap(parseClusterId("doctor"));
-
-let scratch: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-
-beforeAll(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-doctor-"));
-  servers = await startLocalServers({ directory: join(scratch, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(scratch, "cluster"),
-    clusterId: CLUSTER_ID,
-    trustees: 3,
-    threshold: 2,
-    logLevel: "error",
-  });
-  process.env["QUORATE_CLUSTER_DIR"] = cluster.directory;
-});
-afterAll(async () => {
-  await cluster?.stop();
-  await servers?.stop();
-  await stopAll();
-  await rm(scratch, { recursive: true, force: true });
-});
-
-async function quorate(...argv: string[]) {
-  const terminal = recordingTerminal();
-  const code = await run(argv, terminal);
-  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
-}
+const { servers, cluster } = await startWorld(() => ({
+  trustees: 3,
+  threshold: 2,
+  logLevel: "error",
+}));
 
 const submissions = (...argv: string[]) =>
   quorate("submissions", ...argv, "--submitter", cluster.submitter.url);
 
-interface Diagnosed {
-  readonly code: number;
-  readonly ok: boolean;
-  /** Names of checks by level. */
-  readonly named: (level: string) => readonly string[];
-  readonly text: string;
-}
+type Diagnosed = Awaited<ReturnType<typeof doctor>>;
 
-async function doctor(...argv: string[]): Promise<Diagnosed> {
+async function doctor(...argv: string[]) {
   const config = ["--config", cluster.submitter.configFile];
   const { code, stdout, stderr } = await quorate("doctor", ...config, "--json", ...argv);
   expect(stderr).toBe("");

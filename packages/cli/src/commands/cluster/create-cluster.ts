@@ -1,10 +1,11 @@
+import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { type Card, DEFAULT_RULES, hostOf, parseClusterId, thresholdProblems } from "@quorate/core";
+import { type Card, DEFAULT_RULES, parseClusterId, thresholdProblems } from "@quorate/core";
 import {
   type AddressPlan,
+  BASE_PORT_DEFAULT,
   type ClusterRequest,
   containerAddresses,
-  initCluster,
   loopbackAddresses,
   planCluster,
   portsFrom,
@@ -12,46 +13,80 @@ import {
   writeCluster,
 } from "@quorate/localcluster";
 import { parsePostgresUrl } from "@quorate/ports";
-import { securityOf } from "@quorate/settings";
+import { InvalidArgumentError } from "commander";
+import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
-import { CliError, EXIT, usageError, usageErrors } from "../../failure.ts";
-import { SERVER_DEFAULTS } from "../../options.ts";
+import { usageError, usageErrors } from "../../failure.ts";
+import { anyNumber, httpUrls, RULES, rulesFrom, wholeNumber } from "../../options.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
-import { jsonDocument, type Terminal } from "../../terminal.ts";
+import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
 import { chooseChain, type Finality } from "./chain-choice.ts";
-import { openClusterDirectory } from "./cluster-directory.ts";
-import {
-  COMPOSE_ADDRESSES,
-  COMPOSE_TRUSTEES,
-  holdsCluster,
-  writeComposeFiles,
-} from "./compose-files.ts";
-import { type RuleOptions, rulesFrom } from "../trustee/trustee.ts";
+import { COMPOSE_ADDRESSES, COMPOSE_TRUSTEES, writeComposeFiles } from "./compose-files.ts";
 
-export interface CreateOptions extends Partial<RuleOptions> {
-  readonly threshold: number;
-  readonly out: string;
-  readonly name: string;
-  readonly etcd?: readonly string[];
-  readonly postgres?: string;
-  readonly rpc?: readonly string[];
-  readonly chainId?: number;
-  readonly finality?: Finality;
-  readonly basePort: number;
-  readonly compose?: true;
-  readonly json?: true;
-}
+/** Servers on this machine, where a new cluster is told of no others. */
+const SERVER_DEFAULTS = {
+  etcd: ["http://127.0.0.1:2379"],
+  postgres: "postgres://127.0.0.1:5432/postgres",
+  rpc: ["http://127.0.0.1:8545"],
+};
+/** The highest leaves room for 100 trustees and their APIs. */
+const basePortFrom = wholeNumber(1_024, 65_335);
 
-export interface InitOptions {
-  readonly json?: true;
-}
+const INPUTS = {
+  files: argument<readonly string[]>(
+    "[cards...]",
+    "each trustee's card.json, from `trustee create`",
+  ),
+  threshold: required("-t, --threshold <t>", "identical votes that decide", anyNumber),
+  out: required("--out <dir>", "directory to make; must not exist or be empty"),
+  name: flagOr("quorate", "--name <id>", "the cluster's id"),
+  etcd: flag(
+    "--etcd <urls>",
+    "etcd endpoints, separated by commas; else on this machine",
+    httpUrls,
+  ),
+  postgres: flag("--postgres <url>", "PostgreSQL of the submitter; else on this machine"),
+  rpc: flag("--rpc <urls>", "EVM endpoints, separated by commas; else on this machine", httpUrls),
+  chainId: flag(
+    "--chain-id <number>",
+    "the chain's id; else what the endpoint says",
+    wholeNumber(1, 2 ** 48),
+  ),
+  finality: flag(
+    "--finality <depth>",
+    "finalized, safe or a number of confirmations; else what fits the chain",
+    finalityFrom,
+  ),
+  ...RULES,
+  basePort: flagOr(
+    BASE_PORT_DEFAULT,
+    "--base-port <port>",
+    "for cards without addresses: submitter API; node i at base+i, its API at base+100+i",
+    basePortFrom,
+  ),
+  compose: toggle(
+    "--compose",
+    "for docker-compose.yml, a rehearsal: this machine makes all keys itself",
+  ),
+};
+type CreateOptions = ValuesOf<typeof INPUTS>;
 
-export async function createClusterAction(
-  files: readonly string[],
-  given: CreateOptions,
-  terminal: Terminal,
-): Promise<number> {
+export const createCluster = command({
+  about: "make the first charter and all configurations in a new directory",
+  inputs: INPUTS,
+  examples: [
+    "quorate cluster create cards/*.json --threshold 4 --out my-cluster",
+    "quorate cluster create --compose --threshold 4 --out cluster",
+    "quorate cluster create cards/*.json --threshold 5 --out prod --name prod \\",
+    "  --etcd https://etcd-1:2379,https://etcd-2:2379,https://etcd-3:2379 \\",
+    "  --postgres postgres://quorate@db/quorate --rpc https://one.example,https://another.example",
+  ],
+  run,
+});
+
+async function run(given: CreateOptions, terminal: Output): Promise<void> {
+  const { files } = given;
   const isCompose = given.compose === true;
   if (isCompose === files.length > 0)
     throw usageError(
@@ -59,11 +94,13 @@ export async function createClusterAction(
         ? "--compose takes no cards: it is a rehearsal, and makes the keys of all trustees here"
         : `name the trustees' cards; each makes its own with: ${COMMAND} trustee create NAME --out DIR`,
     );
-  const options = { ...SERVER_DEFAULTS, ...(isCompose ? COMPOSE_ADDRESSES : {}), ...given };
-  if (isCompose && (await holdsCluster(options.out)))
+  const usual = isCompose ? COMPOSE_ADDRESSES : SERVER_DEFAULTS;
+  const { etcd = usual.etcd, postgres = usual.postgres, rpc = usual.rpc } = given;
+  const options = { ...given, etcd, postgres, rpc };
+  if (isCompose && existsSync(join(options.out, "charter.json")))
     return await completeCompose(options, terminal);
   const cards = await Promise.all(files.map(readCard));
-  const clusterId = checkCreate(options, isCompose ? null : cards);
+  const clusterId = checkCreate(given, postgres, isCompose ? null : cards);
   // Where neither chain nor endpoint is named it is Anvil on this machine, which need not run yet.
   const asked = given.rpc === undefined && given.chainId === undefined ? { chainId: 31_337 } : {};
   const { why, feeCapGwei, ...chain } = await chooseChain({ ...options, ...asked });
@@ -85,27 +122,21 @@ export async function createClusterAction(
   const { charter, place, submitterAddress } = planned.value;
   await writeCluster(planned.value, options.out);
   const composeFiles = isCompose ? await writeComposeFiles(options.out) : [];
-  for (const { text } of warningsOf(charter))
-    terminal.note(terminal.style.warn(`warning: ${text}`));
+  for (const { text } of warningsOf(charter)) terminal.warn(text);
   const { contractAddress } = place.chain;
-  if (options.json === true) {
-    terminal.data(
-      jsonDocument({
-        ...charterSummary(charter),
-        directory: options.out,
-        submitterAddress,
-        chain: { ...chain, contractAddress, feeCapGwei, why },
-        files: [...planned.value.files.map((file) => file.path), ...composeFiles],
-      }),
-    );
-    return EXIT.ok;
-  }
   const chosen = [
     `chain.finality ${chain.finality}`,
     ...(chain.pollMs === undefined ? [] : [`chain.pollMs ${chain.pollMs}`]),
     ...(feeCapGwei === undefined ? [] : [`sender.feeCapGwei ${feeCapGwei}`]),
   ];
-  terminal.data(
+  terminal.answer(
+    {
+      ...charterSummary(charter),
+      directory: options.out,
+      submitterAddress,
+      chain: { ...chain, contractAddress, feeCapGwei, why },
+      files: [...planned.value.files.map((file) => file.path), ...composeFiles],
+    },
     [
       `${options.out}: cluster ${clusterId}, ${charter.threshold} of ${charter.trustees.length} trustees`,
       `first charter: ${charter.fingerprint}`,
@@ -115,11 +146,8 @@ export async function createClusterAction(
       `chain ${chain.chainId}: ${chosen.join(", ")} (${why.join(", ")})`,
     ].join("\n"),
   );
-  terminal.note(isCompose ? composeSteps(options) : nextSteps(options));
-  return EXIT.ok;
+  if (!terminal.json) terminal.note(isCompose ? composeSteps(options) : nextSteps(options));
 }
-
-type CreateRequest = CreateOptions & Required<Pick<CreateOptions, "etcd" | "postgres" | "rpc">>;
 
 /** Each where its card says; all on this machine when none says anything. */
 function addressesOf(cards: readonly Card[], basePort: number): AddressPlan {
@@ -144,21 +172,18 @@ function addressesOf(cards: readonly Card[], basePort: number): AddressPlan {
 }
 
 /** Keys that stand are never made anew: what is missing beside them is written. */
-async function completeCompose(options: CreateRequest, terminal: Terminal): Promise<number> {
+async function completeCompose(options: CreateOptions, terminal: Output): Promise<void> {
   const { charter } = await readCharterFile(join(options.out, "charter.json"));
   const { clusterId } = charter;
   const files = await writeComposeFiles(options.out);
-  if (options.json === true)
-    terminal.data(jsonDocument({ clusterId, directory: options.out, files }));
-  else
-    terminal.data(
-      `${options.out}: cluster ${clusterId} stands as it was made; ${files.length === 0 ? "nothing was missing" : `written: ${files.join(", ")}`}`,
-    );
+  terminal.answer(
+    { clusterId, directory: options.out, files },
+    `${options.out}: cluster ${clusterId} stands as it was made; ${files.length === 0 ? "nothing was missing" : `written: ${files.join(", ")}`}`,
+  );
   terminal.note(composeSteps(options));
-  return EXIT.ok;
 }
 
-function composeSteps({ out }: CreateRequest): string {
+function composeSteps({ out }: CreateOptions): string {
   const compose = `docker compose --env-file ${join(out, "compose.env")}`;
   return [
     "",
@@ -172,12 +197,12 @@ function composeSteps({ out }: CreateRequest): string {
 }
 
 /** All that is wrong with the arguments, at once. */
-function checkCreate(options: CreateRequest, cards: readonly Card[] | null) {
-  const { threshold, name, postgres } = options;
+function checkCreate(options: CreateOptions, postgres: string, cards: readonly Card[] | null) {
+  const { threshold, name } = options;
   const problems = [...thresholdProblems(cards?.length ?? COMPOSE_TRUSTEES, threshold)];
   if (cards?.some(({ address }) => address !== null) === true)
     for (const server of ["etcd", "rpc"] as const)
-      if (options[server] === SERVER_DEFAULTS[server])
+      if (options[server] === undefined)
         problems.push(`--${server} is missing: on a trustee's machine 127.0.0.1 is that machine`);
   const clusterId = parseClusterId(name);
   if (!clusterId.ok) problems.push(clusterId.error.message);
@@ -187,7 +212,7 @@ function checkCreate(options: CreateRequest, cards: readonly Card[] | null) {
   return clusterId.value;
 }
 
-function nextSteps({ out }: CreateRequest): string {
+function nextSteps({ out }: CreateOptions): string {
   const steps = [
     `${COMMAND} cluster deploy-contract ${out} --pay-with YOUR.key`,
     `${COMMAND} cluster secure-etcd ${out} --certificates           then start etcd with them`,
@@ -200,25 +225,9 @@ function nextSteps({ out }: CreateRequest): string {
   return ["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n");
 }
 
-export async function initClusterAction(
-  directory: string,
-  { json }: InitOptions,
-  terminal: Terminal,
-): Promise<number> {
-  const { charter, settings } = await openClusterDirectory(directory);
-  const { etcd } = settings;
-  const outcome = await initCluster(charter, etcd.hosts, { security: securityOf(etcd) });
-  const { clusterId, fingerprint } = charter;
-  if (outcome === "another")
-    throw new CliError(
-      `etcd at ${etcd.hosts.map(hostOf).join(", ")} holds another cluster ${clusterId}, which did not begin with the charter in ${directory}; it was not changed`,
-    );
-  if (json === true) terminal.data(jsonDocument({ ...charterSummary(charter), outcome }));
-  else
-    terminal.data(
-      outcome === "created"
-        ? `cluster ${clusterId}: first charter ${fingerprint} written to etcd`
-        : `cluster ${clusterId}: etcd holds its first charter already`,
-    );
-  return EXIT.ok;
+/** For commander: when a block counts as final, as `chain.finality` has it. */
+function finalityFrom(text: string): Finality {
+  if (text === "finalized" || text === "safe") return text;
+  if (/^[0-9]{1,4}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError("It must be finalized, safe or a number of confirmations.");
 }

@@ -21,8 +21,8 @@ import {
   valueOf,
 } from "@quorate/testkit";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { DoctorCheck } from "../check.ts";
-import { type DoctorWorld, diagnose } from "./diagnose.ts";
+import type { DoctorCheck } from "./check.ts";
+import { lookAtSender, type SenderWorld } from "./sender-look.ts";
 
 const CLUSTER = testCluster({ trustees: 4, threshold: 3 });
 const { set } = CLUSTER;
@@ -34,7 +34,7 @@ let chain: MemoryChain;
 let other: MemoryChain;
 let tally: MemoryTallyStore;
 let store: MemorySubmissionStore;
-let world: DoctorWorld;
+let world: SenderWorld;
 const over = { leading: new AbortController() };
 let away: Set<"chain" | "other" | "etcd" | "postgres">;
 
@@ -67,14 +67,13 @@ beforeEach(async () => {
     },
   });
   world = {
-    clusterId: set.clusterId,
     schemaName: "quorate_test",
     finality: { kind: "confirmations", blocks: 1 },
     batchMax: LIMITS.chainBatchMax,
     pollMs: 1_000,
     feeCapWei: 500n * 10n ** 9n,
     address: async () => ADDRESS,
-    etcd: tally,
+    election: tally,
     schema: async () => {
       if (away.has("postgres")) throw new Error("PostgreSQL is away");
       return { kind: "current" };
@@ -127,12 +126,17 @@ async function enqueue(name: string): Promise<void> {
   await store.enqueue([submission], { chainId: chain.chainId, address: ADDRESS });
 }
 
-async function checks(over: Partial<DoctorWorld> = {}): Promise<Map<string, DoctorCheck>> {
+async function diagnose(given: SenderWorld) {
+  const { checks } = await lookAtSender(given);
+  return { checks, ok: checks.every(({ level }) => level !== "fail") };
+}
+
+async function checks(over: Partial<SenderWorld> = {}): Promise<Map<string, DoctorCheck>> {
   const { checks } = await diagnose({ ...world, ...over });
   return new Map(checks.map((c) => [c.name, c]));
 }
 
-async function levelOf(name: string, over: Partial<DoctorWorld> = {}): Promise<DoctorCheck> {
+async function levelOf(name: string, over: Partial<SenderWorld> = {}): Promise<DoctorCheck> {
   const found = (await checks(over)).get(name);
   if (found === undefined) throw new Error(`there is no check ${name}`);
   return found;
@@ -146,7 +150,6 @@ describe("submitter doctor", () => {
     expect(ok).toBe(true);
     expect(checks.map(({ name }) => name)).toEqual([
       "key",
-      "etcd",
       "postgres",
       "rpc memory",
       "rpc memory",
@@ -172,7 +175,6 @@ describe("submitter doctor", () => {
   });
 
   it.each([
-    ["etcd", ["etcd"]],
     ["postgres", ["postgres"]],
     ["chain", ["rpc memory"]],
   ] as const)("without %s it fails for that alone, and says all the rest", async (part, failed) => {
@@ -193,15 +195,6 @@ describe("submitter doctor", () => {
     expect(ok).toBe(false);
     expect(checks.find(({ name }) => name === "key")?.detail).toContain("ENOENT");
     expect(checks.filter(({ level }) => level === "ok")).toEqual([]);
-  });
-
-  it("fails for a cluster that was never initialised, and says how it is", async () => {
-    const empty = new MemoryTallyStore(new SharedTally({ clock }), { clock });
-    expect(await levelOf("etcd", { etcd: empty })).toMatchObject({
-      level: "fail",
-      advice: expect.stringContaining("quorate cluster init"),
-    });
-    await empty.stop();
   });
 
   it("fails for a schema that is missing, and for one of another version", async () => {

@@ -1,0 +1,20 @@
+import type { SenderView } from "@quorate/api";
+
+export const unknownTransactions = (count: bigint): string =>
+  `${count} transactions of this account are on the chain or in a pool that the database does not know: it is older than the chain (a restored backup), or something else uses the key`;
+
+/** Why the database's history may not be the chain's, in sentences for the person who is about to unfreeze. */
+export function differencesOf({ nextNonce, gaps, counts, chain }: SenderView): readonly string[] {
+  const { latestNonce, pendingNonce, finalizedBlock } = chain;
+  const unknown =
+    nextNonce === null || pendingNonce === null ? 0n : BigInt(pendingNonce) - BigInt(nextNonce);
+  return [
+    (latestNonce === null || finalizedBlock === null) &&
+      "the chain could not be asked, so nothing is known of what it holds",
+    unknown > 0n && unknownTransactions(unknown),
+    gaps.length > 0 &&
+      `nothing was ever signed for nonces ${gaps.join(", ")}, and later ones wait behind them`,
+    counts.QUARANTINED > 0 &&
+      `${counts.QUARANTINED} submissions are QUARANTINED (see: quorate submissions list --state QUARANTINED)`,
+  ].filter((found) => found !== false);
+}

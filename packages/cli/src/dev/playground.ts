@@ -1,0 +1,48 @@
+import { join } from "node:path";
+import { stopAll, stopEach } from "@quorate/devkit";
+import {
+  type LocalCluster,
+  type LocalServers,
+  type StartClusterParameters,
+  startCluster,
+  startLocalServers,
+} from "@quorate/localcluster";
+import { describeError } from "../failure.ts";
+import type { Terminal } from "../terminal.ts";
+
+/** All of the stopping, in ms; afterwards what is left is killed with this process. */
+const STOP_BUDGET_MS = 28_000;
+
+export type StartCluster = (
+  parameters: Omit<StartClusterParameters, "servers" | "signal">,
+) => Promise<LocalCluster>;
+
+/** Starts the servers for a task that starts clusters on them. Afterwards stops clusters, then servers, whatever state they are in. */
+export async function withPlayground<T>(
+  place: {
+    readonly directory: string;
+    readonly etcd: 1 | 3;
+    readonly signal: AbortSignal;
+    readonly onStarted?: (message: string) => void;
+  },
+  terminal: Terminal,
+  task: (servers: LocalServers, start: StartCluster) => Promise<T>,
+): Promise<T> {
+  const { signal, etcd: etcdMembers } = place;
+  const directory = join(place.directory, "servers");
+  const servers = await startLocalServers({ ...place, directory, etcdMembers });
+  const starting: Promise<LocalCluster | null>[] = [];
+  try {
+    return await task(servers, (parameters) => {
+      const cluster = startCluster({ ...parameters, servers, signal });
+      starting.push(cluster.catch(() => null));
+      return cluster;
+    });
+  } finally {
+    const clusters = (await Promise.all(starting)).filter((cluster) => cluster !== null);
+    // `stopAll` ends what a failed start may have left.
+    await stopEach([...clusters, servers, { stop: stopAll }], {
+      signal: AbortSignal.timeout(STOP_BUDGET_MS),
+    }).catch((error: unknown) => terminal.note(`stopping: ${describeError(error)}`));
+  }
+}

@@ -1,0 +1,140 @@
+import { lookAtChain } from "@quorate/chain-evm";
+import { hostOf, parseClusterId, unwrap } from "@quorate/core";
+import type { Clock } from "@quorate/ports";
+import {
+  chainSchema,
+  envNameOf,
+  etcdSchema,
+  loadSettings,
+  type NodeSettings,
+  nodeSchema,
+  postgresSchema,
+  SettingFileError,
+  type SubmitterSettings,
+  securityOf,
+  settingsOf,
+  submitterSchema,
+} from "@quorate/settings";
+import { createEtcdTallyStore } from "@quorate/store-etcd";
+import { schemaState } from "@quorate/store-postgres";
+import { kindOf } from "../cluster-access.ts";
+import type { Env } from "../options.ts";
+import { checkCertificates } from "./certificates.ts";
+import { check, type DoctorCheck, notChecked, probe, SILENT, verdicts } from "./check.ts";
+import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
+import { lookAtNode } from "./node-look.ts";
+import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";
+
+/** Where settings come from. */
+export interface Given {
+  readonly file: string | null;
+  readonly set: readonly string[];
+  readonly env: Env;
+}
+
+type Schema = Parameters<typeof settingsOf>[0];
+
+/** Whose keys are looked for makes no difference to whether a member answers. */
+const ANY_CLUSTER = unwrap(parseClusterId("quorate"));
+const UNREADABLE = "its settings are missing or wrong";
+
+/** Looks at all that a node or a submitter needs, from its configuration alone. Changes nothing. */
+export async function diagnose(given: Given, clock: Clock): Promise<readonly DoctorCheck[]> {
+  const schema = kindOf(given.file) === "node" ? nodeSchema : submitterSchema;
+  const loaded = loadSettings({ schema, ...given });
+  // With wrong settings the servers are looked at all the same: one run is to tell all that is wrong.
+  const servers = () => lookAtServers(given, clock, schema === submitterSchema);
+  if (!loaded.ok) {
+    const isFileRead = loaded.error.every(({ path }) => path !== "(file)");
+    return [
+      ...loaded.error.map(({ path, message, source }) =>
+        check("config", "fail", `${path}: ${message}`, `see ${source}`),
+      ),
+      ...(isFileRead ? await servers() : []),
+    ];
+  }
+  const settings = loaded.value;
+  const who =
+    "nodeId" in settings ? `node ${settings.nodeId}` : `submitter of ${settings.clusterId}`;
+  try {
+    return [
+      check("config", "ok", `${who} (${originOf(schema, given)})`),
+      ...(await lookAtProcess(settings, clock)),
+      ...(await checkCertificates(settings.etcd, clock.nowMs())),
+    ];
+  } catch (error) {
+    if (!(error instanceof SettingFileError)) throw error;
+    return [check("config", "fail", error.message), ...(await servers())];
+  }
+}
+
+async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
+  const { clusterId, etcd } = settings;
+  const tally = createEtcdTallyStore(
+    { ...etcd, security: securityOf(etcd), clusterId },
+    { clock, logger: SILENT },
+  );
+  const checks =
+    "nodeId" in settings
+      ? lookAtNode(settings, tally, clock)
+      : lookAtSubmitter(settings, tally, clock);
+  return await checks.finally(() => tally.stop());
+}
+
+/** Where the settings came from: a variable that somebody forgot wins over the file. */
+function originOf(schema: Schema, { file, set, env }: Given): string {
+  const variables = settingsOf(schema).map(({ path }) => envNameOf(path));
+  return [
+    ...(file === null ? [] : [file]),
+    ...variables.filter((name) => env[name] !== undefined),
+    ...set.map((pair) => `--set ${pair.split("=")[0]}`),
+  ].join(", ");
+}
+
+/** Looks at the servers by what is right in a configuration that is wrong as a whole. */
+async function lookAtServers({ file, set, env }: Given, clock: Clock, hasPostgres: boolean) {
+  const load = <Part extends Schema>(schema: Part) => {
+    const paths = settingsOf(schema).map(({ path }) => path);
+    return loadSettings({
+      schema,
+      file,
+      set: set.filter((pair) => paths.some((path) => pair.startsWith(`${path}=`))),
+      env: Object.fromEntries(paths.map(envNameOf).map((name) => [name, env[name]])),
+    });
+  };
+  const etcd = async () => {
+    const loaded = load(etcdSchema);
+    if (!loaded.ok) return notChecked("etcd", UNREADABLE);
+    const members = await probe(() =>
+      askMembers({ ...loaded.value, clusterId: ANY_CLUSTER }, clock),
+    );
+    return members.ok ? checkEtcdMembers(members.value) : check("etcd", "fail", members.problem);
+  };
+  const postgres = async () => {
+    const { ok, fail, skip } = verdicts("postgres");
+    const loaded = load(postgresSchema);
+    if (!loaded.ok) return skip(UNREADABLE);
+    const answer = await probe(async () => {
+      const pool = poolOf(loaded.value.postgres);
+      await schemaState(pool).finally(() => pool.end());
+    });
+    return answer.ok ? ok("it answers") : fail(answer.problem, "see postgres.url");
+  };
+  const endpoint = async (url: string) => {
+    const { ok, fail } = verdicts(`rpc ${hostOf(url)}`);
+    const look = await probe((signal) =>
+      lookAtChain({ url, timeoutMs: RPC_TIMEOUT_MS }, { clock }, { signal }),
+    );
+    return look.ok
+      ? ok(`it answers, and is on chain ${look.value.chainId}`)
+      : fail(look.problem, "see chain.rpcUrls");
+  };
+  const chain = load(chainSchema);
+  return await Promise.all([
+    etcd(),
+    ...(hasPostgres ? [postgres()] : []),
+    ...(chain.ok
+      ? chain.value.chain.rpcUrls.map(endpoint)
+      : [Promise.resolve(notChecked("rpc", UNREADABLE))]),
+  ]);
+}

@@ -1,0 +1,108 @@
+import { once } from "node:events";
+import { connect } from "node:net";
+import { listenProblem } from "@quorate/devkit";
+import type { Presence } from "@quorate/ports";
+import type { NodeSettings } from "@quorate/settings";
+import { type DoctorCheck, probe, verdicts } from "./check.ts";
+
+const TIMEOUT_MS = 3_000;
+const MULTIADDR = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/;
+
+/** Where the TCP ones of these multiaddrs lead. */
+function targetsOf(multiaddrs: readonly string[]) {
+  return multiaddrs.flatMap((multiaddr) => {
+    const [, host, port] = MULTIADDR.exec(multiaddr) ?? [];
+    return host === undefined ? [] : [{ host, port: Number(port) }];
+  });
+}
+
+const httpAt = (host: string, port: number | string): string =>
+  `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+const isLoopback = (host: string): boolean =>
+  ["localhost", "::1", "[::1]"].includes(host) || host.startsWith("127.");
+
+/** Where another node's API is for us; null when it is for its own machine only. */
+export function apiFrom({ apiUrl, addresses }: Pick<Presence, "apiUrl" | "addresses">) {
+  if (apiUrl === null || !URL.canParse(apiUrl)) return null;
+  const { hostname, port } = new URL(apiUrl);
+  const hosts = targetsOf(addresses).map(({ host }) => host);
+  // On another machine's loopback there is our own API, if any: its clock would be ours.
+  if (isLoopback(hostname)) return hosts.every(isLoopback) ? apiUrl : null;
+  if (hostname !== "0.0.0.0" && hostname !== "[::]") return apiUrl;
+  const host = hosts.find((one) => !isLoopback(one)) ?? hosts[0];
+  return host === undefined ? null : httpAt(host, port);
+}
+
+/** Whether something takes a TCP connection there. Nothing is said to it. */
+export async function canDial(target: { host: string; port: number }): Promise<boolean> {
+  const socket = connect(target);
+  const answer = await probe(() => once(socket, "connect"), TIMEOUT_MS);
+  socket.destroy();
+  return answer.ok;
+}
+
+/** Whether any of a peer's addresses takes a TCP connection. */
+export async function reach({ nodeId, addresses }: Presence) {
+  const answers = await Promise.all(targetsOf(addresses).map(canDial));
+  return { name: String(nodeId), reachable: answers.includes(true), addresses };
+}
+
+/** @param live nodes that are up, as etcd knows */
+export function checkPeers(live: readonly Awaited<ReturnType<typeof reach>>[]): DoctorCheck {
+  const { ok, warn, fail } = verdicts("peers");
+  const open =
+    "let this machine dial the others' network ports (firewall, DNS), and see network.announce of theirs";
+  const away = live.filter(({ reachable }) => !reachable);
+  const names = away.map(({ name, addresses }) => `${name} (${addresses.join(" ")})`).join(", ");
+  if (live.length === 0)
+    return warn(
+      "no other node is up, as far as etcd tells",
+      "start the others; a node alone waits for them",
+    );
+  if (away.length === live.length)
+    return fail(`none of ${live.length} live nodes can be reached: ${names}`, open);
+  return away.length > 0
+    ? warn(`not reached: ${names}`, open)
+    : ok(`${live.length} live nodes reached`);
+}
+
+const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
+  EADDRINUSE: "is taken by another program",
+  EADDRNOTAVAIL: "is no address of this machine",
+  EACCES: "needs rights that this user has not",
+};
+
+/** Whether the process could listen, or does so already. */
+export async function lookAtPorts(api: NodeSettings["api"], listen: readonly string[] = []) {
+  const { ok, fail } = verdicts("ports");
+  const wanted = [
+    { setting: "api.port", host: api.host, port: api.port },
+    ...targetsOf(listen).map((target) => ({ setting: "network.listen", ...target })),
+  ];
+  const problems = await Promise.all(wanted.map(({ host, port }) => listenProblem(port, host)));
+  const bad = wanted.flatMap((entry, i) =>
+    problems[i] ? [{ ...entry, problem: problems[i] }] : [],
+  );
+  const runsHere = problems[0] === "EADDRINUSE" && (await isQuorateAt(api));
+  const names = wanted.map(({ host, port }) => `${host}:${port}`).join(", ");
+  const [first] = bad;
+  if (first === undefined) return { runsHere, ports: ok(`${names} free`) };
+  if (runsHere && bad.every(({ problem }) => problem === "EADDRINUSE"))
+    return { runsHere, ports: ok(`${names}: this process runs and has them`) };
+  const said = bad.map(
+    ({ setting, host, port, problem }) =>
+      `${setting} ${host}:${port} ${LISTEN_PROBLEMS[problem] ?? `can't be listened on (${problem})`}`,
+  );
+  const advice = {
+    EADDRINUSE: `ss -ltnp 'sport = :${first.port}' tells which; end it, or change ${first.setting}`,
+    EADDRNOTAVAIL: "listen on an address of this machine, or 0.0.0.0, and announce the other",
+  }[first.problem];
+  return { runsHere, ports: fail(said.join(", "), advice ?? `change ${first.setting}`) };
+}
+
+/** It is asked without a token, for another program may hold the port. */
+async function isQuorateAt({ host, port }: NodeSettings["api"]): Promise<boolean> {
+  const url = `${httpAt(host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host, port)}/v1/status`;
+  const answer = await probe((signal) => fetch(url, { method: "HEAD", signal }));
+  return answer.ok && answer.value.headers.get("www-authenticate") === 'Bearer realm="quorate"';
+}

@@ -1,0 +1,159 @@
+import { type EvmAddress, isoTime, PENDING_STATES } from "@quorate/core";
+import type { Election, EndpointReport, SubmissionStore } from "@quorate/ports";
+import type { SchemaState } from "@quorate/store-postgres";
+import { unknownTransactions } from "../commands/submissions/differences.ts";
+import { type ChainWorld, highestOf, lookAtChain, NO_KEY } from "./chain-look.ts";
+import {
+  check,
+  type DoctorCheck,
+  notChecked,
+  type Probe,
+  probe,
+  unasked,
+  verdicts,
+} from "./check.ts";
+
+/** The parts that a submitter sends with, each of which may be away. */
+export interface SenderWorld extends ChainWorld {
+  readonly schemaName: string;
+  /** Of the signing key; nothing is signed. */
+  readonly address: () => Promise<EvmAddress>;
+  /** Null when etcd can't be asked. */
+  readonly election: Pick<Election, "leader"> | null;
+  readonly schema: () => Promise<SchemaState>;
+  readonly submissions: Pick<SubmissionStore, "senderState" | "counts" | "list" | "gaps">;
+}
+
+const GAPS_SHOWN_MAX = 10;
+/** Longer than finality takes on any chain in use. For a person's attention only. */
+const PENDING_AGE_WARN_MS = 45 * 60_000;
+const NO_DATABASE = "PostgreSQL is not ready";
+
+/** Never rejects for a part that is away: that is a failed check. */
+export async function lookAtSender(world: SenderWorld) {
+  const { election, chain } = world;
+  const [key, schema] = await Promise.all([probe(world.address), probe(world.schema)]);
+  const { checks, reports } = await lookAtChain(world, key);
+  const leader =
+    election !== null && key.ok
+      ? await probe((signal) =>
+          election.leader(`submitter/${chain.chainId}/${key.value}`, { signal }),
+        )
+      : unasked(election === null ? "etcd can't be asked" : NO_KEY);
+  const postgres = checkSchema(schema, world.schemaName);
+  const isPostgresUp = postgres.level === "ok";
+  const all: readonly DoctorCheck[] = [
+    key.ok
+      ? check("key", "ok", `signs as ${key.value}`)
+      : check("key", "fail", key.problem, "see the submitter's keyFile or signer settings"),
+    postgres,
+    ...checks,
+    ...(isPostgresUp && key.ok
+      ? await checkSender(world, key.value, reports)
+      : senderNotChecked(isPostgresUp ? NO_KEY : NO_DATABASE)),
+    ...(isPostgresUp ? await checkQueue(world) : [notChecked("queue", NO_DATABASE)]),
+    checkLeader(leader),
+  ];
+  return { checks: all, leader, isPostgresUp };
+}
+
+function checkLeader(leader: Probe<string | null>): DoctorCheck {
+  const { ok, warn, skip } = verdicts("leader");
+  if (!leader.ok) return skip(leader.problem);
+  if (leader.value !== null) return ok(`${leader.value} leads`);
+  return warn(
+    "nobody leads, so nothing is sent",
+    "start a submitter: quorate submitter --config FILE",
+  );
+}
+
+function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
+  const { ok, fail } = verdicts("postgres");
+  if (!schema.ok) return fail(schema.problem, "see postgres.url");
+  const state = schema.value;
+  if (state.kind === "other")
+    return fail(state.problem, "see postgres.schema and quorate --version");
+  if (state.kind !== "missing") return ok(`schema ${name} is up to date`);
+  return fail(
+    `schema ${name} was not created yet`,
+    state.mayCreate
+      ? "a submitter that starts creates it"
+      : `this user may not: a database administrator runs CREATE SCHEMA ${name} AUTHORIZATION the user of postgres.url, or gives it the schema`,
+  );
+}
+
+const senderNotChecked = (why: string) => [notChecked("nonces", why), notChecked("frozen", why)];
+
+/** Nonces of the database against those of the chain, and whether the sender may take more. */
+async function checkSender(
+  { submissions, chain }: SenderWorld,
+  address: EvmAddress,
+  reports: readonly EndpointReport[],
+): Promise<readonly DoctorCheck[]> {
+  const sender = { chainId: chain.chainId, address };
+  const state = await probe((signal) => submissions.senderState(sender, { signal }));
+  if (!state.ok) return senderNotChecked(state.problem);
+  const latest = highestOf(reports.map(({ countLatest }) => countLatest));
+  const pending = highestOf(reports.flatMap((r) => [r.countPending, r.countLatest]));
+  const { nextNonce, frozen } = state.value ?? {};
+  const checkNonces = async (): Promise<DoctorCheck> => {
+    const { ok, warn, fail, skip } = verdicts("nonces");
+    if (nextNonce === undefined)
+      return ok(
+        `no submitter has led with this account yet; it would begin at nonce ${pending ?? "unknown"}`,
+      );
+    if (latest === null || pending === null) return skip("no endpoint tells the account's nonce");
+    const detail = `next ${nextNonce}, on the chain ${latest}, with the pools ${pending}`;
+    if (pending > nextNonce)
+      return fail(
+        `${detail}: ${unknownTransactions(pending - nextNonce)}`,
+        "let one database only use this key; after a restore a submitter imports what the chain holds",
+      );
+    const gaps = await probe((signal) =>
+      submissions.gaps(sender, latest, GAPS_SHOWN_MAX, { signal }),
+    );
+    if (gaps.ok && gaps.value.length > 0)
+      return warn(
+        `${detail}; nothing is signed for ${gaps.value.join(", ")}`,
+        "a leading submitter fills gaps with empty transactions; see its log if this stays",
+      );
+    if (nextNonce === pending) return ok(detail);
+    return warn(
+      `${detail}: ${nextNonce - pending} signed transactions are in no pool`,
+      "a leading submitter sends the same bytes again within a few blocks; see its log if this stays",
+    );
+  };
+  const { ok, fail } = verdicts("frozen");
+  const advice =
+    "look into the reason, then: quorate submissions unfreeze --reason TEXT (it shows what differs first)";
+  return [
+    await checkNonces(),
+    frozen ? fail(`since ${isoTime(frozen.sinceMs)}: ${frozen.reason}`, advice) : ok("no"),
+  ];
+}
+
+async function checkQueue({ submissions, clock }: SenderWorld): Promise<readonly DoctorCheck[]> {
+  const [queue, quarantine] = [verdicts("queue"), verdicts("quarantine")];
+  const counts = await probe((signal) => submissions.counts({ signal }));
+  if (!counts.ok) return [queue.skip(counts.problem)];
+  const oldest = await probe((signal) =>
+    submissions.list({ states: PENDING_STATES, after: null, limit: 1 }, { signal }),
+  );
+  const [first] = oldest.ok ? oldest.value.submissions : [];
+  const ageMs = first === undefined ? 0 : Math.max(0, clock.nowMs() - first.queuedAtMs);
+  const each = PENDING_STATES.map((state) => `${counts.value[state]} ${state.toLowerCase()}`);
+  if (first !== undefined) each.push(`the oldest ${Math.round(ageMs / 1_000)} s old`);
+  const { QUARANTINED } = counts.value;
+  const list = "see: quorate submissions list --state";
+  return [
+    ageMs > PENDING_AGE_WARN_MS
+      ? queue.warn(each.join(", "), `${list} ${PENDING_STATES.join(",")}`)
+      : queue.ok(each.join(", ")),
+    QUARANTINED === 0
+      ? quarantine.ok("empty")
+      : quarantine.warn(
+          `${QUARANTINED} submissions wait for a person`,
+          `${list} QUARANTINED; then: quorate submissions retry TX --reason TEXT`,
+        ),
+  ];
+}

@@ -1,0 +1,91 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync } from "node:fs";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo, Server } from "node:net";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { text } from "node:stream/consumers";
+import { parseClusterId, unwrap } from "@quorate/core";
+import { stopAll } from "@quorate/devkit";
+import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
+import { afterAll, beforeAll, beforeEach, onTestFinished } from "vitest";
+import { run } from "../program.ts";
+import { recordingTerminal } from "./test-terminal.ts";
+
+/** Runs one command line in this process. */
+export async function quorate(...argv: readonly string[]) {
+  const terminal = recordingTerminal();
+  const code = await run(argv, terminal);
+  return { code, stdout: terminal.stdout(), stderr: terminal.stderr() };
+}
+
+/** The same; all that it says. */
+export async function saidBy(...argv: readonly string[]): Promise<string> {
+  const { stdout, stderr } = await quorate(...argv);
+  return `${stdout}\n${stderr}`;
+}
+
+/** What starts the command as a process, before its own words. */
+export const QUORATE = [
+  process.execPath,
+  "--conditions=@quorate/source",
+  join(import.meta.dirname, "..", "main.ts"),
+];
+
+/** Runs a program to its end. */
+export async function runProcess([program = "", ...args]: readonly string[], cwd?: string) {
+  const child = spawn(program, args, { cwd, stdio: ["ignore", "pipe", "pipe"] });
+  const [stdout, stderr] = await Promise.all([
+    text(child.stdout),
+    text(child.stderr),
+    once(child, "close"),
+  ]);
+  return { code: child.exitCode, stdout, stderr };
+}
+
+/** A directory for the file's tests, or for each. @returns the path of something in it */
+export function useScratch(scope: "file" | "test" = "file") {
+  let directory = "";
+  const make = () => {
+    directory = mkdtempSync(join(tmpdir(), "quorate-cli-"));
+    return () => rmSync(directory, { recursive: true, force: true });
+  };
+  if (scope === "file") beforeAll(make);
+  else beforeEach(make);
+  return (...path: readonly string[]): string => join(directory, ...path);
+}
+
+/** @returns its host and port */
+export async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** An HTTP server until the test ends. @returns its URL */
+export async function serve(answer: RequestListener): Promise<string> {
+  const server = createServer(answer);
+  onTestFinished(() => server.close().closeAllConnections());
+  return `http://${await listen(server)}`;
+}
+
+/** Real servers and a cluster for a file's tests; the command finds its tokens. Await it at the file's top. */
+export async function startWorld(
+  parameters: (
+    servers: LocalServers,
+  ) => Omit<StartClusterParameters, "servers" | "directory" | "clusterId">,
+) {
+  const { startCluster, startLocalServers } = await import("@quorate/localcluster");
+  const scratch = mkdtempSync(join(tmpdir(), "quorate-cli-"));
+  const servers = await startLocalServers({ directory: join(scratch, "servers"), etcdMembers: 1 });
+  const [directory, clusterId] = [join(scratch, "cluster"), unwrap(parseClusterId("test"))];
+  const cluster = await startCluster({ servers, directory, clusterId, ...parameters(servers) });
+  process.env["QUORATE_CLUSTER_DIR"] = directory;
+  afterAll(async () => {
+    await cluster.stop();
+    await stopAll();
+    for (const path of [scratch, dirname(servers.postgres.databaseDir)])
+      rmSync(path, { recursive: true, force: true });
+  });
+  return { scratch, servers, cluster };
+}

@@ -1,0 +1,131 @@
+import type { Stoppable } from "./child-registry.ts";
+import { DevkitError, type DevkitErrorCode, hasCode } from "./errors.ts";
+import { type LoggedProcess, type SpawnLoggedParameters, spawnLogged } from "./spawn-logged.ts";
+import { type Cancellable, type WaitUntilParameters, waitUntil } from "./wait-until.ts";
+
+const READY_TIMEOUT_MS = 30_000;
+
+/** What all servers on this machine can do. */
+export interface Server extends Pick<LoggedProcess, "stop" | "kill" | "pause" | "resume"> {
+  /** Of the running process; of the last one when it is stopped. */
+  readonly pid: number;
+  readonly logFile: string;
+  /** Starts it again on the same address and data, after stopping it if it runs. */
+  restart(options?: Cancellable): Promise<void>;
+}
+
+type IsReady = (signal: AbortSignal, pid: number) => Promise<boolean>;
+
+/** Starts a server and waits until it is ready; else kills it. @throws DevkitError as `waitReady` */
+export async function startServer(
+  program: SpawnLoggedParameters,
+  isReady: IsReady,
+  start: Cancellable,
+): Promise<Server> {
+  const launch = async ({ signal }: Cancellable = {}): Promise<LoggedProcess> => {
+    const started = await spawnLogged(program);
+    const wait = { name: program.name, timeoutMs: READY_TIMEOUT_MS, signal };
+    await waitReady(started, isReady, wait).catch(async (error: unknown) => {
+      await started.kill();
+      throw error;
+    });
+    return started;
+  };
+  let running = await launch(start);
+  return {
+    get pid() {
+      return running.pid;
+    },
+    logFile: program.logFile,
+    stop: (options) => running.stop(options),
+    kill: (options) => running.kill(options),
+    pause: (options) => running.pause(options),
+    resume: (options) => running.resume(options),
+    restart: async (options) => {
+      await running.stop(options);
+      running = await launch(options);
+    },
+  };
+}
+
+/**
+ * Waits until a started process is ready, watching that it does not die meanwhile. The caller still owns it.
+ * @throws DevkitError with the last lines of its log: `WAIT_TIMEOUT`, or why it ended.
+ */
+export async function waitReady(
+  server: LoggedProcess,
+  isReady: IsReady,
+  { name, ...wait }: Omit<WaitUntilParameters, "what"> & { readonly name: string },
+): Promise<void> {
+  await waitUntil(
+    // The exit is looked at last: a server that died while another process answered on its port is not ready.
+    async ({ signal }) => (await isReady(signal, server.pid)) || server.exit() !== null,
+    { ...wait, what: `${name} to be ready` },
+  ).catch(async (error: unknown) => {
+    if (!hasCode(error, "WAIT_TIMEOUT")) throw error;
+    throw new DevkitError(error.code, `${error.message}; its log ends:\n${await server.logTail()}`);
+  });
+  const exit = server.exit();
+  if (exit === null) return;
+  const tail = await server.logTail();
+  throw new DevkitError(
+    failureIn(tail),
+    `${name} ended during start-up (${exit.signal ?? `exit code ${exit.code}`}); its log ends:\n${tail}`,
+  );
+}
+
+/** The one place where the text of a server's log is matched. */
+export function failureIn(log: string): DevkitErrorCode {
+  // PostgreSQL names the cause of both failures beside each other; the more specific one is first.
+  if (/pre-existing shared memory block|postmaster\.pid" already exists/i.test(log))
+    return "DATA_IN_USE";
+  return /address already in use|could not bind/i.test(log) ? "PORT_TAKEN" : "SERVER_EXITED";
+}
+
+/** Starts all side by side. The first failure cancels the other starts, and stops what has started. */
+export async function startTogether<Started extends readonly Stoppable[]>(
+  starts: { readonly [I in keyof Started]: (signal: AbortSignal) => Promise<Started[I]> },
+  { signal }: Cancellable,
+): Promise<Started> {
+  const givenUp = new AbortController();
+  const either = AbortSignal.any(
+    signal === undefined ? [givenUp.signal] : [signal, givenUp.signal],
+  );
+  const starting = starts.map((start) => start(either));
+  try {
+    return (await Promise.all(starting)) as readonly Stoppable[] as Started;
+  } catch (error) {
+    givenUp.abort(error);
+    await Promise.allSettled(starting.map(async (started) => (await started).stop()));
+    signal?.throwIfAborted();
+    throw error;
+  }
+}
+
+/** A server's JSON answer to a GET, or to a POST of `body`. Null when there is none: it is not up yet, paused, or another program. */
+export async function askJson<Answer>(
+  url: string,
+  signal: AbortSignal | undefined,
+  body?: object,
+): Promise<Partial<Answer> | null> {
+  const post = body && {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(body),
+  };
+  try {
+    return (await (
+      await fetch(url, { ...post, signal: signal ?? null })
+    ).json()) as Partial<Answer>;
+  } catch {
+    return null;
+  }
+}
+
+export const askRpc = (url: string, method: string, params: unknown[], signal?: AbortSignal) =>
+  askJson<{ result: unknown; error: unknown }>(url, signal, {
+    jsonrpc: "2.0",
+    id: 1,
+    method,
+    params,
+  });
