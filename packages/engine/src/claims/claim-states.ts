@@ -66,7 +66,7 @@ export class ClaimStates {
 export function firstOf<T>(
   items: Iterable<T>,
   count: number,
-  isWanted = (_: T) => true,
+  isWanted: (item: T) => boolean = () => true,
 ): readonly T[] {
   const first: T[] = [];
   for (const item of items) {
