@@ -1,103 +1,78 @@
-import { chmod, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { execFile } from "node:child_process";
+import { chmod, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type ErrorBody, fetchApi, NODE_API } from "@quorate/api";
-import { LIMITS, parseClusterId, unwrap } from "@quorate/core";
-import { freePort, spawnLogged, waitUntil } from "@quorate/devkit";
-import {
-  appCommand,
-  cleanEnvironment,
-  type LocalCluster,
-  type LocalServers,
-  readEtcdPrefix,
-  readReadiness,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { systemClock } from "@quorate/telemetry";
-import { assertDocumented, memoryLogger, txIdOf } from "@quorate/testkit";
-import { Client } from "pg";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { type AppRun, runToEnd } from "./run-app.ts";
+import { LIMITS } from "@quorate/core";
+import { freePort, spawnLogged } from "@quorate/devkit";
+import { appCommand, cleanEnvironment, readEtcdPrefix, readReadiness } from "@quorate/localcluster";
+import { assertDocumented, txIdOf } from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { openStore, startWorld } from "./world.ts";
 
 const SEED = "11".repeat(32);
 const EVM_KEY = `0x${"22".repeat(32)}`;
+const OTHER_CHARTER = `0x${"ab".repeat(32)}`;
+const OTHER_ADDRESS = `0x${"ab".repeat(20)}`;
 
-let directory: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-bad-input-"));
-  servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(directory, "cluster"),
-    clusterId: unwrap(parseClusterId("bad")),
-    trustees: 2,
-    threshold: 2,
-    withSubmitter: false,
-  });
+const { directory, servers, cluster, database, nodeAt, inEtcd } = await startWorld("bad", {
+  trustees: 2,
+  threshold: 2,
+  withSubmitter: false,
 });
 
-afterAll(async () => {
-  await cluster?.stop();
-  await servers?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
+type App = "node" | "submitter";
 
-type Json = Readonly<Record<string, unknown>>;
+/** What differs from a good start. */
+interface Mistake {
+  readonly settings?: object;
+  readonly chain?: object;
+  readonly key?: { readonly text: string; readonly mode: number } | null;
+  readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
+}
 
-/** A directory with one app's configuration and key, changed as wanted. */
-async function configured(
-  name: string,
-  app: "node" | "submitter",
-  change: (config: Json) => Json = (config) => config,
-  key: { readonly text: string; readonly mode: number } | null = {
-    text: app === "node" ? SEED : EVM_KEY,
-    mode: 0o600,
-  },
-): Promise<{ readonly file: string; readonly key: string; readonly directory: string }> {
-  const home = join(directory, name);
+let homes = 0;
+
+/** A directory with one app's configuration and key. */
+async function configured(app: App, mistake: Mistake) {
+  const { key = { text: app === "node" ? SEED : EVM_KEY, mode: 0o600 } } = mistake;
+  const schema = `bad_${++homes}`;
+  const home = join(directory, schema);
   await mkdir(home);
-  const { etcd, chain, ...told } = cluster.place;
-  const common: Json = {
-    ...told,
-    etcd: { ...etcd, dialTimeoutMs: 1_000 },
-    chain: { ...chain, timeoutMs: 2_000 },
+  const own = {
+    node: { nodeId: "trustee-1", network: { listen: ["/ip4/127.0.0.1/tcp/0"] } },
+    submitter: { postgres: { url: servers.postgres.url, schema } },
+  };
+  const settings = {
+    ...cluster.place,
+    chain: { ...cluster.place.chain, ...mistake.chain },
     keyFile: "own.key",
     api: { tokensFile: join(cluster.directory, "trustee-1", "tokens.json") },
+    ...own[app],
+    ...mistake.settings,
   };
-  const node: Json = {
-    ...common,
-    nodeId: "trustee-1",
-    network: { listen: ["/ip4/127.0.0.1/tcp/0"] },
-    log: { level: "info" },
-  };
-  const submitter: Json = {
-    ...common,
-    postgres: { url: servers.postgres.url, schema: `bad_${name.replaceAll("-", "_")}` },
-  };
-  const file = join(home, `${app}.json`);
-  await writeFile(file, JSON.stringify(change(app === "node" ? node : submitter)));
-  if (key !== null) {
-    await writeFile(join(home, "own.key"), key.text);
-    await chmod(join(home, "own.key"), key.mode);
-  }
+  const [file, keyFile] = [join(home, `${app}.json`), join(home, "own.key")];
+  await writeFile(file, JSON.stringify(settings));
+  if (key !== null) await writeFile(keyFile, key.text).then(() => chmod(keyFile, key.mode));
   if (app === "node") await writeFile(join(home, "evm.key"), EVM_KEY, { mode: 0o600 });
-  return { file, key: join(home, "own.key"), directory: home };
+  const args = [...appCommand(`@quorate/${app}`), "--config", file, ...(mistake.args ?? [])];
+  return { home, file, keyFile, schema, args };
 }
 
-/** It failed as a program for people should: one line that says what and where, and a code. */
-function expectOneLine(run: AppRun, code: number, ...words: readonly string[]): void {
-  expect(run.stderr).not.toMatch(/^\s+at /m);
-  expect(run.stderr.trim().split("\n")).toHaveLength(1);
-  for (const word of words) expect(run.stderr).toContain(word);
-  expect(run.code).toBe(code);
+/** Runs an app that must end with this code, and without a stack. Code 1 comes with one line. */
+async function fails(app: App, code: number, mistake: Mistake, ...words: readonly string[]) {
+  const place = await configured(app, mistake);
+  const env = { ...cleanEnvironment(), ...mistake.env };
+  const { promise, resolve } = Promise.withResolvers<readonly [unknown, string, string]>();
+  const options = { env, timeout: 30_000, killSignal: "SIGKILL" } as const;
+  execFile(process.execPath, place.args, options, (e, out, err) => resolve([e?.code, out, err]));
+  const [ended, stdout, stderr] = await promise;
+  expect(stderr).not.toMatch(/^\s+at /m);
+  for (const word of words) expect(stderr).toContain(word);
+  if (code === 1) expect(stderr.trim().split("\n")).toHaveLength(1);
+  expect(ended).toBe(code);
+  return { ...place, stderr, printed: stdout + stderr };
 }
-
-const nodeAt = (index: number) => cluster.nodes[index] ?? expect.fail("no such node");
 
 async function votedOn(index: number, txId: string, value: string) {
   const response = await fetchApi(nodeAt(index), "/v1/votes", { body: { txId, value } });
@@ -112,16 +87,7 @@ describe("HTTP", () => {
     const vote = (index: number, value: string): ReturnType<typeof votedOn> =>
       votedOn(index, "tx-archived", value);
     await Promise.all([vote(0, "7"), vote(1, "8")]);
-    const store = createEtcdTallyStore(
-      {
-        hosts: servers.etcd.endpoints,
-        clusterId: unwrap(parseClusterId("bad")),
-        requestTimeoutMs: 5_000,
-        dialTimeoutMs: 5_000,
-      },
-      { clock: systemClock(), logger: memoryLogger() },
-    );
-    await store.start();
+    const store = await openStore(servers.etcd.endpoints, "bad");
     for (const level of ["votes", "all"] as const) {
       const request = { txId: txIdOf("tx-archived"), level };
       const throughRevision = await store.revision();
@@ -145,24 +111,16 @@ describe("HTTP", () => {
     expect(await gone.json()).toMatchObject({
       error: { code: "TX_ARCHIVED", message: expect.stringContaining("aborted: SPLIT_VOTE") },
     });
-    await store.stop();
   });
 
-  const post = async (
-    body: string,
-    contentType = "application/json",
-  ): Promise<{ readonly status: number; readonly code: string; readonly message: string }> => {
+  const post = async (body: string, contentType = "application/json") => {
     const response = await fetch(`${cluster.nodes[0]?.url}/v1/votes`, {
       method: "POST",
       headers: { "content-type": contentType, authorization: `Bearer ${nodeAt(0).token}` },
       body,
     });
-    const answer: unknown = await response.json();
-    const error: unknown =
-      typeof answer === "object" && answer !== null ? Reflect.get(answer, "error") : null;
-    if (typeof error !== "object" || error === null) throw new Error(JSON.stringify(answer));
-    const [code, message] = [Reflect.get(error, "code"), Reflect.get(error, "message")];
-    return { status: response.status, code: String(code), message: String(message) };
+    const { code, message } = ((await response.json()) as ErrorBody).error;
+    return { status: response.status, code, message };
   };
   const vote = (fields: object): ReturnType<typeof post> => post(JSON.stringify(fields));
 
@@ -219,207 +177,132 @@ describe("HTTP", () => {
   });
 
   test("none of it has left a trace in etcd", async () => {
-    const [endpoint = ""] = servers.etcd.endpoints;
     for (const part of ["votes/", "vote_counts/", "transaction_status/", "transactions/"])
-      expect(await readEtcdPrefix(endpoint, `/quorate/bad/${part}`)).toEqual([]);
+      expect(await inEtcd(part)).toEqual([]);
   });
 });
 
 describe("a node that can't work says so and ends", () => {
-  test("an unknown flag", async () => {
-    const { file } = await configured("unknown-flag", "node");
-    const run = await runToEnd("@quorate/node", ["--config", file, "--api-prot", "1"]);
-    expect(run.stderr).toContain("unknown option '--api-prot'");
-    expect(run.stderr).toContain("--api-port");
-    expect(run.stderr).not.toMatch(/^\s+at /m);
-    expect(run.code).toBe(2);
+  const { contractAddress } = cluster.place.chain;
+  const taken = new URL(nodeAt(0).url).port;
+  const nowhere = join(directory, "nowhere.json");
+
+  test.each<[what: string, code: number, mistake: Mistake, words: string[]]>([
+    [
+      "an unknown flag",
+      2,
+      { args: ["--api-prot", "1"] },
+      ["unknown option '--api-prot'", "--api-port"],
+    ],
+    [
+      "no configuration file",
+      2,
+      { args: ["--config", nowhere] },
+      [nowhere, "there is no such file"],
+    ],
+    [
+      "no endpoint",
+      2,
+      { chain: { rpcUrls: [] } },
+      ["chain.rpcUrls: is missing: without an endpoint"],
+    ],
+    [
+      "another cluster's first charter",
+      1,
+      { settings: { charter: OTHER_CHARTER } },
+      ["quorate node", OTHER_CHARTER, 'the setting "charter" is wrong'],
+    ],
+    [
+      "another cluster's contract",
+      1,
+      { chain: { contractAddress: OTHER_ADDRESS } },
+      [OTHER_ADDRESS, contractAddress],
+    ],
+    ["a port that is taken", 1, { args: ["--api-port", taken] }, [`127.0.0.1:${taken}`, "in use"]],
+  ])("%s", async (_, code, mistake, words) => {
+    await fails("node", code, mistake, ...words);
   });
 
   test("a configuration with three mistakes names all three, with the place of each", async () => {
-    const { file, directory: home } = await configured("three-mistakes", "node", (config) => ({
-      ...config,
-      nodeId: "Trustee One",
-      colour: "red",
-    }));
+    const settings = { nodeId: "Trustee One", colour: "red" };
     const env = { QUORATE_ETCD_HOSTS: "nonsense" };
-    const run = await runToEnd("@quorate/node", ["--config", file], env);
-    expect(run.stderr).toContain("3 problems");
-    expect(run.stderr).toMatch(new RegExp(`nodeId: .*from ${file}`));
-    expect(run.stderr).toMatch(new RegExp(`colour: .*from ${file}`));
-    expect(run.stderr).toMatch(/etcd\.hosts.*: .*from QUORATE_ETCD_HOSTS/);
-    expect(run.stderr).not.toMatch(/^\s+at /m);
-    expect(run.code).toBe(2);
+    const { stderr, file, home } = await fails("node", 2, { settings, env }, "3 problems");
+    expect(stderr).toMatch(new RegExp(`nodeId: .*from ${file}`));
+    expect(stderr).toMatch(new RegExp(`colour: .*from ${file}`));
+    expect(stderr).toMatch(/etcd\.hosts.*: .*from QUORATE_ETCD_HOSTS/);
     expect((await readdir(home)).toSorted()).toEqual(["evm.key", "node.json", "own.key"]);
   });
 
-  test("a configuration file that is not there", async () => {
-    const file = join(directory, "nowhere.json");
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expect(run.stderr).toContain(file);
-    expect(run.stderr).toContain("there is no such file");
-    expect(run.code).toBe(2);
-  });
-
-  test("a key file that is not there", async () => {
-    const { file, key } = await configured("no-key", "node", undefined, null);
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, key, "does not exist");
-  });
-
-  test("a key file that others can read", async () => {
-    const world = { text: SEED, mode: 0o644 };
-    const { file, key } = await configured("open-key", "node", undefined, world);
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, key, "chmod 600");
-    expect(run.stderr + run.stdout).not.toContain(SEED);
-  });
-
-  test("a key file that holds something else, which is not shown", async () => {
-    const secret = { text: "correct horse battery staple", mode: 0o600 };
-    const { file, key } = await configured("odd-key", "node", undefined, secret);
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, key, "64 hexadecimal digits");
-    expect(run.stderr + run.stdout).not.toContain("horse");
+  test.each([
+    ["does not exist", null],
+    ["chmod 600", { text: SEED, mode: 0o644 }],
+    ["64 hexadecimal digits", { text: "correct horse battery staple", mode: 0o600 }],
+  ])("a bad key file is named, and its content is not shown: %s", async (words, key) => {
+    const { stderr, printed, keyFile } = await fails("node", 1, { key }, words);
+    expect(stderr).toContain(keyFile);
+    for (const secret of [SEED, "horse"]) expect(printed).not.toContain(secret);
   });
 
   test("a cluster that was never initialised", async () => {
-    const { file } = await configured("no-cluster", "node", (config) => ({
-      ...config,
-      clusterId: "never-made",
-    }));
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, "quorate node", "never-made");
+    await fails("node", 1, { settings: { clusterId: "never-made" } }, "quorate node", "never-made");
     const [endpoint = ""] = servers.etcd.endpoints;
     expect(await readEtcdPrefix(endpoint, "/quorate/never-made/")).toEqual([]);
-  });
-
-  test("a first charter that is another cluster's", async () => {
-    const charter = `0x${"ab".repeat(32)}`;
-    const { file } = await configured("wrong-charter", "node", (config) => ({
-      ...config,
-      charter,
-    }));
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, "quorate node", charter, 'the setting "charter" is wrong');
-  });
-
-  test("a contract that is another cluster's", async () => {
-    const contractAddress = `0x${"ab".repeat(20)}`;
-    const { file } = await configured("wrong-contract", "node", (config) => ({
-      ...config,
-      chain: { ...Object(config["chain"]), contractAddress },
-    }));
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expectOneLine(run, 1, contractAddress, cluster.place.chain.contractAddress);
-  });
-
-  test("no endpoint of the chain", async () => {
-    const { file } = await configured("no-endpoint", "node", (config) => ({
-      ...config,
-      chain: { ...Object(config["chain"]), rpcUrls: [] },
-    }));
-    const run = await runToEnd("@quorate/node", ["--config", file]);
-    expect(run.stderr).toMatch(/chain\.rpcUrls: .*without an endpoint/);
-    expect(run.code).toBe(2);
-  });
-
-  test("a port that is taken", async () => {
-    const taken = Number(new URL(cluster.nodes[0]?.url ?? "").port);
-    const { file } = await configured("taken-port", "node");
-    const run = await runToEnd("@quorate/node", ["--config", file, "--api-port", String(taken)]);
-    expectOneLine(run, 1, `127.0.0.1:${taken}`, "in use");
   });
 });
 
 describe("a submitter that can't work says so and ends", () => {
-  const schemaExists = async (schema: string): Promise<boolean> => {
-    const client = new Client({ connectionString: servers.postgres.url });
-    await client.connect();
-    try {
-      const found = await client.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", [schema]);
-      return found.rowCount === 1;
-    } finally {
-      await client.end();
-    }
+  const expectUntouched = async (schema: string): Promise<void> => {
+    const found = await database.query("SELECT 1 FROM pg_namespace WHERE nspname = $1", [schema]);
+    expect(found.rows).toEqual([]);
   };
 
   test("a password that PostgreSQL does not know", async () => {
-    const { file } = await configured("wrong-password", "submitter", (config) => ({
-      ...config,
-      postgres: { url: servers.postgres.url.replace(/:[^:@]+@/, ":hush-hush@") },
-    }));
-    const run = await runToEnd("@quorate/submitter", ["--config", file]);
-    expectOneLine(run, 1, "quorate submitter", `PostgreSQL at 127.0.0.1:${servers.postgres.port}`);
-    expect(run.stderr + run.stdout).not.toContain("hush-hush");
+    const postgres = { url: servers.postgres.url.replace(/:[^:@]+@/, ":hush-hush@") };
+    const words = ["quorate submitter", `PostgreSQL at 127.0.0.1:${servers.postgres.port}`];
+    const { printed } = await fails("submitter", 1, { settings: { postgres } }, ...words);
+    expect(printed).not.toContain("hush-hush");
   });
 
   test("another chain than the configured one", async () => {
-    const { file } = await configured("wrong-chain", "submitter", (config) => ({
-      ...config,
-      chain: { ...Object(config["chain"]), chainId: 1 },
-    }));
-    const run = await runToEnd("@quorate/submitter", ["--config", file]);
-    expectOneLine(run, 1, "chain", "1", String(servers.anvil.chainId));
-    // Tables may be there, but no sender: nothing was ever begun in this chain's name.
-    if (await schemaExists("bad_wrong_chain")) {
-      const client = new Client({ connectionString: servers.postgres.url });
-      await client.connect();
-      const { rows } = await client.query('SELECT * FROM "bad_wrong_chain".sender');
-      await client.end();
-      expect(rows).toEqual([]);
-    }
+    const words = ["chain", "1", String(servers.anvil.chainId)];
+    const { schema } = await fails("submitter", 1, { chain: { chainId: 1 } }, ...words);
+    await expectUntouched(schema);
   });
 
   test("an address without the contract", async () => {
-    const { file } = await configured("no-contract", "submitter", (config) => ({
-      ...config,
-      chain: { ...Object(config["chain"]), contractAddress: `0x${"ab".repeat(20)}` },
-    }));
-    const run = await runToEnd("@quorate/submitter", ["--config", file]);
-    expectOneLine(run, 1, "contract", "ab".repeat(20));
+    const chain = { contractAddress: OTHER_ADDRESS };
+    await fails("submitter", 1, { chain }, "contract", OTHER_ADDRESS.slice(2));
   });
 
   test("a key file that others can read", async () => {
-    const world = { text: EVM_KEY, mode: 0o644 };
-    const { file, key } = await configured("submitter-open-key", "submitter", undefined, world);
-    const run = await runToEnd("@quorate/submitter", ["--config", file]);
-    expectOneLine(run, 1, key);
-    expect(run.stderr + run.stdout).not.toContain(EVM_KEY.slice(2));
-    expect(await schemaExists("bad_submitter_open_key")).toBe(false);
+    const run = await fails("submitter", 1, { key: { text: EVM_KEY, mode: 0o644 } });
+    expect(run.stderr).toContain(run.keyFile);
+    expect(run.printed).not.toContain(EVM_KEY.slice(2));
+    await expectUntouched(run.schema);
   });
 });
 
 test("a node whose key is in no trustee set runs, says why it is not ready, and casts no vote", async () => {
   const port = await freePort();
-  const { file, directory: home } = await configured("outsider", "node", (config) => ({
-    ...config,
-    api: { ...Object(config["api"]), port },
-  }));
+  const { home, args } = await configured("node", { args: ["--api-port", String(port)] });
   const outsider = await spawnLogged({
     name: "outsider",
     command: process.execPath,
-    args: [...appCommand("@quorate/node"), "--config", file],
+    args,
     logFile: join(home, "outsider.log"),
     env: cleanEnvironment(),
   });
   try {
     const url = `http://127.0.0.1:${port}`;
-    let reasons = "";
-    await waitUntil(
-      async () => {
-        ({ reasons } = await readReadiness(url));
-        return reasons.includes("membership");
-      },
-      { timeoutMs: 30_000, what: "the outsider's reason", pollMs: 100 },
-    );
-    expect(reasons).toMatch(/this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/);
+    await expect
+      .poll(async () => (await readReadiness(url)).reasons, { timeout: 30_000, interval: 100 })
+      .toMatch(/this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/);
     const response = await fetchApi({ url, token: nodeAt(0).token }, "/v1/votes", {
       body: { txId: "t", value: "1" },
     });
     expect(response.status).toBe(403);
     expect(await response.json()).toMatchObject({ error: { code: "NOT_A_TRUSTEE" } });
-    const [endpoint = ""] = servers.etcd.endpoints;
-    expect(await readEtcdPrefix(endpoint, "/quorate/bad/votes/")).toEqual([]);
+    expect(await inEtcd("votes/")).toEqual([]);
   } finally {
     await outsider.stop();
   }

@@ -1,22 +1,6 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import {
-  DEFAULT_RETENTION,
-  decide,
-  decideClaim,
-  decideConfirm,
-  isArchived,
-  parseValue,
-  type TxId,
-  type TxWrites,
-  unwrap,
-  type VerifiedVote,
-} from "@quorate/core";
-import { type EtcdCluster, startEtcd } from "@quorate/devkit";
+import { DEFAULT_RETENTION, decide, isArchived, type TxId } from "@quorate/core";
 import { GarbageCollector } from "@quorate/engine";
-import { StoreError, type TxCommit } from "@quorate/ports";
-import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
+import { StoreError } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
 import {
   castVotes,
@@ -26,9 +10,11 @@ import {
   TallyFixture,
   testClusterId,
   txIdOf,
+  valueOf,
 } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { claimAndConfirm, startTally } from "./world.ts";
 
 const QUOTA_BYTES = 3 * 1024 * 1024;
 /** What others keep in the same etcd, and nobody here may purge: two thirds of the quota. */
@@ -36,76 +22,28 @@ const BALLAST_KEYS = 20;
 const BALLAST_BYTES = 100 * 1024;
 const BATCH = 50;
 const BATCHES_MAX = 20;
-const SEVEN = unwrap(parseValue(7n));
-
-let dataDir: string;
-let cluster: EtcdCluster;
-let store: EtcdTallyStore;
-
-beforeAll(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-full-"));
-  cluster = await startEtcd({ dataDir, members: 1, quotaBytes: QUOTA_BYTES });
-  store = createEtcdTallyStore(
-    {
-      hosts: cluster.endpoints,
-      clusterId: testClusterId("full"),
-      requestTimeoutMs: 10_000,
-      dialTimeoutMs: 10_000,
-      quotaBytes: QUOTA_BYTES,
-    },
-    { clock: systemClock(), logger: memoryLogger() },
-  );
-  await store.start();
-});
-afterAll(async () => {
-  await store.stop();
-  await cluster.stop();
-  await rm(dataDir, { recursive: true, force: true });
-});
+const SEVEN = valueOf(7);
 
 const fixture = new TallyFixture(testClusterId("full"), 4);
+const { etcd: cluster, store } = await startTally(fixture.charter, { quotaBytes: QUOTA_BYTES });
 
 /** Transactions that are voted on, claimed and confirmed, in three commits of all of them. */
 async function confirmAll(ids: readonly TxId[]): Promise<void> {
   const { set, epochVersion } = await store.readConfig();
   const votes = fixture.votesOn(ids, SEVEN);
-  const step = async (writesOf: (txId: TxId, at: Base) => TxWrites | null): Promise<void> => {
-    const commits: TxCommit[] = [];
-    for (const at of await Promise.all(ids.map((txId) => store.read(txId)))) {
-      const writes = writesOf(at.snapshot.txId, at);
-      if (writes !== null) commits.push({ version: at.version, writes });
-    }
-    for (const outcome of await store.commit(commits, epochVersion))
-      expect(outcome.kind).toBe("committed");
-  };
-  await step((txId, { snapshot }) => voted(snapshot, votes.get(txId) ?? [], set));
-  await step((_, { snapshot }) => {
-    const claim = decideClaim(snapshot, set, fixture.verify);
-    return claim.kind === "claim" ? claim.writes : null;
+  const reads = await Promise.all(ids.map((txId) => store.read(txId)));
+  const commits = reads.map(({ snapshot, version }) => {
+    const own = votes.get(snapshot.txId) ?? [];
+    const input = { votes: own, nowMs: Date.now(), deadlinePassed: false };
+    const { writes } = decide(snapshot, input, { set, bans: new Map(), verify: fixture.verify });
+    return { version, writes: writes ?? expect.fail("the votes are new") };
   });
-  await step((_, { snapshot }) =>
-    decideConfirm(snapshot, { txHash: `0x${"11".repeat(32)}`, blockNumber: "5" }),
-  );
-}
-
-type Base = Awaited<ReturnType<EtcdTallyStore["read"]>>;
-
-function voted(
-  snapshot: Base["snapshot"],
-  votes: readonly VerifiedVote[],
-  set: TallyFixture["charter"],
-): TxWrites | null {
-  const input = { votes, nowMs: Date.now(), deadlinePassed: false };
-  return decide(snapshot, input, {
-    set,
-    bans: new Map(),
-    verify: fixture.verify,
-  }).writes;
+  for (const { kind } of await store.commit(commits, epochVersion)) expect(kind).toBe("committed");
+  await claimAndConfirm(store, ids, fixture.verify);
 }
 
 // What commits write lies in nested Txns, which etcd by itself holds against no quota.
 test("a full etcd refuses writes and says why; a collection makes room, keeps every decision, and writes work again", async () => {
-  await store.initCluster(fixture.charter);
   const raw = new Etcd3({ hosts: [...cluster.endpoints] });
   for (let i = 0; i < BALLAST_KEYS; i++)
     await raw.put(`ballast/${i}`).value("x".repeat(BALLAST_BYTES));

@@ -1,46 +1,15 @@
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { createNodeClient, fetchApi } from "@quorate/api";
-import { parseClusterId, unwrap } from "@quorate/core";
-import {
-  type LocalCluster,
-  type LocalServers,
-  readEtcdPrefix,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
+import { readFile } from "node:fs/promises";
+import { createNodeClient, createSubmitterClient } from "@quorate/api";
 import { Etcd3 } from "etcd3";
-import { Client } from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import { blocksPass, recordedOnChain } from "./chain-probe.ts";
+import { startWorld } from "./world.ts";
 
 const ROOT = "/quorate/forgery/";
-
-let directory: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-let etcd: Etcd3;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-forged-"));
-  servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(directory, "cluster"),
-    clusterId: unwrap(parseClusterId("forgery")),
-    trustees: 4,
-    threshold: 3,
-  });
-  etcd = new Etcd3({ hosts: [...servers.etcd.endpoints] });
-});
-
-afterAll(async () => {
-  etcd?.close();
-  await cluster?.stop();
-  await servers?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
+const world = await startWorld("forgery", { trustees: 4, threshold: 3 });
+const { servers, cluster } = world;
+const etcd = new Etcd3({ hosts: [...servers.etcd.endpoints] });
+afterAll(() => etcd.close());
 
 async function settle(txId: string, value: string): Promise<void> {
   const clients = cluster.nodes.map((node) => createNodeClient(node));
@@ -50,24 +19,14 @@ async function settle(txId: string, value: string): Promise<void> {
 }
 
 async function stored(prefix: string): Promise<ReadonlyMap<string, string>> {
-  const [endpoint = ""] = servers.etcd.endpoints;
-  const entries = await readEtcdPrefix(endpoint, `${ROOT}${prefix}`);
+  const entries = await world.inEtcd(prefix);
   return new Map(entries.map(({ key, value }) => [key.slice(ROOT.length), value]));
 }
 
 async function queuedInPostgres(): Promise<readonly string[]> {
-  const status: unknown = await (await fetchApi(cluster.submitter, "/v1/status")).json();
-  const schema = typeof status === "object" && status !== null ? Reflect.get(status, "schema") : "";
-  const client = new Client({ connectionString: servers.postgres.url });
-  await client.connect();
-  try {
-    const { rows } = await client.query<{ tx_id: string }>(
-      `SELECT tx_id FROM "${String(schema)}".submission ORDER BY tx_id`,
-    );
-    return rows.map((row) => row.tx_id);
-  } finally {
-    await client.end();
-  }
+  const { schema } = await createSubmitterClient(cluster.submitter).status();
+  const query = `SELECT tx_id FROM "${schema}".submission ORDER BY tx_id`;
+  return (await world.database.query<{ tx_id: string }>(query)).rows.map((row) => row.tx_id);
 }
 
 test("what is written straight into etcd without valid votes reaches neither queue nor chain", async () => {

@@ -1,23 +1,14 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import {
-  decideClaim,
-  decideConfirm,
   doubleVotingEvidence,
   type PeerId,
   type Receipt,
   signReceipt,
   toBase64,
 } from "@quorate/core";
-import { type EtcdCluster, type PostgresServer, startEtcd, startPostgres } from "@quorate/devkit";
-import type { TallyStore } from "@quorate/ports";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { migrate } from "@quorate/store-postgres";
-import { systemClock } from "@quorate/telemetry";
 import {
   castVotes,
   memoryLogger,
@@ -28,7 +19,8 @@ import {
   vote,
 } from "@quorate/testkit";
 import { Client } from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { claimAndConfirm, startDatabase, startTally } from "./world.ts";
 
 const CLUSTER = "crashes";
 const POINTS = ["projector.append.before", "projector.append.after"] as const;
@@ -42,37 +34,13 @@ const cluster = testCluster({
   threshold: 4,
   clusterId: CLUSTER,
 });
-
-let directory: string;
-let etcd: EtcdCluster;
-let postgres: PostgresServer;
-let store: TallyStore;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-projector-"));
-  etcd = await startEtcd({ dataDir: join(directory, "etcd"), members: 1 });
-  postgres = await startPostgres({ dataDir: join(directory, "postgres") });
-  const { clusterId } = cluster.set;
-  store = createEtcdTallyStore(
-    { hosts: etcd.endpoints, clusterId, requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 },
-    { clock: systemClock(), logger: memoryLogger() },
-  );
-  await store.start();
-  await store.initCluster(cluster.set);
-});
-
-afterAll(async () => {
-  await store?.stop();
-  await postgres?.stop();
-  await etcd?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
+const { etcd, store } = await startTally(cluster.set);
+const postgres = await startDatabase();
 
 /** One of everything that history keeps: votes to a confirmation, a proof, silences, a forged ban, receipts. */
 async function makeHistory(round: number): Promise<void> {
-  const [proven, silent, refuser] = [4, 5, 6].map((i) => nodeAt(cluster, i + 3 * round));
-  if (proven === undefined || silent === undefined || refuser === undefined)
-    throw new Error("none");
+  const at = (i: number): TestNode => nodeAt(cluster, i + 3 * round);
+  const [proven, silent, refuser] = [at(4), at(5), at(6)];
   const txId = `tx-${round}`;
   const detectedAtMs = NOW_MS + round * 1_000;
   const votes = [0, 1, 2, 3, 5 + 3 * round].map((i) => vote(cluster, i, `good-${round}`, 7));
@@ -82,7 +50,8 @@ async function makeHistory(round: number): Promise<void> {
   await recordSilence(silent, txId, detectedAtMs);
   const { peerId } = refuser;
   await store.recordReceipts([0, 1, 2].map((n) => receipt(refuser, round * 3 + n, peerId)));
-  await confirmOne(`good-${round}`);
+  // The silent one has voted on it too, and so makes up for a hundredth of its penalty.
+  await claimAndConfirm(store, [txIdOf(`good-${round}`)], cluster.verify);
 }
 
 async function recordDoubleVote(
@@ -137,23 +106,6 @@ function receipt({ nodeId, signer }: TestNode, sequence: number, peerId: PeerId)
     },
     (message) => signer.sign(message),
   );
-}
-
-/** The silent one has voted on it too, and so makes up for a hundredth of its penalty. */
-async function confirmOne(txId: string): Promise<void> {
-  const { set, verify } = cluster;
-  const { epochVersion } = await store.readConfig();
-  const reached = await store.read(txIdOf(txId));
-  const claim = decideClaim(reached.snapshot, set, verify);
-  if (claim.kind !== "claim") throw new Error(`no claim: ${claim.kind}`);
-  await store.commit([{ version: reached.version, writes: claim.writes }], epochVersion);
-  const claimed = await store.read(txIdOf(txId));
-  const writes = decideConfirm(claimed.snapshot, {
-    txHash: `0x${"ab".repeat(32)}`,
-    blockNumber: "1",
-  });
-  if (writes === null) throw new Error("no confirmation");
-  await store.commit([{ version: claimed.version, writes }], epochVersion);
 }
 
 /** Runs a projector until it is at the tally's present revision, or until it dies. @returns how it ended */

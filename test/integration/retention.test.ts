@@ -1,13 +1,7 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import {
   bytesToHex,
   DEFAULT_RETENTION,
-  DEFAULT_RULES,
   decide,
-  decideClaim,
-  decideConfirm,
   hash,
   isArchived,
   parseEvmAddress,
@@ -17,10 +11,8 @@ import {
   unwrap,
   utf8,
 } from "@quorate/core";
-import { type EtcdCluster, type PostgresServer, startEtcd, startPostgres } from "@quorate/devkit";
 import { GarbageCollector, Problems, Projector, submitterMetrics } from "@quorate/engine";
 import type { NewSubmission } from "@quorate/ports";
-import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
   createPool,
@@ -37,7 +29,8 @@ import {
   testClusterId,
   txIdOf,
 } from "@quorate/testkit";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { claimAndConfirm, startDatabase, startTally } from "./world.ts";
 
 const DAY_MS = 86_400_000;
 const SEVEN = unwrap(parseValue(7n));
@@ -50,37 +43,9 @@ const fixture = new TallyFixture(clusterId, 4, { rules: { deadlineMs: DEADLINE_M
 const clock = systemClock();
 const logger = memoryLogger();
 
-let directory: string;
-let etcd: EtcdCluster;
-let postgres: PostgresServer;
-let store: EtcdTallyStore;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-retention-"));
-  etcd = await startEtcd({ dataDir: join(directory, "etcd"), members: 1 });
-  postgres = await startPostgres({ dataDir: join(directory, "postgres") });
-  await migrate({ url: postgres.url, schema: SCHEMA, logger });
-  store = createEtcdTallyStore(
-    { hosts: etcd.endpoints, clusterId, requestTimeoutMs: 5_000, dialTimeoutMs: 10_000 },
-    { clock, logger },
-  );
-  await store.start();
-  await store.initCluster(fixture.charter);
-});
-afterAll(async () => {
-  await store?.stop();
-  await postgres?.stop();
-  await etcd?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
-
-async function commit(txId: TxId, writes: TxWrites | null): Promise<void> {
-  if (writes === null) throw new Error("there is something to commit");
-  const { epochVersion } = await store.readConfig();
-  const { version } = await store.read(txId);
-  const [outcome] = await store.commit([{ version, writes }], epochVersion);
-  expect(outcome?.kind).toBe("committed");
-}
+const { store } = await startTally(fixture.charter);
+const postgres = await startDatabase();
+await migrate({ url: postgres.url, schema: SCHEMA, logger });
 
 async function vote(txId: TxId, ...voters: readonly number[]): Promise<TxWrites | null> {
   const { set, epochVersion } = await store.readConfig();
@@ -90,11 +55,7 @@ async function vote(txId: TxId, ...voters: readonly number[]): Promise<TxWrites 
 
 async function confirm(txId: TxId): Promise<void> {
   await vote(txId, 0, 1, 2);
-  const { snapshot } = await store.read(txId);
-  const claim = decideClaim(snapshot, fixture.charter, fixture.verify);
-  await commit(txId, claim.kind === "claim" ? claim.writes : null);
-  const chain = { txHash: `0x${"22".repeat(32)}`, blockNumber: "5" };
-  await commit(txId, decideConfirm((await store.read(txId)).snapshot, chain));
+  await claimAndConfirm(store, [txId], fixture.verify);
 }
 
 test("what both servers hold of a confirmed transaction goes in its time, and its id is taken for ever", async () => {
@@ -116,11 +77,7 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
   projecting.catch(() => {});
   const untilProjected = async (): Promise<void> => {
     const revision = await store.revision();
-    const untilMs = Date.now() + 20_000;
-    while (((await audit.position()) ?? 0n) < revision) {
-      if (Date.now() > untilMs) throw new Error("history does not follow");
-      await clock.sleep(20);
-    }
+    await expect.poll(async () => (await audit.position()) ?? 0n).toBeGreaterThanOrEqual(revision);
   };
   /** A collection as it would be after so many days. */
   const collectAfter = async (days: number): ReturnType<GarbageCollector["runOnce"]> => {
@@ -195,12 +152,7 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
   const { snapshot } = await store.read(first);
   expect(isArchived(snapshot)).toBe(true);
   expect(await vote(first, 3)).toBeNull();
-  const context = {
-    set: fixture.charter,
-    config: DEFAULT_RULES,
-    bans: new Map(),
-    verify: fixture.verify,
-  };
+  const context = { set: fixture.charter, bans: new Map(), verify: fixture.verify };
   const votes = [fixture.vote(3, first, SEVEN)];
   expect(decide(snapshot, { votes, nowMs: 0, deadlinePassed: false }, context).outcomes).toEqual([
     { kind: "ARCHIVED" },

@@ -1,20 +1,12 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
 import { run, type Terminal } from "@quorate/cli";
-import { parseClusterId, parseNodeId, unwrap } from "@quorate/core";
+import { parseNodeId, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import {
-  type AddedNode,
-  type LocalCluster,
-  type LocalServers,
-  readReadiness,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { type AddedNode, readReadiness } from "@quorate/localcluster";
+import { expect, test } from "vitest";
 import { recordedOnChain } from "./chain-probe.ts";
+import { startWorld } from "./world.ts";
 
 /** By number: 1 to 4 from the beginning, 5 comes later. */
 type Trustee = 1 | 2 | 3 | 4 | 5;
@@ -23,30 +15,13 @@ const FIFTH = unwrap(parseNodeId("trustee-5"));
 /** What the specification allows a node that joins. [spec §16.1] */
 const JOIN_MS_MAX = 30_000;
 
-let directory: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
+const { directory, servers, cluster } = await startWorld("changing", {
+  trustees: 4,
+  threshold: 3,
+  // What is opened here before a change must still be open after it, on a slow machine too.
+  rules: { deadlineMs: 600_000 },
+});
 let fifth: AddedNode;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-trustees-"));
-  servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(directory, "cluster"),
-    clusterId: unwrap(parseClusterId("changing")),
-    trustees: 4,
-    threshold: 3,
-    // What is opened here before a change must still be open after it, on a slow machine too.
-    rules: { deadlineMs: 600_000 },
-  });
-});
-
-afterAll(async () => {
-  await cluster?.stop();
-  await servers?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
 
 function node(number: Trustee): NodeClient {
   const app = number === 5 ? fifth : cluster.nodes[number - 1];

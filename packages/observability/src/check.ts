@@ -5,9 +5,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { createNodeClient } from "@quorate/api";
 import { parseClusterId, unwrap } from "@quorate/core";
-import { stopAll } from "@quorate/devkit";
+import { stopAll, waitUntil } from "@quorate/devkit";
 import { startCluster, startLocalServers } from "@quorate/localcluster";
-import { awaitActive, castLoad, checkLive, type LiveReport } from "./live-check.ts";
+import { checkLive } from "./live-check.ts";
 import { startPrometheus } from "./prometheus-server.ts";
 
 const HELP = `Usage: npm run check:observability -- [--json]
@@ -18,19 +18,20 @@ of metrics, runs the tests of the alerts, and stops a node and the submitter to 
 a minute.
 `;
 const TRUSTEES = 4;
-const LOAD = { forMs: 30_000, everyMs: 500 };
+const LOAD = { transactions: 60, everyMs: 500 };
 // Longer than the submitter and the collector wait between two looks.
 const SETTLE_MS = 6_000;
 /** What a person must be told when one of four nodes and the only submitter are gone. */
 const RING_WHEN_STOPPED = ["ProcessUnhealthy", "QuorumAtRisk", "SubmissionsStuck"];
 // A node's presence ends with its lease.
-const RINGING = { timeoutMs: 60_000, everyMs: 1_000 };
+const RINGING = { timeoutMs: 60_000, pollMs: 1_000 };
 const INTERRUPTED = 130;
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 const hostOf = (url: string): string => new URL(url).host;
 
-async function check(directory: string, signal: AbortSignal): Promise<LiveReport> {
+/** @returns one sentence per fault */
+async function check(directory: string, signal: AbortSignal): Promise<readonly string[]> {
   const servers = await startLocalServers({
     directory: join(directory, "servers"),
     etcdMembers: 1,
@@ -45,56 +46,40 @@ async function check(directory: string, signal: AbortSignal): Promise<LiveReport
     threshold: TRUSTEES - 1,
     signal,
   });
-  const prometheus = await startPrometheus({
-    directory: join(directory, "prometheus"),
-    targets: {
-      "quorate-node": cluster.nodes.map(({ url }) => hostOf(url)),
-      "quorate-submitter": [hostOf(cluster.submitter.url)],
-      etcd: servers.etcd.endpoints.map(hostOf),
-    },
+  const prometheus = await startPrometheus(join(directory, "prometheus"), {
+    "quorate-node": cluster.nodes.map(({ url }) => hostOf(url)),
+    "quorate-submitter": [hostOf(cluster.submitter.url)],
+    etcd: servers.etcd.endpoints.map(hostOf),
   });
   say(`a cluster of ${TRUSTEES} is up, Prometheus scrapes it at ${prometheus.url}`);
-  const pause = (ms: number): Promise<void> => sleep(ms, undefined, { signal });
-  const voted = await castLoad(cluster, { ...LOAD, signal }, pause);
-  say(`voted on ${voted} transactions; now two disagree, and that must ring`);
+  const voteAll = async (txId: string, valueOf: (trustee: number) => number, pauseMs: number) => {
+    const votes = cluster.nodes.map((node, i) =>
+      createNodeClient(node).vote(txId, String(valueOf(i)), { signal }),
+    );
+    await Promise.allSettled(votes);
+    await sleep(pauseMs, undefined, { signal });
+  };
+  for (let n = 0; n < LOAD.transactions; n++) await voteAll(`watched-${n}`, () => n, LOAD.everyMs);
+  say(`voted on ${LOAD.transactions} transactions; now two disagree, and that must ring`);
   // Two against two: neither value can get three votes.
-  await Promise.all(
-    cluster.nodes.map((node, i) =>
-      createNodeClient(node)
-        .vote("disputed", String(i % 2), { signal })
-        .catch(() => {}),
-    ),
-  );
-  await pause(SETTLE_MS);
-  const report = await checkLive(prometheus, cluster);
+  await voteAll("disputed", (trustee) => trustee % 2, SETTLE_MS);
+  const faults = await checkLive(prometheus, cluster);
+  const awaitAlert = (name: string, states: readonly string[]): Promise<unknown> =>
+    waitUntil(
+      async () =>
+        (await prometheus.rules()).some((r) => r.name === name && states.includes(r.state)),
+      { ...RINGING, what: `${name} to notice`, signal },
+    ).catch((error: unknown) => faults.push(String(error)));
+  await awaitAlert("TransactionAborted", ["firing"]);
   say("now a node and the only submitter are stopped, and that must ring, too");
   await cluster.nodes.at(-1)?.stop({ signal });
   await cluster.submitter.stop({ signal });
-  const silent = await awaitActive(prometheus, RING_WHEN_STOPPED, RINGING, pause);
+  for (const name of RING_WHEN_STOPPED) await awaitAlert(name, ["pending", "firing"]);
+  signal.throwIfAborted();
   await prometheus.stop();
   await cluster.stop();
   await servers.stop();
-  const faults = [
-    ...report.faults,
-    ...silent.map((name) => `a node and the submitter were stopped and ${name} did not notice`),
-  ];
-  if (!report.firing.includes("TransactionAborted"))
-    faults.push("a transaction was aborted and TransactionAborted did not fire");
-  return { ...report, ok: faults.length === 0, faults };
-}
-
-function render(report: LiveReport): string {
-  const lines = [
-    `${report.panelQueries} panel queries, ${report.emptyAllowed.length} of them empty where they may be`,
-    `${report.alertRules} alert rules, firing now: ${report.firing.join(", ") || "none"}; pending: ${report.pending.join(", ") || "none"}`,
-    `${report.metrics} metrics in the catalogue`,
-    ...report.tools.map(
-      ({ command, ok }) => `${ok === null ? "not here" : ok ? "ok" : "FAIL"}  ${command}`,
-    ),
-    ...report.faults.map((fault) => `FAULT  ${fault}`),
-    report.ok ? "all is well" : `${report.faults.length} faults`,
-  ];
-  return lines.join("\n");
+  return faults;
 }
 
 async function main(): Promise<number> {
@@ -110,11 +95,11 @@ async function main(): Promise<number> {
     process.once(name, () => stopped.abort(new Error(name)));
   const directory = await mkdtemp(join(tmpdir(), "quorate-observability-"));
   try {
-    const report = await check(directory, stopped.signal);
-    process.stdout.write(
-      `${values.json === true ? JSON.stringify(report, null, 2) : render(report)}\n`,
-    );
-    return report.ok ? 0 : 1;
+    const faults = await check(directory, stopped.signal);
+    const ok = faults.length === 0;
+    const text = ok ? "all is well" : faults.map((fault) => `FAULT  ${fault}`).join("\n");
+    process.stdout.write(`${values.json === true ? JSON.stringify({ ok, faults }) : text}\n`);
+    return ok ? 0 : 1;
   } catch (error) {
     say(`The check failed: ${error instanceof Error ? error.message : String(error)}`);
     return stopped.signal.aborted ? INTERRUPTED : 1;

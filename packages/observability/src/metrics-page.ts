@@ -2,8 +2,7 @@ import { catalogue, type MetricEntry, processMetricNames } from "./catalogue.ts"
 
 /** The text of docs/METRICS.md. */
 export async function metricsPage(): Promise<string> {
-  const entries = catalogue();
-  const subjects = [...new Set(entries.map(({ subject }) => subject))];
+  const subjects = Map.groupBy(catalogue(), ({ subject }) => subject);
   const process = (await processMetricNames()).toSorted();
   return [
     "# Metrics",
@@ -18,12 +17,7 @@ export async function metricsPage(): Promise<string> {
     "`transactions_aborted_byzantine_total`, `blockchain_submissions_total`, `submission_latency_seconds`, `active_votes`, `peer_reputation`,",
     "`etcd_operation_duration_seconds`, `gossipsub_messages_total`, `banned_peers_total` (a gauge in spite of its name, as printed there).",
     "",
-    ...subjects.flatMap((subject) =>
-      section(
-        subject,
-        entries.filter((e) => e.subject === subject),
-      ),
-    ),
+    ...[...subjects].flatMap(([subject, entries]) => section(subject, entries)),
     "## The process",
     "",
     "From prom-client, under their usual names, in every app:",

@@ -2,39 +2,19 @@ import { existsSync } from "node:fs";
 import { cp, mkdir, writeFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import { freePort, spawnLogged, waitUntil } from "@quorate/devkit";
-import type { AbortOptions } from "@quorate/ports";
 import { stringify } from "yaml";
 import { ROOT } from "./root.ts";
 
-/** One series' answer to an instant query. */
-export interface Sample {
-  readonly metric: Readonly<Record<string, string>>;
-  readonly value: number;
-}
-
+/** An alert rule as Prometheus reports it. */
 export interface RuleState {
   readonly name: string;
   readonly health: string;
-  readonly lastError: string;
+  readonly lastError?: string;
   /** "pending" while its condition holds and has not for long enough. */
   readonly state: string;
 }
 
-/** A Prometheus that scrapes what it was told, with the alert rules of this checkout. */
-export interface PrometheusServer {
-  readonly url: string;
-  /** @throws Error with Prometheus' own words when it can't evaluate the expression */
-  query(expr: string, options?: AbortOptions): Promise<readonly Sample[]>;
-  rules(options?: AbortOptions): Promise<readonly RuleState[]>;
-  metricNames(options?: AbortOptions): Promise<ReadonlySet<string>>;
-  stop(): Promise<void>;
-}
-
-export interface StartPrometheusParameters {
-  readonly directory: string;
-  /** Host and port, by job. */
-  readonly targets: Readonly<Record<string, readonly string[]>>;
-}
+export type PrometheusServer = Awaited<ReturnType<typeof startPrometheus>>;
 
 const START_TIMEOUT_MS = 30_000;
 // Short, so that a check of a minute sees what takes a quarter of an hour in production.
@@ -50,11 +30,15 @@ export function locateTool(name: "prometheus" | "promtool" | "amtool"): string |
   return found === undefined ? null : join(found, name);
 }
 
-/** @throws Error when there is no Prometheus, or it does not start */
-export async function startPrometheus({
-  directory,
-  targets,
-}: StartPrometheusParameters): Promise<PrometheusServer> {
+/**
+ * Starts a Prometheus with the alert rules of this checkout.
+ * @param targets host and port, by job
+ * @throws Error when there is no Prometheus, or it does not start
+ */
+export async function startPrometheus(
+  directory: string,
+  targets: Readonly<Record<string, readonly string[]>>,
+) {
   const command = locateTool("prometheus");
   if (command === null) throw new Error("no prometheus on PATH or in .cache/prometheus");
   await mkdir(directory, { recursive: true });
@@ -84,59 +68,22 @@ export async function startPrometheus({
     timeoutMs: START_TIMEOUT_MS,
     what: "Prometheus",
   });
+  const ask = async <T>(path: string): Promise<T> => {
+    const response = await fetch(`${url}/api/v1/${path}`);
+    const { status, error, data } = (await response.json()) as Answer<T>;
+    if (status !== "success") throw new Error(error ?? `HTTP ${response.status}`);
+    return data;
+  };
   return {
     url,
-    query: async (expr, options = {}) => {
-      const data = await ask<{
-        readonly resultType: string;
-        readonly result:
-          | readonly [number, string]
-          | readonly {
-              readonly metric: Readonly<Record<string, string>>;
-              readonly value: readonly [number, string];
-            }[];
-      }>(`${url}/api/v1/query?${new URLSearchParams({ query: expr }).toString()}`, options);
-      if (data.resultType === "scalar") return [{ metric: {}, value: Number(data.result[1]) }];
-      return (
-        data.result as readonly {
-          readonly metric: Readonly<Record<string, string>>;
-          readonly value: readonly [number, string];
-        }[]
-      ).map(({ metric, value }) => ({ metric, value: Number(value[1]) }));
-    },
-    rules: async (options = {}) => {
-      const { groups } = await ask<{
-        readonly groups: readonly {
-          readonly rules: readonly {
-            readonly name: string;
-            readonly health: string;
-            readonly lastError?: string;
-            readonly state?: string;
-          }[];
-        }[];
-      }>(`${url}/api/v1/rules`, options);
-      return groups.flatMap(({ rules }) =>
-        rules.map(({ name, health, lastError = "", state = "unknown" }) => ({
-          name,
-          health,
-          lastError,
-          state,
-        })),
-      );
-    },
-    metricNames: async (options = {}) =>
-      new Set(await ask<readonly string[]>(`${url}/api/v1/label/__name__/values`, options)),
+    /** How many series answer. @throws Error with Prometheus' own words when it can't evaluate the expression */
+    count: async (expr: string) =>
+      (await ask<{ result: unknown[] }>(`query?query=${encodeURIComponent(expr)}`)).result.length,
+    rules: async () =>
+      (await ask<{ groups: { rules: RuleState[] }[] }>("rules")).groups.flatMap((g) => g.rules),
+    metricNames: () => ask<readonly string[]>("label/__name__/values"),
     stop: () => server.stop(),
   };
 }
 
-async function ask<T>(url: string, { signal }: AbortOptions): Promise<T> {
-  const response = await fetch(url, signal === undefined ? {} : { signal });
-  const answer = (await response.json()) as {
-    readonly status: string;
-    readonly error?: string;
-    readonly data: T;
-  };
-  if (answer.status !== "success") throw new Error(answer.error ?? `HTTP ${response.status}`);
-  return answer.data;
-}
+type Answer<T> = { readonly status: string; readonly error?: string; readonly data: T };
