@@ -47,6 +47,8 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   const raw = new Etcd3({ hosts: [...cluster.endpoints] });
   for (let i = 0; i < BALLAST_KEYS; i++)
     await raw.put(`ballast/${i}`).value("x".repeat(BALLAST_BYTES));
+  // On a slow machine these puts leave free pages behind, and then not even one batch fits.
+  await raw.maintenance.defragment();
   const retention = new MemoryRetentionStore(systemClock());
   const ids: TxId[] = [];
   let refused: unknown = null;
@@ -64,6 +66,7 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
       refused = error;
     }
   }
+  expect(ids.length).toBeGreaterThan(0);
   expect(refused).toBeInstanceOf(StoreError);
   expect(refused).toMatchObject({ code: "NO_SPACE", retryable: true });
   expect(String(refused)).toContain("storage quota is used up (NOSPACE)");
