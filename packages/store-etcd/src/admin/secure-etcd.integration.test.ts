@@ -136,6 +136,19 @@ test("nobody without a user reads anything", async () => {
   raw.close();
 });
 
+// What only the submitter does, or a person with its configuration.
+const SUBMITTERS: readonly string[] = [
+  "initCluster",
+  "campaign",
+  "ask",
+  "withdraw",
+  "purge",
+  "storage",
+  "compact",
+  "defragment",
+  "disarm",
+] satisfies (keyof EtcdTallyStore)[];
+
 /** A node and a submitter as one client: each call is made by the user whose work it is. */
 function bothAt(url: string): EtcdTallyStore {
   const [node, submitter] = [openAs(NODE, url), openAs(SUBMITTER, url)];
@@ -144,11 +157,8 @@ function bothAt(url: string): EtcdTallyStore {
     return (isClaim ? submitter : node).commit(commits, ...rest);
   };
   const stop = async (): Promise<void> => void (await Promise.all([node.stop(), submitter.stop()]));
-  const { initCluster, campaign, ask, withdraw, purge } = submitter;
-  const { storage, compact, defragment, disarm } = submitter;
-  // What only the submitter does, or a person with its configuration.
-  const own = { initCluster, campaign, ask, withdraw, purge, storage, compact, defragment, disarm };
-  return { ...node, ...own, commit, stop };
+  const own = Object.entries(submitter).filter(([name]) => SUBMITTERS.includes(name));
+  return { ...node, ...Object.fromEntries(own), commit, stop };
 }
 
 describe("as their users a node and a submitter do all their work", () => {
