@@ -1,7 +1,22 @@
-import { onlySet, type VerifiedVote, verifyEvidence, voteToJson } from "@quorate/core";
+import {
+  onlySet,
+  parseNodeId,
+  unwrap,
+  type VerifiedVote,
+  verifyEvidence,
+  voteToJson,
+} from "@quorate/core";
 import { nodeAt, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { five, outcomesOf, QUARANTINE, Scenario } from "./scenario.ts";
+
+it("violations forged under strangers' names do not enter the record", () => {
+  const s = five().agree(0, 1, 2, 3);
+  s.claim();
+  const stranger = unwrap(parseNodeId("stranger"));
+  s.forge({ violations: new Map([[stranger, new Set(["MINORITY_VOTE"] as const)]]) });
+  expect(s.agree(4).snapshot().record?.offenders).toEqual([]);
+});
 
 describe("[rule 1] the same trustee's votes", () => {
   it("the same vote twice counts once, in one input and in two", () => {

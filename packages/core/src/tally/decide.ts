@@ -354,6 +354,8 @@ function nextRecord(
   const offenders = [...draft.guilty]
     .filter(([, types]) => types.has("DOUBLE_VOTING") || types.has("MINORITY_VOTE"))
     .map(([node]) => node)
+    // Stored violations may be forged under any name, and readers bound this list.
+    .filter((node) => set.byNodeId.has(node))
     .sort();
   const reached = verdict.value !== null;
   const expected = set.trustees.filter(
