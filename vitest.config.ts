@@ -9,7 +9,13 @@ const ssr = { resolve: { conditions, externalConditions: conditions } };
 /** What comes about soon does so later on a busy machine. */
 const POLL = { expect: { poll: { timeout: 20_000 } } };
 /** Real servers, real processes: they wait much, and two cores carry two files at a time. */
-const REAL = { ...POLL, maxWorkers: 2, testTimeout: 120_000, hookTimeout: 120_000 };
+const REAL = {
+  ...POLL,
+  maxWorkers: 2,
+  sequence: { groupOrder: 1 },
+  testTimeout: 240_000,
+  hookTimeout: 240_000,
+};
 const INTEGRATION = "**/*.integration.test.ts";
 /** Whole worlds that run for minutes. */
 const WORLDS = ["test/{fuzz,integration,outages,simulation,tla,trace}/**/*.test.ts"];
@@ -63,7 +69,7 @@ export default defineConfig({
       {
         resolve,
         ssr,
-        test: { name: "alone", include: ALONE, maxWorkers: 1 },
+        test: { name: "alone", include: ALONE, maxWorkers: 1, sequence: { groupOrder: 2 } },
       },
     ],
   },
