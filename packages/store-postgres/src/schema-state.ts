@@ -4,7 +4,7 @@ import { booleanOf, numberOf, textOf } from "./row.ts";
 import { type Queries, withSession } from "./session.ts";
 
 /** The version of `sql/schema.sql`. A release works with this one only. */
-export const SCHEMA_VERSION = 1;
+export const SCHEMA_VERSION = 2;
 
 export type SchemaState =
   | { readonly kind: "current" }
