@@ -28,6 +28,17 @@ groups:
           summary: "Values do not reach the chain: {{ $labels.cause }}"
           description: "Decided values wait. None is lost."
           runbook_url: deploy/runbooks/SubmissionsStuck.md
+      # A new process may count before its first scrape, which `increase` does not see.
+      - alert: SubmitterKeyUsedElsewhere
+        expr: |
+          sum(increase(submitter_foreign_nonces_total[10m])) > 0
+          or sum(submitter_foreign_nonces_total unless submitter_foreign_nonces_total offset 10m) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The chain knows transactions of the submitter that its database does not"
+          description: "Another program uses the key, or the database lost writes."
+          runbook_url: deploy/runbooks/SubmitterKeyUsedElsewhere.md
       - alert: SubmitterLowBalance
         expr: min(submitter_balance_ether) < 0.1
         for: 5m

@@ -172,3 +172,19 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="SubmissionsStuck", cause="no money", alertstate="firing"})
         eval_time: 6m
         exp_samples: []
+  - name: 'foreign nonces at the start and later, and none in between'
+    interval: 15s
+    input_series:
+      - { series: 'submitter_foreign_nonces_total', values: '3x100 4x20' }
+    promql_expr_test:
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterKeyUsedElsewhere", alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="SubmitterKeyUsedElsewhere", severity="critical"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterKeyUsedElsewhere", alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []
+      - expr: min by (alertname, severity) (ALERTS{alertname="SubmitterKeyUsedElsewhere", alertstate="firing"})
+        eval_time: 28m
+        exp_samples:
+          - { labels: '{alertname="SubmitterKeyUsedElsewhere", severity="critical"}', value: 1 }

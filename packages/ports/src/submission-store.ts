@@ -151,6 +151,8 @@ export interface TakeRequest {
   readonly batch: Bytes32;
   readonly windowMax: number;
   readonly gasLimit: bigint;
+  /** The only nonce that may be taken. Default: whichever is next. */
+  readonly nonce?: bigint;
 }
 
 /** A nonce taken under the window's rules, or why not. */
@@ -159,6 +161,8 @@ export type TakeRefusal =
   /** No result of this batch waits for a nonce. */
   | { readonly kind: "nothing-certified" }
   | { readonly kind: "frozen" }
+  /** The next nonce is not the one that the request names. */
+  | { readonly kind: "nonce-moved" }
   | { readonly kind: "fenced" };
 
 export type FencedOutcome = "done" | "fenced";
@@ -225,7 +229,7 @@ export interface SubmissionStore {
    * claim what of the batch is CERTIFIED, take the next nonce, call `sign`, store slot
    * and attempt, mark the results ASSIGNED, commit.
    * @param sign signs the whole batch locally, without network; called at most once, with the nonce.
-   * @returns the slot as read back after the commit; "window-full", "nothing-certified" or "fenced" when nothing was changed.
+   * @returns the slot as read back after the commit; a refusal when nothing was changed.
    */
   assign(
     lease: SenderLease,

@@ -72,6 +72,7 @@ test("nonces that another program uses are skipped and reported, and cost no val
   await world.queue("a");
   await refresh(lease);
   expect([(await state())?.nextNonce, isReported()]).toEqual([100n, true]);
+  expect(world.metrics.value("submitter_foreign_nonces_total")).toBeGreaterThanOrEqual(99);
   await world.queue("b", "c");
   await world.heads(12);
   expect(await world.states("a", "b", "c")).toEqual(["FINALIZED", "FINALIZED", "FINALIZED"]);
@@ -101,6 +102,40 @@ test("a nonce that a lie has put out of reach is not taken, so an operator can l
   await lead();
   await world.heads(5);
   expect(await world.states("a")).toEqual(["FINALIZED"]);
+});
+
+test.for(["before", "while"])(
+  "a count that is false for a moment, %s a nonce is taken, strands no result",
+  async (when) => {
+    world.chain.mine(5);
+    const lease = await lead();
+    const { chain } = world;
+    const [count, fees] = [chain.transactionCount.bind(chain), chain.suggestFees.bind(chain)];
+    chain.transactionCount = async (address, at, options) =>
+      at === "latest" ? 900n : count(address, at, options);
+    if (when === "before") await refresh(lease);
+    else chain.suggestFees = (options) => refresh(lease).then(() => fees(options));
+    await world.queue("a");
+    await world.heads(1);
+    Object.assign(chain, { transactionCount: count, suggestFees: fees });
+    await world.submissions.freeze(world.sender, "an endpoint lied");
+    expect(await world.submissions.lowerNonce(world.sender, 0n, "ada")).toBe(0n);
+  },
+);
+
+test("a result that a reorg takes back after a restore is sent again", async () => {
+  world.chain.mine(5);
+  await lead();
+  await world.queue("a");
+  // The old leader ends.
+  await world.lead();
+  world.chain.mine();
+  world.submissions = world.newStore();
+  await lead();
+  await world.queue("a");
+  world.chain.reorg(1);
+  await world.heads(200);
+  expect([await world.states("a"), world.chain.duplicates()]).toEqual([["FINALIZED"], []]);
 });
 
 test("a freeze is reported, and holds results back until an operator ends it", async () => {

@@ -62,8 +62,9 @@ async function readNextNonce(
   return nextNonce;
 }
 
-function reportBehind(used: bigint, nextNonce: bigint, { logger }: AccountDependencies): void {
-  logger.error(
+function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies): void {
+  deps.metrics.foreignNonces.inc({}, Number(used - nextNonce));
+  deps.logger.error(
     "the chain knows nonces that the database does not; they are skipped. Unless the database was restored, another program uses the key: replace it",
     { chain: used.toString(), database: nextNonce.toString() },
   );

@@ -4,6 +4,7 @@ import {
   type Chain,
   ChainError,
   type ChainSigner,
+  type Clock,
   type Delivery,
   type Logger,
   type SenderLease,
@@ -17,6 +18,7 @@ import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
 import { FencedError, throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
+import type { Finality } from "./finality.ts";
 import { newestRecords } from "../contract/recent-records.ts";
 import type { SlotSigning } from "./slot-signing.ts";
 import type { StageClock } from "./stage-clock.ts";
@@ -48,6 +50,8 @@ export interface BatchSenderDependencies {
   readonly broadcaster: Broadcaster;
   readonly batchSize: BatchSize;
   readonly stages: StageClock;
+  readonly finality: Finality;
+  readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: SubmitterMetrics;
   /** The contract holds these already. */
@@ -55,6 +59,9 @@ export interface BatchSenderDependencies {
   /** Results are to be signed anew. */
   readonly onUncertified: () => void;
 }
+
+/** A reorg may take a record back: the contract is asked again after so long, in ms. */
+const RECORDED_MS = 60_000;
 
 type Options = { readonly signal: AbortSignal };
 
@@ -72,6 +79,7 @@ export class BatchSender {
   readonly #lease: SenderLease;
   /** Batches of which the contract held everything when they were to be sent. */
   #recorded: ReadonlySet<Bytes32> = new Set();
+  #recordedUntilMs = 0;
 
   constructor(
     lease: SenderLease,
@@ -123,7 +131,8 @@ export class BatchSender {
     );
     const newWei = gasLimit * fees.maxFeePerGasWei;
     await checkFunds(chain, signer.address, { newWei, inFlightWei }, options);
-    const request = { batch, windowMax, gasLimit };
+    // The floor may rise meanwhile: only this nonce is known to be within reach.
+    const request = { batch, windowMax, gasLimit, nonce: state.nextNonce };
     const sign = (nonce: bigint) => signing.batch(nonce, delivery, gasLimit, fees);
     const outcome =
       signer.kind === "remote"
@@ -138,13 +147,17 @@ export class BatchSender {
    * A slot up there would never be mined, and `lower-nonce` passes no slot. The repricer reports it.
    */
   async #isOutOfReach(nonce: bigint, options: Options): Promise<boolean> {
-    const { submissions, chain, signer } = this.#deps;
+    const { submissions, chain, signer, finality } = this.#deps;
     const { pooledNoncesMax } = LIMITS;
     if (nonce <= pooledNoncesMax) return false;
     const hasJumped = (await submissions.gaps(this.#lease, nonce - 1n, 1, options)).length > 0;
     if (!hasJumped) return false;
-    const agreed = { ...options, agreed: true };
-    const used = await chain.transactionCount(signer.address, "latest", agreed);
+    // Not the newest count: a lie about that one raised the nonce.
+    const final = await finality.refresh(options);
+    const used =
+      final === null
+        ? await chain.transactionCount(signer.address, "latest", { ...options, agreed: true })
+        : await finality.usedNonces(final, options);
     const gaps = await submissions.gaps(this.#lease, used, pooledNoncesMax + 1, options);
     return gaps.length > pooledNoncesMax;
   }
@@ -160,7 +173,11 @@ export class BatchSender {
 
   /** The batch that waits longest, of those that the contract takes and does not hold. */
   async #nextSendable(options: Options): Promise<Sendable | null> {
-    const { submissions, batchSize, charters } = this.#deps;
+    const { submissions, batchSize, charters, clock } = this.#deps;
+    if (clock.monotonicMs() >= this.#recordedUntilMs) {
+      this.#recorded = new Set();
+      this.#recordedUntilMs = clock.monotonicMs() + RECORDED_MS;
+    }
     for (;;) {
       const limit = this.#recorded.size + 1;
       const certified = await submissions.peekCertified(this.#lease, limit, options);

@@ -163,6 +163,10 @@ export function submitterMetrics(factory: MetricsFactory) {
         "unknown",
       ].map((outcome) => ({ outcome })),
     }),
+    foreignNonces: factory.counter({
+      name: "submitter_foreign_nonces_total",
+      help: "Nonces that the chain knew and the database did not.",
+    }),
     leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
     frozen: factory.gauge({
       name: "submitter_frozen",

@@ -106,13 +106,14 @@ export function nonceCalls(db: Calls) {
 async function take(
   db: Calls,
   lease: SenderLease,
-  { batch, windowMax, gasLimit }: TakeRequest,
+  { batch, windowMax, gasLimit, nonce: wanted }: TakeRequest,
   options: AbortOptions | undefined,
   sign: ((nonce: bigint) => Promise<Omit<NewAttempt, "kind">>) | null,
 ): Promise<Slot | TakeRefusal> {
   const certificate = bytesOfHex(batch);
   const done = await db.underLease(lease, options, async (tx, { frozen, nextNonce: nonce }) => {
     if (frozen) return { kind: "frozen" } as const;
+    if ((wanted ?? nonce) !== nonce) return { kind: "nonce-moved" } as const;
     const [window = {}] = await tx.query("counting unmined slots", COUNT_UNMINED, accountOf(lease));
     if (numberOf(window, "unmined") >= windowMax) return { kind: "window-full" } as const;
     const claimed = await tx.query("claiming a batch", CLAIM, [lease.chainId, certificate]);

@@ -197,7 +197,11 @@ export function submissionSteps(on: SubmissionStore) {
     assign: (
       lease: SenderLease,
       items: readonly ResultItem[],
-      overrides: { readonly windowMax?: number; readonly sign?: Sign } = {},
+      overrides: {
+        readonly windowMax?: number;
+        readonly sign?: Sign;
+        readonly nonce?: bigint;
+      } = {},
     ) => on.assign(lease, { ...request(items), sign, ...overrides }),
     reserve: (lease: SenderLease, items: readonly ResultItem[], { windowMax = WINDOW_MAX } = {}) =>
       on.reserve(lease, { ...request(items), windowMax }),

@@ -296,6 +296,14 @@ export function submissionStoreContract(
         });
       });
 
+      test("a request that names a nonce takes no other", async () => {
+        const lease = await steps.lead(0n);
+        const items = await steps.certify(lease, "tx-a");
+        await store.raiseFloor(lease, 9n);
+        expect(await steps.assign(lease, items, { nonce: 0n })).toEqual({ kind: "nonce-moved" });
+        expect(await steps.assign(lease, items, { nonce: 9n })).toMatchObject({ kind: "assigned" });
+      });
+
       test("a full window takes nothing until a nonce is mined", async () => {
         const lease = await steps.lead(0n);
         const first = await steps.assigned(lease, "tx-a");

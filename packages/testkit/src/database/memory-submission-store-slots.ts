@@ -142,6 +142,7 @@ function claimed(
   const sender = tables.held(lease);
   if (sender === null) return { kind: "fenced" };
   if (sender.frozen !== null) return { kind: "frozen" };
+  if ((request.nonce ?? sender.nextNonce) !== sender.nextNonce) return { kind: "nonce-moved" };
   const unmined = liveSlotsOf(tables, lease).filter(({ state }) => state !== "INCLUDED");
   if (unmined.length >= request.windowMax) return { kind: "window-full" };
   const rows = [...tables.submissions.values()].filter(
