@@ -2,6 +2,7 @@ import { spawn } from "node:child_process";
 import { closeSync, createReadStream, mkdirSync, openSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { text } from "node:stream/consumers";
 import { trackChild, untrackChild } from "./child-registry.ts";
 import { DevkitError } from "./errors.ts";
 import { type Cancellable, waitUntil } from "./wait-until.ts";
@@ -130,5 +131,3 @@ async function readTail(logFile: string, ownStart: number): Promise<string> {
   const tail = await text(createReadStream(logFile, { start }));
   return tail.trimEnd().split("\n").slice(-TAIL_LINES).join("\n");
 }
-
-import { text } from "node:stream/consumers";

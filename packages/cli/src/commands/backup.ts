@@ -163,7 +163,7 @@ const restore = command({
     "  --etcd-members e1=http://10.0.0.1:2380,e2=http://10.0.0.2:2380,e3=http://10.0.0.3:2380",
   ],
   notes: `Stop all nodes and submitters first. The backup is checked before anything is changed. What is on
-the chain and not in the backup is found again when the submitter starts: until then nothing is sent.
+the chain and not in the backup is found again when the submitter starts.
 docs/OPERATIONS.md#restore has the steps. PostgreSQL needs pg_restore and psql, on PATH or in
 QUORATE_PG_BIN. A forged dump runs as SQL: restore only files that you kept safe.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.`,

@@ -70,8 +70,7 @@ export function checkRetention(
   for (const option of whole)
     if (!Number.isSafeInteger(options[option]) || options[option] < 1)
       return problem(option, "must be a whole number of ms above 0");
-  if (votesMs < earlyAfterMs)
-    return problem("votesMs", `must be at least earlyAfterMs (${earlyAfterMs})`);
+  if (votesMs < earlyAfterMs) return problem("votesMs", `must be at least ${earlyAfterMs} ms`);
   if (recordsMs < votesMs) return problem("recordsMs", `must be at least votesMs (${votesMs})`);
   if (!(highMark > 0 && highMark < 1)) return problem("highMark", "must lie between 0 and 1");
   if (!(lowMark > 0 && lowMark < highMark))

@@ -148,7 +148,7 @@ const lowerNonce = command({
     'quorate submissions lower-nonce --reason "rpc.example.org named nonce 9007199254740990"',
   ],
   notes: `Refused unless the sender is frozen and chain endpoints agree on the nonces that were used.
-The leader ends, and the next one compares the database with the chain.`,
+The leader ends, and the next one begins at the chain's next nonce.`,
   run: async ({ submitter, ...request }, out) => {
     const client = submitterClientFrom(submitter);
     const sender = await client.lowerNonce(request).catch(refusedAs("the next nonce stays"));
