@@ -91,9 +91,7 @@ const PLANTED: readonly [string, Sabotage, number, string][] = [
 ];
 
 describe("fuzzing", () => {
-  test("mutated frames throw nothing, frame nobody, get nothing forged recorded, and fill no memory", {
-    timeout: 120_000,
-  }, async () => {
+  test("mutated frames throw nothing, frame nobody, get nothing forged recorded, and fill no memory", async () => {
     const report = await fuzz({ frames: 5_000, seed: 20_261_121 });
     expect(report.failure).toBeNull();
     expect(report.honestBanned).toBe(0);
@@ -106,14 +104,12 @@ describe("fuzzing", () => {
     expect(report.corpus).toBeGreaterThan(20);
   });
 
-  test.each(PLANTED)("finds it when %s", { timeout: 120_000 }, async (_, sabotage, frames, law) => {
+  test.each(PLANTED)("finds it when %s", async (_, sabotage, frames, law) => {
     const { failure } = await fuzz({ frames, seed: 4, sabotage });
     expect(failure?.law).toBe(law);
   });
 
-  test("an input that fails can be run again alone, and passes where nothing is planted", {
-    timeout: 60_000,
-  }, async () => {
+  test("an input that fails can be run again alone, and passes where nothing is planted", async () => {
     const sabotage: Sabotage = { ed25519: () => ({ verify: () => true }) };
     const { failure } = await fuzz({ frames: 500, seed: 4, sabotage });
     expect(failure?.alone).toBe(true);

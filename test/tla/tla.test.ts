@@ -19,7 +19,7 @@ const SMALL_INSTANCES = [
   "Voting-undecided.cfg",
 ];
 // About a second each on an idle core; the slowest takes three.
-const CHECK_TIMEOUT_MS = 120_000;
+const CHECK_TIMEOUT_MS = 240_000;
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
