@@ -89,9 +89,10 @@ test("a provider that refuses, and then a PostgreSQL that is away, are each told
   const from = await sizeOf(cluster.submitter);
   await servers.postgres.stop();
   await untilReasons(/^postgres: PostgreSQL at .*ECONNREFUSED[^;]*$/);
-  expect(await saidBy("status", ...asked)).toMatch(
-    /^submitter +not ready: postgres: PostgreSQL at/m,
-  );
+  // A node repeats the submitter's last answer for a second.
+  await expect
+    .poll(() => saidBy("status", ...asked))
+    .toMatch(/^submitter +not ready: postgres: PostgreSQL at/m);
   const headers = { authorization: `Bearer ${cluster.submitter.token}` };
   const status = await fetch(`${cluster.submitter.url}/v1/status`, { headers });
   expect(await status.json()).toMatchObject({ counts: null });

@@ -33,6 +33,13 @@ test("nine tasks that fail for one server are one problem, under its name, and o
   expect([problems.text, logger.records.at(-1)?.message]).toEqual([null, "a problem is over"]);
 });
 
+test("an outage is logged once, though its errors change their words", () => {
+  for (const words of ["connection reset", "timed out", refused])
+    problems.noteTask("sending", postgres(words));
+  expect(logger.records).toHaveLength(1);
+  expect(problems.text).toBe(refused);
+});
+
 test("what a person must change is told beside an outage of the same server", () => {
   const pruned = new ChainError("STATE_PRUNED", "no archive", { retryable: false });
   const away = new ChainError("RPC_UNREACHABLE", "rpc.example: HTTP 401", { retryable: true });

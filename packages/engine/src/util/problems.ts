@@ -55,8 +55,8 @@ export class Problems {
   /** All of them, in the order in which they were found. */
   get all(): readonly Problem[] {
     const told = new Set<string>();
-    return [...this.#found.values()].filter(({ name, text, isOutage }) => {
-      const key = isOutage ? name : `${name}: ${text}`;
+    return [...this.#found.values()].filter((found) => {
+      const key = keyOf(found);
       const isNew = !told.has(key);
       told.add(key);
       return isNew;
@@ -73,19 +73,18 @@ export class Problems {
     const before = this.#found.get(kind);
     if (found === null) this.#found.delete(kind);
     else this.#found.set(kind, found);
-    if (found !== null && this.all.includes(found))
-      this.#log("warn", "not all work can be done", { problem: found.name, reason: found.text });
-    const { name } = before ?? {};
-    if (name !== undefined && !this.all.some((other) => other.name === name))
-      this.#log("info", "a problem is over", { problem: name });
-  }
-
-  #log(level: "warn" | "info", message: string, fields: Readonly<Record<string, string>>): void {
     const { clock, logger } = this.#deps;
-    const text = [message, ...Object.values(fields)].join(" ");
-    if (this.#pace.isDue(text, clock.monotonicMs())) logger[level](message, fields);
+    const isDue = (key: string): boolean => this.#pace.isDue(key, clock.monotonicMs());
+    if (found !== null && this.all.includes(found) && isDue(keyOf(found)))
+      logger.warn("not all work can be done", { problem: found.name, reason: found.text });
+    const { name } = before ?? {};
+    const isOver = name !== undefined && !this.all.some((other) => other.name === name);
+    if (isOver && isDue(`over: ${name}`)) logger.info("a problem is over", { problem: name });
   }
 }
+
+/** One outage fails in many words: refused, reset, timed out. */
+const keyOf = ({ name, text, isOutage }: Found): string => (isOutage ? name : `${name}: ${text}`);
 
 function withAdvice(need: Need, text: string): string {
   return need === "chain endpoint" ? `${text}: ask the provider, or add another endpoint` : text;

@@ -55,7 +55,7 @@ export async function watchRevisions(
     if (end === "stopped" || signal.aborted) return;
     if (end instanceof StoreError && end.code === "CORRUPT") throw end;
     if (!host.moved.aborted) host.failed(end);
-    if (pace.isDue(end.message, clock.monotonicMs()))
+    if (pace.isDue(end instanceof StoreError ? end.code : end.message, clock.monotonicMs()))
       logger.warn("etcd watch was interrupted and resumes", {
         target,
         after: progress.last,

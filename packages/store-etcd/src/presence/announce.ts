@@ -35,8 +35,8 @@ export async function announcePresence(
     } catch (error) {
       if (signal.aborted) return;
       // Whatever it is: a person may mend it while this process runs, and nobody would know of it otherwise.
-      const { message } = storeErrorOf(error, "presence");
-      if (pace.isDue(message, clock.monotonicMs()))
+      const { code, message } = storeErrorOf(error, "presence");
+      if (pace.isDue(code, clock.monotonicMs()))
         logger.warn("presence could not be announced, trying again", { error: message });
       // An abort ends the sleep early, and then the loop.
       await clock.sleep(retryMs, { signal }).catch(() => {});

@@ -49,7 +49,7 @@ export async function campaign<T>(
     } catch (error) {
       signal.throwIfAborted();
       if (!(error instanceof StoreError) || !error.retryable) throw error;
-      if (pace.isDue(error.message, clock.monotonicMs()))
+      if (pace.isDue(error.code, clock.monotonicMs()))
         logger.warn("nobody can be elected, standing again", { name, error: error.message });
       await clock.sleep(waitMs, { signal });
       continue;
