@@ -45,7 +45,10 @@ export default defineConfig({
           name: "unit",
           include: ["packages/*/{src,page}/**/*.test.ts", "test/**/*.test.ts"],
           exclude: [INTEGRATION, ...WORLDS, ...NEVER],
-          testTimeout: 30_000,
+          // The slowest property takes 20 s of a slow core.
+          testTimeout: 90_000,
+          // The default leaves one core idle, which is half of a small machine.
+          maxWorkers: "100%",
           ...POLL,
           // Modules are loaded once a worker, not once a file: a third of the CPU time.
           isolate: false,
