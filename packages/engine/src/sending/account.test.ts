@@ -79,6 +79,31 @@ test("nonces that another program uses are skipped and reported, and cost no val
   expect(world.chain.duplicates()).toEqual([]);
 });
 
+test("a nonce that a stranger takes from under a slot is counted", async () => {
+  await lead();
+  await world.queue("a");
+  world.chain.takeNonce(world.sender.address);
+  await world.heads(20);
+  expect(world.metrics.value("submitter_foreign_nonces_total")).toBe(1);
+});
+
+test("a database far behind the chain sends at once, also where finality is far", async () => {
+  world = new SenderWorld({ finality: { kind: "confirmations", blocks: 64 } });
+  for (let i = 0; i < 100; i++) world.chain.takeNonce(world.sender.address);
+  world.chain.mine(200);
+  await lead();
+  await world.queue("a");
+  expect(await world.states("a")).toEqual(["ASSIGNED"]);
+});
+
+test("a frozen sender skips no nonce", async () => {
+  const lease = await lead();
+  await world.submissions.freeze(world.sender, "endpoints lie");
+  world.chain.takeNonce(world.sender.address);
+  await refresh(lease);
+  expect((await state())?.nextNonce).toBe(0n);
+});
+
 test("no nonce is skipped by one endpoint's word, or by a deposed leader", async () => {
   const lease = await world.lead();
   world.chain.takeNonce(world.sender.address);

@@ -1,4 +1,11 @@
-import type { Chain, Logger, Sender, SenderLease, SubmissionStore } from "@quorate/ports";
+import type {
+  Chain,
+  Logger,
+  Sender,
+  SenderLease,
+  SenderState,
+  SubmissionStore,
+} from "@quorate/ports";
 import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Problems } from "../util/problems.ts";
@@ -26,8 +33,8 @@ export async function leadAccount(
   options: Options,
 ): Promise<SenderLease> {
   const floor = await deps.chain.nonceFloor(sender.address, options);
-  const nextNonce = await readNextNonce(sender, deps, options);
-  if (nextNonce !== null && floor > nextNonce) reportBehind(floor, nextNonce, deps);
+  const state = await readState(sender, deps, options);
+  if (state !== null && floor > state.nextNonce) reportBehind(floor, state.nextNonce, deps);
   return deps.submissions.becomeLeader(sender, floor, options);
 }
 
@@ -38,28 +45,29 @@ export async function refreshAccount(
   options: Options,
 ): Promise<void> {
   const { chain, submissions } = deps;
-  const before = await readNextNonce(lease, deps, options);
-  if (before === null) return;
-  if ((await chain.transactionCount(lease.address, "latest", options)) <= before) return;
+  const before = await readState(lease, deps, options);
+  // Skipped nonces are filled if the endpoints lied, which costs gas. A freeze ends that.
+  if (before === null || before.frozen !== null) return;
+  if ((await chain.transactionCount(lease.address, "latest", options)) <= before.nextNonce) return;
   const used = await chain.transactionCount(lease.address, "latest", { ...options, agreed: true });
   // Nonces may have been taken since the first read.
-  const nextNonce = await readNextNonce(lease, deps, options);
-  if (nextNonce === null || used <= nextNonce) return;
-  reportBehind(used, nextNonce, deps);
+  const state = await readState(lease, deps, options);
+  if (state === null || used <= state.nextNonce) return;
+  reportBehind(used, state.nextNonce, deps);
   throwIfFenced(await submissions.raiseFloor(lease, used, options));
 }
 
 /** Also reports a freeze. Null before the account's first leader. */
-async function readNextNonce(
+async function readState(
   sender: Sender,
   { submissions, metrics, problems }: AccountDependencies,
   options: Options,
-): Promise<bigint | null> {
-  const { frozen = null, nextNonce = null } =
-    (await submissions.senderState(sender, options)) ?? {};
+): Promise<SenderState | null> {
+  const state = await submissions.senderState(sender, options);
+  const frozen = state?.frozen ?? null;
   metrics.frozen.set({}, frozen === null ? 0 : 1);
   problems.set("frozen", frozen && `the sender is frozen: ${frozen.reason}`);
-  return nextNonce;
+  return state;
 }
 
 function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies): void {

@@ -19,7 +19,7 @@ import { deliveryOf } from "../certificates/deliveries.ts";
 import { FencedError, throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
 import type { Finality } from "./finality.ts";
-import { newestRecords } from "../contract/recent-records.ts";
+import { newestRecords, recentBlock } from "../contract/recent-records.ts";
 import type { SlotSigning } from "./slot-signing.ts";
 import type { StageClock } from "./stage-clock.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
@@ -35,6 +35,7 @@ export interface BatchSenderDependencies {
   readonly chain: Pick<
     Chain,
     | "domain"
+    | "finalizedHead"
     | "transactionCount"
     | "recordsOf"
     | "simulateDelivery"
@@ -154,10 +155,8 @@ export class BatchSender {
     if (!hasJumped) return false;
     // Not the newest count: a lie about that one raised the nonce.
     const final = await finality.refresh(options);
-    const used =
-      final === null
-        ? await chain.transactionCount(signer.address, "latest", { ...options, agreed: true })
-        : await finality.usedNonces(final, options);
+    const at = final === null ? "latest" : (await recentBlock(chain, final, options)).number;
+    const used = await chain.transactionCount(signer.address, at, { ...options, agreed: true });
     const gaps = await submissions.gaps(this.#lease, used, pooledNoncesMax + 1, options);
     return gaps.length > pooledNoncesMax;
   }

@@ -134,7 +134,7 @@ export class Repricer {
     // No pool ever held so many: an endpoint has lied about the account's nonces, and to fill them would only cost money.
     if (gaps.length > pooledNoncesMax)
       throw new Error(
-        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; none is filled. See that the chain endpoints agree, freeze the sender, and run: quorate submissions lower-nonce --reason TEXT`,
+        `more than ${pooledNoncesMax} nonces from ${gaps[0]} on were never used, so nothing above them can be mined; none is filled. See that the chain endpoints agree, freeze the sender, and run: quorate submissions lower-nonce --reason TEXT. If the nonce stays high, a transaction is signed up there: change the submitter's key`,
       );
     const nowMs = clock.monotonicMs();
     for (const nonce of this.#gapSinceMs.keys())

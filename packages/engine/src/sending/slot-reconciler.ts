@@ -158,6 +158,7 @@ export class SlotReconciler {
     const judged = await this.#judgeByContract(items, final, options);
     if (judged === null) return;
     await this.#end(slot, "FINALIZED_FOREIGN", final.number, [...judged.values()], options);
+    this.#deps.metrics.foreignNonces.inc({});
     logger.error("another transaction used the submitter's nonce", {
       nonce: nonce.toString(),
       items: items.length,

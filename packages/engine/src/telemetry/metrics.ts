@@ -165,7 +165,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     }),
     foreignNonces: factory.counter({
       name: "submitter_foreign_nonces_total",
-      help: "Nonces that the chain knew and the database did not.",
+      help: "Nonces of the account that transactions unknown to the database used.",
     }),
     leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
     frozen: factory.gauge({
