@@ -52,6 +52,7 @@ class Outage {
   /** A method of the chain's client, or `sign`. */
   failing: string | null = null;
   decided = 0;
+  readonly fatal: unknown[] = [];
 
   constructor(world: World) {
     const { clock } = world;
@@ -111,16 +112,15 @@ class Outage {
         clock,
         logger: memoryLogger(),
         metrics: memoryMetrics(),
-        onFatal: (error) => {
-          throw error;
-        },
+        onFatal: (error) => void this.fatal.push(error),
       },
     );
   }
 
   async stop(): Promise<void> {
     this.#ended.abort();
-    await this.service.stop();
+    await Promise.all([this.service.stop(), this.world.clock.advance(SECOND)]);
+    await this.world.close();
   }
 
   #breakable<Port extends Chain | ChainSigner>(port: Port, errorOf: (text: string) => Error): Port {
@@ -194,12 +194,25 @@ test.each(Object.entries(METHODS))(
       expect(await outage.confirmed()).toBe(outage.decided);
       expect(await outage.recorded()).toBe(outage.decided);
       expect(outage.chain.duplicates()).toEqual([]);
+      expect(outage.fatal).toEqual([]);
       expect(outage.service.checks().filter(({ ok }) => !ok)).toEqual([]);
     } finally {
-      const stopped = outage.stop();
-      await world.clock.advance(SECOND);
-      await stopped;
-      await world.close();
+      await outage.stop();
     }
+  },
+);
+
+test.each(["submitter", "projector"])(
+  "a %s that loses its lease ends, and says so",
+  async (role) => {
+    const world = await World.open({ running: 1 });
+    const outage = new Outage(world);
+    await outage.service.start();
+    await outage.pass(BLOCK_MS, { deciding: false });
+    for (const [name, [leader]] of world.shared.queues)
+      if (name.startsWith(role) && leader !== undefined) world.shared.endLease(leader.leaseId);
+    await outage.pass(BLOCK_MS, { deciding: false });
+    await outage.stop();
+    expect(outage.fatal).toEqual([new Error(`the ${role}'s lease was lost`)]);
   },
 );

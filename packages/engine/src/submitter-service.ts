@@ -143,8 +143,10 @@ export class SubmitterService {
     };
     this.#run("charters", charters.run(adopt, this.#running));
     this.#run("probe", this.#probe.run(this.#stopSignal()));
-    this.#run("submitter", this.#campaign());
-    this.#run("projector", this.#projectWhileLeading());
+    this.#campaign("submitter", `submitter/${chain.chainId}/${signer.address}`, (signal) =>
+      this.#lead(signal),
+    );
+    this.#campaign("projector", "projector", (signal) => this.#project(signal));
     const { collector } = this.#deps;
     if (collector !== undefined) this.#run("collector", collector.run(this.#stopSignal()));
     logger.info("submitter started", { address: signer.address, chainId: chain.chainId });
@@ -222,25 +224,22 @@ export class SubmitterService {
     this.#parts?.certifier.onChanges(set);
   }
 
-  async #campaign(): Promise<void> {
-    const { election, chain, signer } = this.#deps;
-    const name = `submitter/${chain.chainId}/${signer.address}`;
+  /** Does a role's work once elected. To lose its lease ends the process. */
+  #campaign(role: string, name: string, work: (signal: AbortSignal) => Promise<void>): void {
+    const { election } = this.#deps;
     const { candidate, leaseTtlSeconds } = this.#options;
-    await election.campaign(
-      name,
-      candidate,
-      leaseTtlSeconds,
-      (lost) => this.#lead(lost),
-      this.#stopSignal(),
-    );
+    const lead = async (lost: AbortSignal): Promise<void> => {
+      await work(AbortSignal.any([lost, this.#running.signal]));
+      if (lost.aborted) throw new Error(`the ${role}'s lease was lost`);
+    };
+    this.#run(role, election.campaign(name, candidate, leaseTtlSeconds, lead, this.#stopSignal()));
   }
 
-  async #lead(lost: AbortSignal): Promise<void> {
+  async #lead(signal: AbortSignal): Promise<void> {
     const { chain, charters, recover, signer, clock, logger, store, ed25519, tracer } = this.#deps;
     const { clusterId, batchMax } = this.#options;
     const spans = tracer?.enabled === true ? new SubmissionSpans({ tracer, clock }) : undefined;
     const real = this.#deps.submissions;
-    const signal = AbortSignal.any([lost, this.#running.signal]);
     const account: Sender = { chainId: chain.chainId, address: signer.address };
     const shared = {
       clusterId,
@@ -310,8 +309,6 @@ export class SubmitterService {
       this.#leading = false;
       this.#metrics.leader.set({}, 0);
     }
-    if (lost.aborted && !this.#running.signal.aborted)
-      throw new Error("the submitter's lease was lost");
   }
 
   async #confirmAll(options: Options): Promise<void> {
@@ -324,27 +321,9 @@ export class SubmitterService {
     for (const [state, count] of Object.entries(counts)) this.#metrics.queue.set({ state }, count);
   }
 
-  async #projectWhileLeading(): Promise<void> {
-    const { election } = this.#deps;
-    const { candidate, leaseTtlSeconds } = this.#options;
-    await election.campaign(
-      "projector",
-      candidate,
-      leaseTtlSeconds,
-      async (lost) => {
-        this.#projecting = true;
-        const stop = new AbortController();
-        const signal = AbortSignal.any([lost, this.#running.signal, stop.signal]);
-        const keeping = this.#reputationKeeper.run({ signal });
-        try {
-          await this.#projector.run({ signal });
-        } finally {
-          stop.abort(new Error("the projector has ended"));
-          await keeping;
-        }
-      },
-      this.#stopSignal(),
-    );
+  async #project(signal: AbortSignal): Promise<void> {
+    this.#projecting = true;
+    await runTogether([this.#projector, this.#reputationKeeper], { signal });
   }
 
   #started(): ClusterConfig {
