@@ -1,5 +1,5 @@
 import { globSync } from "node:fs";
-import { basename, join, sep } from "node:path";
+import { join, sep } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Scenario } from "./scenario.ts";
 
@@ -11,18 +11,19 @@ export interface FoundScenario {
 
 const ROOT = join(import.meta.dirname, "..");
 
-/** Every scenario there is, by folder and name. @throws Error for a file that exports none, or one of another name */
+/** Every scenario, by folder and file. @throws Error for a file that exports none, or a name that is used twice */
 export async function findScenarios(): Promise<readonly FoundScenario[]> {
-  const found: FoundScenario[] = [];
+  const found = new Map<string, FoundScenario>();
   for (const file of globSync("*/**/*.ts", { cwd: ROOT }).toSorted()) {
     const [group = ""] = file.split(sep);
     if (group === "lib" || file.endsWith(".test.ts")) continue;
-    const module: { readonly scenario?: Scenario } = await import(
-      pathToFileURL(join(ROOT, file)).href
-    );
-    if (module.scenario?.name !== basename(file, ".ts"))
-      throw new Error(`${file} exports no scenario of its own name`);
-    found.push({ group, scenario: module.scenario });
+    const module: { readonly scenario?: Scenario; readonly scenarios?: readonly Scenario[] } =
+      await import(pathToFileURL(join(ROOT, file)).href);
+    for (const scenario of module.scenarios ?? [module.scenario]) {
+      if (scenario === undefined) throw new Error(`${file} exports no scenario`);
+      if (found.has(scenario.name)) throw new Error(`two scenarios are named ${scenario.name}`);
+      found.set(scenario.name, { group, scenario });
+    }
   }
-  return found;
+  return [...found.values()];
 }

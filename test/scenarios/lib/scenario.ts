@@ -6,11 +6,10 @@ import type { Trustees } from "./cluster/trustees.ts";
 import type { OpenLoad, OpenLoadOptions } from "./load/open-load.ts";
 
 /**
- * One thing that is done to a real cluster, and what must come of it. A scenario is a file
- * `test/scenarios/GROUP/NAME.ts` that exports it as `scenario`; it is found there by itself.
+ * One thing that is done to a real cluster, and what must come of it. A file in
+ * `test/scenarios/GROUP` exports it as `scenario`, or in a list `scenarios`.
  */
 export interface Scenario {
-  /** The file's name without `.ts`. */
   readonly name: string;
   /** One line: what is done, and what must come of it. */
   readonly summary: string;
