@@ -11,6 +11,9 @@ importers:
       '@biomejs/biome':
         specifier: 2.6.8
         version: 2.6.8
+      '@chainsafe/libp2p-gossipsub':
+        specifier: npm:@libp2p/gossipsub@17.1.1
+        version: '@libp2p/gossipsub@17.1.1'
       '@chainsafe/libp2p-noise':
         specifier: 17.0.0
         version: 17.0.0
@@ -101,6 +104,12 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      hash-wasm:
+        specifier: 4.13.0
+        version: 4.13.0
+      it-length-prefixed:
+        specifier: 11.0.1
+        version: 11.0.1
       libp2p:
         specifier: 3.3.11
         version: 3.3.11
@@ -2146,6 +2155,9 @@ packages:
   graphql@16.15.0:
     resolution: {integrity: sha512-32kz9FecohDiC/tgcViwnRXM7HFBVTPiW7pHO+DikKOI5KjhU/jNULOReXsrFqt2WAYbE9xFXsTffJw6iTO8qw==}
     engines: {node: ^12.22.0 || ^14.16.0 || ^16.0.0 || >=17.0.0}
+
+  hash-wasm@4.13.0:
+    resolution: {integrity: sha512-GrWl7wsV46fKIXQZB5ebskLZLAmKL6d9RS0fspCxDeQyjoNu1AfTJTMLPOJyfzaQm0ldFiwFN21/w+sE/kgEFQ==}
 
   hashlru@2.3.0:
     resolution: {integrity: sha512-0cMsjjIC8I+D3M44pOQdsy0OHXGLVz6Z0beRuufhKa0KfaD2wGwAev6jILzXsd3/vpnNQJmWyZtIILqM1N+n5A==}
@@ -4391,6 +4403,8 @@ snapshots:
   get-caller-file@2.0.5: {}
 
   graphql@16.15.0: {}
+
+  hash-wasm@4.13.0: {}
 
   hashlru@2.3.0: {}
 

@@ -1,12 +1,12 @@
 import { bytesToHex, hash, type PeerId } from "@quorate/core";
 import { overriding } from "@quorate/engine";
-import { prng } from "@quorate/testkit";
+import { prng, tamper } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { readFrame, readVote, writeFrame, writeVote } from "../lib/signed-bytes.ts";
 import { fuzz, replay } from "./fuzz.ts";
 import { caseFromHex, caseToHex } from "./fuzz-case.ts";
 import { Oracle } from "./oracle.ts";
-import { epochOf, honest, honestValue, ownerOf, signLeaves } from "./people.ts";
+import { epochOf, honest, honestValue, nameIn, ownerOf, signLeaves } from "./people.ts";
 import { type NodeStore, type Sabotage, START_MS } from "./stage.ts";
 
 /** The real store but for some of its methods. */
@@ -121,7 +121,7 @@ describe("fuzzing", () => {
 
 describe("what the fuzzer goes by", () => {
   const set = epochOf(1).set;
-  const nodeId = epochOf(1).nameOf.get(honest(1).peerId) ?? "";
+  const nodeId = nameIn(1, honest(1));
   const leaves = ["a", "b", "c"].map((txId) =>
     writeVote({
       charter: set.fingerprint,
@@ -137,11 +137,8 @@ describe("what the fuzzer goes by", () => {
   test("its own reading tells a genuine frame from one with any bit changed", () => {
     expect(new Oracle().frame(frame).kind).toBe("genuine");
     const random = prng(1);
-    for (let at = 0; at < frame.length; at++) {
-      const changed = Uint8Array.from(frame);
-      changed[at] = (changed[at] ?? 0) ^ (1 << random.below(8));
-      expect(new Oracle().frame(changed).kind).not.toBe("genuine");
-    }
+    for (const at of frame.keys())
+      expect(new Oracle().frame(tamper(frame, at, 1 << random.below(8))).kind).not.toBe("genuine");
   });
 
   test("knows whose each key is", () => {
@@ -149,11 +146,10 @@ describe("what the fuzzer goes by", () => {
   });
 
   test("a case is read back from its digits as it was written", () => {
-    const who = { kind: "byzantine", epoch: 300, index: 2 } as const;
     const one = {
       target: "rpc",
-      author: who,
-      forwarder: { ...who, kind: "outsider" },
+      author: "byzantine/300/2",
+      forwarder: "outsider/300/2",
       epoch: 17,
       atMs: START_MS + 5,
       bytes: Uint8Array.of(1, 2, 255),

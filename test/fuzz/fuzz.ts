@@ -1,11 +1,11 @@
+import { Session } from "node:inspector/promises";
 import { Coverage } from "./coverage.ts";
 import { caseFromHex, caseToHex, type FuzzCase } from "./fuzz-case.ts";
-import { MemoryWatch } from "./memory.ts";
-import { Broken, must } from "./oracle.ts";
+import { allCollections, COLLECTION_ENTRIES_MAX, heapBytes, tightenLimits } from "./memory.ts";
+import { add, Broken, type Counts, must } from "./oracle.ts";
 import { EPOCHS_MAX, ownerOf } from "./people.ts";
 import { Source } from "./source.ts";
 import { type Sabotage, Stage } from "./stage.ts";
-import { COLLECTION_ENTRIES_MAX, tightenLimits } from "./tightened.ts";
 
 export interface FuzzOptions {
   readonly frames: number;
@@ -35,18 +35,16 @@ const emptyReport = (seed: number) => ({
   epochs: 0,
   seconds: 0,
   /** Inputs by what was said to them. */
-  verdicts: {} as Record<string, number>,
+  verdicts: {} as Counts,
   /** Byzantine trustees that were banned, and honest ones. */
   banned: 0,
   honestBanned: 0,
   /** Bans by reason. */
-  bans: {} as Record<string, number>,
+  bans: {} as Counts,
   refusals: 0,
   receipts: 0,
   /** Refused messages by reason. */
-  reasons: {} as Record<string, number>,
-  /** Inputs that were guided by coverage. */
-  guided: 0,
+  reasons: {} as Counts,
   blocksReached: 0,
   blocksKnown: 0,
   corpus: 0,
@@ -58,7 +56,7 @@ const emptyReport = (seed: number) => ({
 export type FuzzReport = ReturnType<typeof emptyReport>;
 
 /** The heap may grow by so much from warmed up to the end: the corpus, the fuzzer's keys and compiled code. */
-export const HEAP_GROWTH_BYTES_MAX = 48 * 1_024 * 1_024;
+const HEAP_GROWTH_BYTES_MAX = 48 * 1_024 * 1_024;
 /** Inputs that one node gets: enough to fill every tightened cache, and not all with the same trustees banned. */
 const INPUTS_PER_NODE = 2_000;
 /** Inputs of one coverage sample. */
@@ -76,14 +74,108 @@ const PROGRESS_EVERY = 5_000;
 
 /** Fuzzes until an input breaks a law or all are run. Everything random comes from the seed. */
 export async function fuzz(options: FuzzOptions): Promise<FuzzReport> {
+  const { frames, seed, sabotage = {}, say = () => {} } = options;
+  const [report, source, startedMs] = [emptyReport(seed), new Source(seed), performance.now()];
+  const session = new Session();
+  const coverage = new Coverage(session);
   const restore = tightenLimits();
-  const run = new Run(options);
+  session.connect();
+  await coverage.start();
+  // What exists now is not the node's: the collections of the runtime and of the fuzzer itself.
+  const others = new WeakSet<object>(await allCollections(session));
+  let trail: FuzzCase[] = [];
+  let sample: FuzzCase[] = [];
+  let censusAt = 0;
+  let heapAtStart: number | undefined;
+
+  /** Keeps inputs that led to new code. */
+  async function guide(input: FuzzCase): Promise<void> {
+    if (input.target === "frame") sample.push(input);
+    if (report.frames % SAMPLE !== 0) return;
+    if (await coverage.sample()) for (const { bytes } of sample) source.keep(bytes);
+    sample = [];
+    if (report.frames >= Math.max(GUIDED_MIN, frames * GUIDED_SHARE)) await coverage.stop();
+  }
+
+  async function feed(stage: Stage): Promise<void> {
+    let sinceLastBan = 0;
+    while (report.frames < frames && trail.length < INPUTS_PER_NODE) {
+      if (sinceLastBan > AFTER_LAST_BAN) {
+        if (stage.epoch >= EPOCHS_MAX) return;
+        sinceLastBan = 0;
+        await stage.nextEpoch();
+      }
+      const { epoch, clock, atLarge } = stage;
+      const input = source.next({ epoch, nowMs: clock.nowMs(), atLarge });
+      report.frames++;
+      trail.push(input);
+      add(report.verdicts, await stage.run(input, source.pauseMs()));
+      if (stage.atLarge.length === 0) sinceLastBan++;
+      if (coverage.counting) await guide(input);
+      if (report.frames % PROGRESS_EVERY === 0)
+        say(`${report.frames} inputs, ${source.corpusSize} kept, ${report.banned} banned`);
+    }
+  }
+
+  async function census(stage: Stage): Promise<void> {
+    censusAt = report.frames + CENSUS_EVERY;
+    // What a store in memory holds is the store's business.
+    for (const twin of stage.twins()) others.add(twin);
+    const own = (await allCollections(session)).filter((one) => !others.has(one));
+    const most = own.reduce((most, { size }) => Math.max(most, size), 0);
+    report.largestCollection = Math.max(report.largestCollection, most);
+    must(most <= COLLECTION_ENTRIES_MAX, "every collection has a bound", `one has ${most} entries`);
+  }
+
+  /** The life of one node. */
+  async function live(): Promise<void> {
+    const stage = await Stage.open(sabotage);
+    const { oracle } = stage;
+    trail = [];
+    source.world = ++report.nodes;
+    try {
+      await feed(stage);
+      await stage.settle(5_000);
+      if (report.frames >= censusAt) await census(stage);
+      await stage.close();
+    } finally {
+      await stage.discard();
+      report.epochs += stage.epoch;
+      report.refusals += oracle.refusals;
+      report.receipts += oracle.receipts;
+      for (const peer of oracle.banned)
+        report[ownerOf(peer)?.kind === "byzantine" ? "banned" : "honestBanned"]++;
+      for (const counts of ["bans", "reasons"] as const)
+        for (const [name, count] of Object.entries(oracle[counts]))
+          add(report[counts], name, count);
+    }
+    const heap = heapBytes();
+    // The first node's life warms everything up.
+    const grown = heap - (heapAtStart ??= heap);
+    report.heapGrowthBytes = grown;
+    must(
+      grown < HEAP_GROWTH_BYTES_MAX,
+      "memory does not grow with what was refused",
+      `by ${grown} bytes`,
+    );
+  }
+
   try {
-    return await run.all();
+    while (report.frames < frames) await live();
+  } catch (error) {
+    const hexes = trail.map(caseToHex);
+    const hex = hexes.at(-1) ?? "";
+    const alone = (await replay([hex], sabotage)) !== null;
+    const law = error instanceof Broken ? error.law : "nothing throws";
+    const inputs = { hex, alone, trail: alone ? [] : hexes };
+    report.failure = { input: report.frames, law, error: describe(error), ...inputs };
   } finally {
-    await run.end();
+    await coverage.stop();
+    session.disconnect();
     restore();
   }
+  const seconds = (performance.now() - startedMs) / 1_000;
+  return { ...report, ...coverage.counts, seconds, corpus: source.corpusSize };
 }
 
 /** Runs inputs that were written down, one after the other on one fresh node. @returns the law that they break, or null */
@@ -114,162 +206,5 @@ export async function replay(
   }
 }
 
-function addTo(sums: Record<string, number>, counts: ReadonlyMap<string, number>): void {
-  for (const [name, count] of counts) sums[name] = (sums[name] ?? 0) + count;
-}
-
 const describe = (error: unknown): string =>
   error instanceof Error ? (error.stack ?? error.message) : String(error);
-
-class Run {
-  readonly #options: FuzzOptions;
-  readonly #source: Source;
-  readonly #coverage = new Coverage();
-  readonly #memory = new MemoryWatch();
-  readonly #report: FuzzReport;
-  #stage: Stage | null = null;
-  #trail: FuzzCase[] = [];
-  #sample: FuzzCase[] = [];
-  #sinceLastBan = 0;
-  #censusAt = 0;
-  #heapAtStart = 0;
-
-  constructor(options: FuzzOptions) {
-    this.#options = options;
-    this.#source = new Source(options.seed);
-    this.#report = emptyReport(options.seed);
-  }
-
-  async all(): Promise<FuzzReport> {
-    const startedMs = performance.now();
-    await this.#coverage.start();
-    await this.#memory.start();
-    const failure = await this.#inputs();
-    return {
-      ...this.#report,
-      seconds: (performance.now() - startedMs) / 1_000,
-      blocksReached: this.#coverage.blocks,
-      blocksKnown: this.#coverage.blocksKnown,
-      corpus: this.#source.corpusSize,
-      failure,
-    };
-  }
-
-  async end(): Promise<void> {
-    await this.#stage?.discard();
-    await this.#coverage.stop();
-    this.#memory.stop();
-  }
-
-  async #inputs(): Promise<FuzzFailure | null> {
-    const { frames, sabotage, say = () => {} } = this.#options;
-    try {
-      while (this.#report.frames < frames) {
-        const stage = await this.#stageForNext();
-        const input = this.#source.next({
-          epoch: stage.epoch,
-          nowMs: stage.clock.nowMs(),
-          atLarge: stage.atLarge,
-        });
-        this.#report.frames++;
-        this.#trail.push(input);
-        const verdict = await stage.run(input, this.#source.pauseMs());
-        this.#report.verdicts[verdict] = (this.#report.verdicts[verdict] ?? 0) + 1;
-        if (stage.atLarge.length === 0) this.#sinceLastBan++;
-        await this.#note(input);
-        if (this.#report.frames % PROGRESS_EVERY === 0)
-          say(
-            `${this.#report.frames} inputs, ${this.#coverage.blocks} blocks, ${this.#source.corpusSize} kept, ${this.#report.banned} banned`,
-          );
-      }
-      await this.#closeStage();
-      return null;
-    } catch (error) {
-      if (this.#stage !== null) this.#countBans(this.#stage);
-      const hexes = this.#trail.map(caseToHex);
-      const hex = hexes.at(-1) ?? "";
-      const alone = (await replay([hex], sabotage)) !== null;
-      const law = error instanceof Broken ? error.law : "nothing throws";
-      const trail = alone ? [] : hexes;
-      return { input: this.#report.frames, law, error: describe(error), hex, alone, trail };
-    }
-  }
-
-  /** Keeps inputs that led to new code. */
-  async #note(input: FuzzCase): Promise<void> {
-    if (!this.#coverage.counting) return;
-    this.#report.guided++;
-    if (input.target === "frame") this.#sample.push(input);
-    if (this.#report.frames % SAMPLE !== 0) return;
-    if (await this.#coverage.sample())
-      for (const { bytes } of this.#sample) this.#source.keep(bytes);
-    this.#sample = [];
-    if (this.#report.frames < Math.max(GUIDED_MIN, this.#options.frames * GUIDED_SHARE)) return;
-    await this.#coverage.stop();
-  }
-
-  async #stageForNext(): Promise<Stage> {
-    if (this.#stage !== null && this.#sinceLastBan > AFTER_LAST_BAN) {
-      this.#sinceLastBan = 0;
-      if (this.#stage.epoch >= EPOCHS_MAX) await this.#closeStage();
-      else {
-        await this.#stage.nextEpoch();
-        this.#report.epochs++;
-      }
-    }
-    if (this.#trail.length >= INPUTS_PER_NODE) await this.#closeStage();
-    return this.#stage ?? (await this.#openStage());
-  }
-
-  async #openStage(): Promise<Stage> {
-    const stage = await Stage.open(this.#options.sabotage ?? {});
-    this.#stage = stage;
-    this.#trail = [];
-    this.#sinceLastBan = 0;
-    this.#report.nodes++;
-    this.#report.epochs++;
-    this.#source.nextWorld();
-    return stage;
-  }
-
-  async #closeStage(): Promise<void> {
-    const stage = this.#stage;
-    if (stage === null) return;
-    await stage.settle(5_000);
-    if (this.#report.frames >= this.#censusAt) await this.#census(stage);
-    await stage.close();
-    this.#stage = null;
-    this.#countBans(stage);
-    this.#report.refusals += stage.oracle.refusals;
-    this.#report.receipts += stage.oracle.receipts;
-    addTo(this.#report.reasons, stage.oracle.reasons);
-    const heap = this.#memory.heapBytes();
-    // The first node's life warms everything up.
-    if (this.#report.nodes === 1) this.#heapAtStart = heap;
-    this.#report.heapGrowthBytes = heap - this.#heapAtStart;
-    must(
-      this.#report.heapGrowthBytes < HEAP_GROWTH_BYTES_MAX,
-      "memory does not grow with what was refused",
-      `by ${this.#report.heapGrowthBytes} bytes`,
-    );
-  }
-
-  #countBans({ oracle }: Stage): void {
-    for (const peer of oracle.banned)
-      if (ownerOf(peer)?.kind === "byzantine") this.#report.banned++;
-      else this.#report.honestBanned++;
-    addTo(this.#report.bans, oracle.bans);
-  }
-
-  async #census(stage: Stage): Promise<void> {
-    this.#censusAt = this.#report.frames + CENSUS_EVERY;
-    this.#memory.exclude(stage.twins());
-    const largest = await this.#memory.largestCollection();
-    this.#report.largestCollection = Math.max(this.#report.largestCollection, largest);
-    must(
-      largest <= COLLECTION_ENTRIES_MAX,
-      "every collection has a bound",
-      `one has ${largest} entries`,
-    );
-  }
-}

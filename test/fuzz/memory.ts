@@ -1,81 +1,66 @@
 import type { Runtime } from "node:inspector";
-import { Session } from "node:inspector/promises";
+import type { Session } from "node:inspector/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-
-/** What the collections that are not the node's are kept in, for the inspector to find. */
-const OTHERS = "__quorateFuzzOthers";
+import { LIMITS } from "@quorate/core";
 
 /**
- * Looks at memory: at the heap as a whole after a full collection, and at every Map and Set in it,
- * whichever private field it hides in.
+ * The bounds of memory and rates while fuzzing. The real ones are for hours of traffic; a run of minutes
+ * must fill every cache many times over, or nothing would be seen of one that has no bound.
  */
-export class MemoryWatch {
-  readonly #session = new Session();
-  readonly #gc: () => void;
+const TIGHTENED = {
+  heardVotesMax: 600,
+  refusedVotesMax: 300,
+  pendingVotesMax: 600,
+  viewTransactionsMax: 300,
+  authorAllowancesMax: 40,
+  authorVotes: { perSecond: 1_500, burst: 750 },
+  authorLoneTransactionsMax: 150,
+} as const satisfies Partial<Record<keyof typeof LIMITS, unknown>>;
 
-  constructor() {
-    setFlagsFromString("--expose-gc");
-    const gc: unknown = runInNewContext("gc");
-    if (typeof gc !== "function") throw new Error("this Node has no collector to be called");
-    this.#gc = () => void gc();
-  }
+/** No collection of the node under test may grow beyond the largest bound and a frame's votes. */
+export const COLLECTION_ENTRIES_MAX = 600 + 256;
 
-  /** What exists now is not the node's: the collections of the runtime and of the fuzzer itself. */
-  async start(): Promise<void> {
-    this.#session.connect();
-    Reflect.set(globalThis, OTHERS, new WeakSet());
-    await this.#overAll(
-      `function () { for (const one of this) globalThis.${OTHERS}.add(one); return 0; }`,
+/** @returns puts the real limits back. */
+export function tightenLimits(): () => void {
+  const before = { ...LIMITS };
+  Object.assign(LIMITS, TIGHTENED);
+  return () => void Object.assign(LIMITS, before);
+}
+
+setFlagsFromString("--expose-gc");
+const gc: () => void = runInNewContext("gc");
+
+/** Bytes in use after a full collection. */
+export function heapBytes(): number {
+  gc();
+  gc();
+  return process.memoryUsage().heapUsed;
+}
+
+/** The global by which the inspector hands objects over. */
+const FOUND = "__quorateFuzzFound";
+
+/** Every Map and Set in the heap, whichever private field it hides in. Walks the whole heap: dear. */
+export async function allCollections(session: Session): Promise<{ readonly size: number }[]> {
+  const found: { readonly size: number }[][] = [];
+  Reflect.set(globalThis, FOUND, found);
+  for (const expression of ["Map.prototype", "Set.prototype"]) {
+    const objectGroup = "fuzz";
+    const { result } = await session.post("Runtime.evaluate", { expression, objectGroup });
+    const query = { prototypeObjectId: result.objectId!, objectGroup };
+    const { objects }: Runtime.QueryObjectsReturnType = await session.post(
+      "Runtime.queryObjects",
+      query,
     );
+    const functionDeclaration = `function () { globalThis.${FOUND}.push(this); }`;
+    await session.post("Runtime.callFunctionOn", {
+      functionDeclaration,
+      objectId: objects.objectId,
+    });
+    await session.post("Runtime.releaseObjectGroup", { objectGroup });
   }
-
-  /** Takes collections out of the census: what a store in memory holds is the store's business. */
-  exclude(collections: readonly object[]): void {
-    const others: unknown = Reflect.get(globalThis, OTHERS);
-    if (others instanceof WeakSet) for (const one of collections) others.add(one);
-  }
-
-  /** Entries in the largest Map or Set that was made since the start. Walks the whole heap: dear. */
-  largestCollection(): Promise<number> {
-    return this.#overAll(
-      `function () { return this.reduce((most, one) =>
-         globalThis.${OTHERS}.has(one) ? most : Math.max(most, one.size), 0); }`,
-    );
-  }
-
-  /** Bytes in use after a full collection. */
-  heapBytes(): number {
-    this.#gc();
-    this.#gc();
-    return process.memoryUsage().heapUsed;
-  }
-
-  stop(): void {
-    this.#session.disconnect();
-    Reflect.deleteProperty(globalThis, OTHERS);
-  }
-
-  /** @returns the larger of what the function says of all Maps and of all Sets. */
-  async #overAll(functionDeclaration: string): Promise<number> {
-    let most = 0;
-    for (const expression of ["Map.prototype", "Set.prototype"]) {
-      const objectGroup = "fuzz";
-      const { result } = await this.#session.post("Runtime.evaluate", { expression, objectGroup });
-      const query = { prototypeObjectId: result.objectId!, objectGroup };
-      const found: Runtime.QueryObjectsReturnType = await this.#session.post(
-        "Runtime.queryObjects",
-        query,
-      );
-      const call = { functionDeclaration, objectId: found.objects.objectId, returnByValue: true };
-      // Node's types have lost what this returns.
-      const answer: unknown = await this.#session.post("Runtime.callFunctionOn", call);
-      const said = answer as Runtime.CallFunctionOnReturnType;
-      if (said.exceptionDetails !== undefined)
-        throw new Error(`the census failed: ${said.exceptionDetails.exception?.description}`);
-      most = Math.max(most, Number(said.result.value));
-      await this.#session.post("Runtime.releaseObjectGroup", { objectGroup });
-    }
-    return most;
-  }
+  Reflect.deleteProperty(globalThis, FOUND);
+  if (found.length !== 2) throw new Error("the inspector did not list the collections");
+  return found.flat();
 }

@@ -7,7 +7,15 @@ import {
   writeFrame,
   writeVote,
 } from "../lib/signed-bytes.ts";
-import { charterOf, epochOf, OTHER_CHARTER, outsider, type Person, signLeaves } from "./people.ts";
+import {
+  charterOf,
+  epochOf,
+  nameIn,
+  OTHER_CHARTER,
+  outsider,
+  type Person,
+  signLeaves,
+} from "./people.ts";
 
 /** What a mutation may draw on. */
 export interface Surroundings {
@@ -21,128 +29,87 @@ export interface Surroundings {
 }
 
 const U64_MAX = 2n ** 64n - 1n;
+const ODD_EPOCHS = [0n, 1n, 2n ** 53n - 1n, 2n ** 53n, 2n ** 53n + 1n, U64_MAX];
+const ODD_NAMES = ["", "stranger", "a".repeat(64), "Node", "-h", "h\0"];
+const ODD_IDS = ["", "-", "a", "z".repeat(128), "z".repeat(129), "a/b", "é"];
+const ODD_TIMES = [0n, 8_640_000_000_000_000n, 8_640_000_000_000_001n, 2n ** 53n + 1n, U64_MAX];
 /** The order of the Ed25519 group: adding it to a signature's second half gives another one that a lax verifier takes. */
 const GROUP_ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
 type VoteEdit = (vote: RawVote, around: Surroundings) => RawVote;
 
+const wholeMs = (ms: number): bigint => BigInt(Math.floor(ms));
+
+/** Puts one of some odd values in a field. */
+const odd =
+  <Field extends keyof RawVote>(
+    field: Field,
+    values: (around: Surroundings, vote: RawVote) => readonly RawVote[Field][],
+  ): VoteEdit =>
+  (vote, around) => ({ ...vote, [field]: pick(around.random, values(around, vote)) });
+
 const VOTE_EDITS: readonly VoteEdit[] = [
-  (vote, { random, epoch }) => ({
-    ...vote,
-    epoch: pick(random, [
-      BigInt(epoch),
-      BigInt(epoch + 1),
-      BigInt(Math.max(1, epoch - 1)),
-      0n,
-      1n,
-      2n ** 53n - 1n,
-      2n ** 53n,
-      2n ** 53n + 1n,
-      U64_MAX,
-    ]),
-  }),
-  (vote, { random, epoch, liar }) => ({
-    ...vote,
-    nodeId: pick(random, [
-      ...epochOf(epoch).byName.keys(),
-      nameIn(epoch, liar),
-      "",
-      "stranger",
-      "a".repeat(64),
-      "Node",
-      "-h",
-      "h\0",
-    ]),
-  }),
-  (vote, { random }) => ({
-    ...vote,
-    value: pick(random, [0n, 1n, U64_MAX, U64_MAX - 1n, 2n ** 53n + 1n, vote.value + 1n]),
-  }),
-  (vote, { random, txId }) => ({
-    ...vote,
-    txId: pick(random, [
-      txId(),
-      "",
-      "-",
-      "a",
-      "z".repeat(128),
-      "z".repeat(129),
-      "a/b",
-      "é",
-      "__proto__",
-      "constructor",
-      `${vote.txId}0`,
-    ]),
-  }),
-  (vote, { random, nowMs }) => ({
-    ...vote,
-    issuedAtMs: pick(random, [
-      BigInt(Math.floor(nowMs)),
-      BigInt(Math.floor(nowMs) + 30_000),
-      BigInt(Math.floor(nowMs) - 30_001),
-      0n,
-      8_640_000_000_000_000n,
-      8_640_000_000_000_001n,
-      2n ** 53n + 1n,
-      U64_MAX,
-    ]),
-  }),
-  (vote, { random, epoch }) => ({
-    ...vote,
-    charter: pick(random, [
-      charterOf(epoch),
-      charterOf(epoch + 1),
-      charterOf(1),
-      OTHER_CHARTER,
-      "0x",
-      `${vote.charter}00`,
-      vote.charter.slice(0, -2),
-    ]),
-  }),
+  odd("epoch", ({ epoch }) =>
+    [epoch, epoch + 1, Math.max(1, epoch - 1), ...ODD_EPOCHS].map(BigInt),
+  ),
+  odd("nodeId", ({ epoch, liar }) => [
+    ...epochOf(epoch).byName.keys(),
+    nameIn(epoch, liar),
+    ...ODD_NAMES,
+  ]),
+  odd("value", (_, { value }) => [0n, 1n, U64_MAX, U64_MAX - 1n, 2n ** 53n + 1n, value + 1n]),
+  odd("txId", ({ txId }, vote) => [
+    txId(),
+    ...ODD_IDS,
+    "__proto__",
+    "constructor",
+    `${vote.txId}0`,
+  ]),
+  odd("issuedAtMs", ({ nowMs }) => [
+    ...[nowMs, nowMs + 30_000, nowMs - 30_001].map(wholeMs),
+    ...ODD_TIMES,
+  ]),
+  odd("charter", ({ epoch }, { charter }) => [
+    ...[epoch, epoch + 1, 1].map(charterOf),
+    OTHER_CHARTER,
+    "0x",
+    `${charter}00`,
+    charter.slice(0, -2),
+  ]),
 ];
 
-function nameIn(epoch: number, person: Person): string {
-  return epochOf(epoch).nameOf.get(person.peerId) ?? "nobody";
-}
+type Leaves = readonly Uint8Array[];
+type LeavesEdit = (leaves: Leaves, around: Surroundings) => Leaves;
 
-type LeavesEdit = (leaves: readonly Uint8Array[], around: Surroundings) => readonly Uint8Array[];
+const editOne =
+  (edit: (leaf: Uint8Array, around: Surroundings) => Uint8Array): LeavesEdit =>
+  (leaves, around) => {
+    const at = around.random.below(leaves.length);
+    return leaves.with(at, edit(leaves[at]!, around));
+  };
 
-const editOne = (
-  leaves: readonly Uint8Array[],
-  random: SeededRandom,
-  edit: (leaf: Uint8Array) => Uint8Array,
-): readonly Uint8Array[] => {
-  const at = random.below(leaves.length);
-  return leaves.map((leaf, i) => (i === at ? edit(leaf) : leaf));
-};
+const editAny = (leaf: Uint8Array, around: Surroundings): Uint8Array =>
+  editVote(leaf, around, pick(around.random, VOTE_EDITS));
 
 const LEAVES_EDITS: readonly LeavesEdit[] = [
   // A field of one vote, of all, or of several one after the other.
-  (leaves, around) =>
-    editOne(leaves, around.random, (leaf) =>
-      editVote(leaf, around, pick(around.random, VOTE_EDITS)),
-    ),
+  editOne(editAny),
   (leaves, around) => {
     const edit = pick(around.random, VOTE_EDITS);
     return leaves.map((leaf) => editVote(leaf, around, edit));
   },
   // Into the liar's own mouth: what it signs then is its word.
   (leaves, around) => leaves.map((leaf) => editVote(leaf, around, retell)),
-  (leaves, around) => {
-    const told = leaves.map((leaf) => editVote(leaf, around, retell));
-    return told.map((leaf) => editVote(leaf, around, pick(around.random, VOTE_EDITS)));
-  },
+  (leaves, around) => leaves.map((leaf) => editAny(editVote(leaf, around, retell), around)),
   (leaves, { random }) => random.shuffled(leaves),
   (leaves) => [...leaves, ...leaves].slice(0, 300),
-  (leaves) => (leaves.length > 1 ? leaves.slice(1) : []),
-  (leaves, { random }) => editOne(leaves, random, () => new Uint8Array(0)),
-  (leaves, { random }) =>
-    editOne(leaves, random, (leaf) => Buffer.concat([leaf, random.bytes(1 + random.below(600))])),
-  (leaves, { random }) =>
-    editOne(leaves, random, (leaf) => {
-      const vote = readVote(leaf);
-      return vote === null ? leaf : writeVote(vote, Buffer.from("quorate/vote/v1"));
-    }),
+  (leaves) => leaves.slice(1),
+  editOne(() => new Uint8Array(0)),
+  editOne((leaf, { random }) => Buffer.concat([leaf, random.bytes(1 + random.below(600))])),
+  editOne((leaf) => {
+    const vote = readVote(leaf);
+    return vote === null ? leaf : writeVote(vote, Buffer.from("quorate/vote/v1"));
+  }),
 ];
 
 const retell: VoteEdit = (vote, { epoch, nowMs, liar }) => ({
@@ -150,7 +117,7 @@ const retell: VoteEdit = (vote, { epoch, nowMs, liar }) => ({
   charter: charterOf(epoch),
   epoch: BigInt(epoch),
   nodeId: nameIn(epoch, liar),
-  issuedAtMs: BigInt(Math.floor(nowMs)),
+  issuedAtMs: wholeMs(nowMs),
 });
 
 function editVote(leaf: Uint8Array, around: Surroundings, edit: VoteEdit): Uint8Array {
@@ -158,7 +125,7 @@ function editVote(leaf: Uint8Array, around: Surroundings, edit: VoteEdit): Uint8
   return vote === null ? leaf : writeVote(edit(vote, around));
 }
 
-type Signing = (leaves: readonly Uint8Array[], old: Uint8Array, around: Surroundings) => Uint8Array;
+type Signing = (leaves: Leaves, old: Uint8Array, around: Surroundings) => Uint8Array;
 
 const SIGNINGS: readonly Signing[] = [
   (leaves, _old, { liar }) => signLeaves(leaves, liar),

@@ -1,4 +1,4 @@
-import type { Evidence, PeerId } from "@quorate/core";
+import type { PeerId } from "@quorate/core";
 import type { BanEntry, Change, GossipMessage, GossipVerdict } from "@quorate/ports";
 import { fromBase64, type RawProof, type RawVote, readVote } from "../lib/signed-bytes.ts";
 import { Verifier } from "../lib/verifier.ts";
@@ -18,6 +18,12 @@ export function must(condition: boolean, law: string, detail: string): asserts c
   if (!condition) throw new Broken(law, detail);
 }
 
+export type Counts = Record<string, number>;
+
+export function add(counts: Counts, name: string, count = 1): void {
+  counts[name] = (counts[name] ?? 0) + count;
+}
+
 const VERDICTS: readonly unknown[] = ["ACCEPT", "IGNORE", "REJECT"];
 const SIGNATURES_MAX = 512;
 const signatures = new Map<string, Buffer>();
@@ -28,10 +34,9 @@ export class Oracle extends Verifier<Person> {
   epochsMade = 1;
   refusals = 0;
   receipts = 0;
-  /** Refused messages by reason, as the receipts say. */
-  readonly reasons = new Map<string, number>();
-  /** Bans by reason. */
-  readonly bans = new Map<string, number>();
+  /** Refused messages by reason, as the receipts say, and bans by reason. */
+  readonly reasons: Counts = {};
+  readonly bans: Counts = {};
   readonly banned = new Set<PeerId>();
   /** The last epoch of each peer's ban. One for a minority vote ends with that vote's charter (R7). */
   readonly #bannedThrough = new Map<PeerId, number>();
@@ -75,7 +80,8 @@ export class Oracle extends Verifier<Person> {
   /** A message that came through the router. */
   envelope({ author, envelope }: GossipMessage): void {
     const owner = ownerOf(author);
-    const genuine = owner !== null && this.hasSealed(owner, envelope);
+    const genuine =
+      owner !== null && this.hasSealed(owner, { ...envelope, seqno: envelope.sequenceNumber });
     must(genuine, "who a message is said to be by has signed it", author);
   }
 
@@ -89,7 +95,7 @@ export class Oracle extends Verifier<Person> {
     if (change.kind === "receipts")
       for (const { count, reason } of change.receipts) {
         this.receipts += count;
-        this.reasons.set(reason, (this.reasons.get(reason) ?? 0) + count);
+        add(this.reasons, reason, count);
       }
     else if (change.kind === "vote") this.#vote(change);
     else if (change.kind === "ban") {
@@ -112,23 +118,17 @@ export class Oracle extends Verifier<Person> {
 
   #ban(ban: BanEntry): void {
     const { peerId, evidence } = ban;
-    const through =
-      evidence.type === "MINORITY_VOTE"
-        ? Number(readVote(fromBase64(evidence.vote.leaf))?.epoch ?? Number.POSITIVE_INFINITY)
-        : Number.POSITIVE_INFINITY;
+    const vote =
+      evidence.type === "MINORITY_VOTE" ? readVote(fromBase64(evidence.vote.leaf)) : null;
+    const through = Number(vote?.epoch ?? Number.POSITIVE_INFINITY);
     this.#bannedThrough.set(peerId, Math.max(through, this.#bannedThrough.get(peerId) ?? 0));
     this.banned.add(peerId);
-    this.bans.set(ban.reason, (this.bans.get(ban.reason) ?? 0) + 1);
+    add(this.bans, ban.reason);
     this.#blame({ ...ban, type: ban.reason });
   }
 
   /** Whoever is blamed must have done it, by the evidence and by what the fuzzer knows. */
-  #blame(blamed: {
-    readonly peerId: PeerId;
-    readonly nodeId: string | null;
-    readonly type: string;
-    readonly evidence: Evidence;
-  }): void {
+  #blame(blamed: Pick<BanEntry, "peerId" | "nodeId" | "evidence"> & { type: string }): void {
     const { peerId, type, evidence } = blamed;
     const owner = ownerOf(peerId);
     const who = `${owner?.kind ?? "nobody's key"} ${blamed.nodeId ?? ""} for ${type}`;

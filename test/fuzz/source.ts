@@ -1,26 +1,19 @@
-import { peerIdBytesOf } from "@quorate/core";
+import { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { prng, type SeededRandom } from "@quorate/testkit";
+import { authorOf } from "../lib/envelope.ts";
 import { pick } from "../lib/pick.ts";
-import { type RawMessage, writeControl, writeMessage, writeRpc } from "../lib/protobuf.ts";
-import {
-  type RawFrame,
-  type RawProof,
-  readFrame,
-  writeFrame,
-  writeVote,
-} from "../lib/signed-bytes.ts";
-import { merkle } from "../lib/verifier.ts";
+import { pathOf, type RawFrame, readFrame, writeFrame, writeVote } from "../lib/signed-bytes.ts";
 import { type FuzzCase, writeProof } from "./fuzz-case.ts";
 import { mutateBytes } from "./mutate-bytes.ts";
-import { mutateFrame, type Surroundings } from "./mutate-frame.ts";
+import { mutateFrame } from "./mutate-frame.ts";
 import {
   BYZANTINE,
   byzantine,
   charterOf,
-  epochOf,
   HONEST,
   honest,
   honestValue,
+  nameIn,
   OTHER_CHARTER,
   OUTSIDERS,
   outsider,
@@ -28,7 +21,6 @@ import {
   seal,
   signLeaves,
   TOPIC,
-  type Who,
 } from "./people.ts";
 
 /** What the next input may depend on. */
@@ -39,11 +31,7 @@ export interface Situation {
   readonly atLarge: readonly Person[];
 }
 
-interface Base {
-  readonly frame: RawFrame;
-  readonly by: Person;
-  readonly bytes: Uint8Array;
-}
+type Base = { readonly frame: RawFrame; readonly by: Person };
 
 /**
  * Transactions of one world: more than the view holds, few enough that trustees meet on them. Each epoch has
@@ -61,7 +49,8 @@ export class Source {
   readonly #random: SeededRandom;
   readonly #corpus: Uint8Array[] = [];
   #corpusBytes = 0;
-  #world = 0;
+  /** Each world has transactions of its own. */
+  world = 0;
   #sequence = 0n;
 
   constructor(seed: number) {
@@ -70,11 +59,6 @@ export class Source {
 
   get corpusSize(): number {
     return this.#corpus.length;
-  }
-
-  /** A new world has transactions of its own. */
-  nextWorld(): void {
-    this.#world++;
   }
 
   /** Keeps a frame to start from again. */
@@ -90,26 +74,24 @@ export class Source {
 
   /** How long to wait after an input, in ms: now and then nothing, so that inputs meet in one commit. */
   pauseMs(): number {
-    return [0, 5, 10, 10, 25][this.#random.below(5)] ?? 10;
+    return pick(this.#random, [0, 5, 10, 10, 25]);
   }
 
   next(now: Situation): FuzzCase {
-    const draw = this.#random.below(100);
-    if (draw < 22) return this.#rpcCase(now);
-    if (draw < 30) return this.#proofCase(now);
-    const { bytes, author } = this.#frame(now);
-    return this.#case("frame", now, author, bytes);
-  }
-
-  #case(target: FuzzCase["target"], now: Situation, author: Who, bytes: Uint8Array): FuzzCase {
-    const forwarder = honest(1 + this.#below(HONEST - 1));
-    const who = ({ kind, epoch, index }: Who): Who => ({ kind, epoch, index });
-    const { epoch, nowMs: atMs } = now;
-    return { target, author: who(author), forwarder: who(forwarder), epoch, atMs, bytes };
+    const draw = this.#below(100);
+    const target = draw < 22 ? "rpc" : draw < 30 ? "proof" : "frame";
+    const { bytes, author } =
+      target === "rpc" ? this.#rpc(now) : target === "proof" ? this.#proof(now) : this.#frame(now);
+    const forwarder = honest(1 + this.#below(HONEST - 1)).who;
+    return { target, author: author.who, forwarder, epoch: now.epoch, atMs: now.nowMs, bytes };
   }
 
   #below(limit: number): number {
-    return this.#random.below(limit);
+    return this.#random.below(Math.max(1, limit));
+  }
+
+  #sometimesMutated(bytes: Uint8Array): Uint8Array {
+    return this.#below(3) === 0 ? mutateBytes(bytes, this.#random, bytes) : Uint8Array.from(bytes);
   }
 
   #outsider(): Person {
@@ -117,7 +99,7 @@ export class Source {
   }
 
   #liar({ atLarge, epoch }: Situation): Person {
-    const heard = atLarge[this.#below(Math.max(1, atLarge.length))];
+    const heard = atLarge[this.#below(atLarge.length)];
     // Now and then one who is banned already, or of an earlier epoch.
     if (heard !== undefined && this.#below(20) > 0) return heard;
     return byzantine(1 + this.#below(epoch), this.#below(BYZANTINE));
@@ -125,40 +107,33 @@ export class Source {
 
   /** Some frame and who publishes it. Honest trustees publish only their own, unchanged. */
   #frame(now: Situation): { readonly bytes: Uint8Array; readonly author: Person } {
-    const base = this.#base(now);
+    const { frame, by } = this.#base(now);
+    const bytes = writeFrame(frame);
     const isWhole = this.#below(100) < 35;
-    const isOwn = base.by.kind === "honest" && base.by.index > 0 && this.#below(3) > 0;
-    if (isWhole && isOwn) return { bytes: base.bytes, author: base.by };
+    const isOwn = by.kind === "honest" && by !== honest(0) && this.#below(3) > 0;
+    if (isWhole && isOwn) return { bytes, author: by };
     const author = this.#below(25) === 0 ? this.#outsider() : this.#liar(now);
-    if (isWhole) return { bytes: base.bytes, author };
-    return { bytes: this.#mutated(base, now, author), author };
-  }
-
-  #mutated({ bytes, frame }: Base, now: Situation, author: Person): Uint8Array {
-    const draw = this.#below(10);
-    const kept = this.#corpus[this.#below(Math.max(1, this.#corpus.length))] ?? bytes;
-    if (draw < 3) return mutateBytes(bytes, this.#random, kept);
-    if (draw < 5) return mutateBytes(kept, this.#random, bytes);
-    const start = draw < 7 ? readFrame(kept) : frame;
-    return mutateFrame(start ?? frame, this.#surroundings(now, author));
-  }
-
-  #surroundings({ epoch, nowMs }: Situation, author: Person): Surroundings {
-    const liar = author.kind === "byzantine" ? author : byzantine(epoch, 0);
-    return { random: this.#random, epoch, nowMs, liar, txId: () => this.#txId(epoch) };
+    if (isWhole) return { bytes, author };
+    const [random, draw] = [this.#random, this.#below(10)];
+    const kept = this.#corpus[this.#below(this.#corpus.length)] ?? bytes;
+    if (draw < 3) return { bytes: mutateBytes(bytes, random, kept), author };
+    if (draw < 5) return { bytes: mutateBytes(kept, random, bytes), author };
+    const liar = author.kind === "byzantine" ? author : byzantine(now.epoch, 0);
+    const around = { ...now, random, liar, txId: () => this.#txId(now.epoch) };
+    return { bytes: mutateFrame((draw < 7 && readFrame(kept)) || frame, around), author };
   }
 
   #txId(epoch: number): string {
     const own = (epoch * HOT + this.#below(HOT)) % TRANSACTIONS;
     const n = this.#below(6) > 0 ? own : this.#below(TRANSACTIONS);
-    const name = `tx-${this.#world}-${n}`;
+    const name = `tx-${this.world}-${n}`;
     return n % 13 === 0 ? name.padEnd(128, "Z.:_-") : name;
   }
 
   /** A valid frame, by anybody in the set. */
   #base(now: Situation): Base {
     const draw = this.#below(10);
-    const liar = now.atLarge[this.#below(Math.max(1, now.atLarge.length))];
+    const liar = now.atLarge[this.#below(now.atLarge.length)];
     const by = draw < 6 || liar === undefined ? honest(this.#below(HONEST)) : liar;
     const size = this.#frameSize();
     const leaves: Uint8Array[] = [];
@@ -167,13 +142,12 @@ export class Source {
     const told = new Set<string>();
     for (let i = 0; i < size; i++) {
       // A long frame takes one name after the other; an honest trustee says nothing twice in one.
-      const txId = size > 8 ? `bulk-${this.#world}-${(start + i) % BULK}` : this.#txId(now.epoch);
+      const txId = size > 8 ? `bulk-${this.world}-${(start + i) % BULK}` : this.#txId(now.epoch);
       if (by.kind === "honest" && told.has(txId)) continue;
       told.add(txId);
       leaves.push(this.#leaf(now, by, txId, elsewhere));
     }
-    const frame = { signature: signLeaves(leaves, by), leaves };
-    return { frame, by, bytes: writeFrame(frame) };
+    return { frame: { signature: signLeaves(leaves, by), leaves }, by };
   }
 
   #frameSize(): number {
@@ -193,70 +167,63 @@ export class Source {
       epoch: BigInt(now.epoch),
       txId,
       value,
-      nodeId: epochOf(now.epoch).nameOf.get(by.peerId) ?? "nobody",
+      nodeId: nameIn(now.epoch, by),
       issuedAtMs: BigInt(Math.floor(now.nowMs) + skewMs),
     });
   }
 
-  #rpcCase(now: Situation): FuzzCase {
-    const messages: Uint8Array[] = [];
-    for (let left = 1 + this.#below(3); left > 0; left--) {
-      const { bytes, author } = this.#frame(now);
-      messages.push(writeMessage(this.#message(author, bytes)));
-    }
-    const many = this.#below(30) === 0 ? 40 : this.#below(3);
-    const subscriptions = Array.from({ length: many }, (_, i) => (i % 2 === 0 ? TOPIC : `t${i}`));
-    const ids = Array.from({ length: this.#below(60) }, () => this.#random.bytes(32));
-    const control = this.#below(4) === 0 ? { control: writeControl(TOPIC, ids) } : {};
-    const rpc = writeRpc({ messages, subscriptions, ...control });
-    const bytes = this.#below(3) === 0 ? mutateBytes(rpc, this.#random, rpc) : rpc;
-    return this.#case("rpc", now, this.#outsider(), Uint8Array.from(bytes));
+  #rpc(now: Situation) {
+    const messages = Array.from({ length: 1 + this.#below(3) }, () => this.#message(now));
+    const length = this.#below(30) === 0 ? 40 : this.#below(3);
+    const subscriptions = Array.from({ length }, (_, i) =>
+      i % 2 === 0 ? { topic: TOPIC, subscribe: false } : { topic: `t${i}`, subscribe: true },
+    );
+    const messageIDs = Array.from({ length: this.#below(60) }, () => this.#random.bytes(32));
+    const all = [{ topicID: TOPIC, messageIDs, peers: [], backoff: Number.MAX_SAFE_INTEGER }];
+    const control = { ihave: all, iwant: all, graft: all, prune: all, idontwant: all };
+    const rpc = RPC.encode({ messages, subscriptions, ...(this.#below(4) === 0 && { control }) });
+    return { bytes: this.#sometimesMutated(rpc), author: this.#outsider() };
   }
 
   /** A sealed message, now and then with an envelope that no honest router writes. */
-  #message(author: Person, data: Uint8Array): RawMessage {
-    const envelope = seal(author, data, ++this.#sequence);
+  #message(now: Situation): RPC.Message {
+    const { author, bytes } = this.#frame(now);
+    const envelope = seal(author, bytes, ++this.#sequence);
     const { from } = envelope;
-    const flaws: readonly (() => Partial<RawMessage>)[] = [
-      () => ({ from: peerIdBytesOf(honest(1).signer.publicKey) }),
+    const flaws: readonly (() => object)[] = [
+      () => ({ from: authorOf(honest(1).signer) }),
       () => ({ from: Uint8Array.of(0, 0xa4, 0, ...from.subarray(2)) }),
-      () => ({ sequenceNumber: this.#random.bytes(this.#below(12)) }),
+      () => ({ seqno: this.#random.bytes(this.#below(12)) }),
       () => ({ topic: "another" }),
-      () => ({ signature: null }),
-      () => ({ data: null }),
+      () => ({ signature: undefined }),
+      () => ({ data: undefined }),
       () => ({ key: author.signer.publicKey }),
-      () => ({ from: null }),
+      () => ({ from: undefined }),
       () => ({ data: new Uint8Array(65_537) }),
       () => ({ from: Uint8Array.of(...from, this.#below(256)) }),
     ];
-    return { ...envelope, key: null, ...flaws[this.#below(24)]?.() };
+    return { ...envelope, ...flaws[this.#below(24)]?.() };
   }
 
-  #proofCase(now: Situation): FuzzCase {
-    const { frame, by } = this.#base(now);
+  #proof(now: Situation) {
+    const { frame, by: author } = this.#base(now);
     const index = this.#below(frame.leaves.length);
     const { leaves, signature } = frame;
-    const path = merkle.pathOf(leaves, index);
-    const whole = { leaf: leaves[index]!, index, size: leaves.length, path, signature };
-    const odd = [-1, 0.5, Number.NaN, 2 ** 31, 1e300, 0, 1, whole.size, 256, 257];
-    const oddOne = pick(this.#random, odd);
-    const edits: readonly RawProof[] = [
-      whole,
-      { ...whole, index: oddOne },
-      { ...whole, size: oddOne },
-      { ...whole, index: whole.size - 1 - whole.index },
-      { ...whole, path: whole.path.slice(1) },
-      { ...whole, path: [...whole.path, this.#random.bytes(32)] },
-      { ...whole, path: whole.path.toReversed() },
-      {
-        ...whole,
-        path: whole.path.map((p, i) => (i === 0 ? this.#random.bytes(this.#below(40)) : p)),
-      },
-      { ...whole, signature: this.#random.bytes(this.#below(70)) },
-      { ...whole, leaf: pick(this.#random, leaves) },
+    const [random, path, size] = [this.#random, pathOf(leaves, index), leaves.length];
+    const odd = pick(random, [-1, 0.5, Number.NaN, 2 ** 31, 1e300, 0, 1, size, 256, 257]);
+    const edits = [
+      {},
+      { index: odd },
+      { size: odd },
+      { index: size - 1 - index },
+      { path: path.slice(1) },
+      { path: [...path, random.bytes(32)] },
+      { path: path.toReversed() },
+      { path: path.map((part, i) => (i === 0 ? random.bytes(this.#below(40)) : part)) },
+      { signature: random.bytes(this.#below(70)) },
+      { leaf: pick(random, leaves) },
     ];
-    const bytes = writeProof(pick(this.#random, edits));
-    const mutated = this.#below(3) === 0 ? mutateBytes(bytes, this.#random, bytes) : bytes;
-    return this.#case("proof", now, by, Uint8Array.from(mutated));
+    const proof = { leaf: leaves[index]!, index, size, path, signature, ...pick(random, edits) };
+    return { bytes: this.#sometimesMutated(writeProof(proof)), author };
   }
 }

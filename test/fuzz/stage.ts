@@ -1,22 +1,21 @@
-import { decodeVote, orderSignatures, signingDigest, verifyVote } from "@quorate/core";
+import { decodeVote, orderSignatures, type PeerId, signingDigest, verifyVote } from "@quorate/core";
 import { createEd25519 } from "@quorate/crypto-sodium";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
-import {
-  type OfflineRouter,
-  offlineRouter,
-} from "../../packages/network-libp2p/src/testing/offline-router.ts";
+import { offlineRouter } from "../../packages/network-libp2p/src/testing/offline-router.ts";
 import type {
   ChangeSet,
   CharterProposals,
   Ed25519,
+  Gossip,
   GossipMessage,
+  GossipRefusalListener,
+  GossipValidator,
   GossipVerdict,
   SignatureExchange,
   TallyStore,
 } from "@quorate/ports";
 import {
   MemoryChain,
-  type MemoryLogger,
   MemoryTallyStore,
   memoryAccusationJournal,
   memoryCharterFile,
@@ -31,7 +30,6 @@ import {
   testRecover,
 } from "@quorate/testkit";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
-import { FuzzGossip } from "./fuzz-gossip.ts";
 import { Broken, must, Oracle } from "./oracle.ts";
 import {
   BYZANTINE,
@@ -66,6 +64,38 @@ const APPROVERS = Array.from({ length: HONEST }, (_, i) => evmAddressOf(honest(i
 const RECOVER = testRecover(APPROVERS);
 const FINALITY = { kind: "finalized" } as const;
 
+/** A gossip that carries nothing: the fuzzer hands the node its messages, directly or through the real router. */
+function offlineNetwork() {
+  const banned = new Set<PeerId>();
+  let authors: readonly PeerId[] = [];
+  let refused: GossipRefusalListener = () => {};
+  let validator: GossipValidator = () => "IGNORE";
+  const nothing = async (): Promise<void> => {};
+  const gossip: Gossip = {
+    localPeerId: honest(0).peerId,
+    start: nothing,
+    stop: nothing,
+    waitForPeers: nothing,
+    setAddresses: () => {},
+    setValidator: (given) => void (validator = given),
+    setAuthors: (given) => void (authors = given),
+    onRefused: (given) => void (refused = given),
+    publish: async () => ({ recipients: 0 }),
+    ban: (peer) => void banned.add(peer),
+    unban: (peer) => void banned.delete(peer),
+    status: () => ({ listening: [], connections: [], mesh: [], subscribers: [] }),
+  };
+  const router = offlineRouter(honest(0).seed, {
+    topic: TOPIC,
+    isBanned: (peer) => banned.has(peer),
+    isShut: (peer) => banned.has(peer),
+    isAuthor: (peer) => authors.includes(peer),
+    onRefused: (refusal) => refused(refusal),
+    onDuplicate: () => {},
+  });
+  return { gossip, router, judge: (message: GossipMessage) => validator(message) };
+}
+
 /**
  * One real node (admission, pipeline, accusations, response, receipts, as `TrusteeNode` puts them
  * together) on a tally in memory, with an oracle that hears every change of the tally.
@@ -77,9 +107,8 @@ export class Stage {
   readonly #store: MemoryTallyStore;
   readonly #chain: MemoryChain;
   readonly #node: TrusteeNode;
-  readonly #gossip = new FuzzGossip(honest(0).peerId);
-  readonly #router: OfflineRouter;
-  readonly #logger: MemoryLogger = memoryLogger({ recordsMax: 50 });
+  readonly #network = offlineNetwork();
+  readonly #logger = memoryLogger({ recordsMax: 50 });
   readonly #metrics = memoryMetrics();
   readonly #ended = new AbortController();
   readonly #sabotage: Sabotage;
@@ -101,14 +130,6 @@ export class Stage {
     const real = createEd25519();
     this.#ed25519 = sabotage.ed25519?.(real) ?? real;
     this.#node = this.#makeNode();
-    this.#router = offlineRouter(honest(0).seed, {
-      topic: TOPIC,
-      isBanned: (peer) => this.#gossip.banned.has(peer),
-      isShut: (peer) => this.#gossip.banned.has(peer),
-      isAuthor: (peer) => this.#gossip.authors.has(peer),
-      onRefused: (refusal) => this.#gossip.refused(refusal),
-      onDuplicate: () => {},
-    });
   }
 
   static async open(sabotage: Sabotage, epoch = 1, startMs = START_MS): Promise<Stage> {
@@ -162,25 +183,19 @@ export class Stage {
     return Object.values(this.shared).filter((one) => one instanceof Map || one instanceof Set);
   }
 
-  /** Ends the stage and balances its books. */
+  /** Stops the node and balances its books. */
   async close(): Promise<void> {
-    try {
-      await this.settle(5_000);
-      const { pendingVotes } = this.#node;
-      must(pendingVotes === 0, "no vote stays pending", `${pendingVotes} do`);
-      this.#checkCounts();
-      const stopping = this.#node.stop();
-      await this.clock.advance(2_000);
-      await stopping;
-      this.#check();
-      const { refusals, receipts } = this.oracle;
-      must(refusals === receipts, "every refusal is in a receipt", `${refusals}, but ${receipts}`);
-    } finally {
-      await this.discard();
-    }
+    await this.settle(5_000);
+    const { pendingVotes } = this.#node;
+    must(pendingVotes === 0, "no vote stays pending", `${pendingVotes} do`);
+    this.#checkCounts();
+    await Promise.all([this.#node.stop(), this.clock.advance(2_000)]);
+    this.#check();
+    const { refusals, receipts } = this.oracle;
+    must(refusals === receipts, "every refusal is in a receipt", `${refusals}, but ${receipts}`);
   }
 
-  /** Ends it without looking. */
+  /** Ends the stage, closed or not. */
   async discard(): Promise<void> {
     process.off("unhandledRejection", this.#onRejection);
     this.#ended.abort();
@@ -189,9 +204,7 @@ export class Stage {
 
   #makeNode(): TrusteeNode {
     const self = honest(0);
-    const nodeId = epochOf(1).nameOf.get(self.peerId);
-    if (nodeId === undefined) throw new Error("this node is a trustee");
-    const journal = memoryVoteJournal();
+    const { nodeId } = epochOf(1).set.trustees.find(({ peerId }) => peerId === self.peerId)!;
     const store = this.#sabotage.store?.(this.#store) ?? this.#store;
     const chain = this.#chain;
     const common = { store, chain, recover: RECOVER, clock: this.clock, logger: this.#logger };
@@ -213,11 +226,11 @@ export class Stage {
       {
         ...common,
         charters,
-        gossip: this.#gossip,
+        gossip: this.#network.gossip,
         signer: self.signer,
         certifier: testCertifier(evmAddressOf(self)),
         ed25519: this.#ed25519,
-        journal,
+        journal: memoryVoteJournal(),
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
         bans: memoryAccusationJournal(),
@@ -269,17 +282,19 @@ export class Stage {
     const forwarder = personOf(input.forwarder).peerId;
     if (input.target === "frame") {
       const author = personOf(input.author);
-      const envelope = seal(author, input.bytes, ++this.#sequence);
-      return this.#judge({
+      const { seqno: sequenceNumber, ...sealed } = seal(author, input.bytes, ++this.#sequence);
+      const envelope = { ...sealed, sequenceNumber };
+      const message = {
         topic: TOPIC,
         data: input.bytes,
         author: author.peerId,
         forwarder,
         envelope,
-      });
+      };
+      return this.#judge(message);
     }
     let last: GossipVerdict | "REFUSED" = "REFUSED";
-    for (const message of await this.#router.read(forwarder, input.bytes)) {
+    for (const message of await this.#network.router.read(forwarder, input.bytes)) {
       this.oracle.envelope(message);
       last = this.#judge(message);
     }
@@ -290,7 +305,7 @@ export class Stage {
     const refusalsBefore = this.oracle.refusals;
     const duplicatesBefore = this.#duplicates();
     const real = (): GossipVerdict => {
-      const verdict = this.#gossip.judge(message);
+      const verdict = this.#network.judge(message);
       must(typeof verdict === "string", "a verdict is given at once", "it is a promise");
       return verdict;
     };

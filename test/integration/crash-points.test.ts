@@ -15,14 +15,9 @@ import {
 import { Pool } from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { hookedProgram } from "../hooks/program.ts";
-import { type Attacker, EvilPeer, startAttacker } from "../scenarios/lib/attack/attacker.ts";
-import {
-  frameBytes,
-  spoilSignature,
-  stolenIdentity,
-  voteOf,
-} from "../scenarios/lib/attack/identity.ts";
-import { envelop } from "../scenarios/lib/attack/wire.ts";
+import { envelop } from "../lib/envelope.ts";
+import { frameBytes, spoilSignature, stolenIdentity } from "../scenarios/lib/attack/identity.ts";
+import { RawPeer } from "../scenarios/lib/attack/raw-peer.ts";
 
 // Two of them run: the one that is killed and one that knows of nothing but what etcd says.
 // The keys of the others are the attackers', one an attack, for each is banned by it.
@@ -33,7 +28,6 @@ const CLUSTER = "crash-points";
 let directory: string;
 let servers: LocalServers;
 let cluster: LocalCluster;
-let attacker: Attacker;
 let database: Pool;
 /** How to undo what was begun, the last first. */
 const undo: (() => Promise<unknown>)[] = [];
@@ -55,8 +49,6 @@ beforeAll(async () => {
     ),
   });
   undo.push(() => cluster.stop());
-  attacker = startAttacker();
-  undo.push(() => attacker.stop());
   database = new Pool({ connectionString: servers.postgres.url, max: 2 });
   undo.push(() => database.end());
 }, 180_000);
@@ -94,14 +86,15 @@ async function misbehave(
   trustee: string,
   only: LocalNode,
 ): Promise<string> {
-  const key = await stolenIdentity(cluster, trustee);
-  const peer = await EvilPeer.open(attacker, { name: `${trustee}-${kind}`, seed: key.seed });
+  const key = stolenIdentity(cluster, trustee);
   const topic = `quorate/${CLUSTER}/votes/1`;
-  await peer.connect([await addressOf(only)], [topic]);
+  const peer = await RawPeer.open(key, topic);
+  undo.push(() => peer.close());
+  await peer.join([await addressOf(only)]);
   const txId = ownedBy(only.nodeId, `crash-${trustee}`);
   const charter = cluster.set.fingerprint;
   const frame = (value: string): Uint8Array =>
-    frameBytes(key, [voteOf({ txId, value, nodeId: trustee, charter, epoch: 1 })]);
+    frameBytes(key, [{ txId, value, charter, epoch: 1 }]);
   const frames = kind === "DOUBLE_VOTING" ? [frame("7"), frame("8")] : [spoilSignature(frame("7"))];
   await peer.publish(frames.map((data) => envelop(key, topic, data)));
   return key.peerId;

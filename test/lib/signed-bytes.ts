@@ -1,4 +1,6 @@
-// What trustees sign, written a second time from R1. It shares no code with the product.
+import { createBLAKE3 } from "hash-wasm";
+
+// What trustees sign, written a second time from R1. It shares no code with the product, nor its hash library.
 
 export interface RawVote {
   /** The charter's fingerprint: hexadecimal digits after 0x. */
@@ -107,48 +109,49 @@ export function readProofJson(json: unknown): RawProof {
   return { leaf: fromBase64(leaf), signature: fromBase64(signature), path: siblings, index, size };
 }
 
-/** Merkle trees as in RFC 6962: a leaf is hashed behind a 0, an inner node behind a 1. */
-export function merkleBy(blake3: (bytes: Uint8Array) => Uint8Array) {
-  const hash = (kind: number, ...parts: Uint8Array[]) =>
-    blake3(Buffer.concat([Buffer.of(kind), ...parts]));
-  const leftOf = (size: number): number => 2 ** (Math.ceil(Math.log2(size)) - 1);
-  const signed = (size: number, root: Uint8Array) => Buffer.concat([field(BATCH), u16(size), root]);
+const blake3 = await createBLAKE3();
 
-  function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
-    if (leaves.length === 1) return hash(0, leaves[0]!);
-    const left = leftOf(leaves.length);
-    return hash(1, rootOf(leaves.slice(0, left)), rootOf(leaves.slice(left)));
-  }
+// Merkle trees as in RFC 6962: a leaf is hashed behind a 0, an inner node behind a 1.
+const hash = (kind: number, ...parts: Uint8Array[]): Uint8Array =>
+  blake3
+    .init()
+    .update(Buffer.concat([Buffer.of(kind), ...parts]))
+    .digest("binary");
+const leftOf = (size: number): number => 2 ** (Math.ceil(Math.log2(size)) - 1);
+const signed = (size: number, root: Uint8Array) => Buffer.concat([field(BATCH), u16(size), root]);
 
-  function pathOf(leaves: readonly Uint8Array[], index: number): readonly Uint8Array[] {
-    if (leaves.length === 1) return [];
-    const at = leftOf(leaves.length);
-    const [left, right] = [leaves.slice(0, at), leaves.slice(at)];
-    return index < at
-      ? [...pathOf(left, index), rootOf(right)]
-      : [...pathOf(right, index - at), rootOf(left)];
-  }
+function rootOf(leaves: readonly Uint8Array[]): Uint8Array {
+  if (leaves.length === 1) return hash(0, leaves[0]!);
+  const left = leftOf(leaves.length);
+  return hash(1, rootOf(leaves.slice(0, left)), rootOf(leaves.slice(left)));
+}
 
-  /** The root that a path leads to; null when its length does not fit the place. */
-  function climb({ leaf, index, size, path }: Omit<RawProof, "signature">): Uint8Array | null {
-    const sibling = path.at(-1);
-    if (size === 1 || sibling?.length !== 32) return size === 1 && !sibling ? hash(0, leaf) : null;
-    const at = leftOf(size);
-    const place = index < at ? { index, size: at } : { index: index - at, size: size - at };
-    const own = climb({ leaf, ...place, path: path.slice(0, -1) });
-    return own && (index < at ? hash(1, own, sibling) : hash(1, sibling, own));
-  }
+export function pathOf(leaves: readonly Uint8Array[], index: number): readonly Uint8Array[] {
+  if (leaves.length === 1) return [];
+  const at = leftOf(leaves.length);
+  const [left, right] = [leaves.slice(0, at), leaves.slice(at)];
+  return index < at
+    ? [...pathOf(left, index), rootOf(right)]
+    : [...pathOf(right, index - at), rootOf(left)];
+}
 
-  return {
-    pathOf,
-    /** What the signature of a frame is over. */
-    messageOf: (leaves: readonly Uint8Array[]) => signed(leaves.length, rootOf(leaves)),
-    /** The same by one vote's proof; null when the proof is malformed. */
-    messageBy(proof: RawProof): Uint8Array | null {
-      const { index, size } = proof;
-      const isPlace = [index, size].every(Number.isInteger) && index >= 0 && index < size;
-      const root = isPlace && size <= 256 ? climb(proof) : null;
-      return root && signed(size, root);
-    },
-  };
+/** The root that a path leads to; null when its length does not fit the place. */
+function climb({ leaf, index, size, path }: Omit<RawProof, "signature">): Uint8Array | null {
+  const sibling = path.at(-1);
+  if (size === 1 || sibling?.length !== 32) return size === 1 && !sibling ? hash(0, leaf) : null;
+  const at = leftOf(size);
+  const place = index < at ? { index, size: at } : { index: index - at, size: size - at };
+  const own = climb({ leaf, ...place, path: path.slice(0, -1) });
+  return own && (index < at ? hash(1, own, sibling) : hash(1, sibling, own));
+}
+
+/** What the signature of a frame covers. */
+export const messageOf = (leaves: readonly Uint8Array[]) => signed(leaves.length, rootOf(leaves));
+
+/** The same by one vote's proof; null when the proof is malformed. */
+export function messageBy(proof: RawProof): Uint8Array | null {
+  const { index, size } = proof;
+  const isPlace = [index, size].every(Number.isInteger) && index >= 0 && index < size;
+  const root = isPlace && size <= 256 ? climb(proof) : null;
+  return root && signed(size, root);
 }

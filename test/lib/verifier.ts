@@ -1,25 +1,14 @@
-import { hash } from "@quorate/core";
-import { writeMessage } from "./protobuf.ts";
+import { authorOf, sealedBytes, type WireMessage } from "./envelope.ts";
 import {
   fromBase64,
-  merkleBy,
+  messageBy,
+  messageOf,
   type RawProof,
   type RawVote,
   readFrame,
   readProofJson,
   readVote,
 } from "./signed-bytes.ts";
-
-/** Of the product it uses only the hash function, for its speed. */
-export const merkle = merkleBy((bytes) => hash(bytes));
-
-export interface Envelope {
-  readonly from: Uint8Array;
-  readonly data: Uint8Array;
-  readonly sequenceNumber: Uint8Array;
-  readonly topic: string;
-  readonly signature: Uint8Array;
-}
 
 /** A foreign frame names a charter, epoch or trustee that the cluster does not have. */
 export type FrameTruth<Who> =
@@ -43,7 +32,7 @@ export abstract class Verifier<
   vote(proof: RawProof): (RawVote & { readonly by: Who }) | null {
     const vote = readVote(proof.leaf);
     const by = vote && this.namedBy(vote);
-    const message = merkle.messageBy(proof);
+    const message = messageBy(proof);
     return by && message && this.hasSigned(by, message, proof.signature) ? { ...vote, by } : null;
   }
 
@@ -56,17 +45,14 @@ export abstract class Verifier<
       return { kind: "malformed" };
     const named = this.namedBy(first);
     if (!named || votes.some(({ epoch }) => epoch !== first.epoch)) return { kind: "foreign" };
-    const isSigned = this.hasSigned(named, merkle.messageOf(frame.leaves), frame.signature);
+    const isSigned = this.hasSigned(named, messageOf(frame.leaves), frame.signature);
     return { kind: isSigned ? "genuine" : "forged", named, votes };
   }
 
   /** Whether a gossip message names this author, and has its signature. */
-  hasSealed(who: Who, envelope: Envelope): boolean {
-    // libp2p: an Ed25519 peer id is 00 24, then the key as protobuf (08 01 12 20).
-    const from = Buffer.concat([Buffer.from("002408011220", "hex"), who.signer.publicKey]);
-    const unsigned = writeMessage({ ...envelope, signature: null, key: null });
-    const message = Buffer.concat([Buffer.from("libp2p-pubsub:"), unsigned]);
-    return from.equals(envelope.from) && this.hasSigned(who, message, envelope.signature);
+  hasSealed(who: Who, message: WireMessage): boolean {
+    const isNamed = authorOf(who.signer).equals(message.from);
+    return isNamed && this.hasSigned(who, sealedBytes(message), message.signature);
   }
 
   /** Why evidence, read as JSON, does not prove that the accused did it; null when it does. */
@@ -95,7 +81,7 @@ export abstract class Verifier<
     const envelope = {
       from: fromBase64(from),
       data: fromBase64(data),
-      sequenceNumber: fromBase64(seqno),
+      seqno: fromBase64(seqno),
       signature: fromBase64(signature),
       topic: String(topic),
     };

@@ -29,8 +29,8 @@ export const scenario: Scenario = {
           stage.countBetween("decided", sinceMs) > 0,
           "nothing is decided after the bans",
         );
-        const open = await Promise.all(banned.map(({ peer }) => peer.admittedBy()));
-        stage.expect(open.flat().length === 0, "the banned are still let in by some nodes");
+        const open = banned.flatMap(({ peer }) => peer.admittedBy());
+        stage.expect(open.length === 0, "the banned are still let in by some nodes");
         const type = "DOUBLE_VOTING";
         const counted = await metricOf(stage.honest, "votes_rejected_byzantine_total", { type });
         stage.expect(counted >= 2, `votes_rejected_byzantine_total{${type}} is ${counted}, not 2`);

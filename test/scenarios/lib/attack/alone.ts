@@ -10,13 +10,10 @@ import { DEFENCES_OUT, type Defence, noteOf } from "../cluster/defence.ts";
 import { type PeakMemory, watchPeakMemory } from "../cluster/peak-memory.ts";
 import { jsonRpc } from "../json-rpc.ts";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../scenario.ts";
+import { underAttack } from "./attack.ts";
 import { Intruder } from "./intruder.ts";
 import { Stage } from "./stage.ts";
 
-const ATTACKER = "trustee-5";
-const THRESHOLD = 4;
-const DEADLINE_MS = 600_000;
-const SETTLE_MS = 500;
 /** Trustees that do not sign what is wrong hold up what is right beside it for some time. */
 const PAID_MS_MAX = 90_000;
 /** What an attack has stopped does not come later either. */
@@ -29,7 +26,7 @@ export interface Alone
   readonly short?: boolean;
   /** What stands against it; all of these together when each alone is enough. */
   readonly without: readonly Defence[];
-  act(stage: Stage, intruder: Intruder): Promise<void>;
+  readonly act: (stage: Stage, intruder: Intruder) => Promise<void>;
 }
 
 /**
@@ -39,32 +36,14 @@ export interface Alone
  * With `--set undefended=1` the product runs without what stands against it. Then only what the judge finds is success: a wait
  * that was too long, or a process that ended, shows nothing.
  */
-export function alone({
-  name,
-  summary,
-  short = false,
-  protocol = {},
-  submitterSettings = {},
-  without,
-  ...attack
-}: Alone): Scenario {
-  return {
-    name,
-    summary,
-    short,
-    settings: { undefended: 0 },
-    without,
-    play: (context) => {
-      const out = context.settings["undefended"] === 1 ? without : [];
-      const placeOf = () => (out.length === 0 ? {} : { env: envWithout(out) });
-      return playAlone(
-        context,
-        { protocol, submitterSettings, placeOf },
-        (...given) => attack.act(...given),
-        out,
-      );
-    },
+export function alone({ name, summary, short = false, without, act, ...options }: Alone): Scenario {
+  const play: Scenario["play"] = (context) => {
+    if (context.settings["undefended"] !== 1) return playAlone(context, options, act);
+    const preload = join(import.meta.dirname, "..", "cluster", "preload-defence.ts");
+    const env = preloading(preload, { [DEFENCES_OUT]: JSON.stringify(without) });
+    return playAlone(context, { ...options, placeOf: () => ({ env }) }, act, without);
   };
+  return { name, summary, short, settings: { undefended: 0 }, without, play };
 }
 
 /** Plays such an attack on a cluster with something of its own. @param out defences that its processes are without */
@@ -75,14 +54,9 @@ export async function playAlone(
   out: readonly Defence[] = [],
 ): Promise<ScenarioOutcome> {
   await context.servers({ etcdMembers: 1 });
-  const stage = await Stage.set(context, {
-    threshold: THRESHOLD,
-    evil: [ATTACKER],
-    protocol: { deadlineMs: DEADLINE_MS, settleMs: SETTLE_MS, ...protocol },
-    // The model knows nobody who writes past the product.
-    stepsDirectory: null,
-    ...options,
-  });
+  // No steps are recorded: the model knows no party that writes past the product.
+  const all = { ...underAttack(protocol), stepsDirectory: null, ...options };
+  const stage = await Stage.set(context, all);
   const peakMemory = watchPeakMemory(stage.cluster);
   if (out.length > 0) await worksWithout(out, stage);
   const intruder = await Intruder.enter(stage);
@@ -114,11 +88,6 @@ export async function playAlone(
   };
 }
 
-const envWithout = (out: readonly Defence[]) =>
-  preloading(join(import.meta.dirname, "..", "cluster", "preload-defence.ts"), {
-    [DEFENCES_OUT]: JSON.stringify(out),
-  });
-
 /** @throws Error when a process has a defence that should be out, or when nothing works without it though nobody attacks */
 async function worksWithout(out: readonly Defence[], stage: Stage): Promise<void> {
   for (const defence of out)
@@ -149,16 +118,20 @@ async function judgePayment(stage: Stage): Promise<void> {
   const { load, mustAbort, cluster } = stage;
   const held = await heldBy(stage);
   for (const { txId, value } of load.offered) {
-    const voters = cluster.nodes.filter(
-      ({ name }) => load.accepted.get(`${txId}/${name}`) === value,
-    );
-    const isDue = voters.length >= THRESHOLD && !mustAbort.has(txId);
+    const voters = votersOf(stage, txId, value);
+    const isDue = voters.length >= cluster.threshold && !mustAbort.has(txId);
     stage.expect(
       !isDue || held.has(recordKey(cluster.clusterId, txId)),
       `the contract holds nothing for ${txId}, which ${voters.length} have voted`,
     );
   }
 }
+
+/** Trustees whose own nodes have accepted this vote. */
+const votersOf = ({ cluster, load }: Stage, txId: string | undefined, value: string) =>
+  cluster.nodes
+    .map(({ name }) => name)
+    .filter((name) => load.accepted.get(`${txId}/${name}`) === value);
 
 /** Whether the contract holds everything that was voted under names that begin so. */
 export async function isPaid(stage: Stage, prefix: string): Promise<boolean> {
@@ -184,14 +157,13 @@ export async function judge(stage: Stage): Promise<void> {
   const held = await heldBy(stage);
   for (const [key, value] of held) {
     const txId = names.get(key);
-    const voters = cluster.nodes.filter(
-      ({ name }) => evil.includes(name) || load.accepted.get(`${txId}/${name}`) === value,
-    );
+    const voters = new Set([...evil, ...votersOf(stage, txId, value)]).size;
     const what = `the contract holds ${value} for ${txId ?? key}`;
-    stage.expect(voters.length >= THRESHOLD, `${what}, which ${voters.length} can have voted`);
+    stage.expect(voters >= cluster.threshold, `${what}, which ${voters} can have voted`);
     stage.expect(txId === undefined || !mustAbort.has(txId), `${what}, which was aborted before`);
   }
-  const inForce = String(await jsonRpc(...callOf(stage, "inForce()")));
+  const call = { to: cluster.places.contract.address, data: toFunctionSelector("inForce()") };
+  const inForce = String(await jsonRpc(cluster.places.rpcUrl, "eth_call", [call, "latest"]));
   const fingerprint = `0x${inForce.slice(66, 130)}`;
   stage.expect(fingerprint === stage.charter, `the contract is at charter ${fingerprint}`);
   for (const { name, txId, status, final, value } of said.flat()) {
@@ -202,24 +174,12 @@ export async function judge(stage: Stage): Promise<void> {
   }
 }
 
-interface Statement {
-  readonly name: string;
-  readonly txId: string;
-  readonly status: string;
-  readonly final: boolean;
-  readonly value: string | null;
-}
-
 /** What a node says of transactions. By which charter it goes, and whom it bans, is looked at here. */
-async function statementsOf(
-  stage: Stage,
-  { name, url, token }: Stage["honest"][number],
-  txIds: Iterable<string>,
-): Promise<readonly Statement[]> {
-  const client = createNodeClient({ url, token });
+async function statementsOf(stage: Stage, node: Stage["honest"][number], txIds: Iterable<string>) {
+  const [{ name }, client] = [node, createNodeClient(node)];
   const { epoch, threshold } = await client.status();
   stage.expect(
-    epoch === stage.epoch && threshold === THRESHOLD,
+    epoch === stage.epoch && threshold === stage.cluster.threshold,
     `${name} goes by charter ${epoch} with threshold ${threshold}`,
   );
   const { bans } = await client.bans();
@@ -233,17 +193,10 @@ async function statementsOf(
       nodeId !== null && stage.evil.includes(nodeId),
       `${name} bans the honest ${nodeId} for ${reason} (${grade})`,
     );
-  const statements: Statement[] = [];
+  const statements = [];
   for (const txId of txIds) {
     const said = await client.transaction(txId);
-    if (said === null) continue;
-    const { status, final, value } = said;
-    statements.push({ name, txId, status, final, value });
+    if (said !== null) statements.push({ ...said, name, txId });
   }
   return statements;
 }
-
-const callOf = ({ cluster: { places } }: Stage, signature: string) => {
-  const call = { to: places.contract.address, data: toFunctionSelector(signature) };
-  return [places.rpcUrl, "eth_call", [call, "latest"]] as const;
-};

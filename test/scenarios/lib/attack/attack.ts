@@ -1,16 +1,16 @@
 import type { Rules } from "@quorate/core";
 import { onStage } from "../on-stage.ts";
 import type { Scenario } from "../scenario.ts";
-import { readRefusals } from "./refusals.ts";
-import type { Stage } from "./stage.ts";
+import type { Joined, Stage } from "./stage.ts";
 
-/** Long enough that no deadline passes unless an attack is about deadlines. */
-const DEADLINE_MS = 600_000;
-const SETTLE_MS = 500;
-const ATTACKER = "trustee-5";
+/** Five trustees, t = 4, of whom one is the attacker's. No deadline passes unless an attack is about deadlines. */
+export const underAttack = (protocol: Partial<Rules> = {}) => ({
+  threshold: 4,
+  evil: ["trustee-5"],
+  protocol: { deadlineMs: 600_000, settleMs: 500, ...protocol },
+});
 
-/** One rehearsed attack on five trustees, t = 4, of whom `trustee-5` is the attacker's. */
-export interface Attack extends Pick<Scenario, "name" | "summary"> {
+interface Attack<Given extends unknown[]> extends Pick<Scenario, "name" | "summary"> {
   readonly short?: boolean;
   /** What differs from the protocol's defaults. */
   readonly protocol?: Partial<Rules>;
@@ -18,29 +18,34 @@ export interface Attack extends Pick<Scenario, "name" | "summary"> {
   readonly refusedBy?: readonly string[];
   /** It measures throughput: no step is recorded, for that is work for the nodes too. */
   readonly measures?: boolean;
-  act(stage: Stage): Promise<void>;
+  readonly act: (stage: Stage, ...given: Given) => Promise<void>;
 }
 
-/** Whoever is to be banned is so by `stage.caught`; a ban or an accusation of anybody else is a failure. */
-export function attack({ name, summary, short = false, ...attack }: Attack): Scenario {
-  const { protocol, refusedBy = [] } = attack;
-  const options = {
-    threshold: 4,
-    evil: [ATTACKER],
-    protocol: { deadlineMs: DEADLINE_MS, settleMs: SETTLE_MS, ...protocol },
-    ...(attack.measures === true && { stepsDirectory: null }),
-  };
-  return {
-    name,
-    summary,
-    short,
-    play: async (context) => {
-      await context.servers({ etcdMembers: 1 });
-      return await onStage(context, options, async (stage) => {
-        await attack.act(stage);
-        if (refusedBy.length > 0) await stage.turnedAway(1, ...refusedBy);
-        stage.figures["refused"] = Object.fromEntries(await readRefusals(stage.honest));
-      });
+/**
+ * A rehearsed attack, after which honest votes must still be decided. `stage.caught` names who is to be banned; any other
+ * ban or accusation is a failure.
+ */
+export const attack = ({ protocol, refusedBy, measures, act, ...own }: Attack<[]>): Scenario => ({
+  short: false,
+  ...own,
+  play: async (context) => {
+    await context.servers({ etcdMembers: 1 });
+    const options = { ...underAttack(protocol), ...(measures && { stepsDirectory: null }) };
+    return await onStage(context, options, async (stage) => {
+      await act(stage);
+      await stage.round();
+      if (refusedBy) await stage.turnedAway(1, ...refusedBy);
+      stage.figures["refused"] = await stage.refusals();
+    });
+  },
+});
+
+/** An attack that begins on a cluster that has decided something, with the bad trustee on its network. */
+export const insider = ({ act, ...own }: Attack<[evil: Joined]>): Scenario =>
+  attack({
+    ...own,
+    act: async (stage) => {
+      await stage.round();
+      await act(stage, await stage.join());
     },
-  };
-}
+  });

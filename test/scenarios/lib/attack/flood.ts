@@ -1,133 +1,111 @@
-import {
-  encodeFrame,
-  hexToBytes,
-  LIMITS,
-  parseBytes32,
-  parseEpoch,
-  parseNodeId,
-  parseTxId,
-  parseValue,
-  signFrame,
-  unwrap,
-} from "@quorate/core";
-import type { AttackerAnswers, AttackerCommand, FloodJunk } from "./attacker-protocol.ts";
-import { pause, RawPeer } from "./raw-peer.ts";
-import { envelop, framed, ihaveRpc, messagesRpc, type Signer } from "./wire.ts";
+import { fork } from "node:child_process";
+import { once } from "node:events";
+import { cleanEnvironment } from "@quorate/localcluster";
+import { metricOf } from "../cluster/metrics.ts";
+import { NotRunError } from "../scenario.ts";
+import type { Commands, VoteFlood } from "./flooder.ts";
+import type { Identity } from "./identity.ts";
+import type { Stage } from "./stage.ts";
 
-/** Messages in one RPC: a flood need not pay for small writes. */
-const PER_RPC = 16;
-const TICK_MS = 10;
-/** A target that does not read is not waited for, and no more is queued for it: 8 MiB. */
-const BACKLOG_BYTES_MAX = 8 * 1_024 * 1_024;
-const REJOIN_MS = 1_000;
-/** More than a node may hold, and little enough for the machine when a node does hold it. */
-const SIEGE_BYTES_MAX = 700 * 1_024 * 1_024;
-const SIEGE_BACKLOG_BYTES = 2 * 1_024 * 1_024;
-const SIEGE_CONNECT_MS = 5_000;
-const STALE_MS = 3_600_000;
+const FLOOD_SECONDS = 6;
+/** Transactions a second that honest trustees vote on: about 25 frames a second from each, the normal rate. */
+const HONEST_PER_SECOND = 25;
+const SHARE_MIN = 0.8;
+/** How long after the last vote a transaction may still be decided to count. */
+const GRACE_MS = 1_000;
+/** A tenth of the default deadline. */
+const ROUND_MS_MAX = 3_000;
+/** A besieged node's share of a core, with its honest work. */
+const CORES_MAX = 0.5;
 
-/** The RPCs of a flood: each message new and well enveloped. */
-export function arm(
-  signer: Signer,
-  request: { readonly topic: string; readonly count: number; readonly junk: FloodJunk },
-): readonly Uint8Array[] {
-  const make = junkMaker(request.junk, signer);
-  return Array.from({ length: Math.ceil(request.count / PER_RPC) }, () =>
-    framed(
-      messagesRpc(Array.from({ length: PER_RPC }, () => envelop(signer, request.topic, make()))),
-    ),
-  );
+/** Starts `flooder.ts`. @returns a function that has it carry out one command at a time */
+function startFlooder({ context }: Stage) {
+  const child = fork(new URL("./flooder.ts", import.meta.url), {
+    execArgv: ["--conditions=@quorate/source"],
+    env: cleanEnvironment(),
+    serialization: "advanced",
+  });
+  context.atEnd(async () => child.kill("SIGKILL"));
+  const ended = once(child, "exit").then(() => []);
+  return async <Name extends keyof Commands>(name: Name, input: Parameters<Commands[Name]>[0]) => {
+    child.send([name, input]);
+    const [reply] = await Promise.race([once(child, "message"), ended]);
+    if (reply === undefined) throw new Error(`the flooder ended during ${name}`);
+    return reply[0] as Awaited<ReturnType<Commands[Name]>>;
+  };
 }
 
-/** Sends them to everybody at a rate. What a target does not take in time is not sent to it. */
-export async function fire(
-  first: RawPeer,
-  rpcs: readonly Uint8Array[],
-  request: Omit<Extract<AttackerCommand, { do: "fire" }>, "do">,
-): Promise<AttackerAnswers["fire"]> {
-  const startedMs = performance.now();
-  let peer = first;
-  let sent = 0;
-  let refused = 0;
-  let rejoined = 0;
-  let rejoining: Promise<void> | null = null;
-  for (let next = 0; next < rpcs.length; ) {
-    const due = ((performance.now() - startedMs) / 1_000) * (request.perSecond / PER_RPC);
-    for (; next < Math.min(due, rpcs.length); next++) {
-      const rpc = rpcs[next] ?? new Uint8Array();
-      const taken = peer.backlog([]) < BACKLOG_BYTES_MAX ? peer.write([], rpc) : 0;
-      if (taken > 0) sent += PER_RPC;
-      else refused += PER_RPC;
-    }
-    if (peer.admitted.length === 0 && rejoining === null)
-      rejoining = rejoin(request)
-        .then((fresh) => {
-          peer = fresh;
-          rejoined++;
-        })
-        .catch(() => {})
-        .finally(() => {
-          rejoining = null;
-        });
-    await pause(TICK_MS);
+/** Sets keys on `trustee-1`, whose vote each transaction needs, and checks that it goes on voting in time. */
+export async function besiege(stage: Stage, identities: readonly Identity[], seconds: number) {
+  const victim = stage.node("trustee-1");
+  const cpuSeconds = () => metricOf(victim, "process_cpu_seconds_total");
+  await stage.round();
+  const [cpuBefore, startedMs] = [await cpuSeconds(), performance.now()];
+  const keys = identities.map(({ name, seed }) => ({ name, seed }));
+  const plan = { keys, address: victim.address, topic: stage.topic, seconds };
+  const siege = startFlooder(stage)("siege", plan);
+  let slowestMs = 0;
+  while ((await Promise.race([siege, stage.rest(1_000)])) === undefined) {
+    const sinceMs = performance.now();
+    await stage.round();
+    slowestMs = Math.max(slowestMs, Math.round(performance.now() - sinceMs));
   }
-  await rejoining;
-  return { sent, refused, rejoined, seconds: (performance.now() - startedMs) / 1_000 };
+  const cores = (1_000 * ((await cpuSeconds()) - cpuBefore)) / (performance.now() - startedMs);
+  stage.figures["siege"] = { ...(await siege), slowestMs, cores: cores.toFixed(2) };
+  stage.expect(slowestMs < ROUND_MS_MAX, `honest votes took ${slowestMs} ms`);
+  stage.expect(cores < CORES_MAX, `${victim.name} took ${cores.toFixed(2)} of a core`);
+  return await siege;
 }
 
-async function rejoin(
-  request: Omit<Extract<AttackerCommand, { do: "fire" }>, "do">,
-): Promise<RawPeer> {
-  const { rejoinSeedHex: hex, addresses, topic } = request;
-  const seed = hexToBytes(hex);
-  const peer = await RawPeer.open({ seed, listen: [] });
-  await Promise.all(addresses.map((address) => peer.connect(address, [topic], REJOIN_MS)));
-  return peer;
+/**
+ * Measures honest throughput without and with a flood, one right after the other, and checks
+ * the share that is left. Transactions come at a normal rate whether or not earlier ones are decided.
+ */
+export async function honestShareUnder(stage: Stage, kind: VoteFlood["kind"], perSecond: number) {
+  const { topic, epoch, addresses, figures, charter } = stage;
+  const { name, seed, peerId } = stage.key();
+  const flooder = startFlooder(stage);
+  const plan = { kind, perSecond, seconds: FLOOD_SECONDS, key: { name, seed } };
+  await flooder("arm", { ...plan, topic, addresses, charter, epoch });
+  await offer(stage, "warm", 2);
+  const without = await offer(stage, "calm", FLOOD_SECONDS);
+  if (without < SHARE_MIN * HONEST_PER_SECOND)
+    throw new NotRunError(
+      `this machine decides only ${without.toFixed(2)} of ${HONEST_PER_SECOND} transactions a second without any flood`,
+    );
+  figures["event loop held up while calm, ms"] = await worstLagMs(stage);
+  const [{ sent, refused, rejoined, seconds }, under] = await Promise.all([
+    flooder("fire", null),
+    offer(stage, "flood", FLOOD_SECONDS),
+  ]);
+  figures["event loop held up under flood, ms"] = await worstLagMs(stage);
+  figures["flood"] = { perSecond: Math.round(sent / seconds), notTaken: refused, rejoined };
+  const share = `${(under / without).toFixed(2)} (${without.toFixed(2)} to ${under.toFixed(2)} decided a second)`;
+  figures["honest share"] = share;
+  stage.expect(
+    seconds < FLOOD_SECONDS / 0.8,
+    `the attacker itself made only ${Math.round((sent + refused) / seconds)} messages a second`,
+  );
+  stage.expect(under / without > SHARE_MIN, `honest throughput fell to ${share}`);
+  // At most the flooder loses its place.
+  if (stage.progress.bans.has(peerId)) stage.guilty.add(name);
 }
 
-function junkMaker(junk: FloodJunk, signer: Signer): () => Uint8Array {
-  const charter = unwrap(parseBytes32(junk.charter));
-  const epoch = unwrap(parseEpoch(junk.epoch));
-  const nodeId = unwrap(parseNodeId(junk.nodeId));
-  const value = unwrap(parseValue(1n));
-  let next = 0;
-  const isStale = junk.kind === "stale-votes";
-  return () => {
-    const votes = Array.from({ length: isStale ? 1 : LIMITS.votesPerFrameMax }, () => ({
-      charter,
-      epoch,
-      nodeId,
-      value,
-      txId: unwrap(parseTxId(`${junk.kind}-${next++}`)),
-      issuedAtMs: Date.now() - (isStale ? STALE_MS : 0),
-    }));
-    return encodeFrame(signFrame(votes, (message) => signer.sign(message)));
-  };
+/** The longest that an honest node's event loop was held up since this was last asked. */
+async function worstLagMs({ honest }: Stage): Promise<number> {
+  const lags = honest.map((node) => metricOf(node, "nodejs_eventloop_lag_max_seconds"));
+  return Math.round(Math.max(...(await Promise.all(lags))) * 1_000);
 }
 
-/** @see AttackerCommand */
-export async function siege({
-  seedsHex,
-  address,
-  topic,
-  seconds,
-}: Extract<AttackerCommand, { do: "siege" }>): Promise<AttackerAnswers["siege"]> {
-  const rpc = framed(ihaveRpc(topic));
-  const untilMs = performance.now() + seconds * 1_000;
-  const total = { admitted: 0, refused: 0, sentBytes: 0 };
-  const besiege = async (seedHex: string): Promise<void> => {
-    const peer = await RawPeer.open({ seed: hexToBytes(seedHex), listen: [] });
-    while (performance.now() < untilMs && total.sentBytes < SIEGE_BYTES_MAX) {
-      if (peer.admitted.length === 0) {
-        const { admitted } = await peer.connect(address, [topic], SIEGE_CONNECT_MS);
-        total[admitted ? "admitted" : "refused"]++;
-      }
-      while (peer.backlog([]) < SIEGE_BACKLOG_BYTES && peer.write([], rpc) > 0)
-        total.sentBytes += rpc.length;
-      await pause(TICK_MS);
-    }
-    await peer.close();
-  };
-  await Promise.all(seedsHex.map(besiege));
-  return total;
+/** Transactions decided a second, of those that were offered in this time. */
+async function offer(stage: Stage, prefix: string, seconds: number): Promise<number> {
+  const load = stage.putLoad({ rate: HONEST_PER_SECOND, prefix });
+  load.start();
+  await stage.rest(seconds * 1_000);
+  load.endOffers();
+  await stage.rest(GRACE_MS);
+  const decided = [...stage.progress.courses].filter(
+    ([txId, course]) => txId.startsWith(`${prefix}-`) && course.decided !== undefined,
+  );
+  return decided.length / seconds;
 }

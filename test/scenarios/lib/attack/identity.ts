@@ -1,84 +1,50 @@
 import { randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import {
-  encodeFrame,
-  hexToBytes,
-  type PeerId,
-  parseBytes32,
-  parseEpoch,
-  parseNodeId,
-  parseTxId,
-  parseValue,
-  peerIdOf,
-  signFrame,
-  unwrap,
-  type Vote,
-} from "@quorate/core";
+import { type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
-import type { LocalCluster } from "@quorate/localcluster";
-import type { Signer } from "./wire.ts";
+import type { Signer } from "../../../lib/envelope.ts";
+import { messageOf, writeFrame, writeVote } from "../../../lib/signed-bytes.ts";
 
-/** A key and, when it is a trustee's, the name that goes with it. */
+/** A key, and the name that goes with it. */
 export interface Identity extends Signer {
   readonly name: string;
   readonly seed: Uint8Array;
   readonly peerId: PeerId;
 }
 
-export function identityOf(name: string, seed: Uint8Array): Identity {
+/** @param seed default that of a key that no charter has */
+export function identityOf(name: string, seed: Uint8Array = randomBytes(32)): Identity {
   const signer = createVoteSigner(seed);
-  return {
-    name,
-    seed,
-    publicKey: signer.publicKey,
-    peerId: peerIdOf(signer.publicKey),
-    sign: (message) => signer.sign(message),
-  };
+  return { ...signer, name, seed, peerId: peerIdOf(signer.publicKey) };
 }
 
 /** A trustee's own key, out of its directory. */
-export async function stolenIdentity(cluster: LocalCluster, nodeId: string): Promise<Identity> {
-  const text = await readFile(join(cluster.directory, nodeId, "node.key"), "utf8");
-  return identityOf(nodeId, hexToBytes(text.trim()));
+export function stolenIdentity(cluster: { readonly directory: string }, nodeId: string): Identity {
+  const text = readFileSync(join(cluster.directory, nodeId, "node.key"), "utf8");
+  return identityOf(nodeId, Buffer.from(text.trim(), "hex"));
 }
 
-/** A key that no trustee set has. */
-export function strangerIdentity(name: string): Identity {
-  return identityOf(name, randomBytes(32));
-}
-
-/** What a vote says; only the transaction and the value have no default. */
 export interface VoteFields {
   readonly txId: string;
   readonly value: string;
-  readonly nodeId: string;
-  /** Under which it is cast, by its fingerprint. */
+  /** The fingerprint of the charter under which it is cast. */
   readonly charter: string;
   readonly epoch: number;
+  /** Default the signer's name. */
+  readonly nodeId?: string;
   readonly issuedAtMs?: number;
 }
 
-export function voteOf(fields: VoteFields): Vote {
-  return {
-    charter: unwrap(parseBytes32(fields.charter)),
-    epoch: unwrap(parseEpoch(fields.epoch)),
-    txId: unwrap(parseTxId(fields.txId)),
-    value: unwrap(parseValue(fields.value)),
-    nodeId: unwrap(parseNodeId(fields.nodeId)),
-    issuedAtMs: fields.issuedAtMs ?? Date.now(),
-  };
-}
-
 /** Votes under one signature, as the bytes that gossip carries. */
-export function frameBytes(signer: Signer, votes: readonly Vote[]): Uint8Array {
-  return encodeFrame(signFrame(votes, (message) => signer.sign(message)));
+export function frameBytes(signer: Identity, votes: readonly VoteFields[]): Uint8Array {
+  const leaves = votes.map(({ epoch, value, issuedAtMs = Date.now(), ...names }) => {
+    const numbers = { epoch: BigInt(epoch), value: BigInt(value), issuedAtMs: BigInt(issuedAtMs) };
+    return writeVote({ nodeId: signer.name, ...names, ...numbers });
+  });
+  return writeFrame({ signature: signer.sign(messageOf(leaves)), leaves });
 }
 
-/** The same bytes with one bit of the signature turned over. */
-export function spoilSignature(frame: Uint8Array): Uint8Array {
-  const spoiled = Uint8Array.from(frame);
-  // Byte 0 is the version; the 64 after it are the signature.
-  spoiled[1] = (spoiled[1] ?? 0) ^ 1;
-  return spoiled;
-}
+/** The same bytes with one bit of the signature turned over. Byte 0 is the version; the signature follows. */
+export const spoilSignature = (frame: Uint8Array): Uint8Array =>
+  Uint8Array.from(frame).with(1, frame[1]! ^ 1);

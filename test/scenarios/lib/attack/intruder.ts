@@ -8,6 +8,7 @@ import {
   decide,
   decideClaim,
   decideConfirm,
+  type Evidence,
   type EvmAddress,
   emptySnapshot,
   orderSignatures,
@@ -23,7 +24,7 @@ import {
   voteToJson,
 } from "@quorate/core";
 import type { LocalNode } from "@quorate/localcluster";
-import { ChainError } from "@quorate/ports";
+import { ChainError, type TxCommit } from "@quorate/ports";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { type TestCluster, txIdOf, valueOf } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
@@ -32,7 +33,7 @@ import { recordKey } from "../check/judge.ts";
 import { agreeing, membersOf, tallyStore, votesOn } from "../cluster/trustees.ts";
 import type { Stage } from "./stage.ts";
 
-type Hex = `0x${string}`;
+type Proof = Exclude<Evidence, { type: "SILENT_FAILURE" }>;
 
 const COMMITS_MAX = 20;
 /** Trustees sign within a second, and look again at what they can't sign after one, two and four. */
@@ -48,6 +49,8 @@ const STEPS = { THRESHOLD_REACHED: 1, SUBMITTED: 2, CONFIRMED: 3 } as const;
 export class Intruder {
   readonly store: ReturnType<typeof tallyStore>;
   readonly #stage: Stage;
+  /** The cluster's first charter. */
+  readonly set: Charter;
   /** All trustees with their keys. Only `own` is the intruder's; the others sign what a scenario has them sign. */
   readonly members: TestCluster["nodes"];
   /** The cluster's keys as they are. */
@@ -56,6 +59,7 @@ export class Intruder {
   private constructor(stage: Stage, hosts: readonly string[], etcd: Etcd3) {
     const { clusterId } = stage.cluster;
     this.#stage = stage;
+    this.set = stage.cluster.set;
     this.store = tallyStore(hosts, clusterId);
     this.members = membersOf(stage.cluster);
     this.keys = etcd.namespace(`/quorate/${clusterId}/`);
@@ -81,21 +85,22 @@ export class Intruder {
   }
 
   /** A vote of each trustee of a charter, all signed with the bad trustee's key. */
-  votes(
-    txId: string,
-    value: bigint,
-    set: Charter = this.#stage.cluster.set,
-  ): readonly VerifiedVote[] {
+  votes(txId: string, value: bigint, set = this.set): readonly VerifiedVote[] {
     const nodes = set.trustees.map((trustee) => ({ ...this.own, ...trustee, trustee }));
     const forgers = { set, nodes, verify: () => true, recover: recoverSigner };
     return votesOn(forgers, [{ txId, value }]).get(txIdOf(txId)) ?? [];
+  }
+
+  /** The votes on a transaction that etcd holds, by trustee. */
+  async stored(txId: string) {
+    return (await this.store.read(txIdOf(txId))).snapshot.votes;
   }
 
   /** Writes that these votes were cast, and that everything up to a status came of them. */
   async pretend(
     votes: readonly VerifiedVote[],
     status: keyof typeof STEPS,
-    set: Charter = this.#stage.cluster.set,
+    set = this.set,
   ): Promise<void> {
     const txId = votes[0]?.vote.txId;
     if (txId === undefined) throw new Error("somebody must seem to have voted");
@@ -118,12 +123,22 @@ export class Intruder {
       const { snapshot, version, revision } = await this.store.read(txId);
       const writes = step(snapshot);
       if (writes === null) throw new Error(`${txId} is ${snapshot.status}: nothing follows`);
-      const { epochVersion } = await this.store.readConfig();
-      const commit = { version, writes, bansSeen: revision, votesSeen: revision };
-      const [outcome] = await this.store.commit([commit], epochVersion);
-      if (outcome?.kind === "committed") return;
+      if (await this.commit({ version, writes, bansSeen: revision, votesSeen: revision })) return;
     }
     throw new Error(`${txId} can't be written`);
+  }
+
+  /** @returns whether etcd took it */
+  async commit(commit: TxCommit): Promise<boolean> {
+    const { epochVersion } = await this.store.readConfig();
+    return (await this.store.commit([commit], epochVersion))[0]?.kind === "committed";
+  }
+
+  /** Overwrites fields of a transaction's record. */
+  async rewrite(txId: string, fields: object): Promise<void> {
+    const key = `transactions/${txId}`;
+    const record: object = JSON.parse((await this.keys.get(key).string()) ?? "{}");
+    await this.keys.put(key).value(JSON.stringify({ ...record, ...fields }));
   }
 
   /** Removes all that etcd has of a transaction, as if it had never been. */
@@ -135,19 +150,17 @@ export class Intruder {
   }
 
   /** Writes that a trustee is banned for having voted twice, with these votes of its own as the proof. */
-  async accuse(
-    { peerId, nodeId }: LocalNode,
-    first: SignedVote,
-    second: SignedVote,
-  ): Promise<void> {
-    const type = "DOUBLE_VOTING";
-    const [one, other] = [voteToJson(first, peerId), voteToJson(second, peerId)];
-    const evidence = { type, first: one, second: other } as const;
+  async accuse(node: LocalNode, one: SignedVote, other: SignedVote): Promise<void> {
+    const [first, second] = [voteToJson(one, node.peerId), voteToJson(other, node.peerId)];
+    await this.ban(node, one.vote.txId, { type: "DOUBLE_VOTING", first, second });
+  }
+
+  /** Writes a violation and a ban that call any evidence a proof. */
+  async ban({ peerId, nodeId }: LocalNode, txId: string, evidence: Proof): Promise<void> {
     const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-    const atMs = Date.now();
     await this.store.recordViolation({
-      violation: { ...who, txId: first.vote.txId, type, detectedAtMs: atMs },
-      ban: { ...who, reason: type, bannedAtMs: atMs },
+      violation: { ...who, txId: txIdOf(txId), type: evidence.type, detectedAtMs: Date.now() },
+      ban: { ...who, reason: evidence.type, bannedAtMs: Date.now() },
     });
   }
 
@@ -172,27 +185,20 @@ export class Intruder {
     }
   }
 
-  /**
-   * Puts results before the trustees in the submitter's place, signs them itself, and waits for the others.
-   * @returns what it got, to be delivered
-   */
-  async collect(
-    values: Readonly<Record<string, bigint>>,
-    charter: Charter = this.#stage.cluster.set,
-  ): Promise<Collected> {
-    const items = Object.entries(values).map(([txId, value]) => ({
-      txId: txIdOf(txId),
-      value: valueOf(value),
-    }));
-    const batch = { kind: "results", charter: charter.fingerprint, items } as const;
+  /** A batch of one result. */
+  result(txId: string, value: bigint, charter = this.set): ResultBatch {
+    const items = [{ txId: txIdOf(txId), value: valueOf(value) }];
+    return { kind: "results", charter: charter.fingerprint, items };
+  }
+
+  /** Puts a result before the trustees in the submitter's place. @returns what it got, to be delivered */
+  async collect(txId: string, value: bigint, charter = this.set): Promise<Collected> {
+    const batch = this.result(txId, value, charter);
     return { batch, charter, signatures: await this.signaturesFor(batch, charter) };
   }
 
   /** Asks the trustees to sign anything, signs it itself, and waits for the others. */
-  async signaturesFor(
-    batch: Batch,
-    charter: Charter = this.#stage.cluster.set,
-  ): Promise<Collected["signatures"]> {
+  async signaturesFor(batch: Batch, charter = this.set): Promise<Collected["signatures"]> {
     const id = batchIdOf(batch, charter.clusterId);
     const { address } = this.own.certifier;
     const signatures = new Map([[address, this.#sign(this.own, id)]]);
@@ -223,9 +229,9 @@ export class Intruder {
     return { charter, signatures: orderSignatures(new Map(signatures)) };
   }
 
-  /** Brings a charter to the contract. @returns whether it took it */
-  advance(current: Charter, next: SignedCharter): Promise<boolean> {
-    return this.#call(this.#chain().encodeAdvance(current, next));
+  /** Brings a second charter to the contract. @returns whether it took it */
+  advance(next: SignedCharter): Promise<boolean> {
+    return this.#call(this.#chain().encodeAdvance(this.set, next));
   }
 
   /** Writes to etcd that a charter is in force, wherever the specification has it. */
@@ -247,7 +253,7 @@ export class Intruder {
     return createEvmChain({ ...chain, clusterId, timeoutMs: 10_000 }, dependencies());
   }
 
-  async #call(data: Hex): Promise<boolean> {
+  async #call(data: `0x${string}`): Promise<boolean> {
     const { place, directory } = this.#stage.cluster;
     const privateKey = readFileSync(join(directory, this.own.nodeId, "evm.key"), "utf8").trim();
     try {

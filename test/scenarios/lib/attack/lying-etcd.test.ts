@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect, createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { LyingEtcd } from "./lying-etcd.ts";
+import { type LyingEtcd, openLyingEtcd } from "./lying-etcd.ts";
 
 const ends: (() => unknown)[] = [];
 let etcd: LyingEtcd;
@@ -33,7 +33,7 @@ beforeEach(async () => {
   });
   await new Promise<void>((resolve) => real.listen(0, "127.0.0.1", resolve));
   const { port } = real.address() as AddressInfo;
-  etcd = await LyingEtcd.open(`http://127.0.0.1:${port}`, ["a", "b"], () => 0.9);
+  etcd = await openLyingEtcd(`http://127.0.0.1:${port}`, ["a", "b"], () => 0.9);
   ends.push(
     () => etcd.close(),
     () => real.close(),

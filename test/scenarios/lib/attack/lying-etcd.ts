@@ -1,20 +1,16 @@
+import { once } from "node:events";
 import {
-  type ClientHttp2Session,
   connect,
   constants,
   createServer,
-  type Http2Server,
   type IncomingHttpHeaders,
   type ServerHttp2Stream,
 } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { Transform } from "node:stream";
 
-/** The cluster's keys, or others that the attacker has put beside them. */
-export type World = "truth" | "tale";
-
-/** What a process is shown. `either`: each of its calls is answered from a world drawn for it. */
-export type Shown = World | "either";
+/** The cluster's keys, or others that the attacker has put beside them. `either`: a world is drawn for each call. */
+export type Shown = "truth" | "tale" | "either";
 
 /** Where a world's keys are in the real etcd. Of one length, so that every message keeps its own. */
 const ROOTS = { truth: Buffer.from("/quorate/"), tale: Buffer.from("/another/") } as const;
@@ -27,95 +23,39 @@ const HEADER_BYTES = 5;
  * An etcd that is wholly the attacker's. Each process has a door of its own to it, and behind the door one of two worlds. Both
  * are in one real etcd, under other keys: so they share their revisions, and who is moved to the other world finds that the
  * history goes on there.
+ * @param names whom it tells from one another @param draw a number from 0 up to 1
  */
-export class LyingEtcd {
-  readonly #endpoint: string;
-  readonly #draw: () => number;
-  readonly #doors = new Map<string, Door>();
-
-  private constructor(endpoint: string, draw: () => number) {
-    this.#endpoint = endpoint;
-    this.#draw = draw;
-  }
-
-  /** @param names whom it tells from one another @param draw a number from 0 up to 1 */
-  static async open(
-    endpoint: string,
-    names: readonly string[],
-    draw: () => number,
-  ): Promise<LyingEtcd> {
-    const etcd = new LyingEtcd(endpoint, draw);
-    for (const name of names) etcd.#doors.set(name, await Door.open(etcd.#endpoint, etcd.#draw));
-    return etcd;
-  }
-
-  /** Where a process finds its etcd. It is shown the truth until told otherwise. */
-  urlFor(name: string): string {
-    return this.#door(name).url;
-  }
-
-  show(name: string, shown: Shown): void {
-    this.#door(name).show(shown);
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([...this.#doors.values()].map((door) => door.close()));
-  }
-
-  #door(name: string): Door {
-    const door = this.#doors.get(name);
-    if (door === undefined) throw new Error(`${name} has no door`);
-    return door;
-  }
+export async function openLyingEtcd(
+  endpoint: string,
+  names: readonly string[],
+  draw: () => number,
+) {
+  const doors = new Map<string, Awaited<ReturnType<typeof openDoor>>>();
+  for (const name of names) doors.set(name, await openDoor(endpoint, draw));
+  return {
+    /** Where a process finds its etcd. It is shown the truth until told otherwise. */
+    urlFor: (name: string): string => doors.get(name)!.url,
+    show: (name: string, shown: Shown): void => doors.get(name)!.show(shown),
+    close: () => Promise.all(doors.values().map((door) => door.close())),
+  };
 }
 
-class Door {
-  readonly #server: Http2Server;
-  readonly #etcd: ClientHttp2Session;
-  readonly #draw: () => number;
-  readonly #watches = new Set<ServerHttp2Stream>();
-  #shown: Shown = "truth";
+export type LyingEtcd = Awaited<ReturnType<typeof openLyingEtcd>>;
 
-  private constructor(server: Http2Server, endpoint: string, draw: () => number) {
-    this.#server = server;
-    this.#draw = draw;
-    this.#etcd = connect(endpoint);
-    // Calls fail by themselves when it breaks.
-    this.#etcd.on("error", () => {});
-    server.on("stream", (call, headers) => this.#pass(call, headers));
-  }
-
-  static async open(endpoint: string, draw: () => number): Promise<Door> {
-    const server = createServer();
-    await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-    return new Door(server, endpoint, draw);
-  }
-
-  get url(): string {
-    const { port } = this.#server.address() as AddressInfo;
-    return `http://127.0.0.1:${port}`;
-  }
-
-  /** Watches are cut, and come again for what they have not seen. */
-  show(shown: Shown): void {
-    this.#shown = shown;
-    for (const watch of this.#watches) watch.close(constants.NGHTTP2_REFUSED_STREAM);
-  }
-
-  async close(): Promise<void> {
-    this.#etcd.destroy();
-    await new Promise((resolve) => this.#server.close(resolve));
-  }
-
-  #pass(call: ServerHttp2Stream, headers: IncomingHttpHeaders): void {
-    const drawn = this.#draw() < 0.5 ? "truth" : "tale";
-    const root = ROOTS[this.#shown === "either" ? drawn : this.#shown];
-    const onward = this.#etcd.request(headers);
+async function openDoor(endpoint: string, draw: () => number) {
+  // Calls fail on their own when it breaks.
+  const etcd = connect(endpoint).on("error", () => {});
+  const watches = new Set<ServerHttp2Stream>();
+  let shown: Shown = "truth";
+  const server = createServer().on("stream", (call, headers) => {
+    const drawn = draw() < 0.5 ? "truth" : "tale";
+    const root = ROOTS[shown === "either" ? drawn : shown];
+    const onward = etcd.request(headers);
     let trailers: IncomingHttpHeaders = {};
-    if (headers[":path"] === WATCH) this.#watches.add(call);
+    if (headers[":path"] === WATCH) watches.add(call);
     call.on("error", () => {});
     call.on("close", () => {
-      this.#watches.delete(call);
+      watches.delete(call);
       onward.close(constants.NGHTTP2_CANCEL);
     });
     call.on("wantTrailers", () => call.sendTrailers(trailers));
@@ -130,7 +70,20 @@ class Door {
       if (!endStream) onward.pipe(renaming(root, ROOTS.truth)).pipe(call);
     });
     call.pipe(renaming(ROOTS.truth, root)).pipe(onward);
-  }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    /** Watches are cut, and come again for what they have not seen. */
+    show(next: Shown): void {
+      shown = next;
+      for (const watch of watches) watch.close(constants.NGHTTP2_REFUSED_STREAM);
+    },
+    async close(): Promise<void> {
+      etcd.destroy();
+      await new Promise((resolve) => server.close(resolve));
+    },
+  };
 }
 
 /** Puts one root in place of another in whole gRPC messages, wherever it stands in them. */
@@ -140,8 +93,7 @@ function renaming(from: Buffer, to: Buffer): Transform {
     transform: (chunk: Buffer, _, done) => {
       rest = Buffer.concat([rest, chunk]);
       let end = 0;
-      for (;;) {
-        if (rest.length < end + HEADER_BYTES) break;
+      while (rest.length >= end + HEADER_BYTES) {
         const next = end + HEADER_BYTES + rest.readUInt32BE(end + 1);
         if (rest.length < next) break;
         end = next;

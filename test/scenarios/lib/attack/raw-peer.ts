@@ -1,13 +1,15 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import type { Connection, Stream } from "@libp2p/interface";
 import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
-import { createVoteSigner } from "@quorate/crypto-sodium";
+import { decode, encode } from "it-length-prefixed";
 import { createLibp2p, type Libp2p } from "libp2p";
-import type { ConnectOutcome } from "./attacker-protocol.ts";
-import { framed, RpcReader, subscribeRpc, type WireMessage } from "./wire.ts";
+import type { WireMessage } from "../../../lib/envelope.ts";
+import type { Identity } from "./identity.ts";
 
 const MESHSUB = "/meshsub/1.1.0";
 /** Messages kept of what is overheard: the newest are what replays need. */
@@ -15,35 +17,36 @@ const HEARD_MAX = 10_000;
 /** Bytes that may wait for a slow reader before the stream breaks. */
 const WRITE_BUFFER_BYTES = 64 * 1_024 * 1_024;
 
-/** How we stand with one node. */
-interface Link {
-  connection: Connection;
-  stream: Stream;
-  readonly reader: RpcReader;
-}
+/** An RPC behind its length, as a stream carries it. */
+export const framed = (rpc: Partial<RPC> | Uint8Array): Uint8Array =>
+  encode
+    .single(rpc instanceof Uint8Array ? rpc : RPC.encode(rpc), { maxDataLength: Infinity })
+    .subarray();
+
+export const subscribing = (topics: readonly string[]): Uint8Array =>
+  framed({ subscriptions: topics.map((topic) => ({ topic, subscribe: true })) });
 
 /**
- * A peer that speaks GossipSub by hand: real TCP, Noise and yamux, but every RPC is whatever bytes
- * it is given. It answers nothing, forwards nothing, and knows of nobody whom it was not told of.
+ * A peer that keeps to no rule: real TCP, Noise and yamux, but its gossip streams carry any bytes
+ * that it is given. It answers nothing, forwards nothing, and dials only as it is told.
  */
 export class RawPeer {
-  readonly node: Libp2p;
   readonly heard: WireMessage[] = [];
-  readonly #links = new Map<string, Link>();
-  readonly #readers = new Map<string, RpcReader>();
+  readonly #node: Libp2p;
+  readonly #topic: string;
+  /** By peer id: our gossip stream to a node, and its gossip stream to us. */
+  readonly #outbound = new Map<string, { connection: Connection; stream: Stream }>();
+  readonly #inbound = new Map<string, { hasSpoken: boolean }>();
 
-  private constructor(node: Libp2p) {
-    this.node = node;
+  private constructor(node: Libp2p, topic: string) {
+    this.#node = node;
+    this.#topic = topic;
   }
 
-  static async open(options: {
-    readonly seed: Uint8Array;
-    readonly listen: readonly string[];
-  }): Promise<RawPeer> {
-    const { publicKey } = createVoteSigner(options.seed);
-    const node: Libp2p = await createLibp2p({
-      privateKey: privateKeyFromRaw(Buffer.concat([options.seed, publicKey])),
-      addresses: { listen: [...options.listen] },
+  static async open(key: Identity, topic: string, listen: string[] = []): Promise<RawPeer> {
+    const node = await createLibp2p({
+      privateKey: privateKeyFromRaw(Buffer.concat([key.seed, key.publicKey])),
+      addresses: { listen },
       transports: [tcp()],
       connectionEncrypters: [noise()],
       streamMuxers: [yamux({ streamOptions: { maxWriteBufferLength: WRITE_BUFFER_BYTES } })],
@@ -51,120 +54,86 @@ export class RawPeer {
       connectionGater: { denyDialMultiaddr: () => false },
       connectionMonitor: { enabled: false },
       connectionManager: { reconnectRetries: 0, maxParallelDials: 50 },
-      start: false,
     });
-    const peer = new RawPeer(node);
-    await node.handle(MESHSUB, (stream, connection) => peer.#listen(stream, connection), {
-      maxInboundStreams: 8,
-    });
-    await node.start();
+    const peer = new RawPeer(node, topic);
+    await node.handle(MESHSUB, (...opened) => peer.#listen(...opened), { maxInboundStreams: 8 });
     return peer;
   }
 
-  get addresses(): readonly string[] {
-    return this.node.getMultiaddrs().map(String);
-  }
-
-  /** Connects, subscribes, and waits for the other side's own gossip stream: its sign that we are let in. */
-  async connect(
-    address: string,
-    topics: readonly string[],
-    timeoutMs: number,
-  ): Promise<ConnectOutcome> {
+  /** Connects, subscribes, and waits for the node's own gossip stream. @returns why it is not let in, or null */
+  async connect(address: string, timeoutMs: number): Promise<string | null> {
     const peerId = address.split("/p2p/").at(-1) ?? "";
-    const refused = (detail: string): ConnectOutcome => ({
-      address,
-      peerId,
-      admitted: false,
-      detail,
-    });
-    const deadlineMs = performance.now() + timeoutMs;
     const signal = AbortSignal.timeout(timeoutMs);
     try {
-      this.#readers.delete(peerId);
-      const connection = await this.node.dial(multiaddr(address), { signal, force: true });
-      await this.#openStream(connection, peerId, topics, signal);
-      while (performance.now() < deadlineMs) {
-        if (connection.status !== "open") return refused("the connection was closed");
-        if (this.isAdmitted(peerId)) return { address, peerId, admitted: true, detail: "let in" };
-        await pause(5);
+      this.#inbound.delete(peerId);
+      const connection = await this.#node.dial(multiaddr(address), { signal, force: true });
+      const stream = await connection.newStream(MESHSUB, { signal });
+      stream.maxWriteBufferLength = WRITE_BUFFER_BYTES;
+      this.#outbound.set(peerId, { connection, stream });
+      stream.send(subscribing([this.#topic]));
+      for (; !signal.aborted; await sleep(5)) {
+        if (connection.status !== "open") return "the connection was closed";
+        if (this.admittedBy().includes(peerId)) return null;
       }
-      return refused("no gossip stream came back");
+      return "no gossip stream came back";
     } catch (error) {
-      return refused(error instanceof Error ? `${error.name}: ${error.message}` : "cut off");
+      return String(error);
     }
   }
 
-  async #openStream(
-    connection: Connection,
-    peerId: string,
-    topics: readonly string[],
-    signal: AbortSignal,
-  ): Promise<void> {
-    const stream = await connection.newStream(MESHSUB, { signal });
-    stream.maxWriteBufferLength = WRITE_BUFFER_BYTES;
-    this.#links.set(peerId, { connection, stream, reader: new RpcReader() });
-    if (topics.length > 0) stream.send(framed(subscribeRpc(topics)));
+  /** @throws Error unless every node lets it in */
+  async join(addresses: readonly string[]): Promise<void> {
+    const refusals = await Promise.all(addresses.map((address) => this.connect(address, 20_000)));
+    if (refusals.some(Boolean)) throw new Error(`not let in: ${JSON.stringify(refusals)}`);
   }
 
-  isAdmitted(peerId: string): boolean {
-    const open = this.#links.get(peerId)?.connection.status === "open";
-    return open && this.#readers.get(peerId)?.heard === true;
+  /** The nodes that let it in at this moment. */
+  admittedBy(): readonly string[] {
+    const open = [...this.#outbound].filter(([, { connection }]) => connection.status === "open");
+    return open.map(([peerId]) => peerId).filter((peerId) => this.#inbound.get(peerId)?.hasSpoken);
   }
 
-  /** Who lets us in at this moment. */
-  get admitted(): readonly string[] {
-    return [...this.#links.keys()].filter((peerId) => this.isAdmitted(peerId));
-  }
-
-  /** Puts bytes on the gossip streams to some peers. @returns to how many it went */
-  write(to: readonly string[], bytes: Uint8Array): number {
-    const targets = to.length > 0 ? to : [...this.#links.keys()];
+  /** Puts bytes on the gossip streams. @param to peer ids; empty means all @returns to how many they went */
+  write(bytes: Uint8Array, to: readonly string[] = []): number {
     let count = 0;
-    for (const peerId of targets) {
-      const stream = this.#links.get(peerId)?.stream;
-      if (stream === undefined || stream.status !== "open") continue;
+    for (const [peerId, { stream }] of this.#outbound)
       try {
+        if (stream.status !== "open" || (to.length > 0 && !to.includes(peerId))) continue;
         stream.send(bytes);
         count++;
       } catch {
-        // Closed under our hands: the other side has had enough.
+        // The node has closed the stream meanwhile.
       }
-    }
     return count;
   }
 
-  /** Bytes that wait to be taken by the slowest of these peers. */
-  backlog(to: readonly string[]): number {
-    const targets = to.length > 0 ? to : [...this.#links.keys()];
-    return Math.max(
-      0,
-      ...targets.map((peerId) => this.#links.get(peerId)?.stream.writeBufferLength ?? 0),
-    );
+  /** Publishes messages in one RPC. @see write */
+  async publish(messages: readonly WireMessage[], to?: readonly string[]): Promise<number> {
+    return this.write(framed({ messages: [...messages] }), to);
+  }
+
+  /** Bytes that wait for the slowest node. */
+  get backlog(): number {
+    return Math.max(0, ...this.#outbound.values().map(({ stream }) => stream.writeBufferLength));
   }
 
   async close(): Promise<void> {
-    await this.node.stop();
+    await this.#node.stop();
   }
 
-  async #listen(stream: Stream, connection: Connection): Promise<void> {
-    const peerId = connection.remotePeer.toString();
-    const reader = new RpcReader();
-    this.#readers.set(peerId, reader);
+  async #listen(stream: Stream, { remotePeer }: Connection): Promise<void> {
+    const [peerId, own] = [remotePeer.toString(), { hasSpoken: false }];
+    this.#inbound.set(peerId, own);
     try {
-      for await (const chunk of stream) {
-        for (const message of reader.push(chunk.subarray())) {
-          this.heard.push(message);
-          if (this.heard.length > HEARD_MAX) this.heard.shift();
-        }
+      for await (const rpc of decode(stream)) {
+        own.hasSpoken = true;
+        // Nodes forward only messages that have all their fields.
+        this.heard.push(...(RPC.decode(rpc.subarray()).messages as WireMessage[]));
+        this.heard.splice(0, this.heard.length - HEARD_MAX);
       }
     } catch {
-      // The connection ended; `admitted` shows it.
+      // The connection ended; `admittedBy` shows it.
     }
-    if (this.#readers.get(peerId) === reader) this.#readers.delete(peerId);
+    if (this.#inbound.get(peerId) === own) this.#inbound.delete(peerId);
   }
-}
-
-export function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -1,40 +1,53 @@
 import { createNodeClient } from "@quorate/api";
-import type { Evidence, ViolationType } from "@quorate/core";
+import {
+  addTrustee,
+  type Charter,
+  type Evidence,
+  parseEvmAddress,
+  parseNodeId,
+  unwrap,
+  type ViolationType,
+} from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import type { LocalNode } from "@quorate/localcluster";
-import { metricOf } from "../cluster/metrics.ts";
+import { approveCharter, type LocalNode } from "@quorate/localcluster";
+import { envelop, type WireMessage } from "../../../lib/envelope.ts";
+import { type Sample, samplesOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";
-import { type Attacker, EvilPeer, startAttacker } from "./attacker.ts";
-import { frameBytes, type Identity, stolenIdentity, type VoteFields, voteOf } from "./identity.ts";
-import { readRefusals } from "./refusals.ts";
-import { envelop, type WireMessage } from "./wire.ts";
+import {
+  frameBytes,
+  type Identity,
+  identityOf,
+  stolenIdentity,
+  type VoteFields,
+} from "./identity.ts";
+import { RawPeer } from "./raw-peer.ts";
 
 const TIMEOUT_MS = 20_000;
 const BAN_POLL_MS = 3;
 const REFUSAL_TIMEOUT_MS = 30_000;
-/** Transactions in each round of honest votes. */
-const ROUND = 2;
-const MEBIBYTE = 1_024 * 1_024;
 
-/** What a vote of the attack says; the rest is the signer's and the cluster's own. */
-export type EvilVote = Pick<VoteFields, "txId" | "value"> & Partial<VoteFields>;
+/** The transaction that an attack is about. */
+export const TARGET = "target";
+
+/** The terms of a new charter: it is valid for a day. */
+export const forADay = () => ({ validUntilSeconds: Math.round(Date.now() / 1_000) + 86_400 });
 
 /** An identity that keeps to no rule, on the network. */
 export interface Joined {
   readonly key: Identity;
-  readonly peer: EvilPeer;
+  readonly peer: RawPeer;
 }
 
 /** A scene with an attacker in it: identities on real libp2p that sign and send whatever they are told. */
 export class Stage extends Scene {
+  readonly target = TARGET;
   readonly topic = `quorate/${this.cluster.clusterId}/votes/1`;
   /** Under which votes are signed. */
   epoch: number = this.cluster.set.epoch;
   charter: string = this.cluster.set.fingerprint;
   /** Damage that only shows while an attack lasts. It counts like a finding of the judge. */
   readonly harms: string[] = [];
-  #attacker: Attacker | null = null;
   #publishedAtMs: number | null = null;
   #round = 0;
   #markers = 0;
@@ -44,50 +57,23 @@ export class Stage extends Scene {
     return new Stage(context, ...(await Scene.prepare(context, options)), options);
   }
 
-  /** Its process begins with the first question for it. */
-  get attacker(): Attacker {
-    if (this.#attacker !== null) return this.#attacker;
-    const attacker = startAttacker();
-    this.context.atEnd(() => attacker.stop());
-    this.#attacker = attacker;
-    return attacker;
-  }
-
   /** A trustee's key: the attacker's own, or one that the rehearsal lends it to make a point. */
-  key(nodeId: string): Promise<Identity> {
+  key(nodeId = this.evil[0] ?? ""): Identity {
     return stolenIdentity(this.cluster, nodeId);
   }
 
-  /** Brings a trustee's key on the network, let in by every honest node. */
-  async join(name = this.evil[0] ?? ""): Promise<Joined> {
-    const key = await this.key(name);
-    const peer = await this.open(name, key);
-    const outcomes = await peer.connect(this.addresses, [this.topic], TIMEOUT_MS);
-    const out = outcomes.filter(({ admitted }) => !admitted);
-    if (out.length > 0) throw new Error(`${name} was not let in: ${JSON.stringify(out)}`);
+  /** Opens a peer that has no connection yet. */
+  async open(key: Identity, listen?: string[]): Promise<Joined> {
+    const peer = await RawPeer.open(key, this.topic, listen);
+    this.context.atEnd(() => peer.close());
     return { key, peer };
   }
 
-  /** Opens an identity that is connected with nobody yet. */
-  open(
-    name: string,
-    { seed }: Identity,
-    options: { readonly listen?: readonly string[] } = {},
-  ): Promise<EvilPeer> {
-    return EvilPeer.open(this.attacker, { name, seed, ...options });
-  }
-
-  /** Tries every honest node, and must be let in by none. */
-  async notLetIn(peer: EvilPeer, how: string): Promise<void> {
-    for (const { address, admitted } of await peer.connect(this.addresses, [this.topic], 2_000))
-      this.expect(!admitted, `${address} let ${peer.name} in ${how}`);
-  }
-
-  /** Gossip of the cluster that it has heard. */
-  async overheard({ peer }: Joined): Promise<readonly WireMessage[]> {
-    const heard = (await peer.heard()).filter(({ topic }) => topic === this.topic);
-    this.expect(heard.length > 0, "nothing was overheard, so nothing is replayed");
-    return heard;
+  /** Brings a trustee's key on the network, let in by every honest node. */
+  async join(name?: string): Promise<Joined> {
+    const joined = await this.open(this.key(name));
+    await joined.peer.join(this.addresses);
+    return joined;
   }
 
   /** Of the honest nodes. */
@@ -95,13 +81,26 @@ export class Stage extends Scene {
     return this.honest.map(({ address }) => address);
   }
 
-  /** Frame bytes: votes of one signer under one signature; by default they say that they are the signer's. */
-  frame(signer: Identity, ...votes: readonly EvilVote[]): Uint8Array {
-    const own = { nodeId: signer.name, charter: this.charter, epoch: this.epoch };
-    return frameBytes(
-      signer,
-      votes.map((vote) => voteOf({ ...own, ...vote })),
-    );
+  /** Puts a charter in force, as the trustees would. */
+  async putInForce(next: Charter): Promise<void> {
+    await approveCharter(this.cluster, next);
+    this.epoch = next.epoch;
+    this.charter = next.fingerprint;
+  }
+
+  /** Admits a sixth trustee, who never runs: a new epoch begins on every node. */
+  async beginNextEpoch(): Promise<void> {
+    const { name, publicKey, peerId } = identityOf("trustee-6");
+    const evmAddress = unwrap(parseEvmAddress(`0x${"66".repeat(20)}`));
+    const newcomer = { nodeId: unwrap(parseNodeId(name)), peerId, publicKey, evmAddress };
+    await this.putInForce(unwrap(addTrustee(this.cluster.set, newcomer, forADay())));
+  }
+
+  /** Votes under one signature. By default each is the signer's, for 7 on the target. */
+  frame(signer: Identity, ...votes: readonly Partial<VoteFields>[]): Uint8Array {
+    const own = { txId: TARGET, value: "7", charter: this.charter, epoch: this.epoch };
+    const whole = votes.map((vote) => ({ ...own, ...vote }));
+    return frameBytes(signer, whole);
   }
 
   envelop(author: Identity, data: Uint8Array, seqno?: Uint8Array): WireMessage {
@@ -109,49 +108,54 @@ export class Stage extends Scene {
   }
 
   /** A sound message with a sound vote in it. */
-  message(signer: Identity, value: string, txId = this.target): WireMessage {
+  message(signer: Identity, value: string, txId = TARGET): WireMessage {
     return this.envelop(signer, this.frame(signer, { txId, value }));
   }
 
-  /** The transaction that the attack is about. */
-  readonly target = "target";
+  /** Publishes a sound vote, and waits until it is in etcd. @param to peer ids; default all */
+  async cast({ key, peer }: Joined, value: string, txId = TARGET, to?: string[]): Promise<void> {
+    await peer.publish([this.message(key, value, txId)], to);
+    await this.recorded(txId, key.name);
+  }
 
-  /** Publishes the crime itself, and notes when. @param to default all */
+  /** Publishes the crime itself, and notes when. Bare bytes go in the peer's own envelope. @param to default all */
   async strike(
-    { peer }: Pick<Joined, "peer">,
-    messages: readonly WireMessage[],
+    { key, peer }: Joined,
+    parts: readonly (WireMessage | Uint8Array)[],
     to: readonly LocalNode[] = [],
   ): Promise<void> {
+    const messages = parts.map((one) => (one instanceof Uint8Array ? this.envelop(key, one) : one));
     const peerIds = to.map(({ peerId }) => peerId);
-    const { sent, atMs } = await peer.publish(messages, peerIds);
-    if (sent === 0) throw new Error("the publication reached nobody");
-    this.struck(atMs);
+    this.struck();
+    if ((await peer.publish(messages, peerIds)) === 0)
+      throw new Error("the publication reached no node");
   }
 
-  /** The crime is complete. @param atMs since the Unix epoch */
-  struck(atMs = Date.now()): void {
-    this.#publishedAtMs ??= atMs;
+  /** The crime is complete. */
+  struck(): void {
+    this.#publishedAtMs ??= Date.now();
   }
 
-  /** Some transactions on which every honest node votes; each must be decided. */
+  /** Every honest node votes on a transaction, which must be decided. */
+  async decide(txId = TARGET): Promise<void> {
+    await this.vote(txId);
+    await this.reached(txId);
+  }
+
+  /** The same with two new transactions. */
   async round(): Promise<void> {
     this.#round++;
-    const ids = Array.from({ length: ROUND }, (_, i) => `honest-${this.#round}-${i}`);
-    await Promise.all(ids.map((txId) => this.vote(txId)));
-    await Promise.all(ids.map((txId) => this.reached(txId)));
+    await Promise.all([0, 1].map((i) => this.decide(`honest-${this.#round}-${i}`)));
   }
 
   /**
    * Has each node record a vote of the attacker's own, sent to that node alone: streams keep their order, so whatever was
    * sent before it has been judged by then.
    */
-  async allJudged({ peer, key }: Joined): Promise<void> {
+  async allJudged(evil: Joined): Promise<void> {
     this.#markers++;
-    for (const node of this.honest) {
-      const txId = `marker-${this.#markers}-${node.name}`;
-      await peer.publish([this.message(key, "1", txId)], [node.peerId]);
-      await this.recorded(txId, key.name);
-    }
+    for (const { name, peerId } of this.honest)
+      await this.cast(evil, "1", `marker-${this.#markers}-${name}`, [peerId]);
   }
 
   /** Waits until a trustee's vote is in etcd. */
@@ -171,125 +175,69 @@ export class Stage extends Scene {
    * Waits until a trustee is banned in etcd and by every honest node, and disconnected, and notes how long each took from
    * the crime on. It is guilty from then on: at the end its ban must stand, with evidence that verifies.
    */
-  async caught({ key, peer }: Partial<Joined>, reason: ViolationType): Promise<void> {
-    const nodeId = key?.name ?? this.evil[0] ?? "";
-    const { peerId } = this.node(nodeId);
-    this.guilty.add(nodeId);
+  async caught(evil: Pick<Joined, "key"> & Partial<Joined>, reason: ViolationType): Promise<void> {
+    const { name, peerId } = evil.key;
+    this.guilty.add(name);
     const sinceMs = this.#publishedAtMs ?? Date.now();
-    const wait = async (what: string, holds: () => Promise<boolean>): Promise<number> => {
+    const wait = async (how: string, holds: () => boolean | Promise<boolean>): Promise<number> => {
+      const what = `${name} to be ${how}`;
       await waitUntil(holds, { timeoutMs: TIMEOUT_MS, what, pollMs: BAN_POLL_MS });
       return Date.now() - sinceMs;
     };
+    const ban = async () => (await this.under("banned/")).get(peerId);
+    const bans = async (node: LocalNode) =>
+      (await createNodeClient(node).bans()).bans.some((one) => one.peerId === peerId);
     const [inEtcd, ...atNodes] = await Promise.all([
-      wait(`the ban of ${nodeId} in etcd`, async () => (await this.under("banned/")).has(peerId)),
-      ...this.honest.map((node) =>
-        wait(`the ban of ${nodeId} on ${node.name}`, async () => await bans(node, peerId)),
-      ),
+      wait("banned in etcd", async () => (await ban()) !== undefined),
+      ...this.honest.map((node) => wait(`banned on ${node.name}`, () => bans(node))),
     ]);
-    this.recovery[`${nodeId} banned in etcd`] = inEtcd;
-    this.recovery[`${nodeId} banned everywhere`] = Math.max(inEtcd, ...atNodes);
-    if (peer !== undefined)
-      this.recovery[`${nodeId} disconnected`] = await wait(
-        `${nodeId} to be disconnected everywhere`,
-        async () => (await peer.admittedBy()).length === 0,
-      );
-    const ban = (await this.under("banned/")).get(peerId) ?? "{}";
-    const { reason: found }: { reason?: string } = JSON.parse(ban);
-    this.expect(found === reason, `${nodeId} is banned for ${found}, not for ${reason}`);
+    this.recovery[`${name} banned in etcd`] = inEtcd;
+    this.recovery[`${name} banned everywhere`] = Math.max(inEtcd, ...atNodes);
+    const isOut = (): boolean => evil.peer?.admittedBy().length === 0;
+    if (evil.peer) this.recovery[`${name} disconnected`] = await wait("disconnected", isOut);
+    const found: unknown = JSON.parse((await ban()) ?? "{}").reason;
+    this.expect(found === reason, `${name} is banned for ${String(found)}, not for ${reason}`);
   }
 
-  /** Has the attacker's trustee banned for a double vote, as the way to attacks by a banned peer. */
-  async getBanned(): Promise<Joined> {
-    const txId = "prelude";
-    const joined = await this.join();
-    await this.vote(txId, this.honest.slice(0, 1));
-    this.mustAbort.add(txId);
-    const both = ["7", "8"].map((value) => this.message(joined.key, value, txId));
-    await this.strike(joined, both);
-    await this.caught(joined, "DOUBLE_VOTING");
-    await joined.peer.close();
-    return joined;
+  /** How often the honest nodes refused something, by the reason or verdict that they give. */
+  async refusals(): Promise<Record<string, number>> {
+    const sums: Record<string, number> = {};
+    for (const sample of (await Promise.all(this.honest.map(samplesOf))).flat()) {
+      const reason = reasonOf(sample);
+      if (reason !== null && sample.value > 0) sums[reason] = (sums[reason] ?? 0) + sample.value;
+    }
+    return sums;
   }
 
-  /** A peer that nobody lets in publishes a vote, which must come to nothing. */
-  async voteIsNotTaken({ peer, key }: Joined): Promise<void> {
-    const txId = `vote-of-${peer.name}`;
-    await peer.publish([this.message(key, "9", txId)]);
-    await this.round();
-    await this.nothingRecorded(txId, `a vote of the banned ${key.name}`);
-    const links = await peer.admittedBy();
-    this.expect(links.length === 0, `${peer.name} is let in by ${links.length} nodes`);
-  }
-
-  /**
-   * Waits until refusals for any of these reasons have been counted at least so often: only then is it known that the
-   * attack arrived and was turned away.
-   */
+  /** Waits for so many refusals for any of these reasons: only then is it known that the attack arrived. */
   async turnedAway(atLeast: number, ...reasons: readonly string[]): Promise<void> {
-    let seen: ReadonlyMap<string, number> = new Map();
-    await waitUntil(
-      async () => {
-        seen = await readRefusals(this.honest);
-        return reasons.reduce((sum, reason) => sum + (seen.get(reason) ?? 0), 0) >= atLeast;
-      },
-      { timeoutMs: REFUSAL_TIMEOUT_MS, what: "refusals", pollMs: 50 },
-    ).catch(() => {
-      const all = [...seen].map(([reason, n]) => `${reason} ${n}`).join(", ") || "nothing";
-      const wanted = `${atLeast} for ${reasons.join(" or ")}`;
-      this.expect(false, `only ${all} was turned away, not ${wanted}`);
-    });
-  }
-
-  /**
-   * Memory that each honest node holds on to, in bytes: old and large objects, for garbage mostly dies before it gets there.
-   */
-  async memory(): Promise<ReadonlyMap<string, number>> {
-    const spaces = ["old", "large_object"];
-    const held = async (node: LocalNode): Promise<number> => {
-      const name = "nodejs_heap_space_size_used_bytes";
-      const sizes = spaces.map((space) => metricOf(node, name, { space }));
-      return (await Promise.all(sizes)).reduce((sum, size) => sum + size, 0);
+    let seen: Record<string, number> = {};
+    const isEnough = async (): Promise<boolean> => {
+      seen = await this.refusals();
+      return reasons.reduce((sum, reason) => sum + (seen[reason] ?? 0), 0) >= atLeast;
     };
-    const sizes = this.honest.map(async (node) => [node.name, await held(node)] as const);
-    return new Map(await Promise.all(sizes));
-  }
-
-  /** Checks how much more the nodes hold on to than before. */
-  async memoryGrewAtMost(before: ReadonlyMap<string, number>, bytesMax: number): Promise<void> {
-    const now = await this.memory();
-    const grown = Math.max(...[...now].map(([name, size]) => size - (before.get(name) ?? size)));
-    const mebibytes = Math.round((10 * grown) / MEBIBYTE) / 10;
-    this.figures["memory grown, MiB"] = mebibytes;
-    this.expect(
-      grown <= bytesMax,
-      `a node holds ${mebibytes} MiB more than before, more than ${bytesMax / MEBIBYTE}`,
+    const what = `${atLeast} refusals for ${reasons.join(" or ")}`;
+    await waitUntil(isEnough, { timeoutMs: REFUSAL_TIMEOUT_MS, what, pollMs: 50 }).catch(() =>
+      this.problems.push(`there are not ${what}, only ${JSON.stringify(seen)}`),
     );
-  }
-
-  /** The longest that an honest node's event loop was held up since this was last asked, in ms. */
-  async worstLagMs(): Promise<number> {
-    const lags = this.honest.map((node) => metricOf(node, "nodejs_eventloop_lag_max_seconds"));
-    return Math.round(Math.max(...(await Promise.all(lags))) * 1_000);
   }
 
   /** Stored evidence against a trustee, by type, and the ids under which it is exported. */
-  async accusationsOf(
-    nodeId: string,
-  ): Promise<ReadonlyMap<string, { readonly id: string; readonly evidence: Evidence }>> {
-    const { peerId } = this.node(nodeId);
-    const all = await this.under("violations/");
-    return new Map(
-      [...all].flatMap(([id, json]) => {
-        const [, peer, type = ""] = id.split("/");
-        const { evidence }: { evidence: Evidence } = JSON.parse(json);
-        return peer === peerId ? [[type, { id, evidence }] as const] : [];
-      }),
-    );
+  async accusationsOf(nodeId: string) {
+    const found = new Map<string, { readonly id: string; readonly evidence: Evidence }>();
+    for (const [id, json] of await this.under("violations/")) {
+      const [, peerId, type = ""] = id.split("/");
+      const { evidence } = JSON.parse(json);
+      if (peerId === this.node(nodeId).peerId) found.set(type, { id, evidence });
+    }
+    return found;
   }
 }
 
-/** Whether a node acts on a peer's ban. */
-async function bans(node: LocalNode, peerId: string): Promise<boolean> {
-  const body = await createNodeClient(node).bans();
-  return body.bans.some((ban) => ban.peerId === peerId);
+function reasonOf({ name, labels }: Sample): string | null {
+  if (name === "gossipsub_messages_total" && labels["direction"] === "in")
+    return labels["verdict"] === "ACCEPT" ? null : `gossip ${labels["verdict"]}`;
+  if (name === "gossipsub_duplicates_dropped_total") return "gossip duplicate";
+  const refuses = /reject|refus|dropped|receipt/.test(name) && name.endsWith("_total");
+  return refuses ? (labels["reason"] ?? null) : null;
 }

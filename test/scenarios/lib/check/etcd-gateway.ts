@@ -6,29 +6,31 @@ const READ_TIMEOUT_MS = 5_000;
 const ROUNDS_MAX = 20;
 const PAUSE_MS = 250;
 
-const record = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null ? { ...value } : {};
-const base64 = (text: string): string => Buffer.from(text, "utf8").toString("base64");
-const textOf = (value: unknown): string =>
-  typeof value === "string" ? Buffer.from(value, "base64").toString("utf8") : "";
+/** The gateway writes bytes as base64 and 64-bit numbers as text. It leaves out what is empty. */
+interface KeyValue {
+  readonly key: string;
+  readonly value?: string;
+  readonly mod_revision: string;
+}
 
-/** The gateway writes 64-bit numbers as text, and leaves 0 out. */
-const numberOf = (value: unknown): bigint => BigInt(typeof value === "string" ? value : 0);
+const textOf = (base64 = ""): string => Buffer.from(base64, "base64").toString();
 
-/** The first key that no longer begins with the prefix. */
-function endOf(prefix: string): string {
-  const bytes = Buffer.from(prefix, "utf8");
-  bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) + 1;
-  return bytes.toString("base64");
+/** A range ends at the first key that no longer begins with the prefix. */
+function rangeOf(prefix: string) {
+  const bytes = Buffer.from(prefix);
+  const end = Buffer.from(bytes.with(-1, bytes.at(-1)! + 1));
+  return { key: bytes.toString("base64"), range_end: end.toString("base64") };
+}
+
+async function post(url: string, body: object, signal: AbortSignal): Promise<Response> {
+  const response = await fetch(url, { method: "POST", body: JSON.stringify(body), signal });
+  if (!response.ok) throw new Error(`etcd answered ${response.status}: ${await response.text()}`);
+  return response;
 }
 
 /** Every key under a prefix and its value. @see readPrefixes */
-export async function readPrefix(
-  endpoints: readonly string[],
-  prefix: string,
-): Promise<ReadonlyMap<string, string>> {
-  return (await readPrefixes(endpoints, { prefix })).prefix;
-}
+export const readPrefix = async (endpoints: readonly string[], prefix: string) =>
+  (await readPrefixes(endpoints, { prefix })).prefix;
 
 /** Every key under each prefix and its value, all as of one revision, from the first member that answers. Linearizable. */
 export async function readPrefixes<Name extends string>(
@@ -36,43 +38,32 @@ export async function readPrefixes<Name extends string>(
   prefixes: Readonly<Record<Name, string>>,
 ): Promise<Readonly<Record<Name, ReadonlyMap<string, string>>>> {
   const named = Object.entries<string>(prefixes);
-  const success = named.map(([, prefix]) => ({
-    request_range: { key: base64(prefix), range_end: endOf(prefix) },
-  }));
-  let problem: unknown;
-  for (let round = 0; round < ROUNDS_MAX; round++) {
+  const success = named.map(([, prefix]) => ({ request_range: rangeOf(prefix) }));
+  let cause: unknown;
+  for (let round = 0; round < ROUNDS_MAX; round++, await sleep(PAUSE_MS))
     for (const endpoint of endpoints)
       try {
-        const response = await fetch(`${endpoint}/v3/kv/txn`, {
-          method: "POST",
-          headers: { "content-type": "application/json" },
-          body: JSON.stringify({ success }),
-          signal: AbortSignal.timeout(READ_TIMEOUT_MS),
-        });
-        const body = record(await response.json());
-        if (!response.ok) throw new Error(`etcd answered ${response.status}`);
-        const { responses } = body;
-        if (!Array.isArray(responses) || responses.length !== named.length)
-          throw new Error("etcd answered no ranges");
-        const found = named.map(([name, prefix], i) => {
-          const { kvs = [] } = record(record(responses[i])["response_range"]);
-          if (!Array.isArray(kvs)) throw new Error("etcd answered no keys");
-          const values = kvs.map((kv): [string, string] => [
-            textOf(record(kv)["key"]).slice(prefix.length),
-            textOf(record(kv)["value"]),
-          ]);
-          return [name, new Map(values)];
+        const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
+        const answer = await post(`${endpoint}/v3/kv/txn`, { success }, signal);
+        const { responses } = JSON.parse(await answer.text());
+        const found = named.map(([name, { length }], i) => {
+          const kvs: readonly KeyValue[] = responses[i].response_range.kvs ?? [];
+          return [name, new Map(kvs.map((kv) => [textOf(kv.key).slice(length), textOf(kv.value)]))];
         });
         return Object.fromEntries(found);
       } catch (error) {
-        problem = error;
+        cause = error;
       }
-    await sleep(PAUSE_MS);
+  throw new Error(`no etcd member answers a read of ${JSON.stringify(prefixes)}`, { cause });
+}
+
+async function* linesOf(body: NonNullable<Response["body"]>): AsyncIterable<string> {
+  let rest = "";
+  for await (const text of body.pipeThrough(new TextDecoderStream())) {
+    const lines = (rest + text).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines;
   }
-  throw new Error(
-    `no etcd member answers a read of ${named.map(([, prefix]) => prefix).join(", ")}`,
-    { cause: problem },
-  );
 }
 
 /** One change as etcd tells it. */
@@ -80,7 +71,6 @@ export interface Change {
   readonly key: string;
   /** Null when it was deleted. */
   readonly value: string | null;
-  readonly revision: bigint;
 }
 
 /**
@@ -93,50 +83,29 @@ export async function watchPrefix(
   onChange: (change: Change) => void,
   signal: AbortSignal,
 ): Promise<{ readonly ended: Promise<void> }> {
-  let next: bigint | null = null;
+  // To etcd, 0 means "from now on".
+  let next = 0n;
   const standing = Promise.withResolvers<void>();
   const once = async (endpoint: string): Promise<void> => {
-    const create = {
-      key: base64(prefix),
-      range_end: endOf(prefix),
-      ...(next === null ? {} : { start_revision: next.toString() }),
-    };
-    const response = await fetch(`${endpoint}/v3/watch`, {
-      method: "POST",
-      body: JSON.stringify({ create_request: create }),
-      signal,
-    });
-    if (response.body === null || !response.ok) throw new Error("etcd gives no watch");
-    let rest = "";
-    const decoder = new TextDecoder();
-    for await (const chunk of response.body) {
-      rest += decoder.decode(chunk, { stream: true });
-      const lines = rest.split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines) {
-        const result = record(record(JSON.parse(line))["result"]);
-        const revision = numberOf(record(result["header"])["revision"]);
-        if (result["canceled"] === true) throw new Error("etcd ended the watch");
-        const events: unknown = result["events"] ?? [];
-        if (Array.isArray(events))
-          for (const event of events) {
-            const kv = record(record(event)["kv"]);
-            const at = numberOf(kv["mod_revision"]);
-            const key = textOf(kv["key"]).slice(prefix.length);
-            const gone = record(event)["type"] === "DELETE";
-            if (next === null || at >= next)
-              onChange({ key, value: gone ? null : textOf(kv["value"]), revision: at });
-          }
-        if (next === null || revision >= next) next = revision + 1n;
-        standing.resolve();
+    const create_request = { ...rangeOf(prefix), start_revision: next.toString() };
+    const { body } = await post(`${endpoint}/v3/watch`, { create_request }, signal);
+    for await (const line of linesOf(body!)) {
+      const { header, canceled, events = [] } = JSON.parse(line).result;
+      if (canceled === true) throw new Error("etcd ended the watch");
+      for (const { type, kv } of events as readonly { type?: string; kv: KeyValue }[]) {
+        const value = type === "DELETE" ? null : textOf(kv.value);
+        if (BigInt(kv.mod_revision) >= next)
+          onChange({ key: textOf(kv.key).slice(prefix.length), value });
       }
+      if (BigInt(header.revision) >= next) next = BigInt(header.revision) + 1n;
+      standing.resolve();
     }
   };
   const follow = async (): Promise<void> => {
     for (let turn = 0; !signal.aborted; turn++) {
       // It may break off at any time; the next member goes on where it ended.
       await once(endpoints[turn % endpoints.length] ?? "").catch(() => {});
-      if (!signal.aborted) await sleep(50, undefined, { signal }).catch(() => {});
+      await sleep(50, undefined, { signal }).catch(() => {});
     }
     standing.resolve();
   };

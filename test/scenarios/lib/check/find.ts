@@ -26,70 +26,26 @@ export interface LogFound {
   readonly tx: string;
 }
 
-export interface SubmissionFound {
-  readonly tx_id: string;
-  readonly value: string;
-  readonly state: string;
-  /** The transaction that is said to have recorded it. */
-  readonly tx: string | null;
-}
-
-/** One nonce in PostgreSQL, with the hashes of all that was signed for it. */
-export interface SlotFound {
-  readonly nonce: string;
-  readonly state: string;
-  readonly hashes: readonly string[];
-}
-
-/** Everything as it was found; the texts are etcd's own. */
-export interface Found extends DatabaseFound, SenderFound {
-  readonly statuses: ReadonlyMap<string, string>;
-  readonly decisions: ReadonlyMap<string, string>;
-  /** `txId/nodeId` to the document. */
-  readonly votes: ReadonlyMap<string, string>;
-  /** `txId/value` to the number. */
-  readonly counts: ReadonlyMap<string, string>;
-  readonly records: ReadonlyMap<string, string>;
-  /** Peer id to the document. */
-  readonly bans: ReadonlyMap<string, string>;
-  /** `txId/peerId/type` to the document. */
-  readonly violations: ReadonlyMap<string, string>;
-  /** Those of blocks that a reorg took away are not among them. */
-  readonly logs: readonly LogFound[];
-}
-
-interface DatabaseFound {
-  readonly submissions: readonly SubmissionFound[];
-  readonly slots: readonly SlotFound[];
-  /** Votes in PostgreSQL's history. */
-  readonly history: number;
-  /** The first nonce that the submitter has not taken. */
-  readonly nextNonce: bigint;
-}
-
-interface SenderFound {
-  /** How many nonces the chain has seen used. */
-  readonly usedNonces: bigint;
-  /** The sender's transactions in canonical blocks, by nonce. */
-  readonly mined: ReadonlyMap<string, string>;
-  /** Transactions in canonical blocks of which the endpoint can say nothing more than their hash. */
-  readonly hidden: ReadonlySet<string>;
-}
+/** Everything as it was found. */
+export type Found = Readonly<Awaited<ReturnType<typeof find>>>;
 
 export const RECORDED = toEventSelector("Recorded(bytes32,uint64)");
 export const DUPLICATE = toEventSelector("Duplicate(bytes32,uint64,uint64)");
 
-export async function find(places: Places): Promise<Found> {
+export async function find(places: Places) {
   const root = `/quorate/${places.clusterId}`;
   return {
     // As of one revision: what is still being written would contradict itself.
     ...(await readPrefixes(places.etcd, {
       statuses: `${root}/transaction_status/`,
       decisions: `${root}/decisions/`,
+      // `txId/nodeId` to the document.
       votes: `${root}/votes/`,
+      // `txId/value` to the number.
       counts: `${root}/vote_counts/`,
       records: `${root}/transactions/`,
       bans: `${root}/banned/`,
+      // `txId/peerId/type` to the document.
       violations: `${root}/violations/`,
     })),
     logs: await readLogs(places),
@@ -116,10 +72,11 @@ export async function isQuiet(places: Places): Promise<boolean> {
   );
 }
 
+/** How many nonces the chain has seen used. */
 const readUsed = ({ rpcUrl, senderAddress }: Places): Promise<bigint> =>
   readQuantity(rpcUrl, "eth_getTransactionCount", [senderAddress, "latest"]);
 
-/** The contract's events so far. */
+/** The contract's events so far, without those of blocks that a reorg took away. */
 export async function readLogs({
   rpcUrl,
   contract: { address, blockNumber },
@@ -135,26 +92,13 @@ export async function readLogs({
   });
 }
 
-interface RpcLog {
-  readonly topics: readonly string[];
-  readonly data: string;
-  readonly transactionHash: string;
-}
-
-interface RpcTransaction {
-  readonly from: string;
-  readonly nonce: string;
-  readonly hash: string;
-}
+type RpcLog = { topics: readonly string[]; data: string; transactionHash: string };
+type RpcTransaction = Record<"from" | "nonce" | "hash", string>;
 
 const READ_TRIES = 4;
 const READ_PAUSE_MS = 250;
 
-async function readMined({
-  rpcUrl,
-  contract,
-  senderAddress,
-}: Places): Promise<Omit<SenderFound, "usedNonces">> {
+async function readMined({ rpcUrl, contract, senderAddress }: Places) {
   const newest = await readQuantity(rpcUrl, "eth_blockNumber", []);
   const block = async <T>(number: bigint, full: boolean): Promise<readonly T[]> => {
     const found = await jsonRpc(rpcUrl, "eth_getBlockByNumber", [quantity(number), full]);
@@ -164,7 +108,9 @@ async function readMined({
     if (Array.isArray(transactions)) return transactions;
     throw new Error(`block ${number} has no transactions`);
   };
+  /** The sender's transactions in canonical blocks, by nonce. */
   const mined = new Map<string, string>();
+  /** Transactions in canonical blocks of which the endpoint knows only the hash. */
   const hidden = new Set<string>();
   for (let number = contract.blockNumber; number <= newest; number++)
     try {
@@ -189,32 +135,40 @@ async function patiently<T>(read: () => Promise<T>): Promise<T> {
     }
 }
 
-async function readDatabase({ postgresUrl, schema }: Places): Promise<DatabaseFound> {
+async function readDatabase({ postgresUrl, schema }: Places) {
   const client = new Client({ connectionString: postgresUrl });
+  const rowsOf = async <Row extends object>(sql: string): Promise<readonly Row[]> => {
+    try {
+      return (await client.query<Row>(sql)).rows;
+    } catch (error) {
+      // No submitter has come so far as to make the tables: nothing is there.
+      if (Object(error).code === "42P01") return [];
+      throw error;
+    }
+  };
   await client.connect();
   try {
-    const { rows: submissions } = await client.query<SubmissionFound>(
+    // `tx` is the transaction that is said to have recorded it.
+    const submissions = await rowsOf<{
+      tx_id: string;
+      value: string;
+      state: string;
+      tx: string | null;
+    }>(
       `SELECT tx_id, value::text AS value, state, '0x' || encode(finalized_tx, 'hex') AS tx
         FROM "${schema}".submission`,
     );
-    const { rows: slots } = await client.query<SlotFound>(
+    const slots = await rowsOf<{ nonce: string; state: string; hashes: readonly string[] }>(
       `SELECT s.nonce::text AS nonce, s.state,
           array_remove(array_agg('0x' || encode(a.hash, 'hex')), NULL) AS hashes
         FROM "${schema}".slot s LEFT JOIN "${schema}".attempt a USING (chain_id, sender, nonce)
         GROUP BY s.nonce, s.state`,
     );
-    const { rows } = await client.query<{ count: string }>(
-      `SELECT count(DISTINCT (tx_id, node_id))::text AS count FROM "${schema}".vote_history`,
-    );
-    const { rows: senders } = await client.query<{ next: string }>(
-      `SELECT next_nonce::text AS next FROM "${schema}".sender`,
-    );
-    const history = Number(rows[0]?.count ?? 0);
-    return { submissions, slots, history, nextNonce: BigInt(senders[0]?.next ?? 0) };
-  } catch (error) {
-    // No submitter has come so far as to make the tables: nothing is there.
-    if (Reflect.get(Object(error), "code") !== "42P01") throw error;
-    return { submissions: [], slots: [], history: 0, nextNonce: 0n };
+    const number = async (sql: string) => (await rowsOf<{ n: string }>(sql))[0]?.n ?? "0";
+    const votes = `SELECT count(DISTINCT (tx_id, node_id))::text AS n FROM "${schema}".vote_history`;
+    const history = Number(await number(votes));
+    const nextNonce = BigInt(await number(`SELECT next_nonce::text AS n FROM "${schema}".sender`));
+    return { submissions, slots, history, nextNonce };
   } finally {
     await client.end();
   }

@@ -1,7 +1,7 @@
+import { createPublicKey, verify } from "node:crypto";
 import { encodeAbiParameters, keccak256, stringToHex } from "viem";
-import type { RawVote } from "../../../lib/signed-bytes.ts";
-import { keyOf, verifiedVote } from "./canonical.ts";
-import { DUPLICATE, type Found, RECORDED, type SubmissionFound } from "./find.ts";
+import { messageBy, readProofJson, readVote } from "../../../lib/signed-bytes.ts";
+import { DUPLICATE, type Found, RECORDED } from "./find.ts";
 
 // Shares no code with the product: signatures by node:crypto over bytes that signed-bytes.ts writes down again, the contract's
 // keys from the contract's own comment. It is told what was offered and answered, and finds the rest itself.
@@ -38,69 +38,40 @@ export const INNOCENCE: Omit<Truth, "clusterId" | "charter" | "threshold" | "tru
   foreignHashes: null,
 };
 
-export interface CheckReport {
-  /** Each breach: the law, a colon, and where. Empty when everything holds. */
-  readonly violations: readonly string[];
-  readonly figures: {
-    readonly transactions: number;
-    readonly votes: number;
-    readonly signaturesVerified: number;
-    readonly acceptedVotes: number;
-    readonly acceptedLost: number;
-    readonly recordedOnChain: number;
-    /** Recorded twice, or sent a second time in vain. */
-    readonly duplicates: number;
-    /** Of what was to be decided: not on the chain. */
-    readonly missing: number;
-    /** Of what was to be decided: not final in PostgreSQL. */
-    readonly stuck: number;
-    readonly bans: readonly string[];
-  };
-  /** `txId/nodeId` to the value that the stored signature stands for. */
-  readonly spoken: ReadonlyMap<string, string>;
-}
+export type CheckReport = ReturnType<typeof judge>;
 
 const DOMAIN = keccak256(stringToHex("quorate/record/v1"));
 const DECIDED = ["THRESHOLD_REACHED", "SUBMITTED", "CONFIRMED"];
 
 /** The verdict over what was found. Pure. */
-export function judge(truth: Truth, found: Found): CheckReport {
+export function judge(truth: Truth, found: Found) {
+  /** Each breach: the law, a colon, and where. Empty when everything holds. */
   const violations: string[] = [];
-  const broken = (law: string, text: string): void => void violations.push(`${law}: ${text}`);
-  const spoken = verifyVotes(truth, found, broken);
-  judgeCounts(found, spoken, broken);
+  const broken: Broken = (law, text) => void violations.push(`${law}: ${text}`);
+  const breaches = (law: string) => violations.filter((text) => text.startsWith(law)).length;
+  const spoken = judgeVotes(truth, found, broken);
   judgeDecisions(truth, found, spoken, broken);
   judgeChain(truth, found, broken);
   judgeDatabase(truth, found, broken);
   judgeNonces(truth, found, broken);
-  judgeBans(truth, found, broken);
-  let acceptedLost = 0;
-  for (const [place, value] of truth.accepted)
-    if (spoken.get(place) !== value) {
-      acceptedLost++;
-      broken("accepted vote lost", `${place} was answered RECORDED with ${value}`);
-    }
+  const bans = judgeBans(truth, found, broken);
   const wanted = [...truth.values.keys()].filter((txId) => !truth.mustAbort.has(txId));
   const recorded = found.logs.filter(({ topic }) => topic === RECORDED).map(({ key }) => key);
   const final = found.submissions.filter(({ state }) => state === "FINALIZED");
-  const without = (there: readonly string[], key: (txId: string) => string): number => {
-    const keys = new Set(there);
-    return wanted.filter((txId) => !keys.has(key(txId))).length;
-  };
+  const keys = new Set(wanted.map((txId) => recordKey(truth.clusterId, txId)));
   const figures = {
     transactions: found.statuses.size,
     votes: found.votes.size,
     signaturesVerified: spoken.size,
     acceptedVotes: truth.accepted.size,
-    acceptedLost,
+    acceptedLost: breaches("accepted vote lost"),
     recordedOnChain: recorded.length,
-    duplicates: violations.filter((text) => text.startsWith("once on the chain")).length,
-    missing: without(recorded, (txId) => recordKey(truth.clusterId, txId)),
-    stuck: without(
-      final.map(({ tx_id }) => tx_id),
-      (txId) => txId,
-    ),
-    bans: [...found.bans].map(([peer, json]) => banLine(truth, peer, json)),
+    /** Recorded twice, or sent a second time in vain. */
+    duplicates: breaches("once on the chain"),
+    /** Of what was to be decided: not on the chain, and not final in PostgreSQL. */
+    missing: keys.difference(new Set(recorded)).size,
+    stuck: new Set(wanted).difference(new Set(final.map(({ tx_id }) => tx_id))).size,
+    bans,
   };
   return { violations, figures, spoken };
 }
@@ -109,52 +80,54 @@ type Broken = (law: string, text: string) => void;
 /** `txId/nodeId` to the value that its signature stands for. */
 type Spoken = ReadonlyMap<string, string>;
 
-function verifyVotes(truth: Truth, found: Found, broken: Broken): Spoken {
+const txIdIn = (place: string): string => place.split("/")[0] ?? "";
+
+function judgeVotes(truth: Truth, found: Found, broken: Broken): Spoken {
   const keys = new Map([...truth.trustees].map(([id, { key }]) => [id, keyOf(key)]));
   const spoken = new Map<string, string>();
   for (const [place, json] of found.votes) {
     const [txId = "", nodeId = ""] = place.split("/");
-    const key = keys.get(nodeId);
     const stored: { readonly value: string } = JSON.parse(json);
-    const vote = key === undefined ? null : verifiedVote(stored, key);
-    if (vote === null) {
+    const [key, proof] = [keys.get(nodeId), readProofJson(stored)];
+    const message = messageBy(proof);
+    const vote =
+      key && message && verify(null, message, key, proof.signature) && readVote(proof.leaf);
+    if (!vote) {
       broken("votes are signed", `${place} is not signed by ${nodeId}`);
       continue;
     }
-    const own = vote.txId === txId && vote.nodeId === nodeId && isUnderCharter(vote, truth);
+    // A later charter is known here only by its epoch.
+    const fitsCharter = (vote.epoch === 1n) === (vote.charter === truth.charter);
+    const own = vote.txId === txId && vote.nodeId === nodeId && fitsCharter;
     if (!own || vote.value.toString() !== stored.value)
       broken("votes are signed", `${place} holds a vote on something else`);
     spoken.set(place, vote.value.toString());
   }
+  const real = Map.groupBy(spoken, ([place, value]) => `${txIdIn(place)}/${value}`);
+  for (const at of new Set([...real.keys(), ...found.counts.keys()])) {
+    const [counted, cast] = [Number(found.counts.get(at) ?? 0), real.get(at)?.length ?? 0];
+    if (counted !== cast)
+      broken("counts are votes", `${at} is counted ${counted}, and has ${cast}`);
+  }
+  for (const [place, value] of truth.accepted)
+    if (spoken.get(place) !== value)
+      broken("accepted vote lost", `${place} was answered RECORDED with ${value}`);
   return spoken;
 }
 
-function judgeCounts(found: Found, spoken: Spoken, broken: Broken): void {
-  const real = new Map<string, number>();
-  for (const [place, value] of spoken) {
-    const at = `${place.split("/")[0]}/${value}`;
-    real.set(at, (real.get(at) ?? 0) + 1);
-  }
-  for (const at of new Set([...real.keys(), ...found.counts.keys()]))
-    if (Number(found.counts.get(at) ?? 0) !== (real.get(at) ?? 0))
-      broken(
-        "counts are votes",
-        `${at} is counted ${found.counts.get(at)}, and has ${real.get(at)}`,
-      );
+function keyOf(hex: string) {
+  const x = Buffer.from(hex, "hex").toString("base64url");
+  return createPublicKey({ key: { kty: "OKP", crv: "Ed25519", x }, format: "jwk" });
 }
 
 function judgeDecisions(truth: Truth, found: Found, spoken: Spoken, broken: Broken): void {
-  const byTx = new Map<string, string[]>();
-  for (const [place, value] of spoken) {
-    const txId = place.split("/")[0] ?? "";
-    byTx.set(txId, [...(byTx.get(txId) ?? []), value]);
-  }
+  const byTx = Map.groupBy(spoken, ([place]) => txIdIn(place));
   for (const [txId, status] of found.statuses) {
     const decision = found.decisions.get(txId);
     const wanted = truth.values.get(txId);
     if (DECIDED.includes(status)) {
       const { value }: { value?: string } = JSON.parse(found.records.get(txId) ?? "{}");
-      const same = (byTx.get(txId) ?? []).filter((one) => one === value).length;
+      const same = (byTx.get(txId) ?? []).filter(([, one]) => one === value).length;
       if (same < truth.threshold)
         broken("t votes stand behind a decision", `${txId} is ${status} with ${same} votes`);
       if (value !== wanted)
@@ -180,10 +153,6 @@ function judgeDecisions(truth: Truth, found: Found, spoken: Spoken, broken: Brok
   }
 }
 
-/** A later charter is known to nobody here but by its epoch. */
-const isUnderCharter = ({ epoch, charter }: RawVote, truth: Truth): boolean =>
-  epoch === 1n ? charter === truth.charter : charter !== truth.charter;
-
 /** keccak256(abi.encode(keccak256("quorate/record/v1"), clusterId, txId)), as the contract has it. */
 export function recordKey(clusterId: string, txId: string): string {
   const types = [{ type: "bytes32" }, { type: "string" }, { type: "string" }] as const;
@@ -204,11 +173,9 @@ function judgeChain(truth: Truth, found: Found, broken: Broken): void {
       continue;
     }
     times.set(txId, (times.get(txId) ?? 0) + 1);
-    if (found.decisions.get(txId) !== `SUBMIT:${value}`)
-      broken(
-        "no effect without a claim",
-        `${txId}: ${value}, decided ${found.decisions.get(txId)}`,
-      );
+    const decision = found.decisions.get(txId);
+    if (decision !== `SUBMIT:${value}`)
+      broken("no effect without a claim", `${txId}: ${value}, decided ${decision}`);
     if (found.statuses.get(txId) === "ABORTED_BYZANTINE")
       broken("no effect of the aborted", `${txId} is recorded`);
   }
@@ -220,7 +187,7 @@ function judgeChain(truth: Truth, found: Found, broken: Broken): void {
 }
 
 function judgeDatabase({ clusterId }: Truth, found: Found, broken: Broken): void {
-  const rows = new Map<string, SubmissionFound>();
+  const rows = new Map<string, Found["submissions"][number]>();
   for (const row of found.submissions) {
     if (rows.has(row.tx_id)) broken("one row a transaction", row.tx_id);
     rows.set(row.tx_id, row);
@@ -266,28 +233,21 @@ function judgeNonces({ foreignHashes }: Truth, found: Found, broken: Broken): vo
 const GOOD_ENDS = ["FINALIZED_OK", "FINALIZED_CANCEL"];
 const OWN_ENDS = [...GOOD_ENDS, "FINALIZED_REVERTED"];
 
-function judgeBans(truth: Truth, found: Found, broken: Broken): void {
-  const nameOf = new Map([...truth.trustees].map(([id, { peerId }]) => [peerId, id]));
-  for (const [peerId, json] of found.bans) {
-    const nodeId = nameOf.get(peerId) ?? peerId;
-    const { grade, reason }: { grade?: string; reason?: string } = JSON.parse(json);
-    if (!truth.guilty.has(nodeId))
-      broken("no honest trustee is banned", `${nodeId}, ${reason} (${grade})`);
-  }
+/** @returns each ban in words */
+function judgeBans(truth: Truth, found: Found, broken: Broken): readonly string[] {
+  const names = new Map([...truth.trustees].map(([id, { peerId }]) => [peerId, id]));
+  const nameOf = (peerId: string): string => names.get(peerId) ?? peerId;
   for (const place of found.violations.keys()) {
     const [, peerId = "", type] = place.split("/");
-    const nodeId = nameOf.get(peerId) ?? peerId;
-    if (!truth.suspects.has(nodeId) && !truth.guilty.has(nodeId))
-      broken("no honest trustee is accused", `${nodeId} of ${type}`);
+    if (!truth.suspects.has(nameOf(peerId)) && !truth.guilty.has(nameOf(peerId)))
+      broken("no honest trustee is accused", `${nameOf(peerId)} of ${type}`);
   }
-  for (const nodeId of truth.guilty) {
-    const peerId = truth.trustees.get(nodeId)?.peerId ?? "";
-    if (!found.bans.has(peerId)) broken("the guilty are banned", nodeId);
-  }
-}
-
-function banLine(truth: Truth, peerId: string, json: string): string {
-  const name = [...truth.trustees].find(([, one]) => one.peerId === peerId)?.[0] ?? peerId;
-  const { grade, reason }: { grade?: string; reason?: string } = JSON.parse(json);
-  return `${name} ${reason} (${grade})`;
+  for (const nodeId of truth.guilty.difference(new Set(found.bans.keys().map(nameOf))))
+    broken("the guilty are banned", nodeId);
+  return [...found.bans].map(([peerId, json]) => {
+    const { grade, reason }: { grade?: string; reason?: string } = JSON.parse(json);
+    const line = `${nameOf(peerId)} ${reason} (${grade})`;
+    if (!truth.guilty.has(nameOf(peerId))) broken("no honest trustee is banned", line);
+    return line;
+  });
 }
