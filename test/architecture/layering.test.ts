@@ -1,216 +1,117 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { afterEach, describe, expect, it } from "vitest";
-import { checkLayering } from "./check-layering.ts";
-import { readImports } from "./read-imports.ts";
+import { basename, dirname, join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { APPS, FIXED_VENDORS, LAUNCHERS, LAYERS, LOCAL_CLUSTERS } from "./layers.ts";
+import { declared, find, lint, read, REPOSITORY } from "./lint.ts";
 
-const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
+const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
+  (file) => !file.endsWith(".generated.ts"),
+);
 
-const made: string[] = [];
-afterEach(() => {
-  for (const folder of made.splice(0)) rmSync(folder, { recursive: true, force: true });
+test("the layers hold, and no import is a circle, no file too long, no export a default", () => {
+  expect(FILES).toContain("packages/core/src/tally/decide.ts");
+  expect(lint(REPOSITORY, FILES)).toEqual([]);
 });
 
-const manifest = (
-  name: string,
-  dependencies: readonly string[],
-  devDependencies: readonly string[] = [],
-): string =>
-  JSON.stringify({
-    name: `@quorate/${name}`,
-    exports: { ".": { "@quorate/source": "./src/index.ts" } },
-    dependencies: Object.fromEntries(dependencies.map((d) => [d, "*"])),
-    devDependencies: Object.fromEntries(devDependencies.map((d) => [d, "*"])),
-  });
+test.each(find("packages/*/package.json").map(dirname))(
+  "%s depends on its layer only",
+  (folder) => {
+    const name = basename(folder);
+    expect(Object.keys(LAYERS)).toContain(name);
+    const packages = [...LAYERS[name]!, ...(LAUNCHERS.includes(name) ? APPS : [])];
+    const isAllowed = (one: string): boolean => {
+      if (one.startsWith("@quorate/")) return packages.includes(basename(one));
+      if (one === "vitest" || one === "fast-check") return name === "testkit";
+      return FIXED_VENDORS[name]?.includes(one) ?? true;
+    };
+    expect(declared(folder).filter((one) => !isAllowed(one))).toEqual([]);
+  },
+);
 
-/** A small repository in which everything is allowed. */
-const CLEAN: Readonly<Record<string, string>> = {
-  "package.json": JSON.stringify({ devDependencies: { vitest: "*", "fast-check": "*" } }),
-  "packages/core/package.json": manifest("core", ["@noble/hashes"]),
-  "packages/core/src/index.ts": `
-    import { blake3 } from "@noble/hashes/blake3.js";
-    export { rule } from "./deep/rule.ts";
-    // import { readFileSync } from "node:fs";
-    /**
-     * As in import x from "@quorate/engine" and import("left-pad").
-     */
-    export const hash = blake3;
-  `,
-  "packages/core/src/deep/rule.ts": "export const rule = 1;\n",
-  "packages/core/src/rule.test.ts": `import { test } from "vitest"; import fs from "node:fs";\n`,
-  "packages/ports/package.json": manifest("ports", ["@quorate/core"]),
-  "packages/ports/src/index.ts": `
-    import type { Rule } from "@quorate/core";
-    import type { Readable } from "node:stream";
-    export type { Writable } from "node:stream";
-    export interface Port { rule: Rule; in: Readable }
-  `,
-  "packages/engine/package.json": manifest(
-    "engine",
-    ["@quorate/core", "@quorate/ports", "lru-cache"],
-    ["@quorate/testkit"],
-  ),
-  "packages/engine/src/index.ts": `
-    import { rule } from "@quorate/core";
-    import { LRUCache } from "lru-cache";
-    export const cache = new LRUCache({ max: rule });
-  `,
-  "packages/engine/src/world.ts": `import { clock } from "@quorate/testkit"; export { clock };\n`,
-  "packages/engine/src/index.test.ts": `import "./world.ts"; import "vitest";\n`,
-  "packages/testkit/package.json": manifest("testkit", ["@quorate/core", "vitest"]),
-  "packages/testkit/src/index.ts": `export const clock = 1;\n`,
-  "packages/store-etcd/package.json": manifest("store-etcd", ["@quorate/core", "etcd3"]),
-  "packages/store-etcd/src/index.ts": `
-    import { Etcd3 } from "etcd3";
-    import { readFile } from "node:fs/promises";
-    export const read = [Etcd3, readFile];
-  `,
-  "packages/telemetry/package.json": manifest("telemetry", ["@quorate/core"]),
-  "packages/telemetry/src/index.ts": "export const x = 1;\n",
-  "packages/node/package.json": manifest("node", ["@quorate/core", "@quorate/engine"]),
-  "packages/node/src/index.ts": `import { cache } from "@quorate/engine"; export { cache };\n`,
-};
+test.each(APPS)("%s reaches no app and no testkit, and only cli starts local servers", (app) => {
+  const reached = new Set(LAYERS[app]);
+  // A set's iterator also visits what is added on the way.
+  for (const name of reached) for (const next of LAYERS[name]!) reached.add(next);
+  const forbidden = [...APPS, "testkit", ...(app === "cli" ? [] : LOCAL_CLUSTERS)];
+  expect(forbidden.filter((name) => reached.has(name))).toEqual([]);
+});
 
-/** What the check says of the small repository with these files put in or replaced. */
-function check(planted: Readonly<Record<string, string>>): readonly string[] {
+test("names are in kebab-case, an index.ts is at a package's root, and no export is a star", () => {
+  const name = /\/[a-z0-9]+(-[a-z0-9]+)*(\.contract|\.d)?(\.integration)?(\.test)?\.ts$/;
+  expect(FILES.filter((file) => !name.test(file))).toEqual([]);
+  expect(FILES.filter((file) => /(?<!^packages\/[^/]+\/src)\/index\.ts$/.test(file))).toEqual([]);
+  expect(FILES.filter((file) => /^\s*export\s+(type\s+)?\*/m.test(read(file)))).toEqual([]);
+});
+
+test("no package names a type by an import call, for oxlint does not see it", () => {
+  const sources = FILES.filter((file) => file.startsWith("packages/"));
+  expect(sources.filter((file) => /(?<!await )import\("[^.].*"\)\.[A-Z]/.test(read(file)))).toEqual(
+    [],
+  );
+});
+
+test("no folder of a package has more than 20 source files side by side", () => {
+  const sources = FILES.filter((file) => /^packages\/.*(?<!\.test)\.ts$/.test(file));
+  expect([...Map.groupBy(sources, dirname)].filter(([, all]) => all.length > 20)).toEqual([]);
+});
+
+/** A folder below `packages`, the text of a file in it, and a word of the refusal. Null: allowed. */
+const PLANTED: readonly (readonly [string, string, string | null])[] = [
+  ["core/src", 'import "@noble/hashes/blake3.js"; import "../a.ts"; // import "node:os";', null],
+  ["core/src", 'import fs from "node:fs";', "Node"],
+  ["core/src/a/b", 'import type { Stats } from "node:fs";', "Node"],
+  ["core/src", 'import type { P } from "@quorate/ports";', "layer"],
+  ["core/src", 'import { z } from "zod";', "layer"],
+  ["core/src", 'const a = require("node:os");', "no-require-imports"],
+  ["core/src", '/// <reference types="node" />', "triple-slash"],
+  ["core/src", "export default 1;", "no-default-export"],
+  ["core/src", "var a;\n".repeat(501), "max-lines"],
+  ["ports/src", 'import type { Readable } from "node:stream";', null],
+  ["ports/src", 'import { Readable } from "node:stream";', "Node"],
+  ["ports/src", 'export { sep } from "node:path";', "Node"],
+  ["ports/src", 'import type { z } from "zod";', "layer"],
+  ["engine/src", 'import "./voting/a.ts"; import "@quorate/ports";', null],
+  ["engine/src", 'import "node:events";', "Node"],
+  ["engine/src", 'await import("@quorate/store-etcd");', "layer"],
+  ["engine/src", 'import "@quorate/node";', "layer"],
+  ["engine/src", 'import "@quorate/testkit";', "layer"],
+  ["engine/src", 'import "@quorate/devkit";', "layer"],
+  ["engine/src", 'import "vitest";', "layer"],
+  ["engine/src", 'import "./index.test.ts";', "only tests may"],
+  ["engine/src", 'import "./testing/world.ts";', "only tests may"],
+  ["engine/src", 'import "../../../test/hooks/hooks.ts";', "leaves its package"],
+  ["engine/src/testing", 'import "@quorate/testkit"; import "../sending/a.ts";', null],
+  ["engine/src/testing", 'import "@quorate/store-etcd";', "layer"],
+  ["engine/src/voting", 'import "../util/a.ts"; import "./a.ts";', null],
+  ["engine/src/voting", 'import "../sending/a.ts";', "layer"],
+  ["engine/src/voting", 'import "../trustee-node.ts";', "layer"],
+  ["engine/src/new", 'import "../util/job.ts";', "layer"],
+  ["store-etcd/src", 'import "etcd3"; import "node:fs/promises";', null],
+  ["store-etcd/src", 'import fs from "fs";', "layer"],
+  ["store-etcd/src", 'export { x } from "@quorate/telemetry";', "layer"],
+  ["store-etcd/src", 'import "@quorate/engine";', "layer"],
+  ["store-etcd/src", 'import "pg/lib/x.js";', "layer"],
+  ["store-etcd/src", 'import "../../core/src/index.ts";', "leaves its package"],
+  ["store-etcd/src", 'import "@quorate/core/src/ids.ts";', "leaves its package"],
+  ["store-etcd/src", "await import(`./${name}.ts`);", "no-dynamic-require"],
+  ["api/src", 'import type { A } from "./NEXT"; export type B = A;', "no-cycle"],
+  ["api/src", 'import type { B } from "./BEFORE"; export type A = B;', "no-cycle"],
+];
+
+test("each planted mistake is caught, and nothing else", () => {
   const root = mkdtempSync(join(tmpdir(), "quorate-layering-"));
-  made.push(root);
-  for (const [file, text] of Object.entries({ ...CLEAN, ...planted })) {
-    mkdirSync(dirname(join(root, file)), { recursive: true });
-    writeFileSync(join(root, file), text);
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const files = PLANTED.map(([folder, text], i) => {
+    mkdirSync(join(root, "packages", folder), { recursive: true });
+    const file = `packages/${folder}/${i}.ts`;
+    const linked = text.replace("NEXT", `${i + 1}.ts`).replace("BEFORE", `${i - 1}.ts`);
+    writeFileSync(join(root, file), linked);
+    return file;
+  });
+  const found = lint(root, files);
+  for (const [i, [folder, text, word]] of PLANTED.entries()) {
+    const own = found.filter((line) => line.startsWith(`${files[i]}:`));
+    expect.soft(own, `${folder}: ${text}`).toEqual(word ? [expect.stringContaining(word)] : []);
   }
-  return checkLayering(root);
-}
-
-describe("the layering", () => {
-  it("holds in this repository", () => {
-    expect(checkLayering(REPOSITORY)).toEqual([]);
-  });
-
-  it("holds in the fixture as long as nothing is planted", () => {
-    expect(check({})).toEqual([]);
-  });
-
-  const core = "packages/core/src/planted.ts";
-  const ports = "packages/ports/src/planted.ts";
-  const engine = "packages/engine/src/planted.ts";
-  const etcd = "packages/store-etcd/src/planted.ts";
-  it.each<[what: string, file: string, text: string, why: string]>([
-    ["a Node module in core", core, 'import fs from "node:fs";', "knows nothing of Node"],
-    ["a Node type in core", core, 'import type { Stats } from "node:fs";', "knows nothing of Node"],
-    ["a Node module in engine", engine, 'import "node:events";', "knows nothing of Node"],
-    ["a Node value in ports", ports, 'import { Readable } from "node:stream";', "types of Node"],
-    ["a Node value beside types in ports", ports, 'import { type X } from "node:os";', "types of"],
-    ["a Node value re-exported by ports", ports, 'export { sep } from "node:path";', "types of"],
-    ["a Node module without node:", etcd, 'import fs from "fs";', "written node:"],
-    ["ports in core", core, 'import type { P } from "@quorate/ports";', "may not import ports"],
-    ["a vendor in core", core, 'import { z } from "zod";', "no vendor of core"],
-    ["a vendor in ports", ports, 'import { z } from "zod";', "no vendor of ports"],
-    ["a type vendor in ports", ports, 'import type { z } from "zod";', "no vendor of ports"],
-    [
-      "an adapter in engine",
-      engine,
-      'await import("@quorate/store-etcd");',
-      "may not import store",
-    ],
-    ["an adapter's type in engine", engine, 'type X = import("@quorate/telemetry").X;', "may not"],
-    ["an adapter in an adapter", etcd, 'export { x } from "@quorate/telemetry";', "may not import"],
-    ["engine in an adapter", etcd, 'import "@quorate/engine";', "may not import engine"],
-    ["an app in a library", engine, 'import { n } from "@quorate/node";', "nothing imports an app"],
-    ["testkit in production", engine, 'import { c } from "@quorate/testkit";', "(production)"],
-    ["vitest in production", engine, 'import { test } from "vitest";', "(production)"],
-    ["another package by path", etcd, 'import "../../core/src/index.ts";', "leaves its package"],
-    ["another package's inside", etcd, 'import "@quorate/core/src/deep/rule.ts";', "not exported"],
-    ["a vendor that is not declared", etcd, 'import pg from "pg";', "not among the dependencies"],
-    ["a vendor's inside, not declared", etcd, 'import "pg/lib/x.js";', "not among the dep"],
-    ["a package that is not declared", etcd, 'import "@quorate/ports";', "not declared"],
-    ["a package that does not exist", etcd, 'import "@quorate/left-pad";', "no such package"],
-    ["an import over several lines", core, 'import {\n  a,\n  b,\n} from "node:os";', "of Node"],
-    ["an import with a comment in it", core, 'import a from /* x */ "node:os";', "of Node"],
-    ["an import behind a comment", core, '/* x */ import a from "node:os";', "of Node"],
-    ["a require", core, 'const a = require("node:os");', "of Node"],
-    ["a reference directive", core, '/// <reference types="node" />', "no vendor of core"],
-    ["a computed import", etcd, "await import(name);", "computed imports"],
-    ["a computed template import", etcd, "await import(`./${name}.ts`);", "computed imports"],
-    ["a test in production", engine, 'import "./index.test.ts";', "imports a test"],
-    ["a file that is not there", engine, 'import "./nowhere.ts";', "no such file"],
-    ["anything deep in a folder", "packages/core/src/a/b/c.ts", 'import "node:os";', "of Node"],
-  ])("catches %s", (_, file, text, why) => {
-    const found = check({ [file]: `${text}\nexport {};\n` });
-    expect(found).toHaveLength(1);
-    expect(found[0]).toContain(`${file}:`);
-    expect(found[0]).toContain(why);
-  });
-
-  it("catches test support that production has come to import", () => {
-    const found = check({
-      "packages/engine/src/index.ts": `export { clock } from "./world.ts";\n`,
-    });
-    expect(found).toEqual([
-      "packages/engine/src/world.ts:1 imports @quorate/testkit: engine may not import testkit (production)",
-    ]);
-  });
-
-  it.each([
-    [
-      "packages/core/package.json",
-      manifest("core", ["@noble/hashes", "zod"]),
-      "core depends on zod",
-    ],
-    [
-      "packages/engine/package.json",
-      manifest(
-        "engine",
-        ["@quorate/core", "@quorate/store-etcd", "lru-cache"],
-        ["@quorate/testkit"],
-      ),
-      "engine depends on @quorate/store-etcd",
-    ],
-    [
-      "packages/telemetry/package.json",
-      manifest("telemetry", ["@quorate/node"]),
-      "telemetry depends on @quorate/node",
-    ],
-  ])("catches a dependency that %s may not have", (file, text, problem) => {
-    expect(check({ [file]: text })).toEqual([`packages/${problem}`]);
-  });
-
-  it("catches a package that nobody has given a layer", () => {
-    expect(check({ "packages/new-thing/package.json": manifest("new-thing", []) })).toEqual([
-      "packages/new-thing has no layer",
-    ]);
-  });
-
-  it("says the line", () => {
-    const [found] = check({ [core]: '\n\nimport "node:os";\n' });
-    expect(found).toMatch(/planted\.ts:3 imports node:os/);
-  });
-});
-
-describe("readImports", () => {
-  it("reads statement after statement, types apart from values", () => {
-    const source = `
-      import type { A } from "a";
-      import { type B, c } from 'b';
-      import type from "c";
-      import type D, { E } from "d";
-      export type { F } from "e";
-      export * from "f";
-      export const g = 1;
-      const i = ["from", "to", "import", "x"].filter(Array.from);
-      const h: typeof import("g") = await import("h");
-    `;
-    expect(readImports(source).map((i) => `${i.specifier}${i.typeOnly ? " type" : ""}`)).toEqual([
-      "a type",
-      "b",
-      "c",
-      "d type",
-      "e type",
-      "f",
-      "g type",
-      "h",
-    ]);
-  });
 });

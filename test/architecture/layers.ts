@@ -1,102 +1,46 @@
+const BASE = ["core", "ports"];
+const STORES = ["store-etcd", "store-postgres"];
+const SERVICE = [...BASE, "api", "chain-evm", "crypto-sodium", "store-etcd", "telemetry"];
+const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
+/** They start servers and kill processes. The command line needs them for `demo` and `dev`. */
+export const LOCAL_CLUSTERS = ["devkit", "localcluster"];
+const MEASURED = ["engine", "network-libp2p", ...STORES, "telemetry"];
+
 /** What each package may import of the others. A package that is not here is refused. */
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
-  engine: ["core", "ports"],
+  engine: BASE,
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
-  "chain-evm": ["core", "ports"],
-  "crypto-sodium": ["core", "ports"],
-  "network-libp2p": ["core", "ports"],
-  "store-etcd": ["core", "ports"],
-  "store-postgres": ["core", "ports"],
-  telemetry: ["api", "core", "ports"],
-  settings: ["core", "ports"],
+  "chain-evm": BASE,
+  "crypto-sodium": BASE,
+  "network-libp2p": BASE,
+  "store-etcd": BASE,
+  "store-postgres": BASE,
+  telemetry: [...BASE, "api"],
+  settings: BASE,
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
   // For tests and local clusters.
-  testkit: ["api", "core", "ports"],
-  devkit: ["core", "ports"],
-  localcluster: [
-    "api",
-    "core",
-    "ports",
-    "chain-evm",
-    "crypto-sodium",
-    "network-libp2p",
-    "store-etcd",
-    "store-postgres",
-    "telemetry",
-    "devkit",
-  ],
+  testkit: [...BASE, "api"],
+  devkit: BASE,
+  localcluster: [...ADAPTERS, "devkit"],
   // A task over both stores, for an operator's command.
-  backup: ["core", "ports", "store-etcd", "store-postgres"],
+  backup: [...BASE, ...STORES],
   // What operators watch. It reads the declarations of all that measures; no app needs it.
-  observability: [
-    "api",
-    "core",
-    "ports",
-    "engine",
-    "network-libp2p",
-    "store-etcd",
-    "store-postgres",
-    "telemetry",
-    "devkit",
-    "localcluster",
-  ],
+  observability: [...BASE, "api", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
-  node: [
-    "api",
-    "core",
-    "ports",
-    "engine",
-    "chain-evm",
-    "crypto-sodium",
-    "network-libp2p",
-    "store-etcd",
-    "settings",
-    "telemetry",
-    "dashboard",
-  ],
-  submitter: [
-    "api",
-    "core",
-    "ports",
-    "engine",
-    "chain-evm",
-    "crypto-sodium",
-    "store-etcd",
-    "store-postgres",
-    "settings",
-    "telemetry",
-    "dashboard",
-  ],
-  cli: [
-    "api",
-    "core",
-    "ports",
-    "engine",
-    "chain-evm",
-    "crypto-sodium",
-    "network-libp2p",
-    "store-etcd",
-    "store-postgres",
-    "settings",
-    "telemetry",
-    "devkit",
-    "localcluster",
-    "backup",
-  ],
+  node: [...SERVICE, "engine", "network-libp2p", "settings", "dashboard"],
+  submitter: [...SERVICE, "engine", "store-postgres", "settings", "dashboard"],
+  cli: [...ADAPTERS, "engine", "settings", "backup", ...LOCAL_CLUSTERS],
 };
 
-export const APPS: readonly string[] = ["node", "submitter", "cli"];
+export const APPS = ["node", "submitter", "cli"];
 
 /** May start apps as processes of their own, and so depend on them without importing them. */
-export const LAUNCHERS: readonly string[] = ["cli", "localcluster"];
-
-/** What tests may use besides, of the packages. */
-export const TEST_PACKAGES: readonly string[] = ["testkit", "devkit"];
+export const LAUNCHERS = ["cli", "localcluster"];
 
 /** Vendors of the packages whose purity is a rule of its own. The others' are what their package.json says. */
 export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {

@@ -1,13 +1,7 @@
-import { existsSync, globSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-
-const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
-
-const read = (file: string): string => readFileSync(join(REPOSITORY, file), "utf8");
-const find = (...patterns: readonly string[]): readonly string[] =>
-  globSync(patterns, { cwd: REPOSITORY, exclude: ["**/node_modules", "**/dist"] });
+import { find, read, REPOSITORY } from "./lint.ts";
 
 const DOCS = find("README.md", "docs/**/*.md");
 const PAGES = [...DOCS, ...find("{deploy,packages,test,tla}/**/*.md")];

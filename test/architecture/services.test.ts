@@ -1,20 +1,17 @@
-import { readdirSync, readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
 import { parse } from "yaml";
+import { find, read } from "./lint.ts";
 
-const at = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
-
-const units = readdirSync(at("deploy/systemd")).filter((name) => name.endsWith(".service"));
+const units = find("deploy/systemd/*.service");
 
 it.each(units)("systemd never gives up on %s, however long an outage lasts", (name) => {
-  const settings = readFileSync(at(`deploy/systemd/${name}`), "utf8").split("\n");
+  const settings = read(name).split("\n");
   expect(settings).toContain("StartLimitIntervalSec=0");
   expect(settings).toContain("Restart=always");
 });
 
 it("compose starts every service again that is meant to run, and every task that failed", () => {
-  const { services } = parse(readFileSync(at("docker-compose.yml"), "utf8"), { merge: true });
+  const { services } = parse(read("docker-compose.yml"), { merge: true });
   const isAwaited = (name: string): boolean =>
     Object.values<{ depends_on?: Record<string, { condition: string }> }>(services).some(
       ({ depends_on }) => depends_on?.[name]?.condition === "service_completed_successfully",

@@ -1,0 +1,99 @@
+import { spawnSync } from "node:child_process";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { ENGINE_FOLDERS, LAYERS, NODE_BUILTINS } from "./layers.ts";
+
+export const REPOSITORY = join(import.meta.dirname, "../..");
+
+export const read = (file: string): string => readFileSync(join(REPOSITORY, file), "utf8");
+
+export const find = (...patterns: readonly string[]): readonly string[] =>
+  globSync(patterns, { cwd: REPOSITORY, exclude: ["**/node_modules", "**/dist"] });
+
+/** The names in one section of a folder's package.json. */
+export const declared = (folder: string, section = "dependencies"): readonly string[] =>
+  Object.keys(JSON.parse(read(`${folder}/package.json`))[section] ?? {});
+
+/** It runs before a release, with the tools of development. */
+const BUILD = "build-page.ts";
+
+/**
+ * Restricts the imports of some files of a package.
+ * @param folders what they may import from above their own folder, as globs
+ */
+function restricted(name: string, files: string, folders: readonly string[] = ["**"]) {
+  const isSupport = files.includes("testing") || files === BUILD;
+  const own = `packages/${name}`;
+  const forTests = [...declared(own, "devDependencies"), ...declared(".", "devDependencies")];
+  const packages = [...(LAYERS[name] ?? []), ...(isSupport ? ["testkit", "devkit"] : [])];
+  const allowed = [...declared(own), ...(isSupport ? forTests : [])]
+    .filter((one) => !one.startsWith("@quorate/") || packages.includes(one.split("/")[1]!))
+    .flatMap((one) => [one, `${one}/**`])
+    .concat("./**", "node:*", "node:*/*", ...folders.map((one) => `../${one}`));
+  const builtins = isSupport ? undefined : NODE_BUILTINS[name];
+  const support = String.raw`/testing/|\.(test|contract)\.ts$`;
+  const patterns = [
+    { regex: "^[.@].*/(src|test|scripts)/", message: "leaves its package's sources" },
+    builtins && { regex: "^node:", allowTypeImports: builtins === "types", message: "Node" },
+    !isSupport && name !== "testkit" && { regex: support, message: "only tests may" },
+    // It must come last: oxlint looks no further after an exception.
+    { group: ["**", ...allowed.map((one) => `!${one}`)], message: "not of its layer" },
+  ].filter(Boolean);
+  const rules = { "no-restricted-imports": ["error", { patterns }] };
+  return { files: [`**/${own}/src/${files}`], rules };
+}
+
+/** With these, a package has no way to import that `no-restricted-imports` does not see. */
+const PLAIN_IMPORTS = {
+  "import/no-cycle": ["error", { ignoreTypes: false }],
+  "import/no-dynamic-require": ["error", { esmodule: true }],
+  "typescript/no-require-imports": "error",
+  "typescript/triple-slash-reference": ["error", { types: "never" }],
+};
+const FREE_IN_TESTS = ["no-restricted-imports", ...Object.keys(PLAIN_IMPORTS)];
+
+const linesMax = (max: number) => ({ "max-lines": ["error", { max }] });
+
+// Of two overrides for one file, the later one counts.
+const config = () => ({
+  plugins: ["typescript", "import", "unicorn"],
+  categories: { correctness: "off" },
+  rules: { ...linesMax(500), "import/no-default-export": "error" },
+  overrides: [
+    { files: ["**/packages/*/src/**"], rules: PLAIN_IMPORTS },
+    ...Object.keys(LAYERS).map((name) => restricted(name, "**")),
+    // The files at the engine's top wire its folders together. A folder without a rule may use none.
+    restricted("engine", "*/**/*.ts", []),
+    ...Object.entries(ENGINE_FOLDERS).map(([folder, allowed]) => {
+      const globs = allowed.map((one) => `${one}/*`);
+      return restricted("engine", `${folder}/**`, globs);
+    }),
+    ...Object.keys(LAYERS).map((name) => restricted(name, "**/testing/**")),
+    restricted("dashboard", BUILD),
+    {
+      files: ["**/*.test.ts"],
+      rules: Object.fromEntries(FREE_IN_TESTS.map((rule) => [rule, "off"])),
+    },
+    // One port's contract is one text, and nobody is helped by its being cut in two.
+    { files: ["**/*.contract.ts"], rules: linesMax(1_000) },
+    // It stands for a whole chain: blocks, pool, balances and records change together.
+    { files: ["**/testkit/src/chain/memory-chain.ts"], rules: linesMax(600) },
+  ],
+});
+
+/** Lets oxlint hold files against layers.ts. @returns each broken rule as "file: why" */
+export function lint(cwd: string, files: readonly string[]): readonly string[] {
+  const folder = mkdtempSync(join(tmpdir(), "quorate-lint-"));
+  const file = join(folder, "rules.json");
+  writeFileSync(file, JSON.stringify(config()));
+  const args = [join(REPOSITORY, "node_modules/oxlint/bin/oxlint"), "-c", file, "-f", "json"];
+  const { stdout } = spawnSync(process.execPath, [...args, ...files], { cwd, encoding: "utf8" });
+  rmSync(folder, { recursive: true });
+  const { diagnostics, number_of_files: count } = JSON.parse(stdout);
+  if (count !== files.length) throw new Error(`oxlint read ${count} of ${files.length} files`);
+  return diagnostics.map(
+    ({ filename, code, message, help }: Record<string, string>) =>
+      `${filename}: ${code} ${message} ${help}`,
+  );
+}
