@@ -1,9 +1,10 @@
-import { dirname, join } from "node:path";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
 import { createNodeClient, type NodeClient, type NodeStatus } from "@quorate/api";
 import { run, type Terminal } from "@quorate/cli";
 import { parseNodeId, unwrap } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import { type AddedNode, readReadiness } from "@quorate/localcluster";
+import { freePort, type LoggedProcess, waitUntil } from "@quorate/devkit";
+import { appCommand, planJoin, readReadiness, startApp, writeCluster } from "@quorate/localcluster";
 import { expect, test } from "vitest";
 import { recordedOnChain } from "./chain-probe.ts";
 import { startWorld } from "./world.ts";
@@ -21,7 +22,20 @@ const { directory, servers, cluster } = await startWorld("changing", {
   // What is opened here before a change must still be open after it, on a slow machine too.
   rules: { deadlineMs: 600_000 },
 });
-let fifth: AddedNode;
+const home = join(directory, "cluster", FIFTH);
+let fifth: LoggedProcess & { readonly url: string; readonly token: string };
+
+/** A node with keys of its own, which no charter has yet. */
+async function startFifth(): Promise<typeof fifth> {
+  const api = { host: "127.0.0.1", port: await freePort() };
+  const listen = `/ip4/127.0.0.1/tcp/${await freePort()}`;
+  const addresses = { listen, reachable: listen, api };
+  await writeCluster(planJoin({ nodeId: FIFTH, place: cluster.place, addresses }), home);
+  const files = { configFile: join(home, "node.json"), logFile: `${home}.log` };
+  const running = await startApp({ program: appCommand("@quorate/node"), name: FIFTH, ...files });
+  const token = (await readFile(join(home, "vote.token"), "utf8")).trim();
+  return { ...running, url: `http://127.0.0.1:${api.port}`, token };
+}
 
 function node(number: Trustee): NodeClient {
   const app = number === 5 ? fifth : cluster.nodes[number - 1];
@@ -103,7 +117,7 @@ async function decide(
 
 test("a new node has no connection and no say until it is admitted", async () => {
   await votes("old", [1]);
-  fifth = await cluster.addNode(FIFTH);
+  fifth = await startFifth();
   const hasStarted = async () => (await readReadiness(fifth.url)).reasons.includes("membership");
   await waitUntil(hasStarted, { timeoutMs: JOIN_MS_MAX, what: "trustee-5 to start", pollMs: 100 });
   const own = await statusUntil(
@@ -119,13 +133,13 @@ test("a new node has no connection and no say until it is admitted", async () =>
 });
 
 test("once admitted it votes and its vote counts", async () => {
-  const add = ["add", join(dirname(fifth.configFile), "card.json")];
+  const add = ["add", join(home, "card.json")];
   const tried = await quorate(1, ["trustee", ...add, "--dry-run"]);
   expect([tried.code, tried.stdout]).toEqual([0, expect.stringContaining("a dry run")]);
   const added = await decide(add, [1, 2, 3]);
   expect(added.stdout).toMatch(/^changes +\+trustee-5, threshold 3 of 4 → 3 of 5$/m);
   expect(added.stdout).toContain("in force since block");
-  await fifth.start();
+  await statusUntil(5, (s) => s.ready, "trustee-5 to be ready");
   await statusUntil(2, (s) => s.epoch === 2, "trustee-2 to know of epoch 2");
   await votes("new", [5, 1, 2]);
   expect(await end("new")).toBe("CONFIRMED in epoch 2 by 125");

@@ -2,18 +2,16 @@ import { hash } from "node:crypto";
 import { cp, mkdtemp, open, readdir, readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, relative } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
-
-import { type ClusterId, parseClusterId, parseEvmAddress, unwrap } from "@quorate/core";
+import { parseClusterId, parseEvmAddress, unwrap } from "@quorate/core";
 import {
-  type EtcdCluster,
+  type EtcdMember,
   locateEtcd,
-  type PostgresServer,
   postgresClientEnvironment,
   startEtcd,
   startPostgres,
+  stopAll,
 } from "@quorate/devkit";
-import { createEtcdTallyStore, type EtcdTallyStore } from "@quorate/store-etcd";
+import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
   createPool,
@@ -27,68 +25,65 @@ import {
   certifiedBatch,
   memoryLogger,
   nodeAt,
+  realClock as clock,
   testCluster,
   txIdOf,
   vote,
 } from "@quorate/testkit";
 import type { Pool } from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test } from "vitest";
 import { createFile } from "./files.ts";
-import { makeBackup } from "./make-backup.ts";
-import { MANIFEST_FILE, type Manifest, manifestText } from "./manifest.ts";
+import { type MakeBackupParameters, makeBackup } from "./make-backup.ts";
+import { MANIFEST_FILE, manifestText } from "./manifest.ts";
 import { freshToken, restoreEtcdMember } from "./restore-etcd.ts";
-import { restorePostgres } from "./restore-postgres.ts";
+import { type RestorePostgresParameters, restorePostgres } from "./restore-postgres.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
-const clock = {
-  nowMs: () => Date.now(),
-  monotonicMs: () => performance.now(),
-  sleep: (ms: number) => sleep(ms),
-  schedule: (ms: number, task: () => void) => clearTimeout.bind(null, setTimeout(task, ms)),
-};
 const env = await postgresClientEnvironment();
 const logger = memoryLogger();
 const cluster = testCluster({ trustees: 4, threshold: 3, clusterId: "backups" });
 const { clusterId } = cluster.set;
 const schema = schemaOf(clusterId);
 const sender = { chainId: 31_337, address: unwrap(parseEvmAddress(`0x${"ab".repeat(20)}`)) };
-let directory: string;
-let etcd: EtcdCluster;
-let postgres: PostgresServer;
-let store: EtcdTallyStore;
-let pool: Pool;
-let good: string;
-let manifest: Manifest;
-let backups = 0;
-let secondsBeforeFirst: number;
-const storeFor = (hosts: readonly string[]): EtcdTallyStore =>
+const storeFor = (hosts: readonly string[]) =>
   createEtcdTallyStore(
     { hosts, clusterId, requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 },
     { clock, logger },
   );
-const backupParameters = (into: string) => ({
-  directory: into,
-  clusterId,
-  etcdHosts: etcd.endpoints,
-  postgresUrl: postgres.url,
-  schema,
-  env,
-  tool: "test",
+
+const directory = await mkdtemp(join(tmpdir(), "quorate-backup-"));
+const { endpoints: hosts } = await startEtcd({ dataDir: join(directory, "etcd"), members: 1 });
+const { url } = await startPostgres({ dataDir: join(directory, "postgres") });
+const database = { url, schema, env };
+const store = storeFor(hosts);
+const pool = createPool({ url, schema, logger });
+afterAll(async () => {
+  await Promise.all([store.stop(), pool.end()]);
+  await stopAll();
+  await rm(directory, { recursive: true, force: true });
 });
+
+function backUp(into: string, own: Partial<MakeBackupParameters> = {}, create = createFile) {
+  const usual = { directory: into, clusterId, etcd: { hosts }, postgres: database, tool: "test" };
+  return makeBackup({ ...usual, ...own }, { clock, logger, createFile: create });
+}
+
+const restore = (from: string, own: Partial<RestorePostgresParameters>) =>
+  restorePostgres({ directory: from, env, url, ...own }, { clock });
+
+await store.start();
+await store.initCluster(cluster.set);
+await migrate({ url, schema, logger });
+await makeHistory();
+const secondsBeforeFirst = await lastBackupSeconds(pool);
+const good = join(directory, "good");
+const manifest = await backUp(good);
 
 /** A backup to spoil. */
 async function freshBackup(): Promise<string> {
-  const into = join(directory, `backup-${++backups}`);
+  const into = await mkdtemp(join(directory, "copy-"));
   await cp(good, into, { recursive: true });
   return into;
-}
-
-/** Backs a schema up and restores it in its own place. */
-async function backUpAndReplace(into: string) {
-  const from = join(directory, into);
-  await makeBackup({ ...backupParameters(from), schema: into }, { clock, logger });
-  const parameters = { directory: from, env, url: postgres.url, schema: into, replace: true };
-  return restorePostgres(parameters, { clock });
 }
 
 /** Two submissions, one of them signed; a vote and what it awaits, in etcd and in history. */
@@ -158,45 +153,14 @@ async function schemas(): Promise<readonly string[]> {
   return found.rows.map(({ name }) => name);
 }
 
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-backup-"));
-  etcd = await startEtcd({ dataDir: join(directory, "etcd"), members: 1 });
-  postgres = await startPostgres({ dataDir: join(directory, "postgres") });
-  store = storeFor(etcd.endpoints);
-  await store.start();
-  await store.initCluster(cluster.set);
-  await migrate({ url: postgres.url, schema, logger });
-  pool = createPool({ url: postgres.url, schema, logger });
-  await makeHistory();
-  secondsBeforeFirst = await lastBackupSeconds(pool);
-  good = join(directory, "good");
-  manifest = await makeBackup(backupParameters(good), { clock, logger });
-});
-
-afterAll(async () => {
-  await store?.stop();
-  await pool?.end();
-  await postgres?.stop();
-  await etcd?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
-
 test("a backup is whole, tells what is in it, and reads back as good", async () => {
   expect(await verifyBackup(good)).toEqual({ manifest, problems: [] });
   expect(manifest).toMatchObject({ clusterId: "backups", tool: "test" });
   expect(manifest.postgres.senders).toEqual([
-    {
-      chainId: "31337",
-      address: sender.address.toLowerCase(),
-      nextNonce: "6",
-      epoch: "1",
-      frozen: false,
-    },
+    { chainId: "31337", address: sender.address, nextNonce: "6", epoch: "1", frozen: false },
   ]);
-  const rows = new Map(manifest.postgres.tables.map(({ name, rows: count }) => [name, count]));
-  expect([rows.get("submission"), rows.get("attempt"), rows.get("vote_history")]).toEqual([
-    2, 1, 0,
-  ]);
+  const rows = Object.fromEntries(manifest.postgres.tables.map((one) => [one.name, one.rows]));
+  expect(rows).toMatchObject({ submission: 2, attempt: 1, vote_history: 0 });
   expect(BigInt(manifest.etcd.revisionAtLeast)).toBeGreaterThanOrEqual(
     BigInt(manifest.postgres.projectorPosition ?? -1),
   );
@@ -204,59 +168,49 @@ test("a backup is whole, tells what is in it, and reads back as good", async () 
 
 test("a restore holds every row as it was, under a new leader epoch", async () => {
   const into = "quorate_restored";
-  const report = await restorePostgres(
-    { directory: good, env, url: postgres.url, schema: into, clusterId },
-    { clock },
-  );
-  const reason = `restored from the backup of ${manifest.createdAt}`;
+  const report = await restore(good, { schema: into, clusterId });
   expect(report).toMatchObject({ schema: into, keptAs: null });
-  const restored = createPool({ url: postgres.url, schema: into, logger });
-  try {
-    const state = await createSubmissionStore(restored).senderState(sender);
-    expect(state).toMatchObject({ nextNonce: 6n, leaderEpoch: 1_000_001n, frozen: null });
-    const before = await contentOf(pool);
-    const after = await contentOf(restored);
-    // The leader epoch, that history is to be folded again, and the backup itself.
-    const own = ["sender", "projector_position", "backup_made"];
-    for (const content of [before, after])
-      for (const table of own) delete (content as Record<string, unknown>)[table];
-    expect(after).toEqual(before);
-    const more = createSubmissionStore(restored);
-    expect(await more.enqueue([], sender)).toEqual([]);
-    // Guards are on again, and sequences go on where they were.
-    await expect(restored.query("DELETE FROM sender")).rejects.toThrow("never deleted");
-    const next = "SELECT nextval(pg_get_serial_sequence('submission', 'seq')) AS seq";
-    expect((await restored.query<{ seq: bigint }>(next)).rows[0]?.seq).toBe(3n);
-    const lineage = await createAuditLog(restored).lineage();
-    expect(lineage).toEqual({ id: reason, restarts: 0 });
-  } finally {
-    await restored.end();
-  }
+  const restored = createPool({ url, schema: into, logger });
+  onTestFinished(() => restored.end());
+  const submissions = createSubmissionStore(restored);
+  const state = await submissions.senderState(sender);
+  expect(state).toMatchObject({ nextNonce: 6n, leaderEpoch: 1_000_001n, frozen: null });
+  // The leader epoch, that history is to be folded again, and the backup itself.
+  const own = { sender: null, projector_position: null, backup_made: null };
+  expect({ ...(await contentOf(restored)), ...own }).toEqual({
+    ...(await contentOf(pool)),
+    ...own,
+  });
+  expect(await submissions.enqueue([], sender)).toEqual([]);
+  // Guards are on again, and sequences go on where they were.
+  await expect(restored.query("DELETE FROM sender")).rejects.toThrow("never deleted");
+  const next = "SELECT nextval(pg_get_serial_sequence('submission', 'seq')) AS seq";
+  expect((await restored.query<{ seq: bigint }>(next)).rows[0]?.seq).toBe(3n);
+  const id = `restored from the backup of ${manifest.createdAt}`;
+  expect(await createAuditLog(restored).lineage()).toEqual({ id, restarts: 0 });
 });
 
 test("a schema that holds something is refused, or kept under another name", async () => {
   const into = "quorate_taken";
-  await migrate({ url: postgres.url, schema: into, logger });
-  const parameters = { directory: good, env, url: postgres.url, schema: into };
-  await expect(restorePostgres(parameters, { clock })).rejects.toMatchObject({
-    code: "REFUSED",
-  });
-  const report = await restorePostgres({ ...parameters, replace: true }, { clock });
-  expect(report.keptAs).toMatch(/^quorate_taken_old_\d{14}$/);
-  expect(await schemas()).toEqual(expect.arrayContaining([into, report.keptAs]));
+  await migrate({ url, schema: into, logger });
+  await expect(restore(good, { schema: into })).rejects.toMatchObject({ code: "REFUSED" });
+  const { keptAs } = await restore(good, { schema: into, replace: true });
+  expect(keptAs).toMatch(/^quorate_taken_old_\d{14}$/);
+  expect(await schemas()).toEqual(expect.arrayContaining([into, keptAs]));
 });
 
 test("what a person froze is not unfrozen by a restore", async () => {
   const into = "quorate_by_hand";
-  await migrate({ url: postgres.url, schema: into, logger });
-  const old = createPool({ url: postgres.url, schema: into, logger });
+  await migrate({ url, schema: into, logger });
+  const old = createPool({ url, schema: into, logger });
   const submissions = createSubmissionStore(old);
   const other = { ...sender, chainId: 1 };
   const leases = await Promise.all(
     [sender, other].map((each) => submissions.becomeLeader(each, 0n)),
   );
   await submissions.freeze(sender, "ada looks into it");
-  await backUpAndReplace(into);
+  await backUp(join(directory, into), { postgres: { ...database, schema: into } });
+  await restore(join(directory, into), { schema: into, replace: true });
   const byHand = await submissions.senderState(sender);
   expect(byHand?.frozen?.reason).toBe("ada looks into it");
   expect((await submissions.senderState(other))?.frozen).toBeNull();
@@ -286,74 +240,57 @@ const signedOff = (spoil: (file: string) => Promise<void>) => async (file: strin
   await writeFile(join(dirname(file), MANIFEST_FILE), manifestText({ ...manifest, etcd }));
 };
 
-const SPOILED: readonly [file: string, spoil: (file: string) => Promise<void>, problem: string][] =
-  [
-    [DUMP, flipByte, "postgres.dump: its SHA-256"],
-    [DUMP, rm, "postgres.dump: it is missing"],
-    [DUMP, edit((text) => `${text}x`), "postgres.dump: it has"],
-    ["extra", (file) => writeFile(file, ""), "not in the manifest"],
-    [SNAPSHOT, (file) => truncate(file, 4_096), "etcd.snapshot: it has 4096 bytes"],
-    [SNAPSHOT, signedOff((file) => truncate(file, 4_096)), "the snapshot was cut off"],
-    [SNAPSHOT, signedOff(flipByte), "etcd's own checksum does not fit"],
-    [MANIFEST_FILE, rm, "no backup, or not a whole one"],
-    [MANIFEST_FILE, (file) => truncate(file, 100), "it is no JSON"],
-    [
-      MANIFEST_FILE,
-      edit((text) => text.replace('"nextNonce": "6"', '"nextNonce": "0"')),
-      "its digest does not fit",
-    ],
-    [
-      MANIFEST_FILE,
-      edit((text) => text.replace("/v1", "/v9")),
-      'its format is "quorate/backup/v9"',
-    ],
-  ];
+const replacing = (from: string, to: string) => edit((text) => text.replace(from, to));
 
-test("every kind of damage is named, all of it at once, and nothing of it is restored", async () => {
-  const both = await freshBackup();
-  for (const [file, spoil, problem] of SPOILED) {
-    const at = await freshBackup();
-    await spoil(join(at, file));
-    const { problems } = await verifyBackup(at);
-    expect(problems.join("\n")).toContain(problem);
-    const restoring = restorePostgres(
-      { directory: at, env, url: postgres.url, schema: "quorate_never" },
-      { clock },
-    );
-    await expect(restoring, problem).rejects.toMatchObject({ code: "NOT_GOOD" });
-  }
-  await rm(join(both, "postgres.dump"));
-  await truncate(join(both, "etcd.snapshot"), 10);
-  expect((await verifyBackup(both)).problems).toHaveLength(2);
+test.each<[file: string, spoil: (file: string) => Promise<void>, problem: string]>([
+  [DUMP, flipByte, "postgres.dump: its SHA-256"],
+  [DUMP, rm, "postgres.dump: it is missing"],
+  [DUMP, edit((text) => `${text}x`), "postgres.dump: it has"],
+  ["extra", (file) => writeFile(file, ""), "not in the manifest"],
+  [SNAPSHOT, (file) => truncate(file, 4_096), "etcd.snapshot: it has 4096 bytes"],
+  [SNAPSHOT, signedOff((file) => truncate(file, 4_096)), "the snapshot was cut off"],
+  [SNAPSHOT, signedOff(flipByte), "etcd's own checksum does not fit"],
+  [MANIFEST_FILE, rm, "no backup, or not a whole one"],
+  [MANIFEST_FILE, (file) => truncate(file, 100), "it is no JSON"],
+  [MANIFEST_FILE, replacing('"nextNonce": "6"', '"nextNonce": "0"'), "its digest does not fit"],
+  [MANIFEST_FILE, replacing("/v1", "/v9"), 'its format is "quorate/backup/v9"'],
+])("damage to %s is named, and nothing is restored: %#", async (file, spoil, problem) => {
+  const at = await freshBackup();
+  await spoil(join(at, file));
+  expect((await verifyBackup(at)).problems.join("\n")).toContain(problem);
+  await expect(restore(at, { schema: "quorate_never" })).rejects.toMatchObject({
+    code: "NOT_GOOD",
+  });
   expect(await schemas()).not.toContain("quorate_never");
 });
 
+test("all damage is named at once", async () => {
+  const at = await freshBackup();
+  await rm(join(at, DUMP));
+  await truncate(join(at, SNAPSHOT), 10);
+  expect((await verifyBackup(at)).problems).toHaveLength(2);
+});
+
 test("a backup of another cluster is refused, and one of a cluster that etcd does not hold is not made", async () => {
-  const other = unwrap(parseClusterId("another")) as ClusterId;
-  await expect(
-    restorePostgres({ directory: good, env, url: postgres.url, clusterId: other }, { clock }),
-  ).rejects.toMatchObject({ code: "WRONG_CLUSTER" });
+  const other = { clusterId: unwrap(parseClusterId("another")) };
+  await expect(restore(good, other)).rejects.toMatchObject({ code: "WRONG_CLUSTER" });
   const into = join(directory, "of-another");
-  await expect(
-    makeBackup({ ...backupParameters(into), clusterId: other }, { clock, logger }),
-  ).rejects.toMatchObject({ code: "NO_CLUSTER" });
+  await expect(backUp(into, other)).rejects.toMatchObject({ code: "NO_CLUSTER" });
   await expect(readdir(into)).rejects.toThrow("ENOENT");
 });
 
-test("a disk that is full leaves nothing that looks like a backup", async () => {
-  for (const full of ["postgres.dump", "etcd.snapshot", MANIFEST_FILE]) {
-    const into = join(directory, "full");
-    const making = makeBackup(backupParameters(into), {
-      clock,
-      logger,
-      createFile: (path) => (path.endsWith(full) ? open("/dev/full", "w") : createFile(path)),
-    });
-    await expect(making, full).rejects.toMatchObject({ code: "WRITE", retryable: true });
-    await expect(making, full).rejects.toThrow("ENOSPC");
+test.each([DUMP, SNAPSHOT, MANIFEST_FILE])(
+  "a disk that is full at %s leaves nothing",
+  async (full) => {
+    const create = (path: string) =>
+      path.endsWith(full) ? open("/dev/full", "w") : createFile(path);
+    const making = backUp(join(directory, "full"), {}, create);
+    await expect(making).rejects.toMatchObject({ code: "WRITE" });
+    await expect(making).rejects.toThrow("ENOSPC");
     const left = await readdir(directory);
     expect(left.filter((name) => name.startsWith("full"))).toEqual([]);
-  }
-});
+  },
+);
 
 test("a backup is as good by every way to write its path", async () => {
   const below = relative(".", good);
@@ -368,10 +305,8 @@ test("a backup is recorded once, with the server's own time; a second one overwr
     "SELECT count(*)::int AS made, extract(epoch FROM now())::float8 AS at FROM backup_made";
   const now = async () => (await pool.query(facts)).rows[0];
   const before = await now();
-  await makeBackup(backupParameters(into), { clock, logger });
-  await expect(makeBackup(backupParameters(into), { clock, logger })).rejects.toMatchObject({
-    code: "EXISTS",
-  });
+  await backUp(into);
+  await expect(backUp(into)).rejects.toMatchObject({ code: "EXISTS" });
   expect((await verifyBackup(into)).problems).toEqual([]);
   const after = await now();
   expect([secondsBeforeFirst, after.made]).toEqual([0, before.made + 1]);
@@ -382,13 +317,10 @@ test("a backup is recorded once, with the server's own time; a second one overwr
 
 test("a backup that PostgreSQL can't keep the record of is whole, and says so", async () => {
   await pool.query(`CREATE ROLE reader LOGIN PASSWORD 'reader' IN ROLE pg_read_all_data`);
-  const postgresSecurity = { user: { name: "reader", password: "reader" } };
+  const postgres = { ...database, security: { user: { name: "reader", password: "reader" } } };
   const into = join(directory, "unrecorded");
   const heard: unknown[] = [];
-  await makeBackup(
-    { ...backupParameters(into), postgresSecurity, onUnrecorded: (error) => heard.push(error) },
-    { clock, logger },
-  );
+  await backUp(into, { postgres, onUnrecorded: (error) => heard.push(error) });
   expect((await verifyBackup(into)).problems).toEqual([]);
   expect(heard).toMatchObject([{ code: "REFUSED" }]);
 });
@@ -403,68 +335,39 @@ test("a failed restore leaves the database as it was", async () => {
   expect((await verifyBackup(at)).problems).toEqual([]);
   const before = await contentOf(pool);
   const there = await schemas();
-  const restoring = restorePostgres(
-    { directory: at, env, url: postgres.url, replace: true },
-    { clock },
-  );
-  await expect(restoring).rejects.toThrow("attempt does not have the 2 rows");
+  await expect(restore(at, { replace: true })).rejects.toThrow("attempt does not have the 2 rows");
   expect(await contentOf(pool)).toEqual(before);
   expect(await schemas()).toEqual(there);
 });
 
 test("a snapshot is one that etcd starts from, as another cluster with all that was in it", async () => {
-  const { etcdctl } = await locateEtcd();
-  if (etcdctl === null) throw new Error("the machine has an etcdctl");
-  const dataDir = join(directory, "restored-etcd");
-  const restored = await restoreAndStart(etcdctl, dataDir);
-  const again = storeFor(restored.endpoints);
-  try {
-    await again.start();
-    const { snapshot } = await again.read(txIdOf("tx-1"));
-    expect([snapshot.status, snapshot.votes.size]).toEqual(["THRESHOLD_REACHED", 3]);
-    const [was, is] = [await store.lineage(), await again.lineage()];
-    expect(was.id).toBe(manifest.etcd.lineage);
-    expect(is.id).not.toBe(was.id);
-    expect(is.revision).toBeGreaterThanOrEqual(BigInt(manifest.etcd.revisionAtLeast));
-    await expect(again.watch(10_000n, () => {}, {})).rejects.toMatchObject({ code: "CORRUPT" });
-    // Whoever watches while it is replaced is told, and does not wait for revisions that mean something else.
-    const begun = Promise.withResolvers<void>();
-    const watching = again.watch(0n, () => begun.resolve(), {});
-    const told = expect(watching).rejects.toThrow("etcd is another cluster now");
-    await begun.promise;
-    const [member] = restored.members;
-    if (member === undefined) throw new Error("it has a member");
+  const tool = (await locateEtcd()).etcdctl ?? expect.fail("the machine has no etcdctl");
+  const home = join(directory, "restored-etcd");
+  const replace = async (member: EtcdMember): Promise<void> => {
     await member.stop();
-    await restoreMember(etcdctl, dataDir, member);
+    const dataDir = join(home, member.name);
+    await rm(dataDir, { recursive: true });
+    const token = freshToken(clusterId);
+    await restoreEtcdMember({ directory: good, tool, token, members: [member], member, dataDir });
     await member.restart();
-    await told;
-  } finally {
-    await again.stop();
-    await restored.stop();
-  }
+  };
+  const { members, endpoints } = await startEtcd({ dataDir: home, members: 1 });
+  await replace(members[0]!);
+  const again = storeFor(endpoints);
+  onTestFinished(() => again.stop());
+  await again.start();
+  const { snapshot } = await again.read(txIdOf("tx-1"));
+  expect([snapshot.status, snapshot.votes.size]).toEqual(["THRESHOLD_REACHED", 3]);
+  const [was, is] = [await store.lineage(), await again.lineage()];
+  expect(was.id).toBe(manifest.etcd.lineage);
+  expect(is.id).not.toBe(was.id);
+  expect(is.revision).toBeGreaterThanOrEqual(BigInt(manifest.etcd.revisionAtLeast));
+  await expect(again.watch(10_000n, () => {}, {})).rejects.toMatchObject({ code: "CORRUPT" });
+  // Whoever watches while it is replaced is told, and does not wait for revisions that mean something else.
+  const begun = Promise.withResolvers<void>();
+  const watching = again.watch(0n, () => begun.resolve(), {});
+  const told = expect(watching).rejects.toThrow("etcd is another cluster now");
+  await begun.promise;
+  await replace(members[0]!);
+  await told;
 });
-
-/** Puts the snapshot where the devkit's etcd looks for its data. */
-async function restoreAndStart(tool: string, dataDir: string): Promise<EtcdCluster> {
-  const started = await startEtcd({ dataDir, members: 1 });
-  await started.stop();
-  const [member] = started.members;
-  if (member === undefined) throw new Error("it has a member");
-  await restoreMember(tool, dataDir, member);
-  return await startEtcd({ dataDir, members: 1 });
-}
-
-async function restoreMember(
-  tool: string,
-  dataDir: string,
-  { name, peerUrl }: { readonly name: string; readonly peerUrl: string },
-): Promise<void> {
-  await rm(join(dataDir, name), { recursive: true });
-  await restoreEtcdMember({
-    directory: good,
-    tool,
-    plan: { token: freshToken(clusterId), members: [{ name, peerUrl }] },
-    member: { name, peerUrl },
-    dataDir: join(dataDir, name),
-  });
-}

@@ -6,7 +6,7 @@ import { type ClusterId, hostOf } from "@quorate/core";
 import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
 import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
 import { dumpPostgres, recordBackup } from "@quorate/store-postgres";
-import { BackupError } from "./errors.ts";
+import { BackupError, notGood } from "./errors.ts";
 import { createFile, syncDirectory, writeFileFrom } from "./files.ts";
 import {
   BACKUP_FORMAT,
@@ -18,21 +18,18 @@ import {
 } from "./manifest.ts";
 import { verifyBackup } from "./verify-backup.ts";
 
+/** One etcd call, and how long a server may say nothing. */
+const TIMEOUT_MS = 10_000;
+
 export interface MakeBackupParameters extends AbortOptions {
   /** Does not exist yet; appears when the backup is whole and checked. */
   readonly directory: string;
   readonly clusterId: ClusterId;
-  readonly etcdHosts: readonly string[];
-  readonly etcdSecurity?: ServerSecurity | undefined;
-  readonly postgresUrl: string;
-  readonly postgresSecurity?: ServerSecurity | undefined;
-  readonly schema: string;
-  /** The environment of pg_dump. Its PATH finds the program. */
-  readonly env: NodeJS.ProcessEnv;
+  readonly etcd: { readonly hosts: readonly string[]; readonly security?: ServerSecurity };
+  /** Its `env` is that of pg_dump, and its PATH finds the program. */
+  readonly postgres: Parameters<typeof dumpPostgres>[0];
   /** The release, for the manifest. */
   readonly tool: string;
-  /** One etcd call, and how long a server may say nothing, in ms. Default 10000. */
-  readonly timeoutMs?: number;
   /** Told as it goes. */
   readonly onProgress?: (message: string) => void;
   /** Told when the backup stands and PostgreSQL could not keep that it does: the alert on its age will ring. */
@@ -64,14 +61,11 @@ export async function makeBackup(
 ): Promise<Manifest> {
   const directory = resolve(parameters.directory);
   const partial = `${directory}.partial`;
-  for (const path of [directory, partial])
-    if (existsSync(path))
-      throw new BackupError(
-        "EXISTS",
-        path === partial
-          ? `${path} is there: another backup is being made, or one was killed; remove it in that case`
-          : `${path} is there already; a backup never overwrites anything`,
-      );
+  const refuse = (path: string, why: string): void => {
+    if (existsSync(path)) throw new BackupError("EXISTS", `${path} is there${why}`);
+  };
+  refuse(directory, " already; a backup never overwrites anything");
+  refuse(partial, ": another backup is being made, or one was killed; remove it in that case");
   await checkCluster(parameters, dependencies);
   await mkdir(dirname(directory), { recursive: true });
   await mkdir(partial, { mode: 0o700 });
@@ -89,11 +83,9 @@ export async function makeBackup(
   }
   // Not cut short by the signal: the backup is there.
   const takenAgoMs = dependencies.clock.monotonicMs() - startedMs;
-  const { postgresUrl: url, postgresSecurity: security, schema, tool } = parameters;
+  const { postgres, tool, onUnrecorded = () => {} } = parameters;
   const bytes = manifest.etcd.bytes + manifest.postgres.bytes;
-  await recordBackup({ url, security, schema }, { takenAgoMs, tool, directory, bytes }).catch(
-    (error: unknown) => parameters.onUnrecorded?.(error),
-  );
+  await recordBackup(postgres, { takenAgoMs, tool, directory, bytes }).catch(onUnrecorded);
   return manifest;
 }
 
@@ -102,11 +94,10 @@ async function writeAll(
   parameters: MakeBackupParameters,
   dependencies: MakeBackupDependencies,
 ): Promise<Manifest> {
-  const { clusterId, tool, signal, onProgress, schema, env, postgresUrl: url } = parameters;
-  const security = parameters.postgresSecurity;
+  const { clusterId, tool, signal, onProgress } = parameters;
   const create = dependencies.createFile ?? createFile;
   const createdAt = new Date(dependencies.clock.nowMs()).toISOString();
-  const postgres = await dumpPostgres({ url, security, schema, env, signal }, async (archive) => ({
+  const postgres = await dumpPostgres({ ...parameters.postgres, signal }, async (archive) => ({
     file: POSTGRES_FILE,
     ...(await writeFileFrom(create, join(partial, POSTGRES_FILE), archive)),
   }));
@@ -117,26 +108,22 @@ async function writeAll(
   await writeFileFrom(create, join(partial, MANIFEST_FILE), [Buffer.from(manifestText(manifest))]);
   await syncDirectory(partial);
   const { problems } = await verifyBackup(partial, { signal });
-  if (problems.length > 0)
-    throw new BackupError("NOT_GOOD", "what was written does not read back as it was", {
-      problems,
-      retryable: true,
-    });
+  if (problems.length > 0) throw notGood("what was written does not read back as it was", problems);
   return manifest;
 }
 
 /** From the first member that gives one. */
 async function writeEtcd(
   partial: string,
-  { etcdHosts, etcdSecurity: security, timeoutMs = 10_000, signal }: MakeBackupParameters,
+  { etcd: { hosts, security }, signal }: MakeBackupParameters,
   { clock, logger, createFile: create = createFile }: MakeBackupDependencies,
 ): Promise<Manifest["etcd"]> {
   let failure: unknown = null;
-  for (const host of etcdHosts) {
+  for (const host of hosts) {
     const path = join(partial, ETCD_FILE);
     try {
       return await withEtcdSnapshot(
-        { host, security, timeoutMs, signal },
+        { host, security, timeoutMs: TIMEOUT_MS, signal },
         { clock, logger },
         async ({ lineage, revisionAtLeast, content }) => ({
           file: ETCD_FILE,
@@ -150,7 +137,7 @@ async function writeEtcd(
       // The disk is not better with another member.
       if (!isRetryable(error)) throw error;
       failure = error;
-      logger.warn("a member of etcd gave no snapshot, the next is asked", {
+      logger.warn("an etcd member gave no snapshot, trying the next", {
         host: hostOf(host),
         error,
       });
@@ -162,19 +149,11 @@ async function writeEtcd(
 
 /** That etcd holds this very cluster: a backup of another one would be found out too late. */
 async function checkCluster(
-  { etcdHosts, etcdSecurity, clusterId, timeoutMs = 10_000, signal }: MakeBackupParameters,
-  { clock, logger }: MakeBackupDependencies,
+  { etcd, clusterId, signal }: MakeBackupParameters,
+  dependencies: MakeBackupDependencies,
 ): Promise<void> {
-  const store = createEtcdTallyStore(
-    {
-      hosts: etcdHosts,
-      security: etcdSecurity,
-      clusterId,
-      requestTimeoutMs: timeoutMs,
-      dialTimeoutMs: timeoutMs,
-    },
-    { clock, logger },
-  );
+  const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
+  const store = createEtcdTallyStore({ ...etcd, clusterId, ...limits }, dependencies);
   try {
     await store.start({ signal });
     await store.readConfig({ signal });
@@ -194,5 +173,5 @@ function isRetryable(error: unknown): boolean {
 function asBackupError(error: unknown): unknown {
   if (!(error instanceof Error) || !("syscall" in error)) return error;
   const message = `the backup could not be written, nothing is left of it: ${error.message}`;
-  return new BackupError("WRITE", message, { cause: error, retryable: true });
+  return new BackupError("WRITE", message, { cause: error });
 }

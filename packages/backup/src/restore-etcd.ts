@@ -10,17 +10,25 @@ import { BackupError } from "./errors.ts";
 import { ETCD_FILE } from "./manifest.ts";
 
 /** One member of the etcd cluster that is to be. */
-export interface EtcdMemberAddress {
+interface EtcdMemberAddress {
   readonly name: string;
   /** What the other members reach it at. */
   readonly peerUrl: string;
 }
 
-export interface EtcdRestorePlan {
+/** How one member's data directory is made out of a backup. */
+export interface EtcdRestore {
+  /** The backup. */
+  readonly directory: string;
+  /** Path of `etcdctl` (3.4, 3.5) or `etcdutl` (3.5 and later). */
+  readonly tool: string;
   /** All members restore with the same one; it makes the restored cluster another than the one before. */
   readonly token: string;
   /** The whole new cluster, in order. */
   readonly members: readonly EtcdMemberAddress[];
+  readonly member: EtcdMemberAddress;
+  /** Must not exist. */
+  readonly dataDir: string;
 }
 
 const OUTPUT_CHARS_MAX = 2_000;
@@ -30,59 +38,32 @@ export function freshToken(clusterId: ClusterId): string {
   return `quorate-${clusterId}-${randomBytes(8).toString("hex")}`;
 }
 
-/** The arguments with which one member's data directory is made out of the snapshot. @param tool `etcdctl` or `etcdutl` */
-function etcdRestoreArguments(
-  tool: string,
-  { token, members }: EtcdRestorePlan,
-  member: EtcdMemberAddress,
-  paths: { readonly snapshot: string; readonly dataDir: string },
-): readonly string[] {
+function argumentsOf({ directory, tool, token, members, member, dataDir }: EtcdRestore): string[] {
   return [
-    "snapshot",
-    "restore",
-    paths.snapshot,
-    "--name",
-    member.name,
-    "--data-dir",
-    paths.dataDir,
-    "--initial-cluster",
-    members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(","),
-    "--initial-cluster-token",
-    token,
-    "--initial-advertise-peer-urls",
-    member.peerUrl,
+    ["snapshot", "restore", join(directory, ETCD_FILE)],
+    ["--name", member.name],
+    ["--data-dir", dataDir],
+    ["--initial-cluster", members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",")],
+    ["--initial-cluster-token", token],
+    ["--initial-advertise-peer-urls", member.peerUrl],
     // Where it can, the new history does not even share revisions with the old one.
-    ...(isEtcdutl(tool) ? ["--bump-revision", "1000000000", "--mark-compacted"] : []),
-  ];
+    isEtcdutl(tool) ? ["--bump-revision", "1000000000", "--mark-compacted"] : [],
+  ].flat();
 }
 
-/** As a line for a shell. */
-export function etcdRestoreCommand(...restore: Parameters<typeof etcdRestoreArguments>): string {
-  const [tool] = restore;
-  const words = [tool, ...etcdRestoreArguments(...restore)].map(shellWord);
-  return isEtcdutl(tool) ? words.join(" ") : `ETCDCTL_API=3 ${words.join(" ")}`;
+/** As a line for a shell on any machine. */
+export function etcdRestoreCommand(restore: EtcdRestore): string {
+  const line = [basename(restore.tool), ...argumentsOf(restore)].map(shellWord).join(" ");
+  return isEtcdutl(restore.tool) ? line : `ETCDCTL_API=3 ${line}`;
 }
 
-/**
- * Makes a member's data directory out of a backup that was checked. The directory must not exist.
- * @throws BackupError EXISTS, ETCD_TOOL
- */
-export async function restoreEtcdMember(
-  parameters: AbortOptions & {
-    readonly directory: string;
-    /** Path of `etcdctl` (3.4, 3.5) or `etcdutl` (3.5 and later). */
-    readonly tool: string;
-    readonly plan: EtcdRestorePlan;
-    readonly member: EtcdMemberAddress;
-    readonly dataDir: string;
-  },
-): Promise<void> {
-  const { tool, plan, member, signal } = parameters;
-  const dataDir = resolve(parameters.dataDir);
+/** Makes a member's data directory out of a backup that was checked. @throws BackupError EXISTS, ETCD_TOOL */
+export async function restoreEtcdMember(restore: EtcdRestore & AbortOptions): Promise<void> {
+  const { tool, signal } = restore;
+  const dataDir = resolve(restore.dataDir);
   if (existsSync(dataDir))
     throw new BackupError("EXISTS", `${dataDir} is there already; move it away first`);
-  const snapshot = join(parameters.directory, ETCD_FILE);
-  const args = etcdRestoreArguments(tool, plan, member, { snapshot, dataDir });
+  const args = argumentsOf({ ...restore, dataDir });
   // Settings for a client of the running cluster have no say in this.
   const env = { PATH: process.env["PATH"], HOME: process.env["HOME"], ETCDCTL_API: "3" };
   await promisify(execFile)(tool, args, { env, signal }).catch((cause: ExecFileException) => {

@@ -4,7 +4,9 @@ import { readdir, readFile, stat } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { buffer } from "node:stream/consumers";
 
+import type { ClusterId } from "@quorate/core";
 import type { AbortOptions } from "@quorate/ports";
+import { BackupError, notGood } from "./errors.ts";
 import {
   type FileEntry,
   MANIFEST_BYTES_MAX,
@@ -12,13 +14,6 @@ import {
   type Manifest,
   parseManifest,
 } from "./manifest.ts";
-
-export interface BackupVerdict {
-  /** Null when it is not readable. */
-  readonly manifest: Manifest | null;
-  /** All that is wrong; empty for a good backup. */
-  readonly problems: readonly string[];
-}
 
 const SHA256_BYTES = 32;
 
@@ -29,7 +24,7 @@ const SHA256_BYTES = 32;
 export async function verifyBackup(
   path: string,
   { signal }: AbortOptions = {},
-): Promise<BackupVerdict> {
+): Promise<{ readonly manifest: Manifest | null; readonly problems: readonly string[] }> {
   const directory = resolve(path);
   const manifest = await readManifest(directory);
   if (typeof manifest === "string") return { manifest: null, problems: [manifest] };
@@ -47,6 +42,19 @@ export async function verifyBackup(
   for (const file of await readdir(directory))
     if (!named.has(file)) problems.push(`${file}: it is not in the manifest`);
   return { manifest, problems };
+}
+
+/** A backup that is good and of the cluster that is meant. @throws BackupError NOT_GOOD, WRONG_CLUSTER */
+export async function goodBackup(
+  directory: string,
+  { clusterId, signal }: AbortOptions & { readonly clusterId?: ClusterId | undefined },
+): Promise<Manifest> {
+  const { manifest, problems } = await verifyBackup(directory, { signal });
+  if (manifest === null || problems.length > 0)
+    throw notGood("the backup is not good, and nothing was changed", problems);
+  if (clusterId === undefined || clusterId === manifest.clusterId) return manifest;
+  const message = `the backup is of the cluster ${manifest.clusterId}, not of ${clusterId}; nothing was changed`;
+  throw new BackupError("WRONG_CLUSTER", message);
 }
 
 async function readManifest(directory: string): Promise<Manifest | string> {

@@ -1,4 +1,3 @@
-import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
 import {
   type ApiAccess,
   createNodeClient,
@@ -6,7 +5,7 @@ import {
   type NodeClient,
   type SubmitterClient,
 } from "@quorate/api";
-import { isExposed } from "@quorate/core";
+import { readSecret } from "@quorate/settings/setting-file";
 import { roleOfToken } from "@quorate/telemetry/api-tokens";
 import { CliError } from "./failure.ts";
 import { clusterTokens, namedTokenFile, ownTokens } from "./find-tokens.ts";
@@ -54,19 +53,7 @@ function isSameUrl(one: string, other: string): boolean {
 
 /** From a file, never from the command line, where every process could read it. */
 function readToken(path: string): string {
-  let file: number;
-  try {
-    file = openSync(path, "r");
-  } catch (cause) {
-    throw new CliError(`token file ${path} can't be read`, { cause });
-  }
-  try {
-    if (isExposed(fstatSync(file), process.getuid?.()))
-      throw new CliError(`token file ${path} can be read by others: run chmod 600 ${path}`);
-    const token = readFileSync(file, "utf8").trim();
-    if (roleOfToken(token) !== null) return token;
-    throw new CliError(`token file ${path} must hold one token (its content is not shown)`);
-  } finally {
-    closeSync(file);
-  }
+  const token = readSecret(path, "token file");
+  if (roleOfToken(token) !== null) return token;
+  throw new CliError(`token file ${path} must hold one token (its content is not shown)`);
 }

@@ -5,7 +5,6 @@ import {
   recoverSigner,
   sendCall,
 } from "@quorate/chain-evm";
-import { createEd25519 } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
 import { toolDependencies, withClusterStore } from "@quorate/localcluster";
 import type {
@@ -30,6 +29,7 @@ import { flag } from "./command.ts";
 import { CliError, usageError } from "./failure.ts";
 import { peekConfig } from "./find-tokens.ts";
 import type { ApiKind } from "./options.ts";
+import { verify } from "./signed-files.ts";
 import type { Output } from "./terminal.ts";
 
 /** What commands about charters and certificates work with. */
@@ -80,49 +80,39 @@ export async function withCluster<T>(
   const { clusterId, charter: first, etcd } = settings;
   const { factoryAddress, finality, pollMs, ...place } = settings.chain;
   const kept = createCharterFile(settings.chartersFile);
-  const { clock, logger } = toolDependencies();
-  const chain = createEvmChain(
-    { ...place, clusterId, headPollIntervalMs: pollMs },
-    { clock, logger },
-  );
+  const tools = toolDependencies();
+  const chain = createEvmChain({ ...place, clusterId, headPollIntervalMs: pollMs }, tools);
   await chain.start();
   try {
-    return await withClusterStore(
-      { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) },
-      async (store) => {
-        const charters = new TrustedCharters(
-          { clusterId, first, finality },
-          {
-            store,
-            chain,
-            clock,
-            logger,
-            recover: recoverSigner,
-            addressOf: (charter) => recorderAddressOf(charter, factoryAddress),
-            // The process's own file: it is read, and written by nobody else.
-            file: { load: (options) => kept.load(options), save: async () => {} },
-          },
-        );
-        const verified = await charters.follow();
-        if (charters.problem !== null) out.warn(charters.problem);
-        return await task({
+    const where = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
+    return await withClusterStore(where, async (store) => {
+      const charters = new TrustedCharters(
+        { clusterId, first, finality },
+        {
+          ...tools,
           store,
           chain,
-          config: verified,
-          bans: bansInForce((await store.readBans()).bans, verified, (...signed) =>
-            createEd25519().verify(...signed),
-          ),
-          nowSeconds: Number((await chain.head()).timestampSeconds),
-          evmKeyFile: "evmKeyFile" in settings ? settings.evmKeyFile : null,
-          send: async (data, keyFile) =>
-            await sendCall(
-              { ...place, privateKey: await loadKeyFile(keyFile) },
-              { to: place.contractAddress, data },
-              { clock, logger },
-            ),
-        });
-      },
-    );
+          recover: recoverSigner,
+          addressOf: (charter) => recorderAddressOf(charter, factoryAddress),
+          // The process's own file: it is read, and written by nobody else.
+          file: { load: (options) => kept.load(options), save: async () => {} },
+        },
+      );
+      const verified = await charters.follow();
+      if (charters.problem !== null) out.warn(charters.problem);
+      return await task({
+        store,
+        chain,
+        config: verified,
+        bans: bansInForce((await store.readBans()).bans, verified, verify),
+        nowSeconds: Number((await chain.head()).timestampSeconds),
+        evmKeyFile: "evmKeyFile" in settings ? settings.evmKeyFile : null,
+        send: async (data, keyFile) => {
+          const payer = { ...place, privateKey: await loadKeyFile(keyFile) };
+          return await sendCall(payer, { to: place.contractAddress, data }, tools);
+        },
+      });
+    });
   } finally {
     await chain.stop();
   }

@@ -1,4 +1,3 @@
-import { readFile } from "node:fs/promises";
 import type { Result } from "@quorate/core";
 
 /** Exit codes of the command. */
@@ -36,12 +35,6 @@ export function must<T>(result: Result<T, string>): T {
   if (result.ok) return result.value;
   throw new CliError(result.error);
 }
-
-/** @param what names the file's kind in the error */
-export const readText = (what: string, file: string): Promise<string> =>
-  readFile(file, "utf8").catch((cause: unknown) => {
-    throw new CliError(`${what} ${file} can't be read`, { cause });
-  });
 
 export const messageOf = (error: unknown): string =>
   error instanceof Error ? error.message : String(error);

@@ -91,11 +91,8 @@ export const RULES = {
 };
 
 /** Those that were given. The others stay as they are. */
-export function rulesFrom({
-  policy,
-  settleMs,
-  deadlineMs,
-}: ValuesOf<typeof RULES>): Partial<Rules> {
+export function rulesFrom(given: ValuesOf<typeof RULES>): Partial<Rules> {
+  const { policy, settleMs, deadlineMs } = given;
   const all = Object.entries({ policy, settleMs, deadlineMs });
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }

@@ -1,7 +1,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { describe, expect, it } from "vitest";
 import { buildProgram } from "./program.ts";
-import { quorate } from "./testing/fixtures.ts";
+import { failure, quorate } from "./testing/fixtures.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
 import { VERSION } from "./version.ts";
 
@@ -62,36 +62,57 @@ describe("the command line", () => {
   });
 
   it.each([
-    [["vot"], "Did you mean vote?"],
-    [["vote", "tx", "1", "--jsn"], "Did you mean --json?"],
-    [["cluster", "creat"], "Did you mean create?"],
-    [["vote", "tx"], "missing required argument 'value'"],
-    [["vote", "tx", "1", "2"], "too many arguments"],
-    [["status", "--node", "no-url"], "must be a URL"],
-    [["status", "--node", "http://a:b@c"], "takes no password"],
-    [["demo", "--etcd", "2"], "must be 1 or 3"],
-    [["dev", "attack"], "name an attack"],
-    [["doctor"], "--config FILE"],
-    [["cluster", "create", "--threshold", "2"], "--out"],
-    [["cluster", "create", "--threshold", "2", "--out", "x"], "name the trustees' cards"],
-    [["demo", "--only", "consensus,peace"], 'no scenario is called "peace"'],
-  ])("%j is wrong usage: exit code 2, said on stderr only", async (argv, said) => {
-    const { code, stdout, stderr } = await quorate(...argv);
-    expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
-    expect(stderr).toContain(said);
+    ["vot", "Did you mean vote?"],
+    ["vote tx 1 --jsn", "Did you mean --json?"],
+    ["cluster creat", "Did you mean create?"],
+    ["vote tx", "missing required argument 'value'"],
+    ["vote tx 1 2", "too many arguments"],
+    // A vote is refused before any node is asked: a request would end with another message and code.
+    ["vote a/b 1", "transaction id must be"],
+    ["vote tx -1", 'but got "-1"'],
+    ["vote tx 18446744073709551616", "from 0 to 18446744073709551615"],
+    ["vote tx abc", 'but got "abc"'],
+    ["vote - 1e3", "transaction id must be", 'but got "1e3"'],
+    ["status --node no-url", "must be a URL"],
+    ["status --node http://a:b@c", "takes no password"],
+    ["demo --etcd 2", "must be 1 or 3"],
+    ["demo --only consensus,peace", 'no scenario is called "peace"'],
+    ["dev attack", "name an attack"],
+    ["doctor", "--config FILE"],
+    ["cluster create --threshold 2", "--out"],
+    ["cluster create --threshold 2 --out x", "name the trustees' cards"],
+    [
+      "cluster create --compose -t 6 --out /none/x --name BAD --postgres mysql://x",
+      "3 problems",
+      "threshold 6",
+      "BAD",
+      "--postgres",
+    ],
+    ["backup", "--out", "--cluster-id", "--etcd", "--postgres"],
+    ["restore --from x", "say what to restore"],
+    ["restore --from x --postgres http://x", "--postgres must be a URL"],
+    ["restore --postgres postgres://x/y", "--from"],
+    ["restore --from x --etcd-data-dir d --etcd-members e1", "name=peer-url"],
+    ["restore --from x --postgres postgres://x/y --cluster-id A_B", "cluster"],
+    ["evidence verify", "missing required argument 'file'"],
+    ["evidence show tx-1", "TX/PEER/TYPE"],
+    ["evidence export a/b/c", "TX/PEER/TYPE"],
+    ["evidence list --tx a/b", "transaction id must be"],
+    ["evidence list --limit 0", "from 1 to"],
+  ])("%s is wrong usage: exit code 2, all reasons on stderr only", async (line, ...reasons) => {
+    const answer = await quorate(...line.split(" "));
+    for (const reason of reasons) expect(answer).toEqual(failure(2, reason));
   });
 
-  it.each([
-    ["a/b", "1", ["transaction id must be"]],
-    ["tx", "-1", ['but got "-1"']],
-    ["tx", "18446744073709551616", ["from 0 to 18446744073709551615"]],
-    ["tx", "abc", ['but got "abc"']],
-    ["-", "1e3", ["transaction id must be", 'but got "1e3"']],
-  ])("a vote of %j %j is refused before any node is asked", async (tx, value, said) => {
-    // Nothing listens there; a request would end with another message and code.
-    const answer = await quorate("vote", tx, value, "--node", "http://127.0.0.1:9");
-    expect(answer.code).toBe(2);
-    for (const part of said) expect(answer.stderr).toContain(part);
+  it("what is no backup is not good, and is not restored", async () => {
+    const verified = await quorate("backup", "verify", import.meta.dirname, "--json");
+    expect(verified).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining("no manifest.json"),
+    });
+    expect(JSON.parse(verified.stdout)).toMatchObject({ ok: false, manifest: null });
+    const restored = await quorate("restore", "-f", import.meta.dirname, "--etcd-data-dir", "x");
+    expect(restored).toEqual(failure(1, "the backup is not good, and nothing was changed"));
   });
 
   it("an unreachable node is one sentence that names it, exit code 1, without a stack", async () => {
@@ -103,13 +124,5 @@ describe("the command line", () => {
   it("--debug shows the stack of the same error", async () => {
     const { stderr } = await quorate("status", "--node", "http://127.0.0.1:2", "--debug");
     expect(stderr).toMatch(/ApiError: no node answers[^]*\n {4}at /);
-  });
-
-  it("a cluster that can't be made is refused with every reason at once", async () => {
-    const words = "cluster create --compose --threshold 6 --out /nonexistent/x --name BAD";
-    const { code, stderr } = await quorate(...`${words} --postgres mysql://x`.split(" "));
-    expect(code).toBe(2);
-    for (const part of ["3 problems", "threshold 6", "BAD", "--postgres"])
-      expect(stderr).toContain(part);
   });
 });

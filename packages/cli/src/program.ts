@@ -1,91 +1,63 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { Command, CommanderError } from "commander";
 import type { CommandContext, Commands } from "./command.ts";
-import { addAppCommands, appInvocation, runAttached } from "./commands/app.ts";
+import { appInvocation, runAttached } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameTokenFile } from "./find-tokens.ts";
 import type { Terminal } from "./terminal.ts";
 import { VERSION } from "./version.ts";
 
+type Load = () => Promise<{ readonly COMMANDS: Commands }>;
+const words = (load: Load, about: Readonly<Record<string, string>>) => ({ load, about });
+
 /**
  * The words at the top, by the module that defines them. Only the module of the word that was typed is loaded: all of
  * them take a second, and `evidence verify` must load nothing that could reach a network.
  */
-const MODULES: readonly {
-  readonly load: () => Promise<{ readonly COMMANDS: Commands }>;
-  readonly about: Readonly<Record<string, string>>;
-}[] = [
-  {
-    load: () => import("./commands/dev.ts"),
-    about: {
-      dev: "run a whole cluster on this machine",
-      demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
-    },
-  },
-  {
-    load: () => import("./commands/vote.ts"),
-    about: { vote: "cast the vote of a node's trustee" },
-  },
-  {
-    load: () => import("./commands/query.ts"),
-    about: {
-      tx: "show a transaction: status, votes, violations, place on the chain",
-      status: "show a node and its cluster: trustees, bans, readiness",
-      receipts: "show what was refused in the last hour: by which node, why, how often",
-      bans: "who is banned: since when, why, how sure, and the evidence",
-    },
-  },
-  {
-    load: () => import("./commands/doctor.ts"),
-    about: { doctor: "check all that a node or a submitter needs, from its configuration" },
-  },
-  {
-    load: () => import("./commands/healthcheck.ts"),
-    about: { healthcheck: "ask a node or a submitter whether it serves; exit code 0 or 1" },
-  },
-  {
-    load: () => import("./commands/evidence/evidence.ts"),
-    about: {
-      evidence: "violations: what is recorded, what it proves, and files that prove it offline",
-    },
-  },
-  {
-    load: () => import("./commands/cluster/cluster.ts"),
-    about: { cluster: "make a cluster and put it in place" },
-  },
-  {
-    load: () => import("./commands/trustee/trustee.ts"),
-    about: {
-      trustee: "who may vote, how many must agree, and by which rules; the trustees decide it",
-      proposals: "what is proposed to the trustees, who has approved it, and until when",
-      approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
-      ban: "end a ban",
-    },
-  },
-  {
-    load: () => import("./commands/submissions/certificate.ts"),
-    about: {
-      certificate: "what trustees have signed about a transaction; anybody may deliver it",
-      deliver: "bring a certificate to the contract, whoever pays",
-    },
-  },
-  {
-    load: () => import("./commands/backup.ts"),
-    about: {
-      backup: "back up etcd and PostgreSQL of a cluster while it runs",
-      restore: "restore PostgreSQL, etcd or both from a backup",
-    },
-  },
-  {
-    load: () => import("./commands/submissions/submissions.ts"),
-    about: {
-      submissions: "what is on its way to the chain, and what a person may decide about it",
-    },
-  },
-  {
-    load: () => import("./commands/token.ts"),
-    about: { token: "tokens for the HTTP API of nodes and submitters" },
-  },
+const MODULES = [
+  words(() => import("./commands/dev.ts"), {
+    dev: "run a whole cluster on this machine",
+    demo: "run seven scenarios, honest and Byzantine, on real processes and check each",
+  }),
+  words(() => import("./commands/vote.ts"), { vote: "cast the vote of a node's trustee" }),
+  words(() => import("./commands/query.ts"), {
+    tx: "show a transaction: status, votes, violations, place on the chain",
+    status: "show a node and its cluster: trustees, bans, readiness",
+    receipts: "show what was refused in the last hour: by which node, why, how often",
+    bans: "who is banned: since when, why, how sure, and the evidence",
+  }),
+  words(() => import("./commands/doctor.ts"), {
+    doctor: "check all that a node or a submitter needs, from its configuration",
+  }),
+  words(() => import("./commands/healthcheck.ts"), {
+    healthcheck: "ask a node or a submitter whether it serves; exit code 0 or 1",
+  }),
+  words(() => import("./commands/evidence/evidence.ts"), {
+    evidence: "violations: what is recorded, what it proves, and files that prove it offline",
+  }),
+  words(() => import("./commands/cluster/cluster.ts"), {
+    cluster: "make a cluster and put it in place",
+  }),
+  words(() => import("./commands/trustee/trustee.ts"), {
+    trustee: "who may vote, how many must agree, and by which rules; the trustees decide it",
+    proposals: "what is proposed to the trustees, who has approved it, and until when",
+    approve: "sign a proposal with this trustee's key; the last one needed puts it in force",
+    ban: "end a ban",
+  }),
+  words(() => import("./commands/submissions/certificate.ts"), {
+    certificate: "what trustees have signed about a transaction; anybody may deliver it",
+    deliver: "bring a certificate to the contract, whoever pays",
+  }),
+  words(() => import("./commands/backup.ts"), {
+    backup: "back up etcd and PostgreSQL of a cluster while it runs",
+    restore: "restore PostgreSQL, etcd or both from a backup",
+  }),
+  words(() => import("./commands/submissions/submissions.ts"), {
+    submissions: "what is on its way to the chain, and what a person may decide about it",
+  }),
+  words(() => import("./commands/token.ts"), {
+    token: "tokens for the HTTP API of nodes and submitters",
+  }),
 ];
 
 /** The whole command. @param argv the words whose commands are defined; without it, all are */
@@ -128,7 +100,14 @@ Data goes to stdout, everything else to stderr. Exit code 0: done, 1: failed, 2:
       const self = program.command(name).description(description);
       if (argv?.includes(name) ?? true) (await load()).COMMANDS[name]?.(self, context);
     }
-  addAppCommands(program);
+  // For the list of commands only: these two never come to commander.
+  for (const [name, what] of Object.entries({
+    node: "a trustee's node",
+    submitter: "the submitter",
+  }))
+    program
+      .command(`${name} [flags...]`)
+      .description(`run ${what} (quorate ${name} --config FILE; --help shows its flags)`);
   return program;
 }
 

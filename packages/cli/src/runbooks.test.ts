@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Command } from "commander";
@@ -56,6 +56,11 @@ function problemOf(line: string): string | null {
   return fits ? null : `${line}: ${positional.length} arguments`;
 }
 
+const problemsIn = (lines: readonly { name: string; line: string }[], check: typeof problemOf) =>
+  lines
+    .filter(({ line }) => check(line) !== null)
+    .map(({ name, line }) => `${name}: ${check(line)}`);
+
 describe("a runbook", () => {
   const files = readdirSync(RUNBOOKS).filter((name) => name.endsWith(".md"));
   const lines = files.flatMap((name) =>
@@ -64,12 +69,7 @@ describe("a runbook", () => {
 
   it("tells nobody to type what this command line does not know", () => {
     expect(lines.length).toBeGreaterThan(50);
-    expect(
-      lines.flatMap(({ name, line }) => {
-        const problem = problemOf(line);
-        return problem === null ? [] : [`${name}: ${problem}`];
-      }),
-    ).toEqual([]);
+    expect(problemsIn(lines, problemOf)).toEqual([]);
   });
 
   it("would be caught with a wrong command, option, argument, or one left out", () => {
@@ -107,16 +107,10 @@ function problemWithin(sentence: string): string | null {
 }
 
 describe("messages, help and pages", () => {
-  const folders = readdirSync(join(ROOT, "packages"))
-    .flatMap((name) => [`packages/${name}/src`, `packages/${name}/page`])
-    .filter((folder) => existsSync(join(ROOT, folder)));
-  const files = [...folders, "docs", "deploy"]
-    .flatMap((folder) =>
-      readdirSync(join(ROOT, folder), { recursive: true }).map(
-        (name) => `${folder}/${String(name)}`,
-      ),
-    )
-    .filter((name) => /\.(ts|md|yml|sh|service)$/.test(name) && !name.endsWith(".test.ts"));
+  const patterns = ["packages/*/{src,page}", "docs", "deploy"].map(
+    (top) => `${top}/**/*.{ts,md,yml,sh,service}`,
+  );
+  const files = globSync(patterns, { cwd: ROOT }).filter((name) => !name.endsWith(".test.ts"));
   const named = [...files, "README.md"].flatMap((name) =>
     [
       ...readFileSync(join(ROOT, name), "utf8")
@@ -127,12 +121,7 @@ describe("messages, help and pages", () => {
 
   it("name no command or option that there is not", () => {
     expect(named.length).toBeGreaterThan(200);
-    expect(
-      named.flatMap(({ name, line }) => {
-        const problem = problemWithin(line);
-        return problem === null ? [] : [`${name}: ${problem}`];
-      }),
-    ).toEqual([]);
+    expect(problemsIn(named, problemWithin)).toEqual([]);
     for (const wrong of ["quorate cluster init my.json --etcd URL", "quorate trustee ad CARD"])
       expect(problemWithin(wrong), wrong).not.toBeNull();
   });

@@ -5,36 +5,21 @@ import { serve } from "./testing/fixtures.ts";
 import { SUBMITTER_STATUS } from "./testing/test-answers.ts";
 
 const NO_PARTS = { explorerUrl: null, sender: null, reputations: [], submissions: [] };
-const failing = [
-  { name: "started", ok: true, detail: "started" },
-  { name: "chain endpoint", ok: false, detail: "rpc.example: HTTP 401" },
-];
+const STARTED = { name: "started", ok: true, detail: "started" };
+const REFUSED = { name: "chain endpoint", ok: false, detail: "rpc.example: HTTP 401" };
+const withChecks = (...checks: object[]) => ({ status: { ...SUBMITTER_STATUS, checks } });
 
 test.each([
+  [withChecks(STARTED), "ready"],
+  [withChecks(STARTED, REFUSED), "not ready: chain endpoint: rpc.example: HTTP 401"],
+  [{ problem: "it does not answer", status: null }, "unknown: it does not answer"],
   [
-    {
-      configured: true,
-      problem: null,
-      status: { ...SUBMITTER_STATUS, checks: failing.slice(0, 1) },
-    },
-    "ready",
+    { configured: false, status: null },
+    "unknown: this node is not told where it is (submitter.url)",
   ],
-  [
-    { configured: true, problem: null, status: { ...SUBMITTER_STATUS, checks: failing } },
-    "not ready: chain endpoint: rpc.example: HTTP 401",
-  ],
-  [
-    { configured: true, problem: "it does not answer", status: null },
-    "unknown: it does not answer",
-  ],
-  [{ configured: false, problem: null, status: null }, /^unknown: .*submitter\.url/],
   [{ error: { code: "NOT_FOUND" } }, "unknown: this node does not tell"],
 ])("a node that says %j", async (answer, line) => {
-  const url = await serve((_request, response) =>
-    response.end(JSON.stringify({ ...NO_PARTS, ...answer })),
-  );
-
-  const told = healthLine(await healthFromNode(createNodeClient({ url, token: undefined })));
-  if (typeof line === "string") expect(told).toBe(line);
-  else expect(told).toMatch(line);
+  const body = JSON.stringify({ ...NO_PARTS, configured: true, problem: null, ...answer });
+  const url = await serve((_request, response) => response.end(body));
+  expect(healthLine(await healthFromNode(createNodeClient({ url, token: undefined })))).toBe(line);
 });

@@ -1,41 +1,14 @@
 import { spawn } from "node:child_process";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { stopAll } from "./child-registry.ts";
+import { once } from "node:events";
+import { expect, onTestFinished, test } from "vitest";
 import { waitReady } from "./server.ts";
-import { type LoggedProcess, spawnLogged } from "./spawn-logged.ts";
-import { waitUntil } from "./wait-until.ts";
+import { spawnLogged } from "./spawn-logged.ts";
+import { useScratch } from "./testing/scratch.ts";
 
-let directory: string;
+const at = useScratch();
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-spawn-"));
-});
-
-afterEach(async () => {
-  await stopAll();
-  await rm(directory, { recursive: true, force: true });
-});
-
-function shell(script: string): Promise<LoggedProcess> {
-  return spawnLogged({
-    name: "script",
-    command: "/bin/sh",
-    args: ["-c", script],
-    logFile: join(directory, "script.log"),
-  });
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const shell = (script: string, command = "/bin/sh") =>
+  spawnLogged({ name: "script", command, args: ["-c", script], logFile: at("script.log") });
 
 test("a server that dies during start-up is reported with the last 20 lines of its log", async () => {
   const server = await shell("i=1; while [ $i -le 30 ]; do echo line $i; i=$((i+1)); done; exit 3");
@@ -62,18 +35,12 @@ test("the log of an earlier run is not mistaken for this one's", async () => {
 });
 
 test("a program that does not exist is an error, not a crash", async () => {
-  const started = spawnLogged({
-    name: "ghost",
-    command: join(directory, "ghost"),
-    args: [],
-    logFile: join(directory, "ghost.log"),
-  });
-  await expect(started).rejects.toMatchObject({ code: "COMMAND_FAILED" });
+  await expect(shell("", at("ghost"))).rejects.toMatchObject({ code: "COMMAND_FAILED" });
 });
 
 test("a paused process can be stopped in good order", async () => {
   const server = await shell("trap 'exit 5' TERM; echo up; while :; do sleep 0.02; done");
-  await waitUntil(async () => (await server.logTail()) === "up", { timeoutMs: 5_000, what: "up" });
+  await expect.poll(server.logTail).toBe("up");
   await server.pause();
   await server.stop();
   expect(server.exit()).toEqual({ code: 5, signal: null });
@@ -89,7 +56,7 @@ test("stopping and killing what has already ended does nothing", async () => {
 
 test("children end with their parent even when it is killed outright", async () => {
   const module = JSON.stringify(new URL("./spawn-logged.ts", import.meta.url).href);
-  const logFile = JSON.stringify(join(directory, "child.log"));
+  const logFile = JSON.stringify(at("child.log"));
   const program = `
     const { spawnLogged } = await import(${module});
     const start = () => spawnLogged({ name: "c", command: "sleep", args: ["300"], logFile: ${logFile} });
@@ -98,19 +65,12 @@ test("children end with their parent even when it is killed outright", async () 
     console.log(kept.pid);
     setInterval(() => {}, 1000);
   `;
-  const parent = spawn(
-    process.execPath,
-    ["--conditions=@quorate/source", "--input-type=module", "--eval", program],
-    { stdio: ["ignore", "pipe", "inherit"] },
-  );
-  try {
-    const childPid = await new Promise<number>((resolve) =>
-      parent.stdout.once("data", (line: Buffer) => resolve(Number(line.toString()))),
-    );
-    expect(isAlive(childPid)).toBe(true);
-    parent.kill("SIGKILL");
-    await waitUntil(() => !isAlive(childPid), { timeoutMs: 10_000, what: "the child to end" });
-  } finally {
-    parent.kill("SIGKILL");
-  }
+  const args = ["--conditions=@quorate/source", "--input-type=module", "--eval", program];
+  const parent = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+  onTestFinished(() => void parent.kill("SIGKILL"));
+  const childPid = Number(String(await once(parent.stdout, "data")));
+  const signal = async () => process.kill(childPid, 0);
+  expect(await signal()).toBe(true);
+  parent.kill("SIGKILL");
+  await expect.poll(() => signal().catch(({ code }) => code)).toBe("ESRCH");
 });

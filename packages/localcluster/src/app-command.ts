@@ -1,7 +1,6 @@
 import { readFileSync } from "node:fs";
 import { findPackageJSON } from "node:module";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 
 /** The programs of which a cluster consists. */
 export type AppName = "@quorate/node" | "@quorate/submitter";
@@ -15,17 +14,9 @@ export function appCommand(app: AppName): readonly string[] {
   if (manifestPath === undefined) throw new Error(`${app} is not installed`);
   const { exports } = JSON.parse(readFileSync(manifestPath, "utf8"));
   const entry: string = exports["./main"][FROM_SOURCE ? "@quorate/source" : "default"];
-  return [...sourceOptions(), join(dirname(manifestPath), entry)];
-}
-
-/** The same for a program of this package. @param url of the module. */
-export function ownProgram(url: URL): readonly string[] {
-  return [...sourceOptions(), fileURLToPath(url)];
-}
-
-/** Node's options without which the workspace's source can't be resolved. */
-function sourceOptions(): readonly string[] {
-  return FROM_SOURCE ? ["--conditions=@quorate/source"] : [];
+  // Without this option the workspace's source can't be resolved.
+  const options = FROM_SOURCE ? ["--conditions=@quorate/source"] : [];
+  return [...options, join(dirname(manifestPath), entry)];
 }
 
 // A node loads about 1,500 modules; compiled code that is kept takes a third off its start.

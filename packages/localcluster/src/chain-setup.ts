@@ -12,7 +12,8 @@ export interface Deployment {
 }
 
 /** 1,000 ether: more than any test spends. */
-const FUNDS_WEI = 10n ** 21n;
+const FUNDS_WEI = `0x${(10n ** 21n).toString(16)}`;
+const deployments = new WeakMap<AnvilServer, Promise<unknown>>();
 
 /**
  * Puts a cluster's contract on a local chain, and gives money to its submitter, and to its trustees, who pay for their own
@@ -24,35 +25,19 @@ export async function deployOnAnvil(
   submitter: EvmAddress,
   options: AbortOptions = {},
 ): Promise<Deployment> {
-  for (const address of [submitter, ...first.signers]) {
-    const funds = [address, `0x${FUNDS_WEI.toString(16)}`];
-    const answer = await askRpc(anvil.rpcUrl, "anvil_setBalance", funds, options.signal);
-    if (answer === null || "error" in answer)
-      throw new LocalClusterError(
-        `${anvil.rpcUrl} did not fund ${address}: ${JSON.stringify(answer)}`,
-      );
-  }
-  const before = Promise.allSettled([deployments.get(anvil) ?? Promise.resolve()]);
-  const deployment = before.then(() => deploy(anvil, first, options));
-  deployments.set(anvil, deployment);
-  return await deployment;
-}
-
-const deployments = new WeakMap<AnvilServer, Promise<Deployment>>();
-
-async function deploy(
-  { accounts, rpcUrl, chainId }: AnvilServer,
-  first: Charter,
-  options: AbortOptions,
-): Promise<Deployment> {
+  const { accounts, rpcUrl, chainId } = anvil;
   const [payer] = accounts;
   if (payer === undefined) throw new LocalClusterError("Anvil has no account to deploy with");
-  const { address, made } = await deployRecorder(
-    { rpcUrls: [rpcUrl], chainId, privateKey: payer.privateKey },
-    { first },
-    toolDependencies(),
-    options,
-  );
+  for (const address of [submitter, ...first.signers]) {
+    const answer = await askRpc(rpcUrl, "anvil_setBalance", [address, FUNDS_WEI], options.signal);
+    if (answer === null || "error" in answer)
+      throw new LocalClusterError(`${rpcUrl} did not fund ${address}: ${JSON.stringify(answer)}`);
+  }
+  const chain = { rpcUrls: [rpcUrl], chainId, privateKey: payer.privateKey };
+  const deploy = () => deployRecorder(chain, { first }, toolDependencies(), options);
+  const deploying = (deployments.get(anvil) ?? Promise.resolve()).then(deploy, deploy);
+  deployments.set(anvil, deploying);
+  const { address, made } = await deploying;
   if (made === null) throw new LocalClusterError(`${address} was deployed before`);
   return { address, blockNumber: made.blockNumber };
 }

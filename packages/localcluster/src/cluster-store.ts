@@ -24,16 +24,9 @@ export async function withClusterStore<T>(
   task: (store: EtcdTallyStore) => Promise<T>,
   options: AbortOptions = {},
 ): Promise<T> {
-  const store = createEtcdTallyStore(
-    {
-      hosts: cluster.etcdHosts,
-      security: cluster.security,
-      clusterId: cluster.clusterId,
-      requestTimeoutMs: TIMEOUT_MS,
-      dialTimeoutMs: TIMEOUT_MS,
-    },
-    toolDependencies(),
-  );
+  const { clusterId, etcdHosts: hosts, security } = cluster;
+  const limits = { requestTimeoutMs: TIMEOUT_MS, dialTimeoutMs: TIMEOUT_MS };
+  const store = createEtcdTallyStore({ hosts, security, clusterId, ...limits }, toolDependencies());
   try {
     await store.start(options);
     return await task(store);
@@ -54,13 +47,10 @@ export async function initCluster(
   etcdHosts: readonly string[],
   { security, ...options }: AbortOptions & { readonly security?: ServerSecurity } = {},
 ): Promise<InitOutcome> {
-  return await withClusterStore(
-    { clusterId: first.clusterId, etcdHosts, security },
-    async (store) => {
-      if ((await store.initCluster(first, options)) === "created") return "created";
-      const [standing] = (await store.readConfig(options)).signed;
-      return standing?.charter.fingerprint === first.fingerprint ? "exists" : "another";
-    },
-    options,
-  );
+  const init = async (store: EtcdTallyStore): Promise<InitOutcome> => {
+    if ((await store.initCluster(first, options)) === "created") return "created";
+    const [standing] = (await store.readConfig(options)).signed;
+    return standing?.charter.fingerprint === first.fingerprint ? "exists" : "another";
+  };
+  return await withClusterStore({ clusterId: first.clusterId, etcdHosts, security }, init, options);
 }

@@ -1,12 +1,8 @@
 export { type AppName, appCommand, cleanEnvironment } from "./app-command.ts";
 export { readReadiness, startApp } from "./app-process.ts";
-export { approveCharter } from "./approve-charter.ts";
-export { readCharterFile } from "./charter-file.ts";
 export { initCluster, toolDependencies, withClusterStore } from "./cluster-store.ts";
 export { readEtcdPrefix } from "./etcd-raw.ts";
-
 export {
-  type AddedNode,
   type AppPlace,
   type LocalApp,
   type LocalCluster,
@@ -16,13 +12,12 @@ export {
   startCluster,
 } from "./local-cluster.ts";
 export { type LocalServers, startLocalServers } from "./local-servers.ts";
-export { type MisbehavingPeer, startMisbehavingPeer } from "./misbehaving-peer-process.ts";
+export { type MisbehavingPeer, startMisbehavingPeer } from "./misbehaving-peer.ts";
 export {
   type AddressPlan,
   BASE_PORT_DEFAULT,
   containerAddresses,
   loopbackAddresses,
-  type NodeAddresses,
   portsFrom,
 } from "./plan/addresses.ts";
 export {

@@ -8,7 +8,6 @@ import {
   type NodeId,
   type PeerId,
   type Rules,
-  type Trustee,
 } from "@quorate/core";
 import { freePort, type LoggedProcess, type ProcessExit, startTogether } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
@@ -19,8 +18,8 @@ import { initCluster } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalServers } from "./local-servers.ts";
 import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
-import { type ClusterPlace, type ClusterPlan, planCluster, planJoin } from "./plan/cluster-plan.ts";
-import type { PlannedFile } from "./plan/planned-file.ts";
+import { type ClusterPlace, type ClusterPlan, planCluster } from "./plan/cluster-plan.ts";
+import { configFile as configFileOf, type PlannedFile } from "./plan/planned-file.ts";
 import { writeCluster } from "./plan/write-cluster.ts";
 
 export interface StartOptions extends AbortOptions {
@@ -78,12 +77,6 @@ export interface AppPlace {
 
 export type Settings = Readonly<Record<string, unknown>>;
 
-/** A node that was not there at the beginning. */
-export interface AddedNode extends LocalNode {
-  /** Whom a next charter has to have. */
-  readonly trustee: Trustee;
-}
-
 export interface StartClusterParameters {
   readonly servers: LocalServers;
   /** Does not exist yet or is empty; keys, configurations and logs go there. */
@@ -129,11 +122,6 @@ export interface LocalCluster {
   readonly submitters: readonly LocalApp[];
   readonly recorder: Deployment;
   readonly submitterAddress: EvmAddress;
-  /**
-   * Starts one more node, with keys of its own. It is
-   * no trustee: it is ready only once a charter has it. `start` waits for that, `stop` of the cluster ends it too.
-   */
-  addNode(nodeId: NodeId, options?: AbortOptions): Promise<AddedNode>;
   /** The submitter, then the nodes together. Idempotent. The servers stay. */
   stop(options?: AbortOptions): Promise<void>;
 }
@@ -144,14 +132,14 @@ export interface LocalCluster {
  * @throws LocalClusterError, DevkitError; what was started is then stopped again.
  */
 export async function startCluster(parameters: StartClusterParameters): Promise<LocalCluster> {
-  const { servers, directory, trustees, signal, onProgress } = parameters;
+  const { servers, directory, clusterId, trustees, signal, onProgress } = parameters;
   const ports = parameters.ports ?? (await freePorts(trustees, { signal }));
   const placeOf = (name: string): AppPlace => parameters.placeOf?.(name) ?? {};
   const loopback = loopbackAddresses(ports);
   const addresses = loopback.nodes.map((free, i) => placeOf(`trustee-${i + 1}`).addresses ?? free);
   const planned = planCluster(
     {
-      clusterId: parameters.clusterId,
+      clusterId,
       trustees,
       threshold: parameters.threshold,
       rules: { ...DEFAULT_RULES, ...parameters.rules },
@@ -169,7 +157,15 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   );
   if (!planned.ok) throw new LocalClusterError(`no such cluster: ${planned.error.join("; ")}`);
   const plan = planned.value;
-  const recorder = await prepare(plan, parameters);
+  // Side by side: the contract waits for a block.
+  const [recorder, outcome] = await Promise.all([
+    deployOnAnvil(servers.anvil, plan.charter, plan.submitterAddress, { signal }),
+    initCluster(plan.charter, servers.etcd.endpoints, { signal }),
+  ]);
+  if (outcome !== "created")
+    throw new LocalClusterError(
+      `etcd holds a cluster ${clusterId} already; choose another cluster id`,
+    );
   const apis = [ports.submitterApi];
   while (apis.length < (parameters.submitters ?? 1)) apis.push(await freePort({ signal }));
   await writeCluster({ files: filesOf(plan, apis, placeOf) }, directory, { signal });
@@ -187,10 +183,9 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   );
   const [submitter] = submitters;
   if (submitter === undefined) throw new Error("a cluster has a submitter");
-  const added: LocalNode[] = [];
   const stop = async (options: AbortOptions = {}): Promise<void> => {
     await Promise.all(submitters.map((app) => app.stop(options)));
-    await Promise.all([...byNumber, ...added].map((node) => node.stop(options)));
+    await Promise.all(byNumber.map((node) => node.stop(options)));
   };
   try {
     const expected = byNumber.filter((node) => parameters.absent?.includes(node.name) !== true);
@@ -205,7 +200,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     throw error;
   }
   return {
-    clusterId: parameters.clusterId,
+    clusterId,
     directory,
     set: plan.charter,
     place: plan.place,
@@ -214,28 +209,8 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     submitters,
     recorder,
     submitterAddress: plan.submitterAddress,
-    addNode: async (nodeId, options) => {
-      const node = await launchJoiner(parameters, { nodeId, place: plan.place }, options);
-      added.push(node);
-      return node;
-    },
     stop,
   };
-}
-
-async function launchJoiner(
-  parameters: StartClusterParameters,
-  told: Omit<Parameters<typeof planJoin>[0], "addresses">,
-  options: AbortOptions = {},
-): Promise<AddedNode> {
-  const api = { host: "127.0.0.1", port: await freePort(options) };
-  const listen = `/ip4/127.0.0.1/tcp/${await freePort(options)}`;
-  const { trustee, files } = planJoin({ ...told, addresses: { listen, reachable: listen, api } });
-  const { nodeId, peerId } = trustee;
-  await writeCluster({ files }, join(parameters.directory, nodeId), options);
-  const app = managedApp(parameters, "@quorate/node", nodeId, api);
-  await app.launch();
-  return Object.assign(app, { nodeId, peerId, address: `${listen}/p2p/${peerId}`, trustee });
 }
 
 async function freePorts(trustees: number, options: AbortOptions) {
@@ -244,21 +219,6 @@ async function freePorts(trustees: number, options: AbortOptions) {
   for (let i = 0; i < trustees; i++)
     nodes.push({ network: await freePort(options), api: await freePort(options) });
   return { submitterApi, nodes };
-}
-
-/** Contract and first charter, side by side: the contract waits for a block. */
-async function prepare(
-  { charter, submitterAddress }: ClusterPlan,
-  { servers, signal }: StartClusterParameters,
-): Promise<Deployment> {
-  const [recorder, outcome] = await Promise.all([
-    deployOnAnvil(servers.anvil, charter, submitterAddress, { signal }),
-    initCluster(charter, servers.etcd.endpoints, { signal }),
-  ]);
-  if (outcome === "created") return recorder;
-  throw new LocalClusterError(
-    `etcd holds a cluster ${charter.clusterId} already; choose another cluster id`,
-  );
 }
 
 const submitterName = (index: number): string =>
@@ -293,7 +253,7 @@ function withSettings(file: PlannedFile, layers: AppPlace["settings"] = []): Pla
       const below = config[name];
       config[name] = isSection(below) && isSection(value) ? { ...below, ...value } : value;
     }
-  return { ...file, content: `${JSON.stringify(config, null, 2)}\n` };
+  return configFileOf(file.path, config);
 }
 
 function managedApp(
@@ -310,11 +270,22 @@ function managedApp(
     readFileSync(join(directory, name, `${role}.token`), "utf8").trim();
   let current: LoggedProcess | null = null;
   let wanted = false;
+  const launch = async (own: StartOptions["env"]): Promise<LoggedProcess> => {
+    const { command, env } = placeOf?.(name) ?? {};
+    const run = { program: programOf(app), command, env: { ...env, ...own } };
+    const started = await startApp({ ...run, name, configFile, logFile });
+    current = started;
+    wanted = true;
+    void started.exited.then((exit) => {
+      if (wanted && current === started) onDeath?.(self, exit);
+    });
+    return started;
+  };
   const end = async (how: "stop" | "kill", options?: AbortOptions): Promise<void> => {
     wanted = false;
     await current?.[how](options);
   };
-  const self: LocalApp & { launch(env?: StartOptions["env"]): Promise<LoggedProcess> } = {
+  const self: LocalApp = {
     name,
     url,
     token: tokenOf(app === "@quorate/node" ? "vote" : "operate"),
@@ -330,25 +301,10 @@ function managedApp(
     ended: async () => {
       await current?.exited;
     },
-    launch: async (env) => {
-      if (current?.exit() === null) return current;
-      const place = placeOf?.(name);
-      const started = await startApp({
-        program: programOf(app),
-        name,
-        configFile,
-        logFile,
-        command: place?.command,
-        env: { ...place?.env, ...env },
-      });
-      current = started;
-      wanted = true;
-      void started.exited.then((exit) => {
-        if (wanted && current === started) onDeath?.(self, exit);
-      });
-      return started;
+    start: async (options) => {
+      const running = current?.exit() === null ? current : await launch(options?.env);
+      await awaitReady(running, name, url, options);
     },
-    start: async (options) => awaitReady(await self.launch(options?.env), name, url, options),
     stop: (options) => end("stop", options),
     kill: (options) => end("kill", options),
     pause: async (options) => await current?.pause(options),

@@ -1,7 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { type AppName, appCommand } from "@quorate/localcluster/apps";
-import type { Command } from "commander";
 import { exitCodeAfter, handlingSignals } from "../signals.ts";
 
 const APPS: Readonly<Record<string, AppName>> = {
@@ -13,18 +12,6 @@ const APPS: Readonly<Record<string, AppName>> = {
 export function appInvocation([name = "", ...args]: readonly string[]): readonly string[] | null {
   const app = Object.hasOwn(APPS, name) ? APPS[name] : undefined;
   return app === undefined ? null : [...appCommand(app), ...args];
-}
-
-/** For the list of commands only: these two never come to commander. */
-export function addAppCommands(program: Command): void {
-  program
-    .command("node")
-    .argument("[flags...]")
-    .description("run a trustee's node (quorate node --config FILE; --help shows its flags)");
-  program
-    .command("submitter")
-    .argument("[flags...]")
-    .description("run the submitter (quorate submitter --config FILE; --help shows its flags)");
 }
 
 /** Runs a program of this Node's as a child on this terminal. @returns the exit code that a shell would report */

@@ -1,7 +1,6 @@
-import { basename, join, resolve } from "node:path";
+import { resolve } from "node:path";
 import {
-  BackupError,
-  type EtcdMemberAddress,
+  type EtcdRestore,
   etcdRestoreCommand,
   freshToken,
   goodBackup,
@@ -63,24 +62,25 @@ the server, on PATH or in the directory QUORATE_PG_BIN.`,
     if (loaded?.ok === false) throw usageError(describeProblems(loaded.error));
     const settings = loaded?.value;
     const clusterId = given.clusterId ?? settings?.clusterId;
-    const etcdHosts = given.etcd ?? settings?.etcd.hosts;
-    const postgresUrl = given.postgres ?? settings?.postgres.url;
-    if (!directory || !clusterId || !etcdHosts || !postgresUrl)
+    const hosts = given.etcd ?? settings?.etcd.hosts;
+    const url = given.postgres ?? settings?.postgres.url;
+    if (!directory || !clusterId || !hosts || !url)
       throw usageErrors([
         ...(directory ? [] : ["--out is missing: the directory to make"]),
         ...(clusterId ? [] : ["--config or --cluster-id is missing"]),
-        ...(etcdHosts ? [] : ["--config or --etcd is missing"]),
-        ...(postgresUrl ? [] : ["--config or --postgres is missing"]),
+        ...(hosts ? [] : ["--config or --etcd is missing"]),
+        ...(url ? [] : ["--config or --postgres is missing"]),
       ]);
     let recorded = true;
     const parameters = {
       clusterId,
-      etcdHosts,
-      etcdSecurity: securityOf(settings?.etcd ?? accessOfEnvironment("etcd")),
-      postgresUrl,
-      postgresSecurity: securityOf(settings?.postgres ?? accessOfEnvironment("postgres")),
-      schema: given.schema ?? settings?.postgres.schema ?? schemaOf(clusterId),
-      env: await postgresClientEnvironment(),
+      etcd: { hosts, security: securityOf(settings?.etcd ?? accessOfEnvironment("etcd")) },
+      postgres: {
+        url,
+        security: securityOf(settings?.postgres ?? accessOfEnvironment("postgres")),
+        schema: given.schema ?? settings?.postgres.schema ?? schemaOf(clusterId),
+        env: await postgresClientEnvironment(),
+      },
       directory,
       tool: VERSION,
       onProgress: out.note,
@@ -171,16 +171,14 @@ PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _K
     untilInterrupted(async (signal) => {
       if (url === undefined && dataDir === undefined)
         throw usageError("say what to restore: --postgres <url>, --etcd-data-dir <dir>, or both");
-      const manifest = await goodBackup(directory, clusterId, { signal });
+      const manifest = await goodBackup(directory, { clusterId, signal });
       out.note(`the backup of ${manifest.clusterId} from ${manifest.createdAt} is good`);
       const { name, peerUrl, members = [{ name, peerUrl }] } = own;
-      const member = members.find((each) => each.name === name);
-      let etcd = null;
-      if (dataDir !== undefined) {
-        if (member === undefined) throw usageError(`--etcd-members does not name ${name}`);
-        const plan = { token: own.token ?? freshToken(manifest.clusterId), members };
-        etcd = await restoreEtcd({ directory, plan, member, dataDir, signal }, manifest, out);
-      }
+      const token = own.token ?? freshToken(manifest.clusterId);
+      const etcd =
+        dataDir === undefined
+          ? null
+          : await restoreEtcd({ directory, token, members, dataDir, signal }, name, out);
       if (url === undefined)
         return out.answer({ clusterId: manifest.clusterId, postgres: null, etcd }, null);
       const security = securityOf(accessOfEnvironment("postgres"));
@@ -202,22 +200,23 @@ export const COMMANDS = { backup: group({ verify }, backup), restore };
 
 /** Makes this member's data directory, if this machine has a tool for it, and names the commands for the other members. */
 async function restoreEtcd(
-  request: Omit<Parameters<typeof restoreEtcdMember>[0], "tool">,
-  manifest: Manifest,
+  request: Omit<EtcdRestore, "tool" | "member"> & { readonly signal: AbortSignal },
+  name: string,
   out: Output,
 ) {
-  const { directory, plan, member, dataDir } = request;
-  const { token, members } = plan;
+  const { token, members, dataDir } = request;
+  const member = members.find((each) => each.name === name);
+  if (member === undefined) throw usageError(`--etcd-members does not name ${name}`);
   const tool =
     process.env["QUORATE_ETCDCTL"] ?? (await locateEtcd().catch(() => null))?.etcdctl ?? null;
-  if (tool !== null) await restoreEtcdMember({ ...request, tool });
-  const left = members.filter((each) => tool === null || each !== member);
-  const commands = left.map((each) =>
-    etcdRestoreCommand(basename(tool ?? "etcdctl"), plan, each, {
-      snapshot: join(directory, manifest.etcd.file),
-      dataDir: each === member ? dataDir : `${dataDir}-${each.name}`,
-    }),
-  );
+  const own = { ...request, tool: tool ?? "etcdctl", member };
+  const commands = members
+    .filter((each) => each !== member)
+    .map((each) =>
+      etcdRestoreCommand({ ...own, member: each, dataDir: `${dataDir}-${each.name}` }),
+    );
+  if (tool === null) commands.unshift(etcdRestoreCommand(own));
+  else await restoreEtcdMember(own);
   if (tool === null)
     out.note("neither etcdctl nor etcdutl is on this machine; run this where it is:");
   else out.note(`etcd: ${dataDir} was made for ${member.name}`);
@@ -232,13 +231,10 @@ async function restoreEtcd(
 }
 
 /** Runs a task that Ctrl-C ends in good order: a backup leaves nothing, a restore is rolled back. */
-async function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
+function untilInterrupted<T>(task: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const stop = new AbortController();
   const abort = (): void => stop.abort(new CliError("interrupted, nothing was changed"));
-  return await handlingSignals(abort, () => task(stop.signal)).catch((cause: unknown) => {
-    if (!(cause instanceof BackupError) || cause.problems.length === 0) throw cause;
-    throw new CliError([`${cause.message}:`, ...cause.problems].join("\n  "), { cause });
-  });
+  return handlingSignals(abort, () => task(stop.signal));
 }
 
 /** Certificates and user of a server that a flag names: by a process's variables, such as QUORATE_ETCD_CA_FILE. */
@@ -249,28 +245,22 @@ function accessOfEnvironment(server: "etcd" | "postgres") {
   );
 }
 
-function renderManifest(
-  directory: string,
-  { etcd, postgres, clusterId, createdAt }: Manifest,
-): string {
-  const rows = postgres.tables.reduce((sum, each) => sum + each.rows, 0);
+function renderManifest(directory: string, manifest: Manifest): string {
+  const { etcd, postgres, clusterId, createdAt } = manifest;
+  const { tables, pgDumpMajor } = postgres;
+  const rows = tables.reduce((sum, each) => sum + each.rows, 0);
+  const senders = postgres.senders.map(
+    ({ chainId, address, nextNonce, epoch }) =>
+      `${address} on chain ${chainId}: next nonce ${nextNonce}, epoch ${epoch}`,
+  );
   return fields([
     ["backup", directory],
     ["cluster", clusterId],
     ["taken", createdAt],
     ["etcd", `revision ${etcd.revisionAtLeast} or later of cluster ${etcd.lineage}`],
-    [
-      "PostgreSQL",
-      `${rows} rows in ${postgres.tables.length} tables, by pg_dump ${postgres.pgDumpMajor}`,
-    ],
+    ["PostgreSQL", `${rows} rows in ${tables.length} tables, by pg_dump ${pgDumpMajor}`],
     ["projected", `to revision ${postgres.projectorPosition ?? "none"}`],
-    ...postgres.senders.map(
-      ({ chainId, address, nextNonce, epoch }) =>
-        [
-          "sender",
-          `${address} on chain ${chainId}: next nonce ${nextNonce}, epoch ${epoch}`,
-        ] as const,
-    ),
+    ...senders.map((sender) => ["sender", sender] as const),
     ["size", `${postgres.bytes + etcd.bytes} bytes`],
   ]);
 }
@@ -282,7 +272,7 @@ function checkedPostgresUrl(url: string): string {
 }
 
 /** For commander: `name=url` pairs separated by commas. */
-function membersFrom(text: string): readonly EtcdMemberAddress[] {
+function membersFrom(text: string): EtcdRestore["members"] {
   return text.split(",").map((pair) => {
     const at = pair.indexOf("=");
     const name = pair.slice(0, Math.max(at, 0)).trim();

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { hostOf, thresholdProblems } from "@quorate/core";
+import { hostOf, signingDigest, thresholdProblems } from "@quorate/core";
 import { askRpc, isEtcdHealthy } from "@quorate/devkit";
 import { InvalidArgumentError, Option } from "commander";
 import { argument, command, flag, flagOr, group, option, toggle } from "../command.ts";
@@ -9,6 +9,7 @@ import { startDetached } from "../dev/detach.ts";
 import { endsWithin, isAlive, signalProcess } from "../dev/process-ref.ts";
 import { type DevComponent, readState, runningState } from "../dev/state.ts";
 import { renderSummary } from "../dev/summary.ts";
+import { supervise } from "../dev/supervise.ts";
 import { canDial } from "../doctor/network.ts";
 import { CliError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
 import { anyNumber, DEV_DIRECTORY_DEFAULT } from "../options.ts";
@@ -64,7 +65,6 @@ const up = command({
       out.answer(summary, renderSummary(summary, out.dataStyle));
       return out.note(out.style.dim(`\n${stopIt}`));
     }
-    const { supervise } = await import("../dev/supervise.ts");
     await supervise(options, out, (summary) => {
       out.answer(summary, renderSummary(summary, out.dataStyle));
       if (!supervised) out.note(out.style.dim("\nrunning; Ctrl-C stops everything"));
@@ -149,15 +149,19 @@ const approve = command({
     const home = join(summary.directory, "cluster");
     const config = join(home, summary.nodes[0]?.nodeId ?? "", "node.json");
     await withCluster(config, out, async (cluster) => {
-      for (const { nodeId } of cluster.config.set.trustees) {
-        const trustee = { ...cluster, evmKeyFile: join(home, nodeId, "evm.key") };
-        const proposal = await approval.findProposal(hash, cluster);
-        const signed = await approval.signProposal(proposal, {}, out, trustee);
-        if (signed.block === null) continue;
-        approval.showProposal(signed.charter, out, trustee);
-        return approval.reportSigned(signed, {}, out, trustee);
+      const { charter, signatures } = await approval.findProposal(hash, cluster);
+      const digest = signingDigest(charter.fingerprint, cluster.chain.domain);
+      const proposal = { charter, signatures: new Map(signatures) };
+      const keyFiles = cluster.config.set.trustees.map(({ nodeId }) =>
+        join(home, nodeId, "evm.key"),
+      );
+      for (const file of keyFiles.filter(existsSync)) {
+        const signer = await approval.signerOf(file);
+        proposal.signatures.set(signer.address, signer.sign(digest));
       }
-      throw new CliError(`the keys in ${resolve(dir)} are too few for charter ${hash}`);
+      await approval.offerProposal(proposal, {}, out, cluster);
+      approval.showProposal(charter, out, cluster);
+      await approval.signProposal(proposal, {}, out, cluster);
     });
   },
 });

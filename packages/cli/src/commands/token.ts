@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
 import {
   API_ROLES,
   type ApiToken,
@@ -10,7 +10,8 @@ import {
 } from "@quorate/telemetry/api-tokens";
 import { InvalidArgumentError } from "commander";
 import { command, flag, group, required } from "../command.ts";
-import { CliError, codeOf } from "../failure.ts";
+import { CliError } from "../failure.ts";
+import { readText } from "../signed-files.ts";
 
 const create = command({
   about: "make a token: it is shown once, and its file keeps only its hash",
@@ -28,7 +29,7 @@ operate may also retry, freeze and unfreeze. The file is api.tokensFile in the c
 read again when it changes.`,
   run: async ({ name, role, file }, out) => {
     const made = createApiToken(name, role);
-    if (file !== undefined) addToFile(file, made.entry);
+    if (file !== undefined) await addToFile(file, made.entry);
     if (!out.json)
       out.note(
         file === undefined
@@ -41,14 +42,8 @@ read again when it changes.`,
 
 export const COMMANDS = { token: group({ create }) };
 
-function addToFile(path: string, entry: ApiToken): void {
-  let text = "[]";
-  try {
-    text = readFileSync(path, "utf8");
-  } catch (cause) {
-    if (codeOf(cause) !== "ENOENT") throw new CliError(`${path} can't be read`, { cause });
-  }
-  const present = parseTokenList(text);
+async function addToFile(path: string, entry: ApiToken): Promise<void> {
+  const present = parseTokenList(existsSync(path) ? await readText("token file", path) : "[]");
   if (!present.ok) throw new CliError(`${path} ${present.error}; nothing was changed`);
   const next = formatTokenList([...present.value, entry]);
   const checked = parseTokenList(next);

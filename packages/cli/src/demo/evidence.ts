@@ -27,72 +27,40 @@ export interface Place {
 
 /** Collects what is held. For an aborted transaction some blocks are let pass first: absence needs time. */
 export async function collectEvidence(place: Place, { status }: Pick<Expectation, "status">) {
-  const chain = await readChain(place, { aborted: status === "ABORTED_BYZANTINE" });
+  const chain = await readChain(place, status === "ABORTED_BYZANTINE" ? EMPTY_BLOCKS : 0n);
   // A node calls a transaction confirmed by the contract, and the submitter tells etcd after that.
-  const etcd = await latestOf(
-    place,
-    () => readEtcd(place),
-    (read) => read.status === status,
-  );
-  const postgres = await readPostgres(place, etcd);
-  return { chain, etcd, postgres };
+  let etcd = await readEtcd(place);
+  await catchUp(place, async () => (etcd = await readEtcd(place)).status === status);
+  return { chain, etcd, postgres: await readPostgres(place, etcd) };
 }
 
-/** What is read last: as it is to be, or as it still is when the time is over. Then it is reported as a deviation. */
-async function latestOf<T>(
-  { signal }: Place,
-  read: () => Promise<T>,
-  until: (latest: T) => boolean,
-): Promise<T> {
-  let latest = await read();
-  const refresh = async (): Promise<boolean> => {
-    const isThere = until(latest);
-    if (!isThere) latest = await read();
-    return isThere;
-  };
+/** A store that is still behind when the time is over is reported as a deviation. */
+async function catchUp({ signal }: Place, isThere: () => Promise<boolean>): Promise<void> {
   const wait = { timeoutMs: CATCH_UP_TIMEOUT_MS, what: "the stores", pollMs: 100, signal };
-  await waitUntil(refresh, wait).catch(() => signal?.throwIfAborted());
-  return latest;
+  await waitUntil(isThere, wait).catch(() => signal?.throwIfAborted());
 }
 
-async function readChain(
-  { servers, cluster, txId, signal }: Place,
-  { aborted }: { readonly aborted: boolean },
-) {
-  const { clock, logger } = toolDependencies();
-  const { chain: where, clusterId } = cluster.place;
-  const chain = createEvmChain({ ...where, clusterId, timeoutMs: 10_000 }, { clock, logger });
+/** @param blocks how many it lets pass first */
+async function readChain({ servers, cluster, txId, signal }: Place, blocks: bigint) {
+  const { clusterId, place, recorder } = cluster;
+  const dependencies = toolDependencies();
+  const chain = createEvmChain({ ...place.chain, clusterId, timeoutMs: 10_000 }, dependencies);
   try {
     await chain.start({ signal });
-    const from = (await chain.head({ signal })).number;
-    let head = from;
-    if (aborted)
-      await waitUntil(
-        async (options) => {
-          head = (await chain.head(options)).number;
-          return head >= from + EMPTY_BLOCKS;
-        },
-        { timeoutMs: BLOCKS_TIMEOUT_MS, what: `${EMPTY_BLOCKS} more blocks`, pollMs: 200, signal },
-      );
+    const toBlock = (await chain.head({ signal })).number + blocks;
+    const wait = { timeoutMs: BLOCKS_TIMEOUT_MS, what: `block ${toBlock}`, pollMs: 200, signal };
+    await waitUntil(async (options) => (await chain.head(options)).number >= toBlock, wait);
     const [record] = await chain.recordsOf([txId], "latest", { signal });
-    const events = await readRecordedEvents(
-      {
-        rpcUrl: servers.anvil.rpcUrl,
-        contractAddress: cluster.recorder.address,
-        fromBlock: cluster.recorder.blockNumber,
-        toBlock: head,
-      },
-      { clock },
-      { signal },
-    );
-    const own = events.filter((event) => event.key === recordKeyOf(cluster.clusterId, txId));
+    const where = { rpcUrl: servers.anvil.rpcUrl, contractAddress: recorder.address };
+    const range = { fromBlock: recorder.blockNumber, toBlock };
+    const events = await readRecordedEvents({ ...where, ...range }, dependencies, { signal });
+    const own = events.filter((event) => event.key === recordKeyOf(clusterId, txId));
     return {
       value: record?.value.toString() ?? null,
       txHash: own[0]?.txHash ?? null,
       // Events of the contract for this transaction, and for any.
       events: own.length,
       eventsOfAll: events.length,
-      headBlock: head.toString(),
     };
   } finally {
     await chain.stop();
@@ -164,12 +132,16 @@ async function readPostgres(place: Place, etcd: Awaited<ReturnType<typeof readEt
     return { voteHistory: votes, byzantineViolations: violations, blockchainSubmission: state };
   };
   const votes = Object.values(etcd.votes).reduce((sum, n) => sum + n, 0);
-  return await latestOf(
-    place,
-    read,
-    (rows) =>
-      rows.voteHistory >= votes &&
-      rows.byzantineViolations >= etcd.violations.length &&
-      rows.blockchainSubmission === etcd.status,
-  ).finally(() => pool.end());
+  try {
+    let rows = await read();
+    await catchUp(place, async () => {
+      rows = await read();
+      const hasAll =
+        rows.voteHistory >= votes && rows.byzantineViolations >= etcd.violations.length;
+      return hasAll && rows.blockchainSubmission === etcd.status;
+    });
+    return rows;
+  } finally {
+    await pool.end();
+  }
 }

@@ -3,7 +3,6 @@ import { parseNodeId, parseTxId, parseValue, type TxStatus, unwrap } from "@quor
 import { waitUntil } from "@quorate/devkit";
 import {
   type LocalCluster,
-  type LocalServers,
   type MisbehavingPeer,
   startMisbehavingPeer,
 } from "@quorate/localcluster";
@@ -18,8 +17,7 @@ import type { Scenario, Stage } from "./scenarios.ts";
 export type ScenarioResult = Awaited<ReturnType<typeof play>>;
 
 /** What all scenarios share. */
-export interface Theatre {
-  readonly servers: LocalServers;
+export interface Theatre extends Pick<Place, "servers"> {
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
   readonly style: Style;
@@ -91,10 +89,6 @@ async function perform(
     if (node === undefined) throw new CliError(`the cluster has no ${nodeId}`);
     return node;
   };
-  const publish = (how: "publish" | "publishTampered", nodeId: string, value: string) => {
-    if (peer?.nodeId !== nodeId) throw new CliError(`no peer has taken ${nodeId}'s place`);
-    return peer[how](txId, unwrap(parseValue(value)));
-  };
   const until = (what: string, condition: () => boolean | Promise<boolean>) =>
     waitUntil(condition, { timeoutMs: STEP_TIMEOUT_MS, what, signal });
   const untilKey = (what: string, below: string, name: string) =>
@@ -115,13 +109,13 @@ async function perform(
         );
       say(`${nodeId} votes ${value}: ${outcome}`);
     },
-    publish: async (nodeId, value) => {
-      const peers = await publish("publish", nodeId, value);
-      say(`${nodeId} signs ${value} and publishes it to ${peers} peers`);
-    },
-    publishTampered: async (nodeId, value) => {
-      const peers = await publish("publishTampered", nodeId, value);
-      say(`${nodeId} publishes ${value} with a spoiled signature to ${peers} peers`);
+    publish: async (nodeId, value, { tampered } = { tampered: false }) => {
+      if (peer?.nodeId !== nodeId) throw new CliError(`no peer has taken ${nodeId}'s place`);
+      const peers = await peer.publish(txId, unwrap(parseValue(value)), { tampered });
+      const what = tampered
+        ? `publishes ${value} with a spoiled signature`
+        : `signs ${value} and publishes it`;
+      say(`${nodeId} ${what} to ${peers} peers`);
     },
     reached: (wanted) => until(wanted, () => status === wanted),
     recorded: async (nodeId) => {
@@ -134,7 +128,7 @@ async function perform(
     },
   };
 
-  if (peer !== null) say(`a peer with ${peer.nodeId}'s key has joined (process ${peer.pid})`);
+  if (peer !== null) say(`a peer with ${peer.nodeId}'s key has joined`);
   const over = new AbortController();
   const end = follow(createNodeClient(nodeOf("trustee-1")), txId, {
     timeoutMs: END_TIMEOUT_MS,

@@ -52,48 +52,36 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
     const startedMs = performance.now();
     try {
       const components = await componentVersions();
+      const versions = Object.entries(components).map((pair) => pair.join(" "));
       say(style.bold(`Quorate demo: ${THRESHOLD} of ${TRUSTEES} trustees, each a process`));
-      say(
-        style.dim(
-          Object.entries(components)
-            .map((pair) => pair.join(" "))
-            .join(", "),
-        ),
-      );
-      return await withPlayground(
-        { directory, etcd: options.etcd, signal },
-        out,
-        async (servers, start) => {
-          const { etcd, postgres, anvil } = servers;
-          // Run by root, PostgreSQL keeps its files elsewhere, in a folder of its own.
-          litter.push(dirname(postgres.databaseDir));
-          say(
-            style.dim(
-              `etcd ${etcd.endpoints.join(",")}  postgres ${postgres.port}  anvil ${anvil.rpcUrl}`,
-            ),
-          );
-          const build = ({ name, rules, absent }: Scenario) =>
-            start({
-              directory: join(directory, name),
-              clusterId: unwrap(parseClusterId(`demo-${name}`)),
-              trustees: TRUSTEES,
-              threshold: THRESHOLD,
-              rules,
-              absent,
-              programOf: options.programOf,
-              onDeath: (app, exit) =>
-                say(`  ${app.name} ended by itself (${exit.code ?? exit.signal})`),
-            });
-          const results = await playAll(scenarios, build, { servers, signal, say, style });
-          const good = results.filter((result) => result.ok).length;
-          const ok = good === scenarios.length;
-          out.answer({ components, scenarios: results, ok }, `\n${renderResults(results, style)}`);
-          const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
-          const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
-          say(ok ? style.good(verdict) : style.bad(verdict));
-          return exitCodeIf(ok);
-        },
-      );
+      say(style.dim(versions.join(", ")));
+      const place = { directory, etcdMembers: options.etcd, signal };
+      return await withPlayground(place, out, async (servers, start) => {
+        const { etcd, postgres, anvil } = servers;
+        // Run by root, PostgreSQL keeps its files elsewhere, in a folder of its own.
+        litter.push(dirname(postgres.databaseDir));
+        const members = etcd.endpoints.join(",");
+        say(style.dim(`etcd ${members}  postgres ${postgres.port}  anvil ${anvil.rpcUrl}`));
+        const build = ({ name, rules, absent }: Scenario) =>
+          start({
+            directory: join(directory, name),
+            clusterId: unwrap(parseClusterId(`demo-${name}`)),
+            trustees: TRUSTEES,
+            threshold: THRESHOLD,
+            rules,
+            absent,
+            programOf: options.programOf,
+            onDeath: (app, end) => say(`  ${app.name} ended by itself (${end.code ?? end.signal})`),
+          });
+        const results = await playAll(scenarios, build, { servers, signal, say, style });
+        const good = results.filter((result) => result.ok).length;
+        const ok = good === scenarios.length;
+        out.answer({ components, scenarios: results, ok }, `\n${renderResults(results, style)}`);
+        const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
+        const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
+        say(ok ? style.good(verdict) : style.bad(verdict));
+        return exitCodeIf(ok);
+      });
     } catch (error) {
       throw signal.aborted ? signal.reason : error;
     } finally {
@@ -123,17 +111,11 @@ async function playAll(
     // Its end is awaited, and a failure reported, when everything stops.
     building.then((cluster) => cluster.stop()).catch(() => {});
     results.push(result);
-    say(renderVerdict(scenario, result, style));
+    const verdict = result.ok ? `${style.good("✔")} as it must` : `${style.bad("✘")} it must end`;
+    say(`  ${verdict}: ${scenario.expected.words}`);
+    for (const deviation of result.deviations) say(`    ${style.bad(deviation)}`);
   }
   return results;
-}
-
-function renderVerdict(scenario: Scenario, result: ScenarioResult, style: Style): string {
-  if (result.ok) return `  ${style.good("✔")} as it must: ${scenario.expected.words}`;
-  return [
-    `  ${style.bad("✘")} it must end: ${scenario.expected.words}`,
-    ...result.deviations.map((deviation) => `    ${style.bad(deviation)}`),
-  ].join("\n");
 }
 
 /** The table at the end. */

@@ -18,10 +18,8 @@ export interface Expectation {
 export interface Stage {
   /** A trustee votes through its own node. */
   cast(nodeId: string, value: string): Promise<void>;
-  /** A peer with the trustee's key publishes a well-signed vote, whatever it signed before. */
-  publish(nodeId: string, value: string): Promise<void>;
-  /** The same with the vote's own signature spoiled. */
-  publishTampered(nodeId: string, value: string): Promise<void>;
+  /** A peer with the trustee's key publishes a vote, whatever it signed before. `tampered` spoils the vote's own signature. */
+  publish(nodeId: string, value: string, options?: { readonly tampered: boolean }): Promise<void>;
   /** Waits until the transaction has this status. */
   reached(status: TxStatus): Promise<void>;
   /** Waits until the trustee's vote is recorded. */
@@ -63,14 +61,17 @@ async function castAll(stage: Stage, nodeIds: readonly string[], value: string):
 
 const HONEST = { absent: [], impostor: false, rules: FAR_DEADLINE };
 const IMPOSTOR = { absent: [LAST], impostor: true, rules: FAR_DEADLINE };
-const MINORITY = {
-  status: "ABORTED_BYZANTINE",
-  onChain: null,
+const CLEAN = { banned: [], violations: [] };
+const PAID = { ...CLEAN, status: "CONFIRMED", onChain: "1", reason: null } as const;
+const ABORTED = { ...CLEAN, status: "ABORTED_BYZANTINE", onChain: null } as const;
+const caught = (type: ViolationType) => ({ banned: [LAST], violations: [type] });
+const MINORITY: Expectation = {
+  ...ABORTED,
+  ...caught("MINORITY_VOTE"),
   reason: "MINORITY_VOTE",
-  banned: [LAST],
-  violations: ["MINORITY_VOTE"],
   votes: { "1": 4, "2": 1 },
-} as const;
+  words: "aborted, nothing on the chain, trustee-5 banned",
+};
 
 /** The seven, in order. @see spec §3 */
 export const SCENARIOS: readonly Scenario[] = [
@@ -78,15 +79,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ...HONEST,
     name: "consensus",
     title: "all five agree",
-    expected: {
-      status: "CONFIRMED",
-      onChain: "1",
-      reason: null,
-      banned: [],
-      violations: [],
-      votes: { "1": 5 },
-      words: "value 1 on the chain, nobody banned",
-    },
+    expected: { ...PAID, votes: { "1": 5 }, words: "value 1 on the chain, nobody banned" },
     act: (stage) => castAll(stage, [...FOUR, LAST], "1"),
   },
   {
@@ -94,7 +87,7 @@ export const SCENARIOS: readonly Scenario[] = [
     rules: FAR_WINDOW,
     name: "minority-late",
     title: "four agree, then one dissents within the settle window",
-    expected: { ...MINORITY, words: "aborted, nothing on the chain, trustee-5 banned" },
+    expected: MINORITY,
     act: async (stage) => {
       await castAll(stage, FOUR, "1");
       await stage.reached("THRESHOLD_REACHED");
@@ -105,7 +98,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ...HONEST,
     name: "minority-first",
     title: "the dissenter votes first, then four agree on another value",
-    expected: { ...MINORITY, words: "aborted, nothing on the chain, trustee-5 banned" },
+    expected: MINORITY,
     act: async (stage) => {
       await stage.cast(LAST, "2");
       await castAll(stage, FOUR, "1");
@@ -116,11 +109,9 @@ export const SCENARIOS: readonly Scenario[] = [
     name: "double-vote",
     title: "one trustee signs two different values",
     expected: {
-      status: "ABORTED_BYZANTINE",
-      onChain: null,
+      ...ABORTED,
+      ...caught("DOUBLE_VOTING"),
       reason: "DOUBLE_VOTING",
-      banned: [LAST],
-      violations: ["DOUBLE_VOTING"],
       votes: { "1": 5 },
       words: "aborted, nothing on the chain, trustee-5 banned with both signatures as proof",
     },
@@ -139,17 +130,14 @@ export const SCENARIOS: readonly Scenario[] = [
     name: "bad-signature",
     title: "one trustee publishes a vote with a spoiled signature",
     expected: {
-      status: "CONFIRMED",
-      onChain: "1",
-      reason: null,
-      banned: [LAST],
-      violations: ["INVALID_SIGNATURE"],
+      ...PAID,
+      ...caught("INVALID_SIGNATURE"),
       votes: { "1": 4 },
       words: "trustee-5 banned, its vote dropped; the other four's value 1 on the chain",
     },
     act: async (stage) => {
       await castAll(stage, FOUR.slice(0, 2), "1");
-      await stage.publishTampered(LAST, "1");
+      await stage.publish(LAST, "1", { tampered: true });
       await stage.banned(LAST);
       stage.say("the transaction goes on without it: else one forger could end any transaction");
       await castAll(stage, FOUR.slice(2), "1");
@@ -162,10 +150,7 @@ export const SCENARIOS: readonly Scenario[] = [
     name: "silent",
     title: "one trustee is down",
     expected: {
-      status: "CONFIRMED",
-      onChain: "1",
-      reason: null,
-      banned: [],
+      ...PAID,
       violations: ["SILENT_FAILURE"],
       votes: { "1": 4 },
       words: "value 1 on the chain; after the deadline the silence is recorded, nobody banned",
@@ -177,11 +162,8 @@ export const SCENARIOS: readonly Scenario[] = [
     name: "split",
     title: "two, two and one: no value can reach four",
     expected: {
-      status: "ABORTED_BYZANTINE",
-      onChain: null,
+      ...ABORTED,
       reason: "SPLIT_VOTE",
-      banned: [],
-      violations: [],
       votes: { "1": 2, "2": 2, "3": 1 },
       words: "aborted as soon as no value can win; nobody banned, for there is no majority",
     },

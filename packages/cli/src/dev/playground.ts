@@ -13,24 +13,16 @@ import type { Terminal } from "../terminal.ts";
 /** All of the stopping, in ms; afterwards what is left is killed with this process. */
 const STOP_BUDGET_MS = 28_000;
 
-export type StartCluster = (
-  parameters: Omit<StartClusterParameters, "servers" | "signal">,
-) => Promise<LocalCluster>;
+type Wanted = Omit<StartClusterParameters, "servers" | "signal">;
 
 /** Starts the servers for a task that starts clusters on them. Afterwards stops clusters, then servers, whatever state they are in. */
 export async function withPlayground<T>(
-  place: {
-    readonly directory: string;
-    readonly etcd: 1 | 3;
-    readonly signal: AbortSignal;
-    readonly onStarted?: (message: string) => void;
-  },
+  place: Parameters<typeof startLocalServers>[0],
   terminal: Terminal,
-  task: (servers: LocalServers, start: StartCluster) => Promise<T>,
+  task: (servers: LocalServers, start: (wanted: Wanted) => Promise<LocalCluster>) => Promise<T>,
 ): Promise<T> {
-  const { signal, etcd: etcdMembers } = place;
-  const directory = join(place.directory, "servers");
-  const servers = await startLocalServers({ ...place, directory, etcdMembers });
+  const { signal, directory } = place;
+  const servers = await startLocalServers({ ...place, directory: join(directory, "servers") });
   const starting: Promise<LocalCluster | null>[] = [];
   try {
     return await task(servers, (parameters) => {

@@ -4,8 +4,6 @@ import { promisify } from "node:util";
 import { waitUntil } from "@quorate/devkit";
 import { codeOf } from "../failure.ts";
 
-const execFileAsync = promisify(execFile);
-
 /** A process that can be told from another one that was given its number later. */
 export interface ProcessRef {
   readonly pid: number;
@@ -37,13 +35,10 @@ export async function signalProcess(ref: ProcessRef, signal: NodeJS.Signals): Pr
 }
 
 async function startTimeOf(pid: number): Promise<string | null> {
-  if (process.platform === "linux") {
-    const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => null);
-    return stat === null ? null : startTimeInStat(stat);
-  }
-  const listed = await execFileAsync("ps", ["-o", "lstart=", "-p", String(pid)]).catch(() => null);
-  const text = listed?.stdout.trim() ?? "";
-  return text === "" ? null : text;
+  if (process.platform === "linux")
+    return await readFile(`/proc/${pid}/stat`, "utf8").then(startTimeInStat, () => null);
+  const listing = promisify(execFile)("ps", ["-o", "lstart=", "-p", String(pid)]);
+  return (await listing.catch(() => null))?.stdout.trim() || null;
 }
 
 /** Field 22 of /proc/<pid>/stat, in ticks since boot; null for a process that only waits to be reaped. */

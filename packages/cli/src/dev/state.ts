@@ -1,9 +1,10 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceFile } from "@quorate/settings";
-import { CliError, codeOf } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { isAlive, type ProcessRef } from "./process-ref.ts";
-import type { DevSummary } from "./summary-of.ts";
+import type { DevSummary } from "./summary.ts";
 
 /** One process of the local cluster. */
 export interface DevComponent {
@@ -29,21 +30,12 @@ const stateFileOf = (directory: string): string => join(directory, "state.json")
 /** Reads the state; null when nothing was ever started there. @throws CliError when it is no state file */
 export async function readState(directory: string): Promise<DevState | null> {
   const file = stateFileOf(directory);
-  const text = await readFile(file, "utf8").catch((error: unknown) => {
-    if (["ENOENT", "ENOTDIR"].includes(codeOf(error))) return null;
-    throw error;
-  });
-  if (text === null) return null;
-  let json: unknown = null;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    // Not ours, or cut short; said below.
-  }
+  if (!existsSync(file)) return null;
+  const json: unknown = await readFile(file, "utf8")
+    .then(JSON.parse)
+    .catch(() => null);
   if (isState(json)) return json;
-  throw new CliError(
-    `${file} is not a state file of this version; remove it if nothing runs there`,
-  );
+  throw new CliError(`${file} is no state file of this version; remove it if nothing runs there`);
 }
 
 /** Replaces the state file, whole or not at all. */

@@ -1,6 +1,6 @@
 import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setInterval } from "node:timers/promises";
+import { setTimeout as sleep } from "node:timers/promises";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { listenProblem, type ProcessExit } from "@quorate/devkit";
 import {
@@ -15,7 +15,7 @@ import type { Terminal } from "../terminal.ts";
 import { withPlayground } from "./playground.ts";
 import { isAlive, processRef } from "./process-ref.ts";
 import { type DevComponent, type DevState, readState, writeState } from "./state.ts";
-import { type DevSummary, summaryOf } from "./summary-of.ts";
+import { type DevSummary, summaryOf } from "./summary.ts";
 
 export interface SuperviseOptions {
   readonly directory: string;
@@ -58,7 +58,7 @@ export function supervise(
     await update({});
     try {
       await withPlayground(
-        { directory: runDirectory, etcd: options.etcd, signal, onStarted: terminal.note },
+        { directory: runDirectory, etcdMembers: options.etcd, signal, onStarted: terminal.note },
         terminal,
         async (servers, start) => {
           const own = await serverComponents(servers);
@@ -124,24 +124,14 @@ async function usualPorts(trustees: number, terminal: Terminal) {
 }
 
 /** Until the signal: says when a server's process is gone. The apps say so themselves. */
-async function watchServers(
-  servers: readonly DevComponent[],
-  terminal: Terminal,
-  signal: AbortSignal,
-): Promise<void> {
-  const gone = new Set<string>();
-  try {
-    for await (const _tick of setInterval(WATCH_INTERVAL_MS, undefined, { signal }))
-      for (const server of servers) {
-        if (gone.has(server.name) || (await isAlive(server.process))) continue;
-        gone.add(server.name);
-        terminal.note(
-          `${terminal.style.bad(`${server.name} ended by itself`)}; its log is ${server.logFile}`,
-        );
-      }
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
+async function watchServers(servers: DevComponent[], out: Terminal, signal: AbortSignal) {
+  const alive = new Set(servers);
+  while (await sleep(WATCH_INTERVAL_MS, true, { signal }).catch(() => false))
+    for (const server of alive) {
+      if (await isAlive(server.process)) continue;
+      alive.delete(server);
+      out.note(`${out.style.bad(`${server.name} ended by itself`)}; its log is ${server.logFile}`);
+    }
 }
 
 function serverComponents({ etcd, postgres, anvil }: LocalServers): Promise<DevComponent[]> {

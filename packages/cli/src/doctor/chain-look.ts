@@ -1,15 +1,13 @@
 import { assert, type EvmAddress } from "@quorate/core";
-import type { BlockRef, Chain, Clock, EndpointReport, FinalityMode, Hex } from "@quorate/ports";
+import type { BlockRef, Chain, Clock, EndpointReport, Fees, FinalityMode } from "@quorate/ports";
 import {
-  type CommonHeight,
-  checkAgreement,
-  checkBalance,
-  checkEndpoints,
-  checkFees,
-  checkFinality,
-  checkPolling,
-} from "./chain-checks.ts";
-import { type DoctorCheck, type Probe, probe } from "./check.ts";
+  type DoctorCheck,
+  PART_TIMEOUT_MS,
+  type Probe,
+  probe,
+  unasked,
+  verdicts,
+} from "./check.ts";
 
 /** What the submitter is told of its chain, and ways to ask that chain. */
 export interface ChainWorld {
@@ -30,128 +28,218 @@ export interface ChainWorld {
 
 /** A new record's storage alone takes 22,100; the rest are its event, its calldata and its share of the signatures. */
 const GAS_PER_RESULT = 30_000n;
-/** The longest one part may take, in ms. */
-const PART_TIMEOUT_MS = 10_000;
 /** Blocks over which the time of one is taken. */
 const RECENT_BLOCKS = 1_000n;
 
-/** Looks at the chain as the submitter's settings have it; nothing is sent. */
-export async function lookAtChain(
-  world: ChainWorld,
-  key: Probe<EvmAddress>,
-): Promise<{
-  readonly checks: readonly DoctorCheck[];
+// Thresholds are for a person's attention only: nothing is decided by them.
+/** A head this old is no head: the slowest chain in use has a block every 12 s. */
+const HEAD_AGE_WARN_MS = 120_000;
+/** Finality of the slowest chain in use takes 13 to 19 minutes when all is well. */
+const FINALITY_AGE_WARN_MS = 30 * 60_000;
+/** Blocks by which endpoints that all follow the chain differ at one moment. */
+const HEAD_LAG_WARN_BLOCKS = 5n;
+/** A submitter waits for several calls at each head. */
+const LATENCY_WARN_MS = 2_000;
+/** Two and a half windows of eight: time enough to send money. */
+const BATCHES_WARN = 20n;
+/** Geth refuses what may cost more, unless it is told otherwise (--rpc.txfeecap). */
+const COST_CAP_WEI = 10n ** 18n;
+/** Providers count requests: so many looks at a head that has not changed are waste. */
+const LOOKS_PER_BLOCK_WARN = 10;
+const POLL_WARN_MS = 1_000;
+
+/** Anvil's and Hardhat's, and the one of older tools. They end with their process: anything may count as final there, at any pace. */
+export const DEVELOPMENT_CHAINS: readonly number[] = [31_337, 1_337];
+
+export const NO_KEY = "the account is unknown";
+const NO_ENDPOINT = "no endpoint can be used";
+
+/** The settings, and what the endpoints have said. */
+interface Look extends ChainWorld {
   readonly reports: readonly EndpointReport[];
-}> {
-  const { chain, clock, endpoints, finality } = world;
-  const { chainId, contractAddress } = chain;
-  const nowMs = clock.nowMs();
+  /** The newest that any endpoint has. */
+  readonly head: BlockRef | null;
+  readonly ask: <T>(question: (signal: AbortSignal) => Promise<T>) => Promise<Probe<T>>;
+}
+
+/** Looks at the chain as the submitter's settings have it; nothing is sent. */
+export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   // Without a key the contract's own address is asked for: heads are told all the same.
-  const account = key.ok ? key.value : contractAddress;
-  const reports = (
-    await Promise.all(endpoints.map((endpoint) => reportOf(endpoint, account, finality)))
-  ).map(
-    (report): EndpointReport =>
-      key.ok ? report : { ...report, countLatest: null, countPending: null, balanceWei: null },
-  );
-  const head = newestOf(reports.map((report) => report.head));
-  const final = newestOf(reports.map((report) => report.finalized));
+  const account = key.ok ? key.value : world.chain.contractAddress;
+  const reportOf = async (endpoint: ChainWorld["endpoints"][number]): Promise<EndpointReport> => {
+    const signal = AbortSignal.timeout(PART_TIMEOUT_MS);
+    const [report] = await endpoint.endpointReports(account, world.finality, { signal });
+    assert(report !== undefined, "a chain of one endpoint reports on one");
+    return key.ok ? report : { ...report, countLatest: null, countPending: null, balanceWei: null };
+  };
+  const reports = await Promise.all(world.endpoints.map(reportOf));
   const isUp = reports.some(({ problem }) => problem === null);
-  const asked = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<Probe<T>> =>
-    isUp ? probe(ask) : Promise.resolve({ ok: false, problem: "no endpoint can be used" });
-  const [common, fees, ownFinal, blockMs] = await Promise.all([
-    commonHeight(world, reports),
-    asked((signal) => chain.suggestFees({ signal })),
-    asked((signal) => chain.finalizedHead({ kind: "finalized" }, { signal })),
-    asked((signal) => blockTime(world, head, signal)),
+  const ask: Look["ask"] = async (question) => (isUp ? probe(question) : unasked(NO_ENDPOINT));
+  const look = { ...world, reports, ask, head: newestOf(reports.map(({ head }) => head)) };
+  const [fees, ...asked] = await Promise.all([
+    ask((signal) => world.chain.suggestFees({ signal })),
+    checkAgreement(look),
+    checkFinality(look),
+    checkPolling(look),
   ]);
-  const balanceWei = highestOf(reports.map((report) => report.balanceWei));
-  const balance: Probe<bigint> =
-    balanceWei === null
-      ? { ok: false, problem: key.ok ? "no endpoint tells it" : NO_KEY }
-      : { ok: true, value: balanceWei };
-  const batchGas = GAS_PER_RESULT * BigInt(world.batchMax);
-  const checks = [
-    ...checkEndpoints(reports, nowMs),
-    checkAgreement(common, endpoints.length),
-    checkFinality({ chainId, finality, head, final, ownFinal, nowMs }),
-    checkPolling(chainId, world.pollMs, blockMs),
-    checkFees({ fees, batchGas, head, feeCapWei: world.feeCapWei }),
-    checkBalance(balance, fees, batchGas),
-  ];
+  const endpoints = reports.map((report) => checkEndpoint(look, report));
+  const checks = [...endpoints, ...asked, checkFees(look, fees), checkBalance(look, fees, key.ok)];
   return { checks, reports };
 }
 
-export const NO_KEY = "the account is unknown";
+const newestOf = (blocks: readonly (BlockRef | null)[]): BlockRef | null =>
+  blocks.reduce((a, b) => (b !== null && (a === null || b.number > a.number) ? b : a), null);
 
-async function reportOf(
-  endpoint: Pick<Chain, "endpointReports">,
-  account: EvmAddress,
-  finality: FinalityMode,
-): Promise<EndpointReport> {
-  const [report] = await endpoint.endpointReports(account, finality, {
-    signal: AbortSignal.timeout(PART_TIMEOUT_MS),
-  });
-  assert(report !== undefined, "a chain of one endpoint reports on one");
-  return report;
+/** The highest that any endpoint said; null when none said anything. */
+export const highestOf = (values: readonly (bigint | null)[]): bigint | null =>
+  values.reduce((a, b) => (b !== null && (a === null || b > a) ? b : a), null);
+
+const ageMsOf = ({ timestampSeconds }: BlockRef, clock: Clock): number =>
+  clock.nowMs() - Number(timestampSeconds) * 1_000;
+
+function checkEndpoint({ clock, head: newest }: Look, report: EndpointReport): DoctorCheck {
+  const { endpoint, problem, head, finalized, latencyMs } = report;
+  const { ok, warn, fail } = verdicts(`rpc ${endpoint}`);
+  if (problem !== null || head === null)
+    return fail(
+      problem ?? "it gave no head",
+      "see chain.rpcUrls and chain.chainId; with one endpoint less, reads that decide for good need the others",
+    );
+  const detail = [
+    `head ${head.number}`,
+    finalized === null ? "nothing final yet" : `final ${head.number - finalized.number} behind`,
+    ...(latencyMs === null ? [] : [`${Math.round(latencyMs)} ms`]),
+  ].join(", ");
+  const but = (why: string, advice: string) => warn(`${detail}; ${why}`, advice);
+  if (ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
+    return but(
+      `its head is ${Math.round(ageMsOf(head, clock) / 1_000)} s old`,
+      "the endpoint has stopped following the chain, or this machine's clock is wrong; a chain that makes blocks only for transactions may rest so",
+    );
+  const lag = (newest ?? head).number - head.number;
+  if (lag > HEAD_LAG_WARN_BLOCKS)
+    return but(`${lag} blocks behind another endpoint`, "let it catch up");
+  if (finalized !== null && ageMsOf(finalized, clock) > FINALITY_AGE_WARN_MS)
+    return but("finality lags", "nothing is lost: results stay INCLUDED until the chain finalizes");
+  if (latencyMs !== null && latencyMs > LATENCY_WARN_MS)
+    return but("it is slow", "the submitter follows the chain only as fast as it is answered");
+  return ok(detail);
 }
 
-function newestOf(blocks: readonly (BlockRef | null)[]): BlockRef | null {
-  return blocks.reduce(
-    (newest, block) =>
-      block !== null && (newest === null || block.number > newest.number) ? block : newest,
-    null,
-  );
-}
-
-/** Mean time from block to block of late, in ms; null on a chain with one block. */
-async function blockTime(
-  { chain }: ChainWorld,
-  head: BlockRef | null,
-  signal: AbortSignal,
-): Promise<number | null> {
-  if (head === null || head.number === 0n) return null;
-  const blocks = head.number < RECENT_BLOCKS ? head.number : RECENT_BLOCKS;
-  const earlier = await chain.blockAt(head.number - blocks, { signal });
-  return earlier === null
-    ? null
-    : (Number(head.timestampSeconds - earlier.timestampSeconds) * 1_000) / Number(blocks);
-}
-
-async function commonHeight(
-  { endpoints }: ChainWorld,
-  reports: readonly EndpointReport[],
-): Promise<Probe<CommonHeight>> {
+/** Compares what each endpoint says is the block at one height that all of them have. */
+async function checkAgreement({ endpoints, reports }: Look): Promise<DoctorCheck> {
+  const { ok, fail, skip } = verdicts("agreement");
+  if (endpoints.length === 1) return ok("one endpoint only: its word is taken for everything");
   const usable = reports.flatMap(({ endpoint, problem, head, finalized }, i) => {
-    const chain = endpoints[i];
     // Final where there is something final: heads may differ for a moment without anything being wrong.
-    const deepest = finalized ?? head;
-    return problem === null && chain !== undefined && deepest !== null
-      ? [{ endpoint, chain, height: deepest.number }]
-      : [];
+    const [chain, deepest] = [endpoints[i], finalized ?? head];
+    return problem === null && chain && deepest ? [{ endpoint, chain, deepest }] : [];
   });
-  if (usable.length < 2) return { ok: false, problem: "fewer than two endpoints can be compared" };
-  const height = usable.reduce(
-    (low, e) => (e.height < low ? e.height : low),
-    usable[0]?.height ?? 0n,
+  if (usable.length < 2) return skip("fewer than two endpoints can be compared");
+  const height = usable.map(({ deepest }) => deepest.number).reduce((a, b) => (a < b ? a : b));
+  const blocks = await probe((signal) =>
+    Promise.all(usable.map(({ chain }) => chain.blockAt(height, { signal }))),
   );
-  return probe(async (signal) => ({
-    height,
-    hashes: await Promise.all(
-      usable.map(
-        async ({ endpoint, chain }): Promise<{ endpoint: string; hash: Hex | null }> => ({
-          endpoint,
-          hash: (await chain.blockAt(height, { signal }))?.hash ?? null,
-        }),
-      ),
-    ),
-  }));
+  if (!blocks.ok) return skip(blocks.problem);
+  const hashes = blocks.value.map((block) => block?.hash);
+  if (hashes.every((hash) => hash !== undefined && hash === hashes[0]))
+    return ok(`${hashes.length} endpoints hold the same block ${height}`);
+  const said = usable.map(({ endpoint }, i) => `${endpoint}: ${hashes[i]?.slice(0, 12) ?? "none"}`);
+  return fail(
+    `the endpoints differ about block ${height} (${said.join(", ")})`,
+    "one of them follows another chain or lies: find out which, and take it out of chain.rpcUrls",
+  );
 }
 
-/** The highest that anybody said; null when nobody said anything. */
-export function highestOf(values: readonly (bigint | null)[]): bigint | null {
-  return values.reduce(
-    (high, value) => (value !== null && (high === null || value > high) ? value : high),
-    null,
-  );
+/** When a block counts as final by the setting, and what the chain itself says of that. */
+async function checkFinality({ chain, finality, head, reports, clock, ask }: Look) {
+  const { ok, warn, fail, skip } = verdicts("finality");
+  if (head === null) return skip(NO_ENDPOINT);
+  const final = newestOf(reports.map(({ finalized }) => finalized));
+  const setting =
+    finality.kind === "confirmations" ? `${finality.blocks} confirmations` : finality.kind;
+  if (final === null)
+    return finality.kind === "confirmations"
+      ? warn(`${setting}: the chain has only ${head.number} blocks yet`)
+      : fail(
+          `the chain names no ${finality.kind} block, so no result would ever be confirmed`,
+          "set chain.finality to a number of confirmations that this chain never takes back; a chain that has just begun may name one soon",
+        );
+  const detail = `${setting}: block ${final.number}, ${head.number - final.number} behind the head`;
+  const ownFinal = await ask((signal) => chain.finalizedHead({ kind: "finalized" }, { signal }));
+  const own = ownFinal.ok ? ownFinal.value : null;
+  const isPublic = !DEVELOPMENT_CHAINS.includes(chain.chainId);
+  if (isPublic && own !== null && own.number < final.number)
+    return warn(
+      `${detail}; the chain itself calls final only what is ${head.number - own.number} behind`,
+      "a reorg could take back what was confirmed: set chain.finality to finalized",
+    );
+  if (final.number < head.number && ageMsOf(head, clock) > HEAD_AGE_WARN_MS)
+    return warn(
+      `${detail}; no new block comes, and the last results wait for some`,
+      "where blocks are made only for transactions and never taken back set chain.finality to 0",
+    );
+  return ok(detail);
 }
+
+/** How often the head is asked for, against how often there is a new one of late. */
+async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorCheck> {
+  const { ok, warn, skip } = verdicts("polling");
+  const newest = head?.number ?? 0n;
+  const blocks = newest < RECENT_BLOCKS ? newest : RECENT_BLOCKS;
+  const earlier = await ask((signal) => chain.blockAt(newest - blocks, { signal }));
+  if (!earlier.ok) return skip(earlier.problem);
+  const every = `a new head is looked for every ${pollMs} ms`;
+  if (head === null || earlier.value === null || blocks === 0n) return ok(every);
+  const seconds = Number(head.timestampSeconds - earlier.value.timestampSeconds) / Number(blocks);
+  const detail = `${every}; a block takes ${Number(seconds.toPrecision(2))} s`;
+  const tooOften = pollMs < POLL_WARN_MS && seconds * 1_000 > LOOKS_PER_BLOCK_WARN * pollMs;
+  if (!tooOften || DEVELOPMENT_CHAINS.includes(chain.chainId)) return ok(detail);
+  const betterMs = Math.round((seconds * 1_000) / 3);
+  return warn(detail, `providers refuse who asks too often: set chain.pollMs to ${betterMs}`);
+}
+
+/** What a full batch may cost, about. */
+const batchWeiOf = (batchMax: number, { maxFeePerGasWei }: Fees): bigint =>
+  GAS_PER_RESULT * BigInt(batchMax) * maxFeePerGasWei;
+
+function checkFees({ batchMax, head, feeCapWei }: Look, fees: Probe<Fees>): DoctorCheck {
+  const { ok, warn, fail, skip } = verdicts("fees");
+  if (!fees.ok) return skip(fees.problem);
+  const { maxFeePerGasWei, maxPriorityFeePerGasWei } = fees.value;
+  if (maxFeePerGasWei === 0n) return ok("gas costs nothing here");
+  const baseFeeWei = head?.baseFeePerGasWei ?? 0n;
+  const detail = `base fee ${gweiOf(baseFeeWei)} gwei; offers a tip of ${gweiOf(maxPriorityFeePerGasWei)} and ${gweiOf(maxFeePerGasWei)} at most`;
+  if (baseFeeWei + maxPriorityFeePerGasWei > feeCapWei)
+    return fail(
+      `${detail}; that is above the cap of ${gweiOf(feeCapWei)} gwei, so nothing is mined`,
+      "raise sender.feeCapGwei, or wait until gas is cheaper",
+    );
+  const costWei = batchWeiOf(batchMax, fees.value);
+  if (costWei > COST_CAP_WEI)
+    return warn(
+      `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
+      "the submitter sends smaller batches then; on your own node raise --rpc.txfeecap",
+    );
+  return ok(detail);
+}
+
+function checkBalance({ reports, batchMax }: Look, fees: Probe<Fees>, hasKey: boolean) {
+  const { ok, warn, fail, skip } = verdicts("balance");
+  const balanceWei = highestOf(reports.map((report) => report.balanceWei));
+  if (balanceWei === null) return skip(hasKey ? "no endpoint tells it" : NO_KEY);
+  const has = `${etherOf(balanceWei)} ETH`;
+  if (fees.ok && fees.value.maxFeePerGasWei === 0n) return ok(`${has}; gas costs nothing here`);
+  if (balanceWei === 0n) return fail("0 ETH", "send money to this account");
+  if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
+  const batches = balanceWei / batchWeiOf(batchMax, fees.value);
+  const detail = `${has}, enough for about ${batches} full batches at present fees`;
+  if (batches >= BATCHES_WARN) return ok(detail);
+  return (batches === 0n ? fail : warn)(detail, "send money to this account");
+}
+
+/** Wei as ether, cut off after six places. */
+const etherOf = (wei: bigint): number => Number(wei / 10n ** 12n) / 1e6;
+
+/** Wei per gas as gwei, to three digits. */
+const gweiOf = (wei: bigint): number => Number((Number(wei) / 1e9).toPrecision(3));

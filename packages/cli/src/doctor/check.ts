@@ -15,7 +15,7 @@ export interface DoctorCheck {
 }
 
 /** The longest one part may take, in ms. */
-const PART_TIMEOUT_MS = 10_000;
+export const PART_TIMEOUT_MS = 10_000;
 
 export const check = (
   name: string,

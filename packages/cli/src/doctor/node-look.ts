@@ -1,10 +1,11 @@
 import { existsSync } from "node:fs";
 import { createEvmChain } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
-import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { createVoteSigner } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
 import type { Clock, ClusterConfig, Presence, TallyStore } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
+import { verify } from "../signed-files.ts";
 import { check, type DoctorCheck, type Probe, probe, SILENT, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
@@ -91,9 +92,7 @@ async function checkMembership(
   if (!config.ok) return skip("the trustee set is not known");
   const bans = await probe((signal) => tally.readBans({ signal }));
   if (!bans.ok) return skip(bans.problem);
-  const ban = bansInForce(bans.value.bans, config.value, (...signed) =>
-    createEd25519().verify(...signed),
-  ).get(peerId);
+  const ban = bansInForce(bans.value.bans, config.value, verify).get(peerId);
   if (ban !== undefined)
     return fail(
       `${peerId} is banned: ${ban.reason}`,

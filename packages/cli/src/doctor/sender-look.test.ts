@@ -1,304 +1,227 @@
+import { LIMITS, parseEvmAddress, recordKeyOf, unwrap } from "@quorate/core";
 import {
-  certificateIdOf,
-  type EvmAddress,
-  LIMITS,
-  parseEpoch,
-  parseEvmAddress,
-  type ResultBatch,
-  recordKeyOf,
-  unwrap,
-} from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
-import {
+  certifiedBatch,
   createMemorySubmissionStore,
   MemoryChain,
-  type MemorySubmissionStore,
-  MemoryTallyStore,
-  SharedTally,
   SimClock,
   testCluster,
   txIdOf,
   valueOf,
 } from "@quorate/testkit";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { DoctorCheck } from "./check.ts";
+import { expect, test } from "vitest";
+import { lineOf } from "../testing/fixtures.ts";
 import { lookAtSender, type SenderWorld } from "./sender-look.ts";
 
-const CLUSTER = testCluster({ trustees: 4, threshold: 3 });
-const { set } = CLUSTER;
-const ADDRESS: EvmAddress = unwrap(parseEvmAddress(`0x${"a1".repeat(20)}`));
-const ETHER = 10n ** 18n;
+const ADDRESS = unwrap(parseEvmAddress(`0x${"a1".repeat(20)}`));
+const [GWEI, ETHER] = [10n ** 9n, 10n ** 18n];
+const MAINNET = { chainId: 1 };
+const FINALIZED = { finality: { kind: "finalized" } } as const;
+const confirmations = (blocks: number) =>
+  ({ finality: { kind: "confirmations", blocks } }) as const;
 
-let clock: SimClock;
-let chain: MemoryChain;
-let other: MemoryChain;
-let tally: MemoryTallyStore;
-let store: MemorySubmissionStore;
-let world: SenderWorld;
-const over = { leading: new AbortController() };
-let away: Set<"chain" | "other" | "etcd" | "postgres">;
+type ChainKind = { readonly chainId?: number; readonly finalizedDepth?: number };
+type World = Awaited<ReturnType<typeof newWorld>>;
 
-/** Both hold the same blocks while nobody makes them differ. */
-function chainThat(name: "chain" | "other"): MemoryChain {
-  return new MemoryChain(
-    { cluster: CLUSTER, fault: () => (away.has(name) ? { fail: true } : null) },
-    { clock },
-  );
-}
-
-beforeEach(async () => {
-  clock = new SimClock();
-  away = new Set();
-  over.leading = new AbortController();
-  chain = chainThat("chain");
-  other = chainThat("other");
-  const shared = new SharedTally({ clock });
-  tally = new MemoryTallyStore(
-    shared,
-    { clock },
-    { fault: () => (away.has("etcd") ? { failBefore: true } : null) },
-  );
-  store = createMemorySubmissionStore({
-    nowMs: () => clock.nowMs(),
-    faults: {
-      before: () => {
-        if (away.has("postgres")) throw new Error("PostgreSQL is away");
-      },
-    },
-  });
-  world = {
-    schemaName: "quorate_test",
-    finality: { kind: "confirmations", blocks: 1 },
-    batchMax: LIMITS.chainBatchMax,
-    pollMs: 1_000,
-    feeCapWei: 500n * 10n ** 9n,
-    address: async () => ADDRESS,
-    election: tally,
-    schema: async () => {
-      if (away.has("postgres")) throw new Error("PostgreSQL is away");
-      return { kind: "current" };
-    },
-    submissions: store,
-    chain,
-    endpoints: [chain, other],
-    clock,
+/** A submitter that leads, and two endpoints that hold the same 100 blocks, one every 12 s until now. */
+async function newWorld({ chainId = 31_337, ...kind }: ChainKind = {}) {
+  const clock = new SimClock();
+  const away = new Set<string>();
+  const unless = <T>(part: string, answer: T): T => {
+    if (away.has(part)) throw new Error(`${part} is away`);
+    return answer;
   };
-  for (const one of [chain, other]) {
-    one.fund(ADDRESS, ETHER);
-    one.mine(3);
+  const cluster = testCluster({ trustees: 4, threshold: 3, chainId });
+  const endpoint = (name: string) => {
+    const fault = () => (away.has(name) ? { fail: true } : null);
+    return new MemoryChain({ cluster, fault, ...kind }, { clock });
+  };
+  const both = [endpoint("chain"), endpoint("other")] as const;
+  for (const one of both) one.fund(ADDRESS, ETHER);
+  for (let i = 0; i < 100; i++) {
+    await clock.advance(12_000);
+    for (const one of both) one.mine();
   }
-  await tally.initCluster(set);
-});
-afterEach(async () => {
-  over.leading.abort(new Error("the test is over"));
-  await tally.stop();
-});
-
-async function lead(): Promise<SenderLease> {
-  const name = `submitter/${chain.chainId}/${ADDRESS}`;
-  const { signal } = over.leading;
-  const leads = Promise.withResolvers<void>();
-  void tally
-    .campaign(
-      name,
-      "host/1",
-      60,
-      () => {
-        leads.resolve();
-        return new Promise<void>((resolve) => signal.addEventListener("abort", () => resolve()));
-      },
-      { signal },
-    )
-    .catch(() => {});
-  await leads.promise;
-  const lease = await store.becomeLeader({ chainId: chain.chainId, address: ADDRESS }, 0n);
-  return lease;
-}
-
-async function enqueue(name: string): Promise<void> {
-  const submission = {
-    txId: txIdOf(name),
-    key: recordKeyOf(set.clusterId, txIdOf(name)),
-    value: valueOf(7),
-    epoch: unwrap(parseEpoch(1)),
-    decisionRevision: 42n,
+  const faults = { before: () => unless("postgres", undefined) };
+  const store = createMemorySubmissionStore({ nowMs: () => clock.nowMs(), faults });
+  const sender = { chainId, address: ADDRESS };
+  const leaders = new Map<string, string>();
+  const lead = () => {
+    leaders.set(`submitter/${chainId}/${ADDRESS}`, "host/1");
+    return store.becomeLeader(sender, 0n);
   };
-  await store.enqueue([submission], { chainId: chain.chainId, address: ADDRESS });
+  const enqueue = async (name: string) => {
+    const { clusterId, epoch } = cluster.set;
+    const item = { txId: txIdOf(name), value: valueOf(7), epoch, decisionRevision: 42n };
+    await store.enqueue([{ ...item, key: recordKeyOf(clusterId, item.txId) }], sender);
+    return item;
+  };
+  const lines = async (settings: Partial<SenderWorld> = {}) => {
+    const { checks } = await lookAtSender({
+      ...confirmations(1),
+      schemaName: "quorate_test",
+      batchMax: LIMITS.chainBatchMax,
+      pollMs: 1_000,
+      feeCapWei: 500n * GWEI,
+      address: async () => unless("key", ADDRESS),
+      election: { leader: async (name) => unless("etcd", leaders.get(name) ?? null) },
+      schema: async () => unless("postgres", { kind: "current" }),
+      submissions: store,
+      chain: both[0],
+      endpoints: both,
+      clock,
+      ...settings,
+    });
+    return checks.map(lineOf);
+  };
+  return { clock, away, both, chain: both[0], other: both[1], store, sender, lead, enqueue, lines };
 }
 
-async function diagnose(given: SenderWorld) {
-  const { checks } = await lookAtSender(given);
-  return { checks, ok: checks.every(({ level }) => level !== "fail") };
-}
+const line = (pattern: RegExp) => expect.stringMatching(pattern);
+const verdictsOf = (lines: readonly string[]) => lines.map((one) => one.split(":")[0] ?? "");
 
-async function checks(over: Partial<SenderWorld> = {}): Promise<Map<string, DoctorCheck>> {
-  const { checks } = await diagnose({ ...world, ...over });
-  return new Map(checks.map((c) => [c.name, c]));
-}
+test("it finds nothing where all is well, but that nobody leads before any submitter ran", async () => {
+  const { lead, lines } = await newWorld();
+  expect((await lines()).filter((one) => !one.startsWith("ok"))).toEqual([line(/^warn leader/)]);
+  await lead();
+  const names =
+    "key,postgres,rpc memory,rpc memory,agreement,finality,polling,fees,balance,nonces,frozen,queue,quarantine,leader";
+  expect(verdictsOf(await lines())).toEqual(names.split(",").map((name) => `ok ${name}`));
+});
 
-async function levelOf(name: string, over: Partial<SenderWorld> = {}): Promise<DoctorCheck> {
-  const found = (await checks(over)).get(name);
-  if (found === undefined) throw new Error(`there is no check ${name}`);
-  return found;
-}
+test.each([
+  ["postgres", /^fail postgres: .* → see/],
+  ["chain", /^fail rpc memory: .* → see/],
+])("without %s it fails for that alone, and says what to do", async (part, said) => {
+  const { lead, away, lines } = await newWorld();
+  await lead();
+  away.add(part);
+  expect((await lines()).filter((one) => one.startsWith("fail"))).toEqual([line(said)]);
+});
 
-describe("submitter doctor", () => {
-  it("finds nothing where all is well", async () => {
-    await lead();
-    const { ok, checks } = await diagnose(world);
-    expect(checks.filter(({ level }) => level !== "ok")).toEqual([]);
-    expect(ok).toBe(true);
-    expect(checks.map(({ name }) => name)).toEqual([
-      "key",
-      "postgres",
-      "rpc memory",
-      "rpc memory",
-      "agreement",
-      "finality",
-      "polling",
-      "fees",
-      "balance",
-      "nonces",
-      "frozen",
-      "queue",
-      "quarantine",
-      "leader",
-    ]);
+test("it reports without anything that answers, and throws nothing", async () => {
+  const { away, lines } = await newWorld();
+  for (const part of ["key", "chain", "other", "etcd", "postgres"]) away.add(part);
+  expect(await lines()).toContainEqual(line(/^fail key: key is away/));
+  expect(await lines()).not.toContainEqual(line(/^ok/));
+});
+
+test.each<[ChainKind, Partial<SenderWorld>, RegExp]>([
+  [MAINNET, FINALIZED, /^ok finality: finalized: block 36, 64 behind the head → null/],
+  [MAINNET, FINALIZED, /^ok polling: .*a block takes 12 s → null/],
+  [MAINNET, FINALIZED, /^ok fees: base fee 1 gwei; offers a tip of 1 and 3 at most → null/],
+  [MAINNET, FINALIZED, /^ok balance: .* → null/],
+  [
+    { finalizedDepth: Infinity },
+    FINALIZED,
+    /^fail finality: .*no finalized block.* → set chain.fi/,
+  ],
+  [MAINNET, confirmations(2), /^warn finality: .*only what is 64 behind → .*finality to finalized/],
+  [MAINNET, { pollMs: 250 }, /^warn polling: .* → .*set chain.pollMs to 4000/],
+  // On a chain for development anything may count as final, at any pace.
+  [{}, confirmations(2), /^ok finality/],
+  [{}, { pollMs: 250 }, /^ok polling/],
+])("on the chain %j with %j it says %s", async (kind, settings, said) => {
+  expect(await (await newWorld(kind)).lines(settings)).toContainEqual(line(said));
+});
+
+test("a chain that makes no blocks without transactions is told how to be final", async () => {
+  const { clock, lines } = await newWorld({ chainId: 2_018, finalizedDepth: Infinity });
+  await clock.advance(3_600_000);
+  expect(await lines(confirmations(64))).toContainEqual(line(/^warn finality: .*finality to 0/));
+  expect(await lines(confirmations(0))).toContainEqual(line(/^ok finality/));
+});
+
+test("it fails for a schema that is missing, and for one of another version", async () => {
+  const { lines } = await newWorld();
+  const missing = await lines({
+    schema: async () => ({ kind: "missing", exists: false, mayCreate: true }),
   });
+  expect(missing).toContainEqual(line(/^fail postgres: .*was not created yet/));
+  // What the tables hold can't be told of another schema.
+  expect(missing).toContainEqual(line(/^warn nonces: not checked/));
+  const other = await lines({ schema: async () => ({ kind: "other", problem: "version 2" }) });
+  expect(other).toContainEqual(line(/^fail postgres: version 2/));
+});
 
-  it("finds nothing wrong before any submitter ran, but that nobody leads", async () => {
-    const { ok, checks } = await diagnose(world);
-    expect([ok, checks.filter((c) => c.level !== "ok").map((c) => c.name)]).toEqual([
-      true,
-      ["leader"],
-    ]);
-  });
+const holding =
+  (wei: bigint) =>
+  ({ both }: World) => {
+    for (const one of both) one.fund(ADDRESS, wei - ETHER);
+  };
 
-  it.each([
-    ["postgres", ["postgres"]],
-    ["chain", ["rpc memory"]],
-  ] as const)("without %s it fails for that alone, and says all the rest", async (part, failed) => {
-    await lead();
-    away.add(part);
-    const { ok, checks } = await diagnose(world);
-    expect(ok).toBe(false);
-    expect(checks.filter(({ level }) => level === "fail").map(({ name }) => name)).toEqual(failed);
-    for (const { level, advice } of checks) if (level === "fail") expect(advice).not.toBeNull();
-  });
+const atBaseFee = ({ both }: World, wei: bigint): void => {
+  for (const one of both) {
+    one.setBaseFee(wei);
+    if (wei === 0n) one.terms.marketTipWei = 0n;
+    one.mine();
+  }
+};
 
-  it("reports without anything that answers, and throws nothing", async () => {
-    for (const part of ["chain", "other", "etcd", "postgres"] as const) away.add(part);
-    const address = async (): Promise<EvmAddress> => {
-      throw new Error("key file k cannot be opened: ENOENT");
-    };
-    const { ok, checks } = await diagnose({ ...world, address });
-    expect(ok).toBe(false);
-    expect(checks.find(({ name }) => name === "key")?.detail).toContain("ENOENT");
-    expect(checks.filter(({ level }) => level === "ok")).toEqual([]);
-  });
+type Lease = Awaited<ReturnType<World["lead"]>>;
 
-  it("fails for a schema that is missing, and for one of another version", async () => {
-    const behind = async () => ({ kind: "missing", exists: false, mayCreate: true }) as const;
-    expect(await levelOf("postgres", { schema: behind })).toMatchObject({
-      level: "fail",
-      detail: expect.stringContaining("was not created yet"),
-    });
-    // What the tables hold can't be told of another schema.
-    expect((await levelOf("nonces", { schema: behind })).detail).toContain("not checked");
-    const ahead = async () => ({ kind: "other", problem: "it has schema version 2" }) as const;
-    expect(await levelOf("postgres", { schema: ahead })).toMatchObject({
-      level: "fail",
-      detail: expect.stringContaining("schema version 2"),
-    });
-  });
+test.each<[string, (world: World, lease: Lease) => unknown, ...RegExp[]]>([
+  ["different blocks at one height", ({ other }) => other.reorg(3), /^fail agreement: .*block 99/],
+  [
+    "an endpoint that is behind",
+    ({ chain }) => chain.mine(10),
+    /^ok rpc/,
+    /^warn rpc .*10 blocks behind/,
+    /^ok agreement/,
+  ],
+  ["a head that stands still", ({ clock }) => clock.advance(600_000), /^warn rpc .*s old/],
+  ["no money", holding(0n), /^fail balance/],
+  ["too little for a batch", holding(ETHER / 1_000n), /^fail balance/],
+  ["money for few batches", holding(ETHER / 20n), /^warn balance/],
+  [
+    "a nonce that the database does not know",
+    ({ chain }) => chain.takeNonce(ADDRESS),
+    /^fail nonces: .*1 transactions of this account/,
+  ],
+  [
+    "a signed transaction in no pool",
+    async ({ store, enqueue }, lease) => {
+      const { id, certificate } = certifiedBatch([await enqueue("a")]);
+      await store.certify(lease, certificate);
+      await store.reserve(lease, { batch: id, windowMax: 8, gasLimit: 1n });
+    },
+    /^warn nonces: .*in no pool/,
+  ],
+  [
+    "a frozen sender",
+    ({ store, sender }) => store.freeze(sender, "the key is known"),
+    /^fail frozen: .*the key is known → .*quorate submissions unfreeze/,
+  ],
+])("%s is named", async (_what, arrange, ...patterns) => {
+  const world = await newWorld();
+  await arrange(world, await world.lead());
+  expect(await world.lines()).toEqual(expect.arrayContaining(patterns.map(line)));
+});
 
-  it("fails when endpoints hold different blocks at one height", async () => {
-    other.reorg(3);
-    expect(await levelOf("agreement")).toMatchObject({
-      level: "fail",
-      detail: expect.stringContaining("block 2"),
-    });
-  });
+test("where gas costs nothing an account without money is well", async () => {
+  const world = await newWorld();
+  atBaseFee(world, 0n);
+  holding(0n)(world);
+  expect(await world.lines()).toContain("ok fees: gas costs nothing here → null");
+  expect(await world.lines()).toContain("ok balance: 0 ETH; gas costs nothing here → null");
+});
 
-  it("warns of an endpoint that is behind, but agrees as far as it goes", async () => {
-    chain.mine(10);
-    const found = (await diagnose(world)).checks.filter(({ name }) => name === "rpc memory");
-    expect(found.map(({ level }) => level)).toEqual(["ok", "warn"]);
-    expect(found[1]?.detail).toContain("10 blocks behind");
-    expect((await levelOf("agreement")).level).toBe("ok");
-  });
+test("gas above the fee cap is a failure, and a batch above geth's cap a warning", async () => {
+  const world = await newWorld();
+  atBaseFee(world, 200n * GWEI);
+  expect(await world.lines()).toContainEqual(line(/^warn fees: .*batch may cost.*--rpc.txfeecap/));
+  const capped = await world.lines({ feeCapWei: 200n * GWEI });
+  expect(capped).toContainEqual(line(/^fail fees: .* → raise sender.feeCapGwei/));
+});
 
-  it("warns of a head that stands still", async () => {
-    await clock.advance(10 * 60_000);
-    expect(await levelOf("rpc memory")).toMatchObject({
-      level: "warn",
-      detail: expect.stringContaining("s old"),
-    });
-  });
-
-  it.each([
-    [0n, "fail"],
-    [ETHER / 1_000n, "fail"],
-    [ETHER / 20n, "warn"],
-    [ETHER, "ok"],
-  ] as const)("of a balance of %s wei it says %s", async (wei, level) => {
-    for (const one of [chain, other]) one.fund(ADDRESS, wei - ETHER);
-    expect((await levelOf("balance")).level).toBe(level);
-  });
-
-  it("fails when the chain holds transactions of the account that the database does not know", async () => {
-    await lead();
-    chain.takeNonce(ADDRESS);
-    expect(await levelOf("nonces")).toMatchObject({
-      level: "fail",
-      detail: expect.stringContaining("1 transactions of this account"),
-    });
-  });
-
-  it("warns of signed transactions that are in no pool", async () => {
-    const lease = await lead();
-    await enqueue("a");
-    const batch: ResultBatch = {
-      kind: "results",
-      charter: set.fingerprint,
-      items: [{ txId: txIdOf("a"), value: valueOf(7) }],
-    };
-    const certificate = { batch, signatures: [] };
-    await store.certify(lease, certificate);
-    await store.reserve(lease, { batch: certificateIdOf(certificate), windowMax: 8, gasLimit: 1n });
-    expect(await levelOf("nonces")).toMatchObject({
-      level: "warn",
-      detail: expect.stringContaining("in no pool"),
-    });
-  });
-
-  it("fails for a frozen sender, and tells why and how it resumes", async () => {
-    await lead();
-    await store.freeze({ chainId: chain.chainId, address: ADDRESS }, "the key may be known");
-    expect(await levelOf("frozen")).toMatchObject({
-      level: "fail",
-      detail: expect.stringContaining("the key may be known"),
-      advice: expect.stringContaining("quorate submissions unfreeze"),
-    });
-  });
-
-  it("warns of what waits too long, and of what waits for a person", async () => {
-    const lease = await lead();
-    await enqueue("a");
-    await enqueue("b");
-    await store.quarantine(lease, txIdOf("b"), "another value stands");
-    await clock.advance(60_000);
-    expect(await levelOf("queue")).toMatchObject({
-      level: "ok",
-      detail: expect.stringContaining(
-        "1 queued, 0 certified, 0 assigned, 0 included, the oldest 60 s old",
-      ),
-    });
-    await clock.advance(60 * 60_000);
-    expect((await levelOf("queue")).level).toBe("warn");
-    expect(await levelOf("quarantine")).toMatchObject({
-      level: "warn",
-      detail: expect.stringContaining("1 submissions"),
-    });
-  });
+test("it warns of what waits too long, and of what waits for a person", async () => {
+  const { lead, enqueue, store, clock, lines } = await newWorld();
+  const lease = await lead();
+  await enqueue("a");
+  await store.quarantine(lease, (await enqueue("b")).txId, "another value stands");
+  await clock.advance(60_000);
+  const counts = "1 queued, 0 certified, 0 assigned, 0 included";
+  expect(await lines()).toContain(`ok queue: ${counts}, the oldest 60 s old → null`);
+  await clock.advance(3_600_000);
+  expect(await lines()).toContainEqual(line(/^warn queue/));
+  expect(await lines()).toContainEqual(line(/^warn quarantine: 1 submissions/));
 });

@@ -1,95 +1,63 @@
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { createServer as createHttpServer } from "node:http";
-import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { readFile, writeFile } from "node:fs/promises";
+import { createServer, type Socket } from "node:net";
 import { createServer as createTlsServer, TLSSocket } from "node:tls";
 import { openAuthority } from "@quorate/devkit";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { quorate } from "../testing/fixtures.ts";
-import type { DoctorCheck } from "./check.ts";
+import { beforeAll, expect, test } from "vitest";
+import { lineOf, listen, quorate, serve, serveRpc, useScratch } from "../testing/fixtures.ts";
 
 // What operators meet and must change something about; servers are as much of one as shows it.
 
 const SECRET = "s3cret";
 const AWAY = "127.0.0.1:9";
+const SETTINGS = {
+  clusterId: "demo",
+  charter: `0x${"1c".repeat(32)}`,
+  keyFile: "submitter.key",
+  etcd: { hosts: [`http://${AWAY}`] },
+  postgres: { url: `postgres://quorate@${AWAY}/quorate` },
+  chain: { rpcUrls: [`http://${AWAY}`], chainId: 1, contractAddress: `0x${"c0".repeat(20)}` },
+};
 
-const servers: Server[] = [];
-let directory: string;
-let places: Record<"TLS" | "POSTGRES_TLS" | "POOLER" | "OLD_CHAIN", string>;
-
-async function listen(server: Server): Promise<string> {
-  servers.push(server);
-  await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
+const at = useScratch();
+const places = new Map<string, string>();
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-situations-"));
-  const authority = await openAuthority(directory);
+  const authority = await openAuthority(at());
   const { certFile, keyFile } = await authority.issue("server", { hosts: ["127.0.0.1"] });
   const own = { cert: await readFile(certFile), key: await readFile(keyFile) };
-  places = {
-    TLS: await listen(createTlsServer(own)),
-    POSTGRES_TLS: await listen(
-      createServer((socket) => {
-        socket.once("data", () => {
-          socket.write("S");
-          new TLSSocket(socket, { isServer: true, ...own }).on("error", () => {});
-        });
-      }),
-    ),
-    POOLER: await listen(createServer(lendOneConnection)),
-    OLD_CHAIN: await listen(
-      createHttpServer(async (request, response) => {
-        const { id, method } = JSON.parse(Buffer.concat(await request.toArray()).toString());
-        const block = { number: "0x1", hash: `0x${"ab".repeat(32)}`, timestamp: "0x1" };
-        const result = method === "eth_chainId" ? "0x1" : block;
-        response.end(JSON.stringify({ jsonrpc: "2.0", id, result }));
-      }),
-    ),
+  const startTls = (socket: Socket): void => {
+    socket.write("S");
+    new TLSSocket(socket, { isServer: true, ...own }).on("error", () => {});
   };
-  await writeFile(join(directory, "tokens.json"), "[]", { mode: 0o600 });
-  await writeFile(
-    join(directory, "submitter.json"),
-    JSON.stringify({
-      clusterId: "demo",
-      charter: `0x${"1c".repeat(32)}`,
-      keyFile: "submitter.key",
-      etcd: { hosts: [`http://${AWAY}`] },
-      postgres: { url: `postgres://quorate@${AWAY}/quorate` },
-      chain: {
-        rpcUrls: [`http://${AWAY}`],
-        chainId: 1,
-        contractAddress: `0x${"c0".repeat(20)}`,
-      },
-    }),
-  );
+  const servers = Object.entries({
+    TLS: createTlsServer(own),
+    POSTGRES_TLS: createServer((socket) => socket.once("data", () => startTls(socket))),
+    POOLER: createServer(lendOneConnection),
+  });
+  for (const [name, server] of servers) places.set(name, await listen(server));
+  await writeFile(at("tokens.json"), "[]", { mode: 0o600 });
+  await writeFile(at("submitter.json"), JSON.stringify(SETTINGS));
+  return () => servers.forEach(([, server]) => server.close());
 });
-afterAll(async () => {
-  for (const server of servers) server.close();
-  await rm(directory, { recursive: true });
-});
+
+async function doctor(file: string, ...more: readonly string[]): Promise<readonly string[]> {
+  const { code, stdout } = await quorate("doctor", "--config", at(file), "--json", ...more);
+  expect([code, stdout.includes(SECRET)]).toEqual([1, false]);
+  return JSON.parse(stdout).checks.map(lineOf);
+}
 
 /** A message of PostgreSQL's: its type, its length, and what it holds. */
 function message(type: string, ...parts: readonly (string | number)[]): Buffer {
-  const body = parts.map((part) => {
-    if (typeof part === "string") return Buffer.from(part, "latin1");
-    const number = Buffer.alloc(4);
-    number.writeInt32BE(part);
-    return number;
-  });
-  const length = 4 + body.reduce((sum, { length: bytes }) => sum + bytes, 0);
-  const size = Buffer.alloc(4);
-  size.writeInt32BE(length);
-  return Buffer.concat([Buffer.from(type), size, ...body]);
+  const int32 = (number: number) => Buffer.from(Int32Array.of(number).buffer).reverse();
+  const body = parts.map((part) =>
+    typeof part === "string" ? Buffer.from(part, "latin1") : int32(part),
+  );
+  return Buffer.concat([Buffer.from(type), int32(4 + Buffer.concat(body).length), ...body]);
 }
 
 /** PostgreSQL behind a pooler in transaction mode: whoever asks is served by the same process. */
 function lendOneConnection(socket: Socket): void {
-  const INT4 = 23;
-  const TEXT = 25;
-  const BOOL = 16;
+  const [INT4, TEXT, BOOL] = [23, 25, 16];
   const row = [
     ["pid", INT4, "7"],
     ["version", INT4, "170000"],
@@ -159,22 +127,33 @@ test.concurrent.each([
     `postgres.url=postgres://quorate:${SECRET}@db/quorate?sslrootcert=ca.pem`,
     /^fail config: postgres\.url: .*set postgres\.caFile instead/,
   ],
-  ["a chain without EIP-1559", "chain.rpcUrls=http://OLD_CHAIN", /^fail rpc .*it lacks EIP-1559/],
 ])("%s is named, with what to change", async (_what, setting, said) => {
-  const given = setting.replace(/[A-Z_]{3,}/g, (name) => Reflect.get(places, name) ?? name);
-  const { code, stdout } = await quorate(
-    "doctor",
-    "-c",
-    join(directory, "submitter.json"),
-    "--set",
-    given,
-    "--json",
+  const given = setting.replace(/[A-Z_]{3,}/g, (name) => places.get(name) ?? name);
+  expect(await doctor("submitter.json", "--set", given)).toContainEqual(
+    expect.stringMatching(said),
   );
-  expect(code).toBe(1);
-  expect(stdout).not.toContain(SECRET);
-  const checks: readonly DoctorCheck[] = JSON.parse(stdout).checks;
-  const lines = checks.map(
-    ({ name, level, detail, advice }) => `${level} ${name}: ${detail} → ${advice}`,
-  );
-  expect(lines).toContainEqual(expect.stringMatching(said));
+});
+
+test("a chain without EIP-1559 is named", async () => {
+  const block = { number: "0x1", hash: `0x${"ab".repeat(32)}`, timestamp: "0x1" };
+  const host = await serveRpc((method) => (method === "eth_chainId" ? "0x1" : block));
+  const told = await doctor("submitter.json", "--set", `chain.rpcUrls=http://${host}`);
+  expect(told).toContainEqual(expect.stringMatching(/^fail rpc .*it lacks EIP-1559/));
+});
+
+test("servers are looked at although the contract's address is missing", async () => {
+  const { host } = new URL(await serve((_request, response) => response.writeHead(401).end("{}")));
+  const chain = { rpcUrls: [`http://${host}/${SECRET}-key`], chainId: 1 };
+  await writeFile(at("half.json"), JSON.stringify({ ...SETTINGS, chain }));
+  expect(await doctor("half.json")).toEqual([
+    expect.stringMatching(/^fail config: chain\.contractAddress: is missing/),
+    expect.stringMatching(/^fail etcd: no endpoint answers: 127\.0\.0\.1:9 \(/),
+    expect.stringMatching(/^fail postgres: PostgreSQL at 127\.0\.0\.1:9: .*ECONNREFUSED/),
+    `fail rpc ${host}: ${host}: it refuses the key in this URL (HTTP 401) → see chain.rpcUrls`,
+  ]);
+});
+
+test("a file that is not there is the only thing that is told", async () => {
+  const said = expect.stringContaining("fail config: (file): can't be read: there is no such file");
+  expect(await doctor("nowhere.json")).toEqual([said]);
 });

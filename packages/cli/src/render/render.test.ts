@@ -1,7 +1,6 @@
-import type { NodeStatus, TransactionView } from "@quorate/api";
+import type { NodeStatus, TransactionView, TrusteeView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
 import { healthOf } from "../submitter-health.ts";
-import { STATUS, trustee } from "../testing/test-answers.ts";
 import { PLAIN } from "../testing/test-terminal.ts";
 import { renderStatus } from "./status.ts";
 import { fields, table } from "./table.ts";
@@ -89,11 +88,33 @@ describe("a transaction", () => {
   });
 });
 
+const trustee = (nodeId: string, rest: Partial<TrusteeView> = {}): TrusteeView => ({
+  nodeId,
+  peerId: `12D3Koo${nodeId}`,
+  online: true,
+  banned: false,
+  banReason: null,
+  version: "0.1.0",
+  apiUrl: null,
+  absence: null,
+  upSince: null,
+  participation: { votes: 0, transactions: 0 },
+  clockOffsetMs: null,
+  lastVoteAt: null,
+  ...rest,
+});
+
 describe("a node's status", () => {
   it("tells banned, online and offline trustees apart, and repeats the warnings", () => {
     const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Start it." };
     const status: NodeStatus = {
-      ...STATUS,
+      clusterId: "demo",
+      nodeId: "trustee-1",
+      peerId: "12D3Koo1",
+      version: "0.1.0",
+      epoch: 3,
+      charter: "0x01",
+      rules: { version: 1, policy: "strict-abort", settleMs: 500, deadlineMs: 30_000 },
       threshold: 1,
       totalNodes: 3,
       faultBounds: { specified: 1, safety: -2, liveness: 2, warnings: ["two could win"] },

@@ -1,4 +1,4 @@
-import type { NodeStatus } from "@quorate/api";
+import type { NodeStatus, TrusteeView } from "@quorate/api";
 import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";
@@ -10,19 +10,10 @@ export function paintHealth(health: SubmitterHealth, style: Style): string {
 }
 
 /** A trustee's state in a word. */
-function paintTrustee(trustee: NodeStatus["trustees"][number], style: Style): string {
+export function paintTrustee(trustee: Partial<TrusteeView>, style: Style): string {
   if (trustee.banned) return style.bad(`banned: ${trustee.banReason ?? "unknown reason"}`);
   if (trustee.absence) return style.warn("absent");
   return trustee.online ? style.good("online") : style.warn("offline");
-}
-
-/** For each absent trustee: since when, and then what to do. */
-function absenceLines({ trustees }: NodeStatus): readonly string[] {
-  return trustees.flatMap(({ nodeId, absence }) =>
-    absence
-      ? [`${nodeId} is absent since ${absence.since}.`, ...absence.advice.split(/(?<=\.) /)]
-      : [],
-  );
 }
 
 /** A node and its cluster for a person. */
@@ -55,8 +46,12 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     style.dim,
   );
   const warnings = status.faultBounds.warnings.map((w) => style.warn(`warning: ${w}`));
-  const absences = absenceLines(status).join("\n");
-  if (absences !== "") warnings.unshift(style.warn(absences));
+  const absences = status.trustees.flatMap(({ nodeId, absence }) =>
+    absence
+      ? [`${nodeId} is absent since ${absence.since}.`, ...absence.advice.split(/(?<=\.) /)]
+      : [],
+  );
+  if (absences.length > 0) warnings.unshift(style.warn(absences.join("\n")));
   const voting = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   if (voting < status.threshold)
     warnings.unshift(

@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo, Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -9,7 +9,8 @@ import { text } from "node:stream/consumers";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { stopAll } from "@quorate/devkit";
 import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
-import { afterAll, beforeAll, beforeEach, onTestFinished } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from "vitest";
+import type { DoctorCheck } from "../doctor/check.ts";
 import { run } from "../program.ts";
 import { recordingTerminal } from "./test-terminal.ts";
 
@@ -25,6 +26,26 @@ export async function saidBy(...argv: readonly string[]): Promise<string> {
   const { stdout, stderr } = await quorate(...argv);
   return `${stdout}\n${stderr}`;
 }
+
+/** The same, and it must succeed. @returns its stdout */
+export async function done(...argv: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await quorate(...argv);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+/** Matches the end of a command that says only why it failed. */
+export const failure = (code: 1 | 2, said: string) => ({
+  code,
+  stdout: "",
+  stderr: expect.stringContaining(said),
+});
+
+/** A doctor's check as one line to match. */
+export const lineOf = ({ name, level, detail, advice }: DoctorCheck): string =>
+  `${level} ${name}: ${detail} → ${advice}`;
+
+export const readJson = (file: string) => JSON.parse(readFileSync(file, "utf8"));
 
 /** What starts the command as a process, before its own words. */
 export const QUORATE = [
@@ -69,6 +90,15 @@ export async function serve(answer: RequestListener): Promise<string> {
   return `http://${await listen(server)}`;
 }
 
+/** A JSON-RPC endpoint until the test ends. @returns its host and port */
+export async function serveRpc(resultOf: (method: string, params: string[]) => unknown) {
+  const url = await serve(async (request, response) => {
+    const { id, method, params } = JSON.parse(await text(request));
+    response.end(JSON.stringify({ jsonrpc: "2.0", id, result: resultOf(method, params) }));
+  });
+  return new URL(url).host;
+}
+
 /** Real servers and a cluster for a file's tests; the command finds its tokens. Await it at the file's top. */
 export async function startWorld(
   parameters: (
@@ -87,5 +117,6 @@ export async function startWorld(
     for (const path of [scratch, dirname(servers.postgres.databaseDir)])
       rmSync(path, { recursive: true, force: true });
   });
-  return { scratch, servers, cluster };
+  const node = (number: number) => cluster.nodes[number - 1] ?? expect.fail("no such node");
+  return { scratch, servers, cluster, node };
 }

@@ -1,89 +1,48 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { stopAll } from "../child-registry.ts";
+import { expect, test } from "vitest";
 import { freePort } from "../free-port.ts";
 import { serverVersions } from "../locate.ts";
 import { askRpc } from "../server.ts";
-import { waitUntil } from "../wait-until.ts";
-import { startAnvil } from "./start-anvil.ts";
+import { squat, useScratch } from "../testing/scratch.ts";
+import { type AnvilServer, startAnvil } from "./start-anvil.ts";
 
-let scratch: string;
+const at = useScratch();
 
-beforeEach(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-chain-"));
-});
+const rpc = async ({ rpcUrl }: AnvilServer, method: string, ...params: unknown[]) =>
+  (await askRpc(rpcUrl, method, params))?.result;
 
-afterEach(async () => {
-  await stopAll();
-  await rm(scratch, { recursive: true, force: true });
-});
-
-async function rpc(
-  rpcUrl: string,
-  method: string,
-  params: readonly unknown[] = [],
-  timeoutMs = 10_000,
-): Promise<unknown> {
-  const body = await askRpc(rpcUrl, method, [...params], AbortSignal.timeout(timeoutMs));
-  if (body === null) throw new Error("no answer before the timeout");
-  if ("result" in body) return body.result;
-  throw new Error(JSON.stringify(body));
-}
-
-test("the chain has the id asked for, and its accounts are funded", async () => {
-  const chain = await startAnvil({ chainId: 4242 });
-  expect(chain.chainId).toBe(4242);
-  expect(await rpc(chain.rpcUrl, "eth_chainId")).toBe("0x1092");
+test("the chain has the id asked for, funded accounts, and with a block time blocks without transactions", async () => {
+  const chain = await startAnvil({ chainId: 4242, blockTimeSeconds: 1 });
+  expect([chain.chainId, await rpc(chain, "eth_chainId")]).toEqual([4242, "0x1092"]);
   expect(chain.accounts).toHaveLength(10);
-  const balance = await rpc(chain.rpcUrl, "eth_getBalance", [chain.accounts[0]?.address, "latest"]);
+  const balance = await rpc(chain, "eth_getBalance", chain.accounts[0]?.address, "latest");
   expect(BigInt(String(balance))).toBe(10_000n * 10n ** 18n);
-});
-
-test("with a block time, blocks come without transactions", async () => {
-  const chain = await startAnvil({ blockTimeSeconds: 1 });
-  await waitUntil(async () => BigInt(String(await rpc(chain.rpcUrl, "eth_blockNumber"))) > 0n, {
-    timeoutMs: 10_000,
-    what: "a block",
-  });
+  await expect.poll(async () => Number(await rpc(chain, "eth_blockNumber"))).toBeGreaterThan(0);
 });
 
 test("the chain is written to its state file on stop and read from it at start", async () => {
-  const stateFile = join(scratch, "state.json");
-  const first = await startAnvil({ stateFile });
+  const first = await startAnvil({ stateFile: at("state.json") });
   const { address } = first.accounts[1]!;
-  await rpc(first.rpcUrl, "anvil_setBalance", [address, "0x7b"]);
+  await rpc(first, "anvil_setBalance", address, "0x7b");
   await first.stop();
-  const second = await startAnvil({ stateFile });
-  expect(await rpc(second.rpcUrl, "eth_getBalance", [address, "latest"])).toBe("0x7b");
+  const second = await startAnvil({ stateFile: at("state.json") });
+  expect(await rpc(second, "eth_getBalance", address, "latest")).toBe("0x7b");
 });
 
-test("a paused chain answers nothing until it is resumed", async () => {
+test("the pid is the server's own: paused it answers nothing, and killed it frees the port", async () => {
   const chain = await startAnvil();
   await chain.pause();
-  await expect(rpc(chain.rpcUrl, "eth_chainId", [], 200)).rejects.toThrow(/timeout/);
+  expect(await askRpc(chain.rpcUrl, "eth_chainId", [], AbortSignal.timeout(200))).toBeNull();
   await chain.resume();
-  expect(await rpc(chain.rpcUrl, "eth_chainId")).toBe("0x7a69");
-});
-
-test("the pid is the server's own: killing it frees the port", async () => {
-  const chain = await startAnvil();
+  expect(await rpc(chain, "eth_chainId")).toBe("0x7a69");
   await chain.kill();
-  await expect(rpc(chain.rpcUrl, "eth_chainId")).rejects.toThrow();
   expect(() => process.kill(chain.pid, 0)).toThrow(/ESRCH/);
+  await squat(chain.port);
 });
 
 test("a fixed port that is taken is an error that says so", async () => {
   const port = await freePort();
-  const squatter = createServer((socket) => socket.destroy());
-  await new Promise<void>((resolve) => squatter.listen(port, "127.0.0.1", resolve));
-  try {
-    await expect(startAnvil({ port })).rejects.toMatchObject({ code: "PORT_TAKEN" });
-  } finally {
-    await new Promise((resolve) => squatter.close(resolve));
-  }
+  await squat(port);
+  await expect(startAnvil({ port })).rejects.toMatchObject({ code: "PORT_TAKEN" });
 });
 
 test("every server reports its real version", async () => {

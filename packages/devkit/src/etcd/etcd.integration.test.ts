@@ -1,25 +1,11 @@
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { stopAll } from "../child-registry.ts";
+import { readFile } from "node:fs/promises";
+import { expect, test } from "vitest";
+import { squat, useScratch } from "../testing/scratch.ts";
 import { waitUntil } from "../wait-until.ts";
 import { startEtcd } from "./start-etcd.ts";
 
-let dataDir: string;
-
-beforeEach(async () => {
-  dataDir = await mkdtemp(join(tmpdir(), "quorate-etcd-"));
-});
-
-afterEach(async () => {
-  await stopAll();
-  await rm(dataDir, { recursive: true, force: true });
-});
-
-const base64 = (text: string): string => Buffer.from(text).toString("base64");
+const at = useScratch();
 
 async function call(endpoint: string, path: string, body: unknown): Promise<unknown> {
   const response = await fetch(`${endpoint}/v3/${path}`, {
@@ -32,16 +18,16 @@ async function call(endpoint: string, path: string, body: unknown): Promise<unkn
 }
 
 const put = (endpoint: string, key: string, value: string): Promise<unknown> =>
-  call(endpoint, "kv/put", { key: base64(key), value: base64(value) });
+  call(endpoint, "kv/put", { key: btoa(key), value: btoa(value) });
 
 async function get(endpoint: string, key: string): Promise<string | null> {
-  const answer = await call(endpoint, "kv/range", { key: base64(key) });
+  const answer = await call(endpoint, "kv/range", { key: btoa(key) });
   const stored = /"value":"([^"]*)"/.exec(JSON.stringify(answer))?.[1];
-  return stored === undefined ? null : Buffer.from(stored, "base64").toString();
+  return stored === undefined ? null : atob(stored);
 }
 
 test("a single etcd keeps what was written over kill and restart, on the same address", async () => {
-  const cluster = await startEtcd({ dataDir, members: 1 });
+  const cluster = await startEtcd({ dataDir: at(), members: 1 });
   const [endpoint] = cluster.endpoints;
   const [member] = cluster.members;
   await put(endpoint!, "a", "1");
@@ -54,7 +40,7 @@ test("a single etcd keeps what was written over kill and restart, on the same ad
 });
 
 test("three members go on without their killed leader, and it catches up after its restart", async () => {
-  const cluster = await startEtcd({ dataDir, members: 3 });
+  const cluster = await startEtcd({ dataDir: at(), members: 3 });
   const leader = await cluster.leaderIndex();
   await cluster.members[leader]!.kill();
   const successor = await cluster.leaderIndex();
@@ -65,7 +51,7 @@ test("three members go on without their killed leader, and it catches up after i
 });
 
 test("a paused leader is replaced, and steps down when it wakes", async () => {
-  const cluster = await startEtcd({ dataDir, members: 3 });
+  const cluster = await startEtcd({ dataDir: at(), members: 3 });
   const leader = await cluster.leaderIndex();
   await cluster.members[leader]!.pause();
   const successor = await cluster.leaderIndex();
@@ -75,7 +61,7 @@ test("a paused leader is replaced, and steps down when it wakes", async () => {
 });
 
 test("a member can come back before there is a majority", async () => {
-  const cluster = await startEtcd({ dataDir, members: 3 });
+  const cluster = await startEtcd({ dataDir: at(), members: 3 });
   for (const member of cluster.members) await member.kill();
   for (const member of cluster.members) await member.restart();
   await put(cluster.endpoints[0]!, "a", "1");
@@ -83,39 +69,31 @@ test("a member can come back before there is a majority", async () => {
 });
 
 test("a cluster started again in its directory is the same cluster", async () => {
-  const first = await startEtcd({ dataDir, members: 3 });
+  const first = await startEtcd({ dataDir: at(), members: 3 });
   await put(first.endpoints[0]!, "a", "1");
   await first.stop();
-  await expect(startEtcd({ dataDir, members: 1 })).rejects.toThrow("etcd cluster of 3");
-  const second = await startEtcd({ dataDir, members: 3 });
+  await expect(startEtcd({ dataDir: at(), members: 1 })).rejects.toThrow("etcd cluster of 3");
+  const second = await startEtcd({ dataDir: at(), members: 3 });
   expect(second.endpoints).toEqual(first.endpoints);
   expect(await get(second.endpoints[1]!, "a")).toBe("1");
 });
 
 test("a single etcd moves to new ports and keeps its data when its old port is taken", async () => {
-  const first = await startEtcd({ dataDir, members: 1 });
+  const first = await startEtcd({ dataDir: at(), members: 1 });
   await put(first.endpoints[0]!, "a", "1");
   await first.stop();
-
-  const squatter = createServer((socket) => socket.destroy());
-  await new Promise<void>((resolve) =>
-    squatter.listen(Number(new URL(first.endpoints[0]!).port), "127.0.0.1", resolve),
-  );
-  try {
-    const second = await startEtcd({ dataDir, members: 1 });
-    expect(second.endpoints).not.toEqual(first.endpoints);
-    expect(await get(second.endpoints[0]!, "a")).toBe("1");
-  } finally {
-    await new Promise((resolve) => squatter.close(resolve));
-  }
+  await squat(Number(new URL(first.endpoints[0]!).port));
+  const second = await startEtcd({ dataDir: at(), members: 1 });
+  expect(second.endpoints).not.toEqual(first.endpoints);
+  expect(await get(second.endpoints[0]!, "a")).toBe("1");
 });
 
 test("etcd keeps its production limits: 128 operations in a transaction, durable writes", async () => {
-  const cluster = await startEtcd({ dataDir, members: 1, quotaBytes: 64 * 1024 * 1024 });
+  const cluster = await startEtcd({ dataDir: at(), members: 1, quotaBytes: 64 * 1024 * 1024 });
   const transaction = (operations: number): Promise<unknown> =>
     call(cluster.endpoints[0]!, "kv/txn", {
       success: Array.from({ length: operations }, (_, index) => ({
-        requestPut: { key: base64(`k${index}`), value: base64("v") },
+        requestPut: { key: btoa(`k${index}`), value: btoa("v") },
       })),
     });
   await expect(transaction(129)).rejects.toThrow(/too many operations/);
@@ -129,13 +107,13 @@ test("etcd keeps its production limits: 128 operations in a transaction, durable
 
 test("an aborted start leaves no process behind", async () => {
   const caller = new AbortController();
-  const start = startEtcd({ dataDir, members: 3, signal: caller.signal });
+  const start = startEtcd({ dataDir: at(), members: 3, signal: caller.signal });
   const rejected = expect(start).rejects.toThrow("changed my mind");
-  const launched = join(dataDir, "etcd-3.log");
+  const launched = at("etcd-3.log");
   await waitUntil(() => existsSync(launched), { timeoutMs: 10_000, what: "the third member" });
   caller.abort(new Error("changed my mind"));
   await rejected;
-  const { members } = JSON.parse(await readFile(join(dataDir, "cluster.json"), "utf8"));
+  const { members } = JSON.parse(await readFile(at("cluster.json"), "utf8"));
   expect(members).toHaveLength(3);
   for (const { peerUrl } of members) await expect(fetch(`${peerUrl}/version`)).rejects.toThrow();
 });

@@ -1,35 +1,21 @@
 import { createHash, randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
-import {
-  chmod,
-  chown,
-  cp,
-  mkdir,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  writeFile,
-} from "node:fs/promises";
+import { chmod, chown, mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { basename, dirname, join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { CACHE_DIR, PORTABLE_POSTGRES, postgresEnvironment, postgresVersion } from "../locate.ts";
 import { runProgram } from "../run-program.ts";
+import type { Cancellable } from "../wait-until.ts";
 import { canEnter, type UserIdentity } from "./unprivileged-user.ts";
 
 /** Local development only: the server listens on 127.0.0.1 and holds nothing worth stealing. */
-export const LOCAL_PASSWORD = "quorate-local";
-export const LOCAL_USER = "quorate";
+export const LOGIN = { user: "quorate", password: "quorate-local" };
 
 const MOVED_PREFIX = "quorate-pg-";
 const ORIGIN_FILE = "origin";
 
-type Options = {
-  readonly user: UserIdentity | null;
-  readonly signal?: AbortSignal | undefined;
-};
-
-type Installed = Options & { readonly binDir: string };
+type User = UserIdentity | null;
+type Installed = Cancellable & { readonly binDir: string; readonly user: User };
 
 /**
  * A bin directory the user can execute from.
@@ -37,17 +23,15 @@ type Installed = Options & { readonly binDir: string };
  * A checkout under /root is closed to everyone else; then the whole
  * installation is copied to the temporary directory, once per version.
  */
-export async function usableBinDir(binDir: string, { user }: Options): Promise<string> {
+export async function usableBinDir(binDir: string, user: User): Promise<string> {
   if (user === null || !binDir.startsWith(PORTABLE_POSTGRES) || (await canEnter(binDir, user)))
     return binDir;
   const version = await postgresVersion(binDir);
   const copy = join(tmpdir(), `quorate-postgres-${version}-${process.arch}-u${user.uid}`);
-  if (!existsSync(copy)) {
-    await buildOnce(copy, user, async (unfinished) => {
-      await cp(PORTABLE_POSTGRES, unfinished, { recursive: true, verbatimSymlinks: true });
-      await runProgram("chmod", ["-R", "u+rwX,go=rX", unfinished]);
-    });
-  }
+  await buildOnce(copy, user, async (unfinished) => {
+    await runProgram("cp", ["-RP", `${PORTABLE_POSTGRES}/.`, unfinished]);
+    await runProgram("chmod", ["-R", "u+rwX,go=rX", unfinished]);
+  });
   return join(copy, relative(PORTABLE_POSTGRES, binDir));
 }
 
@@ -55,7 +39,7 @@ export async function usableBinDir(binDir: string, { user }: Options): Promise<s
  * The directory the database files go to: inside `dataDir`, or in the temporary
  * directory when the user cannot reach that. The same `dataDir` always gives the same answer.
  */
-export async function databaseDir(dataDir: string, { user }: Options): Promise<string> {
+export async function databaseDir(dataDir: string, user: User): Promise<string> {
   await mkdir(dataDir, { recursive: true });
   if (user === null) return join(dataDir, "pgdata");
   if (await canEnter(dirname(dataDir), user)) {
@@ -88,38 +72,29 @@ async function removeOrphans(): Promise<void> {
  *
  * `initdb` takes seconds, a copy of its result a fraction of one; so its result is kept.
  */
-export async function createDatabase(
-  target: string,
-  { binDir, user, signal }: Installed,
-): Promise<void> {
+export async function createDatabase(target: string, installed: Installed): Promise<void> {
   if (existsSync(join(target, "PG_VERSION"))) return;
-  const template = await databaseTemplate({ binDir, user, signal });
+  const { binDir, user, signal } = installed;
+  const uid = user?.uid ?? process.getuid?.() ?? 0;
+  const name = `postgres-template-${await postgresVersion(binDir)}-u${uid}`;
+  await mkdir(CACHE_DIR, { recursive: true });
+  const inCache = user === null || (await canEnter(CACHE_DIR, user));
+  const template = inCache ? join(CACHE_DIR, name) : join(tmpdir(), `quorate-${name}`);
+  await buildOnce(template, user, (unfinished) => initdb(unfinished, installed));
   // The copy is made by the user itself: PostgreSQL insists on owning its files.
   const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
   await runProgram("cp", ["-Rp", template, unfinished], { user, cwd: "/", signal });
   await rename(unfinished, target);
 }
 
-async function databaseTemplate({ binDir, user, signal }: Installed): Promise<string> {
-  const version = await postgresVersion(binDir);
-  const uid = user?.uid ?? process.getuid?.() ?? 0;
-  const name = `postgres-template-${version}-u${uid}`;
-  await mkdir(CACHE_DIR, { recursive: true });
-  const inCache = user === null || (await canEnter(CACHE_DIR, user));
-  const template = inCache ? join(CACHE_DIR, name) : join(tmpdir(), `quorate-${name}`);
-  if (existsSync(template)) return template;
-  await buildOnce(template, user, (unfinished) => initdb(unfinished, { binDir, user, signal }));
-  return template;
-}
-
 async function initdb(target: string, { binDir, user, signal }: Installed): Promise<void> {
   const passwordFile = `${target}.password`;
-  await writeFile(passwordFile, `${LOCAL_PASSWORD}\n`, { mode: 0o600 });
+  await writeFile(passwordFile, `${LOGIN.password}\n`, { mode: 0o600 });
   if (user !== null) await chown(passwordFile, user.uid, user.gid);
   try {
     const args = [
       ["--pgdata", target],
-      ["--username", LOCAL_USER],
+      ["--username", LOGIN.user],
       ["--pwfile", passwordFile],
       ["--auth", "scram-sha-256"],
       ["--encoding", "UTF8"],
@@ -135,15 +110,9 @@ async function initdb(target: string, { binDir, user, signal }: Installed): Prom
 }
 
 /** Builds a directory under another name and puts it in place whole; of two builders one wins. */
-async function buildOnce(
-  target: string,
-  user: UserIdentity | null,
-  build: (unfinished: string) => Promise<void>,
-): Promise<void> {
-  const unfinished = join(
-    dirname(target),
-    `.${basename(target)}-${randomBytes(4).toString("hex")}`,
-  );
+async function buildOnce(target: string, user: User, build: (unfinished: string) => Promise<void>) {
+  if (existsSync(target)) return;
+  const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
   try {
     await mkdir(unfinished, { mode: 0o700 });
     if (user !== null) await chown(unfinished, user.uid, user.gid);

@@ -1,23 +1,19 @@
-import { chmod, mkdir, mkdtemp, readFile, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { mkdir, readFile, rm } from "node:fs/promises";
+import { dirname } from "node:path";
 import { Client } from "pg";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { stopAll } from "../child-registry.ts";
+import { useScratch } from "../testing/scratch.ts";
 import { startPostgres } from "./start-postgres.ts";
 
-let scratch: string;
+const at = useScratch();
 
-beforeEach(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-postgres-"));
-  // mkdtemp closes the directory to others; started by root, PostgreSQL is another user.
-  await chmod(scratch, 0o755);
-});
-
-afterEach(async () => {
-  await stopAll();
-  await rm(scratch, { recursive: true, force: true });
-});
+/** Commits a row, and stays connected. */
+async function keepOpen(url: string): Promise<void> {
+  const session = new Client({ connectionString: url }).on("error", () => {});
+  await session.connect();
+  await session.query("create table kept as select 7 as x");
+}
 
 async function query(url: string, sql: string): Promise<unknown[]> {
   const client = new Client({ connectionString: url });
@@ -31,7 +27,7 @@ async function query(url: string, sql: string): Promise<unknown[]> {
 }
 
 test("PostgreSQL runs durably, on the loopback address only, and asks for the password", async () => {
-  const server = await startPostgres({ dataDir: join(scratch, "data") });
+  const server = await startPostgres({ dataDir: at("data") });
   expect(await query(server.url, "show fsync")).toEqual(["on"]);
   expect(await query(server.url, "show listen_addresses")).toEqual(["127.0.0.1"]);
   const [version] = await query(server.url, "show server_version");
@@ -40,64 +36,40 @@ test("PostgreSQL runs durably, on the loopback address only, and asks for the pa
   await expect(query(wrong, "select 1")).rejects.toMatchObject({ code: "28P01" });
 });
 
-test("what was committed survives kill and restart, with a session open at the time", async () => {
-  const server = await startPostgres({ dataDir: join(scratch, "data") });
-  const session = new Client({ connectionString: server.url });
-  session.on("error", () => {});
-  await session.connect();
-  await session.query("create table kept (x int); insert into kept values (7)");
-  const firstPid = server.pid;
-  await server.kill();
-  await server.restart();
-  expect(server.pid).not.toBe(firstPid);
-  expect(await query(server.url, "select x from kept")).toEqual([7]);
+test("what was committed survives each kind of end, with a session open at the time", async () => {
+  const server = await startPostgres({ dataDir: at("data") });
+  await keepOpen(server.url);
+  for (const end of [() => server.kill(), async () => {}]) {
+    const { pid, url } = server;
+    await end();
+    await server.restart();
+    expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
+    expect(await query(url, "select x from kept")).toEqual([7]);
+  }
 });
 
-test("stopping does not wait for clients, and a later start finds the data", async () => {
-  const first = await startPostgres({ dataDir: join(scratch, "data") });
-  const session = new Client({ connectionString: first.url });
-  session.on("error", () => {});
-  await session.connect();
-  await session.query("create table kept (x int); insert into kept values (8)");
-  await first.stop();
-  expect(await readFile(first.logFile, "utf8")).toContain("received fast shutdown request");
-  const second = await startPostgres({ dataDir: join(scratch, "data") });
-  expect(await query(second.url, "select x from kept")).toEqual([8]);
-});
-
-test("restarting a running server replaces its process and nothing else", async () => {
-  const server = await startPostgres({ dataDir: join(scratch, "data") });
-  const { pid, url } = server;
-  await server.restart();
-  expect(() => process.kill(pid, 0)).toThrow(/ESRCH/);
-  expect(server.url).toBe(url);
-  expect(await query(url, "select 1")).toEqual([1]);
-});
+test.each([0o755, 0o700])(
+  "stopping waits for no client, and a later start finds the data, below a directory of mode %i",
+  async (mode) => {
+    await mkdir(at("parent"), { mode });
+    const first = await startPostgres({ dataDir: at("parent/data") });
+    onTestFinished(() =>
+      stopAll().then(() => rm(dirname(first.databaseDir), { recursive: true, force: true })),
+    );
+    await keepOpen(first.url);
+    await first.stop();
+    expect(await readFile(first.logFile, "utf8")).toContain("received fast shutdown request");
+    const second = await startPostgres({ dataDir: at("parent/data") });
+    expect(second.databaseDir).toBe(first.databaseDir);
+    expect(await query(second.url, "select x from kept")).toEqual([7]);
+  },
+);
 
 test("two servers side by side do not share data", async () => {
   const [one, two] = await Promise.all([
-    startPostgres({ dataDir: join(scratch, "one") }),
-    startPostgres({ dataDir: join(scratch, "two") }),
+    startPostgres({ dataDir: at("one") }),
+    startPostgres({ dataDir: at("two") }),
   ]);
   await query(one.url, "create table mine (x int)");
   expect(await query(two.url, "select to_regclass('mine')")).toEqual([null]);
-});
-
-test("a directory closed to PostgreSQL's user still works, and still belongs to its data", async () => {
-  const closed = join(scratch, "closed");
-  await mkdir(closed, { mode: 0o700 });
-  const dataDir = join(closed, "data");
-  const first = await startPostgres({ dataDir });
-  try {
-    await query(first.url, "create table kept as select 9 as x");
-    await first.stop();
-    const second = await startPostgres({ dataDir });
-    expect(second.databaseDir).toBe(first.databaseDir);
-    expect(await query(second.url, "select x from kept")).toEqual([9]);
-  } finally {
-    await stopAll();
-    if (!first.databaseDir.startsWith(scratch)) {
-      await rm(join(first.databaseDir, ".."), { recursive: true, force: true });
-    }
-  }
 });

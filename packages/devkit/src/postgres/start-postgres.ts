@@ -1,4 +1,4 @@
-import { mkdir, readFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode } from "../errors.ts";
@@ -6,13 +6,7 @@ import { freePort, onFreePorts } from "../free-port.ts";
 import { locatePostgres, locatePsql, postgresEnvironment, postgresVersion } from "../locate.ts";
 import { type Server, startServer } from "../server.ts";
 import type { Cancellable } from "../wait-until.ts";
-import {
-  createDatabase,
-  databaseDir,
-  LOCAL_PASSWORD,
-  LOCAL_USER,
-  usableBinDir,
-} from "./postgres-home.ts";
+import { createDatabase, databaseDir, LOGIN, usableBinDir } from "./postgres-home.ts";
 import { unprivilegedUser } from "./unprivileged-user.ts";
 
 const START_ATTEMPTS_MAX = 100;
@@ -51,10 +45,9 @@ export type PostgresServer = Server & {
 export async function startPostgres(parameters: StartPostgresParameters): Promise<PostgresServer> {
   const { signal } = parameters;
   const dataDir = resolve(parameters.dataDir);
-  await mkdir(dataDir, { recursive: true });
   const user = await unprivilegedUser();
-  const binDir = await usableBinDir(await locatePostgres(), { user, signal });
-  const files = await databaseDir(dataDir, { user, signal });
+  const binDir = await usableBinDir(await locatePostgres(), user);
+  const files = await databaseDir(dataDir, user);
   await createDatabase(files, { binDir, user, signal });
 
   const env = await postgresEnvironment(binDir);
@@ -78,7 +71,7 @@ export async function startPostgres(parameters: StartPostgresParameters): Promis
     const server = await afterPredecessor(() => startServer(program, isReady, { signal }));
     const restart = server.restart.bind(server);
     return Object.assign(server, {
-      url: `postgres://${LOCAL_USER}:${LOCAL_PASSWORD}@127.0.0.1:${port}/postgres`,
+      url: `postgres://${LOGIN.user}:${LOGIN.password}@127.0.0.1:${port}/postgres`,
       port,
       version: await postgresVersion(binDir),
       psql: await locatePsql(),

@@ -1,6 +1,7 @@
 import { createCertificateSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
 import {
   DEFAULT_RULES,
+  err,
   hexToBytes,
   makeCard,
   parseCardFile,
@@ -8,14 +9,13 @@ import {
   parseClusterId,
   parseNodeId,
   peerIdOf,
-  type Trustee,
   unwrap,
 } from "@quorate/core";
 import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { nodeSchema, submitterSchema } from "@quorate/settings";
 import { describe, expect, it } from "vitest";
-import { containerAddresses, loopbackAddresses, portsFrom } from "./addresses.ts";
-import { type ClusterPlan, type ClusterRequest, planCluster, planJoin } from "./cluster-plan.ts";
+import { containerAddresses, portsFrom } from "./addresses.ts";
+import { type ClusterRequest, planCluster, planJoin } from "./cluster-plan.ts";
 import { makeMember } from "./member.ts";
 import type { PlannedFile } from "./planned-file.ts";
 
@@ -35,45 +35,36 @@ function request(trustees: ClusterRequest["trustees"], threshold: number): Clust
   };
 }
 
-const plan = (trustees: number, threshold: number): ClusterPlan =>
-  unwrap(
-    planCluster(request(trustees, threshold), () => loopbackAddresses(portsFrom(7_600, trustees))),
-  );
+const plan = (trustees: ClusterRequest["trustees"], threshold: number) =>
+  unwrap(planCluster(request(trustees, threshold), containerAddresses));
+const memberOf = (name: string) => makeMember(unwrap(parseNodeId(name)));
+const five = plan(5, 4);
 
-function contentOf({ files }: { readonly files: readonly PlannedFile[] }, path: string): string {
-  const file = files.find((candidate) => candidate.path === path);
-  if (file === undefined) throw new Error(`no file ${path}`);
-  return file.content;
-}
+const contentOf = ({ files }: { readonly files: readonly PlannedFile[] }, path: string): string =>
+  files.find((file) => file.path === path)?.content.trim() ?? expect.fail(`no file ${path}`);
+const nodeIn = (...where: Parameters<typeof contentOf>) =>
+  nodeSchema.parse(JSON.parse(contentOf(...where)));
 
 describe("a planned cluster", () => {
   it("says everything that is impossible about N and t at once", () => {
     const refused = planCluster(request(0, 0), containerAddresses);
     expect(refused).toEqual({ ok: false, error: [expect.any(String), expect.any(String)] });
     const tooHigh = planCluster(request(3, 4), containerAddresses);
-    expect(tooHigh).toEqual({
-      ok: false,
-      error: [expect.stringContaining("threshold 4 is more than the 3 trustees")],
-    });
+    expect(tooHigh).toEqual(
+      err([expect.stringContaining("threshold 4 is more than the 3 trustees")]),
+    );
   });
 
   it("has a first charter, from which the contract's address in each configuration follows", () => {
-    const five = plan(5, 4);
     const { charter, signatures } = unwrap(
       parseCharterFile(contentOf(five, "charter.json"), "charter.json"),
     );
     expect(charter.fingerprint).toBe(five.charter.fingerprint);
-    expect([charter.epoch, charter.threshold, charter.trustees.length, signatures]).toEqual([
-      1,
-      4,
-      5,
-      [],
-    ]);
-    expect(charter.rules).toMatchObject({ settleMs: 1_234, deadlineMs: 5_678 });
+    const rules = { settleMs: 1_234, deadlineMs: 5_678 };
+    expect(charter).toMatchObject({ epoch: 1, threshold: 4, trustees: { length: 5 }, rules });
+    expect(signatures).toEqual([]);
     const configs = [
-      ...[1, 2, 3, 4, 5].map((id) =>
-        nodeSchema.parse(JSON.parse(contentOf(five, `trustee-${id}/node.json`))),
-      ),
+      ...[1, 2, 3, 4, 5].map((id) => nodeIn(five, `trustee-${id}/node.json`)),
       submitterSchema.parse(JSON.parse(contentOf(five, "submitter/submitter.json"))),
     ];
     for (const config of configs) {
@@ -83,34 +74,31 @@ describe("a planned cluster", () => {
   });
 
   it("has container configurations that the apps accept, each under its own name", () => {
-    const made = unwrap(planCluster(request(3, 2), containerAddresses));
-    const node = nodeSchema.parse(JSON.parse(contentOf(made, "trustee-2/node.json")));
-    expect(node.network.announce).toEqual(["/dns4/trustee-2/tcp/4001"]);
+    expect(nodeIn(five, "trustee-2/node.json").network.announce).toEqual([
+      "/dns4/trustee-2/tcp/4001",
+    ]);
   });
 
   it("gives each trustee the keys that the charter names", () => {
-    const five = plan(5, 4);
     for (const { nodeId, publicKey, evmAddress } of five.charter.trustees) {
-      const seed = hexToBytes(contentOf(five, `${nodeId}/node.key`).trim());
+      const seed = hexToBytes(contentOf(five, `${nodeId}/node.key`));
       expect(createVoteSigner(seed).publicKey).toEqual(publicKey);
-      const privateKey = contentOf(five, `${nodeId}/evm.key`).trim();
+      const privateKey = contentOf(five, `${nodeId}/evm.key`);
       expect(createCertificateSigner({ privateKey }).address).toBe(evmAddress);
     }
   });
 
   it("made of cards holds no trustee's key, and no token for a node", () => {
-    const trustees = ["anna", "ben"].map((name) => makeMember(unwrap(parseNodeId(name))).trustee);
-    const made = unwrap(planCluster(request(trustees, 2), containerAddresses));
+    const trustees = ["anna", "ben"].map((name) => memberOf(name).trustee);
+    const made = plan(trustees, 2);
     expect(made.charter.trustees).toEqual(trustees);
     const paths = made.files.map((file) => file.path);
     expect(paths.filter((path) => path.endsWith(".key"))).toEqual(["submitter/submitter.key"]);
     expect(paths.filter((path) => /^ben.*token/.test(path))).toEqual(["ben/submitter.token"]);
-    const node = nodeSchema.parse(JSON.parse(contentOf(made, "ben/node.json")));
-    expect(node.nodeId).toBe("ben");
+    expect(nodeIn(made, "ben/node.json").nodeId).toBe("ben");
   });
 
   it("keeps every key in a secret file and none anywhere else", () => {
-    const five = plan(5, 4);
     const keys = five.files.filter((file) => file.path.endsWith(".key"));
     expect(keys).toHaveLength(11);
     for (const key of keys) {
@@ -132,9 +120,8 @@ describe("a planned cluster", () => {
   });
 
   it("never has the charter of another one, whose signatures would count in it", () => {
-    const trustees = [makeMember(unwrap(parseNodeId("anna"))).trustee];
-    const made = () => unwrap(planCluster(request(trustees, 1), containerAddresses));
-    expect(made().charter.fingerprint).not.toBe(made().charter.fingerprint);
+    const { trustees } = five.charter;
+    expect(plan(trustees, 4).charter.fingerprint).not.toBe(five.charter.fingerprint);
   });
 
   it("never gives one port to two listeners, with a hundred trustees", () => {
@@ -152,10 +139,7 @@ describe("a card", () => {
   const read = (text: string) => parseCardFile(text, "card.json", VERIFIERS);
 
   it("reads back as the trustee that made it", () => {
-    expect(read(card())).toEqual({
-      ok: true,
-      value: { trustee: member.trustee, address: null },
-    });
+    expect(unwrap(read(card()))).toEqual({ trustee: member.trustee, address: null });
   });
 
   it("is refused with a name, a key or an account that its keys have not signed", () => {
@@ -168,11 +152,9 @@ describe("a card", () => {
   });
 
   it("can't bring in somebody else's account: the account's own key must sign too", () => {
-    const node = createVoteSigner(hexToBytes(contentOf(member, "node.key").trim()));
-    const thief = createCertificateSigner({
-      privateKey: contentOf(makeMember(nodeId), "evm.key").trim(),
-    });
-    const victim: Trustee = makeMember(nodeId).trustee;
+    const node = createVoteSigner(hexToBytes(contentOf(member, "node.key")));
+    const thief = createCertificateSigner({ privateKey: contentOf(memberOf("eve"), "evm.key") });
+    const victim = makeMember(nodeId).trustee;
     const stolen = makeCard(
       { nodeId, address: null },
       { node, evm: { address: victim.evmAddress, sign: (digest) => thief.sign(digest) } },
@@ -185,7 +167,7 @@ describe("a card", () => {
 });
 
 describe("a node that is to join", () => {
-  const { place } = plan(1, 1);
+  const { place } = five;
   const join = () =>
     planJoin({
       nodeId: unwrap(parseNodeId("trustee-5")),
@@ -212,7 +194,7 @@ describe("a node that is to join", () => {
 
   it("has a key of its own, another one each time", () => {
     const { trustee, files } = join();
-    const { publicKey } = createVoteSigner(hexToBytes(contentOf({ files }, "node.key").trim()));
+    const { publicKey } = createVoteSigner(hexToBytes(contentOf({ files }, "node.key")));
     expect(peerIdOf(publicKey)).toBe(trustee.peerId);
     expect(join().trustee.peerId).not.toBe(trustee.peerId);
   });

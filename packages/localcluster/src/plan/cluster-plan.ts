@@ -80,9 +80,14 @@ export function planCluster(
   addresses: (nodeIds: readonly NodeId[]) => AddressPlan,
 ): Result<ClusterPlan, readonly string[]> {
   const { clusterId, threshold, rules, chain, etcdHosts, logLevel } = request;
-  const members = membersOf(request);
-  if (!members.ok) return members;
-  const trustees = members.value.map(({ trustee }) => trustee);
+  const given = request.trustees;
+  const problems = typeof given === "number" ? thresholdProblems(given, threshold) : [];
+  if (problems.length > 0) return err(problems);
+  const members: readonly Member[] =
+    typeof given === "number"
+      ? nodeIdsOf(given).map((nodeId) => makeMember(nodeId))
+      : given.map((trustee) => ({ trustee, files: [] }));
+  const trustees = members.map(({ trustee }) => trustee);
   const made = makeCharter({
     clusterId,
     chainId: chain.chainId,
@@ -107,6 +112,7 @@ export function planCluster(
     nodeId,
     ...createApiToken(`node.${nodeId}`, "read"),
   }));
+  const guests = readers.map(({ entry }) => entry);
   const log = { level: logLevel };
   return ok({
     charter,
@@ -114,14 +120,12 @@ export function planCluster(
     submitterAddress: submitter.address,
     files: [
       jsonFile("charter.json", charterToJson({ charter, signatures: [] })),
-      ...members.value.flatMap(({ trustee: { nodeId }, files }, i) => {
+      ...members.flatMap(({ trustee: { nodeId }, files }, i) => {
         const own = plan.nodes[i];
         if (own === undefined) throw new Error(`${nodeId} has no address`);
         const config = nodeConfig(nodeId, { place, addresses: own });
-        return [
-          configFile("node.json", { ...config, submitter: submitterOf(plan, own), log }),
-          ...files,
-        ].map((file) => ({ ...file, path: `${nodeId}/${file.path}` }));
+        const file = configFile("node.json", { ...config, submitter: submitterOf(plan, own), log });
+        return below(nodeId, [file, ...files]);
       }),
       configFile("submitter/submitter.json", {
         ...place,
@@ -133,25 +137,13 @@ export function planCluster(
       }),
       secretFile("submitter/submitter.key", submitter.key),
       ...readers.map(({ nodeId, token }) => secretFile(`${nodeId}/submitter.token`, token)),
-      ...tokenFiles(
-        "operate",
-        readers.map(({ entry }) => entry),
-      ).map((file) => ({ ...file, path: `submitter/${file.path}` })),
+      ...below("submitter", tokenFiles("operate", guests)),
     ],
   });
 }
 
-/** With their keys where those are made here. */
-function membersOf({
-  trustees,
-  threshold,
-}: ClusterRequest): Result<readonly Member[], readonly string[]> {
-  if (typeof trustees !== "number") return ok(trustees.map((trustee) => ({ trustee, files: [] })));
-  const problems = thresholdProblems(trustees, threshold);
-  return problems.length > 0
-    ? err(problems)
-    : ok(nodeIdsOf(trustees).map((nodeId) => makeMember(nodeId)));
-}
+const below = (folder: string, files: readonly PlannedFile[]) =>
+  files.map((file) => ({ ...file, path: `${folder}/${file.path}` }));
 
 /** What a node that is to join a running cluster is told. Everybody else it finds by itself. */
 export interface JoinRequest {
@@ -177,10 +169,7 @@ function nodeConfig(nodeId: NodeId, { place, addresses }: Omit<JoinRequest, "nod
     nodeId,
     keyFile: "node.key",
     evmKeyFile: "evm.key",
-    network: {
-      listen: [listen],
-      ...(reachable === listen ? {} : { announce: [reachable] }),
-    },
+    network: { listen: [listen], ...(reachable === listen ? {} : { announce: [reachable] }) },
     api,
   };
 }

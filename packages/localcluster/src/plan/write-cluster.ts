@@ -1,4 +1,5 @@
 import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
 import { mkdir, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import type { AbortOptions } from "@quorate/ports";
@@ -16,37 +17,24 @@ export async function writeCluster(
   { signal }: AbortOptions = {},
 ): Promise<void> {
   const target = resolve(directory);
-  await refuseNonEmpty(target);
-  const parent = dirname(target);
-  await mkdir(parent, { recursive: true });
+  const notEmpty = new LocalClusterError(
+    `${target} is not empty; a cluster's keys are never written over. Name another directory or remove it yourself`,
+  );
+  if (existsSync(target) && (await readdir(target)).length > 0) throw notEmpty;
   const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
   try {
     for (const file of plan.files) {
       signal?.throwIfAborted();
-      const path = join(unfinished, ...file.path.split("/"));
+      const path = join(unfinished, file.path);
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, file.content, { flag: "wx", mode: file.secret ? 0o600 : 0o644 });
     }
     await rename(unfinished, target).catch((error: NodeJS.ErrnoException) => {
       // Somebody filled it since it was looked at.
-      throw ["ENOTEMPTY", "EEXIST"].includes(error.code ?? "") ? notEmpty(target) : error;
+      throw ["ENOTEMPTY", "EEXIST"].includes(error.code ?? "") ? notEmpty : error;
     });
   } catch (error) {
     await rm(unfinished, { recursive: true, force: true });
     throw error;
   }
-}
-
-async function refuseNonEmpty(target: string): Promise<void> {
-  const entries = await readdir(target).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === "ENOENT") return [];
-    throw error;
-  });
-  if (entries.length > 0) throw notEmpty(target);
-}
-
-function notEmpty(target: string): LocalClusterError {
-  return new LocalClusterError(
-    `${target} is not empty; a cluster's keys are never written over. Name another directory or remove it yourself`,
-  );
 }

@@ -9,11 +9,12 @@ import {
   type ViolationType,
 } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
-import { approveCharter, type LocalNode } from "@quorate/localcluster";
+import type { LocalNode } from "@quorate/localcluster";
 import { envelop, type WireMessage } from "../../../lib/envelope.ts";
 import { type Sample, samplesOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";
+import { approveCharter } from "./approve-charter.ts";
 import {
   frameBytes,
   type Identity,

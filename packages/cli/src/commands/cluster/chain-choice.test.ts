@@ -1,65 +1,49 @@
-import { readFileSync } from "node:fs";
-import { createServer } from "node:http";
-import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { listen, quorate, serve, useScratch } from "../../testing/fixtures.ts";
+import { done, quorate, readJson, serve, serveRpc, useScratch } from "../../testing/fixtures.ts";
 
-/** What a chain is like that the endpoint speaks of. */
-interface Chain {
-  readonly id: number;
-  readonly blockSeconds: number;
-  readonly baseFeeGwei: number;
-  readonly final: boolean;
-}
-
-const MAINNET: Chain = { id: 1, blockSeconds: 12, baseFeeGwei: 3, final: true };
+const MAINNET = { id: 1, blockSeconds: 12, baseFeeGwei: 3, final: true };
 
 const at = useScratch();
-let rpc = "";
-let chain = MAINNET;
 beforeAll(async () => {
-  for (const name of ["anna", "ben", "cleo"])
-    await quorate("trustee", "create", name, "--out", at(name));
-  const server = createServer(async (request, response) => {
-    const { id, method, params } = JSON.parse(Buffer.concat(await request.toArray()).toString());
-    response.end(JSON.stringify({ jsonrpc: "2.0", id, result: answerTo(method, params[0]) }));
-  });
-  rpc = `http://u:s3cret@${await listen(server)}/s3cret-key`;
-  return () => server.close().closeAllConnections();
+  await done("trustee", "create", "anna", "--out", at("anna"));
 });
 
 const hex = (number: number): string => `0x${number.toString(16)}`;
 
-function answerTo(method: string, tag: string): unknown {
-  if (method === "eth_chainId") return hex(chain.id);
-  if (tag === "finalized" && !chain.final) return null;
-  const number = tag.startsWith("0x") ? Number(tag) : 1_000;
-  return {
-    number: hex(number),
-    hash: `0x${"ab".repeat(32)}`,
-    timestamp: hex(1_700_000_000 + Math.round(number * chain.blockSeconds)),
-    baseFeePerGas: hex(Math.round(chain.baseFeeGwei * 1e9)),
-  };
+/** The flag that names an endpoint of such a chain. */
+async function rpcOf(chain: typeof MAINNET): Promise<readonly string[]> {
+  const host = await serveRpc((method, [tag = ""]) => {
+    if (method === "eth_chainId") return hex(chain.id);
+    if (tag === "finalized" && !chain.final) return null;
+    const number = tag.startsWith("0x") ? Number(tag) : 1_000;
+    return {
+      number: hex(number),
+      hash: `0x${"ab".repeat(32)}`,
+      timestamp: hex(1_700_000_000 + Math.round(number * chain.blockSeconds)),
+      baseFeePerGas: hex(Math.round(chain.baseFeeGwei * 1e9)),
+    };
+  });
+  return ["--rpc", `http://u:s3cret@${host}/s3cret-key`];
 }
 
 let clusters = 0;
-const cardOf = (name: string): string => at(name, "card.json");
 async function create(...flags: readonly string[]) {
   const out = at(String(++clusters));
-  const cards = ["anna", "ben", "cleo"].map(cardOf);
-  const words = ["cluster", "create", ...cards, "--threshold", "2", "--out", out];
+  const words = ["cluster", "create", at("anna/card.json"), "-t", "1", "--out", out];
   const { code, stdout, stderr } = await quorate(...words, ...flags);
   const said = stdout + stderr;
   expect(said).not.toContain("s3cret");
   if (code !== 0) return { code, said };
-  const file = JSON.parse(readFileSync(join(out, "submitter", "submitter.json"), "utf8"));
-  const { chainId, finality, pollMs } = file.chain;
-  return { code, said, chosen: { chainId, finality, pollMs, ...file.sender } };
+  const { chain, sender } = readJson(`${out}/submitter/submitter.json`);
+  const { chainId, finality, pollMs } = chain;
+  return { code, said, chosen: { chainId, finality, pollMs, ...sender } };
 }
 
+const refusal = (why: string) => ({ code: 2, said: expect.stringContaining(why) });
+
 test("a public chain gets its own finality and pace, and the output says why", async () => {
-  chain = MAINNET;
-  const { said, chosen } = await create("--rpc", rpc);
+  const rpc = await rpcOf(MAINNET);
+  const { said, chosen } = await create(...rpc);
   expect(chosen).toEqual({ chainId: 1, finality: "finalized", pollMs: 4_000 });
   expect(said).toContain(
     "chain 1: chain.finality finalized, chain.pollMs 4000 (a block takes 12.0 s, gas costs 3 gwei)",
@@ -67,28 +51,23 @@ test("a public chain gets its own finality and pace, and the output says why", a
 });
 
 test("a fast chain is looked at more often, and dear gas raises the fee cap", async () => {
-  chain = { id: 25, blockSeconds: 2.4, baseFeeGwei: 400, final: true };
-  const { chosen } = await create("--rpc", rpc, "--chain-id", "25");
+  const rpc = await rpcOf({ id: 25, blockSeconds: 2.4, baseFeeGwei: 400, final: true });
+  const { chosen } = await create(...rpc, "--chain-id", "25");
   expect(chosen).toEqual({ chainId: 25, finality: "finalized", pollMs: 800, feeCapGwei: 4_000 });
 });
 
 test("a chain that names no final block needs a person's word", async () => {
-  chain = { ...MAINNET, id: 1_234, final: false };
-  const refused = await create("--rpc", rpc);
-  expect(refused).toMatchObject({ code: 2, said: expect.stringContaining("--finality 30") });
-  const { chosen } = await create("--rpc", rpc, "--finality", "30");
+  const rpc = await rpcOf({ ...MAINNET, id: 1_234, final: false });
+  expect(await create(...rpc)).toEqual(refusal("--finality 30"));
+  const { chosen } = await create(...rpc, "--finality", "30");
   expect(chosen).toMatchObject({ finality: 30 });
 });
 
 test("an endpoint of another chain is refused, and one that is away needs the chain's id", async () => {
-  chain = MAINNET;
-  const other = await create("--rpc", rpc, "--chain-id", "137");
-  expect(other).toMatchObject({ code: 2, said: expect.stringContaining("is on chain 1, not on") });
+  const rpc = await rpcOf(MAINNET);
+  expect(await create(...rpc, "--chain-id", "137")).toEqual(refusal("is on chain 1, not on"));
   const away = ["--rpc", "http://u:s3cret@127.0.0.1:9"];
-  expect(await create(...away)).toMatchObject({
-    code: 2,
-    said: expect.stringContaining("--chain-id"),
-  });
+  expect(await create(...away)).toEqual(refusal("--chain-id"));
   const { said, chosen } = await create(...away, "--chain-id", "1");
   expect(chosen).toEqual({ chainId: 1, finality: "finalized" });
   expect(said).toContain("could not be asked: 127.0.0.1:9: bad port");
@@ -117,16 +96,9 @@ test("only a chain for development gets confirmations and a quick look without b
 
 test("trustees on machines of their own are never told that a server is on 127.0.0.1", async () => {
   const away = ["dora", "--address", "/dns4/dora.example/tcp/4001", "--out", at("dora")];
-  expect((await quorate("trustee", "create", ...away)).code).toBe(0);
-  const { code, stderr } = await quorate(
-    "cluster",
-    "create",
-    cardOf("dora"),
-    "-t",
-    "1",
-    "--out",
-    at("x"),
-  );
+  await done("trustee", "create", ...away);
+  const words = ["cluster", "create", at("dora/card.json"), "-t", "1", "--out", at("x")];
+  const { code, stderr } = await quorate(...words);
   expect(code).toBe(2);
   expect(stderr).toMatch(/--etcd is missing.*\n.*--rpc is missing/);
 });

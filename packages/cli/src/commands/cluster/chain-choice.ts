@@ -4,8 +4,8 @@ import type { ClusterRequest } from "@quorate/localcluster";
 import { ChainError } from "@quorate/ports";
 import { FEE_CAP_GWEI_DEFAULT } from "@quorate/settings";
 import { systemClock } from "@quorate/telemetry";
-import { DEVELOPMENT_CHAINS } from "../../doctor/chain-checks.ts";
-import { usageError } from "../../failure.ts";
+import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
+import { messageOf, usageError } from "../../failure.ts";
 
 export type Finality = ClusterRequest["chain"]["finality"];
 
@@ -57,19 +57,11 @@ export async function chooseChain(given: {
   return { chainId, finality: given.finality ?? "finalized", ...paceOf(look) };
 }
 
-function forDevelopment(chainId: number, finality?: Finality): ChainChoice {
-  return {
-    chainId,
-    finality: finality ?? 2,
-    pollMs: 250,
-    why: ["a chain for development"],
-  };
+function forDevelopment(chainId: number, finality: Finality = 2): ChainChoice {
+  return { chainId, finality, pollMs: 250, why: ["a chain for development"] };
 }
 
-function paceOf({
-  blockMs,
-  baseFeePerGasWei,
-}: ChainLook): Pick<ChainChoice, "pollMs" | "feeCapGwei" | "why"> {
+function paceOf({ blockMs, baseFeePerGasWei }: ChainLook) {
   const baseFeeGwei = Number(baseFeePerGasWei) / 1e9;
   const feeCapGwei = Math.ceil(baseFeeGwei * RUSH);
   const pollMs = Math.round(Math.min(POLL_MS.max, Math.max(POLL_MS.min, (blockMs ?? 0) / 3)));
@@ -83,20 +75,12 @@ function paceOf({
   };
 }
 
-/** Why no endpoint told anything. `mayComeLater`: none of them answered, so that nothing is known against their URLs. */
-interface NoLook {
-  readonly problem: string;
-  readonly mayComeLater: boolean;
-}
-
-/** The first answer, or why there is none. */
-async function askFirst(urls: readonly string[]): Promise<ChainLook | NoLook> {
+/** The first answer, or why there is none. `mayComeLater`: none of them answered, so that nothing is known against their URLs. */
+async function askFirst(urls: readonly string[]) {
   const clock = systemClock();
   const looks = urls.map((url) => lookAtChain({ url, timeoutMs: TIMEOUT_MS }, { clock }));
   return await Promise.any(looks).catch(({ errors }: AggregateError) => ({
-    problem: errors
-      .map((error: unknown) => (error instanceof Error ? error.message : ""))
-      .join("; "),
+    problem: errors.map(messageOf).join("; "),
     mayComeLater: errors.every((error: unknown) => error instanceof ChainError && error.retryable),
   }));
 }

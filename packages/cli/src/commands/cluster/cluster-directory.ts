@@ -1,45 +1,25 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Charter } from "@quorate/core";
-import { readCharterFile } from "@quorate/localcluster";
-import {
-  describeProblems,
-  loadSettings,
-  replaceFile,
-  type SubmitterSettings,
-  submitterSchema,
-} from "@quorate/settings";
+import { describeProblems, loadSettings, replaceFile, submitterSchema } from "@quorate/settings";
 import { argument } from "../../command.ts";
 import { CliError } from "../../failure.ts";
+import { readCharterFile } from "../../signed-files.ts";
 
 export const DIRECTORY = argument("<dir>", "as made by `cluster create`");
 
-/** A directory as `cluster create` makes it. */
-export interface ClusterDirectory {
-  /** The first one. */
-  readonly charter: Charter;
-  /** Where etcd and the chain are. */
-  readonly settings: SubmitterSettings;
-  /** Every process's configuration, by the process's name. */
-  readonly configs: ReadonlyMap<string, string>;
-}
+export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 
-export async function openClusterDirectory(directory: string): Promise<ClusterDirectory> {
-  const { charter } = await readCharterFile(join(directory, "charter.json"));
+/** What `cluster create` has made: the first charter, the submitter's settings, and each process's configuration by its name. */
+export async function openClusterDirectory(directory: string) {
+  const charter = await readCharterFile(join(directory, "charter.json"));
   const file = join(directory, "submitter", "submitter.json");
   const loaded = loadSettings({ schema: submitterSchema, file, env: process.env });
   if (!loaded.ok) throw new CliError(describeProblems(loaded.error));
-  return {
-    charter,
-    settings: loaded.value,
-    configs: new Map([
-      ...charter.trustees.map(({ nodeId }): [string, string] => [
-        nodeId,
-        join(directory, nodeId, "node.json"),
-      ]),
-      ["submitter", file],
-    ]),
-  };
+  const nodes = charter.trustees.map(
+    ({ nodeId }) => [nodeId, join(directory, nodeId, "node.json")] as const,
+  );
+  const configs = new Map<string, string>([...nodes, ["submitter", file]]);
+  return { charter, settings: loaded.value, configs };
 }
 
 /** Puts settings into a section of a configuration, whole or not at all: a process may be reading the file. */

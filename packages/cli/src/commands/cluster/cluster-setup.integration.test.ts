@@ -1,140 +1,92 @@
-import { cp, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { cp, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import {
-  type AnvilServer,
-  type EtcdCluster,
-  startAnvil,
-  startEtcd,
-  waitUntil,
-} from "@quorate/devkit";
-import { afterAll, beforeAll, expect, it } from "vitest";
-import { quorate as inProcess } from "../../testing/fixtures.ts";
+import { startAnvil, startEtcd, stopAll } from "@quorate/devkit";
+import { beforeAll, expect, it } from "vitest";
+import { done, failure, quorate, readJson, saidBy, useScratch } from "../../testing/fixtures.ts";
+import { updateConfig } from "./cluster-directory.ts";
 
 const NAMES = ["anna", "ben", "cleo", "dora", "emil"] as const;
+const SHORT = ["--valid-for", "0.00002"];
 
-let scratch: string;
-let etcd: EtcdCluster;
-let anvil: AnvilServer;
-let funded: string;
+/** Every trustee has its own directory there, with the keys that only it has. */
+const at = useScratch();
+const servers: string[] = [];
 
 beforeAll(async () => {
-  scratch = await mkdtemp(join(tmpdir(), "quorate-setup-"));
-  [etcd, anvil] = await Promise.all([
-    startEtcd({ dataDir: join(scratch, "etcd"), members: 1 }),
-    startAnvil({ blockTimeSeconds: 1 }),
-  ]);
-  funded = join(scratch, "funded.key");
-  await writeFile(funded, anvil.accounts[0]?.privateKey ?? "", { mode: 0o600 });
-});
-afterAll(async () => {
-  await Promise.all([etcd?.stop(), anvil?.stop()]);
-  await rm(scratch, { recursive: true, force: true });
+  const etcd = await startEtcd({ dataDir: at("etcd"), members: 1 });
+  const anvil = await startAnvil({ blockTimeSeconds: 1, logFile: at("anvil.log") });
+  servers.push("--etcd", etcd.endpoints.join(","), "--rpc", anvil.rpcUrl);
+  await writeFile(at("funded.key"), anvil.accounts[0]?.privateKey ?? "", { mode: 0o600 });
+  return () => stopAll();
 });
 
-async function quorate(...argv: readonly string[]) {
-  const answer = await inProcess(...argv);
-  return { ...answer, said: answer.stdout + answer.stderr };
-}
-
-async function must(...argv: readonly string[]): Promise<string> {
-  const { code, stdout, said } = await quorate(...argv);
-  expect(code, said).toBe(0);
-  return stdout;
-}
-
-/** Every trustee's own directory, with the keys that only it has. */
-const home = (name: string): string => join(scratch, name);
 /** As a trustee gives a command in its directory. */
 const as = (name: string, ...argv: readonly string[]) =>
-  quorate(...argv, "--config", join(home(name), "node.json"));
+  quorate(...argv, "--config", at(name, "node.json"));
 
-async function newCluster(name: string, trustees: readonly string[]): Promise<string> {
-  const out = join(scratch, name);
-  const cards = trustees.map((trustee) => join(home(trustee), "card.json"));
-  const where = ["--etcd", etcd.endpoints.join(","), "--rpc", anvil.rpcUrl, "--out", out];
-  await must("cluster", "create", ...cards, "--threshold", "4", ...where);
-  return out;
+const propose = async (name: string, ...argv: readonly string[]): Promise<string> =>
+  JSON.parse(await done("trustee", ...argv, "--json", "-c", at(name, "node.json"))).fingerprint;
+
+async function newCluster(name: string): Promise<string> {
+  const cards = NAMES.map((trustee) => at(trustee, "card.json"));
+  await done("cluster", "create", ...cards, "--threshold", "4", ...servers, "--out", at(name));
+  return at(name);
 }
 
 it("five trustees make a cluster, and change it only together", async () => {
-  for (const name of NAMES) await must("trustee", "create", name, "--out", home(name));
-  const dir = await newCluster("ours", NAMES);
-  const contract = await must("cluster", "deploy-contract", dir, "--pay-with", funded);
-  expect(await must("cluster", "deploy-contract", dir, "--pay-with", funded)).toBe(contract);
-  await must("cluster", "secure-etcd", dir);
+  for (const name of NAMES) await done("trustee", "create", name, "--out", at(name));
+  const dir = await newCluster("ours");
+  const funded = at("funded.key");
+  const contract = await done("cluster", "deploy-contract", dir, "--pay-with", funded);
+  expect(await done("cluster", "deploy-contract", dir, "--pay-with", funded)).toBe(contract);
+  await done("cluster", "secure-etcd", dir);
   expect((await stat(join(dir, "ben", "etcd.password"))).mode & 0o777).toBe(0o600);
-  const early = await quorate("doctor", "--config", join(dir, "submitter", "submitter.json"));
-  expect(early.said).toMatch(/^cluster +fail .*\n.*quorate cluster init/m);
-  expect(await must("cluster", "init", dir)).toContain("written");
-  expect(await must("cluster", "init", dir)).toContain("already");
+  const early = await saidBy("doctor", "--config", join(dir, "submitter", "submitter.json"));
+  expect(early).toMatch(/^cluster +fail .*\n.*quorate cluster init/m);
+  expect(await done("cluster", "init", dir)).toContain("written");
+  expect(await done("cluster", "init", dir)).toContain("already");
   // What each of them is handed.
   for (const name of NAMES)
     for (const file of ["node.json", "etcd.password"])
-      await cp(join(dir, name, file), join(home(name), file));
+      await cp(join(dir, name, file), at(name, file));
 
-  const joining = ["--like", join(home("anna"), "node.json"), "--out", home("frida")];
-  const address = ["--address", "/ip4/127.0.0.1/tcp/4999"];
-  await must("trustee", "create", "frida", ...address, ...joining);
-  const card = join(home("frida"), "card.json");
-  const proposed = await as("anna", "trustee", "add", card, "--json");
-  expect(proposed.code, proposed.said).toBe(0);
-  const { fingerprint: hash } = JSON.parse(proposed.stdout);
-  const rival = JSON.parse((await as("emil", "trustee", "remove", "ben", "--json")).stdout);
-  const short = ["--valid-for", "0.00002"];
-  const gone = JSON.parse(
-    (await as("emil", "trustee", "threshold", "3", ...short, "--json")).stdout,
-  );
-  expect((await as("ben", "approve", hash)).said).toMatch(/approved +2 of 4 needed: anna, ben/);
-  expect((await as("cleo", "approve", hash)).said).toMatch(/approved +3 of 4 needed/);
-  const poor = await as("dora", "approve", hash);
-  expect(poor.said).toContain(`approve ${hash} --pay-with FILE`);
+  const joining = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
+  await done("trustee", "create", "frida", ...joining, "--out", at("frida"));
+  const hash = await propose("anna", "add", at("frida/card.json"));
+  const rival = await propose("emil", "remove", "ben");
+  const gone = await propose("emil", "threshold", "3", ...SHORT);
+  expect((await as("ben", "approve", hash)).stdout).toMatch(/approved +2 of 4 needed: anna, ben/);
+  expect((await as("cleo", "approve", hash)).stdout).toMatch(/approved +3 of 4 needed/);
+  expect((await as("dora", "approve", hash)).stderr).toContain(`approve ${hash} --pay-with FILE`);
   const paid = await as("dora", "approve", hash, "--pay-with", funded);
-  expect(paid.said).toContain("in force since block");
+  expect(paid.stdout).toContain("in force since block");
 
   // The contract has it at once, and everybody else when that block is final.
-  const isListed = async (): Promise<boolean> =>
-    (await as("emil", "trustee", "list")).stdout.includes("frida");
-  await waitUntil(isListed, { timeoutMs: 30_000, what: "frida to be a trustee", pollMs: 200 });
-  const late = await as("cleo", "approve", rival.fingerprint);
-  expect([late.code, late.said]).toEqual([1, expect.stringContaining("nobody proposes")]);
-  expect((await as("cleo", "approve", gone.fingerprint)).code).toBe(1);
-  expect((await as("cleo", "approve", hash)).said).toContain("came into force already");
+  await expect.poll(async () => (await as("emil", "trustee", "list")).stdout).toContain("frida");
+  expect(await as("cleo", "approve", rival)).toEqual(failure(1, "nobody proposes"));
+  expect((await as("cleo", "approve", gone)).code).toBe(1);
+  expect(await as("cleo", "approve", hash)).toEqual(failure(1, "came into force already"));
 });
 
 it("a proposal whose time is over gets no signature", async () => {
-  const short = ["--valid-for", "0.00002", "--json"];
-  const { fingerprint } = JSON.parse(
-    (await as("anna", "trustee", "threshold", "5", ...short)).stdout,
-  );
-  let refused = await as("ben", "approve", fingerprint);
-  await waitUntil(
-    async () => {
-      refused = await as("ben", "approve", fingerprint);
-      return refused.code !== 0;
-    },
-    { timeoutMs: 20_000, what: "the proposal to end", pollMs: 200 },
-  );
-  expect(refused.said).toContain("propose it again");
+  const hash = await propose("anna", "threshold", "5", ...SHORT);
+  await expect.poll(() => as("ben", "approve", hash)).toEqual(failure(1, "propose it again"));
   expect((await as("ben", "proposals")).stdout).toContain("which is over");
 });
 
 it("another cluster of the same name is refused, and so is another's charter in a configuration", async () => {
-  const foreign = await newCluster("foreign", NAMES);
-  await cp(join(scratch, "ours", "submitter", "etcd.password"), join(foreign, "submitter", "pw"));
+  const foreign = await newCluster("foreign");
   const file = join(foreign, "submitter", "submitter.json");
-  const submitter = JSON.parse(await readFile(file, "utf8"));
-  const user = { userName: "submitter", passwordFile: "pw" };
-  await writeFile(file, JSON.stringify({ ...submitter, etcd: { ...submitter.etcd, ...user } }));
-  const refused = await quorate("cluster", "init", foreign);
-  expect([refused.code, refused.said]).toEqual([1, expect.stringContaining("another cluster")]);
+  const passwordFile = at("ours/submitter/etcd.password");
+  await updateConfig(file, "etcd", { userName: "submitter", passwordFile });
+  expect(await quorate("cluster", "init", foreign)).toEqual(failure(1, "another cluster"));
 
-  const own = JSON.parse(await readFile(join(home("anna"), "node.json"), "utf8"));
-  const mixed = join(home("anna"), "mixed.json");
-  await writeFile(mixed, JSON.stringify({ ...own, charter: submitter.charter }));
-  const listed = await quorate("trustee", "list", "--config", mixed);
-  expect([listed.code, listed.said]).toEqual([
-    1,
-    expect.stringContaining(`etcd holds no charter ${submitter.charter}`),
-  ]);
+  const { charter } = readJson(file);
+  await writeFile(
+    at("anna/node.json"),
+    JSON.stringify({ ...readJson(at("anna/node.json")), charter }),
+  );
+  expect(await as("anna", "trustee", "list")).toEqual(
+    failure(1, `etcd holds no charter ${charter}`),
+  );
 });

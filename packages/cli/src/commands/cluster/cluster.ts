@@ -55,17 +55,13 @@ const deployContract = command({
         `another version of Quorate has made ${directory}: the contract there is ${contractAddress}, and this version would deploy ${expected}, which knows no earlier result. Go on with that version, or begin a new cluster: quorate cluster create`,
       );
     out.note(`deploying to chain ${chainId} and waiting for a block…`);
+    // Made here at an earlier call, where the chain lacks the well-known one.
+    const ownFactory = factoryAddress === WELL_KNOWN_FACTORY ? undefined : factoryAddress;
+    const logger = createLogger({ level: "warn", pretty: false, destination: "stderr" });
     const { address, factory, made } = await deployRecorder(
       { rpcUrls, chainId, privateKey },
-      // Made here at an earlier call, where the chain lacks the well-known one.
-      {
-        first: charter,
-        factory: factoryAddress === WELL_KNOWN_FACTORY ? undefined : factoryAddress,
-      },
-      {
-        clock: systemClock(),
-        logger: createLogger({ level: "warn", pretty: false, destination: "stderr" }),
-      },
+      { first: charter, factory: ownFactory },
+      { clock: systemClock(), logger },
     );
     // A chain without the well-known factory has the contract elsewhere than `cluster create` could know.
     if (factory !== WELL_KNOWN_FACTORY)

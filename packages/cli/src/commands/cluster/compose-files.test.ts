@@ -1,31 +1,22 @@
 import { readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { unwrap } from "@quorate/core";
 import { loadSettings, nodeSchema, submitterSchema } from "@quorate/settings";
 import { holderOf, readTokensFile } from "@quorate/telemetry/api-tokens";
 import { beforeAll, describe, expect, it } from "vitest";
-import { quorate, useScratch } from "../../testing/fixtures.ts";
+import { done, useScratch } from "../../testing/fixtures.ts";
 import { COMPOSE_TRUSTEES } from "./compose-files.ts";
 
 const compose = readFileSync(
-  fileURLToPath(new URL("../../../../../docker-compose.yml", import.meta.url)),
+  join(import.meta.dirname, "../../../../../docker-compose.yml"),
   "utf8",
 );
 const at = useScratch();
-let out: string;
-const file = (path: string): string => readFileSync(join(out, path), "utf8");
-const modeOf = (path: string): string => (statSync(join(out, path)).mode & 0o777).toString(8);
-
-async function create(...more: string[]) {
-  const words = ["cluster", "create", "--compose", "--threshold", "4", "--out", out];
-  const { code, stdout, stderr } = await quorate(...words, ...more);
-  return { code, text: stdout + stderr };
-}
-
-beforeAll(async () => {
-  out = at("cluster");
-  expect((await create()).code).toBe(0);
-});
+const file = (path: string): string => readFileSync(at("cluster", path), "utf8");
+const statOf = (path: string) => statSync(at("cluster", path));
+const modeOf = (path: string): string => (statOf(path).mode & 0o777).toString(8);
+const create = () => done("cluster", "create", "--compose", "-t", "4", "--out", at("cluster"));
+beforeAll(async () => void (await create()));
 
 describe("cluster create --compose", () => {
   it("writes every file that docker-compose.yml mounts or reads as a secret", () => {
@@ -34,7 +25,7 @@ describe("cluster create --compose", () => {
     ];
     const paths = named.map(([, path]) => path ?? "");
     expect(paths.length).toBeGreaterThanOrEqual(COMPOSE_TRUSTEES * 2 + 6);
-    for (const path of paths) expect(() => statSync(join(out, path)), path).not.toThrow();
+    for (const path of paths) expect(() => statOf(path), path).not.toThrow();
   });
 
   it("sets every variable that docker-compose.yml has of a cluster", () => {
@@ -51,21 +42,12 @@ describe("cluster create --compose", () => {
     const node = loadSettings({
       env: {},
       schema: nodeSchema,
-      file: join(out, "trustee-5", "node.json"),
+      file: at("cluster/trustee-5/node.json"),
     });
-    expect(node).toMatchObject({
-      ok: true,
-      value: { etcd: { hosts: expect.arrayContaining(["https://etcd-3:2379"]) } },
-    });
-    const submitter = loadSettings({
-      env: {},
-      schema: submitterSchema,
-      file: join(out, "submitter", "submitter.json"),
-    });
-    expect(submitter).toMatchObject({
-      ok: true,
-      value: { postgres: { url: "postgres://quorate@postgres:5432/quorate" } },
-    });
+    expect(unwrap(node).etcd.hosts).toContain("https://etcd-3:2379");
+    const own = at("cluster/submitter/submitter.json");
+    const { postgres } = unwrap(loadSettings({ env: {}, schema: submitterSchema, file: own }));
+    expect(postgres.url).toBe("postgres://quorate@postgres:5432/quorate");
     const password = file("secrets/postgres-password").trim();
     expect(file("secrets/pgpass")).toBe(`postgres:5432:*:quorate:${password}\n`);
     expect(file("submitter/submitter.json") + compose).not.toContain(password);
@@ -85,21 +67,20 @@ describe("cluster create --compose", () => {
   });
 
   it("makes no key and no password anew when called again, and writes what is missing", async () => {
-    const before = ["trustee-3/node.key", "secrets/postgres-password", "compose.env"].map(file);
-    const again = await create();
-    expect([again.code, again.text]).toEqual([0, expect.stringContaining("nothing was missing")]);
-    rmSync(join(out, "secrets", "pgpass"));
-    expect((await create()).text).toContain("written: secrets/pgpass");
-    expect(["trustee-3/node.key", "secrets/postgres-password", "compose.env"].map(file)).toEqual(
-      before,
-    );
+    const secrets = () =>
+      ["trustee-3/node.key", "secrets/postgres-password", "compose.env"].map(file);
+    const before = secrets();
+    expect(await create()).toContain("nothing was missing");
+    rmSync(at("cluster/secrets/pgpass"));
+    expect(await create()).toContain("written: secrets/pgpass");
+    expect(secrets()).toEqual(before);
     expect(file("secrets/pgpass")).toContain(file("secrets/postgres-password").trim());
-    expect(readdirSync(join(out, "secrets")).length).toBe(4);
+    expect(readdirSync(at("cluster", "secrets")).length).toBe(4);
   });
 
   it("lets the operator in at the submitter, each trustee's program at its own node, and each node at the submitter", () => {
     const roleOf = (token: string, list: string) =>
-      holderOf(file(token).trim(), readTokensFile(join(out, list)))?.role ?? null;
+      holderOf(file(token).trim(), readTokensFile(at("cluster", list)))?.role ?? null;
     expect(roleOf("submitter/operate.token", "submitter/tokens.json")).toBe("operate");
     expect(roleOf("submitter/operate.token", "trustee-1/tokens.json")).toBeNull();
     expect(roleOf("trustee-2/vote.token", "trustee-2/tokens.json")).toBe("vote");

@@ -1,11 +1,12 @@
-import { createHash, randomBytes } from "node:crypto";
-import { chmod, chown, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
+import { hash, randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { chown, mkdir, readdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { createLocalSigner, loadKeyFile } from "@quorate/chain-evm";
 import { nodeIdsOf } from "@quorate/localcluster";
-import { codeOf } from "../../failure.ts";
 import { openClusterDirectory } from "./cluster-directory.ts";
 import {
+  keepFile,
   nameUsers,
   newPassword,
   PASSWORD_FILE,
@@ -34,78 +35,37 @@ const IMAGE_USER = 1_000;
  * @returns the files that it has written, relative to the directory
  */
 export async function writeComposeFiles(directory: string): Promise<readonly string[]> {
-  const [uid, gid] = owner();
-  const secrets = join(directory, "secrets");
-  // Some servers read their password as a user of their own: its file is open, and its directory is not.
-  await mkdir(secrets, { recursive: true, mode: 0o700 });
-  const postgres = (await existing(join(secrets, "postgres-password"))) ?? newPassword();
-  const monitoring =
-    (await existing(join(secrets, "monitoring-password"))) ?? randomBytes(16).toString("hex");
-  const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
-  const wanted = [
-    { path: "secrets/postgres-password", content: postgres, mode: 0o644 },
-    { path: "secrets/pgpass", content: `postgres:5432:*:quorate:${postgres}`, mode: 0o600 },
-    { path: "secrets/monitoring-password", content: monitoring, mode: 0o644 },
-    {
-      path: "secrets/monitoring-users",
-      // nginx hashes at each request. A fast hash is enough for 128 random bits.
-      content: `admin:{SHA}${createHash("sha1").update(monitoring).digest("base64")}`,
-      mode: 0o600,
-    },
-    { path: ROOT_PASSWORD_FILE, content: newPassword(), mode: 0o600 },
-    {
-      path: "compose.env",
-      content: [
-        `QUORATE_CLUSTER_DIR=${resolve(directory)}`,
-        `QUORATE_UID=${uid}`,
-        `QUORATE_GID=${gid}`,
-        `QUORATE_SUBMITTER_ADDRESS=${createLocalSigner({ privateKey }).address}`,
-      ].join("\n"),
-      mode: 0o644,
-    },
-    ...[...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"].map((name) => ({
-      path: `${name}/${PASSWORD_FILE}`,
-      content: newPassword(),
-      mode: 0o600,
-    })),
-  ];
+  const own = process.getuid?.() ?? IMAGE_USER;
+  const [uid, gid] = own === 0 ? [IMAGE_USER, IMAGE_USER] : [own, process.getgid?.() ?? IMAGE_USER];
   const written: string[] = [];
-  for (const { path, content, mode } of wanted)
-    if (await writeNew(join(directory, path), `${content}\n`, mode)) written.push(path);
+  const keep = async (path: string, content: string, mode?: number): Promise<string> => {
+    const file = join(directory, path);
+    if (!existsSync(file)) written.push(path);
+    return await keepFile(file, content, mode);
+  };
+  // Some servers read their password as a user of their own: its file is open, and its directory is not.
+  await mkdir(join(directory, "secrets"), { recursive: true, mode: 0o700 });
+  const postgres = await keep("secrets/postgres-password", newPassword(), 0o644);
+  await keep("secrets/pgpass", `postgres:5432:*:quorate:${postgres}`);
+  const admin = await keep("secrets/monitoring-password", randomBytes(16).toString("hex"), 0o644);
+  // nginx hashes at each request. A fast hash is enough for 128 random bits.
+  await keep("secrets/monitoring-users", `admin:{SHA}${hash("sha1", admin, "base64")}`);
+  await keep(ROOT_PASSWORD_FILE, newPassword());
+  const privateKey = await loadKeyFile(join(directory, "submitter", "submitter.key"));
+  const variables = [
+    `QUORATE_CLUSTER_DIR=${resolve(directory)}`,
+    `QUORATE_UID=${uid}`,
+    `QUORATE_GID=${gid}`,
+    `QUORATE_SUBMITTER_ADDRESS=${createLocalSigner({ privateKey }).address}`,
+  ];
+  await keep("compose.env", variables.join("\n"), 0o644);
+  for (const name of [...nodeIdsOf(COMPOSE_TRUSTEES), "submitter"])
+    await keep(`${name}/${PASSWORD_FILE}`, newPassword());
   const cluster = await openClusterDirectory(directory);
   written.push(...(await writeCertificates(directory, cluster)));
   await nameUsers(cluster);
-  if (process.getuid?.() === 0) await giveTo(directory, uid, gid);
+  if (own === 0)
+    for (const entry of [".", ...(await readdir(directory, { recursive: true }))])
+      await chown(join(directory, entry), uid, gid);
   return written;
-}
-
-function owner(): readonly [number, number] {
-  const uid = process.getuid?.() ?? IMAGE_USER;
-  return uid === 0 ? [IMAGE_USER, IMAGE_USER] : [uid, process.getgid?.() ?? IMAGE_USER];
-}
-
-async function existing(path: string): Promise<string | null> {
-  return await readFile(path, "utf8").then(
-    (text) => text.trim(),
-    () => null,
-  );
-}
-
-/** @returns false when it is there already, which then stays. */
-async function writeNew(path: string, content: string, mode: number): Promise<boolean> {
-  try {
-    await writeFile(path, content, { flag: "wx", mode });
-  } catch (error) {
-    if (codeOf(error) === "EEXIST") return false;
-    throw error;
-  }
-  // Whatever the umask was.
-  await chmod(path, mode);
-  return true;
-}
-
-async function giveTo(directory: string, uid: number, gid: number): Promise<void> {
-  const entries = await readdir(directory, { recursive: true });
-  for (const path of [directory, ...entries.map((entry) => join(directory, entry))])
-    await chown(path, uid, gid);
 }

@@ -9,7 +9,6 @@ import {
   loopbackAddresses,
   planCluster,
   portsFrom,
-  readCharterFile,
   writeCluster,
 } from "@quorate/localcluster";
 import { parsePostgresUrl } from "@quorate/ports";
@@ -18,6 +17,7 @@ import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from
 import { COMMAND } from "../../command-name.ts";
 import { usageError, usageErrors } from "../../failure.ts";
 import { anyNumber, httpUrls, RULES, rulesFrom, wholeNumber } from "../../options.ts";
+import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
 import { readCard } from "../card-file.ts";
@@ -173,8 +173,7 @@ function addressesOf(cards: readonly Card[], basePort: number): AddressPlan {
 
 /** Keys that stand are never made anew: what is missing beside them is written. */
 async function completeCompose(options: CreateOptions, terminal: Output): Promise<void> {
-  const { charter } = await readCharterFile(join(options.out, "charter.json"));
-  const { clusterId } = charter;
+  const { clusterId } = await readCharterFile(join(options.out, "charter.json"));
   const files = await writeComposeFiles(options.out);
   terminal.answer(
     { clusterId, directory: options.out, files },

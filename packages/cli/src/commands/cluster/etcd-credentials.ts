@@ -1,6 +1,6 @@
 import { randomBytes, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { openAuthority } from "@quorate/devkit";
 import { isDue } from "../../doctor/certificates.ts";
@@ -70,11 +70,12 @@ export async function nameUsers({ configs }: ClusterDirectory): Promise<void> {
 
 export const newPassword = (): string => randomBytes(24).toString("hex");
 
-/** Makes one where there is none. */
-export async function passwordIn(file: string, password: string = newPassword()): Promise<string> {
-  const present = await readFile(file, "utf8").catch(() => null);
-  if (present !== null) return present.trim();
+/** Writes a file where there is none. @returns what it holds */
+export async function keepFile(file: string, content: string, mode = 0o600): Promise<string> {
+  if (existsSync(file)) return (await readFile(file, "utf8")).trim();
   await mkdir(dirname(file), { recursive: true });
-  await writeFile(file, `${password}\n`, { flag: "wx", mode: 0o600 });
-  return password;
+  await writeFile(file, `${content}\n`, { flag: "wx", mode });
+  // Whatever the umask was.
+  await chmod(file, mode);
+  return content;
 }

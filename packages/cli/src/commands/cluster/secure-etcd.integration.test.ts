@@ -1,40 +1,34 @@
-import { cp, mkdtemp, readFile, rename, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { cp, readFile, rename } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { type EtcdCluster, openAuthority, startEtcd } from "@quorate/devkit";
+import { openAuthority, startEtcd } from "@quorate/devkit";
 import { securityOf } from "@quorate/settings";
 import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { beforeAll, expect, it } from "vitest";
 import { checkCertificates } from "../../doctor/certificates.ts";
 import { SILENT } from "../../doctor/check.ts";
 import { askMembers } from "../../doctor/etcd-look.ts";
-import { saidBy } from "../../testing/fixtures.ts";
+import { saidBy, useScratch } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 
 const SERVER = "etcd-members/127.0.0.1/server";
-const scratch = await mkdtemp(join(tmpdir(), "quorate-secure-"));
-const at = (path = ""): string => join(scratch, "cluster", path);
+const scratch = useScratch();
+const at = (path = ""): string => scratch("cluster", path);
 const access = async () => (await openClusterDirectory(at())).settings.etcd;
 const secure = (...more: string[]) => saidBy("cluster", "secure-etcd", at(), ...more);
-let etcd: EtcdCluster;
 
 beforeAll(async () => {
-  await saidBy("trustee", "create", "anna", "--out", join(scratch, "anna"));
-  await saidBy("cluster", "create", join(scratch, "anna/card.json"), "-t", "1", "--out", at());
+  await saidBy("trustee", "create", "anna", "--out", scratch("anna"));
+  await saidBy("cluster", "create", scratch("anna/card.json"), "-t", "1", "--out", at());
   expect(await secure("--certificates")).toContain(SERVER);
   const shown = { certFile: at(`${SERVER}.pem`), keyFile: at(`${SERVER}.key`) };
   const tls = { ...shown, clientCaFile: at(`${SERVER}-ca.pem`) };
-  etcd = await startEtcd({ dataDir: join(scratch, "etcd"), members: 1, tls });
+  const etcd = await startEtcd({ dataDir: scratch("etcd"), members: 1, tls });
   for (const file of ["anna/node.json", "submitter/submitter.json"])
     await updateConfig(at(file), "etcd", { hosts: [etcd.members[0]?.tlsUrl] });
   expect(await secure()).toContain("etcd asks for a user now");
   expect(await saidBy("cluster", "init", at())).toContain("written");
-});
-afterAll(async () => {
-  await etcd?.stop();
-  await rm(scratch, { recursive: true, force: true });
+  return () => etcd.stop();
 });
 
 it("a backup takes certificate and password: no certificate alone is a user", async () => {
@@ -53,12 +47,12 @@ it("a backup takes certificate and password: no certificate alone is a user", as
 });
 
 it("a trustee that comes later needs only the files of --also, and can't be root", async () => {
-  const home = join(scratch, "frida");
+  const home = scratch("frida");
   const like = ["--like", at("anna/node.json"), "--address", "/ip4/127.0.0.1/tcp/4999"];
   await saidBy("trustee", "create", "frida", ...like, "--out", home);
   await secure("--also", "frida");
   await cp(at("frida"), home, { recursive: true });
-  const said = await saidBy("doctor", "--config", join(home, "node.json"));
+  const said = await saidBy("doctor", "--config", `${home}/node.json`);
   expect(said).toMatch(/^cluster +ok/m);
   expect(said).toMatch(/^etcd certificates +ok/m);
   expect(await secure("--also", "root")).toContain("take another name");
@@ -77,7 +71,7 @@ it("a revoked user stays out, whatever its files and later runs say", async () =
 });
 
 it("a root password that is offline is asked for, and no other is written", async () => {
-  const [file, offline] = [at("etcd-root.password"), join(scratch, "root.password")];
+  const [file, offline] = [at("etcd-root.password"), scratch("root.password")];
   await rename(file, offline);
   expect(await secure()).toContain("put the file back");
   await expect(readFile(file)).rejects.toThrow("ENOENT");
@@ -112,7 +106,7 @@ it.each([
 
 it("certificates of an authority that is not here are used, and never replaced", async () => {
   const before = await readFile(at("anna/etcd.pem"));
-  await rename(at("etcd-authorities"), join(scratch, "offline"));
+  await rename(at("etcd-authorities"), scratch("offline"));
   expect(await secure()).toContain("etcd asks for a user now");
   expect(await secure("--certificates")).toContain("an authority of your own");
   expect(await readFile(at("anna/etcd.pem"))).toEqual(before);

@@ -10,11 +10,11 @@ import type { Output } from "../../terminal.ts";
 import { DIRECTORY, openClusterDirectory } from "./cluster-directory.ts";
 import {
   AUTHORITIES,
+  keepFile,
   MEMBERS,
   nameUsers,
   newPassword,
   PASSWORD_FILE,
-  passwordIn,
   ROOT_PASSWORD_FILE,
   writeCertificates,
 } from "./etcd-credentials.ts";
@@ -46,10 +46,8 @@ export const secure = command({
   run,
 });
 
-async function run(
-  { directory, also, revoke, certificates }: ValuesOf<typeof INPUTS>,
-  out: Output,
-) {
+async function run(inputs: ValuesOf<typeof INPUTS>, out: Output) {
+  const { directory, also, revoke, certificates } = inputs;
   const cluster = await openClusterDirectory(directory);
   const { charter, settings, configs } = cluster;
   for (const name of [...charter.trustees.map(({ nodeId }) => nodeId), ...also, ...revoke])
@@ -71,18 +69,18 @@ async function run(
     names.map(async (name) => ({
       name,
       role: name === "submitter" ? ("submitter" as const) : ("node" as const),
-      password: await passwordIn(join(directory, name, PASSWORD_FILE)),
+      password: await keepFile(join(directory, name, PASSWORD_FILE), newPassword()),
     })),
   );
   const { etcd } = settings;
   const rootFile = join(directory, ROOT_PASSWORD_FILE);
-  const rootPassword = existsSync(rootFile) ? await passwordIn(rootFile) : newPassword();
+  const rootPassword = existsSync(rootFile) ? await keepFile(rootFile, "") : newPassword();
   const { rolesHold, revoked, others } = await secureEtcd(
     {
       hosts: etcd.hosts,
       clusterId: charter.clusterId,
       rootPassword,
-      keepRootPassword: () => passwordIn(rootFile, rootPassword),
+      keepRootPassword: () => keepFile(rootFile, rootPassword),
       users,
       revoke,
       security: securityOf(etcd),

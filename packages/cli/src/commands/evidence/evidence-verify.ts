@@ -1,10 +1,9 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { type EvidenceVerdict, LIMITS, parseBytes32, verifyEvidenceFile } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
-import { readCharterFile } from "@quorate/localcluster/charter-file";
 import { argument, command, repeated } from "../../command.ts";
 import { codeOf, exitCodeIf, messageOf } from "../../failure.ts";
+import { readCharterFile, verify } from "../../signed-files.ts";
 import type { Style } from "../../terminal.ts";
 
 export type FileVerdict =
@@ -12,7 +11,7 @@ export type FileVerdict =
   | { readonly file: string; readonly ok: false; readonly problem: string };
 
 /** Checks each file, and says of each in one sentence what it proves. */
-export const verify = command({
+export const verifyFiles = command({
   about: "check evidence files, with no network and no database",
   inputs: {
     files: argument<readonly string[]>("<file...>", "files as exported"),
@@ -44,7 +43,7 @@ named. Exit code 0: every file is good, 1: one is not.`,
 async function pinsOf(charter: readonly string[]): Promise<ReadonlySet<string> | null> {
   const named = charter.map(async (text): Promise<string> => {
     const fingerprint = parseBytes32(text);
-    return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).charter.fingerprint;
+    return fingerprint.ok ? fingerprint.value : (await readCharterFile(text)).fingerprint;
   });
   return named.length === 0 ? null : new Set(await Promise.all(named));
 }
@@ -70,7 +69,7 @@ export function judgeBytes(
   bytes: Uint8Array,
   pins: ReadonlySet<string> | null,
 ): FileVerdict {
-  const read = verifyEvidenceFile(bytes, (...signed) => createEd25519().verify(...signed));
+  const read = verifyEvidenceFile(bytes, verify);
   if (!read.ok) return { file, ok: false, problem: read.error };
   const foreign = read.value.sets.find((set) => pins?.has(set.fingerprint) === false);
   if (foreign !== undefined) {

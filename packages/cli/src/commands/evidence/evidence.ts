@@ -7,7 +7,7 @@ import { CliError, codeOf, exitCodeIf } from "../../failure.ts";
 import { httpUrl, NODE, parsedBy, wholeNumber } from "../../options.ts";
 import { fields, table } from "../../render/table.ts";
 import { paintGrade } from "../../render/transaction.ts";
-import { judgeBytes, sentenceOf, verify } from "./evidence-verify.ts";
+import { judgeBytes, sentenceOf, verifyFiles } from "./evidence-verify.ts";
 
 /** Entries asked for at a time. */
 const PAGE = 500;
@@ -129,4 +129,6 @@ const exportFile = command({
   },
 });
 
-export const COMMANDS = { evidence: group({ list, show, export: exportFile, verify }) };
+export const COMMANDS = {
+  evidence: group({ list, show, export: exportFile, verify: verifyFiles }),
+};

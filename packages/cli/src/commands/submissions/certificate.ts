@@ -5,7 +5,8 @@ import { ChainError } from "@quorate/ports";
 import { submitterClientFrom } from "../../clients.ts";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
 import { argument, command, flag } from "../../command.ts";
-import { CliError, must, readText, usageError } from "../../failure.ts";
+import { CliError, must, usageError } from "../../failure.ts";
+import { readText } from "../../signed-files.ts";
 import { SUBMITTER, TX } from "../../options.ts";
 import { jsonDocument } from "../../terminal.ts";
 

@@ -1,9 +1,7 @@
 import type { SenderView, SubmissionDetailView } from "@quorate/api";
 import { beforeEach, describe, expect, it } from "vitest";
-import { run } from "../../program.ts";
-import { quorate, serve } from "../../testing/fixtures.ts";
+import { failure, quorate, serve } from "../../testing/fixtures.ts";
 import { SUBMITTER_STATUS } from "../../testing/test-answers.ts";
-import { recordingTerminal } from "../../testing/test-terminal.ts";
 
 const HASH = `0x${"ab".repeat(32)}`;
 
@@ -87,37 +85,48 @@ const SENDER: SenderView = {
 };
 
 let url: string;
-/** Method and path to the status and body it answers. */
-let answers: Map<string, readonly [number, unknown]>;
+/** By method and path. One with an `error` is a refusal. */
+let answers: Record<string, object>;
 let asked: { readonly line: string; readonly body: unknown }[];
 
 beforeEach(async () => {
-  answers = new Map([["GET /v1/status", [200, SUBMITTER_STATUS]]]);
+  answers = { "GET /v1/status": SUBMITTER_STATUS };
   asked = [];
   url = await serve(async (request, response) => {
     const line = `${request.method} ${request.url}`;
     const text = Buffer.concat(await request.toArray()).toString();
     asked.push({ line, body: text === "" ? null : JSON.parse(text) });
-    const [status, body] = answers.get(line) ?? [
-      404,
-      refused("NOT_FOUND", "there is no such route"),
-    ];
+    const body = answers[line] ?? refused("NOT_FOUND", "there is no such route", 404);
+    const status = "error" in body ? Reflect.get(body, "status") : 200;
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   });
 });
 
-const submissions = (...argv: string[]) => quorate("submissions", ...argv, "--submitter", url);
+const submissions = (line: string, ...more: string[]) =>
+  quorate("submissions", ...line.split(" "), ...more, "--submitter", url);
 
-const refused = (code: string, message: string) => ({ error: { code, message } });
+const refused = (code: string, message: string, status: number) => ({
+  status,
+  error: { code, message },
+});
+
+it.each([
+  ["list --state", "LOST", "QUARANTINED"],
+  ["show", "a b", "transaction id"],
+  ["retry tx-1 --reason", " ", "--reason"],
+  ["retry", "tx-1", "--reason"],
+])("%s %j is refused before it asks", async (line, last, said) => {
+  expect([await submissions(line, last), asked]).toEqual([failure(2, said), []]);
+});
 
 describe("submissions list", () => {
   it("asks for the states and the page, and says where the next begins", async () => {
-    answers.set("GET /v1/submissions?limit=2&state=QUEUED%2CASSIGNED&after=abc", [
-      200,
-      { submissions: [SUBMISSION], next: "def" },
-    ]);
+    answers["GET /v1/submissions?limit=2&state=QUEUED%2CASSIGNED&after=abc"] = {
+      submissions: [SUBMISSION],
+      next: "def",
+    };
     const { code, stdout, stderr } = await submissions(
-      ..."list --state queued,assigned --limit 2 --after abc".split(" "),
+      "list --state queued,assigned --limit 2 --after abc",
     );
     expect(code).toBe(0);
     expect(stdout).toMatch(/^TRANSACTION +VALUE +STATE/);
@@ -127,38 +136,27 @@ describe("submissions list", () => {
 
   it("begins with what is unfinished, and says why it does not move", async () => {
     const open = { ...SUBMISSION, txId: "tx-9", state: "QUEUED" };
-    answers.set(
-      "GET /v1/submissions?limit=2&state=QUARANTINED%2CQUEUED%2CCERTIFIED%2CASSIGNED%2CINCLUDED",
-      [200, { submissions: [open], next: null }],
-    );
-    answers.set("GET /v1/submissions?limit=1&state=FINALIZED%2CABORTED", [
-      200,
-      { submissions: [SUBMISSION], next: "def" },
-    ]);
+    answers[
+      "GET /v1/submissions?limit=2&state=QUARANTINED%2CQUEUED%2CCERTIFIED%2CASSIGNED%2CINCLUDED"
+    ] = { submissions: [open], next: null };
+    answers["GET /v1/submissions?limit=1&state=FINALIZED%2CABORTED"] = {
+      submissions: [SUBMISSION],
+      next: "def",
+    };
     const checks = [{ name: "account", ok: false, detail: "it holds 0 wei" }];
-    answers.set("GET /v1/status", [200, { ...SUBMITTER_STATUS, checks }]);
+    answers["GET /v1/status"] = { ...SUBMITTER_STATUS, checks };
     const { stdout, stderr } = await submissions("list", "--limit", "2");
-    expect(stdout.split("\n").map((line) => line.split(" ")[0])).toEqual([
-      "TRANSACTION",
-      "tx-9",
-      "tx-1",
-    ]);
+    expect(stdout.match(/^\S+/gm)).toEqual(["TRANSACTION", "tx-9", "tx-1"]);
     expect(stderr.split("\n")).toEqual([
       "there are more: --after def --state FINALIZED,ABORTED",
       "the submitter: not ready: account: it holds 0 wei",
     ]);
   });
-
-  it("refuses a state that there is not, before it asks", async () => {
-    const { code, stderr } = await submissions("list", "--state", "LOST");
-    expect([code, asked]).toEqual([2, []]);
-    expect(stderr).toContain("QUARANTINED");
-  });
 });
 
 describe("submissions show", () => {
   it("shows nonces, attempts with their fees and sends, and the moves", async () => {
-    answers.set("GET /v1/submissions/tx-1", [200, SUBMISSION]);
+    answers["GET /v1/submissions/tx-1"] = SUBMISSION;
     const { code, stdout } = await submissions("show", "tx-1");
     expect(code).toBe(0);
     expect(stdout).toMatch(new RegExp(`^chain +block 77, ${HASH}$`, "m"));
@@ -178,26 +176,22 @@ describe("submissions show", () => {
       slots: [],
       history: [],
     };
-    answers.set("GET /v1/submissions/tx-1", [200, archived]);
+    answers["GET /v1/submissions/tx-1"] = archived;
     const { stdout } = await submissions("show", "tx-1");
     expect(stdout).toMatch(/^archived +2026-02-20T00:00:00\.000Z \(it was archived/m);
     expect(JSON.parse((await submissions("show", "tx-1", "--json")).stdout)).toEqual(archived);
-  });
-
-  it("refuses what is no id, before it asks", async () => {
-    expect([(await submissions("show", "a b")).code, asked]).toEqual([2, []]);
   });
 });
 
 describe("submissions retry", () => {
   it("sends who and why, and repeats what was recorded", async () => {
-    answers.set("POST /v1/submissions/tx-1/retry", [
-      200,
-      { txId: "tx-1", outcome: "released", by: "ada", reason: "paid" },
-    ]);
-    const { code, stdout } = await submissions(
-      ..."retry tx-1 --reason paid --operator ada".split(" "),
-    );
+    answers["POST /v1/submissions/tx-1/retry"] = {
+      txId: "tx-1",
+      outcome: "released",
+      by: "ada",
+      reason: "paid",
+    };
+    const { code, stdout } = await submissions("retry tx-1 --reason paid --operator ada");
     expect([code, stdout]).toEqual([0, "tx-1 is QUEUED again; recorded: by ada, because: paid"]);
     expect(asked[0]?.body).toEqual({ operator: "ada", reason: "paid" });
   });
@@ -206,26 +200,20 @@ describe("submissions retry", () => {
     [409, "NOT_QUARANTINED"],
     [404, "TX_UNKNOWN"],
   ])("explains the refusal %d %s", async (status, name) => {
-    answers.set("POST /v1/submissions/tx-1/retry", [status, refused(name, "because of this")]);
-    const { code, stdout, stderr } = await submissions("retry", "tx-1", "--reason", "why");
-    expect([code, stdout]).toEqual([1, ""]);
-    expect(stderr).toBe(`quorate: nothing was retried (${name}): because of this`);
-  });
-
-  it("needs a reason", async () => {
-    expect([(await submissions("retry", "tx-1", "--reason", " ")).code, asked]).toEqual([2, []]);
-    expect((await submissions("retry", "tx-1")).stderr).toContain("--reason");
+    answers["POST /v1/submissions/tx-1/retry"] = refused(name, "because of this", status);
+    const stderr = `quorate: nothing was retried (${name}): because of this`;
+    expect(await submissions("retry tx-1 --reason why")).toEqual({ code: 1, stdout: "", stderr });
   });
 });
 
 describe("submissions unfreeze", () => {
-  const unfreeze = ["unfreeze", "--reason", "compared", "--operator", "ada"];
+  const unfreeze = "unfreeze --reason compared --operator ada";
   const unfrozen = { ...SENDER, frozen: null };
 
   it("says why it was frozen and that nothing differs, and then resumes", async () => {
-    answers.set("GET /v1/sender", [200, SENDER]);
-    answers.set("POST /v1/sender/unfreeze", [200, unfrozen]);
-    const { code, stdout, stderr } = await submissions(...unfreeze);
+    answers["GET /v1/sender"] = SENDER;
+    answers["POST /v1/sender/unfreeze"] = unfrozen;
+    const { code, stdout, stderr } = await submissions(unfreeze);
     expect(code).toBe(0);
     expect(stderr).toContain("the chain holds 3 results more");
     expect(stderr).toContain("beyond that, nothing differs");
@@ -243,19 +231,17 @@ describe("submissions unfreeze", () => {
       "could not be asked",
     ],
   ])("leaves it frozen with %s, unless the difference is accepted", async (_what, over, said) => {
-    answers.set("GET /v1/sender", [200, { ...SENDER, ...over }]);
-    answers.set("POST /v1/sender/unfreeze", [200, unfrozen]);
-    const kept = await submissions(...unfreeze);
-    expect(kept.code).toBe(1);
-    expect(kept.stderr).toContain(said);
+    answers["GET /v1/sender"] = { ...SENDER, ...over };
+    answers["POST /v1/sender/unfreeze"] = unfrozen;
+    expect(await submissions(unfreeze)).toEqual(failure(1, said));
     expect(asked.map(({ line }) => line)).toEqual(["GET /v1/sender"]);
-    expect((await submissions(...unfreeze, "--accept-differences")).code).toBe(0);
+    expect((await submissions(unfreeze, "--accept-differences")).code).toBe(0);
     expect(asked.at(-1)?.line).toBe("POST /v1/sender/unfreeze");
   });
 
   it("does nothing where nothing is frozen", async () => {
-    answers.set("GET /v1/sender", [200, unfrozen]);
-    const { code, stdout } = await submissions(...unfreeze);
+    answers["GET /v1/sender"] = unfrozen;
+    const { code, stdout } = await submissions(unfreeze);
     expect([code, asked.length]).toEqual([0, 1]);
     expect(stdout).toContain("is not frozen");
   });
@@ -263,7 +249,7 @@ describe("submissions unfreeze", () => {
 
 describe("submissions freeze", () => {
   it("shows the sender as it is now", async () => {
-    answers.set("POST /v1/sender/freeze", [200, SENDER]);
+    answers["POST /v1/sender/freeze"] = SENDER;
     const { code, stdout } = await submissions("freeze", "--reason", "the key may be known");
     expect(code).toBe(0);
     expect(stdout).toMatch(/^frozen +since 2026-01-15T12:00:00\.000Z: the chain/m);
@@ -273,16 +259,14 @@ describe("submissions freeze", () => {
 
 describe("whoever does not answer as a submitter", () => {
   it("is named, with the flag that names another", async () => {
-    const terminal = recordingTerminal();
-    const gone = ["submissions", "list", "--submitter", "http://127.0.0.1:9"];
-    expect(await run(gone, terminal)).toBe(1);
-    expect(terminal.stderr()).toContain("no submitter answers at http://127.0.0.1:9");
-    expect(terminal.stderr()).toContain("QUORATE_SUBMITTER");
+    const gone = await quorate("submissions", "list", "--submitter", "http://127.0.0.1:9");
+    expect(gone).toEqual(failure(1, "no submitter answers at http://127.0.0.1:9"));
+    expect(gone.stderr).toContain("QUORATE_SUBMITTER");
   });
 
   it("is not taken for one: a node, or a submitter without these routes", async () => {
     expect((await submissions("list")).stderr).toContain("is not a Quorate submitter");
-    answers.set("GET /v1/sender", [200, { hello: "world" }]);
+    answers["GET /v1/sender"] = { hello: "world" };
     const { stderr } = await submissions("unfreeze", "--reason", "x");
     expect(stderr).toContain("is not a Quorate submitter");
   });

@@ -5,7 +5,6 @@ import {
   charterToJson,
   checkProposal,
   type EvmAddress,
-  type ProposalProgress,
   parseBytes32,
   parseCharterFile,
   progressOf,
@@ -50,8 +49,7 @@ export async function approveAction(
   if (!(await terminal.confirm("Sign it? A signature can't be taken back.")))
     throw new CliError("nothing is signed");
   if (!isHash) await offerProposal(proposal, options, terminal, cluster);
-  const signed = await signProposal(proposal, options, terminal, cluster);
-  reportSigned(signed, options, terminal, cluster);
+  await signProposal(proposal, options, terminal, cluster);
 }
 
 /** @throws CliError when nobody proposes it, or it can't come into force any more */
@@ -96,7 +94,7 @@ export function warn(charter: Charter, terminal: Output, before?: Charter): void
  */
 export async function offerProposal(
   { charter, signatures }: CharterProposal,
-  { out }: Pick<ApproveOptions, "out">,
+  { out }: ApproveOptions,
   terminal: Output,
   { store, chain, config, nowSeconds }: ClusterAccess,
 ): Promise<void> {
@@ -116,51 +114,56 @@ export async function offerProposal(
   }
 }
 
-/** What a trustee's signature has led to. */
-export interface SignedProposal {
-  readonly charter: Charter;
-  readonly progress: ProposalProgress;
-  /** False when the key is no trustee's. */
-  readonly signed: boolean;
-  /** In which the contract took the charter; null when it has not yet. */
-  readonly block: bigint | null;
-}
-
-/** Signs with the key of the cluster's configuration, and brings the charter to the contract when enough have signed. */
+/**
+ * Signs with the key of the cluster's configuration, brings the charter to the contract when enough have signed, and says
+ * what is next.
+ */
 export async function signProposal(
   { charter, signatures }: CharterProposal,
-  options: Pick<ApproveOptions, "payWith" | "out">,
+  options: ApproveOptions,
   terminal: Output,
   cluster: ClusterAccess,
-): Promise<SignedProposal> {
+): Promise<void> {
   const { payWith, out } = options;
   const { chain, config, evmKeyFile } = cluster;
-  const { set: current } = config;
-  const signer =
-    evmKeyFile === null
-      ? null
-      : createCertificateSigner({ privateKey: await loadKeyFile(evmKeyFile) });
   const all = new Map(signatures);
-  const isTrustee = signer !== null && current.signers.includes(signer.address);
-  if (isTrustee) {
+  const signer = evmKeyFile === null ? null : await signerOf(evmKeyFile);
+  if (signer !== null && config.set.signers.includes(signer.address)) {
     const signature = signer.sign(signingDigest(charter.fingerprint, chain.domain));
     all.set(signer.address, signature);
     const own = { charter, signatures: new Map([[signer.address, signature]]) };
     await offerProposal(own, options, terminal, cluster);
-  }
-  const progress = progressOf(charter, all, current, chain.domain, recoverSigner);
-  if (out !== undefined)
-    await writeFile(
-      out,
-      `${jsonDocument(charterToJson({ charter, signatures: progress.signatures }))}\n`,
+  } else
+    terminal.note(
+      `not signed: ${evmKeyFile ?? "this configuration"} holds no key of a trustee of charter ${config.set.epoch}`,
     );
+  const progress = progressOf(charter, all, config.set, chain.domain, recoverSigner);
+  const file = jsonDocument(charterToJson({ charter, signatures: progress.signatures }));
+  if (out !== undefined) await writeFile(out, `${file}\n`);
   const payer = payWith ?? evmKeyFile;
   const block =
     progress.complete === null || payer === null
       ? null
       : await putInForce(progress.complete, payer, signer?.address ?? null, cluster);
-  return { charter, progress, signed: isTrustee, block };
+  const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
+  const text = describeProgress(charter, progress);
+  terminal.answer({ proposed: true, inForce: block !== null, ...summary }, text);
+  if (terminal.json) return;
+  const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
+  if (block !== null)
+    terminal.data(
+      `in force since block ${block}: every node goes by it once that block is final, within a minute`,
+    );
+  else if (progress.complete === null)
+    terminal.note(`\nNext, each of the others from its own directory:\n  ${approve}`);
+  else
+    terminal.note(
+      `\nEnough have signed. To put it in force, name a key with money:\n  ${approve} --pay-with FILE`,
+    );
 }
+
+export const signerOf = async (keyFile: string) =>
+  createCertificateSigner({ privateKey: await loadKeyFile(keyFile) });
 
 /** @returns the block in which the contract took it; null when the trustee's own account can't pay */
 async function putInForce(
@@ -179,37 +182,6 @@ async function putInForce(
       { cause },
     );
   }
-}
-
-/** Says how far the proposal has come, and what is next. */
-export function reportSigned(
-  { charter, progress, signed, block }: SignedProposal,
-  { out }: ApproveOptions,
-  terminal: Output,
-  { config, evmKeyFile }: Pick<ClusterAccess, "config" | "evmKeyFile">,
-): void {
-  const { set: current } = config;
-  if (!signed)
-    terminal.note(
-      `not signed: ${evmKeyFile ?? "this configuration"} holds no key of a trustee of charter ${current.epoch}`,
-    );
-  const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
-  terminal.answer(
-    { proposed: true, inForce: block !== null, ...summary },
-    describeProgress(charter, progress),
-  );
-  if (terminal.json) return;
-  const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
-  if (block !== null)
-    terminal.data(
-      `in force since block ${block}: every node goes by it once that block is final, within a minute`,
-    );
-  else if (progress.complete === null)
-    terminal.note(`\nNext, each of the others from its own directory:\n  ${approve}`);
-  else
-    terminal.note(
-      `\nEnough have signed. To put it in force, name a key with money:\n  ${approve} --pay-with FILE`,
-    );
 }
 
 /** One proposal out of files that trustees have handed on, with the signatures of all of them. */

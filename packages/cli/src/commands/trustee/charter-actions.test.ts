@@ -1,20 +1,18 @@
 import { writeFile } from "node:fs/promises";
-import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
+import { recoverSigner } from "@quorate/chain-evm";
 import {
   addTrustee,
-  bytesToHex,
   type Charter,
   changeThreshold,
-  type EvmAddress,
   LIMITS,
   makeCharter,
-  parseBytes32,
   parseNodeId,
   removeTrustee,
+  renewCharter,
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import { type Member, makeMember } from "@quorate/localcluster";
+import { makeMember } from "@quorate/localcluster";
 import { ChainError } from "@quorate/ports";
 import {
   MemoryChain,
@@ -27,16 +25,26 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { useScratch } from "../../testing/fixtures.ts";
 import { recordingTerminal } from "../../testing/test-terminal.ts";
-import { approveAction } from "./approval.ts";
+import { type ApproveOptions, approveAction, signerOf } from "./approval.ts";
 import { drainAction, listTrustees, proposalsAction, proposeAction } from "./charter-actions.ts";
 
-const memberOf = (name: string): Member => makeMember(unwrap(parseNodeId(name)));
-const MEMBERS = ["anna", "ben", "cleo", "dora", "emil"].map(memberOf);
-const FRIDA = memberOf("frida");
+type Edit = Parameters<typeof proposeAction>[0];
+
+const idOf = (name: string) => unwrap(parseNodeId(name));
+const MEMBERS = ["anna", "ben", "cleo", "dora", "emil"].map((name) => makeMember(idOf(name)));
+const FRIDA = makeMember(idOf("frida"));
 const NOW_SECONDS = 1_700_000_000;
 const OPTIONS = { validFor: 7 };
-const ADD_FRIDA = (current: Charter, terms: Parameters<typeof addTrustee>[2]) =>
-  addTrustee(current, FRIDA.trustee, terms);
+const UNTIL = "it may come into force until 2023-11-21T22:13:20.000Z";
+const adding =
+  (change: object = {}): Edit =>
+  (now, terms) =>
+    addTrustee(now, { ...FRIDA.trustee, ...change }, terms);
+const without =
+  (name: string): Edit =>
+  (now, terms) =>
+    removeTrustee(now, idOf(name), terms);
+const ADD_FRIDA = adding();
 
 const at = useScratch("test");
 let clock: SimClock;
@@ -75,43 +83,43 @@ async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<Clus
     evmKeyFile: at(name),
     send: async (_data, keyFile) => {
       sent.push(keyFile);
-      return {
-        hash: "0x1",
-        status: "success",
-        blockNumber: 9n,
-        blockHash: "0x2",
-        gasUsed: 1n,
-        events: [],
-      };
+      const block = { blockNumber: 9n, blockHash: "0x2" } as const;
+      return { ...block, hash: "0x1", status: "success", gasUsed: 1n, events: [] };
     },
     ...over,
   };
 }
 
-const accountOf = (name: string): EvmAddress =>
-  first.byNodeId.get(unwrap(parseNodeId(name)))?.evmAddress ?? expect.fail("no such trustee");
+const accountOf = (name: string) => first.byNodeId.get(idOf(name))!.evmAddress;
 
-const proposed = async (): Promise<readonly string[]> =>
+const proposed = async () =>
   (await store.readProposals()).map(({ charter }) => charter.fingerprint);
 
-async function propose(edit: Parameters<typeof proposeAction>[0], by = "anna"): Promise<string> {
+async function propose(edit: Edit, by = "anna") {
   const before = await proposed();
   await proposeAction(edit, OPTIONS, recordingTerminal(), await as(by));
   return (await proposed()).find((hash) => !before.includes(hash)) ?? expect.fail("not proposed");
 }
 
+const approve = async (
+  name: string,
+  named: string | string[],
+  options: ApproveOptions = {},
+  over: Partial<ClusterAccess> = {},
+) => approveAction([named].flat(), options, terminal, await as(name, over));
+
 describe("a change of the charter", () => {
   it("is brought to the contract by the fourth of five who signs, and by none before", async () => {
     const hash = await propose(ADD_FRIDA);
     for (const name of ["ben", "cleo"]) {
-      await approveAction([hash], {}, terminal, await as(name));
+      await approve(name, hash);
       expect(sent).toEqual([]);
     }
     expect(terminal.stdout()).toMatch(/^changes +\+frida, threshold 4 of 5 → 4 of 6$/m);
     expect(terminal.stdout()).toMatch(/^approved +3 of 4 needed: anna, ben, cleo$/m);
     expect(terminal.stdout()).toMatch(/^missing +dora, emil$/m);
-    expect(terminal.stdout()).toContain("it may come into force until 2023-11-21T22:13:20.000Z");
-    await approveAction([hash], {}, terminal, await as("dora"));
+    expect(terminal.stdout()).toContain(UNTIL);
+    await approve("dora", hash);
     expect(sent).toEqual([at("dora")]);
     expect(terminal.stdout()).toContain("in force since block 9");
   });
@@ -123,45 +131,31 @@ describe("a change of the charter", () => {
   });
 
   it("that can't be is refused with all that speaks against it", async () => {
-    const twice = { ...FRIDA.trustee, evmAddress: accountOf("anna") };
-    const adding = proposeAction(
-      (current, terms) => addTrustee(current, twice, terms),
-      { ...OPTIONS, threshold: 9 },
-      terminal,
-      await as("anna"),
-    );
-    await expect(adding).rejects.toThrow(/is that of trustee anna already[^]*threshold 9 is more/);
+    const twice = adding({ evmAddress: accountOf("anna") });
+    const refused = proposeAction(twice, { ...OPTIONS, threshold: 9 }, terminal, await as("anna"));
+    await expect(refused).rejects.toThrow(/is that of trustee anna already[^]*threshold 9 is more/);
     expect(await proposed()).toEqual([]);
   });
 
   it("gets no signature from a key that is no trustee's", async () => {
     const hash = await propose(ADD_FRIDA);
-    await approveAction([hash], {}, terminal, await as("frida"));
+    await approve("frida", hash);
     expect(terminal.stderr()).toContain("not signed");
     expect(terminal.stdout()).toMatch(/^approved +1 of 4 needed: anna$/m);
   });
 
   it("that gives a trustee another account under the same name says so", async () => {
-    const swap = (current: Charter, terms: Parameters<typeof addTrustee>[2]) => {
-      const trustees = current.trustees.map((t) =>
-        t.nodeId === "ben" ? { ...t, evmAddress: FRIDA.trustee.evmAddress } : t,
-      );
-      return makeCharter({
-        ...unwrap(changeThreshold(current, { ...terms, threshold: 5 })),
-        threshold: 4,
-        trustees,
-      });
-    };
-    await propose(swap);
+    const { evmAddress } = FRIDA.trustee;
+    const trustees = first.trustees.map((t) => (t.nodeId === "ben" ? { ...t, evmAddress } : t));
+    await propose((now, terms) => makeCharter({ ...unwrap(renewCharter(now, terms)), trustees }));
     await proposalsAction(terminal, await as("cleo"));
     expect(terminal.stdout()).toMatch(/^changes +ben gets other keys$/m);
-    const { evmAddress } = FRIDA.trustee;
     expect(terminal.stdout()).toContain(`${evmAddress} (before: ${accountOf("ben")})`);
   });
 
   it("is shown with the keys of who comes before anybody signs it, and signed only after a yes", async () => {
-    const impostor = { ...memberOf("frida").trustee, nodeId: FRIDA.trustee.nodeId };
-    const hash = await propose((current, terms) => addTrustee(current, impostor, terms));
+    const impostor = makeMember(idOf("frida")).trustee;
+    const hash = await propose(adding(impostor));
     let shown = "";
     const confirm = async (): Promise<boolean> => {
       shown = terminal.stdout();
@@ -169,6 +163,7 @@ describe("a change of the charter", () => {
     };
     const approving = approveAction([hash], {}, { ...terminal, confirm }, await as("ben"));
     await expect(approving).rejects.toThrow("nothing is signed");
+    expect(shown).toContain(UNTIL);
     expect(shown).toMatch(new RegExp(`^peer of frida +${impostor.peerId}$`, "m"));
     expect(shown).toMatch(new RegExp(`^account of frida +${impostor.evmAddress}$`, "m"));
     expect((await store.readProposals())[0]?.signatures.size).toBe(1);
@@ -176,36 +171,29 @@ describe("a change of the charter", () => {
 
   it("goes from hand to hand as files where etcd takes no proposal", async () => {
     const fault = () => ({ failBefore: true });
-    const refusing = new MemoryTallyStore(new SharedTally({ clock }), { clock }, { fault });
-    const alone = (name: string): Promise<ClusterAccess> => as(name, { store: refusing });
+    const alone = { store: new MemoryTallyStore(new SharedTally({ clock }), { clock }, { fault }) };
     const file = (name: string): string => at(`${name}.json`);
-    await expect(proposeAction(ADD_FRIDA, OPTIONS, terminal, await alone("anna"))).rejects.toThrow(
-      "With --out FILE it can be handed on",
-    );
-    const first = { ...OPTIONS, out: file("anna") };
-    await proposeAction(ADD_FRIDA, first, terminal, await alone("anna"));
+    const offer = async (options: object) =>
+      proposeAction(ADD_FRIDA, { ...OPTIONS, ...options }, terminal, await as("anna", alone));
+    await expect(offer({})).rejects.toThrow("With --out FILE it can be handed on");
+    await offer({ out: file("anna") });
     for (const name of ["ben", "cleo"])
-      await approveAction([first.out], { out: file(name) }, terminal, await alone(name));
+      await approve(name, file("anna"), { out: file(name) }, alone);
     expect(sent).toEqual([]);
     const signed = [file("ben"), file("cleo")];
-    await approveAction(signed, { out: file("dora") }, terminal, await alone("dora"));
+    await approve("dora", signed, { out: file("dora") }, alone);
     expect(sent).toEqual([at("dora")]);
-    const rival = { ...OPTIONS, out: file("rival") };
-    await proposeAction(ADD_FRIDA, { ...rival, threshold: 5 }, terminal, await alone("anna"));
-    await expect(
-      approveAction([rival.out, ...signed], {}, terminal, await as("emil")),
-    ).rejects.toThrow("hold different charters");
+    await offer({ out: file("rival"), threshold: 5 });
+    await expect(approve("emil", [file("rival"), ...signed])).rejects.toThrow("different charters");
     // Where etcd takes it, all find it there.
-    await approveAction(signed, {}, terminal, await as("emil"));
+    await approve("emil", signed);
     expect((await store.readProposals())[0]?.signatures.size).toBe(4);
   });
 
   it("that lets those pay who did not sign an abort is warned of in capitals", async () => {
-    const warningsAt = async (threshold: number, edit = changeThreshold): Promise<string> => {
+    const warningsAt = async (threshold: number, edit: Edit = renewCharter): Promise<string> => {
       const said = recordingTerminal();
-      const change: Parameters<typeof proposeAction>[0] = (current, terms) =>
-        edit(current, { ...terms, threshold });
-      await proposeAction(change, { ...OPTIONS, dryRun: true }, said, await as("anna"));
+      await proposeAction(edit, { ...OPTIONS, threshold, dryRun: true }, said, await as("anna"));
       return said.stderr();
     };
     expect(await warningsAt(1)).toContain("WARNING: trustees who did not sign an abort");
@@ -216,46 +204,31 @@ describe("a change of the charter", () => {
   });
 
   it("waits for somebody with money when the last trustee's account has none", async () => {
-    const hash = await propose((current, terms) =>
-      removeTrustee(current, unwrap(parseNodeId("emil")), terms),
-    );
-    for (const name of ["ben", "cleo"]) await approveAction([hash], {}, terminal, await as(name));
-    const poor = await as("dora");
-    const chain = { ...poor.chain, domain: poor.chain.domain, balanceWei: async () => 0n };
-    await approveAction([hash], {}, terminal, { ...poor, chain });
+    const hash = await propose(without("emil"));
+    for (const name of ["ben", "cleo"]) await approve(name, hash);
+    const chain = new MemoryChain({ cluster: { set: first, recover: recoverSigner } }, { clock });
+    await approve("dora", hash, {}, { chain });
     expect(sent).toEqual([]);
     expect(terminal.stderr()).toContain(`approve ${hash} --pay-with FILE`);
-    await approveAction([hash], { payWith: "rich.key" }, terminal, await as("dora"));
+    await approve("dora", hash, { payWith: "rich.key" });
     expect(sent).toEqual(["rich.key"]);
   });
 
   it("that the contract refuses is said to have come too late", async () => {
     const hash = await propose(ADD_FRIDA);
-    for (const name of ["ben", "cleo"]) await approveAction([hash], {}, terminal, await as(name));
-    const late = await as("dora", {
-      send: async () => {
-        throw new ChainError("REVERTED", "WrongPrevious", { retryable: false });
-      },
-    });
-    await expect(approveAction([hash], {}, terminal, late)).rejects.toThrow(
-      "another one was first",
-    );
+    for (const name of ["ben", "cleo"]) await approve(name, hash);
+    const send = () =>
+      Promise.reject(new ChainError("REVERTED", "WrongPrevious", { retryable: false }));
+    await expect(approve("dora", hash, {}, { send })).rejects.toThrow("another one was first");
   });
 });
 
 describe("proposals", () => {
   it("tell rivals and expired ones for what they are, and count no forged signature", async () => {
     const hash = await propose(ADD_FRIDA);
-    const rival = await propose(
-      (current, terms) => removeTrustee(current, unwrap(parseNodeId("ben")), terms),
-      "cleo",
-    );
-    const forger = createCertificateSigner({ privateKey: bytesToHex(new Uint8Array(32).fill(7)) });
-    await store.approve(
-      unwrap(parseBytes32(hash)),
-      accountOf("ben"),
-      forger.sign(new Uint8Array(32)),
-    );
+    const rival = await propose(without("ben"), "cleo");
+    const forger = await signerOf(at("frida"));
+    await store.approve(hash, accountOf("ben"), forger.sign(new Uint8Array(32)));
     await proposalsAction(terminal, await as("dora"));
     expect(terminal.stdout()).toContain(hash);
     expect(terminal.stdout()).toContain(rival);
@@ -269,7 +242,7 @@ describe("proposals", () => {
   });
 
   it("of one trustee, however many, keep nobody from proposing its removal", async () => {
-    const emil = createCertificateSigner({ privateKey: await loadKeyFile(at("emil")) });
+    const emil = await signerOf(at("emil"));
     const { domain } = (await as("emil")).chain;
     const fill = async (validUntilSeconds: number, isSigned: boolean): Promise<void> => {
       for (let i = (await proposed()).length; i < LIMITS.proposalsMax; i++) {
@@ -280,41 +253,29 @@ describe("proposals", () => {
         if (isSigned) await store.approve(next.fingerprint, emil.address, signature);
       }
     };
-    const without = (name: string) => (current: Charter, terms: Parameters<typeof addTrustee>[2]) =>
-      removeTrustee(current, unwrap(parseNodeId(name)), terms);
     const hashes = [await propose(ADD_FRIDA)];
     await fill(NOW_SECONDS + 86_400, false);
     hashes.push(await propose(without("emil"), "ben"));
     expect(await proposed()).toEqual(hashes);
     await fill(NOW_SECONDS + 2 * 86_400, true);
-    const [oldest = ""] = (await proposed()).slice(hashes.length);
+    const oldest = (await proposed())[hashes.length]!;
     hashes.push(oldest, await propose(without("dora"), "cleo"));
     expect(await proposed()).toEqual(hashes);
   });
 
-  it("show until when they may come into force before anybody signs, a year at most", async () => {
-    const hash = await propose(ADD_FRIDA);
-    const refusing = { ...terminal, confirm: async () => false };
-    await expect(approveAction([hash], {}, refusing, await as("ben"))).rejects.toThrow("nothing");
-    expect(terminal.stdout()).toContain("it may come into force until 2023-11-21T22:13:20.000Z");
+  it("may come into force for a year at most", async () => {
     const terms = { threshold: 3, validUntilSeconds: NOW_SECONDS + 366 * 86_400 };
     const long = unwrap(changeThreshold(first, terms));
     await store.propose(long);
-    const approving = approveAction([long.fingerprint], {}, terminal, await as("ben"));
+    const approving = approve("ben", long.fingerprint);
     await expect(approving).rejects.toThrow("which is more than a year from now");
   });
 
   it("are named by the whole hash", async () => {
     const hash = await propose(ADD_FRIDA);
-    const cluster = await as("ben");
-    await expect(approveAction([hash.slice(0, 12)], {}, terminal, cluster)).rejects.toMatchObject({
-      exitCode: 2,
-    });
-    const other = `0x${"1".repeat(64)}`;
-    await expect(approveAction([other], {}, terminal, cluster)).rejects.toThrow("nobody proposes");
-    await expect(approveAction([first.fingerprint], {}, terminal, cluster)).rejects.toThrow(
-      "came into force already",
-    );
+    await expect(approve("ben", hash.slice(0, 12))).rejects.toMatchObject({ exitCode: 2 });
+    await expect(approve("ben", `0x${"1".repeat(64)}`)).rejects.toThrow("nobody proposes");
+    await expect(approve("ben", first.fingerprint)).rejects.toThrow("came into force already");
   });
 });
 
@@ -335,13 +296,10 @@ describe("trustee list", () => {
 describe("trustee drain", () => {
   it("says when the node of a trustee that has left may be stopped, and of no other", async () => {
     const cluster = await as("anna");
-    const smaller = unwrap(
-      removeTrustee(first, unwrap(parseNodeId("ben")), { validUntilSeconds: NOW_SECONDS }),
-    );
+    const smaller = unwrap(removeTrustee(first, idOf("ben"), { validUntilSeconds: NOW_SECONDS }));
     const signed = [...cluster.config.signed, { charter: smaller, signatures: [] }];
     const config = { ...cluster.config, set: smaller, signed };
-    const drain = (name: string) =>
-      drainAction(unwrap(parseNodeId(name)), terminal, { ...cluster, config });
+    const drain = (name: string) => drainAction(idOf(name), terminal, { ...cluster, config });
     await drain("ben");
     expect(terminal.stdout()).toContain("its node may be stopped");
     await expect(drain("anna")).rejects.toThrow("anna is a trustee");

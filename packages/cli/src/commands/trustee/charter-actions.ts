@@ -7,19 +7,21 @@ import {
   LIMITS,
   type NodeId,
   progressOf,
+  quorumOf,
   renewCharter,
 } from "@quorate/core";
 import { drainTrustee } from "@quorate/engine";
 import { systemClock } from "@quorate/telemetry";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { CliError, usageError } from "../../failure.ts";
-import { changesOf, charterSummary, membersJson, renderMembers } from "../../render/charter.ts";
+import { boundsText, changesOf, charterSummary, sizeOf } from "../../render/charter.ts";
 import { describeProgress, describeProposal, progressJson } from "../../render/proposal.ts";
-import { jsonDocument, type Output } from "../../terminal.ts";
+import { paintTrustee } from "../../render/status.ts";
+import { fields, table } from "../../render/table.ts";
+import type { Output } from "../../terminal.ts";
 import {
   type ApproveOptions,
   offerProposal,
-  reportSigned,
   showProposal,
   signProposal,
   warn,
@@ -35,18 +37,48 @@ export interface ProposeOptions extends ApproveOptions {
 const DAY_SECONDS = 86_400;
 const VALID_DAYS_MAX = LIMITS.proposalSecondsMax / DAY_SECONDS;
 
+/** The charter in force, as it was verified, and what etcd says about who is there. */
 export async function listTrustees(
-  options: { readonly epochs?: true | undefined },
-  terminal: Output,
-  { store, config, bans }: ClusterAccess,
+  { epochs }: { readonly epochs?: true | undefined },
+  out: Output,
+  { store, config: { set, signed }, bans }: ClusterAccess,
 ): Promise<void> {
-  const presence = await store.readPresence();
-  const members = { config, presence, bans };
-  terminal.answer(
-    membersJson(members, options),
-    renderMembers(members, options, terminal.dataStyle),
-  );
-  warn(config.set, terminal);
+  const online = new Map((await store.readPresence()).map((p) => [p.peerId, p]));
+  const trustees = set.trustees.map(({ nodeId, peerId, evmAddress }) => ({
+    nodeId,
+    peerId,
+    evmAddress,
+    online: online.has(peerId),
+    banned: bans.has(peerId),
+    banReason: bans.get(peerId)?.reason ?? null,
+    version: online.get(peerId)?.version ?? null,
+  }));
+  const history = signed.map(({ charter }, i) => ({
+    epoch: charter.epoch,
+    fingerprint: charter.fingerprint,
+    threshold: charter.threshold,
+    trustees: charter.trustees.length,
+    changes: changesOf(signed[i - 1]?.charter ?? charter, charter),
+  }));
+  const style = out.dataStyle;
+  const states = trustees.map((t) => [t.nodeId, paintTrustee(t, style), t.evmAddress, t.peerId]);
+  const changes = history.map((h) => [
+    String(h.epoch),
+    `${h.threshold} of ${h.trustees}`,
+    h.changes.join(", ") || "-",
+  ]);
+  const parts = [
+    fields([
+      ["cluster", `${style.bold(set.clusterId)}, epoch ${set.epoch}`],
+      ["charter", set.fingerprint],
+      ["threshold", `${sizeOf(set)}; a change needs ${quorumOf(set)}`],
+      ["tolerates", boundsText(set)],
+    ]),
+    table(["TRUSTEE", "STATE", "EVM ADDRESS", "PEER"], states, style.dim),
+    ...(epochs ? [table(["EPOCH", "THRESHOLD", "CHANGES"], changes, style.dim)] : []),
+  ];
+  out.answer({ ...charterSummary(set), trustees, epochs: epochs && history }, parts.join("\n\n"));
+  warn(set, out);
 }
 
 /**
@@ -56,7 +88,7 @@ export async function listTrustees(
 export async function proposeAction(
   edit: (current: Charter, terms: ChangeTerms) => CharterChange,
   options: ProposeOptions,
-  terminal: Output,
+  out: Output,
   cluster: ClusterAccess,
 ): Promise<void> {
   const { threshold, validFor, dryRun } = options;
@@ -68,23 +100,22 @@ export async function proposeAction(
   if (!next.ok)
     throw new CliError(`nothing is proposed to charter ${current.epoch}: ${next.error.join("; ")}`);
   const charter = next.value;
-  showProposal(charter, terminal, cluster);
+  showProposal(charter, out, cluster);
   if (dryRun)
-    return terminal.answer(
+    return out.answer(
       { proposed: false, ...charterSummary(charter) },
       "nothing is proposed: a dry run",
     );
   const proposal = { charter, signatures: new Map() };
-  await offerProposal(proposal, options, terminal, cluster);
-  const signed = await signProposal(proposal, options, terminal, cluster);
-  reportSigned(signed, options, terminal, cluster);
+  await offerProposal(proposal, options, out, cluster);
+  await signProposal(proposal, options, out, cluster);
 }
 
 /** Proposes the charter in force again: a ban for a minority vote ends with its charter. */
 export async function liftAction(
   name: string,
   options: ProposeOptions,
-  terminal: Output,
+  out: Output,
   cluster: ClusterAccess,
 ): Promise<void> {
   const { trustees, epoch } = cluster.config.set;
@@ -96,12 +127,12 @@ export async function liftAction(
     throw new CliError(
       `the key of ${name} is banned for ever (${ban.reason}): remove the trustee, and add it again with new keys`,
     );
-  return await proposeAction(renewCharter, options, terminal, cluster);
+  return await proposeAction(renewCharter, options, out, cluster);
 }
 
 /** All that is proposed, for what it is. */
 export async function proposalsAction(
-  terminal: Output,
+  out: Output,
   { store, chain, config, bans, nowSeconds }: ClusterAccess,
 ): Promise<void> {
   const { set: current } = config;
@@ -111,28 +142,21 @@ export async function proposalsAction(
     progress: progressOf(charter, signatures, current, chain.domain, recoverSigner),
   }));
   const open = proposals.filter(({ fits }) => fits.ok).length;
-  if (terminal.json)
-    return terminal.data(
-      jsonDocument({
-        epoch: current.epoch,
-        proposals: proposals.map(({ charter, fits, progress }) => ({
-          ...charterSummary(charter),
-          changes: changesOf(current, charter),
-          ...progressJson(charter, progress),
-          problem: fits.ok ? null : fits.error,
-          rivals: fits.ok ? open - 1 : 0,
-        })),
-      }),
-    );
-  if (proposals.length === 0) terminal.data(`nothing is proposed to charter ${current.epoch}`);
-  for (const { charter, fits, progress } of proposals)
-    terminal.data(
-      fits.ok
-        ? `${describeProposal(current, charter, bans)}\n${describeProgress(charter, progress)}\n`
-        : `${describeProposal(current, charter, bans)}\n${terminal.dataStyle.bad(fits.error)}\n`,
-    );
-  if (open > 1)
-    terminal.note(
+  const documents = proposals.map(({ charter, fits, progress }) => ({
+    ...charterSummary(charter),
+    changes: changesOf(current, charter),
+    ...progressJson(charter, progress),
+    problem: fits.ok ? null : fits.error,
+    rivals: fits.ok ? open - 1 : 0,
+  }));
+  const texts = proposals.map(({ charter, fits, progress }) => {
+    const state = fits.ok ? describeProgress(charter, progress) : out.dataStyle.bad(fits.error);
+    return `${describeProposal(current, charter, bans)}\n${state}\n`;
+  });
+  const text = texts.join("\n") || `nothing is proposed to charter ${current.epoch}`;
+  out.answer({ epoch: current.epoch, proposals: documents }, text);
+  if (open > 1 && !out.json)
+    out.note(
       `${open} proposals are rivals: the contract takes the one that is complete first, and the others end with it`,
     );
 }
@@ -140,8 +164,7 @@ export async function proposalsAction(
 /** Waits until no open transaction needs a trustee that has left. */
 export async function drainAction(
   nodeId: NodeId,
-
-  terminal: Output,
+  out: Output,
   { store, config }: ClusterAccess,
 ): Promise<void> {
   const { set: current, sets, signed } = config;
@@ -155,10 +178,10 @@ export async function drainAction(
     sets,
     clock: systemClock(),
     onProgress: (open) => {
-      if (open > 0) terminal.note(`open transactions that need ${nodeId}: ${open}`);
+      if (open > 0) out.note(`open transactions that need ${nodeId}: ${open}`);
     },
   });
-  terminal.answer(
+  out.answer(
     { nodeId, drained: true },
     `nothing needs ${nodeId} any more: its node may be stopped`,
   );

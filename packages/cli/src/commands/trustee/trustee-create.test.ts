@@ -1,9 +1,9 @@
-import { readFile, rm, stat, writeFile } from "node:fs/promises";
+import { readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { composeNode } from "@quorate/node";
 import { nodeSchema } from "@quorate/settings";
 import { describe, expect, it } from "vitest";
 import { checkSubmitterToken } from "../../doctor/key-file.ts";
-import { quorate, useScratch } from "../../testing/fixtures.ts";
+import { done, failure, quorate, readJson, useScratch } from "../../testing/fixtures.ts";
 
 const ADDRESS = ["--address", "/dns4/frida.example/tcp/4007"];
 
@@ -12,9 +12,22 @@ const at = useScratch("test");
 const create = (name: string, ...more: readonly string[]) =>
   quorate("trustee", "create", name, "--out", at(name), ...more);
 
-async function annasCluster(): Promise<void> {
+const ours = (...more: readonly string[]) => [
+  "cluster",
+  "create",
+  at("anna/card.json"),
+  "-t",
+  "1",
+  "--out",
+  at("ours"),
+  ...more,
+];
+
+/** @returns the flags of a trustee that joins it */
+async function annasCluster(...more: readonly string[]): Promise<readonly string[]> {
   await create("anna");
-  await quorate("cluster", "create", at("anna", "card.json"), "-t", "1", "--out", at("ours"));
+  await done(...ours(...more));
+  return [...ADDRESS, "--like", at("ours/anna/node.json")];
 }
 
 describe("trustee create", () => {
@@ -35,13 +48,10 @@ describe("trustee create", () => {
   });
 
   it("joins the cluster of another node's configuration, at its own address", async () => {
-    await annasCluster();
-    const like = ["--like", at("ours", "anna", "node.json")];
-    const made = await create("frida", ...ADDRESS, ...like);
+    const made = await create("frida", ...(await annasCluster()));
     expect(made.code, made.stderr).toBe(0);
-    const read = async (file: string) => JSON.parse(await readFile(file, "utf8"));
-    const anna = await read(at("ours", "anna", "node.json"));
-    const frida = await read(at("frida", "node.json"));
+    const anna = readJson(at("ours/anna/node.json"));
+    const frida = readJson(at("frida/node.json"));
     expect(nodeSchema.parse(frida).chain).toEqual(nodeSchema.parse(anna).chain);
     expect(frida).toMatchObject({ nodeId: "frida", charter: anna.charter, etcd: anna.etcd });
     expect(frida.network).toEqual({
@@ -55,13 +65,10 @@ describe("trustee create", () => {
   });
 
   it("sees the chain by endpoints of its own", async () => {
-    await annasCluster();
-    const like = ["--like", at("ours", "anna", "node.json")];
-    const rpc = ["--rpc", "https://one.example,https://two.example"];
-    const made = await create("frida", ...ADDRESS, ...like, ...rpc);
+    const rpcUrls = ["https://one.example", "https://two.example"];
+    const made = await create("frida", ...(await annasCluster()), "--rpc", rpcUrls.join(","));
     expect(made.stderr).not.toContain("warning");
-    const frida = JSON.parse(await readFile(at("frida", "node.json"), "utf8"));
-    expect(frida.chain.rpcUrls).toEqual(["https://one.example", "https://two.example"]);
+    expect(readJson(at("frida/node.json")).chain.rpcUrls).toEqual(rpcUrls);
   });
 
   it("makes a cluster whose contract only the version deploys that made it", async () => {
@@ -70,8 +77,7 @@ describe("trustee create", () => {
     const text = await readFile(file, "utf8");
     await writeFile(file, text.replace(/("contractAddress": "0x)[0-9a-f]{4}/i, "$1abcd"));
     const deploy = ["cluster", "deploy-contract", at("ours"), "--pay-with", at("anna", "evm.key")];
-    const { code, stderr } = await quorate(...deploy);
-    expect([code, stderr]).toEqual([1, expect.stringContaining("Go on with that version")]);
+    expect(await quorate(...deploy)).toEqual(failure(1, "Go on with that version"));
   });
 
   it("never writes over a key", async () => {
@@ -79,9 +85,7 @@ describe("trustee create", () => {
     const keys = () =>
       Promise.all(["node.key", "evm.key"].map((file) => readFile(at("anna", file), "utf8")));
     const before = await keys();
-    const again = await create("anna");
-    expect(again).toMatchObject({ code: 1, stdout: "" });
-    expect(again.stderr).toContain(`${at("anna")} is not empty`);
+    expect(await create("anna")).toEqual(failure(1, `${at("anna")} is not empty`));
     expect(await keys()).toEqual(before);
   });
 
@@ -94,16 +98,31 @@ describe("trustee create", () => {
     [["anna", "--rpc", "https://one.example"], "--rpc goes with --like"],
   ])("refuses %j before any key is made", async (argv, said) => {
     const [name = "", ...more] = argv;
-    const { code, stderr } = await create(name, ...more);
-    expect([code, stderr]).toEqual([2, expect.stringContaining(said)]);
+    expect(await create(name, ...more)).toEqual(failure(2, said));
     await expect(stat(at(name))).rejects.toThrow("ENOENT");
   });
 });
 
 describe("cluster create", () => {
+  it("makes a cluster from cards, tells no key, and never writes over one", async () => {
+    await create("anna");
+    const made = await quorate(...ours("--json"));
+    expect(JSON.parse(made.stdout)).toMatchObject({ clusterId: "quorate", threshold: 1 });
+    const inside = async (path: string) => (await readdir(at("ours", path))).toSorted().join(" ");
+    expect(await Promise.all([".", "anna", "submitter"].map(inside))).toEqual([
+      "anna charter.json submitter",
+      "node.json submitter.token",
+      "operate.token read.token submitter.json submitter.key tokens.json",
+    ]);
+    const key = await readFile(at("ours/submitter/submitter.key"), "utf8");
+    expect(made.stdout + made.stderr).not.toContain(key.trim());
+    expect(await quorate(...ours())).toEqual(failure(1, `${at("ours")} is not empty`));
+    expect(await readFile(at("ours/submitter/submitter.key"), "utf8")).toBe(key);
+  });
+
   it("makes a submitter.token that the node and the doctor miss by its name", async () => {
     await annasCluster();
-    const made = nodeSchema.parse(JSON.parse(await readFile(at("ours/anna/node.json"), "utf8")));
+    const made = nodeSchema.parse(readJson(at("ours/anna/node.json")));
     const submitter = { ...made.submitter, tokenFile: at("ours/anna/submitter.token") };
     expect(await checkSubmitterToken(submitter)).toMatchObject([{ level: "ok" }]);
     await rm(submitter.tokenFile);

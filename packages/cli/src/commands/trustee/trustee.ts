@@ -88,12 +88,8 @@ const threshold = command({
   about: "propose how many must agree",
   inputs: { t: argument("<t>", "identical votes that decide", anyNumber), ...PROPOSING },
   examples: ["quorate trustee threshold 4 --dry-run"],
-  run: onCluster(({ t, ...given }, ...rest) =>
-    proposeAction(
-      (current, terms) => changeThreshold(current, { ...terms, threshold: t }),
-      given,
-      ...rest,
-    ),
+  run: onCluster(({ t: threshold, ...given }, ...rest) =>
+    proposeAction((now, terms) => changeThreshold(now, { ...terms, threshold }), given, ...rest),
   ),
 });
 
@@ -102,11 +98,7 @@ const rules = command({
   inputs: { ...PROPOSING, ...RULES },
   examples: ["quorate trustee rules --settle-ms 1000"],
   run: onCluster((given, ...rest) =>
-    proposeAction(
-      (current, terms) => changeRules(current, rulesFrom(given), terms),
-      given,
-      ...rest,
-    ),
+    proposeAction((now, terms) => changeRules(now, rulesFrom(given), terms), given, ...rest),
   ),
 });
 

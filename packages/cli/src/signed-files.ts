@@ -1,0 +1,16 @@
+import { readFile } from "node:fs/promises";
+import { type Charter, parseCharterFile, type Verify } from "@quorate/core";
+import { createEd25519 } from "@quorate/crypto-sodium";
+import { CliError, codeOf, must } from "./failure.ts";
+
+/** @param what names the file's kind in the error */
+export const readText = (what: string, file: string): Promise<string> =>
+  readFile(file, "utf8").catch((cause: unknown) => {
+    throw new CliError(`${what} ${file} can't be read (${codeOf(cause)})`, { cause });
+  });
+
+/** Its signatures are not checked. @throws CliError */
+export const readCharterFile = async (file: string): Promise<Charter> =>
+  must(parseCharterFile(await readText("charter file", file), file)).charter;
+
+export const verify: Verify = (...signed) => createEd25519().verify(...signed);

@@ -1,0 +1,30 @@
+import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
+import { createCertificateSigner, createEvmChain, loadKeyFile, sendCall } from "@quorate/chain-evm";
+import { type Charter, orderSignatures, signingDigest } from "@quorate/core";
+import { waitUntil } from "@quorate/devkit";
+import { type LocalCluster, toolDependencies, withClusterStore } from "@quorate/localcluster";
+
+/** Signs the second charter with the keys of all trustees, brings it to the contract, and waits until every running node has it. */
+export async function approveCharter(cluster: LocalCluster, charter: Charter): Promise<void> {
+  const { clusterId, place, directory, nodes, set } = cluster;
+  const { chain } = place;
+  const evm = createEvmChain({ ...chain, clusterId, timeoutMs: 10_000 }, toolDependencies());
+  const digest = signingDigest(charter.fingerprint, evm.domain);
+  const keyFiles = set.trustees.map(({ nodeId }) => join(directory, nodeId, "evm.key"));
+  const keys = await Promise.all(keyFiles.map((file) => loadKeyFile(file)));
+  const signers = keys.map((privateKey) => createCertificateSigner({ privateKey }));
+  const signatures = new Map(signers.map((signer) => [signer.address, signer.sign(digest)]));
+  await withClusterStore({ clusterId, etcdHosts: place.etcd.hosts }, async (store) => {
+    await store.propose(charter);
+    for (const signed of signatures) await store.approve(charter.fingerprint, ...signed);
+  });
+  const data = evm.encodeAdvance(set, { charter, signatures: orderSignatures(signatures) });
+  const payer = { ...chain, privateKey: keys[0]! };
+  await sendCall(payer, { to: chain.contractAddress, data }, toolDependencies());
+  // The nodes look at the contract every 5 s while something is proposed.
+  for (const node of nodes.filter(({ running }) => running)) {
+    const hasIt = async () => (await createNodeClient(node).status()).epoch >= charter.epoch;
+    await waitUntil(hasIt, { timeoutMs: 60_000, what: `${node.name} to adopt the charter` });
+  }
+}
