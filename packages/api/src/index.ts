@@ -32,12 +32,10 @@ export {
   type Checked,
   checkRequest,
   documentedRefusals,
-  type HealthReport,
   type ReadyReport,
   type Route,
 } from "./route.ts";
 export type {
-  ReputationView,
   SenderView,
   SlotView,
   SubmissionDetailView,

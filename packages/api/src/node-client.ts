@@ -1,16 +1,6 @@
 import type { TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
-import {
-  type ApiAccess,
-  ApiError,
-  baseUrl,
-  type Call,
-  type CallOptions,
-  type Query,
-  request,
-  type Server,
-} from "./request.ts";
-import type { Route } from "./route.ts";
+import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 
 const { routes } = NODE_API;
 
@@ -26,12 +16,10 @@ interface WaitOptions extends CallOptions {
 }
 
 /** A client of a node. Every call may reject with an ApiError. @throws TypeError when the URL is none */
-export function createNodeClient({ url, token }: ApiAccess) {
-  const server: Server = { kind: "node", url: baseUrl(url), token, timeoutMs: TIMEOUT_MS };
-  const ask = async <R extends Route>(route: R, call?: Call) =>
-    (await request(server, route, call)).answer;
+export function createNodeClient({ url: given, token }: ApiAccess) {
+  const { url, ask, askText } = connect({ kind: "node", url: given, token, timeoutMs: TIMEOUT_MS });
   return {
-    url: server.url,
+    url,
     token,
     /** Casts the node's own vote. Idempotent for the same value. */
     vote: (txId: string, value: string, options?: CallOptions) =>
@@ -63,7 +51,7 @@ export function createNodeClient({ url, token }: ApiAccess) {
       ask(routes.evidenceOf, { ...options, params: partsOf(id) }),
     /** Its evidence file, byte for byte as the node signed it. Nothing of it has been verified. */
     evidenceFile: async (id: string, options?: CallOptions) =>
-      (await request(server, routes.evidenceFile, { ...options, params: partsOf(id) })).text,
+      askText(routes.evidenceFile, { ...options, params: partsOf(id) }),
     /** What all nodes have refused in the last hour. */
     receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
       ask(routes.receipts, { ...options, query }),

@@ -25,11 +25,7 @@ export class ApiError extends Error {
   constructor(
     code: string,
     message: string,
-    options: {
-      readonly httpStatus?: number;
-      readonly receipt?: Receipt | null;
-      readonly cause?: unknown;
-    } = {},
+    options: ErrorOptions & Partial<Pick<ApiError, "httpStatus" | "receipt">> = {},
   ) {
     super(message, { cause: options.cause });
     this.code = code;
@@ -57,7 +53,7 @@ export function fetchApi(
 }
 
 /** The server that a client talks to. */
-export interface Server extends ApiAccess {
+interface Server extends ApiAccess {
   readonly kind: "node" | "submitter";
   readonly timeoutMs: number;
   /** Ends the message of UNREACHABLE. */
@@ -79,15 +75,24 @@ export type Query<R extends { readonly query: z.ZodObject }> = {
   readonly [Name in keyof z.output<R["query"]>]?: z.output<R["query"]>[Name] | undefined;
 };
 
-/** @throws TypeError when the URL is none */
-export const baseUrl = (url: string): string => new URL(url).href.replace(/\/+$/, "");
+/** What a client is made of. @throws TypeError when the URL is none */
+export function connect(given: Server) {
+  const server = { ...given, url: new URL(given.url).href.replace(/\/+$/, "") };
+  return {
+    url: server.url,
+    ask: async <R extends Route>(route: R, call?: Call) =>
+      (await request(server, route, call)).answer,
+    /** The answer, byte for byte. */
+    askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
+  };
+}
 
 const refused = z.object({
   error: z.object({ code: text, message: text.optional(), receipt: z.unknown().optional() }),
 });
 
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
-export async function request<R extends Route>(
+async function request<R extends Route>(
   server: Server,
   route: R,
   call: Call = {},

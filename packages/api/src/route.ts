@@ -99,7 +99,6 @@ const notReady = z.object({
   reasons: z.array(text),
   checks: z.array(check),
 });
-export type HealthReport = Json<typeof health>;
 export type ReadyReport = Json<typeof ready> | Json<typeof notReady>;
 
 const OPEN = { method: "GET", tag: "Operations", access: "open" } as const;

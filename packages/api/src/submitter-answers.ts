@@ -38,7 +38,6 @@ export const reputation = z.object({
   violations: whole.describe("Those whose evidence verifies."),
   lastSeenAt: time,
 });
-export type ReputationView = Json<typeof reputation>;
 
 export const submission = z.object({
   txId,

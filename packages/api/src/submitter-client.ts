@@ -1,12 +1,4 @@
-import {
-  type ApiAccess,
-  baseUrl,
-  type Call,
-  type CallOptions,
-  request,
-  type Server,
-} from "./request.ts";
-import type { Route } from "./route.ts";
+import { type ApiAccess, type CallOptions, connect } from "./request.ts";
 import type { SubmissionView } from "./submitter-answers.ts";
 import { type OperatorRequest, SUBMITTER_API } from "./submitter-api.ts";
 
@@ -28,13 +20,16 @@ interface Page {
  * @param advice what to tell a person when nothing answers
  * @throws TypeError when the URL is none
  */
-export function createSubmitterClient({ url, token }: ApiAccess, advice?: string) {
-  const base = baseUrl(url);
-  const server: Server = { kind: "submitter", url: base, token, timeoutMs: TIMEOUT_MS, advice };
-  const ask = async <R extends Route>(route: R, call?: Call) =>
-    (await request(server, route, call)).answer;
+export function createSubmitterClient({ url: given, token }: ApiAccess, advice?: string) {
+  const { url, ask } = connect({
+    kind: "submitter",
+    url: given,
+    token,
+    timeoutMs: TIMEOUT_MS,
+    advice,
+  });
   return {
-    url: base,
+    url,
     status: (options?: CallOptions) => ask(routes.status, options),
     list: ({ limit, states, after }: Page = {}, options?: CallOptions) =>
       ask(routes.submissions, { ...options, query: { limit, state: states, after } }),

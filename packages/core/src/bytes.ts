@@ -5,6 +5,8 @@ import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/
 import { assert } from "./result.ts";
 
 export { bytesToHex, concatBytes, hexToBytes, sha256 };
+/** UTF-8 bytes of a text. */
+export const utf8: (text: string) => Uint8Array = utf8ToBytes;
 
 /** BLAKE3-256 of the parts joined. */
 export function hash(...parts: readonly Uint8Array[]): Uint8Array {
@@ -18,11 +20,6 @@ export function keccak256(...parts: readonly Uint8Array[]): Uint8Array {
   const h = keccak_256.create();
   for (const part of parts) h.update(part);
   return h.digest();
-}
-
-/** UTF-8 bytes of a text. */
-export function utf8(text: string): Uint8Array {
-  return utf8ToBytes(text);
 }
 
 /** A u64 in 8 bytes, big-endian. */

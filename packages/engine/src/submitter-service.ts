@@ -1,4 +1,4 @@
-import type { ClusterId, Recover, TxId, Verify } from "@quorate/core";
+import type { ClusterId, Recover, TxId } from "@quorate/core";
 import type {
   AbortOptions,
   AuditLog,
@@ -108,7 +108,7 @@ export class SubmitterService {
     });
     const { problems } = this;
     const shared = { store, audit, clock, logger, problems, metrics: this.#metrics };
-    const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
+    const { verify } = ed25519;
     const own = { view: this.view, clock, verify, config: () => this.#started() };
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });
@@ -267,7 +267,7 @@ export class SubmitterService {
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));
-    const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
+    const { verify } = ed25519;
     const config = (): ClusterConfig => this.#started();
     this.#parts = wireSubmitter(lease, this.#options, {
       ...shared,

@@ -125,7 +125,7 @@ export class TrusteeNode {
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
-    this.#verify = (...signed) => dependencies.ed25519.verify(...signed);
+    this.#verify = dependencies.ed25519.verify;
     this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);

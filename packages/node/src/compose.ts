@@ -6,12 +6,12 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
+import { hexToBytes } from "@quorate/core";
 import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { createGossip } from "@quorate/network-libp2p";
 import type {
-  AbortOptions,
   AccusationJournal,
   CharterProposals,
   SignatureExchange,
@@ -44,7 +44,6 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
-import { readSeed } from "./read-seed.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
@@ -71,154 +70,108 @@ export function composeNode(
   version: string,
   wrap = (ports: NodePorts): NodePorts => ports,
 ): App {
-  const { clusterId, nodeId, log, api, chain: chainSettings } = settings;
+  const { clusterId, nodeId, api } = settings;
   const submitter = linkOf(settings);
   const clock = systemClock();
-  const base = { clusterId, nodeId };
-  const logger = createLogger({ ...log, base });
+  const logger = createLogger({ ...settings.log, base: { clusterId, nodeId } });
   const metrics = createMetrics();
-  const tracing = createTracing({
-    serviceName: "quorate-node",
-    instanceId: nodeId,
-    clusterId,
-    version,
-    logger,
-    clock,
-    ...settings.tracing,
-  });
+  const shared = { clock, logger, metrics };
+  const self = { clusterId, nodeId, version };
+  const service = { serviceName: "quorate-node", instanceId: nodeId };
+  const tracing = createTracing({ ...settings.tracing, ...service, ...self, ...shared });
   const seed = readSeed(settings.keyFile);
-  const signer = createVoteSigner(seed);
-  const ed25519 = createEd25519();
+  const keys = { signer: createVoteSigner(seed), ed25519: createEd25519() };
   const certifier = createCertificateSigner({
     privateKey: readSecret(settings.evmKeyFile, "EVM key file"),
   });
-  const { store, accusations } = wrap({
-    store: createEtcdTallyStore(
-      { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
-      { clock, logger, metrics },
-    ),
-    accusations: createAccusationJournal(settings.accusationsFile, (line) =>
-      logger.error("a line of the accusation journal is not readable", { line }),
-    ),
+  const journalAt = (file: string, what: string): AccusationJournal =>
+    createAccusationJournal(file, (line) =>
+      logger.error(`a line of ${what} is not readable`, { line }),
+    );
+  const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
+  const ports = wrap({
+    store: createEtcdTallyStore(etcd, shared),
+    accusations: journalAt(settings.accusationsFile, "the accusation journal"),
   });
-  const { rpcUrls, contractAddress, factoryAddress, finality } = chainSettings;
-  const chain = createEvmChain(
-    {
-      rpcUrls,
-      chainId: chainSettings.chainId,
-      contractAddress,
-      clusterId,
-      timeoutMs: chainSettings.timeoutMs,
-      headPollIntervalMs: chainSettings.pollMs,
-    },
-    { clock, logger },
-  );
+  const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
+  const chain = createEvmChain({ ...settings.chain, clusterId, headPollIntervalMs }, shared);
+  const contract = { chain, recover: recoverSigner };
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
     {
-      store,
-      chain,
+      ...shared,
+      ...contract,
+      store: ports.store,
       addressOf: (first) => recorderAddressOf(first, factoryAddress),
       file: createCharterFile(settings.chartersFile),
-      recover: recoverSigner,
-      clock,
-      logger,
     },
   );
-  const gossip = createGossip(
-    { clusterId, privateKeySeed: seed, ...settings.network },
-    { clock, logger, metrics },
-  );
+  const gossip = createGossip({ clusterId, privateKeySeed: seed, ...settings.network }, shared);
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
-  const startUp = new StartUp({ clock, logger });
+  const startUp = new StartUp(shared);
   const node = new TrusteeNode(
     {
-      clusterId,
-      nodeId,
+      ...self,
       chain: { finality, endpoints: rpcUrls.length },
       pipeline: PIPELINE,
       publisher: { ...PUBLISHER, ...settings.publisher },
       presenceTtlSeconds: PRESENCE_TTL_SECONDS,
       apiUrl: api.port === 0 ? null : `http://${api.host}:${api.port}`,
-      version,
     },
     {
-      store,
+      ...shared,
+      ...contract,
+      ...ports,
+      ...keys,
       charters,
-      chain,
       gossip,
-      signer,
       certifier,
-      recover: recoverSigner,
-      ed25519,
       journal: createVoteJournal(settings.journalFile, owner),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
-      bans: createAccusationJournal(`${settings.accusationsFile}.bans`, (line) =>
-        logger.error("a line of the journal of bans is not readable", { line }),
-      ),
-      accusations,
-      clock,
-      logger,
-      metrics,
-      onFatal: (error) => fatal.resolve(error),
+      bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
+      onFatal: fatal.resolve,
       tracer: tracing.tracer,
     },
   );
   const watching = new AbortController();
   const server = createOpsServer({
     ...api,
-    metrics,
-    logger,
+    ...shared,
     tokens: tokensOf(api.tokensFile, logger),
     api: NODE_API,
     version,
     starting: () => startUp.problem,
     checks: () => node.checks(),
   });
-  const peerId = gossip.localPeerId;
-  const routes = {
-    node,
-    store: node.store,
-    clusterId,
-    nodeId,
-    peerId,
-    version,
-    signer,
-    ed25519,
-    clock,
-  };
+  const routes = { ...self, ...keys, node, store: node.store, peerId: gossip.localPeerId, clock };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
     addRoutes(app, routes);
-    addSubmitterRoutes(app, {
-      submitter,
-      nowMs: () => clock.monotonicMs(),
-    });
+    addSubmitterRoutes(app, { submitter, nowMs: () => clock.monotonicMs() });
     addEventRoute(app, feed);
     addStaticPage(app, dashboardAssets());
   });
   return {
     logger,
     fatal: fatal.promise,
-    start: async (options?: AbortOptions) => {
+    start: async (options = {}) => {
       await tracing.start();
       // Where it has charters this trustee has run before, and may have signed: etcd can't tell which outcomes.
       if (!existsSync(settings.chartersFile)) await beginJournal(settings.outcomesFile, owner);
       // First, so that others can ask what this one waits for.
       await server.start(options);
-      logger.info("api listening", { ...server.address() });
       const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;
       const files = { journal, outcomes, accusations: accusationsFile };
       watchDisks(files, { clock, metrics, signal: watching.signal });
-      await startUp.reach(() => node.start(options ?? {}), options ?? {});
+      await startUp.reach(() => node.start(options), options);
       startUp.done();
     },
-    stop: async (options?: AbortOptions) => {
+    stop: async (options = {}) => {
       watching.abort(new Error("the node stops"));
       // Votes first: a request in flight gets its answer while the pipeline still works.
-      await node.stop(options ?? {});
+      await node.stop(options);
       endFeed();
       feed.close();
       await emptyAcceptQueue(server.app.server, { clock });
@@ -226,6 +179,15 @@ export function composeNode(
       await tracing.shutdown();
     },
   };
+}
+
+/** The Ed25519 seed, from a file that only its owner may read. */
+function readSeed(file: string): Uint8Array {
+  const text = readSecret(file, "key file");
+  if (/^[0-9a-fA-F]{64}$/.test(text)) return hexToBytes(text);
+  throw new SettingFileError(
+    `key file ${file} must hold 64 hexadecimal digits (its content is not shown)`,
+  );
 }
 
 /** The token leaves this machine. A wrong file name must not send a key, or the token that votes. */

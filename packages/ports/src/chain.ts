@@ -3,6 +3,7 @@ import type {
   Charter,
   Epoch,
   EvmAddress,
+  FeeOffer,
   ResultCertificate,
   SignedCharter,
   SigningDomain,
@@ -27,10 +28,7 @@ export type FinalityMode =
   | { readonly kind: "safe" }
   | { readonly kind: "confirmations"; readonly blocks: number };
 
-export interface Fees {
-  readonly maxFeePerGasWei: bigint;
-  readonly maxPriorityFeePerGasWei: bigint;
-}
+export type Fees = FeeOffer;
 
 /** All that the contract needs to record a batch: anybody may send it. */
 export interface Delivery {
@@ -137,31 +135,34 @@ export interface ChainSigner {
  * work and never decides state (receipts, counts and contract reads do).
  */
 export interface SendOutcome {
-  readonly kind:
-    | "accepted"
-    | "already-known"
-    | "nonce-too-low"
-    /** A replacement must outbid what the pool holds. */
-    | "underpriced"
-    /** The tip alone is below what this endpoint takes; `suggestFees` knows the least tip from now on. */
-    | "tip-too-low"
-    /** The max fee is below the base fee. */
-    | "fee-too-low"
-    /** Gas times price is above the endpoint's own cap: a smaller batch passes. */
-    | "cost-capped"
-    /** More gas than a block or the endpoint allows: a smaller batch passes. */
-    | "gas-too-high"
-    /** Less gas than the transaction needs before it runs: estimate it anew. */
-    | "gas-too-low"
-    | "insufficient-funds"
-    | "rejected"
-    /** No answer, or none to us: it was asked too often. */
-    | "unreachable"
-    /** Words never seen before: perhaps it arrived. */
-    | "unknown";
+  readonly kind: (typeof SEND_OUTCOMES)[number];
   /** The endpoint's own words, for the log; at most 300 characters. */
   readonly detail: string;
 }
+
+export const SEND_OUTCOMES = [
+  "accepted",
+  "already-known",
+  "nonce-too-low",
+  /** A replacement must outbid what the pool holds. */
+  "underpriced",
+  /** The tip alone is below what this endpoint takes; `suggestFees` knows the least tip from now on. */
+  "tip-too-low",
+  /** The max fee is below the base fee. */
+  "fee-too-low",
+  /** Gas times price is above the endpoint's own cap: a smaller batch passes. */
+  "cost-capped",
+  /** More gas than a block or the endpoint allows: a smaller batch passes. */
+  "gas-too-high",
+  /** Less gas than the transaction needs before it runs: estimate it anew. */
+  "gas-too-low",
+  "insufficient-funds",
+  "rejected",
+  /** No answer, or none to us: it was asked too often. */
+  "unreachable",
+  /** Words never seen before: perhaps it arrived. */
+  "unknown",
+] as const;
 
 /** The chain as the submitter needs it. Every call may reject with a ChainError; none has a side effect but `send`. */
 export interface Chain extends Lifecycle {

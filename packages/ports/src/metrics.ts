@@ -23,6 +23,11 @@ export interface MetricOptions<Name extends string> {
   readonly initial?: readonly Labels<Name>[];
 }
 
+/** The options of a metric with one label, whose values are all known. */
+export function oneLabel<Name extends string>(name: Name, values: readonly string[]) {
+  return { labels: [name], initial: values.map((value) => ({ [name]: value }) as Labels<Name>) };
+}
+
 /** Makes metrics. A process makes each name once. */
 export interface MetricsFactory {
   counter<Name extends string = never>(options: MetricOptions<Name>): Counter<Name>;

@@ -1,4 +1,4 @@
-import type { EvmAddress, Signature } from "@quorate/core";
+import type { EvmAddress, Signature, Verify } from "@quorate/core";
 
 /**
  * The one Ed25519 implementation. Libraries differ on edge cases (small-order
@@ -6,7 +6,7 @@ import type { EvmAddress, Signature } from "@quorate/core";
  */
 export interface Ed25519 {
   /** Whether the signature is valid. Never throws: malformed keys and signatures are simply invalid. */
-  verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean;
+  readonly verify: Verify;
 }
 
 /** A trustee's EVM key: signs what the contract checks. In memory, and never slow. */

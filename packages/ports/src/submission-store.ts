@@ -11,7 +11,7 @@ import type {
   TxId,
   Value,
 } from "@quorate/core";
-import type { Hex, SignedTransaction } from "./chain.ts";
+import type { ChainReceipt, Fees, Hex, SignedTransaction } from "./chain.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 export interface Sender {
@@ -25,8 +25,7 @@ export interface SenderLease extends Sender {
 }
 
 /** What the database says of a sender. */
-export interface SenderState extends Sender {
-  readonly leaderEpoch: bigint;
+export interface SenderState extends SenderLease {
   /** Every lower nonce was taken, or lies below a floor. */
   readonly nextNonce: bigint;
   /** While set, no nonce is taken; what was signed before goes on to finality. */
@@ -87,13 +86,11 @@ export interface SubmissionsPage {
   readonly next: string | null;
 }
 
-export interface Attempt {
+export interface Attempt extends Fees {
   readonly hash: Hex;
   /** The signed bytes as committed. Only these are ever sent. */
   readonly raw: Uint8Array;
   readonly kind: AttemptKind;
-  readonly maxFeePerGasWei: bigint;
-  readonly maxPriorityFeePerGasWei: bigint;
   readonly createdAtMs: number;
   readonly sentCount: number;
 }
@@ -121,12 +118,10 @@ export interface Slot {
   /** The results of that batch. */
   readonly items: readonly ResultItem[];
   readonly attempts: readonly Attempt[];
-  readonly included: {
-    readonly hash: Hex;
-    readonly blockNumber: bigint;
-    readonly blockHash: Hex;
-  } | null;
+  readonly included: Inclusion | null;
 }
+
+type Inclusion = Pick<ChainReceipt, "hash" | "blockNumber" | "blockHash">;
 
 export type EnqueueOutcome =
   | { readonly kind: "queued" }
@@ -143,8 +138,7 @@ export type EnqueueOutcome =
 export type ReleaseOutcome = "released" | "unknown" | "not-quarantined";
 
 /** A signed transaction with what it offers, as it is stored. */
-export type NewAttempt = SignedTransaction &
-  Pick<Attempt, "kind" | "maxFeePerGasWei" | "maxPriorityFeePerGasWei">;
+export type NewAttempt = SignedTransaction & Fees & Pick<Attempt, "kind">;
 
 export interface TakeRequest {
   /** The certificate of the batch. */
@@ -271,12 +265,7 @@ export interface SubmissionStore {
   markIncluded(
     lease: SenderLease,
     nonce: bigint,
-    inclusion: {
-      readonly hash: Hex;
-      readonly blockNumber: bigint;
-      readonly blockHash: Hex;
-      readonly status: "success" | "reverted";
-    },
+    inclusion: Inclusion & Pick<ChainReceipt, "status">,
     options?: AbortOptions,
   ): Promise<FencedOutcome>;
   /** The block that held it is no longer canonical: back to SIGNED and ASSIGNED. */

@@ -9,7 +9,6 @@ import { readCommandLine } from "./app-command.ts";
 import { envNameOf } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
-import { settingsPage } from "./settings-page.ts";
 
 // Each setting of both programs, as the schemas have them: one that is added is walked too.
 
@@ -203,7 +202,25 @@ describe.each(PROGRAMS)("$name", (program) => {
   });
 });
 
-test("docs/SETTINGS.md is what the schemas say (pnpm run generate:settings)", () => {
-  const page = readFileSync(new URL("../../../docs/SETTINGS.md", import.meta.url), "utf8");
-  expect(page).toBe(settingsPage());
+function rowOf({ path, flag, help, choices, required, default: value }: Setting): string {
+  const code = (text = ""): string => (text === "" || text === "[]" ? "" : `\`${text}\``);
+  const usual = code(typeof value === "string" ? value : JSON.stringify(value));
+  const names = [path, envNameOf(path), flag && `--${flag}`].map(code).join(" | ");
+  const meaning = choices.length === 0 ? help : `${help}: ${choices.join(", ")}`;
+  return `| ${names} | ${required ? "*needed*" : usual} | ${meaning} |\n`;
+}
+
+// After a change of a setting: vitest run -u on this file.
+test("the tables of docs/SETTINGS.md are what the schemas say", async () => {
+  const [node = [], submitter = []] = PROGRAMS.map(({ schema }) => settingsOf(schema).map(rowOf));
+  const tables = Object.entries({
+    "Node and submitter": node.filter((row) => submitter.includes(row)),
+    Node: node.filter((row) => !submitter.includes(row)),
+    Submitter: submitter.filter((row) => !node.includes(row)),
+  });
+  const head = "| Setting | Variable | Flag | Default | Meaning |\n|---|---|---|---|---|\n";
+  const page = join(import.meta.dirname, "../../../docs/SETTINGS.md");
+  const [introduction] = readFileSync(page, "utf8").split("\n## ");
+  const sections = tables.map(([title, rows]) => `\n## ${title}\n\n${head}${rows.join("")}`);
+  await expect(introduction + sections.join("")).toMatchFileSnapshot(page);
 });

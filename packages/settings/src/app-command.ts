@@ -28,11 +28,12 @@ export function readCommandLine<Schema extends z.ZodType>(
 ): CommandLine<z.output<Schema>> {
   tidyEnvironment(env);
   const settings = settingsOf(schema);
+  const set: string[] = [];
   const command = new Command(name)
     .description(description)
     .version(version)
     .option("-c, --config <file>", "configuration file (JSON) [QUORATE_CONFIG]")
-    .option("--set <path=value>", "any setting by its path; repeatable", collect, [])
+    .option("--set <path=value>", "any setting by its path; repeatable", (pair) => set.push(pair))
     .configureOutput({ outputError: (text, write) => write(withoutValues(text)) })
     .showSuggestionAfterError()
     .exitOverride();
@@ -60,14 +61,10 @@ export function readCommandLine<Schema extends z.ZodType>(
     const code = error instanceof Error && "exitCode" in error ? Number(error.exitCode) : 2;
     return { kind: "exit", code: code === 0 ? 0 : 2 };
   }
-  const { config, set } = command.opts<{ config?: string; set: readonly string[] }>();
+  const { config } = command.opts<{ config?: string }>();
   const file = config || (env["QUORATE_CONFIG"] ?? null);
   const loaded = loadSettings({ schema, file, env, flags, set });
   if (loaded.ok) return { kind: "run", settings: loaded.value };
   process.stderr.write(`${name}: ${describeProblems(loaded.error)}\n`);
   return { kind: "exit", code: 2 };
-}
-
-function collect(value: string, before: string[]): string[] {
-  return [...before, value];
 }

@@ -16,10 +16,10 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 charterFileContract("file", () => createCharterFile(path));
 
 test.each([
-  ["[", "it is not JSON"],
-  ["{}", "charters are no list"],
-  ['{"charters":[],"approved":[{}]}', "approved charter 1"],
-  ['{"charters":[{}],"approved":[]}', "charter 1"],
+  ["[", "is not JSON"],
+  ["{}", "charters is not a list"],
+  ['{"charters":[],"approved":[{}]}', "approved.0"],
+  ['{"charters":[{}],"approved":[]}', "charters.0"],
 ])("a damaged one is refused with what to do: %s", async (text, why) => {
   writeFileSync(path, text);
   const loading = createCharterFile(path).load();

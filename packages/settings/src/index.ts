@@ -1,10 +1,6 @@
 export { createCharterFile } from "./charter-file.ts";
 export { envNameOf } from "./environment.ts";
-export {
-  describeProblems,
-  type LoadRequest,
-  loadSettings,
-} from "./load-settings.ts";
+export { describeProblems, type LoadRequest, loadSettings } from "./load-settings.ts";
 export type { Problem } from "./problem.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { err, ok, type Result } from "@quorate/core";
+import { err, isRecord, ok, type Result } from "@quorate/core";
 import type { z } from "zod";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
@@ -66,7 +66,7 @@ export function loadSettings<Schema extends z.ZodType>({
   const settled: unknown = parsed.data;
   for (const { path, kind } of settings) {
     const name = at(settled, path);
-    if (kind === "file" && typeof name === "string" && isTree(settled))
+    if (kind === "file" && typeof name === "string" && isRecord(settled))
       put(settled, path, resolve(file === null ? "." : dirname(file), name));
   }
   return ok(parsed.data);
@@ -86,7 +86,7 @@ function readTree(file: string, problems: Problem[]): Tree {
     // Some editors begin a file with a byte order mark.
     text = readFileSync(file, "utf8").replace(/^\uFEFF/, "");
     const json: unknown = JSON.parse(text);
-    return isTree(json) ? json : problem("must hold one JSON object");
+    return isRecord(json) ? json : problem("must hold one JSON object");
   } catch (error) {
     if (error instanceof SyntaxError)
       return problem(`is not valid JSON, near line ${lineOf(error, text)}`);
@@ -122,13 +122,10 @@ function readPairs(
   return pairs;
 }
 
-const isTree = (value: unknown): value is Tree =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-
 function at(tree: unknown, path: string): unknown {
   return path
     .split(".")
-    .reduce<unknown>((group, key) => (isTree(group) ? group[key] : undefined), tree);
+    .reduce<unknown>((group, key) => (isRecord(group) ? group[key] : undefined), tree);
 }
 
 function put(tree: Tree, path: string, value: unknown): void {
@@ -137,8 +134,8 @@ function put(tree: Tree, path: string, value: unknown): void {
   let group = tree;
   for (const key of keys) {
     const next = group[key];
-    if (!isTree(next) && value === undefined) return;
-    const child = isTree(next) ? next : {};
+    if (!isRecord(next) && value === undefined) return;
+    const child = isRecord(next) ? next : {};
     group[key] = child;
     group = child;
   }

@@ -1,5 +1,4 @@
 import {
-  checkRetention,
   DEFAULT_RETENTION,
   LIMITS,
   type ParseError,
@@ -259,7 +258,7 @@ export const FEE_CAP_GWEI_DEFAULT = 500;
 const ageMs = whole(1, 36_500 * 86_400_000);
 
 /** How long what is kept; see `RetentionOptions`. */
-const retention = z.strictObject({
+const periods = z.strictObject({
   intervalMs: ageMs
     .default(DEFAULT_RETENTION.intervalMs)
     .meta({ help: "how often old data is collected" }),
@@ -280,6 +279,17 @@ const retention = z.strictObject({
     .default(DEFAULT_RETENTION.voteHistory)
     .meta({ help: "what becomes of older votes" }),
 });
+
+const { earlyAfterMs } = DEFAULT_RETENTION;
+const retention = periods
+  .refine(({ votesMs }) => votesMs >= earlyAfterMs, {
+    path: ["votesMs"],
+    message: `must be at least ${earlyAfterMs} ms`,
+  })
+  .refine(({ votesMs, recordsMs }) => recordsMs >= votesMs, {
+    path: ["recordsMs"],
+    message: "must be at least retention.votesMs",
+  });
 
 /** True as soon as it is known where the key is, whatever else is wrong: all problems are told at once. */
 const whenSignerIsKnown = ({ value }: { readonly value: unknown }): boolean =>
@@ -375,12 +385,6 @@ export const submitterSchema = z
     path: ["keyFile"],
     message: "is used with signer.kind keyFile only: leave it out",
     when: whenSignerIsKnown,
-  })
-  .superRefine(({ retention }, context) => {
-    const checked = checkRetention({ ...DEFAULT_RETENTION, ...retention });
-    if (checked.ok) return;
-    const { option, message } = checked.error;
-    context.addIssue({ code: "custom", path: ["retention", option], message });
   })
   .transform(({ keyFile = "", signer, ...settings }) => ({
     ...settings,

@@ -13,7 +13,6 @@ import {
   TrustedCharters,
 } from "@quorate/engine";
 import type {
-  AbortOptions,
   AuditLog,
   Chain,
   ChainSigner,
@@ -80,90 +79,59 @@ export async function composeSubmitter(
   version: string,
   wrap = (ports: SubmitterPorts): SubmitterPorts => ports,
 ): Promise<App> {
-  const { clusterId, log, api, chain: chainSettings } = settings;
+  const { clusterId, api, leaseTtlSeconds } = settings;
   const clock = systemClock();
-  const logger = createLogger({ ...log, base: { clusterId } });
+  const logger = createLogger({ ...settings.log, base: { clusterId } });
   const metrics = createMetrics();
+  const shared = { clock, logger, metrics };
+  const self = { clusterId, version };
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;
-  const tracing = createTracing({
-    serviceName: "quorate-submitter",
-    instanceId: candidate,
-    clusterId,
-    version,
-    logger,
-    clock,
-    ...settings.tracing,
-  });
-  const { signer, check: checkSigner } = await openSigner(settings.signer, { clock, logger });
-  const store = createEtcdTallyStore(
-    { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
-    { clock, logger, metrics },
-  );
+  const traced = { serviceName: "quorate-submitter", instanceId: candidate };
+  const tracing = createTracing({ ...settings.tracing, ...traced, ...self, ...shared });
+  const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
+  const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
+  const store = createEtcdTallyStore(etcd, shared);
   const schema = settings.postgres.schema ?? schemaOf(clusterId);
   const postgres = { url: settings.postgres.url, security: securityOf(settings.postgres) };
-  const pool = createPool({
-    ...postgres,
-    schema,
-    applicationName: "quorate-submitter",
-    logger,
-  });
+  const pool = createPool({ ...postgres, schema, applicationName: "quorate-submitter", logger });
   const submissions = createSubmissionStore(pool);
   postgresMetrics(metrics, pool);
+  const { finality, factoryAddress, leastTipGwei = 0, pollMs: headPollIntervalMs } = settings.chain;
+  const feePolicy = { minPriorityFeeWei: weiOfGwei(leastTipGwei) };
   const chain = createEvmChain(
-    {
-      rpcUrls: chainSettings.rpcUrls,
-      chainId: chainSettings.chainId,
-      contractAddress: chainSettings.contractAddress,
-      clusterId,
-      timeoutMs: chainSettings.timeoutMs,
-      headPollIntervalMs: chainSettings.pollMs,
-      feePolicy: { minPriorityFeeWei: weiOfGwei(chainSettings.leastTipGwei ?? 0) },
-    },
-    { clock, logger },
+    { ...settings.chain, clusterId, headPollIntervalMs, feePolicy },
+    shared,
   );
   const audit = createAuditLog(pool);
+  const bare = { store, submissions, audit, chain, signer };
   const { collectorStore, apiSubmissions, ...ports } = wrap({
-    store,
-    submissions,
-    audit,
-    chain,
-    signer,
+    ...bare,
     collectorStore: store,
     apiSubmissions: submissions,
   });
   const fatal = Promise.withResolvers<unknown>();
   const { feeCapGwei, batchMax, batchWindowMs, ...sender } = settings.sender;
-  const { finality, factoryAddress } = chainSettings;
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
     {
-      store: ports.store,
-      chain: ports.chain,
+      ...shared,
+      ...ports,
       addressOf: (first) => recorderAddressOf(first, factoryAddress),
       file: createCharterFile(settings.chartersFile),
       recover: recoverSigner,
-      clock,
-      logger,
     },
   );
   const ed25519 = createEd25519();
+  const elected = { ...shared, charters, election: store };
+  const retention = { ...DEFAULT_RETENTION, ...settings.retention };
   const collector = new GarbageCollector(
+    { retention, candidate, leaseTtlSeconds, watchIntervalMs: STORAGE_WATCH_INTERVAL_MS },
     {
-      retention: { ...DEFAULT_RETENTION, ...settings.retention },
-      candidate,
-      leaseTtlSeconds: settings.leaseTtlSeconds,
-      watchIntervalMs: STORAGE_WATCH_INTERVAL_MS,
-    },
-    {
+      ...elected,
       store: collectorStore,
-      charters,
-      election: store,
       retention: createRetentionStore(pool),
-      verify: (key, message, signature) => ed25519.verify(key, message, signature),
+      verify: ed25519.verify,
       audit,
-      clock,
-      logger,
-      metrics,
       random: { next: Math.random },
     },
   );
@@ -171,91 +139,67 @@ export async function composeSubmitter(
     {
       clusterId,
       candidate,
-      leaseTtlSeconds: settings.leaseTtlSeconds,
+      leaseTtlSeconds,
       claims: CLAIMS,
       certifier: { batchWindowMs },
       batchMax,
-      sender: {
-        ...sender,
-        feeCapWei: weiOfGwei(feeCapGwei),
-      },
+      sender: { ...sender, feeCapWei: weiOfGwei(feeCapGwei) },
       finality,
     },
     {
+      ...elected,
       ...ports,
-      charters,
       recover: recoverSigner,
-      election: store,
       collector,
       ed25519,
-      clock,
-      logger,
-      metrics,
       tracer: tracing.tracer,
-      onFatal: (error) => fatal.resolve(error),
+      onFatal: fatal.resolve,
     },
   );
   // Beside the service and not through its ports: what is watched must not be spoilt, nor held up, with what works.
-  const gauges = new SubmitterGauges(chainSettings.finality, {
-    submissions,
-    chain,
-    signer,
+  const gauges = new SubmitterGauges(finality, {
+    ...shared,
+    ...bare,
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
-    clock,
-    logger,
     problems: service.problems,
-    metrics,
   });
   const watching = new AbortController();
   let watched: Promise<void> = Promise.resolve();
-  const startUp = new StartUp({ clock, logger });
+  const startUp = new StartUp(shared);
   const server = createOpsServer({
     ...api,
-    metrics,
-    logger,
+    ...shared,
     tokens: tokensOf(api.tokensFile, logger),
     api: SUBMITTER_API,
     version,
     starting: () => startUp.problem,
     checks: () => service.checks(),
   });
-  const routes = {
-    clusterId,
-    version,
-    schema,
-    address: signer.address,
-    finality: chainSettings.finality,
-    submissions: apiSubmissions,
-    chain,
-    service,
-    history: audit,
-    clock,
-  };
   server.addRoutes((app) => {
-    addSubmitterRoutes(app, routes);
+    const sources = { submissions: apiSubmissions, history: audit, chain, service, clock };
+    addSubmitterRoutes(app, { ...self, ...sources, schema, address: signer.address, finality });
     addStaticPage(app, dashboardAssets());
   });
   return {
     logger,
     fatal: fatal.promise,
-    start: async (options: AbortOptions = {}) => {
+    start: async (options = {}) => {
       await tracing.start();
       // First, so that others can ask what this one waits for.
       await server.start(options);
-      logger.info("api listening", { ...server.address() });
       await checkSigner(options);
       // Before all others: on the wrong chain, or without the contract, no schema is touched.
       await startUp.reach(() => chain.start(options), options);
       await startUp.reach(() => migrate({ ...postgres, schema, logger, ...options }), options);
       await startUp.reach(() => service.start(options), options);
       // An account without money is to be known before the first vote comes.
-      await gauges.look(options.signal === undefined ? {} : { signal: options.signal });
+      await gauges.look(options);
       startUp.done();
       watched = gauges.run(watching);
     },
-    stop: async (options?: AbortOptions) => {
+    stop: async (options = {}) => {
       watching.abort(new Error("the submitter stops"));
-      await service.stop(options ?? {});
+      await service.stop(options);
       await watched;
       await server.stop(options);
       await pool.end();

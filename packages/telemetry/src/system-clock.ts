@@ -4,12 +4,7 @@ import { TELEMETRY_LIMITS } from "./limits.ts";
 
 /** The machine's clock. A pending sleep or schedule keeps the process alive; abort or cancel it at stop. */
 export function systemClock(): Clock {
-  return {
-    nowMs: () => Date.now(),
-    monotonicMs: () => performance.now(),
-    sleep,
-    schedule,
-  };
+  return { nowMs: () => Date.now(), monotonicMs: () => performance.now(), sleep, schedule };
 }
 
 async function sleep(ms: number, { signal }: AbortOptions = {}): Promise<void> {

@@ -19,28 +19,22 @@ export interface TracingOptions {
   readonly logger: Logger;
 }
 
-export interface Tracing {
-  /** Not `enabled` without a collector, or with a ratio of 0. Spans before `start` are lost. */
-  readonly tracer: Tracer;
-  /** Loads the SDK and begins to export. Call it once. */
-  start(): Promise<void>;
-  /** Exports what is left. Idempotent. Spans that the collector does not take are lost, with a warning. */
-  shutdown(): Promise<void>;
-}
-
 /** The ids of the span that is being started. OpenTelemetry takes ids only from a generator, which reads them here. */
 type NextIds = Record<"traceId" | "spanId", string>;
 
 /** Sends spans to an OTLP collector. OpenTelemetry's registration is global, so one process has one tracing. */
-export function createTracing(options: TracingOptions): Tracing {
+export function createTracing(options: TracingOptions) {
   const url = options.sampleRatio > 0 ? options.otlpUrl : undefined;
   const next: NextIds = { traceId: "", spanId: "" };
   let sdk: Awaited<ReturnType<typeof startSdk>> | undefined;
   return {
+    /** Not `enabled` without a collector, or with a ratio of 0. Spans before `start` are lost. */
     tracer: url === undefined ? noTracer : createTracer(options, next),
+    /** Loads the SDK and begins to export. Call it once. */
     start: async () => {
       if (url !== undefined) sdk = await startSdk(options, new URL(url), next);
     },
+    /** Exports what is left. Idempotent. Spans that the collector does not take are lost, with a warning. */
     shutdown: async () => {
       if (sdk === undefined) return;
       await sdk.shutdown().catch((error: unknown) => {

@@ -1,4 +1,4 @@
-import { assert, assertNever } from "../result.ts";
+import { assert } from "../result.ts";
 import { gradeOf, type ViolationType } from "./violation.ts";
 
 const DAY_MS = 86_400_000;
@@ -29,11 +29,7 @@ export interface ReputationState {
 }
 
 /** A peer of whom nothing is known. */
-export const SPOTLESS: ReputationState = {
-  penalty: 0,
-  penaltyAtMs: 0,
-  proven: false,
-};
+export const SPOTLESS: ReputationState = { penalty: 0, penaltyAtMs: 0, proven: false };
 
 /** What moves a score. Times are those of the records, in ms since the Unix epoch. */
 export type ReputationEvent =
@@ -49,29 +45,20 @@ export type ReputationEvent =
  * score (P := (1 + P) / 2) would *lower* a penalty above 1. An event that is dated before the last one counts as at the last one.
  */
 export function reputationAfter(state: ReputationState, event: ReputationEvent): ReputationState {
-  const next = fold(state, event);
+  const next = event.kind === "violation" ? afterViolation(state, event) : afterGoodConduct(state);
   assert(next.penalty >= 0 && next.penalty <= 1, "a penalty is from 0 to 1");
   assert(next.proven || !state.proven, "a proof is never forgotten");
   return next;
 }
 
-function fold(state: ReputationState, event: ReputationEvent): ReputationState {
-  switch (event.kind) {
-    case "violation":
-      return afterViolation(state, event.type, event.atMs);
-    case "good-conduct": {
-      const penalty = state.penalty * REPUTATION.goodConductFactor;
-      return { ...state, penalty: penalty < REPUTATION.forgottenBelow ? 0 : penalty };
-    }
-    default:
-      return assertNever(event);
-  }
+function afterGoodConduct(state: ReputationState): ReputationState {
+  const penalty = state.penalty * REPUTATION.goodConductFactor;
+  return { ...state, penalty: penalty < REPUTATION.forgottenBelow ? 0 : penalty };
 }
 
 function afterViolation(
   state: ReputationState,
-  type: ViolationType,
-  atMs: number,
+  { type, atMs }: Extract<ReputationEvent, { readonly kind: "violation" }>,
 ): ReputationState {
   if (gradeOf(type) === "PROOF") return { ...state, proven: true };
   const before = penaltyAt(state, atMs);

@@ -1,14 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { parseNodeId, parseTxId, parseValue } from "../ids.ts";
-import { assert, unwrap } from "../result.ts";
-import {
-  checkRetention,
-  compactionTarget,
-  DEFAULT_RETENTION,
-  decisionOf,
-  isArchived,
-  type RetentionOptions,
-} from "./retention.ts";
+import { unwrap } from "../result.ts";
+import { compactionTarget, DEFAULT_RETENTION, decisionOf, isArchived } from "./retention.ts";
 import { emptySnapshot, type TxRecord, type TxSnapshot } from "./tally.ts";
 import { TX_STATUSES } from "./vote-fsm.ts";
 
@@ -24,32 +17,6 @@ test("the default periods are the specification's [spec §9.1]", () => {
     submissionsMs: 30 * DAY_MS,
     voteHistoryMs: 90 * DAY_MS,
   });
-  expect(checkRetention(DEFAULT_RETENTION)).toEqual({ ok: true, value: DEFAULT_RETENTION });
-});
-
-describe("options that contradict each other are refused by name", () => {
-  const cases: readonly (readonly [keyof RetentionOptions, Partial<RetentionOptions>])[] = [
-    ["intervalMs", { intervalMs: 0 }],
-    ["votesMs", { votesMs: Number.NaN }],
-    ["votesMs", { votesMs: 299_999 }],
-    ["recordsMs", { recordsMs: DAY_MS - 1 }],
-    ["submissionsMs", { submissionsMs: 1.5 }],
-    ["voteHistoryMs", { voteHistoryMs: -1 }],
-    ["earlyAfterMs", { earlyAfterMs: 0 }],
-    ["earlyAfterMs", { earlyAfterMs: Number.NaN }],
-    ["highMark", { highMark: 1 }],
-    ["highMark", { highMark: Number.NaN }],
-    ["lowMark", { lowMark: 0.7 }],
-    ["lowMark", { lowMark: 0 }],
-    ["compactionMarginRevisions", { compactionMarginRevisions: -1 }],
-  ];
-  for (const [option, change] of cases)
-    test(`${option}: ${JSON.stringify(Object.values(change))}`, () => {
-      const checked = checkRetention({ ...DEFAULT_RETENTION, ...change });
-      assert(!checked.ok, "these are refused");
-      expect(checked.error).toMatchObject({ code: "RETENTION_INVALID", option });
-      expect(checked.error.message).toContain(`retention.${option} `);
-    });
 });
 
 test("a decision without votes is archived, and nothing else is", () => {

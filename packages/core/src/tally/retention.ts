@@ -1,4 +1,3 @@
-import { err, ok, type Result } from "../result.ts";
 import type { FinalDecision, TxSnapshot } from "./tally.ts";
 
 const HOUR_MS = 3_600_000;
@@ -42,46 +41,6 @@ export const DEFAULT_RETENTION: RetentionOptions = {
   // Some seconds of a busy cluster: a node that is further behind has lost its place in the stream anyway when it restarts.
   compactionMarginRevisions: 10_000,
 };
-
-export interface RetentionProblem {
-  readonly code: "RETENTION_INVALID";
-  readonly option: keyof RetentionOptions;
-  readonly message: string;
-}
-
-/** Refuses options that contradict each other. */
-export function checkRetention(
-  options: RetentionOptions,
-): Result<RetentionOptions, RetentionProblem> {
-  const problem = (
-    option: keyof RetentionOptions,
-    message: string,
-  ): Result<never, RetentionProblem> =>
-    err({ code: "RETENTION_INVALID", option, message: `retention.${option} ${message}` });
-  const { votesMs, recordsMs, earlyAfterMs, highMark, lowMark } = options;
-  const whole = [
-    "intervalMs",
-    "votesMs",
-    "recordsMs",
-    "submissionsMs",
-    "voteHistoryMs",
-    "earlyAfterMs",
-  ] as const;
-  for (const option of whole)
-    if (!Number.isSafeInteger(options[option]) || options[option] < 1)
-      return problem(option, "must be a whole number of ms above 0");
-  if (votesMs < earlyAfterMs) return problem("votesMs", `must be at least ${earlyAfterMs} ms`);
-  if (recordsMs < votesMs) return problem("recordsMs", `must be at least votesMs (${votesMs})`);
-  if (!(highMark > 0 && highMark < 1)) return problem("highMark", "must lie between 0 and 1");
-  if (!(lowMark > 0 && lowMark < highMark))
-    return problem("lowMark", "must lie between 0 and highMark");
-  if (
-    !Number.isSafeInteger(options.compactionMarginRevisions) ||
-    options.compactionMarginRevisions < 0
-  )
-    return problem("compactionMarginRevisions", "must be a whole number, 0 or more");
-  return ok(options);
-}
 
 /**
  * Whether all that is left of a transaction is how it was decided: its votes are purged, and later its status too.

@@ -9,13 +9,10 @@ const WAIT_MS_MAX = 5_000;
  * can't be passed over, and it would not come again.
  */
 export async function readChangedConfig(
-  {
-    charters,
-    clock,
-    logger,
-  }: { charters: Pick<TrustedCharters, "readChanged">; clock: Clock; logger: Logger },
+  dependencies: { charters: Pick<TrustedCharters, "readChanged">; clock: Clock; logger: Logger },
   options: { readonly signal: AbortSignal },
 ): Promise<ClusterConfig> {
+  const { charters, clock, logger } = dependencies;
   for (let waitMs = WAIT_MS_MIN; ; waitMs = Math.min(2 * waitMs, WAIT_MS_MAX)) {
     try {
       return await charters.readChanged(options);

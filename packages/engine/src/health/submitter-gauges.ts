@@ -1,13 +1,14 @@
 import { WAITING_STATES } from "@quorate/core";
-import type {
-  AbortOptions,
-  Chain,
-  ChainSigner,
-  Clock,
-  FinalityMode,
-  Logger,
-  MetricsFactory,
-  SubmissionStore,
+import {
+  type AbortOptions,
+  type Chain,
+  type ChainSigner,
+  type Clock,
+  type FinalityMode,
+  type Logger,
+  type MetricsFactory,
+  oneLabel,
+  type SubmissionStore,
 } from "@quorate/ports";
 import type { Need, Problems } from "../util/problems.ts";
 
@@ -51,8 +52,7 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
     failures: factory.counter({
       name: "submitter_watch_failures_total",
       help: "Looks that failed, by what was looked at.",
-      labels: ["what"],
-      initial: WATCHED.map((what) => ({ what })),
+      ...oneLabel("what", WATCHED),
     }),
   };
 }
@@ -104,7 +104,7 @@ export class SubmitterGauges {
   }
 
   /** Looks once at everything. Never rejects. */
-  async look(options: { readonly signal?: AbortSignal } = {}): Promise<void> {
+  async look(options: AbortOptions = {}): Promise<void> {
     const timeout = AbortSignal.timeout(LOOK_TIMEOUT_MS);
     const signal =
       options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);

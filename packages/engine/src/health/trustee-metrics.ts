@@ -1,5 +1,5 @@
 import { type Charter, isSettled, LIMITS, type NodeId } from "@quorate/core";
-import type { ChangeSet, GossipStatus, MetricsFactory } from "@quorate/ports";
+import { type ChangeSet, type GossipStatus, type MetricsFactory, oneLabel } from "@quorate/ports";
 import { NODE_CHECKS } from "./readiness.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
@@ -56,8 +56,7 @@ export function trusteeMetrics(factory: MetricsFactory) {
     check: factory.gauge({
       name: "node_check",
       help: "1 while this node passes the check of its readiness, by check.",
-      labels: ["check"],
-      initial: NODE_CHECKS.map((check) => ({ check })),
+      ...oneLabel("check", NODE_CHECKS),
     }),
   };
 }

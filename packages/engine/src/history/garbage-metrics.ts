@@ -1,4 +1,4 @@
-import type { MetricsFactory } from "@quorate/ports";
+import { type MetricsFactory, oneLabel } from "@quorate/ports";
 
 /** What a collector takes away, by where it was. */
 const GARBAGE_KINDS = [
@@ -21,8 +21,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     runs: factory.counter({
       name: "gc_runs_total",
       help: "Collections, by how they ended.",
-      labels: ["outcome"],
-      initial: [{ outcome: "done" }, { outcome: "failed" }, { outcome: "skipped" }],
+      ...oneLabel("outcome", ["done", "failed", "skipped"]),
     }),
     duration: factory.histogram({
       name: "gc_duration_seconds",
@@ -32,8 +31,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     purged: factory.counter({
       name: "gc_purged_total",
       help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, submissions moved to the archive, votes in history.",
-      labels: ["kind"],
-      initial: GARBAGE_KINDS.map((kind) => ({ kind })),
+      ...oneLabel("kind", GARBAGE_KINDS),
     }),
     kept: factory.gauge({
       name: "gc_kept",

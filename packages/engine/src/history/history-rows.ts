@@ -1,4 +1,4 @@
-import { type TxId, type TxStatus, voteToJson } from "@quorate/core";
+import { recordToJson, type TxId, type TxStatus, voteToJson } from "@quorate/core";
 import type { AuditRow, Change, ChangeSet } from "@quorate/ports";
 import { epochOfBan } from "../byzantine/verify-violation.ts";
 
@@ -34,9 +34,7 @@ export function rowsOf(
     const { record, txId } = change;
     const { reason, value, epoch, openedAtMs } = record;
     const state = { status: statuses.get(txId) ?? "COLLECTING", reason, value, epoch, openedAtMs };
-    const recordJson = JSON.stringify(record, (_, v: unknown) =>
-      typeof v === "bigint" ? `${v}` : v,
-    );
+    const recordJson = JSON.stringify(recordToJson(record));
     return { kind: "transaction", revision, txId, ...state, recordJson };
   });
 }

@@ -1,4 +1,3 @@
-import type { Charters, PeerId, Vote } from "@quorate/core";
 import type { AbortOptions, Change, TallyFeed } from "@quorate/ports";
 import { transactionPages } from "../tally/current-snapshot.ts";
 
@@ -17,51 +16,28 @@ export async function* presentState(
   store: TallyFeed,
   options: AbortOptions,
 ): AsyncGenerator<readonly Change[], void, void> {
-  yield* transactions(store, options);
-  yield* violations(store, options);
-  const { bans } = await store.readBans(options);
-  yield [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }));
-  const receipts = await store.readReceipts(RECEIPTS_MAX, options);
-  yield [{ kind: "receipts", receipts }];
-}
-
-async function* transactions(
-  store: TallyFeed,
-  options: AbortOptions,
-): AsyncGenerator<readonly Change[], void, void> {
   const { sets } = await store.readConfig(options);
   for await (const page of transactionPages(store, options, PAGE_MAX)) {
     const changes: Change[] = [];
     for (const { txId, status, record } of page) {
       const { snapshot } = await store.read(txId, options);
       for (const vote of snapshot.votes.values()) {
-        const peerId = signerOf(sets, vote.vote);
-        if (peerId !== null) changes.push({ kind: "vote", txId, vote, peerId });
+        // None when the trustees of its epoch are no longer kept.
+        const peerId = sets.get(vote.vote.epoch)?.byNodeId.get(vote.vote.nodeId)?.peerId;
+        if (peerId !== undefined) changes.push({ kind: "vote", txId, vote, peerId });
       }
       changes.push({ kind: "status", txId, status, created: false });
       changes.push({ kind: "record", txId, record });
     }
     yield changes;
   }
-}
-
-/** Whose key a vote was signed with; null when the trustees of its epoch are no longer kept. */
-function signerOf(sets: Charters, { epoch, nodeId }: Vote): PeerId | null {
-  const trustee = sets.get(epoch)?.trustees.find((candidate) => candidate.nodeId === nodeId);
-  return trustee?.peerId ?? null;
-}
-
-async function* violations(
-  store: TallyFeed,
-  options: AbortOptions,
-): AsyncGenerator<readonly Change[], void, void> {
   let after: string | null = null;
   do {
-    const page: Awaited<ReturnType<TallyFeed["listViolations"]>> = await store.listViolations(
-      { after, limit: VIOLATIONS_PAGE_MAX },
-      options,
-    );
+    const page = await store.listViolations({ after, limit: VIOLATIONS_PAGE_MAX }, options);
     yield page.violations.map((violation) => ({ kind: "violation", violation }));
     after = page.next;
   } while (after !== null);
+  const { bans } = await store.readBans(options);
+  yield [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }));
+  yield [{ kind: "receipts", receipts: await store.readReceipts(RECEIPTS_MAX, options) }];
 }

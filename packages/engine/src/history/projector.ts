@@ -149,21 +149,18 @@ export class Projector {
       return;
     }
     const { revision } = await store.lineage(options);
-    const expected = null;
     for await (const changes of presentState(store, options)) {
       const rows = await this.#rowsOf([{ revision, changes }], options);
-      const outcome = await audit.append(expected, { revision, rows, partial: true }, options);
+      const outcome = await audit.append(null, { revision, rows, partial: true }, options);
       if (outcome === "stale") throw new Error("another projector records the present state");
     }
-    const outcome = await audit.append(expected, { revision, rows: [] }, options);
+    const outcome = await audit.append(null, { revision, rows: [] }, options);
     const position = outcome === "stale" ? await audit.position(options) : revision;
     if (position !== revision) throw new Error("another projector moved the position");
     this.#position = revision;
     logger.warn(
       "the beginning of etcd's history is compacted away: its present state was recorded",
-      {
-        revision: revision.toString(),
-      },
+      { revision: revision.toString() },
     );
   }
 

@@ -7,13 +7,14 @@ import {
   refusedMessageHash,
   signReceipt,
 } from "@quorate/core";
-import type {
-  AbortOptions,
-  Clock,
-  Logger,
-  MetricsFactory,
-  TallyRecorder,
-  VoteSigner,
+import {
+  type AbortOptions,
+  type Clock,
+  type Logger,
+  type MetricsFactory,
+  oneLabel,
+  type TallyRecorder,
+  type VoteSigner,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { TokenBucket } from "../util/token-bucket.ts";
@@ -249,8 +250,7 @@ export function receiptMetrics(factory: MetricsFactory, unwritten: () => number)
     issued: factory.counter({
       name: "receipts_total",
       help: "Refused messages, by reason; each is in a receipt.",
-      labels: ["reason"],
-      initial: REFUSAL_REASONS.map((reason) => ({ reason })),
+      ...oneLabel("reason", REFUSAL_REASONS),
     }),
     aggregated: factory.counter({
       name: "receipts_aggregated_total",

@@ -1,5 +1,11 @@
-import { ABORT_REASONS, REFUSAL_REASONS, SUBMISSION_MOVES, VIOLATION_TYPES } from "@quorate/core";
-import type { MetricsFactory } from "@quorate/ports";
+import {
+  ABORT_REASONS,
+  ATTEMPT_KINDS,
+  REFUSAL_REASONS,
+  SUBMISSION_STATES,
+  VIOLATION_TYPES,
+} from "@quorate/core";
+import { type MetricsFactory, oneLabel, SEND_OUTCOMES } from "@quorate/ports";
 
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 
@@ -11,8 +17,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     votesReceived: factory.counter({
       name: "votes_received_total",
       help: "Votes that reached this node, by where they came from.",
-      labels: ["source"],
-      initial: [{ source: "local" }, { source: "gossip" }],
+      ...oneLabel("source", ["local", "gossip"]),
     }),
     framesPublished: factory.counter({
       name: "vote_frames_published_total",
@@ -21,14 +26,12 @@ export function nodeMetrics(factory: MetricsFactory) {
     votesRejected: factory.counter({
       name: "votes_rejected_total",
       help: "Messages refused at admission, by reason; the copies of one already taken as duplicate.",
-      labels: ["reason"],
-      initial: [...REFUSAL_REASONS, "duplicate"].map((reason) => ({ reason })),
+      ...oneLabel("reason", [...REFUSAL_REASONS, "duplicate"]),
     }),
     votesRejectedByzantine: factory.counter({
       name: "votes_rejected_byzantine_total",
       help: "Violations this node committed to the record, by type.",
-      labels: ["type"],
-      initial: VIOLATION_TYPES.map((type) => ({ type })),
+      ...oneLabel("type", VIOLATION_TYPES),
     }),
     thresholdReached: factory.counter({
       name: "threshold_reached_total",
@@ -37,8 +40,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     transactionsAborted: factory.counter({
       name: "transactions_aborted_byzantine_total",
       help: "Transactions this node aborted, by reason.",
-      labels: ["reason"],
-      initial: ABORT_REASONS.map((reason) => ({ reason })),
+      ...oneLabel("reason", ABORT_REASONS),
     }),
     activeVotes: factory.gauge({
       name: "active_votes",
@@ -79,8 +81,7 @@ export function nodeMetrics(factory: MetricsFactory) {
     cosigned: factory.counter({
       name: "outcomes_signed_total",
       help: "Results and aborts that this trustee has signed for the contract.",
-      labels: ["kind"],
-      initial: [{ kind: "results" }, { kind: "aborts" }],
+      ...oneLabel("kind", ["results", "aborts"]),
     }),
     cosigningWaits: factory.gauge({
       name: "batches_unsigned",
@@ -105,21 +106,18 @@ export function submitterMetrics(factory: MetricsFactory) {
     submissions: factory.counter({
       name: "blockchain_submissions_total",
       help: "Transactions that became final on the chain, or failed for good.",
-      labels: ["outcome"],
-      initial: [{ outcome: "finalized" }, { outcome: "quarantined" }],
+      ...oneLabel("outcome", ["finalized", "quarantined"]),
     }),
     latency: factory.histogram({
       name: "submission_latency_seconds",
       help: "From the queue to broadcast, inclusion and finality, each by itself.",
-      labels: ["stage"],
-      initial: ["broadcast", "included", "finalized"].map((stage) => ({ stage })),
+      ...oneLabel("stage", ["broadcast", "included", "finalized"]),
       buckets: [...SECONDS, 60, 120, 300, 900],
     }),
     claims: factory.counter({
       name: "submission_claims_total",
       help: "Decided transactions looked at by the submitter, by outcome.",
-      labels: ["outcome"],
-      initial: [
+      ...oneLabel("outcome", [
         "claim",
         "overtaken",
         "unbacked",
@@ -129,39 +127,22 @@ export function submitterMetrics(factory: MetricsFactory) {
         "expired",
         "abort",
         "unfounded-abort",
-      ].map((outcome) => ({ outcome })),
+      ]),
     }),
     certificates: factory.counter({
       name: "submission_certificates_total",
       help: "Batches that enough trustees have signed, by what they are of.",
-      labels: ["kind"],
-      initial: [{ kind: "results" }, { kind: "aborts" }],
+      ...oneLabel("kind", ["results", "aborts"]),
     }),
     attempts: factory.counter({
       name: "submission_attempts_total",
       help: "Signed chain transactions, by kind.",
-      labels: ["kind"],
-      initial: ["ORIGINAL", "BUMP", "CANCEL", "GAPFILL"].map((kind) => ({ kind })),
+      ...oneLabel("kind", ATTEMPT_KINDS),
     }),
     sends: factory.counter({
       name: "submission_sends_total",
       help: "Answers of RPC endpoints to raw transactions.",
-      labels: ["outcome"],
-      initial: [
-        "accepted",
-        "already-known",
-        "nonce-too-low",
-        "underpriced",
-        "tip-too-low",
-        "fee-too-low",
-        "cost-capped",
-        "gas-too-high",
-        "gas-too-low",
-        "insufficient-funds",
-        "rejected",
-        "unreachable",
-        "unknown",
-      ].map((outcome) => ({ outcome })),
+      ...oneLabel("outcome", SEND_OUTCOMES),
     }),
     foreignNonces: factory.counter({
       name: "submitter_foreign_nonces_total",
@@ -183,8 +164,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     queue: factory.gauge({
       name: "submissions",
       help: "Submissions by state.",
-      labels: ["state"],
-      initial: Object.keys(SUBMISSION_MOVES).map((state) => ({ state })),
+      ...oneLabel("state", SUBMISSION_STATES),
     }),
     projectorRevision: factory.gauge({
       name: "projector_revision",

@@ -1,15 +1,8 @@
-import { LIMITS, type NodeId, type PeerId, type TxId, type VerifiedVote } from "@quorate/core";
-import type { Clock, Span, Tracer } from "@quorate/ports";
+import { LIMITS, type PeerId, type TxId, type VerifiedVote } from "@quorate/core";
+import type { Span } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
 import { TokenBucket } from "../util/token-bucket.ts";
-import { type TracedVote, VoteTurn } from "./vote-turn.ts";
-
-export interface VoteSpansDependencies {
-  readonly tracer: Tracer;
-  readonly clock: Clock;
-  /** Whose node this is. */
-  readonly nodeId: NodeId;
-}
+import { attributesOf, type TracedVote, type TurnDependencies, VoteTurn } from "./vote-turn.ts";
 
 /** How votes came in by gossip. */
 export interface Hearing {
@@ -34,14 +27,14 @@ const OWN = "";
  */
 export class VoteSpans {
   readonly enabled: boolean;
-  readonly #deps: VoteSpansDependencies;
+  readonly #deps: TurnDependencies;
   /** Each traced vote's `vote.validate`, the parent of its commits; gone with the vote. */
   readonly #validations = new WeakMap<VerifiedVote, Span>();
   /** Own votes between the request and their frame. */
   readonly #casts = new LRUCache<TxId, Span>({ max: LIMITS.tracedCastsMax });
   readonly #budgets = new LRUCache<string, TokenBucket>({ max: LIMITS.authorAllowancesMax });
 
-  constructor(dependencies: VoteSpansDependencies) {
+  constructor(dependencies: TurnDependencies) {
     this.#deps = dependencies;
     this.enabled = dependencies.tracer.enabled;
   }
@@ -61,12 +54,7 @@ export class VoteSpans {
       parent: null,
       knownAs: `cast/${nodeId}`,
       startMs,
-      attributes: {
-        "quorate.tx_id": txId,
-        "quorate.voter": nodeId,
-        "quorate.node_id": nodeId,
-        "quorate.source": "local",
-      },
+      attributes: { ...attributesOf({ txId, nodeId }, nodeId), "quorate.source": "local" },
     });
     this.#casts.set(txId, span);
   }
@@ -97,12 +85,7 @@ export class VoteSpans {
       const span = tracer.start("vote.receive", {
         parent: `cast/${voter}`,
         startMs: heardAtMs,
-        attributes: {
-          "quorate.tx_id": txId,
-          "quorate.voter": voter,
-          "quorate.node_id": nodeId,
-          "quorate.source": "gossip",
-        },
+        attributes: { ...attributesOf(vote.vote, nodeId), "quorate.source": "gossip" },
       });
       this.#validated(vote, span, checkingAtMs, endMs);
       span.end(endMs, { "quorate.outcome": accepted ? "accepted" : "queue_full" }, !accepted);
@@ -130,13 +113,7 @@ export class VoteSpans {
 
   #validated(vote: VerifiedVote, parent: Span, startMs: number, endMs: number): void {
     const { tracer, nodeId } = this.#deps;
-    const { txId, nodeId: voter } = vote.vote;
-    const attributes = {
-      "quorate.tx_id": txId,
-      "quorate.voter": voter,
-      "quorate.node_id": nodeId,
-      "quorate.outcome": "valid",
-    };
+    const attributes = { ...attributesOf(vote.vote, nodeId), "quorate.outcome": "valid" };
     const span = tracer.start("vote.validate", { parent, startMs, attributes });
     span.end(endMs);
     this.#validations.set(vote, span);

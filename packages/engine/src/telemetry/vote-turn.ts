@@ -1,12 +1,5 @@
-import type { DecideStep, Decision, NodeId, TxSnapshot, VerifiedVote } from "@quorate/core";
-import type {
-  Clock,
-  Span,
-  SpanAttributes,
-  SpanName,
-  StartSpanOptions,
-  Tracer,
-} from "@quorate/ports";
+import type { DecideStep, Decision, NodeId, TxSnapshot, VerifiedVote, Vote } from "@quorate/core";
+import type { Clock, Span, SpanAttributes, SpanName, Tracer } from "@quorate/ports";
 
 /** A vote that is traced, in a transaction's turn. */
 export interface TracedVote {
@@ -21,6 +14,7 @@ export interface TracedVote {
 export interface TurnDependencies {
   readonly tracer: Tracer;
   readonly clock: Clock;
+  /** Whose node this is. */
   readonly nodeId: NodeId;
 }
 
@@ -76,11 +70,8 @@ export class VoteTurn {
   };
 
   decided(decision: Decision, before: TxSnapshot): void {
-    this.#decided = {
-      decision,
-      before,
-      status: decision.writes?.status ?? before.status ?? "none",
-    };
+    const status = decision.writes?.status ?? before.status ?? "none";
+    this.#decided = { decision, before, status };
   }
 
   /** Makes the spans. Several nodes may decide alike, and only the outcome tells which one reached the threshold. */
@@ -92,7 +83,7 @@ export class VoteTurn {
         parent: traced.parent,
         startMs: this.#startMs,
         attributes: {
-          ...this.#attributes(traced),
+          ...attributesOf(traced.vote.vote, this.#deps.nodeId),
           "quorate.status": this.#decided?.status ?? "none",
           "quorate.batch": this.#batch,
           "quorate.waited_ms": Math.round(this.#startMs - traced.sinceMs),
@@ -121,7 +112,7 @@ export class VoteTurn {
         parent: store,
         knownAs: isCompleting && step === "threshold" ? "threshold" : undefined,
         startMs,
-        attributes: { ...this.#attributes(traced), ...told[step] },
+        attributes: { ...attributesOf(traced.vote.vote, this.#deps.nodeId), ...told[step] },
       });
       span.end(atMs);
       startMs = atMs;
@@ -154,14 +145,11 @@ export class VoteTurn {
       },
     };
   }
+}
 
-  #attributes({ vote }: TracedVote): StartSpanOptions["attributes"] {
-    return {
-      "quorate.tx_id": vote.vote.txId,
-      "quorate.voter": vote.vote.nodeId,
-      "quorate.node_id": this.#deps.nodeId,
-    };
-  }
+/** What each span of a vote says. @param self the trustee on whose node the span is made */
+export function attributesOf({ txId, nodeId }: Pick<Vote, "txId" | "nodeId">, self: NodeId) {
+  return { "quorate.tx_id": txId, "quorate.voter": nodeId, "quorate.node_id": self };
 }
 
 const SPAN_OF = {

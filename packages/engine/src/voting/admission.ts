@@ -165,9 +165,7 @@ export class Admission {
     if (trustee === undefined) return refuse("IGNORE", "unknown_trustee");
     const banned = view.bans.get(trustee.peerId);
     if (banned === "PROOF") return refuse("IGNORE", "trustee_banned");
-    const verified = verifyOpenedFrame(opened, trustees, (key, bytes, signature) =>
-      ed25519.verify(key, bytes, signature),
-    );
+    const verified = verifyOpenedFrame(opened, trustees, ed25519.verify);
     if (!verified.ok) {
       if (verified.error.code !== "BAD_SIGNATURE") return refuse("IGNORE", "wrong_cluster");
       this.#blameAuthor(message, named);

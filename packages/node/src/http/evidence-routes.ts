@@ -16,10 +16,8 @@ import {
   type PeerId,
   parseEvidenceId,
   parseTxId,
-  type Result,
   unwrap,
   utf8,
-  type Verify,
   verifyEvidenceFile,
 } from "@quorate/core";
 import { everyCharter } from "@quorate/engine";
@@ -88,11 +86,6 @@ function storeRefusal(error: unknown): Refusal {
 
 const signal = (): AbortSignal => AbortSignal.timeout(READ_TIMEOUT_MS);
 
-const verifyOf =
-  ({ ed25519 }: EvidenceContext): Verify =>
-  (key, message, signature) =>
-    ed25519.verify(key, message, signature);
-
 /** The store refuses a place that it has never given out. */
 function listRefusal(error: unknown): Refusal {
   const isRefused = error instanceof StoreError && error.code === "REFUSED";
@@ -102,7 +95,7 @@ function listRefusal(error: unknown): Refusal {
 /** One violation with what its evidence proves, or why it proves nothing. */
 async function told(context: EvidenceContext, violation: Violation): Promise<EvidenceDetail> {
   const file = await exported(context, violation);
-  const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), verifyOf(context)) : file;
+  const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), context.ed25519.verify) : file;
   return {
     ...summaryOf(violation),
     finding: verdict.ok ? verdict.value.finding : null,
@@ -173,24 +166,11 @@ async function fileOf(context: EvidenceContext, violation: Violation): Promise<s
   return refuse("EVIDENCE_UNPROVEN", { id: evidenceIdText(violation), why: file.error });
 }
 
-async function exported(
-  context: EvidenceContext,
-  violation: Violation,
-): Promise<Result<string, string>> {
-  const { node, store, signer, clock, peerId } = context;
-  const { set } = node.config;
+async function exported(context: EvidenceContext, violation: Violation) {
+  const { node, store, signer, ed25519, clock, peerId: exporter } = context;
+  const { clusterId } = node.config.set;
   const sets = everyCharter(node.config);
-  const { snapshot, revision } = await store.read(violation.txId, { signal: signal() });
-  return makeEvidenceFile(
-    {
-      violation,
-      clusterId: set.clusterId,
-      sets,
-      tally: { snapshot, revision },
-      exporter: peerId,
-      exportedAtMs: clock.nowMs(),
-    },
-    (message) => signer.sign(message),
-    verifyOf(context),
-  );
+  const tally = await store.read(violation.txId, { signal: signal() });
+  const input = { violation, clusterId, sets, tally, exporter, exportedAtMs: clock.nowMs() };
+  return makeEvidenceFile(input, (message) => signer.sign(message), ed25519.verify);
 }

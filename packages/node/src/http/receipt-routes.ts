@@ -1,5 +1,5 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
-import { type Receipt, type Verify, verifyReceipt } from "@quorate/core";
+import { type Receipt, verifyReceipt } from "@quorate/core";
 import type { ReceiptBook } from "@quorate/engine";
 import { type ClusterConfig, type Ed25519, StoreError, type TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
@@ -31,7 +31,6 @@ type Query = Checked<typeof NODE_API.routes.receipts>["query"];
 
 async function answer(context: ReceiptContext, query: Query): Promise<ReceiptList> {
   const { node, ed25519 } = context;
-  const verify: Verify = (key, message, signature) => ed25519.verify(key, message, signature);
   const filtered = (query.tx ?? query.reason ?? query.node) !== undefined;
   const stored = await readStored(context, filtered ? SCANNED_MAX : query.limit);
   const receipts = merge(node.receipts.recent(), stored.receipts)
@@ -39,7 +38,7 @@ async function answer(context: ReceiptContext, query: Query): Promise<ReceiptLis
     .slice(0, query.limit)
     .map((receipt) => ({
       ...receipt,
-      verified: verifyReceipt(receipt, node.config.sets, verify).ok,
+      verified: verifyReceipt(receipt, node.config.sets, ed25519.verify).ok,
     }));
   const all = !filtered || stored.receipts.length < SCANNED_MAX;
   return { receipts, complete: stored.answered && (all || receipts.length === query.limit) };

@@ -1,10 +1,10 @@
+import { once } from "node:events";
 import { type CastVote, NODE_API, Refusal, refuse } from "@quorate/api";
 import {
   assert,
   type FinalDecision,
   isArchived,
-  type NodeId,
-  type PeerId,
+  isRecord,
   parseTxId,
   parseValue,
   type TxId,
@@ -17,7 +17,7 @@ import { type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
 import { refusalOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes, type ReceiptContext } from "./receipt-routes.ts";
-import { recentTransactions, statusJson, transactionJson } from "./views.ts";
+import { recentTransactions, type StatusContext, statusJson, transactionJson } from "./views.ts";
 
 const { routes } = NODE_API;
 
@@ -28,13 +28,9 @@ const LONG_POLL_MS_MAX = 60_000;
 /** How long an answer waits for the contract at most, in ms. */
 const LOOK_MS = 3_000;
 
-export interface RouteContext extends EvidenceContext, ReceiptContext {
+export interface RouteContext extends EvidenceContext, ReceiptContext, StatusContext {
   readonly node: TrusteeNode;
   readonly store: TallyStore;
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-  readonly peerId: PeerId;
-  readonly version: string;
 }
 
 /** The node's HTTP API. */
@@ -85,7 +81,7 @@ const httpStatusOf = ({ outcome }: CastVote): number => (outcome === "PENDING" ?
 
 /** Casts one vote of a request. One bad vote of a batch spoils none of the others. */
 async function castOne(context: RouteContext, vote: unknown): Promise<CastVote | Refusal> {
-  const fields = typeof vote === "object" && vote !== null ? (vote as Record<string, unknown>) : {};
+  const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
   const value = parseValue(fields["value"]);
   const withReceipt = ({ status, body, reason }: Refusal): Refusal => {
@@ -108,11 +104,7 @@ async function castOne(context: RouteContext, vote: unknown): Promise<CastVote |
 }
 
 async function withTimeout(outcome: Promise<CastOutcome>, ms: number): Promise<CastOutcome | null> {
-  const timeout = AbortSignal.timeout(ms);
-  const expired = new Promise<null>((resolve) => {
-    timeout.addEventListener("abort", () => resolve(null), { once: true });
-  });
-  return Promise.race([outcome, expired]);
+  return Promise.race([outcome, once(AbortSignal.timeout(ms), "abort").then(() => null)]);
 }
 
 /** A transaction keeps the trustees it opened under, which may not be those in force. */

@@ -69,12 +69,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
 
 /** The newest transactions in view, newest first; those that are known in part only are left out. */
 export function recentTransactions(view: TallyView, limit: number): readonly TxSnapshot[] {
-  const found: TxSnapshot[] = [];
-  for (const txId of view.recent(limit)) {
-    const known = knownIn(view, txId);
-    if (known !== null) found.push(known);
-  }
-  return found;
+  return view.recent(limit).flatMap((txId) => knownIn(view, txId) ?? []);
 }
 
 /** Null for one that was purged or that the view has joined in the middle. */
@@ -106,13 +101,8 @@ function absenceJson(sinceMs: number | null, isOnline: boolean): TrusteeView["ab
   return { since: isoTime(sinceMs), advice: `${step} Its next vote ends the absence.` };
 }
 
-export function statusJson({
-  node,
-  clusterId,
-  nodeId,
-  peerId,
-  version,
-}: StatusContext): NodeStatus {
+export function statusJson(context: StatusContext): NodeStatus {
+  const { node, clusterId, nodeId, peerId, version } = context;
   const checks = node.checks();
   const { set } = node;
   const { voted, transactions } = participationOf(node.view);

@@ -1,4 +1,5 @@
 import { closeSync, fdatasyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
+import { isRecord, ok, parseJson } from "@quorate/core";
 import type { Accusation, AccusationJournal } from "@quorate/ports";
 import { readExisting } from "@quorate/settings";
 
@@ -50,18 +51,9 @@ export function createAccusationJournal(
 
 /** The shape only: whoever takes up an accusation verifies its signatures again. */
 function parseAccusation(line: string): Accusation | null {
-  try {
-    const parsed: unknown = JSON.parse(line);
-    if (typeof parsed !== "object" || parsed === null || !("kind" in parsed)) return null;
-    const has = (...names: string[]): boolean =>
-      names.every((name) => {
-        const field = (parsed as Record<string, unknown>)[name];
-        return typeof field === "object" && field !== null;
-      });
-    if (parsed.kind === "violation" && has("entry")) return parsed as Accusation;
-    if (parsed.kind === "conflict" && has("first", "second")) return parsed as Accusation;
-    return null;
-  } catch {
-    return null;
-  }
+  const read = parseJson(line, "the line", ok);
+  if (!read.ok || !isRecord(read.value)) return null;
+  const { kind, entry, first, second } = read.value;
+  const parts = kind === "violation" ? [entry] : kind === "conflict" ? [first, second] : [null];
+  return parts.every(isRecord) ? (read.value as Accusation) : null;
 }

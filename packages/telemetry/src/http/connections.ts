@@ -2,20 +2,15 @@ import type { Socket } from "node:net";
 import type { FastifyInstance } from "fastify";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
-/** The open connections of a server, WebSockets included, which node:http forgets. */
-export interface Connections {
-  closeTokenless(): void;
-  closeAll(): void;
-}
-
 const TOKENLESS = "";
 
 /**
  * Bounds the connections of each token, and those without a token together. A new connection is never refused.
  * It replaces the least recently used one of the same caller, so no caller can keep another one out.
  * Call it after `guardRoutes`, which names the caller.
+ * @returns ways to close them, WebSockets included, which node:http forgets
  */
-export function limitConnections(app: FastifyInstance): Connections {
+export function limitConnections(app: FastifyInstance) {
   const pools = new Map<string, Set<Socket>>();
   const poolOf = new Map<Socket, Set<Socket>>();
   const forget = (socket: Socket): void => {

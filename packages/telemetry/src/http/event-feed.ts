@@ -14,16 +14,7 @@ export interface FeedSocket {
   on(event: "close" | "error" | "pong" | "message", listener: () => void): unknown;
 }
 
-export interface EventFeed {
-  /** Whether anybody listens: without, nothing need be made into text. */
-  readonly listening: boolean;
-  /** Sends a message to everybody. Whoever does not take in what was sent before is cut off, so nobody slows the rest or fills the memory. */
-  publish(message: object): void;
-  /** Takes a listener in; it is told `hello` first. */
-  add(socket: FeedSocket): void;
-  /** Ends all. Idempotent. */
-  close(): void;
-}
+export type EventFeed = ReturnType<typeof createEventFeed>;
 
 export interface EventFeedOptions {
   /** What a new listener is told first: where the feed begins. */
@@ -38,7 +29,7 @@ const POLICY = 1008;
 const TRY_LATER = 1013;
 
 /** Events for many listeners at once. */
-export function createEventFeed({ hello, logger }: EventFeedOptions): EventFeed {
+export function createEventFeed({ hello, logger }: EventFeedOptions) {
   const answered = new Map<FeedSocket, boolean>();
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
     answered.delete(socket);
@@ -66,15 +57,18 @@ export function createEventFeed({ hello, logger }: EventFeedOptions): EventFeed 
   }, TELEMETRY_LIMITS.feedPingIntervalMs);
   timer.unref();
   return {
+    /** Whether anybody listens: without, nothing need be made into text. */
     get listening() {
       return answered.size > 0;
     },
-    publish: (message) => {
+    /** Sends to all. A listener that does not read is disconnected, so that it slows no other and fills no memory. */
+    publish: (message: object) => {
       if (answered.size === 0) return;
       const text = JSON.stringify(message);
       for (const socket of answered.keys()) send(socket, text);
     },
-    add: (socket) => {
+    /** Takes a listener in, and sends it `hello`. */
+    add: (socket: FeedSocket) => {
       socket.on("error", () => undefined);
       if (answered.size >= TELEMETRY_LIMITS.feedClientsMax) {
         socket.close(TRY_LATER, "too many listeners");
@@ -88,6 +82,7 @@ export function createEventFeed({ hello, logger }: EventFeedOptions): EventFeed 
       answered.set(socket, true);
       send(socket, JSON.stringify(hello()));
     },
+    /** Idempotent. */
     close: () => {
       clearInterval(timer);
       for (const socket of answered.keys()) drop(socket, GOING_AWAY, "the server stops");

@@ -125,16 +125,14 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
       await started;
     },
     stop,
-    address: () => {
-      const address = app.server.address();
-      return address === null || typeof address === "string"
-        ? undefined
-        : { host: address.address, port: address.port };
-    },
+    address: () => addressOf(app),
   };
 }
 
-async function listen(app: FastifyInstance, { host, port }: OpsServerOptions): Promise<void> {
+async function listen(
+  app: FastifyInstance,
+  { host, port, logger }: OpsServerOptions,
+): Promise<void> {
   try {
     await app.listen({ host, port, backlog: TELEMETRY_LIMITS.httpBacklog });
   } catch (cause) {
@@ -143,6 +141,13 @@ async function listen(app: FastifyInstance, { host, port }: OpsServerOptions): P
       ? new TelemetryError("ADDRESS_IN_USE", `${failed}: the address is in use`, cause)
       : new TelemetryError("LISTEN_FAILED", failed, cause);
   }
+  logger.info("api listening", { ...addressOf(app) });
+}
+
+function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]> {
+  const address = server.address();
+  if (address === null || typeof address === "string") return undefined;
+  return { host: address.address, port: address.port };
 }
 
 function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
@@ -216,8 +221,7 @@ function drainWhen(app: FastifyInstance, stopping: () => boolean): void {
 /** What is open to all answers from the beginning: a supervisor's questions, and pages. */
 function waitWhile(app: FastifyInstance, starting: () => string | null): void {
   app.addHook("onRequest", async (request, reply) => {
-    const { config } = request.routeOptions;
-    if ("access" in config && config.access === "open") return;
+    if (request.routeOptions.config.access === "open") return;
     const why = starting();
     if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });

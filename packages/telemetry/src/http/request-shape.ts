@@ -1,23 +1,16 @@
 import { refuse } from "@quorate/api";
 import type { FastifyInstance } from "fastify";
 import { TELEMETRY_LIMITS } from "../limits.ts";
-import { sendRefusal } from "./serve-route.ts";
 
 /** Refuses shapes that no route takes. Routes can rely on it: a query parameter is one string, and a body is shallow. */
 export function refuseOddShapes(app: FastifyInstance): void {
-  app.addHook("preValidation", async ({ query, body }, reply) => {
+  app.addHook("preValidation", async ({ query, body }) => {
     const depthMax = TELEMETRY_LIMITS.httpBodyDepthMax;
-    const repeated = Object.entries(query ?? {}).find(([, value]) => Array.isArray(value));
+    const [repeated] = Object.entries(query ?? {}).find(([, value]) => Array.isArray(value)) ?? [];
     if (repeated !== undefined)
-      await sendRefusal(
-        reply,
-        refuse("QUERY_INVALID", { why: `${repeated[0]} must be given once` }),
-      );
-    else if (isDeeper(body, depthMax))
-      await sendRefusal(
-        reply,
-        refuse("INVALID_JSON", { problem: `has more than ${depthMax} levels` }),
-      );
+      throw refuse("QUERY_INVALID", { why: `${repeated} must be given once` });
+    if (isDeeper(body, depthMax))
+      throw refuse("INVALID_JSON", { problem: `has more than ${depthMax} levels` });
   });
 }
 
