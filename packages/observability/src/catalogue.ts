@@ -61,34 +61,13 @@ const SOURCES: readonly Source[] = [
 export function catalogue(): readonly MetricEntry[] {
   return SOURCES.flatMap(({ subject, apps, declare }) => {
     const entries: MetricEntry[] = [];
-    const note = (kind: MetricKind, options: MetricOptions<string>): void => {
-      const labels = options.labels ?? [];
-      const [label] = labels;
-      const values = labels.length === 1 && label !== undefined ? options.initial : [];
-      entries.push({
-        name: options.name,
-        kind,
-        help: options.help,
-        labels,
-        initial: (values ?? []).flatMap((set) => Object.values(set)),
-        subject,
-        apps,
-      });
+    const noting = (kind: MetricKind) => (options: MetricOptions<string>) => {
+      const { name, help, labels = [], initial: sets = [] } = options;
+      const initial = labels.length === 1 ? sets.flatMap((set) => Object.values(set)) : [];
+      entries.push({ name, kind, help, labels, initial, subject, apps });
+      return { inc: none, set: none, observe: none };
     };
-    declare({
-      counter: (options) => {
-        note("counter", options);
-        return { inc: () => {} };
-      },
-      gauge: (options) => {
-        note("gauge", options);
-        return { set: () => {} };
-      },
-      histogram: (options) => {
-        note("histogram", options);
-        return { observe: () => {} };
-      },
-    });
+    declare({ counter: noting("counter"), gauge: noting("gauge"), histogram: noting("histogram") });
     return entries;
   });
 }

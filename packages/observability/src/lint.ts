@@ -119,18 +119,13 @@ function testsOf(root: string, file: string): Readonly<Record<"fires" | "quiet",
 function lintRunbooks(root: string, alerts: readonly AlertRule[]): readonly string[] {
   const directory = join(root, "deploy/runbooks");
   const names = new Set(alerts.map(({ alert }) => `${alert}.md`));
-  const missing = [...names]
-    .filter((name) => !existsSync(join(directory, name)))
-    .map((name) => `runbook ${name} is missing`);
-  const orphans = readdirSync(directory)
-    .filter((name) => !names.has(name))
-    .map((name) => `runbook ${name} belongs to no alert`);
-  const thin = [...names].flatMap((name) => {
-    if (!existsSync(join(directory, name))) return [];
+  const orphans = readdirSync(directory).filter((name) => !names.has(name));
+  const faults = [...names].flatMap((name) => {
+    if (!existsSync(join(directory, name))) return `runbook ${name} is missing`;
     const text = readFileSync(join(directory, name), "utf8");
     return ["## What it means", "## Check", "## Do", "## Escalate"]
       .filter((heading) => !text.includes(`\n${heading}\n`))
       .map((heading) => `runbook ${name} lacks "${heading}"`);
   });
-  return [...missing, ...orphans, ...thin];
+  return [...faults, ...orphans.map((name) => `runbook ${name} belongs to no alert`)];
 }

@@ -1,11 +1,10 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { beforeAll, describe, expect, test } from "vitest";
-import { type AlertRule, readAlerts } from "./alert-rules.ts";
-import { catalogue } from "./catalogue.ts";
+import { describe, expect, test } from "vitest";
+import { readAlerts } from "./alert-rules.ts";
+import { catalogue, type MetricEntry, processMetricNames } from "./catalogue.ts";
 import { type Dashboard, readDashboards } from "./dashboards.ts";
 import { lintObservability } from "./lint.ts";
-import { metricsPage } from "./metrics-page.ts";
 import { ROOT } from "./root.ts";
 
 const SPECIFIED = [
@@ -32,21 +31,19 @@ const SPECIFIED_ALERTS = [
   "GarbageCollectionFailed",
 ];
 
-let alerts: readonly AlertRule[];
+const alerts = readAlerts(ROOT);
+const first = alerts[0]!;
 const dashboards = readDashboards(ROOT);
-const first = (): AlertRule => {
-  const [rule] = alerts;
-  if (rule === undefined) throw new Error("no alerts");
-  return rule;
-};
 const oneMore = (expr: string, datasource = "${datasource}"): readonly Dashboard[] => [
   ...dashboards,
   { uid: "more", queries: [{ panel: "More", expr, datasource, mayBeEmpty: false }] },
 ];
 
-beforeAll(() => {
-  alerts = readAlerts(ROOT);
-});
+function rowOf({ name, kind, labels, initial, help }: MetricEntry): string {
+  const names = labels.map((label) => `\`${label}\``).join(", ");
+  const values = initial.length === 0 ? "" : `: ${initial.join(", ")}`;
+  return `| \`${name}\` | ${kind} | ${names}${values} | ${help.replaceAll("|", "\\|")} |\n`;
+}
 
 describe("what operators watch", () => {
   test("has every metric of the specification under its printed name [spec §13.1]", () => {
@@ -71,8 +68,21 @@ describe("what operators watch", () => {
     expect(await lintObservability(ROOT, alerts, dashboards)).toEqual([]);
   });
 
+  // After a change of a metric: vitest run -u on this file.
   test("is listed in docs/METRICS.md as the code declares it", async () => {
-    expect(readFileSync(join(ROOT, "docs/METRICS.md"), "utf8")).toBe(await metricsPage());
+    const head = "| Metric | Type | Labels | What it says |\n|---|---|---|---|\n";
+    const subjects = Map.groupBy(
+      catalogue(),
+      (one) => `${one.subject} (${one.apps.join(" and ")})`,
+    );
+    const tables = [...subjects].map(
+      ([title, all]) => `${title}\n\n${head}${all.map(rowOf).join("")}`,
+    );
+    const names = (await processMetricNames()).toSorted().map((name) => `- \`${name}\`\n`);
+    const process = `The process\n\nFrom prom-client, under their usual names, in every app:\n\n${names.join("")}`;
+    const page = join(ROOT, "docs/METRICS.md");
+    const [introduction] = readFileSync(page, "utf8").split("\n## ");
+    await expect([introduction, ...tables, process].join("\n## ")).toMatchFileSnapshot(page);
   });
 
   test("links to the runbooks from each dashboard", () => {
@@ -87,9 +97,9 @@ describe("the lint", () => {
     expect(await lintObservability(ROOT, alerts, oneMore("rate(nowhere_total[1m])"))).toEqual([
       'panel "More" of more asks for nowhere_total, which nobody provides',
     ]);
-    const rules = [...alerts.slice(1), { ...first(), expr: "nowhere > 1" }];
+    const rules = [...alerts.slice(1), { ...first, expr: "nowhere > 1" }];
     expect(await lintObservability(ROOT, rules, dashboards)).toContain(
-      `alert ${first().alert} asks for nowhere, which nobody provides`,
+      `alert ${first.alert} asks for nowhere, which nobody provides`,
     );
   });
 
@@ -109,7 +119,7 @@ describe("the lint", () => {
   });
 
   test("sees an alert without a test, a runbook, a severity or words, and a runbook without an alert", async () => {
-    const stray = { ...first(), alert: "Stray", severity: "", annotations: {} };
+    const stray = { ...first, alert: "Stray", severity: "", annotations: {} };
     const faults = await lintObservability(ROOT, [...alerts.slice(1), stray], dashboards);
     for (const fault of [
       "alert Stray has no severity",
@@ -117,7 +127,7 @@ describe("the lint", () => {
       "alert Stray does not name its runbook",
       "alert Stray has no test in which it fires",
       "runbook Stray.md is missing",
-      `runbook ${first().alert}.md belongs to no alert`,
+      `runbook ${first.alert}.md belongs to no alert`,
     ])
       expect(faults).toContain(fault);
   });

@@ -1,50 +1,26 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
+import { scratchFile } from "@quorate/testkit";
 import fc from "fast-check";
-import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
+import { beforeEach, describe, expect, test } from "vitest";
 import type { z } from "zod";
-import { readCommandLine } from "./app-command.ts";
 import { envNameOf } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { meaningOf, type Setting, settingsOf } from "./settings-of.ts";
+import { ADDRESS, fileOf, KEYLESS, NODE, runWith } from "./testing/fixtures.ts";
 
 // Each setting of both programs, as the schemas have them: one that is added is walked too.
 
-let directory = "";
-beforeAll(() => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-all-"));
+let config = "";
+beforeEach(() => {
+  config = scratchFile("config.json");
 });
-afterAll(() => rmSync(directory, { recursive: true }));
 
-const ADDRESS = `0x${"c0".repeat(20)}`;
-const ACCESS = {
-  caFile: "ca.pem",
-  certFile: "own.pem",
-  keyFile: "own.key",
-  userName: "quorate",
-  passwordFile: "password",
-};
-const CHAIN = { rpcUrls: ["http://127.0.0.1:8545"], chainId: 1, contractAddress: ADDRESS };
-const NODE = {
-  clusterId: "demo",
-  charter: `0x${"1c".repeat(32)}`,
-  chain: CHAIN,
-  nodeId: "trustee-1",
-  keyFile: "node.key",
-  etcd: { hosts: ["http://127.0.0.1:2379"], ...ACCESS },
-  network: { listen: ["/ip4/127.0.0.1/tcp/4001"] },
-};
-const SUBMITTER = {
-  clusterId: "demo",
-  charter: NODE.charter,
-  keyFile: "submitter.key",
-  etcd: NODE.etcd,
-  postgres: { url: "postgres://127.0.0.1/quorate", ...ACCESS },
-  chain: CHAIN,
-};
-const { keyFile: _, ...WITHOUT_KEY } = SUBMITTER;
+const TLS = { caFile: "ca.pem", certFile: "own.pem", keyFile: "own.key" };
+const ACCESS = { ...TLS, userName: "quorate", passwordFile: "password" };
+const etcd = { ...NODE.etcd, ...ACCESS };
+const WITHOUT_KEY = { ...KEYLESS, etcd, postgres: { ...KEYLESS.postgres, ...ACCESS } };
 const KEYSTORE_ALONE = { file: "ks.json", passwordFile: "ks.password" };
 const KEYSTORE = { kind: "keystore", ...KEYSTORE_ALONE };
 const REMOTE = { kind: "remote", url: "http://127.0.0.1:9000", address: ADDRESS };
@@ -57,12 +33,12 @@ interface Program {
 }
 
 const PROGRAMS: readonly Program[] = [
-  { name: "node", schema: nodeSchema, files: [NODE] },
+  { name: "node", schema: nodeSchema, files: [{ ...NODE, etcd }] },
   {
     name: "submitter",
     schema: submitterSchema,
     files: [
-      SUBMITTER,
+      { ...WITHOUT_KEY, keyFile: "submitter.key" },
       { ...WITHOUT_KEY, signer: KEYSTORE },
       { ...WITHOUT_KEY, signer: REMOTE },
       // Good as soon as signer.kind is given.
@@ -99,26 +75,13 @@ const FORMS: readonly ((secret: string) => string)[] = [
   (secret) => `'${secret}`,
 ];
 
-function read(
-  { name, schema }: Program,
-  file: object | string,
-  argv: readonly string[] = [],
-  env: Readonly<Record<string, string>> = {},
-): unknown {
-  const path = join(directory, "config.json");
-  writeFileSync(path, typeof file === "string" ? file : JSON.stringify(file));
-  printed = "";
-  for (const stream of [process.stdout, process.stderr])
-    vi.spyOn(stream, "write").mockImplementation((chunk) => {
-      printed += String(chunk);
-      return true;
-    });
-  const app = { name, description: "", version: "1", schema };
-  const line = readCommandLine(app, ["--config", path, ...argv], { ...env });
-  vi.restoreAllMocks();
+const run = ({ schema }: Program, file: object | string, argv: readonly string[] = [], env = {}) =>
+  runWith(schema, ["--config", fileOf(file, config), ...argv], env);
+
+function read(...given: Parameters<typeof run>): unknown {
+  const { line } = run(...given);
   return line.kind === "run" ? line.settings : null;
 }
-let printed = "";
 
 /** The file with one setting more, or with another one. */
 function having(file: object, path: string, value: unknown): object {
@@ -182,10 +145,8 @@ describe.each(PROGRAMS)("$name", (program) => {
             [good, [`--${flag}`, "1,", text], {}],
             [good, [`--${flag}x=${text}`], {}],
             [good, [text], {}],
-          ] as const) {
-            read(program, file, argv, env);
-            expect(printed).not.toContain(secret);
-          }
+          ] as const)
+            expect(run(program, file, argv, env).printed).not.toContain(secret);
         },
       ),
       { numRuns: 30 },

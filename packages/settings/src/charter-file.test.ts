@@ -1,17 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { charterFileContract } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { writeFileSync } from "node:fs";
+import { charterFileContract, scratchFile } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
 import { createCharterFile } from "./charter-file.ts";
 
-let directory = "";
 let path = "";
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-charters-"));
-  path = join(directory, "charters.json");
+  path = scratchFile("charters.json");
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 charterFileContract("file", () => createCharterFile(path));
 

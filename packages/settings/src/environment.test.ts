@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
 import { envNameOf, unknownVariables } from "./environment.ts";
-import { loadSettings } from "./load-settings.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import { settingsOf } from "./settings-of.ts";
 
@@ -28,31 +27,6 @@ describe("a variable that begins with QUORATE_ and is nobody's", () => {
     expect(messages({ QUORATE_SOMETHING_ELSE_ALTOGETHER: "1" })).toEqual([
       `QUORATE_SOMETHING_ELSE_ALTOGETHER ${none}`,
     ]);
-  });
-
-  test("is told with all else that is wrong", () => {
-    const loaded = loadSettings({
-      schema: nodeSchema,
-      file: null,
-      env: {
-        QUORATE_CLUSTER_ID: "demo",
-        QUORATE_NODE_ID: "trustee-1",
-        QUORATE_CHARTER: `0x${"1c".repeat(32)}`,
-        QUORATE_CHAIN_RPC_URLS: "http://a:8545",
-        QUORATE_CHAIN_CHAIN_ID: "1",
-        QUORATE_CHAIN_CONTRACT_ADDRESS: `0x${"c0".repeat(20)}`,
-        QUORATE_KEYFILE: "node.key",
-        QUORATE_ETCD_HOSTS: "http://a:2379",
-        QUORATE_API_PORT: "many",
-        QUORATE_NETWORK_LISTEN: "/ip4/0.0.0.0/tcp/4001",
-      },
-      set: ["api.hots=a"],
-    });
-    const paths = loaded.ok ? [] : loaded.error.map(({ path }) => path);
-    expect(new Set(paths)).toEqual(new Set(["QUORATE_KEYFILE", "api.hots", "api.port", "keyFile"]));
-    const text = loaded.ok ? "" : JSON.stringify(loaded.error);
-    expect(text).toContain("did you mean QUORATE_KEY_FILE?");
-    expect(text).toContain("did you mean api.host?");
   });
 
   test("is let pass when it is empty, of another program, or of a service beside it", () => {

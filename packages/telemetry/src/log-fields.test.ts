@@ -5,19 +5,9 @@ import { safeFields } from "./log-fields.ts";
 const quiet = { stacks: false };
 
 test("a secret is redacted by its name at any depth, in any spelling", () => {
-  for (const name of [
-    "key",
-    "privateKey",
-    "private_key",
-    "PRIVATE-KEY",
-    "seed",
-    "password",
-    "pgPassword",
-    "secret",
-    "clientSecret",
-    "token",
-    "authToken",
-  ]) {
+  const keys = ["key", "privateKey", "private_key", "PRIVATE-KEY", "seed"];
+  const others = ["password", "pgPassword", "secret", "clientSecret", "token", "authToken"];
+  for (const name of [...keys, ...others]) {
     const line = JSON.stringify(
       safeFields({ [name]: "hush", deep: { list: [{ [name]: "hush" }] } }, quiet),
     );
@@ -71,26 +61,15 @@ test("a stack is written only when asked for", () => {
   expect(stacked.match(/"stack"/g)).toHaveLength(2);
 });
 
-test("values that JSON does not know are still written", () => {
-  const fields = safeFields(
-    {
-      value: 2n ** 64n - 1n,
-      frame: new Uint8Array([1, 2, 3]),
-      at: new Date(0),
-      rate: Number.NaN,
-      peers: new Set(["a"]),
-      counts: new Map([["a", 1n]]),
-    },
-    quiet,
-  );
-  expect(fields).toEqual({
-    value: "18446744073709551615",
-    frame: "[3 bytes]",
-    at: "1970-01-01T00:00:00.000Z",
-    rate: "NaN",
-    peers: ["a"],
-    counts: { a: "1" },
-  });
+test.each([
+  [2n ** 64n - 1n, "18446744073709551615"],
+  [new Uint8Array([1, 2, 3]), "[3 bytes]"],
+  [new Date(0), "1970-01-01T00:00:00.000Z"],
+  [Number.NaN, "NaN"],
+  [new Set(["a"]), ["a"]],
+  [new Map([["a", 1n]]), { a: "1" }],
+])("a value that JSON does not know is still written: %o", (value, written) => {
+  expect(safeFields({ value }, quiet)).toEqual({ value: written });
 });
 
 test("a field cannot overwrite the line's own level, time and message", () => {

@@ -1,30 +1,23 @@
 import { execFile } from "node:child_process";
-import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { openSync, readFileSync } from "node:fs";
 import { promisify } from "node:util";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { scratchFile } from "@quorate/testkit";
+import { expect, test, vi } from "vitest";
 import { createLogger, type FlushableLogger, type LoggerOptions } from "./logger.ts";
 
 async function written(
   options: Partial<LoggerOptions>,
   write: (logger: FlushableLogger) => void,
 ): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), "quorate-log-"));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, "log");
+  const file = scratchFile("log");
   const logger = createLogger({ level: "info", destination: openSync(file, "a"), ...options });
   write(logger);
   await logger.flush();
   return readFileSync(file, "utf8");
 }
 
-function lines(text: string): unknown[] {
-  return text
-    .split("\n")
-    .filter((line) => line !== "")
-    .map((line) => JSON.parse(line));
-}
+const rows = (text: string): string[] => text.trim().split("\n");
+const lines = (text: string): unknown[] => rows(text).map((line) => JSON.parse(line));
 
 test("a line is one JSON object with level, time, message, base and own fields", async () => {
   const text = await written({ base: { node: "n1" } }, (logger) => {
@@ -43,18 +36,11 @@ test("a line is one JSON object with level, time, message, base and own fields",
 });
 
 test("a line less severe than the level is not written", async () => {
-  const all = (logger: FlushableLogger): void => {
-    logger.debug("d");
-    logger.info("i");
-    logger.warn("w");
-    logger.error("e");
-  };
-  const levels = async (level: LoggerOptions["level"]): Promise<unknown[]> =>
-    lines(await written({ level }, all));
-  expect(await levels("debug")).toHaveLength(4);
-  expect(await levels("info")).toHaveLength(3);
-  expect(await levels("warn")).toHaveLength(2);
-  expect(await levels("error")).toHaveLength(1);
+  const levels = ["error", "warn", "info", "debug"] as const;
+  for (const [i, level] of levels.entries()) {
+    const text = await written({ level }, (logger) => levels.forEach((one) => logger[one](one)));
+    expect(lines(text)).toMatchObject(levels.slice(0, i + 1).map((msg) => ({ msg })));
+  }
 });
 
 test("a child carries its fields into each line, and a repeated name appears once", async () => {
@@ -80,11 +66,7 @@ test("an error's stack is on warn and error lines only, and on all when the leve
     logger.error("e", { error });
     logger.child({ error }).info("c");
   };
-  const stacks = (text: string): boolean[] =>
-    text
-      .trim()
-      .split("\n")
-      .map((line) => line.includes('"stack"'));
+  const stacks = (text: string): boolean[] => rows(text).map((line) => line.includes('"stack"'));
   const text = await written({}, log);
   expect(stacks(text)).toEqual([false, true, false]);
   expect(lines(text)[0]).toMatchObject({ error: { message: "boom", cause: { message: "why" } } });

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { systemClock } from "./system-clock.ts";
 
 test("wall time is the machine's and monotonic time never goes back", () => {
@@ -43,27 +43,18 @@ test("a scheduled callback runs once, not early, and not at all when cancelled",
 
 test("a wait longer than Node's longest timer neither ends at once nor overflows the timer", async () => {
   const clock = systemClock();
-  const warnings: string[] = [];
-  const onWarning = (warning: Error): void => {
-    warnings.push(warning.name);
-  };
-  process.on("warning", onWarning);
-  const ended: string[] = [];
+  using warned = vi.spyOn(process, "emitWarning");
+  const ended = vi.fn();
   const controller = new AbortController();
   const longMs = 2 ** 31 + 1_000;
-  const slept = clock.sleep(longMs, { signal: controller.signal }).then(
-    () => ended.push("slept"),
-    () => ended.push("aborted"),
-  );
-  const cancel = clock.schedule(longMs, () => ended.push("fired"));
+  const slept = clock.sleep(longMs, controller);
+  const cancel = clock.schedule(longMs, ended);
   // An overflown timer fires after 1 ms.
   await clock.sleep(20);
-  controller.abort();
+  controller.abort(new Error("aborted"));
   cancel();
-  await slept;
-  process.off("warning", onWarning);
-  expect(ended).toEqual(["aborted"]);
-  expect(warnings).toEqual([]);
+  await expect(slept).rejects.toThrow("aborted");
+  expect([ended.mock.calls, warned.mock.calls]).toEqual([[], []]);
 });
 
 test("a duration that is no number is a bug", async () => {

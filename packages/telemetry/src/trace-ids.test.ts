@@ -18,12 +18,7 @@ describe("the share of transactions that is traced", () => {
   });
 
   it("is the same in every version: nodes must choose the same transactions", () => {
-    expect(["tx-1", "tx-2", "a"].map((id) => share(id).toFixed(6))).toMatchInlineSnapshot(`
-      [
-        "0.570133",
-        "0.194581",
-        "0.103526",
-      ]
-    `);
+    const shares = ["tx-1", "tx-2", "a"].map((id) => share(id).toFixed(6));
+    expect(shares).toEqual(["0.570133", "0.194581", "0.103526"]);
   });
 });

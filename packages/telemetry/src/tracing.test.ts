@@ -1,10 +1,8 @@
 import { execFile } from "node:child_process";
-import { once } from "node:events";
-import { createServer } from "node:http";
 import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { logs } from "@opentelemetry/api";
-import { memoryLogger, txIdOf as tx } from "@quorate/testkit";
+import { loopbackServer, memoryLogger, txIdOf as tx } from "@quorate/testkit";
 import { expect, test, vi } from "vitest";
 import { createTracing, type TracingOptions } from "./tracing.ts";
 
@@ -25,28 +23,13 @@ function begin({ tracer }: ReturnType<typeof createTracing>, atMs = performance.
 }
 
 /** A collector that keeps what it is sent; one that does not answer holds its clients. */
-async function collector(options: { readonly answers: boolean }) {
+async function collector({ answers }: { readonly answers: boolean }) {
   const received: { readonly path: string | undefined; readonly body: string }[] = [];
-  const arrived = Promise.withResolvers<void>();
-  const server = createServer(async (incoming, outgoing) => {
+  const server = await loopbackServer(async (incoming, outgoing) => {
     received.push({ path: incoming.url, body: await text(incoming) });
-    arrived.resolve();
-    if (options.answers) outgoing.writeHead(200, { "content-type": "application/json" }).end("{}");
+    if (answers) outgoing.writeHead(200, { "content-type": "application/json" }).end("{}");
   });
-  server.listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const address = server.address();
-  if (address === null || typeof address === "string") throw new Error("no port");
-  return {
-    url: `http://127.0.0.1:${address.port}`,
-    received,
-    arrived: arrived.promise,
-    async close() {
-      server.closeAllConnections();
-      server.close();
-      await once(server, "close");
-    },
-  };
+  return { ...server, received };
 }
 
 test("without a URL, or with a ratio of 0, nothing is traced or started", async () => {
@@ -170,7 +153,6 @@ test("spans reach the collector with who made them, where they belong and when t
     },
   ]);
   vi.unstubAllEnvs();
-  await sink.close();
 });
 
 test("a collector that goes away loses the spans with a warning, and fails no shutdown", async () => {
@@ -180,9 +162,8 @@ test("a collector that goes away loses the spans with a warning, and fails no sh
   await tracing.start();
   begin(tracing).end(performance.now());
   const ended = tracing.shutdown();
-  await sink.arrived;
-  expect(sink.received[0]?.path).toBe("/custom/path");
-  await sink.close();
+  await expect.poll(() => sink.received[0]?.path).toBe("/custom/path");
+  sink.close();
   await ended;
   expect(logger.records[0]?.message).toContain("spans");
 });

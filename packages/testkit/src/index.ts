@@ -99,6 +99,7 @@ export {
 } from "./tally/memory-tally-store.ts";
 export { memoryVoteJournal } from "./memory-vote-journal.ts";
 export { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
+export { loopbackServer, scratchFile } from "./per-test.ts";
 export { prng, type SeededRandom } from "./prng.ts";
 export { realClock } from "./real-clock.ts";
 export { deliveryOf, signaturesOver, signedCharter } from "./sign-documents.ts";

@@ -20,14 +20,10 @@ import { addressOf, charterOf } from "../testing/fixtures.ts";
 const DOMAIN = { chainId: 1, contract: addressOf(99) };
 
 /** No curve's: the digest's first bytes and the signer's address. */
-const signatureBy = (index: number, digest: Uint8Array): Signature =>
-  unwrap(
-    parseSignature(
-      `0x${bytesToHex(digest)}${addressOf(index + 1)
-        .slice(2)
-        .padStart(64, "0")}1b`,
-    ),
-  );
+function signatureBy(index: number, digest: Uint8Array): Signature {
+  const signer = addressOf(index + 1).slice(2);
+  return unwrap(parseSignature(`0x${bytesToHex(digest)}${signer.padStart(64, "0")}1b`));
+}
 const recover: Recover = (digest, signature) =>
   signature.slice(2, 66) === bytesToHex(digest)
     ? unwrap(parseEvmAddress(`0x${signature.slice(90, 130)}`))

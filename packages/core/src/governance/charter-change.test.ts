@@ -19,90 +19,61 @@ const withThreshold = (threshold: number) => ({ ...TERMS, threshold });
 const problemsOf = (change: CharterChange) => (change.ok ? [] : change.error);
 const names = (set: Charter): readonly string[] => set.trustees.map((t) => t.nodeId);
 
-describe("adding a trustee [spec §16.1]", () => {
-  it("makes the next epoch's set, with the threshold as it was", () => {
-    const next = unwrap(addTrustee(charterOf(4, 3, charterOf(4, 3)), trustee(5), TERMS));
-    expect([next.epoch, next.threshold]).toEqual([3, 3]);
-    expect(names(next)).toEqual(["t-1", "t-2", "t-3", "t-4", "t-5"]);
-  });
+const FOUR = charterOf(4, 3);
+const { nodeId: SECOND } = trustee(2);
 
-  it("takes another threshold with it", () => {
-    expect(unwrap(addTrustee(charterOf(4, 3), trustee(5), withThreshold(4))).threshold).toBe(4);
-  });
-
-  it("says all problems at once", () => {
-    expect(problemsOf(addTrustee(charterOf(4, 3), trustee(2, 3), withThreshold(9)))).toEqual([
-      `t-2 is a trustee of epoch 1 already, with another key (${trustee(2).peerId}): remove it first, or take another name`,
-      `peer id ${trustee(3).peerId} is that of trustee t-3 already`,
-      "threshold 9 is more than the 5 trustees, so nothing could ever be decided; a threshold of 3 to 5 is more than half of 5, and 4 is recommended",
-    ]);
-  });
-
-  it("refuses who is there already, and a set that grows too large", () => {
-    expect(problemsOf(addTrustee(charterOf(4, 3), trustee(2), TERMS))).toEqual([
-      "t-2 is a trustee of epoch 1 already, with this key",
-    ]);
-    const full = charterOf(LIMITS.trusteesMax, 67);
-    expect(addTrustee(full, trustee(LIMITS.trusteesMax + 1), TERMS).ok).toBe(false);
-  });
-
-  it("refuses a peer id that is not that of the key", () => {
-    const forged = { ...trustee(5), peerId: trustee(6).peerId };
-    expect(problemsOf(addTrustee(charterOf(4, 3), forged, TERMS))).toEqual([
-      "trustee t-5: peer id does not belong to its public key",
-    ]);
-  });
+it.each([
+  ["one more [spec §16.1]", addTrustee(charterOf(4, 3, FOUR), trustee(5), TERMS), 3, 3, "12345"],
+  ["one more and a threshold", addTrustee(FOUR, trustee(5), withThreshold(4)), 2, 4, "12345"],
+  ["one less [spec §16.2]", removeTrustee(FOUR, SECOND, TERMS), 2, 3, "134"],
+  [
+    "one less and a threshold",
+    removeTrustee(charterOf(5, 5), SECOND, withThreshold(4)),
+    2,
+    4,
+    "1345",
+  ],
+  ["another threshold", changeThreshold(FOUR, withThreshold(4)), 2, 4, "1234"],
+  ["other rules", changeRules(FOUR, { settleMs: 7 }, TERMS), 2, 3, "1234"],
+])("the next charter with %s keeps all else", (what, change, epoch, threshold, numbers) => {
+  const rules = what === "other rules" ? { ...DEFAULT_RULES, settleMs: 7 } : DEFAULT_RULES;
+  expect(unwrap(change)).toMatchObject({ epoch, threshold, rules });
+  expect(names(unwrap(change))).toEqual(numbers.split("").map((number) => `t-${number}`));
 });
 
-describe("removing a trustee [spec §16.2]", () => {
-  it("makes the next epoch's set without it", () => {
-    const next = unwrap(removeTrustee(charterOf(4, 3), trustee(2).nodeId, TERMS));
-    expect([next.epoch, next.threshold, names(next)]).toEqual([2, 3, ["t-1", "t-3", "t-4"]]);
-  });
-
-  it("refuses a threshold that no longer fits, and says which would", () => {
-    expect(problemsOf(removeTrustee(charterOf(5, 5), trustee(2).nodeId, TERMS))).toEqual([
-      "threshold 5 is more than the 4 trustees, so nothing could ever be decided; a threshold of 3 to 4 is more than half of 4, and 3 is recommended",
-    ]);
-    expect(
-      unwrap(removeTrustee(charterOf(5, 5), trustee(2).nodeId, withThreshold(4))).threshold,
-    ).toBe(4);
-  });
-
-  it("refuses a stranger and names who could be meant", () => {
-    expect(removeTrustee(charterOf(2, 2), trustee(9).nodeId, withThreshold(0))).toMatchObject({
-      ok: false,
-      error: ["t-9 is not a trustee of epoch 1 (these are: t-1, t-2)", expect.stringMatching(/0/)],
-    });
-  });
-
-  it("refuses to leave nobody", () => {
-    expect(removeTrustee(charterOf(1, 1), trustee(1).nodeId, TERMS).ok).toBe(false);
-  });
+it("a refused change says all problems at once, and what would do", () => {
+  expect(problemsOf(addTrustee(FOUR, trustee(2, 3), withThreshold(9)))).toEqual([
+    `t-2 is a trustee of epoch 1 already, with another key (${trustee(2).peerId}): remove it first, or take another name`,
+    `peer id ${trustee(3).peerId} is that of trustee t-3 already`,
+    "threshold 9 is more than the 5 trustees, so nothing could ever be decided; a threshold of 3 to 5 is more than half of 5, and 4 is recommended",
+  ]);
+  expect(problemsOf(addTrustee(FOUR, trustee(2), TERMS))).toEqual([
+    "t-2 is a trustee of epoch 1 already, with this key",
+  ]);
+  const forged = { ...trustee(5), peerId: trustee(6).peerId };
+  expect(problemsOf(addTrustee(FOUR, forged, TERMS))).toEqual([
+    "trustee t-5: peer id does not belong to its public key",
+  ]);
+  expect(problemsOf(removeTrustee(charterOf(5, 5), SECOND, TERMS))).toEqual([
+    "threshold 5 is more than the 4 trustees, so nothing could ever be decided; a threshold of 3 to 4 is more than half of 4, and 3 is recommended",
+  ]);
+  expect(problemsOf(removeTrustee(charterOf(2, 2), trustee(9).nodeId, withThreshold(0)))).toEqual([
+    "t-9 is not a trustee of epoch 1 (these are: t-1, t-2)",
+    expect.stringMatching(/0/),
+  ]);
 });
 
-describe("changing the threshold", () => {
-  it("keeps the trustees", () => {
-    const next = unwrap(changeThreshold(charterOf(4, 3), withThreshold(4)));
-    expect([next.epoch, next.threshold, names(next)]).toEqual([2, 4, names(charterOf(4, 3))]);
-  });
-
-  it("refuses the one in force and one that can't be reached", () => {
-    expect(changeThreshold(charterOf(4, 3), withThreshold(3)).ok).toBe(false);
-    expect(changeThreshold(charterOf(4, 3), withThreshold(5)).ok).toBe(false);
-  });
-});
-
-describe("changing the rules", () => {
-  it("keeps all others, and refuses what changes nothing or can't be", () => {
-    const set = charterOf(4, 3);
-    const next = unwrap(changeRules(set, { settleMs: 7 }, TERMS));
-    expect(next.rules).toEqual({ ...DEFAULT_RULES, settleMs: 7 });
-    expect([next.threshold, names(next)]).toEqual([3, names(set)]);
-    expect(changeRules(set, { settleMs: DEFAULT_RULES.settleMs }, TERMS).ok).toBe(false);
-    expect(changeRules(set, { settleMs: -1 }, TERMS).ok).toBe(false);
-  });
-});
+it.each([
+  [
+    "too many",
+    addTrustee(charterOf(LIMITS.trusteesMax, 67), trustee(LIMITS.trusteesMax + 1), TERMS),
+  ],
+  ["no trustee", removeTrustee(charterOf(1, 1), trustee(1).nodeId, TERMS)],
+  ["the same threshold", changeThreshold(FOUR, withThreshold(3))],
+  ["a threshold out of reach", changeThreshold(FOUR, withThreshold(5))],
+  ["the same rules", changeRules(FOUR, { settleMs: DEFAULT_RULES.settleMs }, TERMS)],
+  ["impossible rules", changeRules(FOUR, { settleMs: -1 }, TERMS)],
+])("a change to %s is refused", (_, change) => expect(change.ok).toBe(false));
 
 describe("any change", () => {
   const sets = fc

@@ -15,10 +15,8 @@ it("the node serves the routes of its contract and no others, and tells that con
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
   });
-  const document = (
-    await server.app.inject({ url: "/v1/openapi.json", headers: server.headers })
-  ).json();
-  expect(document).toEqual(openApiDocument(NODE_API, "0"));
+  const document = await server.app.inject({ url: "/v1/openapi.json", headers: server.headers });
+  expect(document.json()).toEqual(openApiDocument(NODE_API, "0"));
   const described = Object.values(NODE_API.routes).map(({ method, path }) => `${method} ${path}`);
   expect(served.sort()).toEqual([...described, "GET /v1/openapi.json"].sort());
 });

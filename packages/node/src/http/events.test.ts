@@ -1,17 +1,9 @@
 import type { TxStatus } from "@quorate/core";
 import { TallyView } from "@quorate/engine";
 import type { ChangeSet } from "@quorate/ports";
-import {
-  castVotes,
-  MemoryTallyStore,
-  nodeAt,
-  SharedTally,
-  SimClock,
-  testCluster,
-  txIdOf,
-  vote,
-} from "@quorate/testkit";
+import { castVotes, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { expect, it } from "vitest";
+import { testTally } from "../testing/test-server.ts";
 import { eventsOf } from "./events.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
@@ -23,9 +15,7 @@ const standingOf = ({ status }: { readonly status: TxStatus | null }) => ({
 });
 
 it("a revision is told as what is committed: the transaction as it is now, and each ban with it", async () => {
-  const shared = new SharedTally({ clock: new SimClock() });
-  const store = new MemoryTallyStore(shared, { clock: new SimClock() });
-  await store.initCluster(set);
+  const { shared, store, epochVersion } = await testTally(set);
   const view = new TallyView();
   const news = (): readonly object[] => {
     const events: object[] = [];
@@ -34,7 +24,6 @@ it("a revision is told as what is committed: the transaction as it is now, and e
     return events;
   };
   news();
-  const { epochVersion } = await store.readConfig();
   const cast = async (index: number, value: number): Promise<void> => {
     const votes = [vote(cluster, index, "a", value)];
     await castVotes(store, set, epochVersion, { txId: txIdOf("a"), votes });
@@ -50,18 +39,11 @@ it("a revision is told as what is committed: the transaction as it is now, and e
   await cast(0, 8);
   const { nodeId, peerId } = nodeAt(cluster, 0);
   const told = news();
-  expect(told).toContainEqual(
-    expect.objectContaining({
-      type: "ban",
-      peerId,
-      nodeId,
-      reason: "DOUBLE_VOTING",
-      grade: "PROOF",
-    }),
-  );
-  expect(told).toContainEqual(
-    expect.objectContaining({ type: "violation", peerId, violation: "DOUBLE_VOTING", txId: "a" }),
-  );
+  for (const event of [
+    { type: "ban", peerId, nodeId, reason: "DOUBLE_VOTING", grade: "PROOF" },
+    { type: "violation", peerId, violation: "DOUBLE_VOTING", txId: "a" },
+  ])
+    expect(told).toContainEqual(expect.objectContaining(event));
   expect(told[0]).toMatchObject({
     type: "transaction",
     transaction: { status: "ABORTED_BYZANTINE" },

@@ -1,125 +1,87 @@
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { RequestListener } from "node:http";
 import { addStaticPage } from "@quorate/telemetry";
-import { afterEach, beforeEach, expect, it } from "vitest";
+import { loopbackServer } from "@quorate/testkit";
+import { expect, it } from "vitest";
+import { testServer } from "../testing/test-server.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
-import { type TestServer, testServer } from "../testing/test-server.ts";
 
-let answer: (request: IncomingMessage, response: ServerResponse) => void;
-let asked: string[];
-let nowMs: number;
-const submitter = createServer((request, response) => {
-  asked.push(`${request.url} ${request.headers.authorization ?? "-"}`);
-  answer(request, response);
-});
-let server: TestServer;
+const says =
+  (status: number, body: string): RequestListener =>
+  (_request, response) =>
+    response.writeHead(status, { location: "/elsewhere" }).end(body);
 
-beforeEach(async () => {
-  asked = [];
-  nowMs = 0;
-  answer = ({ url }, response) => response.end(JSON.stringify({ reputations: [{ url }] }));
-  await new Promise<void>((done) => submitter.listen(0, "127.0.0.1", done));
-});
-afterEach(async () => {
-  await server.stop();
-  submitter.closeAllConnections();
-  await new Promise((done) => submitter.close(done));
-});
-
-function serve(link: Partial<SubmitterLink> = {}): TestServer {
-  const { port } = submitter.address() as AddressInfo;
-  server = testServer();
-  const url = `http://127.0.0.1:${port}`;
-  server.addRoutes((app) => {
-    addSubmitterRoutes(app, {
-      submitter: { url, token: "qrt_x", explorerUrl: null, ...link },
-      nowMs: () => nowMs,
-    });
-    addStaticPage(app, [{ path: "/", contentType: "text/html", body: "<p>page</p>" }]);
+/** A node whose submitter answers by `world.answer`. */
+async function begin(link: Partial<SubmitterLink> = {}) {
+  const answer: RequestListener = ({ url }, response) =>
+    response.end(JSON.stringify({ reputations: [{ url }] }));
+  const world = { answer, asked: [] as string[], nowMs: 0 };
+  const { url } = await loopbackServer((request, response) => {
+    world.asked.push(`${request.url} ${request.headers.authorization}`);
+    world.answer(request, response);
   });
-  return server;
+  const { app, headers, addRoutes } = testServer();
+  addRoutes((scope) => {
+    const submitter = { url, token: "qrt_x", explorerUrl: null, ...link };
+    addSubmitterRoutes(scope, { submitter, nowMs: () => world.nowMs });
+    addStaticPage(scope, [{ path: "/", contentType: "text/html", body: "<p>page</p>" }]);
+  });
+  const overview = async () => (await app.inject({ url: "/v1/submitter", headers })).json();
+  const submission = async (id: string) => {
+    const response = await app.inject({ url: `/v1/submitter/submissions/${id}`, headers });
+    return [response.statusCode, response.json().error?.code];
+  };
+  return { app, world, overview, submission };
 }
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
-  const { app, headers } = serve();
-  const ask = async () =>
-    (await app.inject({ url: "/v1/submitter", headers })).json<Record<string, unknown>>();
-  expect(await ask()).toMatchObject({
-    configured: true,
-    problem: null,
-    reputations: [{ url: "/v1/reputations" }],
-  });
-  await ask();
-  expect(asked.sort()).toEqual([
-    "/v1/reputations Bearer qrt_x",
-    "/v1/sender Bearer qrt_x",
-    "/v1/status Bearer qrt_x",
-    "/v1/submissions?limit=50 Bearer qrt_x",
-  ]);
-  nowMs = 1_500;
-  await ask();
-  expect(asked).toHaveLength(8);
+  const { world, overview } = await begin();
+  const reputations = [{ url: "/v1/reputations" }];
+  expect(await overview()).toMatchObject({ configured: true, problem: null, reputations });
+  await overview();
+  const paths = ["reputations", "sender", "status", "submissions?limit=50"];
+  expect(world.asked.sort()).toEqual(paths.map((path) => `/v1/${path} Bearer qrt_x`));
+  world.nowMs = 1_500;
+  await overview();
+  expect(world.asked).toHaveLength(8);
 });
 
-it("says that the submitter refuses or does not answer, and is led nowhere else with the token", async () => {
-  const { app, headers } = serve();
-  const problem = async () => {
-    nowMs += 10_000;
-    return (await app.inject({ url: "/v1/submitter", headers })).json<{ problem: string }>()
-      .problem;
-  };
-  answer = (_request, response) => response.writeHead(401).end("{}");
-  expect(await problem()).toContain("needs a token");
-  const starting = { error: { code: "STARTING", message: "waiting: PostgreSQL at db: refused" } };
-  answer = (_request, response) => response.writeHead(503).end(JSON.stringify(starting));
-  expect(await problem()).toBe(
-    "the submitter answers HTTP 503: waiting: PostgreSQL at db: refused",
-  );
-  answer = (_request, response) => response.writeHead(502).end("<html>");
-  expect(await problem()).toBe("the submitter answers HTTP 502");
-  answer = ({ url }, response) =>
-    url === "/elsewhere"
-      ? response.end("{}")
-      : response.writeHead(302, { location: "/elsewhere" }).end();
-  expect(await problem()).toContain("does not answer");
-  expect(asked.filter((line) => line.startsWith("/elsewhere"))).toEqual([]);
-  answer = (_request, response) => response.end("x".repeat(2_000_000));
-  expect(await problem()).toContain("does not answer");
-});
+it.each([
+  [401, /needs a token/, "{}"],
+  [503, /^the submitter answers HTTP 503: waiting: db$/, '{"error":{"message":"waiting: db"}}'],
+  [502, /^the submitter answers HTTP 502$/, "<html>"],
+  [302, /does not answer/, ""],
+  [200, /does not answer/, JSON.stringify("x".repeat(2_000_000))],
+])(
+  "of HTTP %i it says %s, and is led nowhere else with the token",
+  async (status, problem, body) => {
+    const { world, overview } = await begin();
+    world.answer = says(status, body);
+    expect((await overview()).problem).toMatch(problem);
+    expect(world.asked.filter((line) => line.startsWith("/elsewhere"))).toEqual([]);
+  },
+);
 
 it("asks for a submission by its id only, and tells unknown from unavailable", async () => {
-  const { app, headers } = serve();
-  const ask = async (id: string) => {
-    const response = await app.inject({ url: `/v1/submitter/submissions/${id}`, headers });
-    return [response.statusCode, response.json<{ error?: { code: string } }>().error?.code];
-  };
-  answer = (_request, response) => response.writeHead(404).end('{"error":{"code":"TX_UNKNOWN"}}');
-  expect(await ask("tx-1")).toEqual([404, "TX_UNKNOWN"]);
-  answer = (_request, response) => response.writeHead(500).end("{}");
-  expect(await ask("tx-1")).toEqual([503, "SUBMITTER_UNAVAILABLE"]);
-  asked = [];
-  expect((await ask("..%2Fsender"))[0]).toBe(400);
-  expect(asked).toEqual([]);
+  const { world, submission } = await begin();
+  expect(await submission("..%2Fsender")).toEqual([400, "TX_ID_INVALID"]);
+  expect(world.asked).toEqual([]);
+  world.answer = says(404, '{"error":{"code":"TX_UNKNOWN"}}');
+  expect(await submission("tx-1")).toEqual([404, "TX_UNKNOWN"]);
+  world.answer = says(500, "{}");
+  expect(await submission("tx-1")).toEqual([503, "SUBMITTER_UNAVAILABLE"]);
 });
 
 it("without a submitter it says so", async () => {
-  const { app, headers } = serve({ url: null });
-  expect((await app.inject({ url: "/v1/submitter", headers })).json()).toMatchObject({
-    configured: false,
-    problem: null,
-  });
-  expect((await app.inject({ url: "/v1/submitter/submissions/tx-1", headers })).statusCode).toBe(
-    404,
-  );
+  const { overview, submission } = await begin({ url: null });
+  expect(await overview()).toMatchObject({ configured: false, problem: null });
+  expect(await submission("tx-1")).toEqual([404, "NO_SUBMITTER"]);
 });
 
 it("the page's own files are open, and what they show is not", async () => {
-  const { app } = serve();
-  const page = await app.inject({ url: "/" });
-  expect([page.statusCode, page.body]).toEqual([200, "<p>page</p>"]);
-  expect(page.headers["content-security-policy"]).toMatch(
-    /^default-src 'none'; script-src 'self';/,
-  );
-  expect(page.headers["x-content-type-options"]).toBe("nosniff");
+  const { app } = await begin();
+  const { statusCode, body, headers } = await app.inject({ url: "/" });
+  expect([statusCode, body]).toEqual([200, "<p>page</p>"]);
+  expect(headers["content-security-policy"]).toMatch(/^default-src 'none'; script-src 'self';/);
+  expect(headers["x-content-type-options"]).toBe("nosniff");
   expect((await app.inject({ url: "/v1/submitter" })).statusCode).toBe(401);
 });

@@ -1,10 +1,8 @@
-import { appendFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { doubleVotingEvidence, voteToJson } from "@quorate/core";
 import type { Accusation } from "@quorate/ports";
-import { nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { nodeAt, testCluster, txIdOf, vote, scratchFile } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
 import { createAccusationJournal } from "./accusation-journal.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
@@ -26,22 +24,20 @@ const violation: Accusation = {
   },
 };
 
-let directory: string;
 let path: string;
 let damaged: number[];
 const open = () => createAccusationJournal(path, (line) => void damaged.push(line));
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-accusations-"));
-  path = join(directory, "accusations.journal");
+beforeEach(() => {
+  path = scratchFile("accusations.journal");
   damaged = [];
 });
-afterEach(() => rm(directory, { recursive: true, force: true }));
 
-test("what was appended is there in the next run, in order, though nobody closed the file", async () => {
+test("what was appended is on disk at once, and there in the next run, in order, though nobody closed the file", async () => {
   const journal = open();
   expect(await journal.load()).toEqual([]);
   journal.append(conflict);
+  expect(await readFile(path, "utf8")).toBe(`${JSON.stringify(conflict)}\n`);
   journal.append(violation);
   expect(await open().load()).toEqual([conflict, violation]);
   expect(damaged).toEqual([]);
@@ -75,13 +71,6 @@ test("a damaged line is left out and told of, and the others count", async () =>
   await writeFile(path, `${line(conflict)}{"kind":"rumour"}\nnot json\n${line(violation)}`);
   expect(await open().load()).toEqual([conflict, violation]);
   expect(damaged).toEqual([2, 3]);
-});
-
-test("an entry is on disk when append returns", async () => {
-  const journal = open();
-  await journal.load();
-  journal.append(conflict);
-  expect(await readFile(path, "utf8")).toBe(`${JSON.stringify(conflict)}\n`);
 });
 
 test("a journal that was not loaded takes nothing", () => {

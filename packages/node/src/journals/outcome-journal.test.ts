@@ -1,23 +1,24 @@
-import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { outcomeJournalContract, testCluster, txIdOf, valueOf } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import {
+  outcomeJournalContract,
+  testCluster,
+  txIdOf,
+  valueOf,
+  scratchFile,
+} from "@quorate/testkit";
+import { beforeEach, expect, test, vi } from "vitest";
 import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
 const OWNER = { cluster: set.fingerprint };
 const FIRST = `${set.fingerprint}\n`;
 
-let directory = "";
 let path = "";
 beforeEach(async () => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-outcomes-"));
-  path = join(directory, "outcomes.journal");
+  path = scratchFile("outcomes.journal");
   await beginJournal(path, OWNER);
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 outcomeJournalContract("file", () => createOutcomeJournal(path, OWNER));
 

@@ -1,20 +1,15 @@
-import { copyFileSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { testCluster, txIdOf, valueOf, voteJournalContract } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { copyFileSync, statSync, writeFileSync } from "node:fs";
+import { testCluster, txIdOf, valueOf, voteJournalContract, scratchFile } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
 import { createVoteJournal } from "./vote-journal.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
 const OWNER = { cluster: set.fingerprint };
 
-let directory = "";
 let path = "";
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), "quorate-journal-"));
-  path = join(directory, "votes.journal");
+  path = scratchFile("votes.journal");
 });
-afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 voteJournalContract("SQLite", () => createVoteJournal(path, OWNER));
 

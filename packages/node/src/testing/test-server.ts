@@ -1,6 +1,13 @@
 import { NODE_API } from "@quorate/api";
+import type { Charter } from "@quorate/core";
 import { createApiToken, createMetrics, createOpsServer } from "@quorate/telemetry";
-import { assertDocumented, memoryLogger } from "@quorate/testkit";
+import {
+  assertDocumented,
+  MemoryTallyStore,
+  memoryLogger,
+  SharedTally,
+  SimClock,
+} from "@quorate/testkit";
 
 /** A server without the node's routes. `ask` sends a token, and checks the answer against the contract. */
 export function testServer() {
@@ -24,4 +31,16 @@ export function testServer() {
   return { ...server, headers, ask };
 }
 
-export type TestServer = ReturnType<typeof testServer>;
+/** A cluster's etcd in memory. It is away while `etcd.isAway` is set. */
+export async function testTally(charter: Charter) {
+  const clock = new SimClock();
+  const shared = new SharedTally({ clock });
+  const etcd = { isAway: false };
+  const fault = () => (etcd.isAway ? { failBefore: true } : null);
+  const store = new MemoryTallyStore(shared, { clock }, { fault });
+  await store.initCluster(charter);
+  const { epochVersion } = await store.readConfig();
+  return { clock, shared, etcd, store, epochVersion };
+}
+
+export const refused = (status: number, code: string) => ({ status, json: { error: { code } } });

@@ -1,70 +1,32 @@
-import { once } from "node:events";
-import { Agent, request } from "node:http";
-import { connect } from "node:net";
 import { text as textOf } from "node:stream/consumers";
+import { promisify } from "node:util";
 import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { memoryLogger } from "@quorate/testkit";
-import { afterEach, expect, test } from "vitest";
-import { createApiToken } from "./api-tokens.ts";
+import { expect, test } from "vitest";
 import { createMetrics } from "../metrics.ts";
-import { createOpsServer, type OpsServer, type OpsServerOptions } from "./ops-server.ts";
+import { head, testServer } from "../testing/test-server.ts";
+import { createApiToken } from "./api-tokens.ts";
+import type { OpsServerOptions } from "./ops-server.ts";
 import { serve } from "./serve-route.ts";
 
 const caller = createApiToken("test", "operate");
 const headers = { authorization: `Bearer ${caller.token}` };
 
-const DEADLINE_MS = 5_000;
-const servers: OpsServer[] = [];
-afterEach(async () => {
-  for (const server of servers.splice(0)) {
-    await server.stop({ signal: AbortSignal.timeout(DEADLINE_MS) }).catch(() => undefined);
-  }
-});
+const makeServer = (options: Partial<OpsServerOptions> = {}) =>
+  testServer({ tokens: () => [caller.entry], ...options });
 
-function makeServer(options: Partial<OpsServerOptions> = {}): OpsServer {
-  const server = createOpsServer({
-    host: "127.0.0.1",
-    port: 0,
-    metrics: createMetrics(),
-    logger: memoryLogger(),
-    version: "0.1.0",
-    checks: () => [],
-    tokens: () => [caller.entry],
-    ...options,
-  });
-  server.app.post("/echo", async (incoming) => incoming.body);
-  servers.push(server);
-  return server;
-}
-
-function portOf(server: OpsServer): number {
-  const address = server.address();
-  if (address === undefined) throw new Error("the server does not listen");
-  return address.port;
-}
-
-/** Sends a GET whose handler the test holds open until `release`. */
-async function inFlight(server: OpsServer) {
-  const entered = Promise.withResolvers<void>();
-  const gate = Promise.withResolvers<string>();
-  server.app.get("/slow", async () => {
+/** A server with a GET on a kept-alive connection, whose handler is held until `release`. */
+async function inFlight() {
+  const server = makeServer();
+  const [entered, gate] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  server.app.get("/slow", () => {
     entered.resolve();
-    return { answer: await gate.promise };
+    return gate.promise;
   });
-  await server.start();
-  const agent = new Agent({ keepAlive: true });
-  const outgoing = request({
-    host: "127.0.0.1",
-    port: portOf(server),
-    path: "/slow",
-    agent,
-    headers,
-  });
-  const answered = once(outgoing, "response").then(async ([response]) => await textOf(response));
-  outgoing.end();
+  const socket = await server.open(head("GET /slow", `authorization: ${headers.authorization}`));
+  const answered = textOf(socket).catch(() => "");
   await entered.promise;
-  return { release: () => gate.resolve("done"), answered, agent };
+  return { server, release: () => gate.resolve("done"), answered };
 }
 
 const good = { name: "etcd", ok: true, detail: "watching" };
@@ -93,11 +55,10 @@ test("ready means started, and that every check passes; otherwise 503 names each
 });
 
 test("a readiness check that throws means not ready, and is logged", async () => {
-  const logger = memoryLogger();
   const failing = (): never => {
     throw new Error("inner detail");
   };
-  const { app } = makeServer({ checks: failing, logger });
+  const { app, logger } = makeServer({ checks: failing });
   const response = await app.inject("/ready");
   expect(response.statusCode).toBe(503);
   expect(response.json()).toMatchObject({ ready: false, checks: [] });
@@ -116,12 +77,16 @@ test("metrics answers in Prometheus' format", async () => {
 
 test("a request that is at fault is told why, in JSON and without a stack", async () => {
   const { app } = makeServer();
+  app.post("/echo", async ({ body }) => body);
+  // Fastify refuses this one for a reason of its own.
+  app.get("/strict", { schema: { querystring: { type: "object", required: ["n"] } } }, () => "");
   const json = { "content-type": "application/json" };
   const post = (payload: string, type = json) =>
     app.inject({ method: "POST", url: "/echo", payload, headers: { ...headers, ...type } });
   const cases = [
     [await app.inject({ url: "/nowhere", headers }), 404, "NOT_FOUND"],
     [await app.inject({ url: "/%zz", headers }), 400, "INVALID_URL"],
+    [await app.inject({ url: "/strict", headers }), 400, "INVALID_REQUEST"],
     [await post('{"a":'), 400, "INVALID_JSON"],
     [await post(`${"[".repeat(9)}${"]".repeat(9)}`), 400, "INVALID_JSON"],
     [await app.inject("/health?a=1&a=2"), 400, "QUERY_INVALID"],
@@ -141,8 +106,7 @@ test("a request that is at fault is told why, in JSON and without a stack", asyn
 });
 
 test("an added route's failure is logged by its pattern and answers nothing but internal error", async () => {
-  const logger = memoryLogger();
-  const { app } = makeServer({ logger });
+  const { app, logger } = makeServer();
   app.get("/broken/:id", () => {
     throw new Error("password is hush");
   });
@@ -170,59 +134,34 @@ test("a route of a contract sees checked requests only, and its refusal is sent 
   ]);
 });
 
-test("what Fastify refuses for a reason of its own has the same shape", async () => {
-  const { app } = makeServer();
-  app.get(
-    "/strict",
-    { schema: { querystring: { type: "object", required: ["n"] } } },
-    () => "fine",
-  );
-  const strict = await app.inject({ url: "/strict", headers });
-  expect(strict.statusCode).toBe(400);
-  expect(strict.json()).toMatchObject({ error: { code: "INVALID_REQUEST" } });
-});
-
 test("the longest transaction id fits a path parameter, percent-encoded too", async () => {
   const { app } = makeServer();
   app.get<{ Params: { id: string } }>("/tx/:id", (incoming) => ({ id: incoming.params.id }));
   const id = ":".repeat(128);
-  expect((await app.inject({ url: `/tx/${encodeURIComponent(id)}`, headers })).json()).toEqual({
-    id,
-  });
+  const response = await app.inject({ url: `/tx/${encodeURIComponent(id)}`, headers });
+  expect(response.json()).toEqual({ id });
 });
 
 test("bytes that are no HTTP are answered with 400 in the same shape", async () => {
-  const server = makeServer();
-  await server.start();
-  const socket = connect(portOf(server), "127.0.0.1");
-  socket.end("nonsense\r\n\r\n");
-  const text = await textOf(socket);
-  expect(text).toMatch(/^HTTP\/1\.1 400 /);
-  expect(text).toContain('{"error":{"code":"INVALID_REQUEST"');
+  const text = await textOf(await makeServer().open("nonsense\r\n\r\n"));
+  expect(text).toMatch(/^HTTP\/1\.1 400 .*\{"error":\{"code":"INVALID_REQUEST"/s);
 });
 
-test("start is idempotent, address tells the chosen port, and stop frees it", async () => {
+test("start is idempotent and logs the chosen port, and stop frees that for good", async () => {
   const server = makeServer();
   expect(server.address()).toBeUndefined();
   await Promise.all([server.start(), server.start()]);
-  const port = portOf(server);
-  expect(server.address()).toEqual({ host: "127.0.0.1", port });
-  await Promise.all([server.stop(), server.stop()]);
-  expect(server.address()).toBeUndefined();
-  await makeServer({ port }).start();
-});
-
-test("a port in use is an error that names host and port", async () => {
-  const first = makeServer();
-  await first.start();
-  const port = portOf(first);
-  const second = makeServer({ port });
-  await expect(second.start()).rejects.toMatchObject({
+  const fields = { host: "127.0.0.1", port: server.port() };
+  expect(server.address()).toEqual(fields);
+  expect(server.logger.records).toMatchObject([{ message: "api listening", fields }]);
+  await expect(makeServer(fields).start()).rejects.toMatchObject({
     name: "TelemetryError",
     code: "ADDRESS_IN_USE",
-    message: expect.stringContaining(`127.0.0.1:${port}`),
+    message: expect.stringContaining(`127.0.0.1:${fields.port}`),
   });
-  await second.stop();
+  await Promise.all([server.stop(), server.stop()]);
+  expect(server.address()).toBeUndefined();
+  await makeServer(fields).start();
 });
 
 test("an address that is not ours is LISTEN_FAILED", async () => {
@@ -239,79 +178,45 @@ test("a stopped server does not start again, and one that never started stops", 
   await expect(server.start()).rejects.toMatchObject({ code: "STOPPED" });
 });
 
-test("a start with an aborted signal rejects with its reason and does not listen", async () => {
+test("an aborted signal keeps a server from starting, and a later abort does not stop it", async () => {
   const reason = new Error("never mind");
   const server = makeServer();
   await expect(server.start({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
   expect(server.address()).toBeUndefined();
-});
-
-test("a signal that aborts after the start leaves the server running", async () => {
   const controller = new AbortController();
-  const server = makeServer();
-  await server.start({ signal: controller.signal });
+  await server.start(controller);
   controller.abort();
-  const response = await fetch(`http://127.0.0.1:${portOf(server)}/health`);
-  expect(response.status).toBe(200);
+  expect((await fetch(`http://127.0.0.1:${server.port()}/health`)).status).toBe(200);
 });
 
-test("a request in flight finishes at stop, and its kept-alive connection does not delay it", async () => {
-  const server = makeServer();
-  const { release, answered, agent } = await inFlight(server);
-  const closing = once(server.app.server, "close");
-  const stopped = server.stop({ signal: AbortSignal.timeout(DEADLINE_MS) });
+test("at stop a request in flight finishes, a new one is refused, and no connection delays it", async () => {
+  const { server, release, answered } = await inFlight();
+  // Half a request makes the connection busy, so that the stop does not close it as idle.
+  const socket = await server.open(head("GET /health").slice(0, -2));
+  const connections = promisify(server.app.server.getConnections.bind(server.app.server));
+  await expect.poll(() => connections()).toBe(2);
+  const stopped = server.stop({ signal: AbortSignal.timeout(5_000) });
   // The listening socket is gone while the request is still held.
   await expect.poll(() => server.address()).toBeUndefined();
+  socket.write("\r\n");
+  expect(await textOf(socket)).toMatch(/^HTTP\/1\.1 503 .*"code":"STOPPING"/s);
+  const releasedMs = performance.now();
   release();
-  expect(JSON.parse(await answered)).toEqual({ answer: "done" });
-  const answeredMs = performance.now();
+  expect(await answered).toMatch(/^HTTP\/1\.1 200 .*done$/s);
   await stopped;
-  await closing;
-  expect(performance.now() - answeredMs).toBeLessThan(1_000);
-  agent.destroy();
+  expect(performance.now() - releasedMs).toBeLessThan(1_000);
 });
 
 test("a stop whose signal aborts cuts the requests in flight and rejects with the reason", async () => {
-  const server = makeServer();
-  const { release, answered, agent } = await inFlight(server);
-  const cut = answered.then(
-    () => "answered",
-    () => "cut",
-  );
+  const { server, release, answered } = await inFlight();
   const reason = new Error("no more time");
   const controller = new AbortController();
-  const stopped = server.stop({ signal: controller.signal });
+  const stopped = server.stop(controller);
   controller.abort(reason);
   await expect(stopped).rejects.toBe(reason);
-  expect(await cut).toBe("cut");
+  expect(await answered).toBe("");
   release();
   // Stopping again waits for the same end, now without anything in flight.
   await server.stop();
   expect(server.address()).toBeUndefined();
-  agent.destroy();
-});
-
-test("while stopping, a new request on an open connection is refused in the common shape", async () => {
-  const server = makeServer();
-  const { release, answered, agent } = await inFlight(server);
-  const socket = connect(portOf(server), "127.0.0.1");
-  // Half a request makes the connection busy, so that the stop does not close it as idle.
-  socket.write("GET /health HTTP/1.1\r\nhost: x\r\n");
-  await once(socket, "connect");
-  const connections = async (): Promise<number> => {
-    const { promise, resolve } = Promise.withResolvers<number>();
-    server.app.server.getConnections((_error, count) => resolve(count));
-    return await promise;
-  };
-  await expect.poll(connections).toBe(2);
-  const stopped = server.stop({ signal: AbortSignal.timeout(DEADLINE_MS) });
-  await expect.poll(() => server.address()).toBeUndefined();
-  socket.write("\r\n");
-  const text = await textOf(socket);
-  expect(text).toMatch(/^HTTP\/1\.1 503 /);
-  expect(text).toContain('"code":"STOPPING"');
-  release();
-  expect(JSON.parse(await answered)).toEqual({ answer: "done" });
-  await stopped;
-  agent.destroy();
 });

@@ -37,7 +37,7 @@ export interface OpsServer {
   /** For more routes, before `start`. They share the error shape, the body limit and the check of who may use them. */
   readonly app: FastifyInstance;
   /** Adds routes that also have rate limits and WebSockets. Before `start`. */
-  addRoutes(add: (app: FastifyInstance) => void): void;
+  readonly addRoutes: (add: (app: FastifyInstance) => void) => void;
   /** Listens. Idempotent. @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop` */
   start(options?: AbortOptions): Promise<void>;
   /**
