@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { stopAll } from "@quorate/devkit";
 import { Command, InvalidArgumentError } from "commander";
-import { runCommandLine, USAGE_ERROR } from "../lib/command-line.ts";
+import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
 import { type FoundScenario, findScenarios } from "./lib/find-scenarios.ts";
-import { exitCodeOf, renderResult, renderTotals, toJson } from "./lib/report.ts";
+import { exitCodeOf, renderTotals, toJson } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 
 interface Options {
@@ -18,7 +18,6 @@ interface Options {
 }
 
 const INTERRUPTED = 130;
-const progress = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** @returns what was asked for; null when something is not there, and says so */
 function chosen(
@@ -32,7 +31,7 @@ function chosen(
     (word) => !there.some((one) => one.group === word || one.scenario.name === word),
   );
   if (unknown.length > 0 || there.length === 0) {
-    progress(`There is no ${[...unknown, group ?? ""].join(" ").trim()}; --list shows all.`);
+    say(`There is no ${[...unknown, group ?? ""].join(" ").trim()}; --list shows all.`);
     return null;
   }
   const picked = there.filter(
@@ -45,26 +44,19 @@ function chosen(
     (name) => !picked.some(({ scenario }) => Object.hasOwn(scenario.settings ?? {}, name)),
   );
   if (idle.length === 0) return picked;
-  progress(`No scenario that was chosen has a setting ${idle.join(", ")}.`);
+  say(`No scenario that was chosen has a setting ${idle.join(", ")}.`);
   return null;
 }
 
-function list(scenarios: readonly FoundScenario[], { json }: Options): void {
-  const shown = scenarios.map(({ group, scenario: { name, summary, short, settings = {} } }) => ({
-    group,
-    name,
-    summary,
-    short,
-    settings,
-  }));
-  if (json === true) console.log(JSON.stringify({ scenarios: shown }, null, 2));
-  else
-    for (const { group, name, summary, settings } of shown) {
-      const own = Object.entries(settings).map(([key, value]) => ` ${key}=${value}`);
-      console.log(
-        `${group} ${name}${own.length === 0 ? "" : ` (--set${own.join("")})`}\n  ${summary}`,
-      );
-    }
+function list(found: readonly FoundScenario[], options: Options): void {
+  const scenarios = found.map(({ group, scenario: { name, summary, short, settings = {} } }) => {
+    return { group, name, summary, short, settings };
+  });
+  const lines = scenarios.map(({ group, name, summary, settings }) => {
+    const own = Object.entries(settings).map(([key, value]) => ` ${key}=${value}`);
+    return `${group} ${name}${own.length === 0 ? "" : ` (--set${own.join("")})`}\n  ${summary}`;
+  });
+  printReport(options, { scenarios }, lines);
 }
 
 async function run(wanted: readonly string[], options: Options): Promise<number> {
@@ -77,7 +69,7 @@ async function run(wanted: readonly string[], options: Options): Promise<number>
   const stopped = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const)
     process.once(name, () => {
-      progress(`${name}: stopping what was started`);
+      say(`${name}: stopping what was started`);
       stopped.abort(new Error(name));
       process.once(name, () => process.exit(INTERRUPTED));
     });
@@ -90,17 +82,15 @@ async function run(wanted: readonly string[], options: Options): Promise<number>
       directory,
       short: options.short === true,
       settings: options.set,
-      say: progress,
-      onResult: (result) => progress(`${renderResult(result)}\n`),
+      say,
       signal: stopped.signal,
     });
-    if (options.json === true) console.log(JSON.stringify(toJson(results), null, 2));
-    else console.log(renderTotals(results));
-    if (kept !== null) progress(`keys, data and logs are in ${directory}`);
+    printReport(options, toJson(results), [renderTotals(results)]);
+    if (kept !== null) say(`keys, data and logs are in ${directory}`);
     return exitCodeOf(results);
   } catch (error) {
     if (stopped.signal.aborted) return INTERRUPTED;
-    progress(`The run failed: ${error instanceof Error ? error.message : String(error)}`);
+    say(`The run failed: ${error instanceof Error ? error.message : String(error)}`);
     return 1;
   } finally {
     await stopAll();

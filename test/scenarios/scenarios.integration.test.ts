@@ -2,8 +2,10 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { say } from "../lib/command-line.ts";
 import { findScenarios } from "./lib/find-scenarios.ts";
-import { runScenarios, type ScenarioResult } from "./lib/run-scenarios.ts";
+import type { ScenarioResult } from "./lib/report.ts";
+import { runScenarios } from "./lib/run-scenarios.ts";
 
 const RUN_MS_MAX = 2_400_000;
 const short = (await findScenarios()).filter(({ scenario }) => scenario.short);
@@ -18,14 +20,12 @@ beforeAll(async () => {
     directory,
     short: true,
     settings: {},
-    say: (text) => void process.stderr.write(`${text}\n`),
+    say,
     signal: AbortSignal.timeout(RUN_MS_MAX - 10_000),
   });
 }, RUN_MS_MAX);
 
-afterAll(async () => {
-  await rm(directory, { recursive: true, force: true });
-});
+afterAll(() => rm(directory, { recursive: true, force: true }));
 
 test.for(short)("$group $scenario.name: $scenario.summary", ({ scenario }) => {
   const result = results.find(({ name }) => name === scenario.name);

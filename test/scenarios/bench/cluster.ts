@@ -1,7 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { waitUntil } from "@quorate/devkit";
 import type { LocalNode } from "@quorate/localcluster";
 import { platform } from "../lib/bench/figures.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";
@@ -9,6 +7,7 @@ import { metricOf } from "../lib/cluster/metrics.ts";
 import { Progress } from "../lib/load/progress.ts";
 import { quantile } from "../lib/load/quantile.ts";
 import type { Scenario, ScenarioContext } from "../lib/scenario.ts";
+import { within } from "../lib/within.ts";
 
 /** Transactions in one request; each goes to all five nodes at once. */
 const SATURATION_BATCH = 64;
@@ -28,10 +27,7 @@ export const scenario: Scenario = {
 };
 
 /** No submitter, for the decision is what is measured. */
-async function measure(
-  context: ScenarioContext,
-  nodeSettings: Readonly<Record<string, unknown>>,
-): Promise<object> {
+async function measure(context: ScenarioContext, nodeSettings: object): Promise<object> {
   const seconds = context.short ? 4 : 10;
   await context.servers({ etcdMembers: 1 });
   const cluster = await context.cluster({
@@ -60,7 +56,7 @@ async function measure(
   // What is slow belongs to the latencies too.
   const isOver = (): boolean =>
     load.offered.every(({ txId }) => progress.courses.get(txId)?.decided !== undefined);
-  await waitUntil(isOver, { timeoutMs: LATE_MS, what: "the last decisions" }).catch(() => {});
+  await within(LATE_MS, isOver, { pollMs: 20 });
   const halfSeconds = (performance.now() - offeredMs) / 1_000;
   await load.stop();
   const latencies = load.offered.flatMap(({ txId, intendedMs }) => {
@@ -86,22 +82,14 @@ async function measure(
 }
 
 /** Closed loop: as many requests in flight as keep every node busy. */
-async function saturate(
-  cluster: Cluster,
-  prefix: string,
-  seconds: number,
-): Promise<{ readonly transactions: number; readonly seconds: number }> {
+async function saturate(cluster: Cluster, prefix: string, seconds: number) {
   const startedMs = performance.now();
   const endMs = startedMs + seconds * 1_000;
   let next = 0;
   const worker = async (): Promise<void> => {
     while (performance.now() < endMs) {
-      const first = next;
-      next += SATURATION_BATCH;
-      const votes = Array.from({ length: SATURATION_BATCH }, (_, i) => ({
-        txId: `${prefix}-${first + i}`,
-        value: "7",
-      }));
+      const one = () => ({ txId: `${prefix}-${next++}`, value: "7" });
+      const votes = Array.from({ length: SATURATION_BATCH }, one);
       await Promise.all(cluster.nodes.map((node) => cast(node, JSON.stringify({ votes }))));
     }
   };
@@ -130,7 +118,7 @@ async function totals({ nodes }: Cluster) {
 /** User and system time of a process, in ms; Linux counts them in hundredths of a second. NaN elsewhere. */
 function cpuMsOf(pid: number | null): number {
   try {
-    const stat = readFileSync(join("/proc", String(pid), "stat"), "utf8");
+    const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     return (Number(fields[11]) + Number(fields[12])) * 10;
   } catch {

@@ -1,42 +1,34 @@
 import type { Stage } from "../lib/attack/stage.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
-import type { Scenario } from "../lib/scenario.ts";
-import { LOAD, LONG_DEADLINE, underLoad } from "../lib/under-load.ts";
+import { chaos, LONG_DEADLINE } from "../lib/under-load.ts";
 
-export const scenario: Scenario = {
+export const scenario = chaos({
   name: "byzantine-nodes",
   summary:
     "2 of 5 trustees (t = 3) sign two values for a transaction, one shows each half another: banned with proof, the transactions aborted, the rest goes on",
   short: true,
-  settings: LOAD,
-  play: (context) =>
-    underLoad(
-      context,
-      { evil: ["trustee-4", "trustee-5"], protocol: LONG_DEADLINE },
-      async (stage) => {
-        stage.remarks.push(
-          "f is 1 by the specification's formula for N = 5, t = 3; here are N - t = 2, and the 3 honest agree",
-        );
-        const [first, ...others] = stage.honest;
-        if (first === undefined) throw new Error("no honest node runs");
-        const banned = [
-          await equivocate(stage, "trustee-4", [stage.honest, stage.honest]),
-          await equivocate(stage, "trustee-5", [[first], others]),
-        ];
-        const sinceMs = performance.now();
-        await stage.watch(3_000);
-        stage.expect(
-          stage.countBetween("decided", sinceMs) > 0,
-          "nothing is decided after the bans",
-        );
-        const open = banned.flatMap(({ peer }) => peer.admittedBy());
-        stage.expect(open.length === 0, "the banned are still let in by some nodes");
-        const type = "DOUBLE_VOTING";
-        const counted = await metricOf(stage.honest, "votes_rejected_byzantine_total", { type });
-        stage.expect(counted >= 2, `votes_rejected_byzantine_total{${type}} is ${counted}, not 2`);
-      },
-    ),
-};
+  evil: ["trustee-4", "trustee-5"],
+  protocol: LONG_DEADLINE,
+  act: async (stage) => {
+    stage.remarks.push(
+      "f is 1 by the specification's formula for N = 5, t = 3; here are N - t = 2, and the 3 honest agree",
+    );
+    const [first, ...others] = stage.honest;
+    if (first === undefined) throw new Error("no honest node runs");
+    const banned = [
+      await equivocate(stage, "trustee-4", [stage.honest, stage.honest]),
+      await equivocate(stage, "trustee-5", [[first], others]),
+    ];
+    const sinceMs = performance.now();
+    await stage.watch(3_000);
+    stage.expect(stage.countBetween("decided", sinceMs) > 0, "nothing is decided after the bans");
+    const open = banned.flatMap(({ peer }) => peer.admittedBy());
+    stage.expect(open.length === 0, "the banned are still let in by some nodes");
+    const type = "DOUBLE_VOTING";
+    const counted = await metricOf(stage.honest, "votes_rejected_byzantine_total", { type });
+    stage.expect(counted >= 2, `votes_rejected_byzantine_total{${type}} is ${counted}, not 2`);
+  },
+});
 
 /** @param to whom the first value is shown, and whom the second */
 async function equivocate(

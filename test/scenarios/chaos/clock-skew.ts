@@ -2,9 +2,8 @@ import { join } from "node:path";
 import type { LocalNode } from "@quorate/localcluster";
 import { preloading } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
-import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
-import { LOAD, underLoad } from "../lib/under-load.ts";
+import { chaos } from "../lib/under-load.ts";
 
 const TOLERATED_MS = 5_000;
 const REFUSED_MS = 60_000;
@@ -16,25 +15,22 @@ const PRELOAD = join(import.meta.dirname, "..", "lib", "cluster", "preload-clock
 const skewedBy = (offsetMs: number) =>
   preloading(PRELOAD, { CHAOS_CLOCK_OFFSET_MS: String(offsetMs) });
 
-export const scenario: Scenario = {
+export const scenario = chaos({
   name: "clock-skew",
   summary:
     "two clocks are 5 s off: every vote counts; 60 s off: their gossip is refused as stale, and their votes count through etcd",
-  short: false,
-  settings: LOAD,
-  play: (context) =>
-    underLoad(context, {}, async (scene) => {
-      const off = [scene.node("trustee-4"), scene.node("trustee-5")];
-      await restart(off, TOLERATED_MS);
-      await tolerated(scene);
-      await restart(off, REFUSED_MS);
-      await refused(scene);
-      await restart(off, 0);
-      const healedMs = performance.now();
-      await scene.watch(1_000);
-      await scene.recovered("clocks set", healedMs);
-    }),
-};
+  act: async (scene) => {
+    const off = [scene.node("trustee-4"), scene.node("trustee-5")];
+    await restart(off, TOLERATED_MS);
+    await tolerated(scene);
+    await restart(off, REFUSED_MS);
+    await refused(scene);
+    await restart(off, 0);
+    const healedMs = performance.now();
+    await scene.watch(1_000);
+    await scene.recovered("clocks set", healedMs);
+  },
+});
 
 /** The first one runs ahead by so much, the second one behind. */
 async function restart([ahead, behind]: readonly LocalNode[], offMs: number): Promise<void> {

@@ -3,23 +3,19 @@ import { dirname, join } from "node:path";
 import { freePort } from "@quorate/devkit";
 import { startApp } from "@quorate/localcluster";
 import { hookedProgram } from "../../hooks/program.ts";
-import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
-import { LOAD, underLoad } from "../lib/under-load.ts";
+import { chaos } from "../lib/under-load.ts";
 
-export const scenario: Scenario = {
+export const scenario = chaos({
   name: "double",
   summary:
     "a second process with a trustee's key is asked for the same values: it ends, and the first votes on",
-  short: false,
-  settings: LOAD,
-  play: (context) =>
-    underLoad(context, {}, async (scene) => {
-      await runDouble(scene, "found");
-      await runDouble(scene, "unnoticed");
-      await scene.allVote(scene.cluster.nodes, { untilMs: performance.now() }, "at the end");
-    }),
-};
+  act: async (scene) => {
+    await runDouble(scene, "found");
+    await runDouble(scene, "unnoticed");
+    await scene.allVote(scene.cluster.nodes, { untilMs: performance.now() }, "at the end");
+  },
+});
 
 /** @param how "unnoticed": the first process stands still until the second has voted */
 async function runDouble(scene: Scene, how: "found" | "unnoticed"): Promise<void> {

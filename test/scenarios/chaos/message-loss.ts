@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { AppPlace } from "@quorate/localcluster";
 import { preloading } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
-import { Halves, namespacesUnfit, packetLossUnfit } from "../lib/cluster/namespaces.ts";
+import { IPTABLES, makeHalves, namespacesUnfit } from "../lib/cluster/namespaces.ts";
 import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";
@@ -23,8 +23,8 @@ export const scenario: Scenario = {
   short: false,
   settings: LOAD,
   play: async (context) => {
-    const reason = namespacesUnfit() ?? packetLossUnfit();
-    const halves = reason === null ? await Halves.make(context) : null;
+    const reason = IPTABLES === undefined ? "there is no iptables" : namespacesUnfit();
+    const halves = reason === null ? await makeHalves(context) : null;
     const placeOf = (name: string): AppPlace => {
       if (!name.startsWith("trustee")) return {};
       const number = Number(name.split("-").at(-1));
@@ -33,7 +33,7 @@ export const scenario: Scenario = {
         CHAOS_LOSS_SEED: String((context.settings["seed"] ?? 1) * 1_000 + number),
         CHAOS_LOSS_COUNT: countFile(context, name),
       });
-      return { ...halves?.place(number > 3 ? "b" : "a", name), env };
+      return { ...halves?.placeOf(name), env };
     };
     return await underLoad(context, { placeOf }, async (scene) => {
       await losing(scene, "messages lost");
@@ -87,10 +87,7 @@ async function delivered(scene: Scene): Promise<void> {
 }
 
 /** Messages that arrived at all nodes so far, and those of them that were dropped. */
-async function dropped({
-  context,
-  honest,
-}: Scene): Promise<{ readonly arrived: number; readonly lost: number }> {
+async function dropped({ context, honest }: Scene) {
   const sum = { arrived: 0, lost: 0 };
   for (const { name } of honest) {
     const text = await readFile(countFile(context, name), "utf8").catch(() => "{}");

@@ -1,37 +1,24 @@
-import { join } from "node:path";
 import type { Stage } from "../lib/attack/stage.ts";
 import { watchAlerts } from "../lib/cluster/alerts.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
-import type { Scenario } from "../lib/scenario.ts";
-import { LOAD, LONG_DEADLINE, underLoad } from "../lib/under-load.ts";
+import { chaos, LONG_DEADLINE } from "../lib/under-load.ts";
 
-const ALERT_WITHIN_MS = 20_000;
-
-export const scenario: Scenario = {
+export const scenario = chaos({
   name: "minority-attack",
   summary:
     "1 of 5 trustees (t = 4) votes against the others: it is banned, the transaction aborted, an alert fires",
-  short: false,
-  settings: LOAD,
-  play: (context) =>
-    underLoad(
-      context,
-      { threshold: 4, evil: ["trustee-5"], protocol: LONG_DEADLINE },
-      async (stage) => {
-        const targets = stage.honest.map(({ url }) => url.replace("http://", ""));
-        const alerts = await watchAlerts(join(context.directory, "prometheus"), targets);
-        if (alerts !== null) context.atEnd(() => alerts.stop());
-        await dissent(stage);
-        if (alerts === null)
-          stage.notRun.push("there is no Prometheus here, so only the metric was looked at");
-        else
-          stage.expect(
-            await alerts.fires("TransactionAborted", ALERT_WITHIN_MS),
-            "the alert TransactionAborted does not fire",
-          );
-      },
-    ),
-};
+  threshold: 4,
+  evil: ["trustee-5"],
+  protocol: LONG_DEADLINE,
+  act: async (stage) => {
+    const targets = stage.honest.map(({ url }) => url.replace("http://", ""));
+    const fires = await watchAlerts(stage.context, targets);
+    await dissent(stage);
+    if (fires === null)
+      stage.notRun.push("there is no Prometheus here, so only the metric was looked at");
+    else stage.expect(await fires("TransactionAborted"), "TransactionAborted does not fire");
+  },
+});
 
 async function dissent(stage: Stage): Promise<void> {
   const { target, honest, progress } = stage;

@@ -1,5 +1,5 @@
-import { Halves } from "../lib/cluster/namespaces.ts";
-import type { Scenario } from "../lib/scenario.ts";
+import { type Halves, makeHalves, namespacesUnfit } from "../lib/cluster/namespaces.ts";
+import { NotRunError, type Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
 import { LOAD, LONG_DEADLINE, underLoad } from "../lib/under-load.ts";
 
@@ -16,9 +16,10 @@ export const scenario: Scenario = {
   short: false,
   settings: LOAD,
   play: async (context) => {
-    const halves = await Halves.make(context);
-    const placeOf = (name: string) =>
-      name.startsWith("trustee") ? halves.place(MINORITY.includes(name) ? "b" : "a", name) : {};
+    const reason = namespacesUnfit();
+    if (reason !== null) throw new NotRunError(reason);
+    const halves = await makeHalves(context);
+    const placeOf = (name: string) => halves.placeOf(name);
     return await underLoad(context, { placeOf, protocol: LONG_DEADLINE }, async (scene) => {
       scene.remarks.push(
         "5 nodes have no halves of equal size: 3 and 2. All share one etcd, so gossip alone does not divide them",
@@ -31,7 +32,7 @@ export const scenario: Scenario = {
 
 async function withoutGossip(scene: Scene, halves: Halves): Promise<void> {
   const cutMs = performance.now();
-  halves.cutGossip();
+  halves.setGossip("cut");
   scene.say("no gossip between the halves");
   await scene.recovered("gossip cut", cutMs);
   await scene.watch(GOSSIP_CUT_MS);
@@ -45,7 +46,7 @@ async function withoutBoth(scene: Scene, halves: Halves): Promise<void> {
   const minority = MINORITY.map((name) => scene.node(name));
   const majority = scene.honest.filter((node) => !minority.includes(node));
   const cutMs = performance.now();
-  halves.cutEtcd("b");
+  halves.setEtcd("cut");
   scene.say("the 2 are cut off from etcd too");
   await scene.recovered("full cut", cutMs);
   const lonely = Array.from({ length: LONELY }, (_, i) => load.offer(`lonely-${i}`, MINORITY));
@@ -59,8 +60,8 @@ async function withoutBoth(scene: Scene, halves: Halves): Promise<void> {
     const taken = MINORITY.some((name) => load.accepted.has(`${txId}/${name}`));
     scene.expect(!taken, "a node that was cut off answered RECORDED");
   }
-  halves.healEtcd("b");
-  halves.healGossip();
+  halves.setEtcd("whole");
+  halves.setGossip("whole");
   scene.say("the network is whole again");
   // The majority has its say on what the minority has been waiting with.
   const names = majority.map(({ name }) => name);

@@ -1,6 +1,5 @@
-import type { Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
-import { LOAD, underLoad } from "../lib/under-load.ts";
+import { chaos } from "../lib/under-load.ts";
 
 const DIES_WITHIN_MS = 30_000;
 /** The default of 10 s would make up most of what is measured: a dead leader's lease has to run out first. */
@@ -11,20 +10,16 @@ const LEADS_WITHIN_MS = 45_000;
  * The leader dies by SIGKILL right after an endpoint took its third transaction, and before it could note that. The next
  * one dies with bytes that are committed and were never sent. Whoever leads then has to find both by their nonces.
  */
-export const scenario: Scenario = {
+export const scenario = chaos({
   name: "submitter-crash",
   summary:
     "the leading submitter dies between sending and noting, the next one between storing and sending: each result is recorded once",
-  short: false,
-  settings: LOAD,
-  play: (context) => {
-    const submitterSettings = { leaseTtlSeconds: LEASE_TTL_SECONDS };
-    return underLoad(context, { submitterSettings }, async (scene) => {
-      await crashAt(scene, "sent, not noted", "chain.send.after=kill@3");
-      await crashAt(scene, "committed, not sent", "pg.assign.after=kill@3");
-    });
+  submitterSettings: { leaseTtlSeconds: LEASE_TTL_SECONDS },
+  act: async (scene) => {
+    await crashAt(scene, "sent, not noted", "chain.send.after=kill@3");
+    await crashAt(scene, "committed, not sent", "pg.assign.after=kill@3");
   },
-};
+});
 
 async function crashAt(scene: Scene, name: string, faults: string): Promise<void> {
   const { cluster } = scene;

@@ -3,12 +3,13 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { privateKeyToAccount } from "viem/accounts";
 import type { ChainProfile } from "./chain-profile.ts";
-import { ProfileBlocks } from "./chain-profile-blocks.ts";
-import { ProfileProxy } from "./chain-profile-proxy.ts";
+import { startBlocks } from "./chain-profile-blocks.ts";
+import { startProxy } from "./chain-profile-proxy.ts";
 import { readLogs } from "./check/find.ts";
 import type { Cluster } from "./cluster/cluster.ts";
 import { type Hex, jsonRpc, quantity, readQuantity } from "./json-rpc.ts";
-import type { Scenario, ScenarioContext, ScenarioOutcome } from "./scenario.ts";
+import type { Scenario, ScenarioContext } from "./scenario.ts";
+import { within } from "./within.ts";
 
 /** Results decided at a time: before the reorg, in the outage, while the submitter is away. */
 const WAVES = [10, 40, 10] as const;
@@ -23,41 +24,26 @@ const PAID_RATIO_MAX = 2;
 
 /** The same run on each kind of chain: 60 results, a reorg, an outage longer than the cancel time, a restart. */
 export function profileScenario(name: string, profile: ChainProfile): Scenario {
-  return {
-    name,
-    summary: profile.summary,
-    short: profile.short ?? false,
-    minutesMax: 3,
-    play: (context) => play(name, profile, context),
-  };
+  const { summary, short = false } = profile;
+  return { name, summary, short, minutesMax: 3, play: (context) => play(name, profile, context) };
 }
 
-async function play(
-  name: string,
-  profile: ChainProfile,
-  context: ScenarioContext,
-): Promise<ScenarioOutcome> {
+async function play(name: string, profile: ChainProfile, context: ScenarioContext) {
   const { directory, signal, say } = context;
   const servers = await context.servers({ etcdMembers: 1 });
-  const blocks = await ProfileBlocks.start(profile, join(directory, "anvil.log"), signal);
+  const blocks = await startBlocks(profile, { logFile: join(directory, "anvil.log"), signal });
   context.atEnd(() => blocks.stop());
-  const { anvil } = blocks;
-  const proxy = await ProfileProxy.start(profile, blocks);
+  const proxy = await startProxy(profile, blocks);
   context.atEnd(() => proxy.stop());
   const cluster = await context.cluster({
-    servers: { ...servers, anvil },
+    servers: { ...servers, anvil: blocks.anvil },
     absent: "all",
     submitterSettings: {
-      chain: {
-        rpcUrls: [proxy.url],
-        finality: "finalized",
-        ...profile.settings,
-      },
+      chain: { rpcUrls: [proxy.url], finality: "finalized", ...profile.settings },
       sender: { resendMs: 500, bumpAfterMs: BUMP_AFTER_MS, cancelAfterMs: CANCEL_AFTER_MS },
     },
   });
-  const [submitter] = cluster.submitters;
-  if (submitter === undefined) throw new Error("the cluster has no submitter");
+  const { submitter } = cluster;
   await blocks.settle(cluster.submitterAddress);
 
   const trustees = await context.trustees(cluster);
@@ -66,26 +52,23 @@ async function play(
     const numbers = Array.from({ length: count }, (_, index) => first + index);
     await trustees.decide(numbers.map((n) => ({ txId: `${name}-${n}`, value: BigInt(n) })));
   };
-  const until = async (reached: () => Promise<boolean>, msMax: number): Promise<void> => {
-    const endMs = performance.now() + msMax;
-    while (performance.now() < endMs && !(await reached())) await sleep(100, undefined, { signal });
-  };
+  const polled = { pollMs: 100, signal };
   const recorded = async (): Promise<number> => (await readLogs(cluster.places)).length;
 
   await decide(WAVES[0]);
-  await until(async () => (await recorded()) > 0, RECORDED_MS_MAX);
+  await within(RECORDED_MS_MAX, async () => (await recorded()) > 0, polled);
   const before = await recorded();
   await blocks.reorg(profile.reorgDepth ?? 2);
   const takenBack = before - (await recorded());
   say(`${before} results were recorded, and a reorg took ${takenBack} back`);
 
-  proxy.outage = "isolated";
+  proxy.setOutage("isolated");
   await decide(WAVES[1]);
   await sleep(ISOLATED_MS, undefined, { signal });
-  proxy.outage = "away";
+  proxy.setOutage("away");
   await sleep(AWAY_MS, undefined, { signal });
-  proxy.outage = "none";
-  await until(async () => (await recorded()) > WAVES[0], RECORDED_MS_MAX);
+  proxy.setOutage("none");
+  await within(RECORDED_MS_MAX, async () => (await recorded()) > WAVES[0], polled);
   say(`${await recorded()} results are recorded after an outage; the submitter is restarted`);
 
   await submitter.stop();
@@ -95,10 +78,11 @@ async function play(
   const values = new Map(trustees.decided.map(({ txId, value }) => [txId, String(value)]));
   const look = () => context.check(cluster, { values, foreignHashes });
   let report = await look();
-  await until(async () => {
-    report = await look();
-    return report.violations.length === 0;
-  }, CONFIRMED_MS_MAX);
+  await within(
+    CONFIRMED_MS_MAX,
+    async () => (report = await look()).violations.length === 0,
+    polled,
+  );
   const { recordedOnChain: results, duplicates, missing, stuck } = report.figures;
   const paidRatio = await paidRatioOf(cluster, profile);
   const problems = [

@@ -1,11 +1,8 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { type PrivateKeyAccount, privateKeyToAccount } from "viem/accounts";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { privateKeyToAccount } from "viem/accounts";
+import { afterAll, expect, test } from "vitest";
 import type { ChainProfile } from "./chain-profile.ts";
-import { ProfileBlocks } from "./chain-profile-blocks.ts";
-import { ProfileProxy } from "./chain-profile-proxy.ts";
+import { startBlocks } from "./chain-profile-blocks.ts";
+import { startProxy } from "./chain-profile-proxy.ts";
 import { jsonRpc, quantity } from "./json-rpc.ts";
 
 const GWEI = 1_000_000_000n;
@@ -24,43 +21,18 @@ const PROFILE: ChainProfile = {
   keepsLaterNonces: false,
 };
 
-let directory: string;
-let blocks: ProfileBlocks;
-let proxy: ProfileProxy;
-let account: PrivateKeyAccount;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-profile-"));
-  blocks = await ProfileBlocks.start(
-    PROFILE,
-    join(directory, "anvil.log"),
-    AbortSignal.timeout(60_000),
-  );
-  proxy = await ProfileProxy.start(PROFILE, blocks);
-  account = privateKeyToAccount(blocks.anvil.accounts[0]?.privateKey ?? "0x");
-  await blocks.settle(account.address);
-});
-afterAll(async () => {
-  await proxy.stop();
-  await blocks.stop();
-  await rm(directory, { recursive: true, force: true });
-});
+const blocks = await startBlocks(PROFILE, {});
+afterAll(() => blocks.stop());
+const proxy = await startProxy(PROFILE, blocks);
+afterAll(() => proxy.stop());
+const account = privateKeyToAccount(blocks.anvil.accounts[0]?.privateKey ?? "0x");
+await blocks.settle(account.address);
 
 /** An empty transfer as the profile takes it, but for what is changed. @returns its hash, or the refusal's words */
-async function send(
-  changes: { nonce?: number; gas?: bigint; maxFee?: bigint; tip?: bigint } = {},
-): Promise<string> {
-  const { nonce = 0, gas = 30_000n, maxFee = 10n * GWEI, tip = 2n * GWEI } = changes;
-  const raw = await account.signTransaction({
-    type: "eip1559",
-    chainId: blocks.anvil.chainId,
-    to: account.address,
-    nonce,
-    gas,
-    maxFeePerGas: maxFee,
-    maxPriorityFeePerGas: tip,
-  });
-  return await ask("eth_sendRawTransaction", [raw]);
+async function send({ nonce = 0, gas = 30_000n, maxFee = 10n * GWEI, tip = 2n * GWEI } = {}) {
+  const to = { type: "eip1559", chainId: blocks.anvil.chainId, to: account.address } as const;
+  const terms = { nonce, gas, maxFeePerGas: maxFee, maxPriorityFeePerGas: tip };
+  return await ask("eth_sendRawTransaction", [await account.signTransaction({ ...to, ...terms })]);
 }
 
 async function ask(method: string, params: readonly unknown[]): Promise<string> {
@@ -90,20 +62,20 @@ test("a waiting transaction gives way to a tenth more in both fees, and to nothi
 });
 
 test("an isolated node takes a transaction, replaces it by the same rule, and forgets it", async () => {
-  proxy.outage = "isolated";
+  proxy.setOutage("isolated");
   const lost = { nonce: 7 };
   expect(await send(lost)).toMatch(/^"0x/);
   expect(await send(lost)).toContain("already known");
   expect(await send({ ...lost, tip: 3n * GWEI })).toContain("underpriced");
-  proxy.outage = "away";
+  proxy.setOutage("away");
   expect(await send(lost)).toContain("fetch failed");
-  proxy.outage = "none";
+  proxy.setOutage("none");
   expect(await send(lost)).toContain("nonce too high");
 });
 
 test("old state is refused, and fees are told as others pay them", async () => {
   const { address } = account;
-  const at = (back: bigint): string => quantity(blocks.head - back);
+  const at = (back: bigint): string => quantity(blocks.head() - back);
   expect(await ask("eth_getBalance", [address, at(2n)])).toMatch(/^"0x/);
   expect(await ask("eth_getBalance", [address, at(3n)])).toContain("missing trie node");
   expect(await ask("eth_getBalance", [address, "finalized"])).toContain("missing trie node");

@@ -49,7 +49,7 @@ export interface ChainProfile {
   /** `block.number` inside the contract, where that is the number of the chain below. */
   readonly blockBelow?: bigint;
   /** Where it speaks otherwise than geth. */
-  readonly words?: Partial<Words>;
+  readonly words?: Partial<typeof GETH_WORDS>;
   /** Money of the submitter's account. Default 1,000 ether. */
   readonly fundsWei?: bigint;
   /** Somebody used the submitter's key while the submitter was away: the chain must be compared with the database. */
@@ -65,40 +65,26 @@ export interface Node {
   readonly indexing?: boolean;
 }
 
-/** The refusals, in the client's own words. */
-export interface Words {
-  readonly tipTooLow: (tip: bigint, least: bigint) => Refusal;
-  readonly gasTooLow: (gas: bigint, needed: bigint) => Refusal;
-  readonly aboveBlock: (gas: bigint, limit: bigint) => Refusal;
-  readonly aboveFeeCap: (wei: bigint, cap: bigint) => Refusal;
-  readonly replacement: () => Refusal;
-  readonly nonceTooHigh: (nonce: bigint, next: bigint) => Refusal;
-  readonly alreadyKnown: () => Refusal;
-  readonly noState: (block: bigint) => Refusal;
-  readonly noFinalBlock: () => Refusal | null;
-  readonly busy: readonly Refusal[];
-}
-
 const ether = (wei: bigint): string => (Number(wei) / 1e18).toFixed(2);
+const says = (message: string): Refusal => ({ message });
 
-// ethereum/go-ethereum: core/txpool/errors.go, core/txpool/validation.go, core/error.go, internal/ethapi, trie/errors.go.
-export const GETH_WORDS: Words = {
-  tipTooLow: (tip, least) => ({
-    message: `transaction gas price below minimum: gas tip cap ${tip}, minimum needed ${least}`,
-  }),
-  gasTooLow: (gas, needed) => ({
-    message: `intrinsic gas too low: gas ${gas}, minimum needed ${needed}`,
-  }),
-  aboveBlock: () => ({ message: "exceeds block gas limit" }),
-  aboveFeeCap: (wei, cap) => ({
-    message: `tx fee (${ether(wei)} ether) exceeds the configured cap (${ether(cap)} ether)`,
-  }),
-  replacement: () => ({ message: "replacement transaction underpriced" }),
-  nonceTooHigh: (nonce, next) => ({ message: `nonce too high: tx: ${nonce} state: ${next}` }),
-  alreadyKnown: () => ({ message: "already known" }),
-  noState: (block) => ({
+// The refusals in the client's own words. ethereum/go-ethereum: core/txpool/errors.go, core/txpool/validation.go, core/error.go,
+// internal/ethapi, trie/errors.go.
+export const GETH_WORDS = {
+  tipTooLow: (tip: bigint, least: bigint) =>
+    says(`transaction gas price below minimum: gas tip cap ${tip}, minimum needed ${least}`),
+  gasTooLow: (gas: bigint, needed: bigint) =>
+    says(`intrinsic gas too low: gas ${gas}, minimum needed ${needed}`),
+  aboveBlock: () => says("exceeds block gas limit"),
+  aboveFeeCap: (wei: bigint, cap: bigint) =>
+    says(`tx fee (${ether(wei)} ether) exceeds the configured cap (${ether(cap)} ether)`),
+  replacement: () => says("replacement transaction underpriced"),
+  nonceTooHigh: (nonce: number, next: number) =>
+    says(`nonce too high: tx: ${nonce} state: ${next}`),
+  alreadyKnown: () => says("already known"),
+  noState: (block: bigint) => ({
     message: `missing trie node ${block.toString(16).padStart(64, "0")} (path ) state 0x${block.toString(16)} is not available`,
   }),
-  noFinalBlock: () => ({ message: "finalized block not found" }),
-  busy: [{ status: 429 }],
+  noFinalBlock: (): Refusal | null => says("finalized block not found"),
+  busy: [{ status: 429 }] as readonly Refusal[],
 };

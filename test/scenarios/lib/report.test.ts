@@ -1,6 +1,5 @@
 import { expect, test } from "vitest";
-import { exitCodeOf, renderTotals, toJson } from "./report.ts";
-import type { ScenarioResult } from "./run-scenarios.ts";
+import { exitCodeOf, renderTotals, type ScenarioResult, toJson } from "./report.ts";
 
 const result = (changes: Partial<ScenarioResult> = {}): ScenarioResult => ({
   group: "chaos",

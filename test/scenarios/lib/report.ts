@@ -1,4 +1,13 @@
-import type { ScenarioResult } from "./run-scenarios.ts";
+import type { ScenarioOutcome } from "./scenario.ts";
+
+/** What came of one scenario. */
+export interface ScenarioResult extends Required<ScenarioOutcome> {
+  readonly group: string;
+  readonly name: string;
+  /** It was played, and met every expectation. */
+  readonly ok: boolean;
+  readonly seconds: number;
+}
 
 /** What was not played is no success: CI has to see it, and be able to tell it from a failure. */
 const INCOMPLETE = 3;
@@ -12,19 +21,11 @@ export function exitCodeOf(results: readonly ScenarioResult[]): number {
 
 /** The one document of `--json`; `problems` and `notRun` are in `detail` where there are any. */
 export function toJson(results: readonly ScenarioResult[]): object {
-  return {
-    scenarios: results.map(({ group, name, ok, seconds, detail, problems, notRun }) => ({
-      group,
-      name,
-      ok,
-      seconds,
-      detail: {
-        ...detail,
-        ...(problems.length === 0 ? {} : { problems }),
-        ...(notRun.length === 0 ? {} : { notRun }),
-      },
-    })),
-  };
+  const scenarios = results.map(({ detail, problems, notRun, ...result }) => {
+    const told = Object.entries({ problems, notRun }).filter(([, list]) => list.length > 0);
+    return { ...result, detail: { ...detail, ...Object.fromEntries(told) } };
+  });
+  return { scenarios };
 }
 
 const PROBLEMS_SHOWN = 8;

@@ -1,12 +1,14 @@
+import { addAbortListener } from "node:events";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import { find } from "./check/find.ts";
 import { INNOCENCE, judge } from "./check/judge.ts";
 import { startTestCluster } from "./cluster/cluster.ts";
-import { Trustees } from "./cluster/trustees.ts";
+import { standInForTrustees } from "./cluster/trustees.ts";
 import type { FoundScenario } from "./find-scenarios.ts";
 import { OpenLoad } from "./load/open-load.ts";
+import { renderResult, type ScenarioResult } from "./report.ts";
 import { NotRunError, type ScenarioContext, type ScenarioOutcome } from "./scenario.ts";
 import { checkTrace } from "./trace-check.ts";
 
@@ -17,76 +19,48 @@ export interface RunRequest {
   /** Put over the settings of each scenario that has them. */
   readonly settings: Readonly<Record<string, number>>;
   readonly say: (text: string) => void;
-  readonly onResult?: (result: ScenarioResult) => void;
   readonly signal: AbortSignal;
-}
-
-/** What came of one scenario. */
-export interface ScenarioResult extends ScenarioOutcome {
-  readonly group: string;
-  readonly name: string;
-  /** It was played, and met every expectation. */
-  readonly ok: boolean;
-  readonly notRun: readonly string[];
-  readonly seconds: number;
 }
 
 const MINUTES_MAX = 10;
 
 /** Plays scenarios one after another. What one breaks off with is its result; only an abort ends the run. */
 export async function runScenarios(request: RunRequest): Promise<readonly ScenarioResult[]> {
-  const ground = new Ground(request);
+  const { directory, say, signal } = request;
   const results: ScenarioResult[] = [];
+  let shared: LocalServers | null = null;
+  let count = 0;
+  const stopServers = async (): Promise<void> => {
+    const running = shared;
+    shared = null;
+    await running?.stop();
+  };
+  const servers: ScenarioContext["servers"] = async ({ etcdMembers: wanted } = {}) => {
+    if (wanted !== undefined && wanted !== shared?.etcd.members.length) await stopServers();
+    if (shared !== null) return shared;
+    const etcdMembers = wanted ?? 1;
+    say(`starting etcd (${etcdMembers}), PostgreSQL and Anvil`);
+    const place = join(directory, `servers-${++count}`);
+    shared = await startLocalServers({ directory: place, etcdMembers, signal });
+    return shared;
+  };
   try {
     for (const found of request.scenarios) {
-      const result = await playOne(found, ground, request);
+      const result = await playOne(found, servers, request);
       results.push(result);
-      request.onResult?.(result);
+      say(`${renderResult(result)}\n`);
       // What it has left broken must not fail the next one.
-      if (!result.ok) await ground.stop();
+      if (!result.ok) await stopServers();
     }
     return results;
   } finally {
-    await ground.stop();
-  }
-}
-
-/** The servers that scenarios share. */
-class Ground {
-  readonly #request: RunRequest;
-  #servers: { readonly members: 1 | 3; readonly running: LocalServers } | null = null;
-  #count = 0;
-
-  constructor(request: RunRequest) {
-    this.#request = request;
-  }
-
-  /** @param wanted default as many as run */
-  async servers(wanted?: 1 | 3): Promise<LocalServers> {
-    const members = wanted ?? this.#servers?.members ?? 1;
-    if (this.#servers?.members === members) return this.#servers.running;
-    await this.stop();
-    const { directory, say, signal } = this.#request;
-    say(`starting etcd (${members}), PostgreSQL and Anvil`);
-    const running = await startLocalServers({
-      directory: join(directory, `servers-${++this.#count}`),
-      etcdMembers: members,
-      signal,
-    });
-    this.#servers = { members, running };
-    return running;
-  }
-
-  async stop(): Promise<void> {
-    const servers = this.#servers;
-    this.#servers = null;
-    await servers?.running.stop();
+    await stopServers();
   }
 }
 
 async function playOne(
   { group, scenario }: FoundScenario,
-  ground: Ground,
+  servers: ScenarioContext["servers"],
   request: RunRequest,
 ): Promise<ScenarioResult> {
   const startedMs = performance.now();
@@ -94,10 +68,15 @@ async function playOne(
   const directory = join(request.directory, scenario.name);
   await mkdir(directory, { recursive: true });
   const tasks: (() => Promise<unknown>)[] = [];
-  const context = contextOf(scenario, {
-    ground,
-    request: { ...request, directory, signal: AbortSignal.any([request.signal, over]) },
+  const own = Object.entries(scenario.settings ?? {});
+  const context = contextOf(scenario.name, {
+    short: request.short,
+    settings: Object.fromEntries(own.map(([key, value]) => [key, request.settings[key] ?? value])),
+    directory,
+    signal: AbortSignal.any([request.signal, over]),
+    say: (text) => request.say(`${scenario.name}: ${text}`),
     atEnd: (task) => void tasks.push(task),
+    servers,
   });
   context.say(scenario.summary);
   let outcome: ScenarioOutcome | null = null;
@@ -130,66 +109,40 @@ const stepsOf = (directory: string): string => join(directory, "steps");
 /** A scenario that does not heed the signal is left alone, and what it started is ended. */
 async function orAborted<T>(playing: Promise<T>, signal: AbortSignal): Promise<T> {
   const aborted = Promise.withResolvers<never>();
-  const give = (): void => aborted.reject(signal.reason);
-  signal.addEventListener("abort", give, { once: true });
-  try {
-    return await Promise.race([playing, aborted.promise]);
-  } finally {
-    signal.removeEventListener("abort", give);
-  }
+  const listener = addAbortListener(signal, () => aborted.reject(signal.reason));
+  return await Promise.race([playing, aborted.promise]).finally(() => listener[Symbol.dispose]());
 }
 
+/** Adds what starts things for a scenario, and ends them for it. */
 function contextOf(
-  scenario: FoundScenario["scenario"],
-  {
-    ground,
-    request,
-    atEnd,
-  }: {
-    readonly ground: Ground;
-    readonly request: RunRequest;
-    readonly atEnd: ScenarioContext["atEnd"];
-  },
+  name: string,
+  base: Omit<ScenarioContext, "cluster" | "trustees" | "load" | "check">,
 ): ScenarioContext {
-  const { directory, short, signal } = request;
-  const own = Object.entries(scenario.settings ?? {});
+  const { directory, signal, atEnd } = base;
   let clusters = 0;
-  const context: ScenarioContext = {
-    short,
-    settings: Object.fromEntries(
-      own.map(([name, value]) => [name, request.settings[name] ?? value]),
-    ),
-    directory,
-    signal,
-    say: (text) => request.say(`${scenario.name}: ${text}`),
-    atEnd,
-    servers: ({ etcdMembers } = {}) => ground.servers(etcdMembers),
+  return {
+    ...base,
     cluster: async (options = {}) => {
       const number = ++clusters;
       const cluster = await startTestCluster({
         stepsDirectory: stepsOf(directory),
         ...options,
-        servers: options.servers ?? (await context.servers()),
+        servers: options.servers ?? (await base.servers()),
         directory: join(directory, `cluster-${number}`),
-        clusterId: `${scenario.name}-${process.pid}-${number}`,
+        clusterId: `${name}-${process.pid}-${number}`,
         signal,
       });
       atEnd(() => cluster.stop());
       return cluster;
     },
     trustees: async (cluster) => {
-      const trustees = await Trustees.of(cluster);
+      const trustees = await standInForTrustees(cluster);
       atEnd(() => trustees.stop());
       return trustees;
     },
     load: (cluster, options = {}) => {
-      const load = new OpenLoad({
-        ballots: cluster.nodes.filter(({ running }) => running),
-        rate: 5,
-        prefix: "load",
-        seed: 1,
-        ...options,
-      });
+      const ballots = cluster.nodes.filter(({ running }) => running);
+      const load = new OpenLoad({ ballots, rate: 5, prefix: "load", seed: 1, ...options });
       atEnd(() => load.stop());
       return load;
     },
@@ -203,5 +156,4 @@ function contextOf(
       return judge({ ...INNOCENCE, ...known, ...truth }, await find(places));
     },
   };
-  return context;
 }

@@ -1,6 +1,6 @@
 import type { Stage } from "./attack/stage.ts";
 import { onStage } from "./on-stage.ts";
-import type { ScenarioContext, ScenarioOutcome } from "./scenario.ts";
+import type { Scenario, ScenarioContext, ScenarioOutcome } from "./scenario.ts";
 import type { SceneOptions } from "./scene.ts";
 
 /** Settings of every scenario that has load on all the time: transactions a second, and what their values come from. */
@@ -24,4 +24,15 @@ export async function underLoad(
   await context.servers({ etcdMembers });
   const load = { ...LOAD, ...context.settings };
   return await onStage(context, { submitters: 2, protocol: DEADLINE, ...load, ...options }, act);
+}
+
+interface Chaos extends UnderLoad, Pick<Scenario, "name" | "summary"> {
+  readonly short?: boolean;
+  readonly act: (stage: Stage) => Promise<void>;
+}
+
+/** A scenario that needs nothing before its cluster starts. */
+export function chaos({ name, summary, short = false, act, ...options }: Chaos): Scenario {
+  const play = (context: ScenarioContext) => underLoad(context, options, act);
+  return { name, summary, short, settings: LOAD, play };
 }

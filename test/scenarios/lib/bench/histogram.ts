@@ -1,22 +1,16 @@
-import { type Sample } from "../cluster/metrics.ts";
+import type { Sample } from "../cluster/metrics.ts";
 
-/** What of queued results took how long, in ms. */
-export interface Latency {
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
-
-/** Quantiles of a histogram as Prometheus' histogram_quantile estimates them: linear within a bucket. */
-export function latencyOf(
-  samples: readonly Sample[],
-  name: string,
-  labels: Readonly<Record<string, string>>,
-): Latency {
+/** How long queued results took to a stage, as Prometheus' histogram_quantile estimates it: linear within a bucket. */
+export function latencyOf(samples: readonly Sample[], stage: string) {
   const buckets = samples
-    .filter((one) => one.name === `${name}_bucket`)
-    .filter((one) => Object.entries(labels).every(([label, value]) => one.labels[label] === value))
-    .map((one) => [one.labels["le"] === "+Inf" ? Infinity : Number(one.labels["le"]), one.value])
-    .map(([bound = 0, count = 0]) => ({ bound, count }))
+    .filter(
+      ({ name, labels }) =>
+        name === "submission_latency_seconds_bucket" && labels["stage"] === stage,
+    )
+    .map(({ labels, value }) => ({
+      bound: Number(labels["le"]?.replace("Inf", "Infinity")),
+      count: value,
+    }))
     .toSorted((a, b) => a.bound - b.bound);
   const quantileMs = (q: number): number => {
     const wanted = q * (buckets.at(-1)?.count ?? 0);

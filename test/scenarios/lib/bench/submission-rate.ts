@@ -1,11 +1,12 @@
-import { waitUntil } from "@quorate/devkit";
+import { setTimeout as sleep } from "node:timers/promises";
 import { DUPLICATE, type LogFound, RECORDED, readLogs } from "../check/find.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { metricOf, samplesOf } from "../cluster/metrics.ts";
 import type { Trustees } from "../cluster/trustees.ts";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
-import { type Latency, latencyOf } from "./histogram.ts";
+import { within } from "../within.ts";
+import { latencyOf } from "./histogram.ts";
 
 export interface RateRequest {
   /** Results in one chain transaction. */
@@ -53,15 +54,9 @@ export async function measureSubmissions(context: ScenarioContext, request: Rate
   const rates = await ratesOf(cluster, recorded, firstBlock);
   await trustees.stop();
   await cluster.stop();
-  return {
-    batchMax,
-    windowMax,
-    ...rates,
-    finalized,
-    duplicates: logs.filter(({ topic }) => topic === DUPLICATE).length,
-    lost: Math.max(0, finalized - new Set(recorded.map(({ key }) => key)).size),
-    latency,
-  };
+  const duplicates = logs.filter(({ topic }) => topic === DUPLICATE).length;
+  const lost = Math.max(0, finalized - new Set(recorded.map(({ key }) => key)).size);
+  return { batchMax, windowMax, ...rates, finalized, duplicates, lost, latency };
 }
 
 const namesOf = (prefix: string, first: number, count: number) =>
@@ -78,15 +73,12 @@ async function latencies(
     const dueNow = Math.floor(((performance.now() - startedMs) / 1_000) * perSecond);
     const due = Math.min(total, dueNow) - sent;
     if (due > 0) await trustees.decide(namesOf("offered", sent, due));
-    else await new Promise((resolve) => setTimeout(resolve, 20));
+    else await sleep(20);
     sent += due;
   }
   const unfinished = total - (await finalizedWithin(cluster, total, OFFERED_MS));
   const samples = await samplesOf(cluster.submitter);
-  const stages = STAGES.map((stage): readonly [string, Latency] => [
-    stage,
-    latencyOf(samples, "submission_latency_seconds", { stage }),
-  ]);
+  const stages = STAGES.map((stage) => [stage, latencyOf(samples, stage)] as const);
   return { perSecond, unfinished, ...Object.fromEntries(stages) };
 }
 
@@ -94,41 +86,24 @@ const finalizedBy = ({ submitter }: Cluster): Promise<number> =>
   metricOf(submitter, "blockchain_submissions_total", { outcome: "finalized" });
 
 /** Waits until so many are final, or the time is over. @returns how many are */
-async function finalizedWithin(
-  cluster: Cluster,
-  wanted: number,
-  timeoutMs: number,
-): Promise<number> {
-  const what = `${wanted} final results`;
-  const done = async (): Promise<boolean> => (await finalizedBy(cluster)) >= wanted;
-  await waitUntil(done, { timeoutMs, what, pollMs: 250 }).catch(() => {});
+async function finalizedWithin(cluster: Cluster, wanted: number, timeoutMs: number) {
+  await within(timeoutMs, async () => (await finalizedBy(cluster)) >= wanted);
   if (cluster.submitter.running) return await finalizedBy(cluster);
   throw new Error(`the submitter ended:\n${await cluster.submitter.logTail()}`);
-}
-
-interface Block {
-  readonly timestamp: string;
-  readonly gasLimit: string;
-  readonly gasUsed: string;
-  readonly transactions: readonly string[];
 }
 
 /** Read with nothing of the system under test: blocks and receipts as Anvil tells them. */
 async function ratesOf({ places }: Cluster, recorded: readonly LogFound[], firstBlock: bigint) {
   const { rpcUrl } = places;
-  const gasOf = async (hash: string): Promise<number> => {
-    const receipt = await jsonRpc(rpcUrl, "eth_getTransactionReceipt", [hash]);
-    return Number(Reflect.get(Object(receipt), "gasUsed"));
-  };
+  const ask = async (method: string, ...params: unknown[]) =>
+    Object(await jsonRpc(rpcUrl, method, params));
   let gas = 0;
-  for (const hash of new Set(recorded.map(({ tx }) => tx))) gas += await gasOf(hash);
+  for (const hash of new Set(recorded.map(({ tx }) => tx)))
+    gas += Number((await ask("eth_getTransactionReceipt", hash)).gasUsed);
   const newest = await readQuantity(rpcUrl, "eth_blockNumber", []);
   const blocks = [];
   for (let number = firstBlock + 1n; number <= newest; number++) {
-    const block = (await jsonRpc(rpcUrl, "eth_getBlockByNumber", [
-      quantity(number),
-      false,
-    ])) as Block;
+    const block = await ask("eth_getBlockByNumber", quantity(number), false);
     const results = recorded.filter(({ tx }) => block.transactions.includes(tx)).length;
     if (results > 0) blocks.push({ ...block, results });
   }

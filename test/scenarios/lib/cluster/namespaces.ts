@@ -1,275 +1,168 @@
-import { spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
-import { connect, createServer, type Server, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { AppPlace } from "@quorate/localcluster";
-import { NotRunError, type ScenarioContext } from "../scenario.ts";
+import type { ScenarioContext } from "../scenario.ts";
 
 // Two halves of a network, each in a Linux network namespace of its own. Between them there is a bridge, over which nodes
 // gossip (in a third namespace, where no firewall of this machine has a say); from each half to this process there is a line of its own, over which it is asked, and reaches etcd through relays.
 // So gossip between the halves and a half's way to etcd are cut independently, and silently, as a broken network does it:
 // nobody is told, packets just no longer arrive.
 
-const NAME = /^qc(\d+)[abh]$/;
-const BRIDGE = "qcbridge";
 const HALVES = ["a", "b"] as const;
-export type Half = (typeof HALVES)[number];
+type Half = (typeof HALVES)[number];
+export type Halves = Awaited<ReturnType<typeof makeHalves>>;
 
-const DIRECTORIES = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
-const locate = (...names: readonly string[]): string | null =>
+const locate = (...names: readonly string[]): string | undefined =>
   names
-    .flatMap((name) => DIRECTORIES.map((directory) => `${directory}/${name}`))
-    .find((path) => existsSync(path)) ?? null;
+    .flatMap((name) =>
+      ["/usr/sbin", "/sbin", "/usr/bin", "/bin"].map((place) => `${place}/${name}`),
+    )
+    .find(existsSync);
+const IP = locate("ip") ?? "ip";
+export const IPTABLES = locate("iptables", "iptables-nft", "iptables-legacy");
 
-function command(...words: readonly string[]): { readonly ok: boolean; readonly said: string } {
-  const [program = "", ...args] = words;
-  const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: "utf8" });
-  return { ok: status === 0, said: (error?.message ?? `${stdout}${stderr}`).trim() };
-}
+/** @throws Error with what the program said */
+const ip = (words: string): string =>
+  execFileSync(IP, words.split(" "), { encoding: "utf8", stdio: "pipe" });
+/** With a namespace go its ends of the wires, and with them the others. */
+const remove = (namespace: string): void => void spawnSync(IP, ["netns", "del", namespace]);
+
+const namespaceOf = (half: Half | "h"): string => `qc${process.pid}${half}`;
+const HUB = namespaceOf("h");
+/** A half's wires end at the bridge (g), in its gossip (n), at this process (h) and in its line (l). */
+const device = (end: "g" | "n" | "h" | "l", half: Half): string => `qc${end}${process.pid}${half}`;
+/** Free for private use (RFC 1918), and a different one for each process. */
+const NET = `10.${100 + (process.pid % 100)}`;
+/** Where a half gossips, where it is asked, and this process as the half sees it. */
+const AT = {
+  a: { gossip: `${NET}.1.1`, line: `${NET}.2.2`, host: `${NET}.2.1` },
+  b: { gossip: `${NET}.1.2`, line: `${NET}.2.6`, host: `${NET}.2.5` },
+};
 
 /** Why no namespaces can be made here; null when they can. Tries it once. */
 export function namespacesUnfit(): string | null {
-  if (process.platform !== "linux") return "network namespaces are Linux's";
-  const ip = locate("ip");
-  if (ip === null) return "there is no ip (package iproute2) to make network namespaces with";
-  const trial = `qc${process.pid}a`;
-  const made = command(ip, "netns", "add", trial);
-  if (!made.ok) return `network namespaces are not permitted here: ${made.said}`;
-  const bridged = command(ip, "-n", trial, "link", "add", "qtrial", "type", "bridge");
-  command(ip, "netns", "del", trial);
-  return bridged.ok ? null : `network namespaces have no bridges here: ${bridged.said}`;
+  try {
+    ip(`netns add ${HUB}`);
+    ip(`-n ${HUB} link add trial type bridge`);
+    return null;
+  } catch (error) {
+    return `network namespaces with bridges need Linux, root and iproute2: ${String(error).trim()}`;
+  } finally {
+    remove(HUB);
+  }
 }
 
-/** What `lose` needs besides namespaces. */
-export const packetLossUnfit = (): string | null =>
-  locate("iptables", "iptables-nft", "iptables-legacy") === null
-    ? "there is no iptables to drop packets with"
-    : null;
-
-export class Halves {
-  readonly #ip: string;
-  readonly #id = process.pid;
-  /** Free for private use (RFC 1918), and a different one for each process. */
-  readonly #net = `10.${100 + (process.pid % 100)}`;
-  readonly #relays = new Map<Half, readonly Relay[]>();
-
-  private constructor(ip: string) {
-    this.#ip = ip;
+function wire(): void {
+  // What a run that was killed could not put away.
+  for (const name of existsSync("/run/netns") ? readdirSync("/run/netns") : []) {
+    const pid = /^qc(\d+)[abh]$/.exec(name)?.[1];
+    if (pid !== undefined && !existsSync(`/proc/${pid}`)) remove(name);
   }
+  ip(`netns add ${HUB}`);
+  ip(`-n ${HUB} link add qcbridge type bridge forward_delay 0`);
+  ip(`-n ${HUB} link set qcbridge up`);
+  for (const half of HALVES) {
+    const namespace = namespaceOf(half);
+    const pair = (outside: string, inside: string, address: string): void => {
+      ip(`link add ${outside} type veth peer name ${inside}`);
+      ip(`link set ${inside} netns ${namespace}`);
+      ip(`-n ${namespace} addr add ${address} dev ${inside}`);
+      ip(`-n ${namespace} link set ${inside} up`);
+      ip(`link set ${outside} up`);
+    };
+    ip(`netns add ${namespace}`);
+    ip(`-n ${namespace} link set lo up`);
+    pair(device("g", half), device("n", half), `${AT[half].gossip}/24`);
+    ip(`link set ${device("g", half)} netns ${HUB}`);
+    ip(`-n ${HUB} link set ${device("g", half)} master qcbridge up`);
+    pair(device("h", half), device("l", half), `${AT[half].line}/30`);
+    ip(`addr add ${AT[half].host}/30 dev ${device("h", half)}`);
+  }
+}
 
-  /** They go with the scenario. @throws NotRunError when they can't be made here */
-  static async make(context: ScenarioContext): Promise<Halves> {
-    const reason = namespacesUnfit();
-    const ip = locate("ip");
-    if (reason !== null || ip === null) throw new NotRunError(reason ?? "there is no ip");
-    const { etcd } = await context.servers();
-    const halves = new Halves(ip);
-    context.atEnd(() => halves.clear());
-    clearForsaken(ip);
-    halves.#wire();
-    for (const half of HALVES) {
-      const relays = etcd.endpoints.map((endpoint) =>
-        Relay.open(halves.#host(half), Number(new URL(endpoint).port)),
+/** Trustees 1 to 3 live in one half, the others in the second. All of it goes with the scenario. */
+export async function makeHalves(context: ScenarioContext) {
+  const { etcd } = await context.servers();
+  context.atEnd(async () => [...HALVES.map(namespaceOf), HUB].forEach(remove));
+  wire();
+  const relaysOf = (half: Half) =>
+    Promise.all(etcd.endpoints.map((endpoint) => openRelay(context, AT[half].host, endpoint)));
+  const relays = { a: await relaysOf("a"), b: await relaysOf("b") };
+  const iptables = (half: Half, words: string): string =>
+    ip(`netns exec ${namespaceOf(half)} ${IPTABLES} ${words}`);
+  return {
+    placeOf(name: string): AppPlace {
+      if (!name.startsWith("trustee")) return {};
+      const number = Number(name.split("-").at(-1));
+      const half = number > 3 ? "b" : "a";
+      const listen = `/ip4/${AT[half].gossip}/tcp/${4_000 + number}`;
+      return {
+        addresses: {
+          listen,
+          reachable: listen,
+          api: { host: AT[half].line, port: 7_700 + number },
+        },
+        settings: [{ etcd: { hosts: relays[half].map(({ url }) => url) } }],
+        command: [IP, "netns", "exec", namespaceOf(half)],
+      };
+    },
+    /** While it is cut, no packet passes between the halves; nobody is told. */
+    setGossip(how: "cut" | "whole"): void {
+      ip(
+        `-n ${HUB} link set ${device("g", "b")} ${how === "cut" ? "nomaster" : "master qcbridge"}`,
       );
-      halves.#relays.set(half, await Promise.all(relays));
-    }
-    return halves;
-  }
-
-  /** Where a trustee's node lives in a half. */
-  place(half: Half, name: string): AppPlace {
-    const number = Number(name.split("-").at(-1));
-    const listen = `/ip4/${this.#gossip(half)}/tcp/${4_000 + number}`;
-    const relays = this.#relays.get(half) ?? [];
-    const hosts = relays.map(({ port }) => `http://${this.#host(half)}:${port}`);
-    const api = { host: this.#line(half), port: 7_700 + number };
-    return {
-      addresses: { listen, reachable: listen, api },
-      settings: [{ etcd: { hosts } }],
-      command: [this.#ip, "netns", "exec", this.#namespace(half)],
-    };
-  }
-
-  /** No packet passes between the halves any more; nobody is told. */
-  cutGossip(): void {
-    this.#do("-n", this.#hub, "link", "set", `qcg${this.#id}b`, "nomaster");
-  }
-
-  healGossip(): void {
-    this.#do("-n", this.#hub, "link", "set", `qcg${this.#id}b`, "master", BRIDGE);
-  }
-
-  /** A half's connections with etcd stay open, and nothing comes through. */
-  cutEtcd(half: Half): void {
-    for (const relay of this.#relays.get(half) ?? []) relay.hold(true);
-  }
-
-  healEtcd(half: Half): void {
-    for (const relay of this.#relays.get(half) ?? []) relay.hold(false);
-  }
-
-  /** Every packet of the gossip that comes in at either half is lost with this probability. */
-  lose(probability: number): void {
-    const iptables = locate("iptables", "iptables-nft", "iptables-legacy") ?? "iptables";
-    for (const half of HALVES) {
-      const inside = [this.#ip, "netns", "exec", this.#namespace(half), iptables];
-      command(...inside, "-F", "INPUT");
-      if (probability === 0) continue;
-      const match = ["-i", `qcn${this.#id}${half}`, "-m", "statistic", "--mode", "random"];
-      const rule = [...match, "--probability", String(probability), "-j", "DROP"];
-      const { ok, said } = command(...inside, "-A", "INPUT", ...rule);
-      if (!ok) throw new Error(`iptables: ${said}`);
-    }
-  }
-
-  /** How many packets `lose` has dropped so far. */
-  lostPackets(): number {
-    const iptables = locate("iptables", "iptables-nft", "iptables-legacy") ?? "iptables";
-    return HALVES.reduce((sum, half) => {
-      const inside = [this.#ip, "netns", "exec", this.#namespace(half), iptables];
-      const { said } = command(...inside, "-L", "INPUT", "-v", "-x", "-n");
-      const dropped = /^\s*(\d+)\s+\d+\s+DROP/m.exec(said)?.[1];
-      return sum + Number(dropped ?? 0);
-    }, 0);
-  }
-
-  async clear(): Promise<void> {
-    for (const relays of this.#relays.values())
-      await Promise.all(relays.map((relay) => relay.close()));
-    // With a namespace go its ends of the wires, and with them the others.
-    for (const name of [...HALVES.map((half) => this.#namespace(half)), this.#hub])
-      command(this.#ip, "netns", "del", name);
-  }
-
-  get #hub(): string {
-    return `qc${this.#id}h`;
-  }
-  #namespace(half: Half): string {
-    return `qc${this.#id}${half}`;
-  }
-  /** Where a half gossips. */
-  #gossip(half: Half): string {
-    return `${this.#net}.1.${half === "a" ? 1 : 2}`;
-  }
-  /** Where a half is asked. */
-  #line(half: Half): string {
-    return `${this.#net}.2.${half === "a" ? 2 : 6}`;
-  }
-  /** This process, as a half sees it. */
-  #host(half: Half): string {
-    return `${this.#net}.2.${half === "a" ? 1 : 5}`;
-  }
-
-  #wire(): void {
-    const id = this.#id;
-    const hub = this.#hub;
-    this.#do("netns", "add", hub);
-    this.#do("-n", hub, "link", "add", BRIDGE, "type", "bridge", "forward_delay", "0");
-    this.#do("-n", hub, "link", "set", BRIDGE, "up");
-    for (const half of HALVES) {
-      const namespace = this.#namespace(half);
-      this.#do("netns", "add", namespace);
-      this.#do("-n", namespace, "link", "set", "lo", "up");
-      const port = `qcg${id}${half}`;
-      this.#pair(port, `qcn${id}${half}`, namespace, `${this.#gossip(half)}/24`);
-      this.#do("link", "set", port, "netns", hub);
-      this.#do("-n", hub, "link", "set", port, "master", BRIDGE, "up");
-      this.#pair(`qch${id}${half}`, `qcl${id}${half}`, namespace, `${this.#line(half)}/30`);
-      this.#do("addr", "add", `${this.#host(half)}/30`, "dev", `qch${id}${half}`);
-    }
-  }
-
-  #pair(outside: string, inside: string, namespace: string, address: string): void {
-    this.#do("link", "add", outside, "type", "veth", "peer", "name", inside);
-    this.#do("link", "set", inside, "netns", namespace);
-    this.#do("-n", namespace, "addr", "add", address, "dev", inside);
-    this.#do("-n", namespace, "link", "set", inside, "up");
-    this.#do("link", "set", outside, "up");
-  }
-
-  #do(...words: readonly string[]): void {
-    const { ok, said } = command(this.#ip, ...words);
-    if (!ok) throw new Error(`ip ${words.join(" ")}: ${said}`);
-  }
-}
-
-/** What a run that was killed could not put away. */
-function clearForsaken(ip: string): void {
-  const namespaces = existsSync("/run/netns") ? readdirSync("/run/netns") : [];
-  for (const name of namespaces) {
-    const pid = NAME.exec(name)?.[1];
-    if (pid === undefined || existsSync(`/proc/${pid}`)) continue;
-    command(ip, "netns", "del", name);
-  }
-}
-
-/** Passes TCP connections on to a port of this machine, and can hold everything back. */
-class Relay {
-  readonly #server: Server;
-  readonly #sockets = new Set<Socket>();
-  #held = false;
-  #waiting: (() => void)[] = [];
-
-  private constructor(server: Server) {
-    this.#server = server;
-  }
-
-  static async open(host: string, target: number): Promise<Relay> {
-    const server = createServer();
-    const relay = new Relay(server);
-    server.on("connection", (near) => relay.#join(near, target));
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen(0, host, resolve);
-    });
-    return relay;
-  }
-
-  get port(): number {
-    const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("the relay is closed");
-    return address.port;
-  }
-
-  hold(held: boolean): void {
-    this.#held = held;
-    for (const socket of this.#sockets)
-      if (held) socket.pause();
-      else socket.resume();
-    if (held) return;
-    const waiting = this.#waiting;
-    this.#waiting = [];
-    for (const go of waiting) go();
-  }
-
-  async close(): Promise<void> {
-    for (const socket of this.#sockets) socket.destroy();
-    await new Promise<void>((resolve) => this.#server.close(() => resolve()));
-  }
-
-  #join(near: Socket, target: number): void {
-    this.#sockets.add(near);
-    near.on("error", () => near.destroy());
-    near.once("close", () => this.#sockets.delete(near));
-    const go = (): void => {
-      if (near.destroyed) return;
-      const far = connect(target, "127.0.0.1");
-      this.#sockets.add(far);
-      for (const [from, to] of [
-        [near, far],
-        [far, near],
-      ] as const) {
-        from.on("error", () => from.destroy());
-        from.on("data", (data) => void to.write(data));
-        from.once("end", () => to.end());
-        from.once("close", () => {
-          this.#sockets.delete(from);
-          to.destroy();
-        });
+    },
+    /** While it is cut, the second half's connections with etcd stay open, and nothing comes through. */
+    setEtcd(how: "cut" | "whole"): void {
+      for (const relay of relays.b) relay.hold(how === "cut");
+    },
+    /** Every packet of the gossip that comes in at either half is lost with this probability. */
+    lose(probability: number): void {
+      for (const half of HALVES) {
+        const match = `-i ${device("n", half)} -m statistic --mode random --probability ${probability}`;
+        iptables(half, probability === 0 ? "-F INPUT" : `-A INPUT ${match} -j DROP`);
       }
-      near.resume();
-    };
-    near.pause();
-    if (this.#held) this.#waiting.push(go);
-    else go();
-  }
+    },
+    /** How many packets `lose` has dropped so far. */
+    lostPackets: (): number =>
+      HALVES.map((half) =>
+        /^\s*(\d+)\s+\d+\s+DROP/m.exec(iptables(half, "-L INPUT -v -x -n")),
+      ).reduce((sum, found) => sum + Number(found?.[1] ?? 0), 0),
+  };
+}
+
+/** Passes TCP connections on to a server of this machine, and can hold everything back. */
+async function openRelay(context: ScenarioContext, host: string, target: string) {
+  const sockets = new Set<Socket>();
+  let held = false;
+  const join = (from: Socket, to: Socket): void => {
+    sockets.add(from);
+    from.on("error", () => from.destroy());
+    from.on("data", (data) => void to.write(data));
+    from.once("end", () => to.end());
+    from.once("close", () => {
+      sockets.delete(from);
+      to.destroy();
+    });
+    if (held) from.pause();
+  };
+  const server = createServer((near) => {
+    const far = connect(Number(new URL(target).port), "127.0.0.1");
+    join(near, far);
+    join(far, near);
+  });
+  await once(server.listen(0, host), "listening");
+  context.atEnd(async () => {
+    for (const socket of sockets) socket.destroy();
+    await once(server.close(), "close");
+  });
+  return {
+    url: `http://${host}:${(server.address() as AddressInfo).port}`,
+    hold(hold: boolean): void {
+      held = hold;
+      for (const socket of sockets) socket[hold ? "pause" : "resume"]();
+    },
+  };
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createCertificateSigner, recoverSigner } from "@quorate/chain-evm";
 import {
   decide,
@@ -7,11 +8,10 @@ import {
   emptySnapshot,
   hexToBytes,
   signingDigest,
-  type SigningDomain,
   type TxId,
   type VerifiedVote,
 } from "@quorate/core";
-import type { SignatureExchange, TallyStore, TxCommit } from "@quorate/ports";
+import type { TxCommit } from "@quorate/ports";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { nodeEd25519, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
@@ -28,6 +28,12 @@ export interface Decided {
 /** Transactions in one signed frame and one commit, as a node under load has them. */
 const CHUNK = 50;
 const TRIES_MAX = 20;
+const SIGN_EVERY_MS = 50;
+
+export const chunksOf = <T>(all: readonly T[], size: number): readonly (readonly T[])[] =>
+  Array.from({ length: Math.ceil(all.length / size) }, (_, i) =>
+    all.slice(i * size, (i + 1) * size),
+  );
 
 /** Every trustee's vote on each transaction, as the others get them. */
 export function votesOn(
@@ -35,18 +41,11 @@ export function votesOn(
   transactions: readonly Decided[],
 ): ReadonlyMap<TxId, readonly VerifiedVote[]> {
   const issuedAtMs = Date.now();
-  const byTx = new Map<TxId, VerifiedVote[]>();
-  for (let at = 0; at < transactions.length; at += CHUNK)
-    for (const index of cluster.nodes.keys()) {
-      const specs = transactions.slice(at, at + CHUNK).map((one) => ({ ...one, issuedAtMs }));
-      for (const vote of votes(cluster, index, specs)) {
-        const { txId } = vote.vote;
-        const others = byTx.get(txId);
-        if (others === undefined) byTx.set(txId, [vote]);
-        else others.push(vote);
-      }
-    }
-  return byTx;
+  const cast = chunksOf(transactions, CHUNK).flatMap((some) => {
+    const specs = some.map((one) => ({ ...one, issuedAtMs }));
+    return cluster.nodes.flatMap((_, index) => votes(cluster, index, specs));
+  });
+  return Map.groupBy(cast, ({ vote }) => vote.txId);
 }
 
 /** All trustees of the first charter with their keys, out of their directories. */
@@ -72,112 +71,83 @@ export const agreeing = ({ set, verify }: Pick<TestCluster, "set" | "verify">): 
 export function tallyStore(hosts: readonly string[], clusterId: Cluster["clusterId"]) {
   return createEtcdTallyStore(
     { hosts, clusterId, requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 },
-    { clock: systemClock(), logger: quiet() },
+    {
+      clock: systemClock(),
+      logger: createLogger({ level: "error", pretty: false, destination: "stderr" }),
+    },
   );
 }
 
-const quiet = () => createLogger({ level: "error", pretty: false, destination: "stderr" });
-
-const SIGN_EVERY_MS = 50;
-
-/** Signs whatever the submitter asks for, until aborted: what is decided here was decided by all. */
-async function signAll(
-  store: SignatureExchange,
-  nodes: readonly Pick<TestCluster["nodes"][number], "certifier">[],
-  domain: SigningDomain,
-  signal: AbortSignal,
-): Promise<void> {
-  const clock = systemClock();
-  while (!signal.aborted)
-    try {
-      for (const { id, signatures } of await store.asked({ signal }))
-        for (const { certifier } of nodes)
-          if (!signatures.has(certifier.address))
-            await store.answer(id, certifier.address, certifier.sign(signingDigest(id, domain)), {
-              signal,
-            });
-      await clock.sleep(SIGN_EVERY_MS, { signal });
-    } catch {
-      // etcd is away for a while in some scenarios, and at the end for good.
-      await clock.sleep(SIGN_EVERY_MS, { signal }).catch(() => {});
-    }
-}
+export type Trustees = Awaited<ReturnType<typeof standInForTrustees>>;
 
 /**
  * All trustees of a cluster whose nodes do not run: they sign with their own keys, and what their nodes would commit is
  * committed here by the same rules. For whoever wants decided values and not the way to them.
  */
-export class Trustees {
-  readonly decided: Decided[] = [];
-  readonly #cluster: TestCluster;
-  readonly #store: TallyStore;
-  readonly #epochVersion: bigint;
-  readonly stop: () => Promise<void>;
+export async function standInForTrustees(cluster: Cluster) {
+  const { clusterId, set, stepsDirectory: directory } = cluster;
+  const verify: TestCluster["verify"] = (...signed) => nodeEd25519.verify(...signed);
+  const members = { set, nodes: membersOf(cluster), verify, recover: recoverSigner };
+  const bare = tallyStore(cluster.places.etcd, clusterId);
+  await bare.start();
+  const recorded = { program: "trustees", name: clusterId, clusterId } as const;
+  const steps = directory === null ? null : new StepFile(directory, recorded);
+  const store = steps === null ? bare : recordedTally(bare, steps);
+  const { epochVersion } = await bare.readConfig();
+  const { chainId, contractAddress: contract } = cluster.place.chain;
+  const leaving = new AbortController();
+  const { signal } = leaving;
 
-  private constructor(
-    cluster: TestCluster,
-    store: TallyStore,
-    epochVersion: bigint,
-    stop: () => Promise<void>,
-  ) {
-    this.#cluster = cluster;
-    this.#store = store;
-    this.#epochVersion = epochVersion;
-    this.stop = stop;
+  /** Signs whatever the submitter asks for: what is decided here was decided by all. */
+  async function signAsked(): Promise<void> {
+    for (const { id, signatures } of await store.asked({ signal }))
+      for (const { certifier } of members.nodes) {
+        if (signatures.has(certifier.address)) continue;
+        const signature = certifier.sign(signingDigest(id, { chainId, contract }));
+        await store.answer(id, certifier.address, signature, { signal });
+      }
   }
+  const signing = (async () => {
+    while (!signal.aborted) {
+      // etcd is away for a while in some scenarios, and at the end for good.
+      await signAsked().catch(() => {});
+      await sleep(SIGN_EVERY_MS);
+    }
+  })();
 
-  static async of(cluster: Cluster): Promise<Trustees> {
-    const { clusterId, set, stepsDirectory: directory } = cluster;
-    const nodes = membersOf(cluster);
-    const verify: TestCluster["verify"] = (...signed) => nodeEd25519.verify(...signed);
-    const store = tallyStore(cluster.places.etcd, clusterId);
-    await store.start();
-    const recorded = { program: "trustees", name: clusterId, clusterId } as const;
-    const steps = directory === null ? null : new StepFile(directory, recorded);
-    const { chainId, contractAddress: contract } = cluster.place.chain;
-    const leaving = new AbortController();
-    const recording = steps === null ? store : recordedTally(store, steps);
-    const signing = signAll(recording, nodes, { chainId, contract }, leaving.signal);
-    return new Trustees(
-      { set, nodes, verify, recover: recoverSigner },
-      recording,
-      (await store.readConfig()).epochVersion,
-      async () => {
-        leaving.abort();
-        await signing;
-        await store.stop();
-        steps?.close();
-      },
-    );
-  }
-
-  /** All vote for each; resolves when it is committed as THRESHOLD_REACHED. */
-  async decide(transactions: readonly Decided[]): Promise<void> {
-    const context = agreeing(this.#cluster);
-    for (let at = 0; at < transactions.length; at += CHUNK) {
-      const some = transactions.slice(at, at + CHUNK);
-      const commits = [...votesOn(this.#cluster, some)].map(([txId, cast]) => {
-        const input = { votes: cast, nowMs: Date.now(), deadlinePassed: false };
-        const { writes } = decide(emptySnapshot(txId), input, context);
-        if (writes?.status !== "THRESHOLD_REACHED") throw new Error(`${txId} is not decided`);
-        return { version: 0n, writes };
-      });
-      await this.#commit(commits);
-      this.decided.push(...some);
+  async function commit(commits: readonly TxCommit[], tries = 1): Promise<void> {
+    try {
+      const outcomes = await store.commit(commits, epochVersion);
+      // A conflict can only be the same commit of a try before, whose answer was lost.
+      const lost = outcomes.filter(({ kind }) => kind !== "committed").length;
+      if (lost > 0 && tries === 1) throw new Error(`${lost} decisions met a conflict`);
+    } catch (error) {
+      if (Object(error).retryable !== true || tries === TRIES_MAX) throw error;
+      await commit(commits, tries + 1);
     }
   }
 
-  async #commit(commits: readonly TxCommit[]): Promise<void> {
-    for (let tries = 1; ; tries++)
-      try {
-        const outcomes = await this.#store.commit(commits, this.#epochVersion);
-        // A conflict can only be the same commit of a try before, whose answer was lost.
-        const lost = outcomes.filter(({ kind }) => kind !== "committed").length;
-        if (lost > 0 && tries === 1) throw new Error(`${lost} decisions met a conflict`);
-        return;
-      } catch (error) {
-        const again = error instanceof Error && Reflect.get(error, "retryable") === true;
-        if (!again || tries === TRIES_MAX) throw error;
+  const decided: Decided[] = [];
+  return {
+    decided,
+    /** All vote for each; resolves when it is committed as THRESHOLD_REACHED. */
+    async decide(transactions: readonly Decided[]): Promise<void> {
+      for (const some of chunksOf(transactions, CHUNK)) {
+        const commits = [...votesOn(members, some)].map(([txId, cast]) => {
+          const input = { votes: cast, nowMs: Date.now(), deadlinePassed: false };
+          const { writes } = decide(emptySnapshot(txId), input, agreeing(members));
+          if (writes?.status !== "THRESHOLD_REACHED") throw new Error(`${txId} is not decided`);
+          return { version: 0n, writes };
+        });
+        await commit(commits);
+        decided.push(...some);
       }
-  }
+    },
+    async stop(): Promise<void> {
+      leaving.abort();
+      await signing;
+      await bare.stop();
+      steps?.close();
+    },
+  };
 }

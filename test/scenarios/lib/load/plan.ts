@@ -1,5 +1,3 @@
-import type { Machine } from "../machine.ts";
-
 /** A load as the specification has it (§14.3). */
 export interface SpecifiedLoad {
   readonly nodes: number;
@@ -14,28 +12,17 @@ export interface SpecifiedLoad {
   readonly share: number;
 }
 
-/** What is run, and what became smaller by how much. */
-export interface Plan {
-  readonly nodes: number;
-  readonly threshold: number;
-  readonly perSecond: number;
-  readonly seconds: number;
-  readonly byzantine: number;
-  /** By what was scaled: as specified, as played here, and the second over the first. */
-  readonly factors: Readonly<Record<string, readonly [number, number, number]>>;
-}
-
 /** CPU of all nodes for one vote at one node, in ms, on a machine that verifies a signature in `VERIFY_MICROS`. From `npm run bench`. */
 const DELIVERY_MS = 0.45;
 const VERIFY_MICROS = 111;
 const RATE_MIN = 1;
 
-/** @param wanted what the caller asks for instead of what fits here */
+/** What is run. `factors` has each figure as specified, as played here, and their ratio. @param wanted what the caller asks for instead of what fits here */
 export function planOf(
   specified: SpecifiedLoad,
-  machine: Pick<Machine, "cpus" | "verifyMicros">,
+  machine: { readonly cpus: number; readonly verifyMicros: number },
   wanted: { readonly nodes?: number; readonly perSecond?: number; readonly seconds?: number },
-): Plan {
+) {
   const nodes = wanted.nodes ?? specified.nodesHere;
   // The same share of the trustees as in the specification.
   const threshold = Math.ceil((nodes * specified.threshold) / specified.nodes);
@@ -49,20 +36,12 @@ export function planOf(
   // They leave as many as the threshold needs.
   const byzantine = Math.min(share, nodes - threshold);
   const factor = (wanted: number, here: number) => [wanted, here, here / wanted] as const;
-  return {
-    nodes,
-    threshold,
-    perSecond,
-    seconds,
-    byzantine,
-    factors: {
-      nodes: factor(specified.nodes, nodes),
-      threshold: factor(specified.threshold, threshold),
-      "transactions a second": factor(specified.perSecond, perSecond),
-      seconds: factor(specified.seconds, seconds),
-      ...(specified.byzantine > 0 && {
-        "Byzantine nodes": factor(specified.byzantine, byzantine),
-      }),
-    },
+  const factors = {
+    nodes: factor(specified.nodes, nodes),
+    threshold: factor(specified.threshold, threshold),
+    "transactions a second": factor(specified.perSecond, perSecond),
+    seconds: factor(specified.seconds, seconds),
+    ...(specified.byzantine > 0 && { "Byzantine nodes": factor(specified.byzantine, byzantine) }),
   };
+  return { nodes, threshold, perSecond, seconds, byzantine, factors };
 }

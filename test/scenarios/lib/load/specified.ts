@@ -2,11 +2,11 @@ import { availableParallelism, loadavg } from "node:os";
 import type { Stage } from "../attack/stage.ts";
 import { measureMachine } from "../machine.ts";
 import { onStage } from "../on-stage.ts";
-import type { Scenario, ScenarioContext, ScenarioOutcome } from "../scenario.ts";
+import type { Scenario, ScenarioContext } from "../scenario.ts";
 import { judgeCriteria } from "./criteria.ts";
 import type { OpenLoad } from "./open-load.ts";
-import { type Plan, planOf, type SpecifiedLoad } from "./plan.ts";
-import { UptimeProbe } from "./uptime.ts";
+import { planOf, type SpecifiedLoad } from "./plan.ts";
+import { probeUptime } from "./uptime.ts";
 
 const WARM_TRANSACTIONS = 5;
 /** Absence of trustees that never vote must not be judged while the run lasts. */
@@ -18,12 +18,8 @@ const SHORT = { nodes: 4, perSecond: 4, seconds: 4 } as const;
  * One of the specification's loads (§14.3), made as small as the machine is, and judged by the specification's criteria.
  * A setting that is 0 is what fits here.
  */
-export function specifiedLoad({
-  name,
-  short = false,
-  ...load
-}: SpecifiedLoad & { readonly name: string; readonly short?: boolean }): Scenario {
-  const { nodes, threshold, perSecond, seconds, byzantine } = load;
+export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: boolean }): Scenario {
+  const { name, short = false, nodes, threshold, perSecond, seconds, byzantine } = load;
   const evil = byzantine === 0 ? "" : `, ${byzantine} of them Byzantine`;
   return {
     name,
@@ -44,7 +40,7 @@ export function specifiedLoad({
   };
 }
 
-async function play(context: ScenarioContext, plan: Plan): Promise<ScenarioOutcome> {
+async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
   const { perSecond, seconds, factors } = plan;
   const evil = Array.from({ length: plan.byzantine }, (_, i) => `trustee-${plan.nodes - i}`);
   await context.servers({ etcdMembers: context.short ? 1 : 3 });
@@ -72,7 +68,7 @@ async function play(context: ScenarioContext, plan: Plan): Promise<ScenarioOutco
       const isWarm = (): boolean => stage.countBetween("confirmed", 0) >= WARM_TRANSACTIONS;
       await stage.comes(isWarm, "the first transactions, before the load", { timeoutMs: 90_000 });
       warm.endOffers();
-      const probe = new UptimeProbe(stage.honest, stage.cluster.submitters, plan.threshold);
+      const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
       load = stage.putLoad({ rate: perSecond, prefix: "load", seed });
       const untilMs = performance.now() + 1_000 * seconds;
@@ -80,7 +76,7 @@ async function play(context: ScenarioContext, plan: Plan): Promise<ScenarioOutco
       for (const name of evil) measured.abortsMs.push(await commitCrime(stage, name));
       await stage.rest(untilMs - performance.now());
       load.endOffers();
-      measured.uptime = await probe.stop();
+      measured.uptime = await endProbe();
     },
     (stage, report) => {
       const offered = load?.offered ?? [];
@@ -102,7 +98,7 @@ async function play(context: ScenarioContext, plan: Plan): Promise<ScenarioOutco
         report,
       });
       for (const { name, passed, measured: found, byClock } of criteria)
-        stage.expect(passed || (byClock && context.short), `${name}: ${found}`);
+        stage.expect(passed || (byClock === true && context.short), `${name}: ${found}`);
       stage.figures["scaled"] = factors;
       stage.figures["offered"] = offered.length;
       stage.figures["refused"] = load?.refused.length;
