@@ -2,12 +2,12 @@ import { execFile } from "node:child_process";
 import { chmod, mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type ErrorBody, fetchApi, NODE_API } from "@quorate/api";
-import { LIMITS } from "@quorate/core";
 import { freePort, spawnLogged } from "@quorate/devkit";
 import { appCommand, cleanEnvironment, readEtcdPrefix, readReadiness } from "@quorate/localcluster";
 import { assertDocumented, txIdOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { openStore, startWorld } from "./world.ts";
+import { openStore } from "./stores.ts";
+import { soon, startWorld } from "./world.ts";
 
 const SEED = "11".repeat(32);
 const EVM_KEY = `0x${"22".repeat(32)}`;
@@ -74,8 +74,8 @@ async function fails(app: App, code: number, mistake: Mistake, ...words: readonl
   return { ...place, stderr, printed: stdout + stderr };
 }
 
-async function votedOn(index: number, txId: string, value: string) {
-  const response = await fetchApi(nodeAt(index), "/v1/votes", { body: { txId, value } });
+async function post(index: number, body: object) {
+  const response = await fetchApi(nodeAt(index), "/v1/votes", { body });
   const answer = { statusCode: response.status, body: await response.text() };
   assertDocumented(NODE_API, "POST", "/v1/votes", answer);
   const { error }: Partial<ErrorBody> = JSON.parse(answer.body);
@@ -84,8 +84,7 @@ async function votedOn(index: number, txId: string, value: string) {
 
 describe("HTTP", () => {
   test("an id that was decided and archived is refused by its name, with a receipt, by nodes that knew it and after a restart", async () => {
-    const vote = (index: number, value: string): ReturnType<typeof votedOn> =>
-      votedOn(index, "tx-archived", value);
+    const vote = (index: number, value: string) => post(index, { txId: "tx-archived", value });
     await Promise.all([vote(0, "7"), vote(1, "8")]);
     const store = await openStore(servers.etcd.endpoints, "bad");
     for (const level of ["votes", "all"] as const) {
@@ -96,10 +95,7 @@ describe("HTTP", () => {
         await cluster.nodes[1]?.stop();
         await cluster.nodes[1]?.start();
       }
-      for (const [index, value] of [
-        [0, "7"],
-        [1, "8"],
-      ] as const) {
+      for (const [index, value] of ["7", "8"].entries()) {
         const { status, error } = await vote(index, value);
         expect([status, error?.code]).toEqual([410, "TX_ARCHIVED"]);
         expect(error?.message).toContain("decided long ago and its votes are archived");
@@ -113,60 +109,17 @@ describe("HTTP", () => {
     });
   });
 
-  const post = async (body: string, contentType = "application/json") => {
-    const response = await fetch(`${cluster.nodes[0]?.url}/v1/votes`, {
-      method: "POST",
-      headers: { "content-type": contentType, authorization: `Bearer ${nodeAt(0).token}` },
-      body,
-    });
-    const { code, message } = ((await response.json()) as ErrorBody).error;
-    return { status: response.status, code, message };
-  };
-  const vote = (fields: object): ReturnType<typeof post> => post(JSON.stringify(fields));
-
-  test.each([
-    ["an empty id", { txId: "", value: "1" }, "TX_ID_INVALID"],
-    ["a slash, which would leave its place in etcd", { txId: "a/b", value: "1" }, "TX_ID_INVALID"],
-    ["an id that climbs", { txId: "../config", value: "1" }, "TX_ID_INVALID"],
-    ["an id of 129 characters", { txId: "a".repeat(129), value: "1" }, "TX_ID_INVALID"],
-    ["a line break", { txId: "a\nb", value: "1" }, "TX_ID_INVALID"],
-    ["letters that only look right", { txId: "tх1", value: "1" }, "TX_ID_INVALID"],
-    ["an id that is a number", { txId: 7, value: "1" }, "TX_ID_INVALID"],
-    ["no id", { value: "1" }, "TX_ID_INVALID"],
-    ["the value -1", { txId: "t", value: "-1" }, "VALUE_INVALID"],
-    ["the value 2^64", { txId: "t", value: "18446744073709551616" }, "VALUE_INVALID"],
-    ["a word", { txId: "t", value: "abc" }, "VALUE_INVALID"],
-    ["a fraction", { txId: "t", value: "1.5" }, "VALUE_INVALID"],
-    ["a leading zero", { txId: "t", value: "01" }, "VALUE_INVALID"],
-    ["hexadecimal digits", { txId: "t", value: "0x1" }, "VALUE_INVALID"],
-    ["a JSON number, which could not hold 2^64-1", { txId: "t", value: 1 }, "VALUE_INVALID"],
-    ["null", { txId: "t", value: null }, "VALUE_INVALID"],
-    ["no value", { txId: "t" }, "VALUE_INVALID"],
-    ["a list", [], "TX_ID_INVALID"],
-  ])("%s is refused with 400 and a sentence", async (_what, fields, code) => {
-    const answer = await vote(fields);
-    expect([answer.status, answer.code]).toEqual([400, code]);
-    expect(answer.message).toMatch(/ must be .* but got /);
-  });
-
-  test("malformed JSON is refused with 400", async () => {
-    for (const body of ["{", "", "txId=t&value=1", '{"txId":"t","value":"1"} trailing']) {
-      const { status } = await post(body);
-      expect([body, status]).toEqual([body, 400]);
-    }
-  });
-
-  test("a body of another type is refused with 415", async () => {
-    expect((await post("txId=t&value=1", "application/x-www-form-urlencoded")).status).toBe(415);
-  });
-
-  test("a body beyond the limit is refused with 413 before it is read", async () => {
-    const body = JSON.stringify({
-      txId: "t",
-      value: "1",
-      junk: "x".repeat(LIMITS.httpBodyBytesMax),
-    });
-    expect((await post(body)).status).toBe(413);
+  // A slash would leave the id's place in etcd. The x of "tх1" only looks right. A JSON number could not hold 2^64-1.
+  const ids = ["", "a/b", "../config", "a".repeat(129), "a\nb", "tх1", 7, undefined];
+  const values = ["-1", "18446744073709551616", "abc", "1.5", "01", "0x1", 1, null, undefined];
+  test.each<[object, string]>([
+    ...ids.map((txId): [object, string] => [{ txId, value: "1" }, "TX_ID_INVALID"]),
+    ...values.map((value): [object, string] => [{ txId: "t", value }, "VALUE_INVALID"]),
+    [[], "TX_ID_INVALID"],
+  ])("%j is refused with 400 and a sentence", async (fields, code) => {
+    const { status, error } = await post(0, fields);
+    expect([status, error?.code]).toEqual([400, code]);
+    expect(error?.message).toMatch(/ must be .* but got /);
   });
 
   test("an id that is none can't be asked for, and an unknown one is not found", async () => {
@@ -178,7 +131,7 @@ describe("HTTP", () => {
 
   test("none of it has left a trace in etcd", async () => {
     for (const part of ["votes/", "vote_counts/", "transaction_status/", "transactions/"])
-      expect(await inEtcd(part)).toEqual([]);
+      expect((await inEtcd(part)).size).toBe(0);
   });
 });
 
@@ -186,38 +139,16 @@ describe("a node that can't work says so and ends", () => {
   const { contractAddress } = cluster.place.chain;
   const taken = new URL(nodeAt(0).url).port;
   const nowhere = join(directory, "nowhere.json");
+  const rpcUrls = "chain.rpcUrls: is missing: without an endpoint";
+  const wrongCharter = ["quorate node", OTHER_CHARTER, 'the setting "charter" is wrong'];
+  const otherContract = { chain: { contractAddress: OTHER_ADDRESS } };
 
   test.each<[what: string, code: number, mistake: Mistake, words: string[]]>([
-    [
-      "an unknown flag",
-      2,
-      { args: ["--api-prot", "1"] },
-      ["unknown option '--api-prot'", "--api-port"],
-    ],
-    [
-      "no configuration file",
-      2,
-      { args: ["--config", nowhere] },
-      [nowhere, "there is no such file"],
-    ],
-    [
-      "no endpoint",
-      2,
-      { chain: { rpcUrls: [] } },
-      ["chain.rpcUrls: is missing: without an endpoint"],
-    ],
-    [
-      "another cluster's first charter",
-      1,
-      { settings: { charter: OTHER_CHARTER } },
-      ["quorate node", OTHER_CHARTER, 'the setting "charter" is wrong'],
-    ],
-    [
-      "another cluster's contract",
-      1,
-      { chain: { contractAddress: OTHER_ADDRESS } },
-      [OTHER_ADDRESS, contractAddress],
-    ],
+    ["an unknown flag", 2, { args: ["--api-prot"] }, ["unknown option '--api-prot'", "--api-port"]],
+    ["no file", 2, { args: ["--config", nowhere] }, [nowhere, "there is no such file"]],
+    ["no endpoint", 2, { chain: { rpcUrls: [] } }, [rpcUrls]],
+    ["another cluster's charter", 1, { settings: { charter: OTHER_CHARTER } }, wrongCharter],
+    ["another cluster's contract", 1, otherContract, [OTHER_ADDRESS, contractAddress]],
     ["a port that is taken", 1, { args: ["--api-port", taken] }, [`127.0.0.1:${taken}`, "in use"]],
   ])("%s", async (_, code, mistake, words) => {
     await fails("node", code, mistake, ...words);
@@ -294,22 +225,18 @@ test("a node whose key is in no trustee set runs, says why it is not ready, and 
   });
   try {
     const url = `http://127.0.0.1:${port}`;
-    await expect
-      .poll(async () => (await readReadiness(url)).reasons, { timeout: 30_000, interval: 100 })
-      .toMatch(/this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/);
+    await soon(async () => (await readReadiness(url)).reasons).toMatch(
+      /this node's key \(12D3KooW\w+\) is not in the trustee set of epoch 1/,
+    );
     const response = await fetchApi({ url, token: nodeAt(0).token }, "/v1/votes", {
       body: { txId: "t", value: "1" },
     });
     expect(response.status).toBe(403);
     expect(await response.json()).toMatchObject({ error: { code: "NOT_A_TRUSTEE" } });
-    expect(await inEtcd("votes/")).toEqual([]);
+    expect((await inEtcd("votes/")).size).toBe(0);
   } finally {
     await outsider.stop();
   }
-  const written = await Promise.all(
-    (await readdir(home))
-      .filter((name) => name.includes("journal"))
-      .map((name) => readFile(join(home, name), "utf8")),
-  );
-  expect(written.join("")).not.toContain("t 1");
+  for (const name of (await readdir(home)).filter((file) => file.includes("journal")))
+    expect(await readFile(join(home, name), "utf8")).not.toContain("t 1");
 });

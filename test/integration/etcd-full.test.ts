@@ -1,12 +1,9 @@
-import { DEFAULT_RETENTION, decide, isArchived, type TxId } from "@quorate/core";
-import { GarbageCollector } from "@quorate/engine";
+import { decide, isArchived, type TxId } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
 import {
   castVotes,
   MemoryRetentionStore,
-  memoryLogger,
-  memoryMetrics,
   TallyFixture,
   testClusterId,
   txIdOf,
@@ -14,7 +11,7 @@ import {
 } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { expect, test } from "vitest";
-import { claimAndConfirm, startTally } from "./world.ts";
+import { startTally } from "./stores.ts";
 
 const QUOTA_BYTES = 3 * 1024 * 1024;
 /** What others keep in the same etcd, and nobody here may purge: two thirds of the quota. */
@@ -25,11 +22,12 @@ const BATCHES_MAX = 20;
 const SEVEN = valueOf(7);
 
 const fixture = new TallyFixture(testClusterId("full"), 4);
-const { etcd: cluster, store } = await startTally(fixture.charter, { quotaBytes: QUOTA_BYTES });
+const set = fixture.charter;
+const tally = await startTally(set, fixture.verify, { quotaBytes: QUOTA_BYTES });
+const { store, epochVersion } = tally;
 
 /** Transactions that are voted on, claimed and confirmed, in three commits of all of them. */
 async function confirmAll(ids: readonly TxId[]): Promise<void> {
-  const { set, epochVersion } = await store.readConfig();
   const votes = fixture.votesOn(ids, SEVEN);
   const reads = await Promise.all(ids.map((txId) => store.read(txId)));
   const commits = reads.map(({ snapshot, version }) => {
@@ -39,12 +37,12 @@ async function confirmAll(ids: readonly TxId[]): Promise<void> {
     return { version, writes: writes ?? expect.fail("the votes are new") };
   });
   for (const { kind } of await store.commit(commits, epochVersion)) expect(kind).toBe("committed");
-  await claimAndConfirm(store, ids, fixture.verify);
+  await tally.claimAndConfirm(ids);
 }
 
 // What commits write lies in nested Txns, which etcd by itself holds against no quota.
 test("a full etcd refuses writes and says why; a collection makes room, keeps every decision, and writes work again", async () => {
-  const raw = new Etcd3({ hosts: [...cluster.endpoints] });
+  const raw = new Etcd3({ hosts: [...tally.etcd.endpoints] });
   for (let i = 0; i < BALLAST_KEYS; i++)
     await raw.put(`ballast/${i}`).value("x".repeat(BALLAST_BYTES));
   // On a slow machine these puts leave free pages behind, and then not even one batch fits.
@@ -72,30 +70,10 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   expect(String(refused)).toContain("storage quota is used up (NOSPACE)");
   const full = await store.storage();
   expect(full.alarms).toEqual(["NOSPACE"]);
-  const collector = new GarbageCollector(
-    {
-      retention: { ...DEFAULT_RETENTION, compactionMarginRevisions: 0 },
-      candidate: "drill",
-      leaseTtlSeconds: 5,
-      watchIntervalMs: 1_000,
-    },
-    {
-      store,
-      charters: { readConfig: () => store.readConfig(), closedAt: () => null },
-      verify: fixture.verify,
-      election: store,
-      retention,
-      audit: {
-        position: () => store.revision(),
-        lineage: async () => ({ ...(await store.lineage()), restarts: 0 }),
-      },
-      clock: systemClock(),
-      logger: memoryLogger(),
-      metrics: memoryMetrics(),
-      random: { next: () => 0 },
-    },
-  );
-  const report = await collector.runOnce();
+  const report = await tally.collect(retention, {
+    position: () => store.revision(),
+    lineage: async () => ({ ...(await store.lineage()), restarts: 0 }),
+  });
   expect(report.disarmed).toBeGreaterThan(0);
   expect(report.after.alarms).toEqual([]);
   expect(report.after.dbSizeBytes).toBeLessThan(full.dbSizeBytes);
@@ -111,7 +89,6 @@ test("a full etcd refuses writes and says why; a collection makes room, keeps ev
   raw.close();
   const [replayed = txIdOf("none")] = ids;
   const vote = fixture.vote(3, replayed, SEVEN);
-  const { set, epochVersion } = await store.readConfig();
   expect(await castVotes(store, set, epochVersion, { txId: replayed, votes: [vote] })).toBeNull();
   expect((await store.read(replayed)).snapshot.votes.size).toBe(0);
 }, 90_000);

@@ -1,53 +1,33 @@
 import { readFile } from "node:fs/promises";
-import { createNodeClient, createSubmitterClient } from "@quorate/api";
 import { Etcd3 } from "etcd3";
 import { afterAll, expect, test } from "vitest";
-import { blocksPass, recordedOnChain } from "./chain-probe.ts";
 import { startWorld } from "./world.ts";
 
 const ROOT = "/quorate/forgery/";
 const world = await startWorld("forgery", { trustees: 4, threshold: 3 });
-const { servers, cluster } = world;
+const { servers, cluster, settle, inEtcd, expectOnChain } = world;
 const etcd = new Etcd3({ hosts: [...servers.etcd.endpoints] });
 afterAll(() => etcd.close());
 
-async function settle(txId: string, value: string): Promise<void> {
-  const clients = cluster.nodes.map((node) => createNodeClient(node));
-  await Promise.all(clients.map((client) => client.vote(txId, value)));
-  const end = await clients[0]?.transaction(txId, { until: ["CONFIRMED"], timeoutMs: 30_000 });
-  expect(end?.status).toBe("CONFIRMED");
-}
-
-async function stored(prefix: string): Promise<ReadonlyMap<string, string>> {
-  const entries = await world.inEtcd(prefix);
-  return new Map(entries.map(({ key, value }) => [key.slice(ROOT.length), value]));
-}
-
 async function queuedInPostgres(): Promise<readonly string[]> {
-  const { schema } = await createSubmitterClient(cluster.submitter).status();
-  const query = `SELECT tx_id FROM "${schema}".submission ORDER BY tx_id`;
-  return (await world.database.query<{ tx_id: string }>(query)).rows.map((row) => row.tx_id);
+  const { rows } = await world.database.query("SELECT tx_id FROM submission ORDER BY tx_id");
+  return rows.map((row) => row.tx_id);
 }
 
 test("what is written straight into etcd without valid votes reaches neither queue nor chain", async () => {
   await settle("honest-1", "7");
-  const votes = await stored("votes/honest-1/");
-  const record = (await stored("transactions/honest-1")).get("transactions/honest-1");
+  const votes = await inEtcd("votes/honest-1/");
+  const record = (await inEtcd("transactions/")).get("honest-1") ?? expect.fail("no record");
   expect(votes.size).toBe(4);
-  if (record === undefined) throw new Error("an honest transaction has a record");
   // As it stood when the threshold was reached: nothing on the chain yet.
   const forgedRecord = JSON.stringify({ ...JSON.parse(record), chain: null });
 
   // All keys in one revision, as a node's own commit would write them, or one after the other.
   const forge = async (keys: Readonly<Record<string, string>>, how: "at once" | "bit by bit") => {
     const puts = Object.entries(keys).map(([key, value]) => etcd.put(`${ROOT}${key}`).value(value));
-    if (how === "at once") {
-      const { succeeded } = await etcd
-        .if(`${ROOT}nothing`, "Version", "==", 0)
-        .then(...puts)
-        .commit();
-      expect(succeeded).toBe(true);
-    } else for (const one of puts) await one;
+    const always = etcd.if(`${ROOT}nothing`, "Version", "==", 0);
+    if (how === "at once") expect((await always.then(...puts).commit()).succeeded).toBe(true);
+    else for (const one of puts) await one;
   };
   const state = (txId: string, status: string): Readonly<Record<string, string>> => ({
     [`transactions/${txId}`]: forgedRecord,
@@ -58,9 +38,7 @@ test("what is written straight into etcd without valid votes reaches neither que
     [`transaction_status/${txId}`]: status,
   });
   const copies = (txId: string, change: (vote: string) => string = (vote) => vote) =>
-    Object.fromEntries(
-      [...votes].map(([key, vote]) => [`votes/${txId}/${key.split("/").at(-1)}`, change(vote)]),
-    );
+    Object.fromEntries([...votes].map(([key, vote]) => [`votes/${txId}/${key}`, change(vote)]));
   const edited = (vote: string): string => JSON.stringify({ ...JSON.parse(vote), value: "9" });
   await forge(state("no-votes", "THRESHOLD_REACHED"), "at once");
   await forge(state("no-votes-slow", "THRESHOLD_REACHED"), "bit by bit");
@@ -73,35 +51,19 @@ test("what is written straight into etcd without valid votes reaches neither que
   await forge({ ...junk, ...state("junk", "THRESHOLD_REACHED") }, "at once");
   await forge({ "transaction_status/nonsense": "APPROVED" }, "bit by bit");
 
-  await blocksPass(servers.anvil.rpcUrl, 4n);
-  const forged = [
-    "no-votes",
-    "no-votes-slow",
-    "claimed",
-    "copied",
-    "copied-claimed",
-    "edited",
-    "junk",
-  ];
-  const all = ["honest-1", ...forged];
-  const before = await recordedOnChain(servers, cluster, all);
-  expect([...before.values]).toEqual([["honest-1", [7n]]]);
-  expect(before.unexpected).toBe(0);
+  await world.blocksPass(4n);
+  await expectOnChain({ "honest-1": "7" });
   expect(await queuedInPostgres()).toEqual(["honest-1"]);
 
   // The forgeries stand in nobody's way.
   await settle("honest-2", "8");
-  const after = await recordedOnChain(servers, cluster, [...all, "honest-2"]);
-  expect([...after.values]).toEqual([
-    ["honest-1", [7n]],
-    ["honest-2", [8n]],
-  ]);
-  expect(after.unexpected).toBe(0);
+  await expectOnChain({ "honest-1": "7", "honest-2": "8" });
   expect(await queuedInPostgres()).toEqual(["honest-1", "honest-2"]);
   expect(cluster.submitter.running).toBe(true);
   expect(cluster.nodes.every((node) => node.running)).toBe(true);
   const log = await readFile(cluster.submitter.logFile, "utf8");
-  for (const txId of forged)
+  const forged = ["no-votes", "no-votes-slow", "claimed", "copied", "copied-claimed", "edited"];
+  for (const txId of [...forged, "junk"])
     expect(log).toMatch(
       new RegExp(`not backed by votes.*"txId":"${txId}"|"txId":"${txId}".*not backed by votes`),
     );
@@ -110,6 +72,5 @@ test("what is written straight into etcd without valid votes reaches neither que
 test("real votes for a transaction whose status was forged decide it as they would have", async () => {
   await etcd.put(`${ROOT}transaction_status/taken-over`).value("THRESHOLD_REACHED");
   await settle("taken-over", "5");
-  const { values } = await recordedOnChain(servers, cluster, ["taken-over"]);
-  expect([...values]).toEqual([["taken-over", [5n]]]);
+  await expectOnChain({ "honest-1": "7", "honest-2": "8", "taken-over": "5" });
 });

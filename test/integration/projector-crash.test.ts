@@ -1,125 +1,89 @@
-import { spawn } from "node:child_process";
-import { once } from "node:events";
-import { fileURLToPath } from "node:url";
-import {
-  doubleVotingEvidence,
-  type PeerId,
-  type Receipt,
-  signReceipt,
-  toBase64,
-} from "@quorate/core";
-import { migrate } from "@quorate/store-postgres";
-import {
-  castVotes,
-  memoryLogger,
-  nodeAt,
-  type TestNode,
-  testCluster,
-  txIdOf,
-  vote,
-} from "@quorate/testkit";
-import { Client } from "pg";
+import { doubleVotingEvidence, signReceipt, toBase64 } from "@quorate/core";
+import { createAuditLog } from "@quorate/store-postgres";
+import { castVotes, nodeAt, type TestNode, testCluster, txIdOf, vote } from "@quorate/testkit";
+import type { Pool } from "pg";
 import { expect, test } from "vitest";
-import { claimAndConfirm, startDatabase, startTally } from "./world.ts";
+import { withProjectorFaultPoints } from "../hooks/faults/faulty-ports.ts";
+import { startDatabase, startTally } from "./stores.ts";
+import { soon } from "./world.ts";
 
-const CLUSTER = "crashes";
+// crash-points.test.ts kills a whole submitter at the same points.
 const POINTS = ["projector.append.before", "projector.append.after"] as const;
 const ROUNDS = [...POINTS, ...POINTS.toReversed()];
-const PROGRAM = fileURLToPath(new URL("./projector-process.ts", import.meta.url));
 const NOW_MS = Date.UTC(2026, 0, 1);
 
 // Three trustees have a part in each round, and four always vote.
-const cluster = testCluster({
-  trustees: 4 + 3 * ROUNDS.length,
-  threshold: 4,
-  clusterId: CLUSTER,
-});
-const { etcd, store } = await startTally(cluster.set);
-const postgres = await startDatabase();
+const cluster = testCluster({ trustees: 4 + 3 * ROUNDS.length, threshold: 4 });
+const { store, epochVersion, claimAndConfirm, project } = await startTally(
+  cluster.set,
+  cluster.verify,
+);
+const openSchema = await startDatabase();
 
 /** One of everything that history keeps: votes to a confirmation, a proof, silences, a forged ban, receipts. */
 async function makeHistory(round: number): Promise<void> {
-  const at = (i: number): TestNode => nodeAt(cluster, i + 3 * round);
-  const [proven, silent, refuser] = [at(4), at(5), at(6)];
-  const txId = `tx-${round}`;
-  const detectedAtMs = NOW_MS + round * 1_000;
-  const votes = [0, 1, 2, 3, 5 + 3 * round].map((i) => vote(cluster, i, `good-${round}`, 7));
-  const { epochVersion } = await store.readConfig();
-  await castVotes(store, cluster.set, epochVersion, { txId: txIdOf(`good-${round}`), votes });
-  await recordDoubleVote(proven, 4 + 3 * round, txId, detectedAtMs);
-  await recordSilence(silent, txId, detectedAtMs);
-  const { peerId } = refuser;
-  await store.recordReceipts([0, 1, 2].map((n) => receipt(refuser, round * 3 + n, peerId)));
-  // The silent one has voted on it too, and so makes up for a hundredth of its penalty.
-  await claimAndConfirm(store, [txIdOf(`good-${round}`)], cluster.verify);
-}
-
-async function recordDoubleVote(
-  { peerId, nodeId }: TestNode,
-  index: number,
-  txId: string,
-  detectedAtMs: number,
-): Promise<void> {
-  const evidence = doubleVotingEvidence(
-    vote(cluster, index, txId, 7),
-    vote(cluster, index, txId, 8),
+  const [proven, silent, refuser] = [4 + 3 * round, 5 + 3 * round, 6 + 3 * round];
+  const [good, txId] = [txIdOf(`good-${round}`), txIdOf(`tx-${round}`)];
+  const atMs = NOW_MS + round * 1_000;
+  const votes = [0, 1, 2, 3, silent].map((i) => vote(cluster, i, good, 7));
+  await castVotes(store, cluster.set, epochVersion, { txId: good, votes });
+  const double = doubleVotingEvidence(
+    vote(cluster, proven, txId, 7),
+    vote(cluster, proven, txId, 8),
   );
-  const who = { peerId, nodeId, grade: "PROOF", evidence } as const;
-  await store.recordViolation({
-    violation: { ...who, txId: txIdOf(txId), type: "DOUBLE_VOTING", detectedAtMs },
-    ban: { ...who, reason: "DOUBLE_VOTING", bannedAtMs: detectedAtMs },
-  });
-}
-
-async function recordSilence(
-  { peerId, nodeId }: TestNode,
-  txId: string,
-  detectedAtMs: number,
-): Promise<void> {
   const observed = { openedAtMs: NOW_MS, deadlineAtMs: NOW_MS + 1, voted: [] };
-  const evidence = { type: "SILENT_FAILURE", nodeId, ...observed } as const;
-  const who = { peerId, nodeId, grade: "OPINION", evidence } as const;
-  await store.recordViolation({
-    violation: { ...who, txId: txIdOf(txId), type: "SILENT_FAILURE", detectedAtMs },
-    ban: { ...who, reason: "MINORITY_VOTE", bannedAtMs: detectedAtMs },
-  });
-}
-
-function receipt({ nodeId, signer }: TestNode, sequence: number, peerId: PeerId): Receipt {
-  return signReceipt(
-    {
-      clusterId: cluster.set.clusterId,
-      nodeId,
-      peerId,
-      sequence,
-      runStartedAtMs: NOW_MS,
-      issuedAtMs: NOW_MS + sequence,
-      reason: "quota",
-      count: 1,
-      firstAtMs: NOW_MS,
-      lastAtMs: NOW_MS,
-      messageHash: toBase64(new Uint8Array(32)),
-      txId: null,
-      voter: null,
-      author: null,
-      forwarder: null,
-    },
-    (message) => signer.sign(message),
+  const silence = {
+    type: "SILENT_FAILURE",
+    nodeId: nodeAt(cluster, silent).nodeId,
+    ...observed,
+  } as const;
+  for (const [index, grade, evidence, reason] of [
+    [proven, "PROOF", double, "DOUBLE_VOTING"],
+    [silent, "OPINION", silence, "MINORITY_VOTE"],
+  ] as const) {
+    const { peerId, nodeId } = nodeAt(cluster, index);
+    const who = { peerId, nodeId, grade, evidence };
+    await store.recordViolation({
+      violation: { ...who, txId, type: evidence.type, detectedAtMs: atMs },
+      ban: { ...who, reason, bannedAtMs: atMs },
+    });
+  }
+  await store.recordReceipts(
+    [0, 1, 2].map((n) => receipt(nodeAt(cluster, refuser), round * 3 + n)),
   );
+  // The silent one has voted on it too, and so makes up for a hundredth of its penalty.
+  await claimAndConfirm([good]);
 }
 
-/** Runs a projector until it is at the tally's present revision, or until it dies. @returns how it ended */
-async function project(schema: string, dieAt = ""): Promise<string> {
-  const [endpoint = ""] = etcd.endpoints;
-  const until = (await store.revision()).toString();
-  const args = [endpoint, CLUSTER, postgres.url, schema, until, dieAt];
-  const child = spawn(process.execPath, ["--conditions=@quorate/source", PROGRAM, ...args], {
-    stdio: ["ignore", "inherit", "inherit"],
-    timeout: 30_000,
-    killSignal: "SIGTERM",
+function receipt({ nodeId, peerId, signer }: TestNode, sequence: number) {
+  const issuer = {
+    clusterId: cluster.set.clusterId,
+    nodeId,
+    peerId,
+    sequence,
+    runStartedAtMs: NOW_MS,
+  };
+  const times = { issuedAtMs: NOW_MS + sequence, firstAtMs: NOW_MS, lastAtMs: NOW_MS };
+  const what = { reason: "quota", count: 1, messageHash: toBase64(new Uint8Array(32)) } as const;
+  const whose = { txId: null, voter: null, author: null, forwarder: null };
+  return signReceipt({ ...issuer, ...times, ...what, ...whose }, (bytes) => signer.sign(bytes));
+}
+
+/** Runs a new projector until it is at the tally's present revision, or dies at a point. @returns why it ended */
+async function projectInto(pool: Pool, dieAt = ""): Promise<unknown> {
+  const life = new AbortController();
+  const audit = withProjectorFaultPoints(createAuditLog(pool), (point) => {
+    if (point === dieAt) life.abort("died");
+    life.signal.throwIfAborted();
   });
-  const [code, signal] = (await once(child, "exit")) as [number | null, string | null];
-  return signal ?? `code ${String(code)}`;
+  const running = project(audit, life.signal);
+  const until = await store.revision();
+  await soon(
+    async () => life.signal.aborted || (!dieAt && (await audit.position()) === until),
+  ).toBe(true);
+  life.abort("done");
+  await running;
+  return life.signal.reason;
 }
 
 const TABLES: Readonly<Record<string, string>> = {
@@ -134,41 +98,30 @@ const TABLES: Readonly<Record<string, string>> = {
   reputations: "SELECT * FROM node_reputation ORDER BY peer_id",
 };
 
-async function dump(schema: string): Promise<Readonly<Record<string, readonly unknown[]>>> {
-  const client = new Client({ connectionString: postgres.url });
-  await client.connect();
-  try {
-    await client.query(`SET search_path TO ${schema}`);
-    const tables: Record<string, readonly unknown[]> = {};
-    for (const [name, text] of Object.entries(TABLES))
-      tables[name] = (await client.query(text)).rows;
-    return tables;
-  } finally {
-    await client.end();
-  }
+async function dump(pool: Pool) {
+  const tables = Object.entries(TABLES).map(
+    async ([name, text]) => [name, (await pool.query(text)).rows] as const,
+  );
+  return Object.fromEntries(await Promise.all(tables));
 }
 
-test("a projector killed before and after its commits leaves everything in history once, as one that never died", async () => {
-  for (const schema of ["dying", "living"])
-    await migrate({ url: postgres.url, schema, logger: memoryLogger() });
+test("a projector that dies before and after its commits leaves everything in history once, as one that never died", async () => {
+  const [dying, living] = [await openSchema("dying"), await openSchema("living")];
   for (const [round, point] of ROUNDS.entries()) {
     await makeHistory(round);
-    const before = await dump("dying");
-    expect(await project("dying", point)).toBe("SIGKILL");
-    const after = await dump("dying");
+    const before = await dump(dying);
+    expect(await projectInto(dying, point)).toBe("died");
+    const after = await dump(dying);
     // Before the append it left nothing; after it, all of that batch.
     if (point === "projector.append.before") expect(after).toEqual(before);
     else expect(after["position"]).not.toEqual(before["position"]);
   }
-  expect(await project("dying")).toBe("code 0");
-  expect(await project("living")).toBe("code 0");
-  const dying = await dump("dying");
-  expect(dying).toEqual(await dump("living"));
+  for (const pool of [dying, living]) await projectInto(pool);
+  const tables = await dump(dying);
+  expect(tables).toEqual(await dump(living));
   const rounds = ROUNDS.length;
-  const counts = Object.fromEntries(
-    Object.entries(dying).map(([name, rows]) => [name, rows.length]),
-  );
-  expect(counts).toEqual({
+  const counts = Object.entries(tables).map(([name, rows]) => [name, rows.length]);
+  expect(Object.fromEntries(counts)).toEqual({
     position: 1,
     votes: 5 * rounds,
     violations: 2 * rounds,
@@ -177,9 +130,9 @@ test("a projector killed before and after its commits leaves everything in histo
     transactions: rounds,
     reputations: 4 + 2 * rounds,
   });
-  const penalties = (dying["reputations"] ?? [])
-    .map((row) => Number(Reflect.get(Object(row), "penalty")))
-    .filter((penalty) => penalty > 0);
+  const penalties = tables["reputations"]
+    ?.map((row) => Number(row.penalty))
+    .filter((one) => one > 0);
   // One silence, and one decided transaction.
   expect(penalties).toEqual(ROUNDS.map(() => 0.1 * 0.99));
 });

@@ -1,131 +1,72 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
-  bytesToHex,
   DEFAULT_RETENTION,
   decide,
-  hash,
   isArchived,
   parseEvmAddress,
-  parseValue,
+  recordKeyOf,
   type TxId,
-  type TxWrites,
   unwrap,
-  utf8,
 } from "@quorate/core";
-import { GarbageCollector, Problems, Projector, submitterMetrics } from "@quorate/engine";
-import type { NewSubmission } from "@quorate/ports";
 import {
   createAuditLog,
-  createPool,
   createRetentionStore,
   createSubmissionStore,
-  migrate,
 } from "@quorate/store-postgres";
-import { systemClock } from "@quorate/telemetry";
-import {
-  castVotes,
-  memoryLogger,
-  memoryMetrics,
-  TallyFixture,
-  testClusterId,
-  txIdOf,
-} from "@quorate/testkit";
+import { castVotes, TallyFixture, testClusterId, txIdOf, valueOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { claimAndConfirm, startDatabase, startTally } from "./world.ts";
+import { startDatabase, startTally } from "./stores.ts";
+import { soon } from "./world.ts";
 
 const DAY_MS = 86_400_000;
-const SEVEN = unwrap(parseValue(7n));
+const SEVEN = valueOf(7);
 const SENDER = { chainId: 31_337, address: unwrap(parseEvmAddress(`0x${"11".repeat(20)}`)) };
-const SCHEMA = "quorate_retention";
 const clusterId = testClusterId("retention");
 /** Nothing is purged before it: the shortest there is. */
 const DEADLINE_MS = 100;
 const fixture = new TallyFixture(clusterId, 4, { rules: { deadlineMs: DEADLINE_MS } });
-const clock = systemClock();
-const logger = memoryLogger();
+const tally = await startTally(fixture.charter, fixture.verify);
+const { store } = tally;
+const pool = await (await startDatabase())("quorate_retention");
+const audit = createAuditLog(pool);
 
-const { store } = await startTally(fixture.charter);
-const postgres = await startDatabase();
-await migrate({ url: postgres.url, schema: SCHEMA, logger });
-
-async function vote(txId: TxId, ...voters: readonly number[]): Promise<TxWrites | null> {
-  const { set, epochVersion } = await store.readConfig();
+function vote(txId: TxId, ...voters: readonly number[]) {
   const votes = voters.map((i) => fixture.vote(i, txId, SEVEN));
-  return castVotes(store, set, epochVersion, { txId, votes });
+  return castVotes(store, fixture.charter, tally.epochVersion, { txId, votes });
 }
 
 async function confirm(txId: TxId): Promise<void> {
   await vote(txId, 0, 1, 2);
-  await claimAndConfirm(store, [txId], fixture.verify);
+  await tally.claimAndConfirm([txId]);
+}
+
+async function untilProjected(): Promise<void> {
+  const revision = await store.revision();
+  await soon(async () => (await audit.position()) ?? 0n).toBeGreaterThanOrEqual(revision);
+}
+
+/** A collection as it would be after so many days. */
+async function collectAfter(days: number) {
+  const aged = (["votesMs", "recordsMs", "submissionsMs", "voteHistoryMs"] as const).map((rule) => [
+    rule,
+    Math.max(0, DEFAULT_RETENTION[rule] - days * DAY_MS),
+  ]);
+  await sleep(DEADLINE_MS);
+  return await tally.collect(createRetentionStore(pool), audit, Object.fromEntries(aged));
 }
 
 test("what both servers hold of a confirmed transaction goes in its time, and its id is taken for ever", async () => {
-  const pool = createPool({ url: postgres.url, schema: SCHEMA, logger });
-  const audit = createAuditLog(pool);
   const submissions = createSubmissionStore(pool);
-  const metrics = memoryMetrics();
   const stop = new AbortController();
-  const projector = new Projector({
-    store,
-    audit,
-    clock,
-    logger,
-    problems: new Problems({ clock, logger }),
-    metrics: submitterMetrics(metrics),
-    verify: fixture.verify,
-  });
-  const projecting = projector.run({ signal: stop.signal });
-  projecting.catch(() => {});
-  const untilProjected = async (): Promise<void> => {
-    const revision = await store.revision();
-    await expect.poll(async () => (await audit.position()) ?? 0n).toBeGreaterThanOrEqual(revision);
-  };
-  /** A collection as it would be after so many days. */
-  const collectAfter = async (days: number): ReturnType<GarbageCollector["runOnce"]> => {
-    const aged = (ms: number): number => Math.max(0, ms - days * DAY_MS);
-    const { votesMs, recordsMs, submissionsMs, voteHistoryMs } = DEFAULT_RETENTION;
-    await clock.sleep(DEADLINE_MS);
-    const collector = new GarbageCollector(
-      {
-        retention: {
-          ...DEFAULT_RETENTION,
-          votesMs: aged(votesMs),
-          recordsMs: aged(recordsMs),
-          submissionsMs: aged(submissionsMs),
-          voteHistoryMs: aged(voteHistoryMs),
-          compactionMarginRevisions: 0,
-        },
-        candidate: "test",
-        leaseTtlSeconds: 5,
-        watchIntervalMs: 1_000,
-      },
-      {
-        store,
-        charters: { readConfig: () => store.readConfig(), closedAt: () => null },
-        verify: fixture.verify,
-        election: store,
-        retention: createRetentionStore(pool),
-        audit,
-        clock,
-        logger,
-        metrics: memoryMetrics(),
-        random: { next: () => 0 },
-      },
-    );
-    return collector.runOnce();
-  };
-
-  const ids = ["tx-1", "tx-2"].map(txIdOf);
-  const [first = txIdOf("none"), unfinished = txIdOf("none")] = ids;
-  const rows = ids.map(
-    (txId): NewSubmission => ({
-      txId,
-      key: `0x${bytesToHex(hash(utf8(txId)))}`,
-      value: SEVEN,
-      epoch: fixture.charter.epoch,
-      decisionRevision: 1n,
-    }),
-  );
-  for (const txId of ids) await confirm(txId);
+  const projecting = tally.project(audit, stop.signal);
+  const [first, unfinished] = [txIdOf("tx-1"), txIdOf("tx-2")];
+  const decided = { value: SEVEN, epoch: fixture.charter.epoch, decisionRevision: 1n };
+  const rows = [first, unfinished].map((txId) => ({
+    txId,
+    key: recordKeyOf(clusterId, txId),
+    ...decided,
+  }));
+  for (const { txId } of rows) await confirm(txId);
   await submissions.enqueue(rows, SENDER);
   const lease = await submissions.becomeLeader(SENDER, 0n);
   await submissions.markAlreadyRecorded(lease, first, 5n);
@@ -164,6 +105,5 @@ test("what both servers hold of a confirmed transaction goes in its time, and it
   await confirm(txIdOf("tx-3"));
   await untilProjected();
   stop.abort(new Error("the test is over"));
-  await projecting.catch(() => {});
-  await pool.end();
+  await projecting;
 });

@@ -1,24 +1,12 @@
 import { createHash } from "node:crypto";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { createNodeClient } from "@quorate/api";
-import { parseClusterId, unwrap } from "@quorate/core";
-import { waitUntil } from "@quorate/devkit";
-import {
-  type LocalCluster,
-  type LocalServers,
-  startCluster,
-  startLocalServers,
-} from "@quorate/localcluster";
 import { SPAN_NAMES } from "@quorate/ports";
 import { traceShareOf } from "@quorate/telemetry";
 import { txIdOf } from "@quorate/testkit";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { metricOf } from "../scenarios/lib/cluster/metrics.ts";
 import { type ReceivedSpan, startOtlpReceiver } from "./otlp-receiver.ts";
+import { soon, started, startWorld } from "./world.ts";
 
-const CLUSTER_ID = unwrap(parseClusterId("traced"));
 const RATIO = 0.5;
 /** The first ids that the ratio takes, or leaves out. */
 function idsOf(prefix: string, count: number, traced: boolean): readonly string[] {
@@ -32,52 +20,22 @@ function idsOf(prefix: string, count: number, traced: boolean): readonly string[
 const TRACED = idsOf("traced", 4, true);
 const UNTRACED = idsOf("untraced", 2, false);
 
-let directory: string;
-let servers: LocalServers;
-let cluster: LocalCluster;
-let receiver: Awaited<ReturnType<typeof startOtlpReceiver>>;
-
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-tracing-"));
-  receiver = await startOtlpReceiver();
-  servers = await startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 });
-  cluster = await startCluster({
-    servers,
-    directory: join(directory, "cluster"),
-    clusterId: CLUSTER_ID,
-    trustees: 3,
-    threshold: 2,
-    rules: { settleMs: 50 },
-    confirmations: 1,
-    absent: ["trustee-1", "trustee-2", "trustee-3"],
-    withSubmitter: false,
-  });
-  const env = {
-    QUORATE_TRACING_OTLP_URL: receiver.url,
-    QUORATE_TRACING_SAMPLE_RATIO: String(RATIO),
-    OTEL_BSP_SCHEDULE_DELAY: "100",
-  };
-  const running = [...cluster.nodes.slice(0, 2), cluster.submitter];
-  await Promise.all(running.map((app) => app.start({ env })));
+const receiver = await started(startOtlpReceiver());
+const env = {
+  QUORATE_TRACING_OTLP_URL: receiver.url,
+  QUORATE_TRACING_SAMPLE_RATIO: String(RATIO),
+  OTEL_BSP_SCHEDULE_DELAY: "100",
+};
+const { cluster, settle } = await startWorld("traced", {
+  trustees: 3,
+  threshold: 2,
+  rules: { settleMs: 50 },
+  confirmations: 1,
+  absent: ["trustee-3"],
+  placeOf: () => ({ env }),
 });
-
-afterAll(async () => {
-  await cluster?.stop();
-  await servers?.stop();
-  await receiver?.stop();
-  await rm(directory, { recursive: true, force: true });
-});
-
-const clientOf = (index: number) =>
-  createNodeClient(cluster.nodes[index] ?? expect.fail("no such node"));
-
-/** Two of three agree, the second one completing the threshold; waits until it is on the chain. */
-async function decide(txId: string): Promise<void> {
-  await clientOf(0).vote(txId, "7");
-  await clientOf(1).vote(txId, "7");
-  const end = await clientOf(0).transaction(txId, { until: ["CONFIRMED"], timeoutMs: 30_000 });
-  expect(end?.status).toBe("CONFIRMED");
-}
+/** Two of three agree, the second one completing the threshold. */
+const decide = (txId: string) => settle(txId, "7");
 
 const spansWith = (txId: string): readonly ReceivedSpan[] =>
   receiver.spans.filter((span) => span.attributes["quorate.tx_id"] === txId);
@@ -111,11 +69,7 @@ const PARENTS: Readonly<Record<string, readonly string[]>> = {
 
 test("a transaction's trace has the ten spans, from the nodes that were asked over the one that wrote to the submitter", async () => {
   await Promise.all(TRACED.map(decide));
-  await waitUntil(() => TRACED.every((id) => isWhole(traceOf(id))), {
-    timeoutMs: 20_000,
-    pollMs: 50,
-    what: "all spans to be exported",
-  });
+  await soon(() => TRACED.every((id) => isWhole(traceOf(id)))).toBe(true);
   // A node that reads a vote in etcd first ignores its frame. Each vote that it took has a span.
   const isHeard = (span: ReceivedSpan) => span.attributes["quorate.source"] === "gossip";
   const taken = await metricOf(cluster.nodes, "votes_received_total", { source: "gossip" });

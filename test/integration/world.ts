@@ -1,20 +1,20 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Charter, decideClaim, decideConfirm, type TxId, type Verify } from "@quorate/core";
-import { startEtcd, startPostgres } from "@quorate/devkit";
+import { createNodeClient } from "@quorate/api";
+import { run } from "@quorate/cli";
+import { recordKeyOf } from "@quorate/core";
 import {
-  readEtcdPrefix,
   type StartClusterParameters,
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import type { TallyStore } from "@quorate/ports";
-import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { systemClock } from "@quorate/telemetry";
-import { memoryLogger, testClusterId } from "@quorate/testkit";
-import { Pool } from "pg";
+import { createPool, schemaOf } from "@quorate/store-postgres";
+import { memoryLogger, testClusterId, txIdOf } from "@quorate/testkit";
 import { afterAll, expect } from "vitest";
+import { readPrefix } from "../scenarios/lib/check/etcd-gateway.ts";
+import { RECORDED, readLogs } from "../scenarios/lib/check/find.ts";
+import { readQuantity } from "../scenarios/lib/json-rpc.ts";
 
 // A test file starts what it needs at its top level. All of it ends after the file's last test.
 const undo: (() => Promise<unknown>)[] = [];
@@ -24,7 +24,7 @@ async function end(): Promise<void> {
 afterAll(end);
 
 /** A file that fails at its top level runs no hook. */
-async function started<T extends { stop(): Promise<void> }>(starting: Promise<T>): Promise<T> {
+export async function started<T extends { stop(): Promise<void> }>(starting: Promise<T>) {
   try {
     const running = await starting;
     undo.push(() => running.stop());
@@ -35,70 +35,82 @@ async function started<T extends { stop(): Promise<void> }>(starting: Promise<T>
   }
 }
 
-async function newDirectory(): Promise<string> {
+export async function newDirectory(): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), "quorate-integration-"));
   undo.push(() => rm(directory, { recursive: true, force: true }));
   return directory;
 }
 
-/** A cluster of real processes on servers of its own. */
+export function openPool(url: string, schema: string) {
+  const pool = createPool({ url, schema, logger: memoryLogger() });
+  undo.push(() => pool.end());
+  return pool;
+}
+
+/** Expects something to come about, on a slow machine too. */
+export const soon = <T>(read: () => T | Promise<T>, timeout = 30_000) =>
+  expect.poll(read, { timeout, interval: 100 });
+
+/** A cluster of real processes on servers of its own. What it stored is read past our own clients. */
 export async function startWorld(
   name: string,
   parameters: Omit<StartClusterParameters, "servers" | "directory" | "clusterId">,
+  etcdMembers: 1 | 3 = 1,
 ) {
   const directory = await newDirectory();
   const servers = await started(
-    startLocalServers({ directory: join(directory, "servers"), etcdMembers: 1 }),
+    startLocalServers({ directory: join(directory, "servers"), etcdMembers }),
   );
-  const place = { servers, directory: join(directory, "cluster"), clusterId: testClusterId(name) };
+  const clusterId = testClusterId(name);
+  const place = { servers, directory: join(directory, "cluster"), clusterId };
   const cluster = await started(startCluster({ ...place, ...parameters }));
-  const database = new Pool({ connectionString: servers.postgres.url, max: 2 });
-  undo.push(() => database.end());
+  const { rpcUrl } = servers.anvil;
+  const nodeAt = (index: number) => cluster.nodes[index] ?? expect.fail(`no node ${index}`);
   return {
     directory,
     servers,
     cluster,
-    database,
-    nodeAt: (index: number) => cluster.nodes[index] ?? expect.fail(`no node ${index}`),
-    /** The cluster's keys with this prefix, read past our own client. */
-    inEtcd: (prefix: string) =>
-      readEtcdPrefix(servers.etcd.endpoints[0] ?? "", `/quorate/${name}/${prefix}`),
+    /** In the submitter's schema. */
+    database: openPool(servers.postgres.url, schemaOf(clusterId)),
+    nodeAt,
+    /** The values of the cluster's keys, by what follows the prefix. */
+    inEtcd: (prefix: string) => readPrefix(servers.etcd.endpoints, `/quorate/${name}/${prefix}`),
+    /** The nodes that run vote one after the other. Waits until the first one calls it confirmed. */
+    settle: async (txId: string, value: string): Promise<void> => {
+      for (const node of cluster.nodes.filter(({ running }) => running))
+        await createNodeClient(node).vote(txId, value);
+      const wait = { until: ["CONFIRMED"], timeoutMs: 30_000 } as const;
+      const found = await createNodeClient(nodeAt(0)).transaction(txId, wait);
+      expect(found).toMatchObject({ status: "CONFIRMED", value });
+    },
+    /** The contract has recorded each of these values once, and has refused or recorded nothing else. */
+    expectOnChain: async (values: Readonly<Record<string, string>>): Promise<void> => {
+      const logs = await readLogs({ rpcUrl, contract: cluster.recorder });
+      const wanted = Object.entries(values).map(
+        ([txId, value]) => `${RECORDED} ${recordKeyOf(clusterId, txIdOf(txId))} ${value}`,
+      );
+      const found = logs.map(({ topic, key, value }) => `${topic} ${key} ${value}`);
+      expect(found.toSorted()).toEqual(wanted.toSorted());
+    },
+    blocksPass: async (count: bigint): Promise<void> => {
+      const height = () => readQuantity(rpcUrl, "eth_blockNumber", []);
+      const until = (await height()) + count;
+      await soon(height).toBeGreaterThanOrEqual(until);
+    },
   };
 }
 
-export function openStore(hosts: readonly string[], name: string, quotaBytes?: number) {
-  const timeouts = { requestTimeoutMs: 10_000, dialTimeoutMs: 10_000 };
-  const store = createEtcdTallyStore(
-    { hosts, clusterId: testClusterId(name), ...timeouts, quotaBytes },
-    { clock: systemClock(), logger: memoryLogger() },
-  );
-  return started(store.start().then(() => store));
-}
-
-/** An etcd that holds this charter, without any node. */
-export async function startTally(charter: Charter, quota: { readonly quotaBytes?: number } = {}) {
-  const etcd = await started(startEtcd({ dataDir: await newDirectory(), members: 1, ...quota }));
-  const store = await openStore(etcd.endpoints, charter.clusterId, quota.quotaBytes);
-  await store.initCluster(charter);
-  return { etcd, store };
-}
-
-export async function startDatabase() {
-  return started(startPostgres({ dataDir: join(await newDirectory(), "postgres") }));
-}
-
-/** Does the submitter's part for transactions that have reached the threshold: one commit claims all, one confirms all. */
-export async function claimAndConfirm(store: TallyStore, ids: readonly TxId[], verify: Verify) {
-  const { set, epochVersion } = await store.readConfig();
-  const chain = { txHash: `0x${"11".repeat(32)}`, blockNumber: "5" };
-  for (const step of ["claim", "confirm"]) {
-    const reads = await Promise.all(ids.map((txId) => store.read(txId)));
-    const commits = reads.map(({ snapshot, version }) => {
-      const claim = step === "claim" ? decideClaim(snapshot, set, verify) : null;
-      const writes = claim?.kind === "claim" ? claim.writes : decideConfirm(snapshot, chain);
-      return { version, writes: writes ?? expect.fail(`nothing to ${step}`) };
-    });
-    for (const { kind } of await store.commit(commits, epochVersion))
-      expect(kind).toBe("committed");
-  }
+/** The command line, in this process. It must end with 0. @returns its standard output */
+export async function quorate(argv: readonly string[], notes: string[] = []): Promise<string> {
+  const data: string[] = [];
+  const style = { bold: String, dim: String, good: String, bad: String, warn: String };
+  const code = await run(argv, {
+    data: (text) => void data.push(text),
+    note: (text) => void notes.push(text),
+    confirm: async () => true,
+    style,
+    dataStyle: style,
+  });
+  expect(code, notes.join("\n")).toBe(0);
+  return data.join("\n");
 }
