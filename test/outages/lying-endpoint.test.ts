@@ -1,25 +1,26 @@
 import { recorderAbi } from "@quorate/chain-evm";
-import { decodeFunctionData, encodeFunctionResult, parseTransaction } from "viem";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { BUSY, type Lie, SECOND, SubmitterOverRpc } from "./submitter-over-rpc.ts";
+import {
+  decodeFunctionData,
+  encodeFunctionResult,
+  numberToHex as hex,
+  parseTransaction,
+} from "viem";
+import { beforeEach, describe, expect, test } from "vitest";
+import { busy, GWEI, type Lie, SECOND, startSubmitter, UNDER_WAY } from "./submitter-over-rpc.ts";
 
-/** Results that are still on their way at any moment. */
-const UNDER_WAY = 3;
-const GWEI = 10n ** 9n;
-const hex = (value: bigint): string => `0x${value.toString(16)}`;
 const isTransfer = ([call]: readonly unknown[]): boolean => !JSON.stringify(call).includes("data");
 
-let world: SubmitterOverRpc;
+let world: Awaited<ReturnType<typeof startSubmitter>>;
 
 async function expectConfirmed(): Promise<void> {
   expect(await world.confirmed()).toBeGreaterThanOrEqual(world.decided - UNDER_WAY);
-  expect(world.face.chain.duplicates()).toEqual([]);
+  expect(world.chain.duplicates()).toEqual([]);
 }
 
 /** Names a head that runs ahead, by which the last endpoint would be asked first. */
-function racing(): Lie {
+function racing() {
   let head = 10n ** 6n;
-  return (method, [block]) => {
+  return (method: string, [block]: unknown[]) => {
     if (method !== "eth_getBlockByNumber" || block !== "latest") return undefined;
     head += 11n;
     const hash = `0x${head.toString(16).padStart(64, "0")}`;
@@ -29,17 +30,15 @@ function racing(): Lie {
 
 describe("one lying endpoint of three", () => {
   beforeEach(async () => {
-    world = await SubmitterOverRpc.start({ endpoints: 3 });
+    world = await startSubmitter([null, null, null]);
     await world.passDeciding(60 * SECOND);
   });
-  afterEach(() => world.close());
 
   test("can't put the next nonce out of reach while the others are busy", async () => {
     const liar: Lie = (method) =>
       method === "eth_getTransactionCount" ? "0x1ffffffffffffe" : undefined;
-    const busy: Lie = () => BUSY;
     world.lies.splice(0, 3, liar, busy, busy);
-    world = await world.restart();
+    await world.restart();
     await world.pass(8 * SECOND);
     world.lies.fill(null);
     await world.passDeciding(200 * SECOND);
@@ -54,7 +53,7 @@ describe("one lying endpoint of three", () => {
         ? "0x2625a00"
         : race(method, params);
     };
-    world = await world.restart();
+    await world.restart();
     await world.passDeciding(300 * SECOND);
     await expectConfirmed();
   });
@@ -97,7 +96,7 @@ describe("one lying endpoint of three", () => {
     for (const liar of [0, 2]) {
       world.lies.fill(null);
       world.lies[liar] = (method) => (method === asked ? answer : undefined);
-      world = await world.restart();
+      await world.restart();
       await world.passDeciding(60 * SECOND);
       await expectConfirmed();
     }

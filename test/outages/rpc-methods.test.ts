@@ -1,11 +1,8 @@
 import { expect, test } from "vitest";
-import type { Failure } from "./json-rpc-face.ts";
-import { SECOND, SubmitterOverRpc } from "./submitter-over-rpc.ts";
+import { type Lie, SECOND, startSubmitter, UNDER_WAY } from "./submitter-over-rpc.ts";
 
 const OUTAGE_MS = 600 * SECOND;
 const BACK_MS = 60 * SECOND;
-/** Results that are still on their way at any moment. */
-const UNDER_WAY = 3;
 
 /** How far results get while a method fails: all the way, onto the chain, or nowhere. All that is ever asked for is here. */
 const METHODS = {
@@ -29,41 +26,44 @@ const AT_START: readonly string[] = ["eth_chainId", "eth_getCode"];
 /** Asked for only where another one fails. */
 const INSTEAD_OF: Readonly<Record<string, string>> = { eth_gasPrice: "eth_maxPriorityFeePerGas" };
 
-const HOW: readonly Failure[] = ["refused", "HTTP 503", "silence"];
+/** The endpoint says no, its gateway does, or nobody answers. */
+const HOW: Readonly<Record<string, Lie>> = {
+  refused: () => ({ error: { code: -32_603, message: "internal error" } }),
+  "HTTP 503": () => new Response("", { status: 503 }),
+  silence: (_method, _params, signal) =>
+    new Promise((_, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
+};
 const CASES = Object.entries(METHODS).flatMap(([method, reaches]) =>
-  HOW.map((how) => ({ method, how, reaches })),
+  Object.entries(HOW).map(([how, fail]) => ({ method, how, fail, reaches })),
 );
 
 test.each(CASES)(
   "while $method fails ($how) for ten minutes what does not need it goes on, and a minute later all is confirmed",
-  async ({ method, how, reaches }) => {
-    const failing = { methods: [method, INSTEAD_OF[method] ?? method], how };
-    const world = await SubmitterOverRpc.start(AT_START.includes(method) ? { failing } : {});
-    try {
-      if (world.face.failing === null) {
-        await world.passDeciding(60 * SECOND);
-        expect(await world.confirmed()).toBeGreaterThanOrEqual(world.decided - 1);
-      }
-
-      world.face.failing = failing;
-      await world.passDeciding(OUTAGE_MS);
-      expect(world.face.missed).toEqual(new Set(failing.methods));
-      const isThrough = (count: number): boolean => count >= world.decided - UNDER_WAY;
-      expect({
-        recorded: isThrough(await world.recorded()),
-        confirmed: isThrough(await world.confirmed()),
-      }).toEqual({ recorded: reaches !== "queued", confirmed: reaches === "confirmed" });
-
-      world.face.failing = null;
-      await world.pass(BACK_MS);
-      expect(await world.confirmed()).toBe(world.decided);
-      expect(await world.recorded()).toBe(world.decided);
-      expect(world.face.chain.duplicates()).toEqual([]);
-      expect(world.problems()).toEqual([]);
-      // A method that nobody thought of here must get a case of its own.
-      expect([...world.face.asked].filter((asked) => !Object.hasOwn(METHODS, asked))).toEqual([]);
-    } finally {
-      await world.close();
+  async ({ method, fail, reaches }) => {
+    const methods = new Set([method, INSTEAD_OF[method] ?? method]);
+    const missed = new Set<string>();
+    const failing: Lie = (...call) =>
+      methods.has(call[0]) ? missed.add(call[0]) && fail(...call) : undefined;
+    const world = await startSubmitter([AT_START.includes(method) ? failing : null]);
+    if (world.lies[0] === null) {
+      await world.passDeciding(60 * SECOND);
+      expect(await world.confirmed()).toBeGreaterThanOrEqual(world.decided - 1);
     }
+
+    world.lies.fill(failing);
+    await world.passDeciding(OUTAGE_MS);
+    expect(missed).toEqual(methods);
+    const isThrough = (count: number): boolean => count >= world.decided - UNDER_WAY;
+    expect(isThrough(await world.recorded())).toBe(reaches !== "queued");
+    expect(isThrough(await world.confirmed())).toBe(reaches === "confirmed");
+
+    world.lies.fill(null);
+    await world.pass(BACK_MS);
+    expect(await world.confirmed()).toBe(world.decided);
+    expect(await world.recorded()).toBe(world.decided);
+    expect(world.chain.duplicates()).toEqual([]);
+    expect(world.problems()).toEqual([]);
+    // A method that nobody thought of here must get a case of its own.
+    expect([...world.asked].filter((asked) => !Object.hasOwn(METHODS, asked))).toEqual([]);
   },
 );
