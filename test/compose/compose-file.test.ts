@@ -1,31 +1,26 @@
 import { readFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { ONE_SHOT } from "./container-state.ts";
-import { STEPS, TRUSTEES } from "./scenario.ts";
+import { ROOT } from "./program.ts";
+import { TRUSTEES } from "./scenario.ts";
 
 interface Service {
   readonly image: string;
   readonly restart?: string;
   readonly user?: string;
-  readonly read_only?: boolean;
-  readonly init?: boolean;
-  readonly cap_drop?: readonly string[];
   readonly mem_limit?: string;
   readonly stop_grace_period?: string;
   readonly command?: readonly string[];
-  readonly entrypoint?: readonly string[];
   readonly networks?: unknown;
   readonly ports?: readonly string[];
   readonly secrets?: readonly string[];
   readonly volumes?: readonly string[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly healthcheck?: { readonly test?: readonly string[]; readonly retries?: number };
-  readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
 }
 
-const ROOT = resolve(import.meta.dirname, "..", "..");
 const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
 const file: {
   readonly services: Readonly<Record<string, Service>>;
@@ -33,7 +28,7 @@ const file: {
   readonly secrets: Readonly<Record<string, { readonly file: string }>>;
 } = parse(read("docker-compose.yml"), { merge: true });
 const services = Object.entries(file.services);
-const servers = services.filter(([name]) => !ONE_SHOT.some((one) => one === name));
+const servers = services.filter(([name]) => !ONE_SHOT.includes(name));
 const ours = services.filter(([, { image }]) => image.includes("QUORATE_IMAGE"));
 /** Its image holds nothing that could ask. */
 const WITHOUT_HEALTH_CHECK = ["jaeger"];
@@ -136,13 +131,9 @@ describe("docker-compose.yml", () => {
   });
 
   it("has Prometheus ask exactly the services that there are", () => {
-    const targets = ["nodes", "submitters", "etcd"].flatMap((name) =>
-      (
-        parse(read(`deploy/prometheus/targets/${name}.yml`)) as readonly {
-          readonly targets: readonly string[];
-        }[]
-      ).flatMap((group) => group.targets),
-    );
+    const groups = (name: string): { targets: string[] }[] =>
+      parse(read(`deploy/prometheus/targets/${name}.yml`));
+    const targets = ["nodes", "submitters", "etcd"].flatMap(groups).flatMap((one) => one.targets);
     const asked = targets.map((target) => target.split(":")[0] ?? "");
     const told = [...TRUSTEES, "submitter", "etcd-1", "etcd-2", "etcd-3"];
     expect(asked.toSorted()).toEqual(told.toSorted());
@@ -156,11 +147,5 @@ describe("docker-compose.yml", () => {
     expect(stages).toEqual(
       expect.arrayContaining([...images].map((name) => name?.toLowerCase() ?? "")),
     );
-  });
-});
-
-describe("the run of it", () => {
-  it("checks what it says only once under each name", () => {
-    expect(new Set(STEPS.map(({ name }) => name)).size).toBe(STEPS.length);
   });
 });

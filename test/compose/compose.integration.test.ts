@@ -13,13 +13,7 @@ let outcome: ComposeOutcome | null = null;
 beforeAll(async () => {
   // A machine of CI is there for this; on a person's own nothing is installed unasked.
   const install = process.env["CI"] !== undefined;
-  outcome = await runCompose({
-    keep: false,
-    pull: false,
-    install,
-    say: (line) => void process.stderr.write(`${line}\n`),
-    signal: stopped.signal,
-  });
+  outcome = await runCompose({ install }, stopped.signal);
 }, RUN_MS);
 
 afterAll(async () => {
@@ -28,7 +22,7 @@ afterAll(async () => {
 }, TAKE_DOWN_MS);
 
 describe("docker-compose.yml on a container engine", () => {
-  for (const name of [...STEPS.map((step) => step.name), LAST_STEP])
+  for (const name of [...Object.keys(STEPS), LAST_STEP])
     it(name, (context) => {
       if (outcome?.kind === "unavailable") return context.skip(outcome.reason);
       const step = outcome?.report.steps.find((one) => one.name === name);

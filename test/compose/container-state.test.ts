@@ -12,7 +12,7 @@ const INSPECT = [
       OOMKilled: false,
       Health: { Status: "unhealthy", FailingStreak: 3 },
     },
-    Config: { User: "1000:1000", Labels: { "com.docker.compose.service": "trustee-1" } },
+    Config: { Labels: { "com.docker.compose.service": "trustee-1" } },
     HostConfig: {
       ReadonlyRootfs: true,
       CapDrop: ["ALL"],
@@ -25,7 +25,7 @@ const INSPECT = [
     Id: "77b1",
     RestartCount: 0,
     State: { Status: "exited", ExitCode: 0, OOMKilled: false },
-    Config: { User: "root", Labels: { "com.docker.compose.service": "volume-owner" } },
+    Config: { Labels: { "com.docker.compose.service": "volume-owner" } },
     HostConfig: { ReadonlyRootfs: false, CapDrop: null, Memory: 67_108_864, SecurityOpt: null },
   },
 ];
@@ -43,7 +43,6 @@ describe("what the engine says of containers", () => {
       exitCode: 0,
       restarts: 2,
       outOfMemory: false,
-      user: "1000:1000",
       readOnlyRoot: true,
       capabilitiesDropped: ["ALL"],
       memoryLimitBytes: 536_870_912,

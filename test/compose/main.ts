@@ -1,20 +1,13 @@
 import { stopAll } from "@quorate/devkit";
 import { Command } from "commander";
-import { runCommandLine, say } from "../lib/command-line.ts";
-import { type ComposeReport, runCompose } from "./run-compose.ts";
-
-interface Options {
-  readonly keep?: true;
-  readonly pull?: true;
-  readonly install: boolean;
-  readonly json?: true;
-}
+import { printReport, runCommandLine, say } from "../lib/command-line.ts";
+import { type ComposeOptions, runCompose } from "./run-compose.ts";
 
 /** Not a failure of what is tested: there is nothing to test it with. */
 const NO_ENGINE = 3;
 const INTERRUPTED = 130;
 
-async function run(options: Options): Promise<number> {
+async function run(options: ComposeOptions & { readonly json?: true }): Promise<number> {
   const stopped = new AbortController();
   // However often it is asked: containers and mounts that are left would be somebody's to find and remove.
   for (const name of ["SIGINT", "SIGTERM"] as const)
@@ -23,21 +16,24 @@ async function run(options: Options): Promise<number> {
       stopped.abort(new Error(name));
     });
   try {
-    const outcome = await runCompose({
-      keep: options.keep === true,
-      pull: options.pull === true,
-      install: options.install,
-      say,
-      signal: stopped.signal,
-    });
+    const outcome = await runCompose(options, stopped.signal);
     if (outcome.kind === "unavailable") {
       say(`Nothing was tested: ${outcome.reason}`);
       if (options.json === true) console.log(JSON.stringify(outcome, null, 2));
       return NO_ENGINE;
     }
-    const { report } = outcome;
-    console.log(options.json === true ? JSON.stringify(report, null, 2) : render(report));
-    return report.ok ? 0 : 1;
+    const { ok, engine, imagesFrom, leftOut, steps, states, seconds } = outcome.report;
+    const without = leftOut.length === 0 ? "" : `, without ${leftOut.join(" and ")}`;
+    const seen = [...Map.groupBy(states, ({ service }) => service)].map(
+      ([service, own]) => `  ${service.padEnd(14)} ${own.map(({ state }) => state).join(" → ")}`,
+    );
+    printReport(options, outcome.report, [
+      `${ok ? "The stack holds" : "THE STACK DOES NOT HOLD"}, after ${seconds} s. ${engine}; images from ${imagesFrom}${without}.\n`,
+      ...steps.map((step) => `${step.ok ? "ok  " : "FAIL"} ${step.name}\n       ${step.detail}`),
+      "\nStates seen:",
+      ...seen.toSorted(),
+    ]);
+    return ok ? 0 : 1;
   } catch (error) {
     if (stopped.signal.aborted) return INTERRUPTED;
     say(`The run failed: ${error instanceof Error ? error.message : String(error)}`);
@@ -45,30 +41,6 @@ async function run(options: Options): Promise<number> {
   } finally {
     if (options.keep !== true) await stopAll();
   }
-}
-
-function render({
-  ok,
-  engine,
-  imagesFrom,
-  leftOut,
-  steps,
-  states,
-  seconds,
-}: ComposeReport): string {
-  const services = [...new Set(states.map(({ service }) => service))].toSorted();
-  const without = leftOut.length === 0 ? "" : `, without ${leftOut.join(" and ")}`;
-  return [
-    `${ok ? "The stack holds" : "THE STACK DOES NOT HOLD"}, after ${seconds} s. ${engine}; images from ${imagesFrom}${without}.`,
-    "",
-    ...steps.map((step) => `${step.ok ? "ok  " : "FAIL"} ${step.name}\n       ${step.detail}`),
-    "",
-    "States seen:",
-    ...services.map((service) => {
-      const of = states.filter((one) => one.service === service).map(({ state }) => state);
-      return `  ${service.padEnd(14)} ${of.join(" → ")}`;
-    }),
-  ].join("\n");
 }
 
 const program = new Command("test:compose")
@@ -85,7 +57,7 @@ const program = new Command("test:compose")
 Uses the container engine that runs on this machine, else starts one for itself (root on Linux), and ends only what it
 started. Progress goes to stderr. Exit code 0: all holds, 1: something does not, 2: wrong usage, 3: no engine can run here.`,
   )
-  .action(async (options: Options) => {
+  .action(async (options: ComposeOptions) => {
     process.exitCode = await run(options);
   });
 

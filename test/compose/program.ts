@@ -1,12 +1,7 @@
 import { spawn } from "node:child_process";
+import { resolve as resolvePath } from "node:path";
 
-/** How a program ended and what it said. */
-export interface Ended {
-  /** 127 when it could not be started, 124 when it was ended for taking too long. */
-  readonly code: number;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+export const ROOT = resolvePath(import.meta.dirname, "..", "..");
 
 export interface ProgramOptions {
   readonly cwd?: string;
@@ -20,20 +15,12 @@ export interface ProgramOptions {
 const OUTPUT_MAX = 2_000_000;
 const TAIL_LINES = 25;
 
-/** Runs a program to its end. Its failure is a value; only an abort is thrown. */
-export function run(
-  command: string,
-  args: readonly string[],
-  options: ProgramOptions = {},
-): Promise<Ended> {
+/** Runs a program to its end. Only an abort is thrown. The code is 127 when it could not be started, 124 when it took too long. */
+export function run(command: string, args: readonly string[], options: ProgramOptions = {}) {
   const { cwd, env = process.env, input, timeoutMs = 60_000, signal } = options;
-  return new Promise((resolve, reject) => {
+  return new Promise<{ code: number; stdout: string; stderr: string }>((resolve, reject) => {
     if (signal?.aborted === true) return reject(signal.reason);
-    const child = spawn(command, args, {
-      env,
-      stdio: ["pipe", "pipe", "pipe"],
-      ...(cwd === undefined ? {} : { cwd }),
-    });
+    const child = spawn(command, args, { env, cwd });
     let stdout = "";
     let stderr = "";
     let late = false;
@@ -66,11 +53,7 @@ export function run(
 }
 
 /** Runs a program that has to work. @throws Error with its last lines */
-export async function must(
-  command: string,
-  args: readonly string[],
-  options: ProgramOptions = {},
-): Promise<string> {
+export async function must(command: string, args: readonly string[], options: ProgramOptions = {}) {
   const { code, stdout, stderr } = await run(command, args, options);
   if (code === 0) return stdout;
   const said = `${stderr.trim() === "" ? stdout : stderr}`.trimEnd().split("\n").slice(-TAIL_LINES);
