@@ -35,7 +35,7 @@ const { cluster, settle } = await startWorld("traced", {
   placeOf: () => ({ env }),
 });
 /** Two of three agree, the second one completing the threshold. */
-const decide = (txId: string) => settle(txId, "7");
+const decide = (txId: string) => settle(txId, "7", "in turn");
 
 const spansWith = (txId: string): readonly ReceivedSpan[] =>
   receiver.spans.filter((span) => span.attributes["quorate.tx_id"] === txId);

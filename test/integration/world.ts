@@ -5,6 +5,7 @@ import { createNodeClient } from "@quorate/api";
 import { run } from "@quorate/cli";
 import { recordKeyOf } from "@quorate/core";
 import {
+  type LocalNode,
   type StartClusterParameters,
   startCluster,
   startLocalServers,
@@ -75,10 +76,16 @@ export async function startWorld(
     nodeAt,
     /** The values of the cluster's keys, by what follows the prefix. */
     inEtcd: (prefix: string) => readPrefix(servers.etcd.endpoints, `/quorate/${name}/${prefix}`),
-    /** The nodes that run vote one after the other. Waits until the first one calls it confirmed. */
-    settle: async (txId: string, value: string): Promise<void> => {
-      for (const node of cluster.nodes.filter(({ running }) => running))
-        await createNodeClient(node).vote(txId, value);
+    /** The nodes that run vote. Waits until the first one calls it confirmed. */
+    settle: async (
+      txId: string,
+      value: string,
+      how: "at once" | "in turn" = "at once",
+    ): Promise<void> => {
+      const running = cluster.nodes.filter((node) => node.running);
+      const vote = (node: LocalNode) => createNodeClient(node).vote(txId, value);
+      if (how === "at once") await Promise.all(running.map(vote));
+      else for (const node of running) await vote(node);
       const wait = { until: ["CONFIRMED"], timeoutMs: 30_000 } as const;
       const found = await createNodeClient(nodeAt(0)).transaction(txId, wait);
       expect(found).toMatchObject({ status: "CONFIRMED", value });
