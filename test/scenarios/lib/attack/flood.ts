@@ -27,8 +27,8 @@ function startFlooder({ context }: Stage) {
   });
   context.atEnd(async () => child.kill("SIGKILL"));
   const ended = once(child, "exit").then(() => []);
-  return async <Name extends keyof Commands>(name: Name, input: Parameters<Commands[Name]>[0]) => {
-    child.send([name, input]);
+  return async <Name extends keyof Commands>(name: Name, ...input: Parameters<Commands[Name]>) => {
+    child.send([name, ...input]);
     const [reply] = await Promise.race([once(child, "message"), ended]);
     if (reply === undefined) throw new Error(`the flooder ended during ${name}`);
     return reply[0] as Awaited<ReturnType<Commands[Name]>>;
@@ -75,7 +75,7 @@ export async function honestShareUnder(stage: Stage, kind: VoteFlood["kind"], pe
     );
   figures["event loop held up while calm, ms"] = await worstLagMs(stage);
   const [{ sent, refused, rejoined, seconds }, under] = await Promise.all([
-    flooder("fire", null),
+    flooder("fire"),
     offer(stage, "flood", FLOOD_SECONDS),
   ]);
   figures["event loop held up under flood, ms"] = await worstLagMs(stage);

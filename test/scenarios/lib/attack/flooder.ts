@@ -58,7 +58,7 @@ async function arm(flood: VoteFlood): Promise<void> {
 }
 
 /** Sends them to all nodes at the rate, and dials again when it is disconnected. What no node takes in time is refused. */
-async function fire(_: null) {
+async function fire() {
   const { peer, rpcs, perSecond, addresses } = armed;
   const startedMs = performance.now();
   const seconds = (): number => (performance.now() - startedMs) / 1_000;
