@@ -77,8 +77,6 @@ const config = () => ({
     },
     // One port's contract is one text, and nobody is helped by its being cut in two.
     { files: ["**/*.contract.ts"], rules: linesMax(1_000) },
-    // It stands for a whole chain: blocks, pool, balances and records change together.
-    { files: ["**/testkit/src/chain/memory-chain.ts"], rules: linesMax(600) },
   ],
 });
 

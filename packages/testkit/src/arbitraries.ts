@@ -1,32 +1,13 @@
 import { LIMITS } from "@quorate/core";
 import fc from "fast-check";
 
-const LOWER = "abcdefghijklmnopqrstuvwxyz0123456789".split("");
-const ALPHANUMERIC = [...LOWER, ..."ABCDEFGHIJKLMNOPQRSTUVWXYZ".split("")];
-
 /** Any valid transaction id. */
-export const txIdTexts: fc.Arbitrary<string> = fc
-  .tuple(
-    fc.constantFrom(...ALPHANUMERIC),
-    fc.array(fc.constantFrom(...ALPHANUMERIC, ".", "_", ":", "-"), {
-      maxLength: LIMITS.txIdCharsMax - 1,
-    }),
-  )
-  .map(([first, rest]) => first + rest.join(""));
+export const txIdTexts = fc.stringMatching(
+  new RegExp(`^[a-zA-Z0-9][a-zA-Z0-9._:-]{0,${LIMITS.txIdCharsMax - 1}}$`),
+);
 
 /** Any DNS label: a node id or a cluster id. */
-export const dnsLabels: fc.Arbitrary<string> = fc
-  .tuple(
-    fc.constantFrom(...LOWER),
-    fc.option(
-      fc.tuple(
-        fc.array(fc.constantFrom(...LOWER, "-"), { maxLength: 61 }),
-        fc.constantFrom(...LOWER),
-      ),
-      { nil: null },
-    ),
-  )
-  .map(([first, rest]) => (rest === null ? first : `${first}${rest[0].join("")}${rest[1]}`));
+export const dnsLabels = fc.stringMatching(/^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/);
 
 /** Any value, its ends more often than chance would have it. */
 export const u64s: fc.Arbitrary<bigint> = fc.oneof(
@@ -35,7 +16,7 @@ export const u64s: fc.Arbitrary<bigint> = fc.oneof(
 );
 
 /** What one node does in one transaction. */
-export interface NodePlan {
+interface NodePlan {
   /** Distinct values, in the order of signing: none is silence, two or more are equivocation. */
   readonly values: readonly number[];
 }
@@ -53,11 +34,7 @@ export const HONEST_VALUE = 1;
  * A cluster of up to `trusteesMax` with t > N/2, where most nodes are honest and
  * the rest dissent, equivocate or keep silent.
  */
-export function votingPlans({
-  trusteesMax = 9,
-}: {
-  readonly trusteesMax?: number;
-} = {}): fc.Arbitrary<VotingPlan> {
+export function votingPlans({ trusteesMax = 9 } = {}): fc.Arbitrary<VotingPlan> {
   const node: fc.Arbitrary<NodePlan> = fc.oneof(
     { weight: 8, arbitrary: fc.constant({ values: [HONEST_VALUE] }) },
     { weight: 1, arbitrary: fc.constant({ values: [] }) },

@@ -41,7 +41,7 @@ import {
   verifyFrame,
 } from "@quorate/core";
 import type { CertificateSigner, StandaloneViolation, VoteSigner } from "@quorate/ports";
-import { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
+import { nodeVerify, nodeVoteSigner } from "./node-ed25519.ts";
 
 /** A trustee together with its secret. */
 export interface TestNode {
@@ -83,15 +83,19 @@ export interface TestClusterOptions {
   };
 }
 
-const nodeVerify: Verify = (key, message, signature) => nodeEd25519.verify(key, message, signature);
-
 /** A cluster with keys of its own, the same at each call. */
 export function testCluster(options: TestClusterOptions): TestCluster {
   const { trustees, threshold, clusterId = "test", epoch = 1, seed = 1 } = options;
   const { signerOf = nodeVoteSigner, evm } = options;
-  const nodes = Array.from({ length: trustees }, (_, index) =>
-    testNode(seed, index, { signerOf, certifierOf: evm?.certifierOf ?? seededCertifier }),
-  );
+  const nodes = Array.from({ length: trustees }, (_, index): TestNode => {
+    const own = hash(utf8(`quorate/testkit/${seed}/${index}`));
+    const [signer, certifier] = [signerOf(own), (evm?.certifierOf ?? seededCertifier)(own)];
+    const { publicKey } = signer;
+    const nodeId = unwrap(parseNodeId(`node-${String(index + 1).padStart(3, "0")}`));
+    const peerId = peerIdOf(publicKey);
+    const trustee = { nodeId, peerId, publicKey, evmAddress: certifier.address };
+    return { nodeId, peerId, seed: own, signer, certifier, trustee };
+  });
   const set = makeCharter({
     clusterId: unwrap(parseClusterId(clusterId)),
     epoch: unwrap(parseEpoch(epoch)),
@@ -105,31 +109,6 @@ export function testCluster(options: TestClusterOptions): TestCluster {
   const addresses = nodes.map((node) => node.trustee.evmAddress);
   const recover = evm?.recover ?? testRecover(addresses);
   return { set: unwrap(set), nodes, verify: nodeVerify, recover };
-}
-
-function testNode(
-  clusterSeed: number,
-  index: number,
-  {
-    signerOf,
-    certifierOf,
-  }: {
-    readonly signerOf: (seed: Uint8Array) => VoteSigner;
-    readonly certifierOf: (seed: Uint8Array) => CertificateSigner;
-  },
-): TestNode {
-  const seed = hash(utf8(`quorate/testkit/${clusterSeed}/${index}`));
-  const signer = signerOf(seed);
-  const { publicKey } = signer;
-  const certifier = certifierOf(seed);
-  const trustee: Trustee = {
-    nodeId: unwrap(parseNodeId(`node-${String(index + 1).padStart(3, "0")}`)),
-    peerId: peerIdOf(publicKey),
-    publicKey,
-    evmAddress: certifier.address,
-  };
-  const { nodeId, peerId } = trustee;
-  return { nodeId, peerId, seed, signer, certifier, trustee };
 }
 
 function seededCertifier(seed: Uint8Array): CertificateSigner {
@@ -155,10 +134,7 @@ function testSignature(address: EvmAddress, digest: Uint8Array): Signature {
 /** The node at an index; out of range is a mistake in the test. */
 export function nodeAt(cluster: TestCluster, index: number): TestNode {
   const node = cluster.nodes[index];
-  assert(
-    node !== undefined,
-    `the cluster has ${cluster.nodes.length} nodes, but no index ${index}`,
-  );
+  assert(node !== undefined, `the cluster has no node at index ${index}`);
   return node;
 }
 
@@ -172,8 +148,13 @@ export function valueOf(value: number | bigint): Value {
   return unwrap(parseValue(BigInt(value)));
 }
 
+/** An account's address: one byte in hex, twenty times. */
+export function addressOf(byte: string): EvmAddress {
+  return unwrap(parseEvmAddress(`0x${byte.repeat(20)}`));
+}
+
 /** What a vote is made of; ids may be plain texts. */
-export interface VoteSpec {
+interface VoteSpec {
   readonly txId: string;
   readonly value: number | bigint;
   /** In ms since the Unix epoch. */
@@ -263,10 +244,8 @@ export function tamper(bytes: Uint8Array, at: number, mask = 1): Uint8Array {
 export function minorityOffence(cluster: TestCluster, index: number): StandaloneViolation {
   const votes = cluster.nodes.map((_, by) => vote(cluster, by, "earlier", by === index ? 8 : 7));
   const input = { votes, nowMs: 1_000, deadlinePassed: false };
-  const { writes } = decide(emptySnapshot(txIdOf("earlier")), input, {
-    ...cluster,
-    bans: new Map(),
-  });
+  const context = { ...cluster, bans: new Map() };
+  const { writes } = decide(emptySnapshot(txIdOf("earlier")), input, context);
   const [violation, ban] = [writes?.violations[0], writes?.bans[0]];
   if (violation === undefined || ban === undefined) throw new Error("the others are no majority");
   return { violation, ban };

@@ -1,56 +1,46 @@
-import type { GossipMessage } from "@quorate/ports";
 import { expect, test } from "vitest";
 import { nodeAt, testCluster } from "./builders.ts";
+import { realClock, SimClock } from "./clocks.ts";
+import { gossipContract, Listener } from "./contracts/gossip.contract.ts";
 import { type GossipFault, MemoryGossip, MemoryNetwork } from "./memory-gossip.ts";
-import { SimClock } from "./sim-clock.ts";
 
-const cluster = testCluster({ trustees: 3, threshold: 2 });
+const cluster = testCluster({ trustees: 5, threshold: 3 });
 
-async function network(fault: (call: number) => GossipFault | null = () => null) {
+gossipContract("memory", async () => {
+  const nodes: MemoryGossip[] = [];
+  let middle: string | null = null;
+  // In a line only neighbours are linked.
+  const linked = (...ends: readonly string[]) => middle === null || ends.includes(middle);
+  const network = new MemoryNetwork({ clock: realClock }, { forwards: true, linked });
+  const node = (): MemoryGossip => {
+    const made = new MemoryGossip(nodeAt(cluster, nodes.length), network);
+    nodes.push(made);
+    return made;
+  };
+  return {
+    node,
+    line: async () => {
+      const line = [node(), node(), node()] as const;
+      middle = line[1].localPeerId;
+      for (const each of line) await each.start();
+      return line;
+    },
+    close: async () => nodes.forEach((each) => each.crash()),
+  };
+});
+
+test("links drop, delay and repeat as they are told, and a ban overtakes what is on its way", async () => {
   const clock = new SimClock();
-  let calls = 0;
-  const net = new MemoryNetwork({ clock }, { fault: () => fault(calls++) });
-  const peers = [0, 1, 2].map((i) => new MemoryGossip(nodeAt(cluster, i), net));
-  const heard: GossipMessage[][] = peers.map(() => []);
-  for (const [i, peer] of peers.entries()) {
-    await peer.start();
-    peer.setValidator((message) => {
-      heard[i]?.push(message);
-      return "ACCEPT";
-    });
-  }
-  const [a, b, c] = peers;
-  if (a === undefined || b === undefined || c === undefined) throw new Error("three peers");
-  return { clock, net, a, b, c, heard };
-}
-
-test("a ban overtakes what is on its way", async () => {
-  const { clock, a, b, heard } = await network(() => ({ delayMs: 10 }));
-  await a.publish(Uint8Array.of(1));
-  b.ban(a.localPeerId);
-  await clock.advance(20);
-  expect(heard.map((h) => h.length)).toEqual([0, 0, 1]);
-});
-
-test("links drop, delay and repeat as they are told", async () => {
-  const { clock, a, heard } = await network((call) =>
-    call === 0 ? { drop: true } : { delayMs: 5, repeat: 1 },
+  const faults: GossipFault[] = [{ drop: true }, { delayMs: 5, repeat: 1 }, { delayMs: 5 }];
+  const network = new MemoryNetwork({ clock }, { fault: () => faults.shift() ?? null });
+  const peers = [0, 1, 2, 3].map(
+    (i) => new Listener(new MemoryGossip(nodeAt(cluster, i), network)),
   );
-  await a.publish(Uint8Array.of(1));
+  for (const { gossip } of peers) await gossip.start();
+  await peers[0]?.say("once");
+  peers[3]?.gossip.ban(nodeAt(cluster, 0).peerId);
   await clock.advance(4);
-  expect(heard.flat()).toHaveLength(0);
+  expect(peers.map(({ heard }) => heard.length)).toEqual([0, 0, 0, 0]);
   await clock.advance(1);
-  expect(heard.map((h) => h.length)).toEqual([0, 0, 2]);
-});
-
-test("a forwarded message keeps its author and names its forwarder", async () => {
-  const { clock, net, b, heard } = await network();
-  const envelope = net.seal(nodeAt(cluster, 0), Uint8Array.of(1));
-  b.forward({ author: nodeAt(cluster, 0).peerId, envelope });
-  await clock.advance(1);
-  expect(heard.map((h) => h.map((m) => [m.author, m.forwarder]))).toEqual([
-    [],
-    [],
-    [[nodeAt(cluster, 0).peerId, b.localPeerId]],
-  ]);
+  expect(peers.map(({ heard }) => heard.length)).toEqual([0, 0, 2, 0]);
 });

@@ -16,11 +16,7 @@ export interface MemoryLogger extends Logger {
  * A logger that only remembers.
  * @param recordsMax the oldest records beyond it are dropped; a long simulation logs without end.
  */
-export function memoryLogger({
-  recordsMax = 10_000,
-}: {
-  readonly recordsMax?: number;
-} = {}): MemoryLogger {
+export function memoryLogger({ recordsMax = 10_000 } = {}): MemoryLogger {
   const records: LogRecord[] = [];
   const make = (base: LogFields): MemoryLogger => {
     const write =

@@ -1,12 +1,5 @@
 import { assert } from "@quorate/core";
-import type {
-  Counter,
-  Gauge,
-  Histogram,
-  Labels,
-  MetricOptions,
-  MetricsFactory,
-} from "@quorate/ports";
+import type { Labels, MetricOptions, MetricsFactory } from "@quorate/ports";
 
 export interface MemoryMetrics extends MetricsFactory {
   /** A counter's sum or a gauge's value (through `collect`, if it has one); null while the series does not exist. */
@@ -31,19 +24,12 @@ export function memoryMetrics(): MemoryMetrics {
     assert(names.join() === metric.labels.join(), `labels must be ${metric.labels.join()}`);
     return JSON.stringify(names.map((name) => labels[name]));
   };
-  const make = (
-    kind: Metric["kind"],
-    options: MetricOptions<string>,
-    collect?: () => number,
-  ): Metric => {
+  const make = (kind: Metric["kind"], options: MetricOptions<string>, collect?: () => number) => {
     const labels = [...(options.labels ?? [])].sort();
     const before = metrics.get(options.name);
     if (before !== undefined) {
       const same = before.kind === kind && before.labels.join() === labels.join();
-      assert(
-        same && before.collect === collect,
-        `metric ${options.name} was made in another shape`,
-      );
+      assert(same && before.collect === collect, `${options.name} was made in another shape`);
       return before;
     }
     const metric: Metric = { kind, labels, collect, series: new Map() };
@@ -60,7 +46,7 @@ export function memoryMetrics(): MemoryMetrics {
   };
 
   return {
-    counter<Name extends string = never>(options: MetricOptions<Name>): Counter<Name> {
+    counter(options) {
       const metric = make("counter", options);
       return {
         inc: (labels, by = 1) => {
@@ -70,15 +56,11 @@ export function memoryMetrics(): MemoryMetrics {
         },
       };
     },
-    gauge<Name extends string = never>(
-      options: MetricOptions<Name> & { readonly collect?: () => number },
-    ): Gauge<Name> {
+    gauge(options) {
       const metric = make("gauge", options, options.collect);
       return { set: (labels, value) => void metric.series.set(seriesKey(metric, labels), [value]) };
     },
-    histogram<Name extends string = never>(
-      options: MetricOptions<Name> & { readonly buckets: readonly number[] },
-    ): Histogram<Name> {
+    histogram(options) {
       const metric = make("histogram", options);
       return {
         observe: (labels, value) => {
@@ -94,3 +76,10 @@ export function memoryMetrics(): MemoryMetrics {
     observations: (name, labels) => read(name, labels) ?? [],
   };
 }
+
+/** Metrics that nobody reads: long simulations would only fill memory with them. */
+export const quietMetrics: MetricsFactory = {
+  counter: () => ({ inc: () => {} }),
+  gauge: () => ({ set: () => {} }),
+  histogram: () => ({ observe: () => {} }),
+};

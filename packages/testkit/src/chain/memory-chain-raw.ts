@@ -5,20 +5,12 @@ import {
   charterToJson,
   type EvmAddress,
   hash,
-  parseEvmAddress,
   readCertificate,
   readCharter,
   unwrap,
   utf8,
 } from "@quorate/core";
-import type {
-  ChainSigner,
-  Fees,
-  Hex,
-  SignedTerms,
-  SignedTransaction,
-  SignerError,
-} from "@quorate/ports";
+import type { ChainSigner, Fees, Hex, UnsignedTransaction } from "@quorate/ports";
 import type { RecorderCall } from "./memory-recorder.ts";
 
 // The raw transactions of a `MemoryChain`: JSON without a signature.
@@ -35,39 +27,26 @@ export interface MemoryTransaction {
   readonly call: RecorderCall | null;
 }
 
-export interface MemorySignerOptions {
-  /** Default "local". */
-  readonly kind?: ChainSigner["kind"];
-  /** Asked at each call; null for no fault. */
-  readonly fault?: () => SignerError | null;
-}
-
-export function hex(bytes: Uint8Array): Hex {
-  return `0x${bytesToHex(bytes)}`;
-}
+export const hex = (bytes: Uint8Array): Hex => `0x${bytesToHex(bytes)}`;
 
 /** Makes raw transactions for a `MemoryChain`, the same for the same input. */
 export function memoryChainSigner(
   address: EvmAddress,
-  { kind = "local", fault }: MemorySignerOptions = {},
+  { kind = "local" }: { readonly kind?: ChainSigner["kind"] } = {},
 ): ChainSigner {
   return {
     address,
     kind,
-    sign: async (transaction, { signal } = {}): Promise<SignedTransaction> => {
+    sign: async (transaction, { signal } = {}) => {
       signal?.throwIfAborted();
-      const error = fault?.() ?? null;
-      if (error !== null) throw error;
-      const text = JSON.stringify({ ...transaction, from: address }, (_key, v: unknown) =>
-        typeof v === "bigint" ? v.toString() : v,
-      );
-      const raw = utf8(text);
+      const decimal = (_: string, v: unknown) => (typeof v === "bigint" ? v.toString() : v);
+      const raw = utf8(JSON.stringify({ ...transaction, from: address }, decimal));
       return { raw, hash: hex(hash(raw)) };
     },
     termsOf: async (raw) => {
       try {
-        const { from, ...terms } = termsOf(JSON.parse(new TextDecoder().decode(raw)));
-        return from === address ? terms : null;
+        const { from, chainId, nonce, gasLimit, fees } = read(raw);
+        return from === address ? { chainId, nonce, gasLimit, fees } : null;
       } catch {
         return null;
       }
@@ -75,50 +54,24 @@ export function memoryChainSigner(
   };
 }
 
-const field = (of: unknown, name: string): unknown =>
-  typeof of === "object" && of !== null ? Reflect.get(of, name) : undefined;
-const wei = (of: unknown, name: string): bigint => BigInt(String(field(of, name)));
-
-function termsOf(body: unknown): SignedTerms & { readonly from: EvmAddress } {
-  const fees = field(body, "fees");
-  return {
-    from: unwrap(parseEvmAddress(field(body, "from"))),
-    chainId: Number(field(body, "chainId")),
-    nonce: wei(body, "nonce"),
-    gasLimit: wei(body, "gasLimit"),
-    fees: {
-      maxFeePerGasWei: wei(fees, "maxFeePerGasWei"),
-      maxPriorityFeePerGasWei: wei(fees, "maxPriorityFeePerGasWei"),
-    },
-  };
+function read(raw: Uint8Array): UnsignedTransaction & { readonly from: EvmAddress } {
+  const whole = (key: string, v: string) => (/^nonce$|^gasLimit$|Wei$/.test(key) ? BigInt(v) : v);
+  return JSON.parse(new TextDecoder().decode(raw), whole);
 }
 
 /** Reads what a `memoryChainSigner` made. @param contract only what goes there calls it */
 export function decodeMemoryTransaction(raw: Uint8Array, contract: EvmAddress): MemoryTransaction {
-  const body: unknown = JSON.parse(new TextDecoder().decode(raw));
-  const { from, nonce, gasLimit, fees } = termsOf(body);
-  const data = String(field(body, "data"));
-  return {
-    hash: hex(hash(raw)),
-    from,
-    nonce,
-    gasLimit,
-    valueWei: wei(body, "valueWei"),
-    fees,
-    call: field(body, "to") === contract ? decodeCall(data) : null,
-  };
+  const { from, nonce, gasLimit, valueWei, fees, to, data } = read(raw);
+  const call = to === contract ? decodeCall(data) : null;
+  return { hash: hex(hash(raw)), from, nonce, gasLimit, valueWei, fees, call };
 }
 
 /** A call of the contract as bytes: JSON, where the real one has the ABI. */
 export function encodeCall(call: RecorderCall): Hex {
-  const parts =
-    call.kind === "record"
-      ? [
-          charterToJson({ charter: call.charter, signatures: [] }),
-          certificateToJson(call.certificate),
-        ]
-      : [charterToJson({ charter: call.current, signatures: [] }), charterToJson(call.next)];
-  return hex(utf8(JSON.stringify([call.kind, ...parts])));
+  const isRecord = call.kind === "record";
+  const first = charterToJson({ charter: isRecord ? call.charter : call.current, signatures: [] });
+  const signed = isRecord ? certificateToJson(call.certificate) : charterToJson(call.next);
+  return hex(utf8(JSON.stringify([call.kind, first, signed])));
 }
 
 function decodeCall(data: string): RecorderCall {

@@ -1,18 +1,13 @@
 import {
   assert,
-  type Bytes32,
   type Charter,
-  type Epoch,
   type EvmAddress,
   hash,
   LIMITS,
-  parseEvmAddress,
   type Recover,
   recordKeyOf,
-  type SignedCharter,
   type SigningDomain,
   type TxId,
-  unwrap,
   utf8,
   type Value,
 } from "@quorate/core";
@@ -22,33 +17,50 @@ import {
   type Chain,
   ChainError,
   type ChainReceipt,
-  type ChainRecord,
-  type CharterInForce,
   type Clock,
-  type Delivery,
-  type EndpointReport,
-  type Fees,
   type FinalityMode,
   type Hex,
   type ReadOptions,
   type SendOutcome,
 } from "@quorate/ports";
-import type { ChainFault, ChainOperation } from "./memory-chain-fault.ts";
+import { addressOf } from "../builders.ts";
+import { Changes } from "../stand-in.ts";
 import {
   decodeMemoryTransaction,
   encodeCall,
   hex,
   type MemoryTransaction,
 } from "./memory-chain-raw.ts";
-import {
-  batchFits,
-  ETHEREUM_TERMS,
-  gasLimitOf,
-  gasOf,
-  type MemoryChainTerms,
-  refusalBy,
-} from "./memory-chain-terms.ts";
-import { MemoryRecorder } from "./memory-recorder.ts";
+import { MemoryRecorder, type RecorderCall } from "./memory-recorder.ts";
+
+export type ChainOperation = "start" | "read" | "simulate" | "send";
+
+/** What happens to one call. */
+export interface ChainFault {
+  /** It never reaches the chain: RPC_UNREACHABLE, or for `send` the outcome "unreachable". */
+  readonly fail?: boolean;
+  /** `send` only: it reaches the pool, and the caller hears "unreachable". */
+  readonly loseReply?: boolean;
+  /** `send` only: the caller hears "accepted", and the pool never gets it. */
+  readonly drop?: boolean;
+  /** Reads with `agreed` only: the endpoints say different things (RPC_DISAGREE). */
+  readonly disagree?: boolean;
+  /** Before it takes effect, in ms. */
+  readonly delayMs?: number;
+}
+
+interface MemoryChainOptions {
+  /** Whose first charter the contract was deployed with. `recover` must know the signers of later ones too. */
+  readonly cluster: { readonly set: Charter; readonly recover: Recover };
+  /** Asked at each call; null for no fault. */
+  readonly fault?: (operation: ChainOperation) => ChainFault | null;
+  /** Called with what reaches the chain by `send`, before it has any effect. */
+  readonly onSend?: (raw: Uint8Array) => void | Promise<void>;
+  /** How far behind the head "finalized" is, in blocks. Infinity: the chain names none. */
+  readonly finalizedDepth?: number;
+  /** Reads raw transactions. Default: what a `memoryChainSigner` makes. */
+  readonly decode?: (raw: Uint8Array) => MemoryTransaction;
+}
 
 /** One `Recorded` event of the contract: the only trace of an effect that counts. */
 interface RecordedEvent {
@@ -56,29 +68,6 @@ interface RecordedEvent {
   readonly value: Value;
   readonly blockNumber: bigint;
   readonly txHash: Hex;
-  readonly logIndex: number;
-}
-
-export type { ChainFault, ChainOperation } from "./memory-chain-fault.ts";
-export {
-  type MemorySignerOptions,
-  type MemoryTransaction,
-  memoryChainSigner,
-} from "./memory-chain-raw.ts";
-export type { MemoryChainTerms } from "./memory-chain-terms.ts";
-
-export interface MemoryChainOptions {
-  /** Whose first charter the contract was deployed with. `recover` must know the signers of later ones too. */
-  readonly cluster: { readonly set: Charter; readonly recover: Recover };
-  /** Asked at each call; null for no fault. */
-  readonly fault?: (operation: ChainOperation) => ChainFault | null;
-  /** Called with what reaches the chain by `send`, before it has any effect. */
-  readonly onSend?: (raw: Uint8Array) => void | Promise<void>;
-  /** How far behind the head "finalized" and "safe" are, in blocks. Infinity: the chain names none. */
-  readonly finalizedDepth?: number;
-  readonly safeDepth?: number;
-  /** Reads raw transactions. Default: what a `memoryChainSigner` makes. */
-  readonly decode?: (raw: Uint8Array) => MemoryTransaction;
 }
 
 interface Block extends BlockRef {
@@ -87,17 +76,9 @@ interface Block extends BlockRef {
 }
 
 const GWEI = 1_000_000_000n;
-const NO_REPORT: EndpointReport = {
-  endpoint: "memory",
-  problem: null,
-  latencyMs: null,
-  head: null,
-  finalized: null,
-  countLatest: null,
-  countPending: null,
-  balanceWei: null,
-};
-const CONTRACT = unwrap(parseEvmAddress(`0x${"c0".repeat(20)}`));
+const SAFE_DEPTH = 32;
+const CONTRACT = addressOf("c0");
+const poolKey = (from: EvmAddress, nonce: bigint): string => `${from}/${nonce}`;
 
 /**
  * A chain in memory with the recorder contract on it, from its first block on. Blocks come only by `mine`; `reorg` takes
@@ -114,7 +95,21 @@ export class MemoryChain implements Chain {
   /** While set, a simulated batch reverts with it. */
   revertReason: string | null = null;
   /** What this chain and its endpoints ask of a transaction. May be changed at any time. */
-  readonly terms: MemoryChainTerms = { ...ETHEREUM_TERMS };
+  readonly terms = {
+    /** Gas of a transaction that does nothing. */
+    transferGas: 21_000n,
+    blockGasLimit: 30_000_000n,
+    /** The tip that others pay, in wei per gas: what is suggested until a refusal asks for more. */
+    marketTipWei: GWEI,
+    /** Endpoints refuse a tip below it, in wei per gas. */
+    leastTipWei: 0n,
+    /** Endpoints refuse what may cost more; null for no cap. */
+    costCapWei: null as bigint | null,
+    /** The state of so many blocks behind the head can be read; null for all. */
+    stateBlocks: null as number | null,
+    /** `block.number` inside the contract, on a chain above another one; null where it is the block's own. */
+    blockBelow: null as bigint | null,
+  };
   readonly #options: MemoryChainOptions;
   readonly #recorder: MemoryRecorder;
   readonly #clock: Clock;
@@ -122,7 +117,7 @@ export class MemoryChain implements Chain {
   readonly #pool = new Map<string, MemoryTransaction>();
   readonly #receipts = new Map<Hex, ChainReceipt>();
   readonly #balances = new Map<EvmAddress, bigint>();
-  readonly #watchers = new Set<() => void>();
+  readonly #heads = new Changes();
   #branch = 0;
   #baseFeeWei = GWEI;
   /** The highest tip that a refusal was heard to ask for. */
@@ -160,7 +155,7 @@ export class MemoryChain implements Chain {
   }
 
   fund(address: EvmAddress, wei: bigint): void {
-    this.#balances.set(address, (this.#balances.get(address) ?? 0n) + wei);
+    this.#balances.set(address, this.#balance(address) + wei);
   }
 
   /** What a gas costs from the next block on. What offers less waits in the pool. */
@@ -181,46 +176,37 @@ export class MemoryChain implements Chain {
     const blockNumber = this.tip.number + 1n;
     const txHash = hex(hash(utf8(`planted/${key}/${blockNumber}`)));
     this.#recorder.record(key, value, blockNumber);
-    this.#addBlock([], [{ key, value, blockNumber, txHash, logIndex: 0 }]);
+    this.#addBlock([], [{ key, value, blockNumber, txHash }]);
   }
 
   /** Puts a charter in force in a block of its own, as if somebody had brought it with enough signatures. */
   putInForce(charter: Charter): void {
     this.#addBlock([]);
     this.#recorder.putInForce(charter, this.tip);
-    this.#notify();
+    this.#heads.note();
   }
 
   /** Somebody else uses the account's key: its next nonce is taken in a block of its own. */
   takeNonce(from: EvmAddress): void {
-    const nonce = this.#countAt(from, this.tip.number);
+    const nonce = this.#count(from);
     const fees = { maxFeePerGasWei: GWEI, maxPriorityFeePerGasWei: 0n };
-    const foreign = hex(hash(utf8(`foreign/${from}/${nonce}`)));
-    this.#pool.delete(`${from}/${nonce}`);
+    const transfer = { gasLimit: this.terms.transferGas, valueWei: 0n, fees, call: null };
     this.#addBlock([
-      {
-        hash: foreign,
-        from,
-        nonce,
-        gasLimit: this.terms.transferGas,
-        valueWei: 0n,
-        fees,
-        call: null,
-      },
+      { hash: hex(hash(utf8(`foreign/${from}/${nonce}`))), from, nonce, ...transfer },
     ]);
   }
 
   /** Adds blocks with what the pool holds. */
   mine(count = 1): void {
     for (let i = 0; i < count; i++) this.#addBlock(this.poolHeld ? [] : this.#ready());
-    this.#notify();
+    this.#heads.note();
   }
 
   /**
    * Replaces the newest blocks by as many empty ones.
    * @param toPool whether their transactions wait in the pool again; Anvil forgets them.
    */
-  reorg(depth: number, { toPool = false }: { readonly toPool?: boolean } = {}): void {
+  reorg(depth: number, { toPool = false } = {}): void {
     assert(depth >= 1 && depth < this.#blocks.length, "the first block stays");
     this.#branch++;
     for (const block of this.#blocks.splice(-depth).toReversed()) {
@@ -228,180 +214,111 @@ export class MemoryChain implements Chain {
       for (const transaction of block.transactions) {
         this.#receipts.delete(transaction.hash);
         this.fund(transaction.from, transaction.costWei);
-        if (toPool) this.#pool.set(`${transaction.from}/${transaction.nonce}`, transaction);
+        if (toPool) this.#pool.set(poolKey(transaction.from, transaction.nonce), transaction);
       }
     }
     for (let i = 0; i < depth; i++) this.#addBlock([]);
-    this.#notify();
+    this.#heads.note();
   }
 
-  async start(options: AbortOptions = {}): Promise<void> {
-    await this.#call("start", options);
-  }
+  start: Chain["start"] = (options) => this.#call("start", options, () => {});
 
   /** Ends the client and its watches; the chain itself goes on. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    this.#notify();
+    this.#heads.note();
   }
 
-  async head(options: AbortOptions = {}): Promise<BlockRef> {
-    await this.#call("read", options);
-    return this.tip;
+  head: Chain["head"] = (options) => this.#call("read", options, () => this.tip);
+
+  finalizedHead: Chain["finalizedHead"] = (mode, options) =>
+    this.#call("read", options, () => this.#finalized(mode));
+
+  blockAt: Chain["blockAt"] = (number, options) =>
+    this.#call("read", options, () => this.#blocks[Number(number)] ?? null);
+
+  transactionCount: Chain["transactionCount"] = (address, at, options) =>
+    this.#call("read", options, () => this.#count(address, at === "pending" ? at : this.#kept(at)));
+
+  nonceFloor: Chain["nonceFloor"] = (address, options) =>
+    this.#call("read", options, () => this.#count(address, "pending"));
+
+  balanceWei: Chain["balanceWei"] = (address, options) =>
+    this.#call("read", options, () => this.#balance(address));
+
+  receipt: Chain["receipt"] = (txHash, options) =>
+    this.#call("read", options, () => this.#receipts.get(txHash) ?? null);
+
+  charterInForce: Chain["charterInForce"] = (at, options) =>
+    this.#call("read", options, () => this.#recorder.charterInForce(this.#kept(at)));
+
+  charterAt: Chain["charterAt"] = (epoch, at, options) =>
+    this.#call("read", options, () => this.#recorder.charterAt(epoch, this.#kept(at)));
+
+  recordsOf: Chain["recordsOf"] = (txIds, at, options) =>
+    this.#call("read", options, () => {
+      assert(txIds.length <= LIMITS.chainBatchMax, "a batch is bounded");
+      this.#kept(at);
+      return txIds.map((txId) => {
+        const record = this.#recorder.recordAt(this.#keyOf(txId), at);
+        return record && { ...record, blockNumber: this.terms.blockBelow ?? record.blockNumber };
+      });
+    });
+
+  recordedEvents(fromBlock: bigint, toBlock: bigint, options?: ReadOptions) {
+    const isAsked = ({ number }: Block): boolean => number >= fromBlock && number <= toBlock;
+    return this.#call("read", options, () =>
+      this.#blocks.filter(isAsked).flatMap((b) => b.recorded),
+    );
   }
 
-  async finalizedHead(mode: FinalityMode, options: ReadOptions = {}): Promise<BlockRef | null> {
-    await this.#call("read", options);
-    return this.#finalized(mode);
-  }
-
-  #finalized(mode: FinalityMode): BlockRef | null {
-    const { finalizedDepth = 64, safeDepth = 32 } = this.#options;
-    const depth =
-      mode.kind === "confirmations"
-        ? mode.blocks
-        : mode.kind === "safe"
-          ? safeDepth
-          : finalizedDepth;
-    const block = this.#blocks.at(-1 - depth) ?? null;
-    // Only confirmations reach back to the block before all transactions.
-    return block?.number === 0n && mode.kind !== "confirmations" ? null : block;
-  }
-
-  async blockAt(number: bigint, options: ReadOptions = {}): Promise<BlockRef | null> {
-    await this.#call("read", options);
-    return this.#blocks[Number(number)] ?? null;
-  }
-
-  async transactionCount(
-    address: EvmAddress,
-    at: "latest" | "pending" | bigint,
-    options: ReadOptions = {},
-  ): Promise<bigint> {
-    await this.#call("read", options);
-    if (at === "pending") return this.#countPending(address);
-    this.#checkState(at);
-    return this.#countAt(address, at === "latest" ? this.tip.number : at);
-  }
-
-  async nonceFloor(address: EvmAddress, options: AbortOptions = {}): Promise<bigint> {
-    await this.#call("read", options);
-    return this.#countPending(address);
-  }
-
-  async balanceWei(address: EvmAddress, options: ReadOptions = {}): Promise<bigint> {
-    await this.#call("read", options);
-    return this.#balances.get(address) ?? 0n;
-  }
-
-  async receipt(hashOf: Hex, options: ReadOptions = {}): Promise<ChainReceipt | null> {
-    await this.#call("read", options);
-    return this.#receipts.get(hashOf) ?? null;
-  }
-
-  async charterInForce(
-    at: "latest" | bigint,
-    options: ReadOptions = {},
-  ): Promise<CharterInForce | null> {
-    await this.#call("read", options);
-    this.#checkState(at);
-    return this.#recorder.charterInForce(at);
-  }
-
-  async charterAt(
-    epoch: Epoch,
-    at: "latest" | bigint,
-    options: ReadOptions = {},
-  ): Promise<Bytes32 | null> {
-    await this.#call("read", options);
-    this.#checkState(at);
-    return this.#recorder.charterAt(epoch, at);
-  }
-
-  async recordsOf(
-    txIds: readonly TxId[],
-    at: "latest" | bigint,
-    options: ReadOptions = {},
-  ): Promise<readonly (ChainRecord | null)[]> {
-    assert(txIds.length <= LIMITS.chainBatchMax, "a batch is bounded");
-    await this.#call("read", options);
-    this.#checkState(at);
-    return txIds.map((txId) => this.#recordAt(txId, at));
-  }
-
-  async recordedEvents(
-    fromBlock: bigint,
-    toBlock: bigint,
-    options: ReadOptions = {},
-  ): Promise<readonly RecordedEvent[]> {
-    await this.#call("read", options);
-    return this.#blocks
-      .filter(({ number }) => number >= fromBlock && number <= toBlock)
-      .flatMap(({ recorded }) => recorded);
-  }
-
-  async endpointReports(
-    address: EvmAddress,
-    mode: FinalityMode,
-    options: AbortOptions = {},
-  ): Promise<readonly EndpointReport[]> {
-    try {
-      await this.#call("read", options);
-    } catch (error) {
+  endpointReports: Chain["endpointReports"] = async (address, mode, options) => {
+    const report = await this.#call("read", options, () => ({
+      problem: null,
+      latencyMs: 0,
+      head: this.tip,
+      finalized: this.#finalized(mode),
+      countLatest: this.#count(address),
+      countPending: this.#count(address, "pending"),
+      balanceWei: this.#balance(address),
+    })).catch((error: unknown) => {
       if (!(error instanceof ChainError)) throw error;
-      return [{ ...NO_REPORT, problem: error.message }];
-    }
-    return [
-      {
-        ...NO_REPORT,
-        latencyMs: 0,
-        head: this.tip,
-        finalized: this.#finalized(mode),
-        countLatest: this.#countAt(address, this.tip.number),
-        countPending: this.#countPending(address),
-        balanceWei: this.#balances.get(address) ?? 0n,
-      },
-    ];
-  }
+      const account = { countLatest: null, countPending: null, balanceWei: null };
+      return { problem: error.message, latencyMs: null, head: null, finalized: null, ...account };
+    });
+    return [{ endpoint: "memory", ...report }];
+  };
 
-  async suggestFees(options: AbortOptions = {}): Promise<Fees> {
-    await this.#call("read", options);
-    const { marketTipWei } = this.terms;
-    const tipWei = marketTipWei > this.#learntTipWei ? marketTipWei : this.#learntTipWei;
-    return { maxFeePerGasWei: 2n * this.#baseFeeWei + tipWei, maxPriorityFeePerGasWei: tipWei };
-  }
+  suggestFees: Chain["suggestFees"] = (options) =>
+    this.#call("read", options, () => {
+      const { marketTipWei } = this.terms;
+      const tipWei = marketTipWei > this.#learntTipWei ? marketTipWei : this.#learntTipWei;
+      return { maxFeePerGasWei: 2n * this.#baseFeeWei + tipWei, maxPriorityFeePerGasWei: tipWei };
+    });
 
-  encodeDelivery(delivery: Delivery): Hex {
+  encodeDelivery: Chain["encodeDelivery"] = (delivery) => {
     const { items } = delivery.certificate.batch;
     assert(items.length >= 1 && items.length <= LIMITS.chainBatchMax, "a batch is bounded");
     return encodeCall({ kind: "record", ...delivery });
-  }
+  };
 
-  encodeAdvance(current: Charter, next: SignedCharter): Hex {
-    return encodeCall({ kind: "advance", current, next });
-  }
+  encodeAdvance: Chain["encodeAdvance"] = (current, next) =>
+    encodeCall({ kind: "advance", current, next });
 
-  async simulateDelivery(
-    _from: EvmAddress,
-    delivery: Delivery,
-    options: AbortOptions = {},
-  ): Promise<{ readonly gasLimit: bigint }> {
-    await this.#call("simulate", options);
-    const call = { kind: "record", ...delivery } as const;
-    const refusal = this.revertReason ?? this.#recorder.refusalOf(call, this.#nowSeconds());
-    if (refusal !== null) throw new ChainError("REVERTED", refusal, { retryable: false });
-    const gasLimit = gasLimitOf(call, this.terms);
-    if (!batchFits(gasLimit, this.terms))
-      throw new ChainError("BATCH_TOO_LARGE", "the batch needs more gas than a block has", {
-        retryable: false,
-      });
-    return { gasLimit };
-  }
+  simulateDelivery: Chain["simulateDelivery"] = (_from, delivery, options) =>
+    this.#call("simulate", options, () => {
+      const call = { kind: "record", ...delivery } as const;
+      const refusal = this.revertReason ?? this.#recorder.refusalOf(call, this.#nowSeconds());
+      if (refusal !== null) throw new ChainError("REVERTED", refusal, { retryable: false });
+      const gasLimit = (this.#gasOf(call) * 12n) / 10n;
+      // A batch leaves room in its block for what else must be there.
+      if (gasLimit * 4n <= this.terms.blockGasLimit * 3n) return { gasLimit };
+      const message = "the batch needs more gas than a block has";
+      throw new ChainError("BATCH_TOO_LARGE", message, { retryable: false });
+    });
 
-  async emptyTransferGas(_address: EvmAddress, options: AbortOptions = {}): Promise<bigint> {
-    await this.#call("simulate", options);
-    return this.terms.transferGas;
-  }
+  emptyTransferGas: Chain["emptyTransferGas"] = (_address, options) =>
+    this.#call("simulate", options, () => this.terms.transferGas);
 
   async send(raw: Uint8Array, options: AbortOptions = {}): Promise<SendOutcome> {
     options.signal?.throwIfAborted();
@@ -414,118 +331,89 @@ export class MemoryChain implements Chain {
     await this.#options.onSend?.(raw);
     this.sent.push(transaction.hash);
     if (drop === true) return { kind: "accepted", detail: "" };
-    const outcome = this.#accept(transaction);
-    return loseReply === true ? unreachable : outcome;
+    const kind = this.#accept(transaction);
+    return loseReply === true ? unreachable : { kind, detail: kind };
   }
 
-  async watchHeads(
-    onHead: (head: BlockRef) => void | Promise<void>,
-    { signal }: AbortOptions,
-  ): Promise<void> {
-    let last: Hex | null = null;
-    while (signal?.aborted !== true && !this.#stopped) {
-      const head = this.tip;
-      if (head.hash !== last) {
-        last = head.hash;
-        await onHead(head);
-        continue;
-      }
-      await new Promise<void>((resolve) => {
-        const done = (): void => {
-          this.#watchers.delete(done);
-          signal?.removeEventListener("abort", done);
-          resolve();
-        };
-        this.#watchers.add(done);
-        signal?.addEventListener("abort", done);
-      });
+  watchHeads: Chain["watchHeads"] = async (onHead, { signal }) => {
+    for (let last: Hex | null = null; signal?.aborted !== true && !this.#stopped; ) {
+      const { tip } = this;
+      await (tip.hash === last ? this.#heads.next(signal) : onHead(tip));
+      last = tip.hash;
     }
-  }
+  };
 
-  #accept(transaction: MemoryTransaction): SendOutcome {
-    const { from, nonce, fees } = transaction;
-    const answer = (kind: SendOutcome["kind"]): SendOutcome => ({ kind, detail: kind });
-    const refusal = refusalBy(this.terms, transaction);
-    if (refusal === "tip-too-low" && this.terms.leastTipWei > this.#learntTipWei)
-      this.#learntTipWei = this.terms.leastTipWei;
-    if (refusal !== null) return answer(refusal);
+  #accept(transaction: MemoryTransaction): SendOutcome["kind"] {
+    const { from, nonce, fees, gasLimit, valueWei } = transaction;
+    const { transferGas, blockGasLimit, leastTipWei, costCapWei } = this.terms;
+    const costWei = gasLimit * fees.maxFeePerGasWei;
+    if (costWei > (costCapWei ?? costWei)) return "cost-capped";
+    if (gasLimit < transferGas) return "gas-too-low";
+    if (gasLimit > blockGasLimit) return "gas-too-high";
+    if (fees.maxPriorityFeePerGasWei < leastTipWei) {
+      if (leastTipWei > this.#learntTipWei) this.#learntTipWei = leastTipWei;
+      return "tip-too-low";
+    }
     // Also for what is mined: a node looks for the same bytes only in its pool.
-    if (nonce < this.#countAt(from, this.tip.number)) return answer("nonce-too-low");
-    const before = this.#pool.get(`${from}/${nonce}`);
-    if (before?.hash === transaction.hash) return answer("already-known");
+    if (nonce < this.#count(from)) return "nonce-too-low";
+    const before = this.#pool.get(poolKey(from, nonce));
+    if (before?.hash === transaction.hash) return "already-known";
     // A replacement must offer a tenth more of both.
-    const beats = (mine: bigint, old: bigint): boolean => mine * 10n >= old * 11n;
-    if (
-      before !== undefined &&
-      !(
-        beats(fees.maxFeePerGasWei, before.fees.maxFeePerGasWei) &&
-        beats(fees.maxPriorityFeePerGasWei, before.fees.maxPriorityFeePerGasWei)
-      )
-    )
-      return answer("underpriced");
-    const cost = transaction.gasLimit * fees.maxFeePerGasWei + transaction.valueWei;
-    if ((this.#balances.get(from) ?? 0n) < cost) return answer("insufficient-funds");
-    this.#pool.set(`${from}/${nonce}`, transaction);
-    return answer("accepted");
+    for (const fee of ["maxFeePerGasWei", "maxPriorityFeePerGasWei"] as const)
+      if (fees[fee] * 10n < (before?.fees[fee] ?? 0n) * 11n) return "underpriced";
+    if (this.#balance(from) < costWei + valueWei) return "insufficient-funds";
+    this.#pool.set(poolKey(from, nonce), transaction);
+    return "accepted";
   }
 
   /** What the pool has for the next block: each sender's nonces without a gap. */
   #ready(): readonly MemoryTransaction[] {
     const ready: MemoryTransaction[] = [];
     for (const from of new Set([...this.#pool.values()].map((t) => t.from)))
-      for (let nonce = this.#countAt(from, this.tip.number); ; nonce++) {
-        const transaction = this.#pool.get(`${from}/${nonce}`);
+      for (let nonce = this.#count(from); ; nonce++) {
+        const transaction = this.#pool.get(poolKey(from, nonce));
         if (transaction === undefined || transaction.fees.maxFeePerGasWei < this.#baseFeeWei) break;
         ready.push(transaction);
       }
     return ready;
   }
 
-  #addBlock(
-    transactions: readonly MemoryTransaction[],
-    planted: readonly RecordedEvent[] = [],
-  ): void {
-    const recorded = [...planted];
-    let logs = recorded.length;
-    const parent = this.#blocks.at(-1);
-    const number = BigInt(this.#blocks.length);
-    const blockHash = hex(hash(utf8(`${this.#branch}/${number}/${parent?.hash ?? ""}`)));
-    const timestampSeconds = this.#nowSeconds();
+  #addBlock(transactions: readonly MemoryTransaction[], recorded: RecordedEvent[] = []): void {
+    const blockNumber = BigInt(this.#blocks.length);
+    const parent = this.#blocks.at(-1)?.hash ?? "";
+    const blockHash = hex(hash(utf8(`${this.#branch}/${blockNumber}/${parent}`)));
+    const at = { number: blockNumber, timestampSeconds: this.#nowSeconds() };
     const included = transactions.map((transaction) => {
-      this.#pool.delete(`${transaction.from}/${transaction.nonce}`);
-      const { call } = transaction;
-      const gas = gasOf(call, this.terms);
-      const enough = gas <= transaction.gasLimit;
-      const gasUsed = enough ? gas : transaction.gasLimit;
+      const { hash: txHash, from, nonce, call, gasLimit } = transaction;
+      this.#pool.delete(poolKey(from, nonce));
+      const gas = this.#gasOf(call);
+      const gasUsed = gas <= gasLimit ? gas : gasLimit;
       const costWei = gasUsed * this.#baseFeeWei;
-      this.fund(transaction.from, -costWei);
-      const done =
-        enough && (call === null || this.#recorder.refusalOf(call, timestampSeconds) === null);
-      const events =
-        done && call !== null ? this.#recorder.run(call, { number, timestampSeconds }) : [];
-      for (const { kind, key, value } of events) {
-        const logIndex = logs++;
-        if (kind === "recorded")
-          recorded.push({ key, value, blockNumber: number, txHash: transaction.hash, logIndex });
-      }
-      this.#receipts.set(transaction.hash, {
-        hash: transaction.hash,
-        status: done ? "success" : "reverted",
-        blockNumber: number,
-        blockHash,
-        gasUsed,
-        events,
-      });
+      this.fund(from, -costWei);
+      const refusal = call && this.#recorder.refusalOf(call, at.timestampSeconds);
+      const status = gas <= gasLimit && refusal === null ? "success" : "reverted";
+      const events = status === "success" && call !== null ? this.#recorder.run(call, at) : [];
+      for (const { kind, key, value } of events)
+        if (kind === "recorded") recorded.push({ key, value, blockNumber, txHash });
+      this.#receipts.set(txHash, { hash: txHash, status, blockNumber, blockHash, gasUsed, events });
       return { ...transaction, costWei };
     });
-    this.#blocks.push({
-      number,
-      hash: blockHash,
-      timestampSeconds,
-      baseFeePerGasWei: this.#baseFeeWei,
-      transactions: included,
-      recorded,
-    });
+    const head = { ...at, hash: blockHash, baseFeePerGasWei: this.#baseFeeWei };
+    this.#blocks.push({ ...head, transactions: included, recorded });
+  }
+
+  /** The gas that a transaction uses. @param call null for one that does not call the contract */
+  #gasOf(call: RecorderCall | null): bigint {
+    const items = call?.kind === "record" ? call.certificate.batch.items.length : 4;
+    return this.terms.transferGas + (call === null ? 0n : 29_000n + 25_000n * BigInt(items));
+  }
+
+  #finalized(mode: FinalityMode): BlockRef | null {
+    // Only confirmations reach back to the block before all transactions.
+    if (mode.kind === "confirmations") return this.#blocks.at(-1 - mode.blocks) ?? null;
+    const depth = mode.kind === "safe" ? SAFE_DEPTH : (this.#options.finalizedDepth ?? 64);
+    const block = this.#blocks.at(-1 - depth);
+    return block === undefined || block.number === 0n ? null : block;
   }
 
   #nowSeconds(): bigint {
@@ -536,45 +424,35 @@ export class MemoryChain implements Chain {
     return recordKeyOf(this.#options.cluster.set.clusterId, txId);
   }
 
-  #recordAt(txId: TxId, at: "latest" | bigint): ChainRecord | null {
-    const record = this.#recorder.recordAt(this.#keyOf(txId), at);
-    if (record === null) return null;
-    return { ...record, blockNumber: this.terms.blockBelow ?? record.blockNumber };
+  #balance(address: EvmAddress): bigint {
+    return this.#balances.get(address) ?? 0n;
   }
 
-  /** Passes when the state of that block is still there. */
-  #checkState(at: "latest" | bigint): void {
-    const { stateBlocks } = this.terms;
-    if (at === "latest" || stateBlocks === null) return;
-    if (at + BigInt(stateBlocks) < this.tip.number)
-      throw new ChainError("STATE_PRUNED", `the state of block ${at} is not kept any more`, {
-        retryable: false,
-      });
+  /** The same block, when its state is still there. */
+  #kept(at: "latest" | bigint): "latest" | bigint {
+    const blocks = this.terms.stateBlocks ?? Infinity;
+    if (at === "latest" || this.tip.number - at <= blocks) return at;
+    const message = `the state of block ${at} is not kept any more`;
+    throw new ChainError("STATE_PRUNED", message, { retryable: false });
   }
 
-  #countPending(address: EvmAddress): bigint {
-    let count = this.#countAt(address, this.tip.number);
-    while (this.#pool.has(`${address}/${count}`)) count++;
-    return count;
-  }
-
-  #countAt(address: EvmAddress, number: bigint): bigint {
+  #count(address: EvmAddress, at: "latest" | "pending" | bigint = "latest"): bigint {
     let count = 0n;
     for (const block of this.#blocks) {
-      if (block.number > number) break;
+      if (typeof at === "bigint" && block.number > at) break;
       for (const { from } of block.transactions) if (from === address) count++;
     }
+    if (at === "pending") while (this.#pool.has(poolKey(address, count))) count++;
     return count;
   }
 
-  #notify(): void {
-    for (const watcher of this.#watchers) watcher();
-  }
-
-  async #call(
-    operation: Exclude<ChainOperation, "send">,
-    { signal, agreed }: ReadOptions,
-  ): Promise<void> {
+  /** Carries out one call with its fault. */
+  async #call<T>(
+    operation: ChainOperation,
+    options: ReadOptions = {},
+    answer: () => T,
+  ): Promise<T> {
+    const { signal, agreed } = options;
     signal?.throwIfAborted();
     const { fail, disagree, delayMs } = this.#options.fault?.(operation) ?? {};
     if (delayMs !== undefined) await this.#clock.sleep(delayMs, { signal });
@@ -586,6 +464,7 @@ export class MemoryChain implements Chain {
     }
     if (agreed === true && disagree === true)
       throw new ChainError("RPC_DISAGREE", `${operation} failed: by order`, { retryable: true });
+    return answer();
   }
 
   #whyUnreachable(): string {

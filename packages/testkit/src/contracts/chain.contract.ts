@@ -2,9 +2,6 @@ import {
   type Charter,
   changeThreshold,
   LIMITS,
-  parseEvmAddress,
-  parseTxId,
-  parseValue,
   type ResultItem,
   recordKeyOf,
   type Signature,
@@ -13,18 +10,17 @@ import {
 import type {
   BlockRef,
   Chain,
-  ChainReceipt,
-  ChainRecord,
   ChainSigner,
-  Delivery,
   Hex,
   ReadOptions,
   SignedTransaction,
   UnsignedTransaction,
 } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { TestCluster } from "../builders.ts";
+import { addressOf, type TestCluster, txIdOf, valueOf } from "../builders.ts";
 import { deliveryOf, signedCharter } from "../sign-documents.ts";
+import { Changes } from "../stand-in.ts";
+import { ABORTED, expectAborted, fail, range, until } from "./laws.ts";
 
 /** One chain with the contract on it, which holds no record and one charter at first, as one test sees it. */
 export interface ChainWorld {
@@ -48,479 +44,155 @@ export interface ChainWorld {
 /** What each world's cluster is made of. */
 export const CHAIN_CLUSTER = { trustees: 4, threshold: 3 } as const;
 
-const NOBODY = unwrap(parseEvmAddress(`0x${"99".repeat(20)}`));
+const NOBODY = addressOf("99");
 const UNKNOWN_HASH: Hex = `0x${"ab".repeat(32)}`;
-const DEADLINE_MS = 20_000;
+const AGREED = { agreed: true };
+const REVERTED = { code: "REVERTED", retryable: false };
 
-function item(id: string, value: bigint): ResultItem {
-  return { txId: unwrap(parseTxId(id)), value: unwrap(parseValue(value)) };
-}
+const item = (id: string, value = 1n): ResultItem => ({ txId: txIdOf(id), value: valueOf(value) });
+const items = (count: number) => range(count).map((index) => item(`batch-${index}`, BigInt(index)));
+const confirmations = (blocks: number) => ({ kind: "confirmations", blocks }) as const;
 
-function items(count: number): readonly ResultItem[] {
-  return Array.from({ length: count }, (_, index) => item(`batch-${index}`, BigInt(index)));
-}
-
-/** What a test does with its world. */
-class Steps {
-  readonly world: ChainWorld;
-
-  constructor(world: ChainWorld) {
-    this.world = world;
-  }
-
-  /** Signed under the account's next nonce, unless told otherwise. */
-  async sign(
-    batch: readonly ResultItem[],
-    changes: Partial<UnsignedTransaction> = {},
-  ): Promise<SignedTransaction> {
-    const { chain, signer } = this.world;
-    const delivery = this.delivery(batch);
-    return await signer.sign({
-      chainId: chain.chainId,
-      nonce: await chain.transactionCount(signer.address, "pending"),
-      to: chain.contractAddress,
-      data: chain.encodeDelivery(delivery),
-      valueWei: 0n,
-      gasLimit: changes.gasLimit ?? (await this.gasLimit(batch)),
-      fees: await chain.suggestFees(),
-      ...changes,
-    });
-  }
-
-  /** Signed by as many trustees as must. */
-  delivery(batch: readonly ResultItem[]): Delivery {
-    const { chain, cluster } = this.world;
-    return deliveryOf(cluster, batch, chain.domain);
-  }
-
-  async gasLimit(batch: readonly ResultItem[]): Promise<bigint> {
-    const { chain, signer } = this.world;
-    return (await chain.simulateDelivery(signer.address, this.delivery(batch))).gasLimit;
-  }
-
-  keyOf(id: string): Hex {
-    return recordKeyOf(this.world.cluster.set.clusterId, unwrap(parseTxId(id)));
-  }
-
-  async recordOf(
-    id: string,
-    at: "latest" | bigint = "latest",
-    options: ReadOptions = {},
-  ): Promise<ChainRecord | null> {
-    const [record = null] = await this.world.chain.recordsOf([unwrap(parseTxId(id))], at, options);
-    return record;
-  }
-
-  /** Sends a call of the contract that is already encoded, and mines it. */
-  async call(data: Hex): Promise<ChainReceipt> {
-    const { hash, raw } = await this.sign([item("gas", 0n)], { data, gasLimit: 1_000_000n });
-    expect(await this.sendKind(raw)).toBe("accepted");
-    await this.world.mine(1);
-    return await this.receiptOf(hash);
-  }
-
-  async sendKind(raw: Uint8Array): Promise<string> {
-    return (await this.world.chain.send(raw)).kind;
-  }
-
-  async receiptOf(hash: Hex): Promise<ChainReceipt> {
-    const receipt = await this.world.chain.receipt(hash);
-    if (receipt === null) throw new Error(`${hash} has no receipt`);
-    return receipt;
-  }
-
-  /** Signs, sends and mines. */
-  async record(...batch: readonly ResultItem[]): Promise<ChainReceipt> {
-    const { hash, raw } = await this.sign(batch);
-    expect(await this.sendKind(raw)).toBe("accepted");
-    await this.world.mine(1);
-    return await this.receiptOf(hash);
-  }
-
-  async latestCount(): Promise<bigint> {
-    return await this.world.chain.transactionCount(this.world.signer.address, "latest");
-  }
-}
+let world: ChainWorld;
+let chain: Chain;
+let signer: ChainSigner;
+let cluster: TestCluster;
+let mine: ChainWorld["mine"];
 
 /** The contract of Chain: to be run on each implementation. */
 export function chainContract(name: string, makeWorld: () => Promise<ChainWorld>): void {
-  describe(`Chain contract: ${name}`, () => laws(makeWorld));
+  describe(`Chain contract: ${name}`, () => {
+    beforeEach(async () => {
+      world = await makeWorld();
+      ({ chain, signer, cluster, mine } = world);
+    });
+    afterEach(() => world.close());
+
+    describe("records", recordLaws);
+    describe("charters and signatures", charterLaws);
+    describe("nonces, gas and fees", sendingLaws);
+    describe("blocks and the client", clientLaws);
+  });
 }
 
-function laws(makeWorld: () => Promise<ChainWorld>): void {
-  let steps: Steps;
-  let chain: Chain;
-  let signer: ChainSigner;
-  let cluster: TestCluster;
-  let mine: ChainWorld["mine"];
-  beforeEach(async () => {
-    steps = new Steps(await makeWorld());
-    ({ chain, signer, cluster, mine } = steps.world);
-  });
-  afterEach(() => steps.world.close());
+/** Signed by as many trustees as must. */
+const delivery = (batch: readonly ResultItem[]) => deliveryOf(cluster, batch, chain.domain);
+const encode = (batch: readonly ResultItem[]) => chain.encodeDelivery(delivery(batch));
+const gasFor = async (batch: readonly ResultItem[]) =>
+  (await chain.simulateDelivery(signer.address, delivery(batch))).gasLimit;
+const count = (at: "latest" | "pending" | bigint = "latest", options: ReadOptions = {}) =>
+  chain.transactionCount(signer.address, at, options);
+const keyOf = (id: string) => recordKeyOf(cluster.set.clusterId, txIdOf(id));
+const recordOf = async (id: string, at: "latest" | bigint = "latest", options: ReadOptions = {}) =>
+  (await chain.recordsOf([txIdOf(id)], at, options))[0];
+const receiptOf = async ({ hash }: SignedTransaction) => (await chain.receipt(hash)) ?? fail();
+const send = async ({ raw }: SignedTransaction) => (await chain.send(raw)).kind;
 
+type Changed = Partial<UnsignedTransaction>;
+
+/** A batch, or one id's, signed under the account's next nonce unless told otherwise. */
+async function sign(what: string | readonly ResultItem[], changes: Changed = {}) {
+  const batch = typeof what === "string" ? [item(what)] : what;
+  return await signer.sign({
+    chainId: chain.chainId,
+    nonce: await count("pending"),
+    to: chain.contractAddress,
+    data: encode(batch),
+    valueWei: 0n,
+    gasLimit: changes.gasLimit ?? (await gasFor(batch)),
+    fees: await chain.suggestFees(),
+    ...changes,
+  });
+}
+
+/** The same, and accepted by the pool. */
+async function pooled(...transaction: Parameters<typeof sign>): Promise<SignedTransaction> {
+  const signed = await sign(...transaction);
+  expect(await send(signed)).toBe("accepted");
+  return signed;
+}
+
+/** The same, and mined. */
+async function mined(...transaction: Parameters<typeof sign>) {
+  const signed = await pooled(...transaction);
+  await mine(1);
+  return await receiptOf(signed);
+}
+
+/** Mines a call of the contract that is already encoded. */
+const call = (data: Hex) => mined("gas", { data, gasLimit: 1_000_000n });
+
+function recordLaws(): void {
   test("a recorded value is told by the receipt and read from then on, and not before", async () => {
-    const { txId, value } = item("once", 42n);
-    expect(await steps.recordOf(txId)).toBeNull();
-    const receipt = await steps.record({ txId, value });
-    expect(receipt.status).toBe("success");
-    expect(receipt.events).toEqual([{ kind: "recorded", key: steps.keyOf(txId), value }]);
-    expect(await chain.blockAt(receipt.blockNumber)).toMatchObject({ hash: receipt.blockHash });
-    const { blockNumber } = receipt;
-    expect(await steps.recordOf(txId)).toEqual({ value, blockNumber });
-    expect(await steps.recordOf(txId, blockNumber)).toEqual({ value, blockNumber });
-    expect(await steps.recordOf(txId, blockNumber - 1n)).toBeNull();
-    expect(await steps.recordOf("another")).toBeNull();
+    expect(await recordOf("a")).toBeNull();
+    const { status, events, blockNumber, blockHash } = await mined([item("a", 42n)]);
+    expect(status).toBe("success");
+    expect(events).toEqual([{ kind: "recorded", key: keyOf("a"), value: 42n }]);
+    expect(await chain.blockAt(blockNumber)).toMatchObject({ hash: blockHash });
+    for (const options of [{}, AGREED]) {
+      for (const at of ["latest", blockNumber] as const)
+        expect(await recordOf("a", at, options)).toEqual({ value: 42n, blockNumber });
+      expect(await recordOf("a", blockNumber - 1n, options)).toBeNull();
+    }
+    expect(await recordOf("another")).toBeNull();
   });
 
-  test.each([
-    ["the same value", 7n, true],
-    ["another value", 8n, false],
-  ])(
-    "%s for a recorded key changes nothing and is told with the one that stands",
-    async (_, second, same) => {
-      const { txId } = item("twice", 7n);
-      const first = await steps.record(item("twice", 7n));
-      const receipt = await steps.record(item("twice", second));
-      expect(receipt.status).toBe("success");
-      expect(receipt.events).toEqual([
-        { kind: "duplicate", key: steps.keyOf(txId), value: 7n, same },
-      ]);
-      const { blockNumber } = first;
-      expect(await steps.recordOf(txId)).toEqual({ value: 7n, blockNumber });
-    },
-  );
+  test("a value for a recorded key changes nothing and is told with the one that stands", async () => {
+    const { blockNumber } = await mined([item("a", 7n)]);
+    for (const second of [7n, 8n]) {
+      const { status, events } = await mined([item("a", second)]);
+      const duplicate = { kind: "duplicate", key: keyOf("a"), value: 7n, same: second === 7n };
+      expect([status, events]).toEqual(["success", [duplicate]]);
+      expect(await recordOf("a")).toEqual({ value: 7n, blockNumber });
+    }
+  });
 
   test("the value 0 is a record like any other, and so is the largest", async () => {
     const ends = [item("zero", 0n), item("largest", LIMITS.valueMax)];
-    const { events } = await steps.record(...ends);
-    for (const [index, { txId, value }] of ends.entries()) {
-      expect(events[index]).toEqual({ kind: "recorded", key: steps.keyOf(txId), value });
-      expect((await steps.recordOf(txId))?.value).toBe(value);
-    }
-    const again = await steps.record(item("zero", 1n));
+    const events = ends.map(({ txId, value }) => ({ kind: "recorded", key: keyOf(txId), value }));
+    expect((await mined(ends)).events).toEqual(events);
+    for (const { txId, value } of ends) expect((await recordOf(txId))?.value).toBe(value);
+    const again = await mined("zero");
     expect(again.events).toMatchObject([{ kind: "duplicate", value: 0n, same: false }]);
   });
 
-  test("a reorg takes a receipt, its record and its nonce away, and the same bytes bring them back", async () => {
-    const { reorg } = steps.world;
-    const { txId } = item("reorged", 11n);
-    const countBefore = await steps.latestCount();
-    const { hash, raw } = await steps.sign([item("reorged", 11n)]);
-    await chain.send(raw);
-    await mine(1);
-    const before = await steps.receiptOf(hash);
-    await mine(1);
+  test("a reorg takes a receipt, its record, nonce and cost away, and the same bytes bring them back", async () => {
+    const account = async () => [await count(), await chain.balanceWei(signer.address)] as const;
+    const untouched = await account();
+    const signed = await pooled("a");
+    await mine(2);
+    const before = await receiptOf(signed);
 
-    await reorg(2);
-    expect(await chain.receipt(hash)).toBeNull();
-    expect(await steps.recordOf(txId)).toBeNull();
-    expect(await steps.latestCount()).toBe(countBefore);
+    await world.reorg(2);
+    expect([await chain.receipt(signed.hash), await recordOf("a")]).toEqual([null, null]);
+    expect(await account()).toEqual(untouched);
     const replaced = await chain.blockAt(before.blockNumber);
     expect(replaced).toMatchObject({ number: before.blockNumber });
     expect(replaced?.hash).not.toBe(before.blockHash);
 
-    expect(await steps.sendKind(raw)).toBe("accepted");
+    expect(await send(signed)).toBe("accepted");
     await mine(1);
-    const after = await steps.receiptOf(hash);
+    const after = await receiptOf(signed);
     expect(after.events).toEqual(before.events);
     expect(after.blockNumber).toBeGreaterThan(before.blockNumber);
-    expect(await steps.latestCount()).toBe(countBefore + 1n);
+    expect(await count()).toBe(untouched[0] + 1n);
   });
 
-  /** The next charter: the same trustees, another threshold. */
-  const nextOf = async (threshold: number, validSeconds = 3_600) => {
-    const { timestampSeconds } = await chain.head();
-    const validUntilSeconds = Number(timestampSeconds) + validSeconds;
-    return unwrap(changeThreshold(cluster.set, { threshold, validUntilSeconds }));
-  };
-
-  test("the first charter is in force until enough of its trustees have signed the next", async () => {
-    const { set } = cluster;
-    const { number: before } = await chain.head();
-    const first = await chain.charterInForce("latest");
-    expect(first).toMatchObject({ epoch: 1, fingerprint: set.fingerprint });
-    expect(await chain.charterAt(set.epoch, "latest")).toBe(set.fingerprint);
-
-    const next = await nextOf(2);
-    const quorum = [1, 2, 3];
-    const advance = (by: readonly number[]): Hex =>
-      chain.encodeAdvance(set, signedCharter(cluster, next, chain.domain, by));
-    expect((await steps.call(advance(quorum.slice(1)))).status).toBe("reverted");
-    expect(await chain.charterInForce("latest")).toEqual(first);
-    expect(await chain.charterAt(next.epoch, "latest")).toBeNull();
-
-    const { status, events, blockNumber } = await steps.call(advance(quorum));
-    expect([status, events]).toEqual(["success", []]);
-    for (const options of [{}, { agreed: true }]) {
-      expect(await chain.charterInForce("latest", options)).toEqual({
-        epoch: 2,
-        fingerprint: next.fingerprint,
-        sinceSeconds: Number((await chain.blockAt(blockNumber))?.timestampSeconds),
-      });
-      expect(await chain.charterInForce(before, options)).toEqual(first);
-      expect(await chain.charterAt(next.epoch, "latest", options)).toBe(next.fingerprint);
-      expect(await chain.charterAt(next.epoch, before, options)).toBeNull();
-      expect(await chain.charterAt(set.epoch, "latest", options)).toBe(set.fingerprint);
-    }
-    expect((await steps.call(advance(quorum))).status).toBe("reverted");
-  });
-
-  test("of two complete rivals the first that comes stands, and one whose time is over never does", async () => {
-    const { pass } = steps.world;
-    const [expired, one, other] = [await nextOf(1, 60), await nextOf(2), await nextOf(4)];
-    await pass(61);
-    const bring = async (charter: Charter): Promise<string> => {
-      const signed = signedCharter(cluster, charter, chain.domain);
-      return (await steps.call(chain.encodeAdvance(cluster.set, signed))).status;
-    };
-    expect([await bring(expired), await bring(one), await bring(other)]).toEqual([
-      "reverted",
-      "success",
-      "reverted",
-    ]);
-    expect((await chain.charterInForce("latest"))?.fingerprint).toBe(one.fingerprint);
-  });
-
-  test("results of a replaced charter are taken for a day, and no longer", async () => {
-    const { pass } = steps.world;
-    const next = signedCharter(cluster, await nextOf(2), chain.domain);
-    await steps.call(chain.encodeAdvance(cluster.set, next));
-    await pass(LIMITS.charterGraceSeconds - 60);
-    expect((await steps.record(item("late", 1n))).events).toMatchObject([{ kind: "recorded" }]);
-    await pass(61);
-    await mine(1);
-    await expect(steps.gasLimit([item("too-late", 1n)])).rejects.toMatchObject({
-      code: "REVERTED",
-      retryable: false,
-    });
-    const data = chain.encodeDelivery(steps.delivery([item("too-late", 1n)]));
-    const { status, events } = await steps.call(data);
-    expect([status, events]).toEqual(["reverted", []]);
-    const renewed = deliveryOf({ ...cluster, set: next.charter }, [item("late", 2n)], chain.domain);
-    expect((await steps.call(chain.encodeDelivery(renewed))).events).toMatchObject([
-      { kind: "duplicate", value: 1n, same: false },
-    ]);
-  });
-
-  test("a batch is refused without enough signatures for this contract on this chain", async () => {
-    const batch = [item("unsigned", 1n)];
-    const { contract, chainId } = chain.domain;
-    const by = (signers: readonly number[], domain = chain.domain): Delivery =>
-      deliveryOf(cluster, batch, domain, signers);
-    const good = by([0, 1, 2]);
-    const [first = "0x", ...rest] = good.certificate.signatures;
-    const changed = (signatures: readonly Signature[]): Delivery => ({
-      ...good,
-      certificate: { ...good.certificate, signatures },
-    });
-    const refused: readonly Delivery[] = [
-      by([]),
-      by([0, 1]),
-      by([0, 1, 2], { chainId: chainId + 1, contract }),
-      by([0, 1, 2], { chainId, contract: NOBODY }),
-      changed([first, first, ...rest]),
-      changed([...rest, first]),
-    ];
-    for (const delivery of refused) {
-      await expect(chain.simulateDelivery(signer.address, delivery)).rejects.toMatchObject({
-        code: "REVERTED",
-        retryable: false,
-      });
-      expect((await steps.call(chain.encodeDelivery(delivery))).status).toBe("reverted");
-    }
-    expect(await steps.recordOf("unsigned")).toBeNull();
-    expect((await steps.call(chain.encodeDelivery(by([1, 2, 3])))).status).toBe("success");
-  });
-
-  test("a batch is encoded the same each time, with its ids, values and order", () => {
-    const encode = (batch: readonly ResultItem[]): Hex =>
-      chain.encodeDelivery(steps.delivery(batch));
-    const [a, b] = [item("a", 1n), item("b", 2n)];
+  test("a batch is encoded the same each time, with its ids, values and order, and is bounded", () => {
+    const [a, b] = [item("a"), item("b", 2n)];
     expect(encode([a, b])).toBe(encode([a, b]));
-    const different = [[a, b], [b, a], [a], [a, item("b", 3n)]].map(encode);
-    expect(new Set(different).size).toBe(4);
-  });
-
-  test("a batch of none and a batch above the limit are refused", () => {
-    const tooMany = items(LIMITS.chainBatchMax + 1);
-    expect(() => chain.encodeDelivery(steps.delivery([]))).toThrow();
-    expect(() => chain.encodeDelivery(steps.delivery(tooMany))).toThrow();
-  });
-
-  test("the same bytes sent again have one effect, while they wait and when they are mined", async () => {
-    const count = await steps.latestCount();
-    const { hash, raw } = await steps.sign([item("again", 1n)]);
-    expect(await steps.sendKind(raw)).toBe("accepted");
-    expect(["already-known", "accepted"]).toContain(await steps.sendKind(raw));
-    expect(await chain.transactionCount(signer.address, "pending")).toBe(count + 1n);
-    await mine(1);
-    const receipt = await steps.receiptOf(hash);
-    expect(receipt.events).toMatchObject([{ kind: "recorded" }]);
-    expect(await steps.sendKind(raw)).toBe("nonce-too-low");
-    await mine(1);
-    expect(await steps.latestCount()).toBe(count + 1n);
-    expect(await chain.receipt(hash)).toEqual(receipt);
-  });
-
-  test("another transaction under a used nonce is too low and has no effect", async () => {
-    const nonce = await steps.latestCount();
-    await steps.record(item("first", 1n));
-    const late = await steps.sign([item("late", 1n)], { nonce });
-    expect(await steps.sendKind(late.raw)).toBe("nonce-too-low");
-    await mine(1);
-    expect(await chain.receipt(late.hash)).toBeNull();
-    expect(await steps.recordOf("late")).toBeNull();
-  });
-
-  test("of two under one nonce the second must pay more, and then only it takes effect", async () => {
-    const nonce = await steps.latestCount();
-    const fees = await chain.suggestFees();
-    const more = {
-      maxFeePerGasWei: fees.maxFeePerGasWei * 2n,
-      maxPriorityFeePerGasWei: fees.maxPriorityFeePerGasWei * 2n,
-    };
-    const first = await steps.sign([item("replaced", 1n)], { nonce, fees });
-    const equal = await steps.sign([item("equal", 1n)], { nonce, fees });
-    const second = await steps.sign([item("replacement", 1n)], { nonce, fees: more });
-    expect(await steps.sendKind(first.raw)).toBe("accepted");
-    expect(await steps.sendKind(equal.raw)).toBe("underpriced");
-    expect(await steps.sendKind(second.raw)).toBe("accepted");
-    await mine(1);
-    expect((await steps.receiptOf(second.hash)).status).toBe("success");
-    expect(await chain.receipt(first.hash)).toBeNull();
-    expect(await chain.receipt(equal.hash)).toBeNull();
-    expect(await steps.latestCount()).toBe(nonce + 1n);
-  });
-
-  test("a transaction behind a gap in the nonces waits until the gap is filled", async () => {
-    const nonce = await steps.latestCount();
-    const second = await steps.sign([item("second", 2n)], { nonce: nonce + 1n });
-    expect(await steps.sendKind(second.raw)).toBe("accepted");
-    await mine(1);
-    expect(await chain.receipt(second.hash)).toBeNull();
-    expect(await steps.latestCount()).toBe(nonce);
-    const first = await steps.sign([item("first", 1n)], { nonce });
-    expect(await steps.sendKind(first.raw)).toBe("accepted");
-    await mine(1);
-    expect((await steps.receiptOf(first.hash)).status).toBe("success");
-    expect((await steps.receiptOf(second.hash)).status).toBe("success");
-  });
-
-  test("more than the account has is insufficient-funds, also as the value that is sent", async () => {
-    const tooMuch = 10n ** 30n;
-    const batch = [item("poor", 1n)];
-    const fees = { maxFeePerGasWei: tooMuch, maxPriorityFeePerGasWei: 1n };
-    expect(await steps.sendKind((await steps.sign(batch, { fees })).raw)).toBe(
-      "insufficient-funds",
-    );
-    const { raw } = await steps.sign(batch, { valueWei: tooMuch });
-    expect(await steps.sendKind(raw)).toBe("insufficient-funds");
-  });
-
-  test("a count moves by one with each transaction, and is read as it stood at a height", async () => {
-    const before = await steps.latestCount();
-    const { raw } = await steps.sign([item("counted", 1n)]);
-    await chain.send(raw);
-    expect(await steps.latestCount()).toBe(before);
-    expect(await chain.transactionCount(signer.address, "pending")).toBe(before + 1n);
-    await mine(1);
-    const { number } = await chain.head();
-    expect(await steps.latestCount()).toBe(before + 1n);
-    expect(await chain.transactionCount(signer.address, "pending")).toBe(before + 1n);
-    expect(await chain.transactionCount(signer.address, number)).toBe(before + 1n);
-    expect(await chain.transactionCount(signer.address, number - 1n)).toBe(before);
-    expect(await chain.transactionCount(NOBODY, "latest")).toBe(0n);
-  });
-
-  test("there is no receipt of a hash nobody knows, nor of what waits in the pool", async () => {
-    const { hash, raw } = await steps.sign([item("waiting", 1n)]);
-    await chain.send(raw);
-    expect(await chain.receipt(UNKNOWN_HASH)).toBeNull();
-    expect(await chain.receipt(hash)).toBeNull();
-    expect(await steps.recordOf("waiting")).toBeNull();
-  });
-
-  test.each([1, LIMITS.chainBatchMax])(
-    "the simulated gas suffices for a batch of %i, and simulating changes nothing",
-    async (count) => {
-      const before = await steps.latestCount();
-      const gasLimit = await steps.gasLimit(items(count));
-      expect(await chain.transactionCount(signer.address, "pending")).toBe(before);
-      const receipt = await steps.record(...items(count));
-      expect(receipt.status).toBe("success");
-      expect(receipt.events).toHaveLength(count);
-      expect(receipt.gasUsed).toBeLessThanOrEqual(gasLimit);
-    },
-  );
-
-  test("a transaction that runs out of gas is reverted: its nonce is used, and nothing is recorded", async () => {
-    const before = await steps.latestCount();
-    const { hash, raw } = await steps.sign(items(10), { gasLimit: 100_000n });
-    expect(await steps.sendKind(raw)).toBe("accepted");
-    await mine(1);
-    expect(await chain.receipt(hash)).toMatchObject({ status: "reverted", events: [] });
-    expect(await steps.recordOf("batch-0")).toBeNull();
-    expect(await steps.latestCount()).toBe(before + 1n);
-  });
-
-  test("less gas than any transaction needs is gas-too-low", async () => {
-    const { raw } = await steps.sign([item("no-gas", 1n)], { gasLimit: 100n });
-    expect(await steps.sendKind(raw)).toBe("gas-too-low");
-  });
-
-  test("a batch with more gas than a block has is too large, and a smaller one is not", async () => {
-    const { setBlockGasLimit } = steps.world;
-    const whole = await steps.sign(items(LIMITS.chainBatchMax));
-    await setBlockGasLimit(3_000_000n);
-    await mine(1);
-    await expect(steps.gasLimit(items(LIMITS.chainBatchMax))).rejects.toMatchObject({
-      code: "BATCH_TOO_LARGE",
-      retryable: false,
-    });
-    expect(await steps.sendKind(whole.raw)).toBe("gas-too-high");
-    expect((await steps.record(...items(50))).events).toHaveLength(50);
-  });
-
-  test("suggested fees outbid the base fee, and what is paid lies within them", async () => {
-    const fees = await chain.suggestFees();
-    expect(fees.maxPriorityFeePerGasWei).toBeGreaterThan(0n);
-    const { baseFeePerGasWei } = await chain.head();
-    expect(fees.maxFeePerGasWei).toBeGreaterThanOrEqual(
-      baseFeePerGasWei + fees.maxPriorityFeePerGasWei,
-    );
-    const before = await chain.balanceWei(signer.address);
-    const { gasUsed } = await steps.record(item("paid", 1n));
-    const paid = before - (await chain.balanceWei(signer.address));
-    expect(paid).toBeGreaterThan(0n);
-    expect(paid).toBeLessThanOrEqual(gasUsed * fees.maxFeePerGasWei);
-    expect(await chain.balanceWei(NOBODY)).toBe(0n);
+    expect(new Set([[a, b], [b, a], [a], [a, item("b", 3n)]].map(encode)).size).toBe(4);
+    for (const size of [0, LIMITS.chainBatchMax + 1]) expect(() => encode(items(size))).toThrow();
   });
 
   test("many records are read in one call as each is by itself, in the order asked for", async () => {
-    const first = await steps.record(item("many-a", 0n), item("many-b", 2n));
-    const second = await steps.record(item("many-c", 3n));
-    const ids = ["many-c", "many-none", "many-a", "many-b", "many-c"].map(
-      (id) => item(id, 0n).txId,
-    );
-    const early = { value: 0n, blockNumber: first.blockNumber };
-    const late = { value: 3n, blockNumber: second.blockNumber };
-    const middle = { value: 2n, blockNumber: first.blockNumber };
+    const { blockNumber } = await mined([item("a", 0n), item("b", 2n)]);
+    const [a, b] = [0n, 2n].map((value) => ({ value, blockNumber }));
+    const c = { value: 3n, blockNumber: (await mined([item("c", 3n)])).blockNumber };
+    const ids = ["c", "none", "a", "b", "c"].map(txIdOf);
     for (const agreed of [false, true]) {
-      expect(await chain.recordsOf(ids, "latest", { agreed })).toEqual([
-        late,
-        null,
-        early,
-        middle,
-        late,
-      ]);
-      expect(await chain.recordsOf(ids, first.blockNumber, { agreed })).toEqual([
-        null,
-        null,
-        early,
-        middle,
-        null,
-      ]);
+      expect(await chain.recordsOf(ids, "latest", { agreed })).toEqual([c, null, a, b, c]);
+      expect(await chain.recordsOf(ids, blockNumber, { agreed })).toEqual([null, null, a, b, null]);
     }
     expect(await chain.recordsOf(ids, 0n)).toEqual([null, null, null, null, null]);
     expect(await chain.recordsOf([], "latest")).toEqual([]);
@@ -528,58 +200,252 @@ function laws(makeWorld: () => Promise<ChainWorld>): void {
 
   test("as many records as a batch holds are read at once, and more are refused", async () => {
     const ids = items(LIMITS.chainBatchMax + 1).map(({ txId }) => txId);
-    const some = ids.slice(0, LIMITS.chainBatchMax);
+    const some = ids.slice(1);
     expect(await chain.recordsOf(some, "latest")).toEqual(some.map(() => null));
     await expect(async () => await chain.recordsOf(ids, "latest")).rejects.toThrow();
   });
 
-  test("no nonce below the floor is free: it counts what is mined and what waits", async () => {
-    const before = await steps.latestCount();
-    expect(await chain.nonceFloor(signer.address)).toBe(before);
-    const { raw } = await steps.sign([item("floor", 1n)]);
-    await chain.send(raw);
-    expect(await chain.nonceFloor(signer.address)).toBe(before + 1n);
+  test("a call that is not the contract's records nothing, though it carries a batch", async () => {
+    expect((await mined("a", { to: signer.address })).events).toEqual([]);
+    expect(await recordOf("a")).toBeNull();
+  });
+}
+
+function charterLaws(): void {
+  /** The next charter: the same trustees, another threshold. */
+  async function nextOf(threshold: number, validSeconds = 3_600): Promise<Charter> {
+    const validUntilSeconds = Number((await chain.head()).timestampSeconds) + validSeconds;
+    return unwrap(changeThreshold(cluster.set, { threshold, validUntilSeconds }));
+  }
+  const advance = (next: Charter, by?: readonly number[]) =>
+    call(chain.encodeAdvance(cluster.set, signedCharter(cluster, next, chain.domain, by)));
+
+  test("the first charter is in force until enough of its trustees have signed the next", async () => {
+    const { epoch, fingerprint } = cluster.set;
+    const { number: before } = await chain.head();
+    const first = await chain.charterInForce("latest");
+    expect(first).toMatchObject({ epoch: 1, fingerprint });
+    expect(await chain.charterAt(epoch, "latest")).toBe(fingerprint);
+
+    const next = await nextOf(2);
+    expect((await advance(next, [2, 3])).status).toBe("reverted");
+    expect(await chain.charterInForce("latest")).toEqual(first);
+    expect(await chain.charterAt(next.epoch, "latest")).toBeNull();
+
+    const { status, events, blockNumber } = await advance(next, [1, 2, 3]);
+    expect([status, events]).toEqual(["success", []]);
+    const sinceSeconds = Number((await chain.blockAt(blockNumber))?.timestampSeconds);
+    const second = { epoch: 2, fingerprint: next.fingerprint, sinceSeconds };
+    for (const options of [{}, AGREED]) {
+      expect(await chain.charterInForce("latest", options)).toEqual(second);
+      expect(await chain.charterInForce(before, options)).toEqual(first);
+      expect(await chain.charterAt(next.epoch, "latest", options)).toBe(next.fingerprint);
+      expect(await chain.charterAt(next.epoch, before, options)).toBeNull();
+      expect(await chain.charterAt(epoch, "latest", options)).toBe(fingerprint);
+    }
+    expect((await advance(next, [1, 2, 3])).status).toBe("reverted");
+  });
+
+  test("of two complete rivals the first that comes stands, and one whose time is over never does", async () => {
+    const [expired, one, other] = [await nextOf(1, 60), await nextOf(2), await nextOf(4)];
+    await world.pass(61);
+    const receipts = [await advance(expired), await advance(one), await advance(other)];
+    expect(receipts.map(({ status }) => status)).toEqual(["reverted", "success", "reverted"]);
+    expect((await chain.charterInForce("latest"))?.fingerprint).toBe(one.fingerprint);
+  });
+
+  test("results of a replaced charter are taken for a day, and no longer", async () => {
+    const next = await nextOf(2);
+    await advance(next);
+    await world.pass(LIMITS.charterGraceSeconds - 60);
+    expect((await mined("late")).events).toMatchObject([{ kind: "recorded" }]);
+    await world.pass(61);
     await mine(1);
-    expect(await chain.nonceFloor(signer.address)).toBe(before + 1n);
+    await expect(gasFor([item("too-late")])).rejects.toMatchObject(REVERTED);
+    const { status, events } = await call(encode([item("too-late")]));
+    expect([status, events]).toEqual(["reverted", []]);
+    const renewed = deliveryOf({ ...cluster, set: next }, [item("late", 2n)], chain.domain);
+    const duplicate = { kind: "duplicate", value: 1n, same: false };
+    expect((await call(chain.encodeDelivery(renewed))).events).toMatchObject([duplicate]);
+  });
+
+  test("a batch is refused without enough signatures for this contract on this chain", async () => {
+    const by = (signers: readonly number[], domain = {}) =>
+      deliveryOf(cluster, [item("a")], { ...chain.domain, ...domain }, signers);
+    const { certificate, charter } = by([0, 1, 2]);
+    const [first = fail(), ...rest] = certificate.signatures;
+    const signedAs = (...signatures: readonly Signature[]) => ({
+      certificate: { ...certificate, signatures },
+      charter,
+    });
+    for (const refused of [
+      by([]),
+      by([0, 1]),
+      by([0, 1, 2], { chainId: chain.chainId + 1 }),
+      by([0, 1, 2], { contract: NOBODY }),
+      signedAs(first, first, ...rest),
+      signedAs(...rest, first),
+    ]) {
+      await expect(chain.simulateDelivery(signer.address, refused)).rejects.toMatchObject(REVERTED);
+      expect((await call(chain.encodeDelivery(refused))).status).toBe("reverted");
+    }
+    expect(await recordOf("a")).toBeNull();
+    expect((await call(chain.encodeDelivery(by([1, 2, 3])))).status).toBe("success");
+  });
+}
+
+function sendingLaws(): void {
+  let nonce: bigint;
+  beforeEach(async () => {
+    nonce = await count();
+  });
+
+  test("the same bytes sent again have one effect, while they wait and when they are mined", async () => {
+    const signed = await pooled("a");
+    expect(["already-known", "accepted"]).toContain(await send(signed));
+    expect(await count("pending")).toBe(nonce + 1n);
+    await mine(1);
+    const receipt = await receiptOf(signed);
+    expect(receipt.events).toMatchObject([{ kind: "recorded" }]);
+    expect(await send(signed)).toBe("nonce-too-low");
+    await mine(1);
+    expect([await count(), await receiptOf(signed)]).toEqual([nonce + 1n, receipt]);
+  });
+
+  test("another transaction under a used nonce is too low and has no effect", async () => {
+    await mined("a");
+    const late = await sign("late", { nonce });
+    expect(await send(late)).toBe("nonce-too-low");
+    await mine(1);
+    expect([await chain.receipt(late.hash), await recordOf("late")]).toEqual([null, null]);
+  });
+
+  test("of two under one nonce the second must pay more, and then only it takes effect", async () => {
+    const fees = await chain.suggestFees();
+    const more = {
+      maxFeePerGasWei: fees.maxFeePerGasWei * 2n,
+      maxPriorityFeePerGasWei: fees.maxPriorityFeePerGasWei * 2n,
+    };
+    const first = await pooled("first", { nonce, fees });
+    const equal = await sign("equal", { nonce, fees });
+    expect(await send(equal)).toBe("underpriced");
+    expect((await mined("replacement", { nonce, fees: more })).status).toBe("success");
+    for (const { hash } of [first, equal]) expect(await chain.receipt(hash)).toBeNull();
+    expect(await count()).toBe(nonce + 1n);
+  });
+
+  test("a transaction behind a gap in the nonces waits until the gap is filled", async () => {
+    const second = await pooled("second", { nonce: nonce + 1n });
+    await mine(1);
+    expect([await chain.receipt(second.hash), await count()]).toEqual([null, nonce]);
+    expect((await mined("first", { nonce })).status).toBe("success");
+    expect((await receiptOf(second)).status).toBe("success");
+  });
+
+  test("a transfer of nothing to oneself takes a nonce and records nothing", async () => {
+    const gasLimit = await chain.emptyTransferGas(signer.address);
+    const behind = await pooled("behind", { nonce: nonce + 1n });
+    const gap = await mined("instead", { nonce, to: signer.address, data: "0x", gasLimit });
+    expect(gap).toMatchObject({ status: "success", gasUsed: 21_000n, events: [] });
+    expect((await receiptOf(behind)).events).toMatchObject([{ kind: "recorded" }]);
+    expect(await count()).toBe(nonce + 2n);
+  });
+
+  test.each([
+    ["insufficient-funds", { fees: { maxFeePerGasWei: 10n ** 30n, maxPriorityFeePerGasWei: 1n } }],
+    ["insufficient-funds", { valueWei: 10n ** 30n }],
+    ["gas-too-low", { gasLimit: 100n }],
+  ])("a send is answered %s for %o", async (kind, changes) => {
+    expect(await send(await sign("a", changes))).toBe(kind);
+  });
+
+  test("what waits has no receipt and counts only as pending and for the floor; a count is read at any height", async () => {
+    const counts = async () => [
+      await count(),
+      await count("pending"),
+      await chain.nonceFloor(signer.address),
+    ];
+    expect(await counts()).toEqual([nonce, nonce, nonce]);
+    const { hash } = await pooled("a");
+    expect(await counts()).toEqual([nonce, nonce + 1n, nonce + 1n]);
+    for (const unmined of [hash, UNKNOWN_HASH]) expect(await chain.receipt(unmined)).toBeNull();
+    expect(await recordOf("a")).toBeNull();
+    await mine(1);
+    expect(await counts()).toEqual([nonce + 1n, nonce + 1n, nonce + 1n]);
+    const { number } = await chain.head();
+    expect([await count(number), await count(number - 1n)]).toEqual([nonce + 1n, nonce]);
+    expect(await chain.transactionCount(NOBODY, "latest")).toBe(0n);
     expect(await chain.nonceFloor(NOBODY)).toBe(0n);
   });
 
+  test.each([1, LIMITS.chainBatchMax])(
+    "simulating %i items changes nothing, and the gas suffices",
+    async (size) => {
+      const gasLimit = await gasFor(items(size));
+      expect(await count("pending")).toBe(nonce);
+      const { status, events, gasUsed } = await mined(items(size));
+      expect([status, events.length]).toEqual(["success", size]);
+      expect(gasUsed).toBeLessThanOrEqual(gasLimit);
+    },
+  );
+
+  test("a transaction that runs out of gas is reverted: its nonce is used, and nothing is recorded", async () => {
+    const receipt = await mined(items(10), { gasLimit: 100_000n });
+    expect(receipt).toMatchObject({ status: "reverted", events: [] });
+    expect([await recordOf("batch-0"), await count()]).toEqual([null, nonce + 1n]);
+  });
+
+  test("a batch with more gas than a block has is too large, and a smaller one is not", async () => {
+    const whole = await sign(items(LIMITS.chainBatchMax));
+    await world.setBlockGasLimit(3_000_000n);
+    await mine(1);
+    const tooLarge = { code: "BATCH_TOO_LARGE", retryable: false };
+    await expect(gasFor(items(LIMITS.chainBatchMax))).rejects.toMatchObject(tooLarge);
+    expect(await send(whole)).toBe("gas-too-high");
+    expect((await mined(items(50))).events).toHaveLength(50);
+  });
+
+  test("suggested fees outbid the base fee, and what is paid lies within them", async () => {
+    const { maxFeePerGasWei, maxPriorityFeePerGasWei: tipWei } = await chain.suggestFees();
+    expect(tipWei).toBeGreaterThan(0n);
+    expect(maxFeePerGasWei).toBeGreaterThanOrEqual((await chain.head()).baseFeePerGasWei + tipWei);
+    const before = await chain.balanceWei(signer.address);
+    const { gasUsed } = await mined("a");
+    const paid = before - (await chain.balanceWei(signer.address));
+    expect(paid).toBeGreaterThan(0n);
+    expect(paid).toBeLessThanOrEqual(gasUsed * maxFeePerGasWei);
+    expect(await chain.balanceWei(NOBODY)).toBe(0n);
+  });
+}
+
+function clientLaws(): void {
   test("agreed reads say what plain reads say when nobody lies, absence included", async () => {
-    const { hash, blockNumber } = await steps.record(item("agreed", 5n));
+    const { hash, blockNumber } = await mined("a");
     await mine(2);
-    const agreed = { agreed: true };
-    const { txId } = item("agreed", 0n);
-    expect(await chain.receipt(hash, agreed)).toEqual(await chain.receipt(hash));
-    expect(await chain.receipt(UNKNOWN_HASH, agreed)).toBeNull();
-    expect(await steps.recordOf(txId, "latest", agreed)).toEqual({ value: 5n, blockNumber });
-    expect(await steps.recordOf(txId, blockNumber - 1n, agreed)).toBeNull();
+    expect(await chain.receipt(hash, AGREED)).toEqual(await chain.receipt(hash));
+    expect(await chain.receipt(UNKNOWN_HASH, AGREED)).toBeNull();
     for (const at of ["latest", "pending", blockNumber - 1n] as const)
-      expect(await chain.transactionCount(signer.address, at, agreed)).toBe(
-        await chain.transactionCount(signer.address, at),
-      );
-    const two = { kind: "confirmations", blocks: 2 } as const;
-    expect(await chain.finalizedHead(two, agreed)).toEqual(await chain.finalizedHead(two));
-    const beyond = { ...two, blocks: Number((await chain.head()).number) + 1 };
-    expect(await chain.finalizedHead(beyond, agreed)).toBeNull();
-    expect(await chain.blockAt(blockNumber, agreed)).toEqual(await chain.blockAt(blockNumber));
-    expect(await chain.blockAt(BigInt(beyond.blocks), agreed)).toBeNull();
+      expect(await count(at, AGREED)).toBe(await count(at));
+    const two = confirmations(2);
+    expect(await chain.finalizedHead(two, AGREED)).toEqual(await chain.finalizedHead(two));
+    const beyond = (await chain.head()).number + 1n;
+    expect(await chain.finalizedHead(confirmations(Number(beyond)), AGREED)).toBeNull();
+    expect(await chain.blockAt(blockNumber, AGREED)).toEqual(await chain.blockAt(blockNumber));
+    expect(await chain.blockAt(beyond, AGREED)).toBeNull();
   });
 
   test("every endpoint reports its head, its final block and the account, and hides nothing", async () => {
     await mine(2);
-    const { raw } = await steps.sign([item("reported", 1n)]);
-    await chain.send(raw);
-    const mode = { kind: "confirmations", blocks: 1 } as const;
-    const reports = await chain.endpointReports(signer.address, mode);
+    await pooled("a");
+    const reports = await chain.endpointReports(signer.address, confirmations(1));
     expect(reports.length).toBeGreaterThan(0);
-    const latest = await steps.latestCount();
     for (const report of reports) {
       expect(report).toMatchObject({
         problem: null,
         head: await chain.head(),
-        finalized: await chain.finalizedHead(mode),
-        countLatest: latest,
-        countPending: latest + 1n,
+        finalized: await chain.finalizedHead(confirmations(1)),
+        countLatest: await count(),
+        countPending: (await count()) + 1n,
         balanceWei: await chain.balanceWei(signer.address),
       });
       expect(report.endpoint).not.toBe("");
@@ -587,160 +453,98 @@ function laws(makeWorld: () => Promise<ChainWorld>): void {
     }
   });
 
-  test("a transfer of nothing to oneself takes a nonce and records nothing", async () => {
-    const nonce = await steps.latestCount();
-    const gap = await steps.sign([item("instead", 1n)], {
-      nonce,
-      to: signer.address,
-      data: "0x",
-      gasLimit: await chain.emptyTransferGas(signer.address),
-    });
-    const behind = await steps.sign([item("behind", 2n)], { nonce: nonce + 1n });
-    expect(await steps.sendKind(behind.raw)).toBe("accepted");
-    expect(await steps.sendKind(gap.raw)).toBe("accepted");
-    await mine(1);
-    expect(await steps.receiptOf(gap.hash)).toMatchObject({
-      status: "success",
-      gasUsed: 21_000n,
-      events: [],
-    });
-    expect((await steps.receiptOf(behind.hash)).events).toMatchObject([{ kind: "recorded" }]);
-    expect(await steps.latestCount()).toBe(nonce + 2n);
-  });
-
-  test("a call that is not the contract's records nothing, though it carries a batch", async () => {
-    const { hash, raw } = await steps.sign([item("elsewhere", 1n)], { to: signer.address });
-    expect(await steps.sendKind(raw)).toBe("accepted");
-    await mine(1);
-    expect((await steps.receiptOf(hash)).events).toEqual([]);
-    expect(await steps.recordOf("elsewhere")).toBeNull();
-  });
-
-  test("the head moves on by one with each block, and every block is read by its height", async () => {
+  test("the head moves on by one with each block, and a block is read by its height or its confirmations", async () => {
     const before = await chain.head();
-    await mine(3);
-    const head = await chain.head();
-    expect(head.number).toBe(before.number + 3n);
-    expect(head.timestampSeconds).toBeGreaterThanOrEqual(before.timestampSeconds);
-    expect(await chain.blockAt(head.number)).toEqual(head);
-    expect(await chain.blockAt(before.number)).toEqual(before);
-    expect(await chain.blockAt(head.number + 1n)).toBeNull();
-  });
-
-  test("the final block lies as many blocks behind the head as confirmations are asked for", async () => {
     await mine(5);
     const head = await chain.head();
-    const behind = (blocks: number) => chain.finalizedHead({ kind: "confirmations", blocks });
-    expect(await behind(0)).toEqual(head);
-    expect(await behind(5)).toEqual(await chain.blockAt(head.number - 5n));
-    expect((await behind(Number(head.number)))?.number).toBe(0n);
-    expect(await behind(Number(head.number) + 1)).toBeNull();
+    expect(head.number).toBe(before.number + 5n);
+    expect(head.timestampSeconds).toBeGreaterThanOrEqual(before.timestampSeconds);
+    for (const block of [head, before]) expect(await chain.blockAt(block.number)).toEqual(block);
+    expect(await chain.blockAt(head.number + 1n)).toBeNull();
+    const behind = (blocks: bigint) => chain.finalizedHead(confirmations(Number(blocks)));
+    expect([await behind(0n), await behind(5n)]).toEqual([head, before]);
+    expect((await behind(head.number))?.number).toBe(0n);
+    expect(await behind(head.number + 1n)).toBeNull();
   });
 
   test("on a long chain finalized lies behind safe, and safe behind the head", async () => {
     await mine(100);
-    const head = await chain.head();
-    const safe = await chain.finalizedHead({ kind: "safe" });
-    const finalized = await chain.finalizedHead({ kind: "finalized" });
-    if (safe === null || finalized === null) throw new Error("the chain is long enough");
-    expect(safe.number).toBeLessThan(head.number);
+    const safe = (await chain.finalizedHead({ kind: "safe" })) ?? fail();
+    const finalized = (await chain.finalizedHead({ kind: "finalized" })) ?? fail();
+    expect(safe.number).toBeLessThan((await chain.head()).number);
     expect(finalized.number).toBeLessThanOrEqual(safe.number);
     expect(await chain.blockAt(safe.number)).toEqual(safe);
   });
 
   test("heads are told one after the other, the newest at last, a reorg's too", async () => {
-    const { reorg } = steps.world;
-    const stop = new AbortController();
+    const [stop, told] = [new AbortController(), new Changes()];
     const heads: BlockRef[] = [];
     let [running, runningMax] = [0, 0];
-    let told = Promise.withResolvers<void>();
-    const watching = chain.watchHeads(
-      async (head) => {
-        runningMax = Math.max(runningMax, ++running);
-        heads.push(head);
-        // Two blocks more while this one is still being worked on.
-        if (heads.length === 1) await mine(2);
-        running--;
-        told.resolve();
-      },
-      { signal: stop.signal },
-    );
-    const tells = async (): Promise<void> => {
-      const signal = AbortSignal.timeout(DEADLINE_MS);
-      for (const { hash } = await chain.head(); heads.at(-1)?.hash !== hash || running > 0; ) {
-        if (signal.aborted) throw new Error("the newest head was never told");
-        await told.promise;
-        told = Promise.withResolvers();
-      }
+    const onHead = async (head: BlockRef): Promise<void> => {
+      runningMax = Math.max(runningMax, ++running);
+      // Two blocks more while this one is still being worked on.
+      if (heads.push(head) === 1) await mine(2);
+      running--;
+      told.note();
     };
-    await told.promise;
-    await tells();
-    await steps.record(item("in-a-head", 1n));
-    await tells();
-    await reorg(1);
-    await tells();
+    const watching = chain.watchHeads(onHead, { signal: stop.signal });
+    for (const step of [() => told.next(), () => mined("a"), () => world.reorg(1)]) {
+      await step();
+      const { hash } = await chain.head();
+      await until(told, () => heads.at(-1)?.hash === hash && running === 0, "the newest head");
+    }
     stop.abort();
     await watching;
     expect(runningMax).toBe(1);
     expect(new Set(heads.map(({ hash }) => hash)).size).toBe(heads.length);
-    const [beforeReorg, afterReorg] = heads.slice(-2);
-    expect(afterReorg?.number).toBe(beforeReorg?.number);
+    expect(heads.at(-1)?.number).toBe(heads.at(-2)?.number);
   });
 
   test("a watch ends in peace when aborted, before its first head too, and when the client stops", async () => {
     const heads: BlockRef[] = [];
-    const onHead = (head: BlockRef): void => void heads.push(head);
-    await chain.watchHeads(onHead, { signal: AbortSignal.abort() });
+    await chain.watchHeads((head) => void heads.push(head), ABORTED);
     expect(heads).toEqual([]);
     const stop = new AbortController();
-    const once = Promise.withResolvers<void>();
-    const watching = chain.watchHeads(() => once.resolve(), { signal: stop.signal });
-    await once.promise;
-    stop.abort();
-    await watching;
-    const first = Promise.withResolvers<void>();
-    const untilStopped = chain.watchHeads(() => first.resolve(), {});
-    await first.promise;
-    await chain.stop();
-    await untilStopped;
+    for (const options of [{ signal: stop.signal }, {}]) {
+      const first = Promise.withResolvers<void>();
+      const watching = chain.watchHeads(() => first.resolve(), options);
+      await first.promise;
+      if ("signal" in options) stop.abort();
+      else await chain.stop();
+      await watching;
+    }
   });
 
   test("every call rejects with the signal's reason when aborted", async () => {
-    const { raw } = await steps.sign([item("aborted", 1n)]);
-    const reason = new Error("lease lost");
-    const options = { signal: AbortSignal.abort(reason) };
-    const { txId } = item("aborted", 1n);
-    const calls: readonly (() => Promise<unknown>)[] = [
-      () => chain.head(options),
-      () => chain.finalizedHead({ kind: "confirmations", blocks: 0 }, options),
-      () => chain.blockAt(0n, options),
-      () => chain.blockAt(0n, { ...options, agreed: true }),
-      () => chain.transactionCount(signer.address, "latest", options),
-      () => chain.balanceWei(signer.address, options),
-      () => chain.receipt(UNKNOWN_HASH, options),
-      () => chain.charterInForce("latest", options),
-      () => chain.charterInForce("latest", { ...options, agreed: true }),
-      () => chain.charterAt(cluster.set.epoch, "latest", options),
-      () => chain.recordsOf([txId], "latest", options),
-      () => chain.nonceFloor(signer.address, options),
-      () => chain.endpointReports(signer.address, { kind: "confirmations", blocks: 0 }, options),
-      () => chain.suggestFees(options),
-      () => chain.simulateDelivery(signer.address, steps.delivery([item("aborted", 1n)]), options),
-      () => chain.emptyTransferGas(signer.address, options),
-      () => chain.send(raw, options),
-    ];
-    for (const call of calls) await expect(call()).rejects.toBe(reason);
-    expect(await chain.transactionCount(signer.address, "pending")).toBe(await steps.latestCount());
+    const { raw } = await sign("a");
+    const { address } = signer;
+    await expectAborted(
+      chain.head(ABORTED),
+      chain.finalizedHead(confirmations(0), ABORTED),
+      chain.blockAt(0n, ABORTED),
+      chain.blockAt(0n, { ...ABORTED, ...AGREED }),
+      count("latest", ABORTED),
+      chain.balanceWei(address, ABORTED),
+      chain.receipt(UNKNOWN_HASH, ABORTED),
+      chain.charterInForce("latest", ABORTED),
+      chain.charterInForce("latest", { ...ABORTED, ...AGREED }),
+      chain.charterAt(cluster.set.epoch, "latest", ABORTED),
+      recordOf("a", "latest", ABORTED),
+      chain.nonceFloor(address, ABORTED),
+      chain.endpointReports(address, confirmations(0), ABORTED),
+      chain.suggestFees(ABORTED),
+      chain.simulateDelivery(address, delivery([item("a")]), ABORTED),
+      chain.emptyTransferGas(address, ABORTED),
+      chain.send(raw, ABORTED),
+    );
+    expect(await count("pending")).toBe(await count());
   });
 
   test("start and stop may be repeated, and a stopped client reads and sends no more", async () => {
-    const { raw } = await steps.sign([item("stopped", 1n)]);
-    await chain.start();
-    await chain.start();
-    await chain.stop();
-    await chain.stop();
+    const signed = await sign("a");
+    for (const step of ["start", "start", "stop", "stop"] as const) await chain[step]();
     await expect(chain.head()).rejects.toMatchObject({ code: "RPC_UNREACHABLE" });
-    expect((await chain.send(raw)).kind).toBe("unreachable");
+    expect(await send(signed)).toBe("unreachable");
     await mine(1);
   });
 }

@@ -1,13 +1,9 @@
 import { envelopeSigningBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
-import type {
-  Gossip,
-  GossipMessage,
-  GossipRefusal,
-  GossipStatus,
-  GossipValidator,
-} from "@quorate/ports";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { nodeEd25519 } from "../node-ed25519.ts";
+import type { Gossip, GossipMessage, GossipRefusal, GossipValidator } from "@quorate/ports";
+import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { nodeVerify } from "../node-ed25519.ts";
+import { Changes } from "../stand-in.ts";
+import { ABORTED, DEADLINE_MS, expectAborted, fail, REASON, range, until } from "./laws.ts";
 
 /** One network, without a node at first, as one test sees it. */
 export interface GossipWorld {
@@ -22,27 +18,13 @@ export interface GossipWorld {
   close(): Promise<void>;
 }
 
-const DEADLINE_MS = 20_000;
-
-function deadline(): AbortSignal {
-  return AbortSignal.timeout(DEADLINE_MS);
-}
-
-/** Waits for what has no event of its own. */
-async function until(what: string, holds: () => boolean): Promise<void> {
-  await vi.waitFor(
-    () => {
-      if (!holds()) throw new Error(`never came true: ${what}`);
-    },
-    { timeout: DEADLINE_MS, interval: 10 },
-  );
-}
+const textOf = ({ data }: GossipMessage): string => Buffer.from(data).toString();
 
 /** A node with what its validator was shown. */
 export class Listener {
   readonly gossip: Gossip;
   readonly heard: GossipMessage[] = [];
-  readonly #waiting = new Set<() => void>();
+  readonly #arrivals = new Changes();
 
   /** @param verdict what it says to a message; ACCEPT when absent. */
   constructor(gossip: Gossip, verdict: GossipValidator = () => "ACCEPT") {
@@ -53,13 +35,17 @@ export class Listener {
   judge(verdict: GossipValidator): void {
     this.gossip.setValidator((message) => {
       this.heard.push(message);
-      for (const check of this.#waiting) check();
+      this.#arrivals.note();
       return verdict(message);
     });
   }
 
+  get id(): Gossip["localPeerId"] {
+    return this.gossip.localPeerId;
+  }
+
   get texts(): readonly string[] {
-    return this.heard.map(({ data }) => Buffer.from(data).toString());
+    return this.heard.map(textOf);
   }
 
   async say(text: string): Promise<number> {
@@ -67,49 +53,26 @@ export class Listener {
   }
 
   /** The first message with this text, now or later. */
-  hears(text: string): Promise<GossipMessage> {
-    const signal = deadline();
-    return new Promise((resolve, reject) => {
-      const onAbort = (): void => reject(new Error(`"${text}" never arrived`));
-      const check = (): void => {
-        const found = this.heard[this.texts.indexOf(text)];
-        if (found === undefined) return;
-        this.#waiting.delete(check);
-        signal.removeEventListener("abort", onAbort);
-        resolve(found);
-      };
-      this.#waiting.add(check);
-      signal.addEventListener("abort", onAbort, { once: true });
-      check();
-    });
+  async hears(text: string): Promise<GossipMessage> {
+    await until(this.#arrivals, () => this.texts.includes(text), `"${text}"`);
+    return this.heard[this.texts.indexOf(text)] ?? fail();
   }
 }
 
-/** So many nodes, each linked with every other. */
-async function linked(world: GossipWorld, count: number): Promise<readonly Listener[]> {
-  const listeners: Listener[] = [];
-  for (let i = 0; i < count; i++) {
-    const listener = new Listener(world.node());
-    await listener.gossip.start();
-    listeners.push(listener);
+/** Says each text, and waits until it is heard. */
+async function tell(from: Listener, to: Listener, ...texts: readonly string[]): Promise<void> {
+  for (const text of texts) {
+    await from.say(text);
+    await to.hears(text);
   }
-  await Promise.all(
-    listeners.map(({ gossip }) => gossip.waitForPeers(count - 1, { signal: deadline() })),
-  );
-  return listeners;
 }
 
-async function pair(world: GossipWorld): Promise<readonly [Listener, Listener]> {
-  const [a, b] = await linked(world, 2);
-  if (a === undefined || b === undefined) throw new Error("two nodes");
-  return [a, b];
-}
-
-async function three(world: GossipWorld): Promise<readonly [Listener, Listener, Listener]> {
-  const [a, b, c] = await linked(world, 3);
-  if (a === undefined || b === undefined || c === undefined) throw new Error("three nodes");
-  return [a, b, c];
-}
+/** Waits for what has no event of its own. */
+const soon = <T>(read: () => T) => expect.poll(read, { timeout: DEADLINE_MS, interval: 10 });
+const peersOf = ({ gossip }: Listener) => gossip.status().subscribers;
+const meets = (gossip: Gossip, count: number) =>
+  gossip.waitForPeers(count, { signal: AbortSignal.timeout(DEADLINE_MS) });
+const failing = (): never => expect.fail("no verdict");
 
 function refusalsOf({ gossip }: Listener): readonly GossipRefusal[] {
   const refusals: GossipRefusal[] = [];
@@ -131,178 +94,121 @@ function laws(makeWorld: () => Promise<GossipWorld>): void {
   });
   afterEach(() => world.close());
 
+  /** Starts one more node, and waits until it is linked with each of these. */
+  async function joined(...others: readonly Listener[]): Promise<Listener> {
+    const listener = new Listener(world.node());
+    await listener.gossip.start();
+    await Promise.all([...others, listener].map(({ gossip }) => meets(gossip, others.length)));
+    return listener;
+  }
+  async function pair() {
+    const a = await joined();
+    return [a, await joined(a)] as const;
+  }
+  async function three() {
+    const two = await pair();
+    return [...two, await joined(...two)] as const;
+  }
+  async function line(verdict?: GossipValidator) {
+    const [a, b, c] = await world.line();
+    return [new Listener(a), new Listener(b, verdict), new Listener(c)] as const;
+  }
+
   test("a published frame reaches every other node's validator once, and not its publisher's", async () => {
-    const [a, b, c] = await three(world);
+    const [a, b, c] = await three();
     expect(await a.say("first")).toBe(2);
     await Promise.all([b.hears("first"), c.hears("first")]);
     // An answer from each: what would still be delivered twice comes before it.
     await b.say("from b");
     await c.say("from c");
-    await Promise.all([a, c].map((one) => one.hears("from b")));
-    await Promise.all([a, b].map((one) => one.hears("from c")));
+    await Promise.all([a.hears("from b"), c.hears("from b"), a.hears("from c"), b.hears("from c")]);
     expect(a.texts.toSorted()).toEqual(["from b", "from c"]);
     expect(b.texts.toSorted()).toEqual(["first", "from c"]);
     expect(c.texts.toSorted()).toEqual(["first", "from b"]);
-    for (const { heard, gossip } of [b, c])
-      for (const { forwarder } of heard) expect(forwarder).not.toBe(gossip.localPeerId);
+    for (const { heard, id } of [b, c]) expect(heard.map((one) => one.forwarder)).not.toContain(id);
   });
 
   test("between two nodes the author is the forwarder, and the envelope is what the author signed", async () => {
-    const [a, b] = await pair(world);
+    const [a, b] = await pair();
     await a.say("signed");
     await a.say("signed");
-    const message = await b.hears("signed");
-    const { envelope } = message;
-    expect([message.author, message.forwarder]).toEqual([
-      a.gossip.localPeerId,
-      a.gossip.localPeerId,
-    ]);
-    expect(Buffer.from(message.data).toString()).toBe("signed");
-    expect(message.topic).not.toBe("");
-    expect(envelope.topic).toBe(message.topic);
-    expect(envelope.data).toEqual(message.data);
+    const { envelope, author, forwarder, topic, data } = await b.hears("signed");
+    expect([author, forwarder]).toEqual([a.id, a.id]);
+    expect(topic).not.toBe("");
+    expect([envelope.topic, envelope.data]).toEqual([topic, data]);
     expect(envelope.sequenceNumber).toHaveLength(8);
     // The key is inside the peer id: its multihash ends with the 32 bytes.
     const publicKey = envelope.from.slice(-32);
-    expect(peerIdOf(publicKey)).toBe(message.author);
-    expect(nodeEd25519.verify(publicKey, envelopeSigningBytes(envelope), envelope.signature)).toBe(
-      true,
-    );
-    const changed = { ...envelope, topic: `${envelope.topic}x` };
-    expect(nodeEd25519.verify(publicKey, envelopeSigningBytes(changed), envelope.signature)).toBe(
-      false,
-    );
+    expect(peerIdOf(publicKey)).toBe(author);
+    const verifiesUnder = (name: string): boolean =>
+      nodeVerify(publicKey, envelopeSigningBytes({ ...envelope, topic: name }), envelope.signature);
+    expect([verifiesUnder(topic), verifiesUnder(`${topic}x`)]).toEqual([true, false]);
     // The same bytes published twice are two messages.
-    await until("the second is there too", () => b.heard.length === 2);
-    expect(b.texts).toEqual(["signed", "signed"]);
-    const numbers = b.heard.map((one) => Buffer.from(one.envelope.sequenceNumber).toString("hex"));
-    expect(new Set(numbers).size).toBe(2);
+    await soon(() => b.texts).toEqual(["signed", "signed"]);
+    expect(b.heard[1]?.envelope.sequenceNumber.join()).not.toBe(envelope.sequenceNumber.join());
   });
 
-  test("a validator that is replaced is asked no more", async () => {
-    const [a, b] = await pair(world);
-    await a.say("to the first");
-    await b.hears("to the first");
-    const second = new Listener(b.gossip);
-    await a.say("to the second");
-    await second.hears("to the second");
-    expect(b.texts).toEqual(["to the first"]);
+  test("a validator that is replaced is asked no more, and one that throws is asked again", async () => {
+    const [a, b] = await pair();
+    await tell(a, b, "to the first");
+    await tell(a, new Listener(b.gossip, failing), "one", "two", "three");
+    expect([b.texts, peersOf(b)]).toEqual([["to the first"], [a.id]]);
   });
-
-  test("a validator that throws is asked about the next message all the same", async () => {
-    const [a, b] = await pair(world);
-    b.judge(() => {
-      throw new Error("no verdict");
-    });
-    for (const text of ["one", "two", "three"]) {
-      await a.say(text);
-      await b.hears(text);
-    }
-    expect(b.gossip.status().subscribers).toEqual([a.gossip.localPeerId]);
-  });
-
-  async function line(verdict?: GossipValidator): Promise<readonly [Listener, Listener, Listener]> {
-    const [a, b, c] = await world.line();
-    return [new Listener(a), new Listener(b, verdict), new Listener(c)];
-  }
-  const textOf = ({ data }: GossipMessage): string => Buffer.from(data).toString();
 
   test("an accepted message is forwarded: its author stays, its forwarder is named, its envelope is the same", async () => {
     const [a, b, c] = await line();
-    await a.say("through the middle");
-    const near = await b.hears("through the middle");
-    const far = await c.hears("through the middle");
-    expect([near.author, near.forwarder]).toEqual([a.gossip.localPeerId, a.gossip.localPeerId]);
-    expect([far.author, far.forwarder]).toEqual([a.gossip.localPeerId, b.gossip.localPeerId]);
-    expect(far.envelope).toEqual(near.envelope);
+    await a.say("through");
+    const [near, far] = [await b.hears("through"), await c.hears("through")];
+    expect([near.author, near.forwarder]).toEqual([a.id, a.id]);
+    expect([far.author, far.forwarder, far.envelope]).toEqual([a.id, b.id, near.envelope]);
   });
 
   test("what is ignored, rejected or fails its validator is not forwarded, and what is accepted after it is", async () => {
-    const [a, b, c] = await line((message) => {
-      const text = textOf(message);
-      if (text === "poison") throw new Error("no verdict");
-      return text === "IGNORE" || text === "REJECT" ? text : "ACCEPT";
-    });
-    for (const text of ["IGNORE", "REJECT", "poison", "good"]) {
-      await a.say(text);
-      await b.hears(text);
-    }
-    await c.hears("good");
-    expect(c.texts).toEqual(["good"]);
+    const verdicts = ["IGNORE", "REJECT", "ACCEPT"] as const;
+    const [a, b, c] = await line((one) => verdicts.find((v) => v === textOf(one)) ?? failing());
+    await tell(a, b, "IGNORE", "REJECT", "poison", "ACCEPT");
+    await c.hears("ACCEPT");
+    expect(c.texts).toEqual(["ACCEPT"]);
   });
 
-  test("a banned author is not heard through a third node either, which is not blamed", async () => {
+  test("a banned author is reported and not heard through a third node, which is not blamed", async () => {
     const [a, b, c] = await line();
-    c.gossip.ban(a.gossip.localPeerId);
-    await a.say("from the banned");
-    await b.hears("from the banned");
+    const refusals = refusalsOf(c);
+    c.gossip.ban(a.id);
+    await tell(a, b, "banned");
     // Twice: what was on its way when the first was said has come before the second.
-    for (const text of ["from the middle", "end"]) {
-      await b.say(text);
-      await c.hears(text);
-    }
-    expect(c.texts).toEqual(["from the middle", "end"]);
-    expect(c.gossip.status().subscribers).toEqual([b.gossip.localPeerId]);
+    await tell(b, c, "from the middle", "end");
+    expect([c.texts, peersOf(c)]).toEqual([["from the middle", "end"], [b.id]]);
+    const refusal = { reason: "author_banned", claimedAuthor: a.id, forwarder: b.id };
+    await soon(() => refusals).toEqual([{ ...refusal, data: utf8("banned") }]);
   });
 
   test("a peer is disconnected when it stops counting, and gets in when it counts", async () => {
-    const [a, b] = await pair(world);
-    a.gossip.setAuthors([a.gossip.localPeerId]);
+    const [a, b] = await pair();
+    a.gossip.setAuthors([a.id]);
     expect(a.gossip.status().connections).toEqual([]);
-    await until("the other sees it", () => b.gossip.status().subscribers.length === 0);
+    await soon(() => peersOf(b)).toEqual([]);
     expect([await a.say("unheard"), await b.say("unheard")]).toEqual([0, 0]);
-    a.gossip.setAuthors([a.gossip.localPeerId, b.gossip.localPeerId]);
-    await b.gossip.waitForPeers(1, { signal: deadline() });
-    await b.say("admitted");
-    await a.hears("admitted");
+    a.gossip.setAuthors([a.id, b.id]);
+    await meets(b.gossip, 1);
+    await tell(b, a, "admitted");
   });
 
   test("only authors are heard through a third node, and the last named count", async () => {
     const [a, b, c] = await line();
     const refusals = refusalsOf(c);
-    await a.say("before");
-    await c.hears("before");
-    c.gossip.setAuthors([b.gossip.localPeerId]);
+    await tell(a, c, "before");
+    c.gossip.setAuthors([b.id]);
     await a.say("while unknown");
-    await until("it was refused", () => refusals.length === 1);
-    expect(refusals).toEqual([
-      {
-        reason: "unknown_author",
-        claimedAuthor: a.gossip.localPeerId,
-        forwarder: b.gossip.localPeerId,
-        data: utf8("while unknown"),
-      },
-    ]);
-    c.gossip.setAuthors([a.gossip.localPeerId, b.gossip.localPeerId]);
-    await a.say("when named");
-    await c.hears("when named");
+    const refusal = { reason: "unknown_author", claimedAuthor: a.id, forwarder: b.id };
+    await soon(() => refusals).toEqual([{ ...refusal, data: utf8("while unknown") }]);
+    c.gossip.setAuthors([a.id, b.id]);
+    await tell(a, c, "when named");
     expect(c.texts).toEqual(["before", "when named"]);
   });
 
-  test("the listener is told what a ban keeps out", async () => {
-    const [a, b, c] = await line();
-    const refusals = refusalsOf(c);
-    c.gossip.ban(a.gossip.localPeerId);
-    await a.say("from the banned");
-    await until("it was refused", () => refusals.length === 1);
-    expect(refusals).toEqual([
-      {
-        reason: "author_banned",
-        claimedAuthor: a.gossip.localPeerId,
-        forwarder: b.gossip.localPeerId,
-        data: utf8("from the banned"),
-      },
-    ]);
-  });
-
-  test("with nobody there a frame has 0 recipients, and is no error", async () => {
-    const alone = world.node();
-    await alone.start();
-    expect(await alone.publish(utf8("alone"))).toEqual({ recipients: 0 });
-  });
-
   test("the largest frame arrives whole, one byte more or none is refused, and bytes are taken as they are", async () => {
-    const [a, b] = await pair(world);
+    const [a, b] = await pair();
     const largest = "x".repeat(LIMITS.voteFrameBytesMax);
     expect(await a.say(largest)).toBe(1);
     await b.hears(largest);
@@ -317,166 +223,126 @@ function laws(makeWorld: () => Promise<GossipWorld>): void {
     expect(b.texts.map(({ length }) => length)).toEqual([LIMITS.voteFrameBytesMax, 9]);
   });
 
-  test("nothing is published before the start, after the stop, or with an aborted signal", async () => {
+  test("only a running node listens and publishes: alone to 0 recipients, and not when aborted", async () => {
+    const empty = { listening: [], connections: [], mesh: [], subscribers: [] };
     const node = world.node();
+    expect(node.status()).toEqual(empty);
     await expect(node.publish(utf8("early"))).rejects.toThrow();
     await node.start();
-    const reason = new Error("enough");
-    const signal = AbortSignal.abort(reason);
-    await expect(node.publish(utf8("aborted"), { signal })).rejects.toBe(reason);
+    expect(node.status()).toEqual({ ...empty, listening: [expect.any(String)] });
+    expect(await node.publish(utf8("alone"))).toEqual({ recipients: 0 });
+    await expectAborted(node.publish(utf8("aborted"), ABORTED));
     await node.stop();
+    expect(node.status()).toEqual(empty);
     await expect(node.publish(utf8("late"))).rejects.toThrow();
   });
 
-  test("a ban is in force when it returns and shuts out both ways, until it is lifted", async () => {
-    const [a, b] = await pair(world);
-    a.gossip.ban(b.gossip.localPeerId);
-    a.gossip.ban(b.gossip.localPeerId);
-    expect(a.gossip.status().subscribers).toEqual([]);
-    expect(a.gossip.status().mesh).toEqual([]);
+  test("a ban is in force when it returns and disconnects both ways, until it is lifted", async () => {
+    const [a, b] = await pair();
+    a.gossip.ban(b.id);
+    a.gossip.ban(b.id);
+    expect(a.gossip.status()).toMatchObject({ subscribers: [], mesh: [] });
     expect(await a.say("to the banned")).toBe(0);
-    const apart = ({ connections, subscribers }: GossipStatus): boolean =>
-      connections.length === 0 && subscribers.length === 0;
-    await until("both have hung up", () => [a, b].every((one) => apart(one.gossip.status())));
+    for (const { gossip } of [a, b])
+      await soon(() => gossip.status()).toMatchObject({ connections: [], subscribers: [] });
     expect(await b.say("from the banned")).toBe(0);
-    expect(a.heard).toEqual([]);
-    expect(b.heard).toEqual([]);
+    expect([a.heard, b.heard]).toEqual([[], []]);
 
-    a.gossip.unban(b.gossip.localPeerId);
-    a.gossip.unban(b.gossip.localPeerId);
-    await Promise.all([a, b].map(({ gossip }) => gossip.waitForPeers(1, { signal: deadline() })));
-    await a.say("welcome back");
-    await b.hears("welcome back");
-    await b.say("back again");
-    await a.hears("back again");
+    a.gossip.unban(b.id);
+    a.gossip.unban(b.id);
+    await Promise.all([meets(a.gossip, 1), meets(b.gossip, 1)]);
+    await tell(a, b, "welcome back");
+    await tell(b, a, "back again");
   });
 
   test("what a peer said before its ban is not shown after it", async () => {
-    const [a, b, c] = await three(world);
-    for (let i = 0; i < 20; i++) await b.say(`on its way ${i}`);
-    a.gossip.ban(b.gossip.localPeerId);
+    const [a, b, c] = await three();
+    for (const index of range(20)) await b.say(`on its way ${index}`);
+    a.gossip.ban(b.id);
     const shown = a.texts.length;
-    await b.say("too late");
-    await c.hears("too late");
-    await c.say("end");
-    await a.hears("end");
-    expect(a.texts.slice(shown)).toEqual(["end"]);
-    expect(a.gossip.status().subscribers).toEqual([c.gossip.localPeerId]);
+    await tell(b, c, "too late");
+    await tell(c, a, "end");
+    expect([a.texts.slice(shown), peersOf(a)]).toEqual([["end"], [c.id]]);
   });
 
   test("a ban from before the start holds for the first connection, and others get in", async () => {
-    const [a, b] = await pair(world);
+    const [a, b] = await pair();
     const c = new Listener(world.node());
-    c.gossip.ban(a.gossip.localPeerId);
+    c.gossip.ban(a.id);
     await c.gossip.start();
-    await c.gossip.waitForPeers(1, { signal: deadline() });
-    await b.gossip.waitForPeers(2, { signal: deadline() });
-    await a.say("from the banned");
-    await b.hears("from the banned");
+    await Promise.all([meets(c.gossip, 1), meets(b.gossip, 2)]);
+    await tell(a, b, "from the banned");
     // Twice: what was on its way when the first was said has come before the second.
-    for (const text of ["from another", "end"]) {
-      await b.say(text);
-      await c.hears(text);
-    }
-    expect(c.texts).toEqual(["from another", "end"]);
-    expect(c.gossip.status().subscribers).toEqual([b.gossip.localPeerId]);
+    await tell(b, c, "from another", "end");
+    expect([c.texts, peersOf(c)]).toEqual([["from another", "end"], [b.id]]);
   });
 
   test("a peer that nobody has met may be banned and let in", async () => {
-    const [a, b] = await pair(world);
+    const [a, b] = await pair();
     const stranger = world.node();
-    a.gossip.unban(stranger.localPeerId);
-    a.gossip.ban(stranger.localPeerId);
-    a.gossip.unban(stranger.localPeerId);
-    expect(a.gossip.status().subscribers).toEqual([b.gossip.localPeerId]);
+    for (const step of ["unban", "ban", "unban"] as const) a.gossip[step](stranger.localPeerId);
+    expect(peersOf(a)).toEqual([b.id]);
     await stranger.start();
-    await a.gossip.waitForPeers(2, { signal: deadline() });
-  });
-
-  test("a status is empty before the start and after the stop, and tells where a running node listens", async () => {
-    const empty: GossipStatus = { listening: [], connections: [], mesh: [], subscribers: [] };
-    const node = world.node();
-    expect(node.status()).toEqual(empty);
-    await node.start();
-    expect(node.status()).toEqual({ ...empty, listening: [expect.any(String)] });
-    await node.stop();
-    expect(node.status()).toEqual(empty);
+    await meets(a.gossip, 2);
   });
 
   test("both ends of a connection tell it, one as inbound and the other as outbound", async () => {
-    const [a, b] = await pair(world);
-    await until("both are in each other's mesh", () =>
-      [a, b].every(({ gossip }) => gossip.status().mesh.length === 1),
-    );
-    for (const [one, other] of [
-      [a, b],
-      [b, a],
-    ] as const) {
-      const { connections, mesh, subscribers } = one.gossip.status();
-      expect(connections.map(({ peerId }) => peerId)).toEqual([other.gossip.localPeerId]);
+    const [a, b] = await pair();
+    const directions = [];
+    for (const one of [a, b]) {
+      const peerId = one === a ? b.id : a.id;
+      await soon(() => one.gossip.status().mesh).toEqual([peerId]);
+      const { connections, subscribers } = one.gossip.status();
+      expect([connections, subscribers]).toMatchObject([[{ peerId }], [peerId]]);
       expect(connections[0]?.address).not.toBe("");
       expect(connections[0]?.openedAtMs).toBeGreaterThan(0);
-      expect([mesh, subscribers]).toEqual([[other.gossip.localPeerId], [other.gossip.localPeerId]]);
+      directions.push(connections[0]?.direction);
     }
-    const directions = [a, b].map(({ gossip }) => gossip.status().connections[0]?.direction);
     expect(new Set(directions)).toEqual(new Set(["inbound", "outbound"]));
   });
 
   test("a wait for peers ends when they are there, and at once when they were", async () => {
     const a = world.node();
-    const before = a.waitForPeers(1, { signal: deadline() });
+    const before = meets(a, 1);
     await a.start();
-    const two = a.waitForPeers(2, { signal: deadline() });
-    await world.node().start();
-    await before;
-    await world.node().start();
-    await two;
-    await a.waitForPeers(2, { signal: deadline() });
+    for (const waiting of [before, meets(a, 2)]) {
+      await world.node().start();
+      await waiting;
+    }
+    await meets(a, 2);
     expect(a.status().subscribers).toHaveLength(2);
   });
 
   test("a wait for peers rejects with the signal's reason, and when the node stops meanwhile", async () => {
-    const [a] = await pair(world);
-    const reason = new Error("enough");
-    const abort = new AbortController();
-    const waiting = a.gossip.waitForPeers(2, { signal: abort.signal });
-    abort.abort(reason);
-    await expect(waiting).rejects.toBe(reason);
-    await expect(a.gossip.waitForPeers(1, { signal: abort.signal })).rejects.toBe(reason);
-    const stopped = expect(a.gossip.waitForPeers(2)).rejects.toThrow("stopped");
-    await a.gossip.stop();
-    await stopped;
-    await expect(a.gossip.waitForPeers(1)).rejects.toThrow("stopped");
+    const [{ gossip }] = await pair();
+    const stop = new AbortController();
+    const waiting = gossip.waitForPeers(2, { signal: stop.signal });
+    stop.abort(REASON);
+    await expectAborted(waiting, gossip.waitForPeers(1, ABORTED));
+    await Promise.all([expect(gossip.waitForPeers(2)).rejects.toThrow("stopped"), gossip.stop()]);
+    await expect(gossip.waitForPeers(1)).rejects.toThrow("stopped");
   });
 
-  test("start and stop may be repeated, a stop may come first, and nothing starts after a stop", async () => {
+  test("start and stop may be repeated, a stop may come first, and nothing starts after a stop or when aborted", async () => {
     const node = world.node();
     await Promise.all([node.start(), node.start()]);
     const { listening } = node.status();
     await node.start();
     expect(node.status().listening).toEqual(listening);
     await Promise.all([node.stop(), node.stop()]);
-    await node.stop();
-    await expect(node.start()).rejects.toThrow();
-    const never = world.node();
-    await never.stop();
-    await expect(never.start()).rejects.toThrow();
-    expect(never.status().listening).toEqual([]);
-  });
-
-  test("a start with an aborted signal rejects with its reason and opens nothing", async () => {
-    const node = world.node();
-    const reason = new Error("not today");
-    await expect(node.start({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
-    expect(node.status().listening).toEqual([]);
+    const [never, aborted] = [world.node(), world.node()];
+    for (const stopped of [node, never]) {
+      await stopped.stop();
+      await expect(stopped.start()).rejects.toThrow();
+    }
+    await expectAborted(aborted.start(ABORTED));
+    expect([never.status().listening, aborted.status().listening]).toEqual([[], []]);
   });
 
   test("a stopped node is no peer any more and hears nothing", async () => {
-    const [a, b, c] = await three(world);
+    const [a, b, c] = await three();
     await b.gossip.stop();
-    await until("its leaving is seen", () =>
-      [a, c].every(({ gossip }) => gossip.status().subscribers.length === 1),
-    );
+    await soon(() => [peersOf(a), peersOf(c)]).toEqual([[c.id], [a.id]]);
     expect(await a.say("after it left")).toBe(1);
     await c.hears("after it left");
     expect(b.heard).toEqual([]);

@@ -1,4 +1,4 @@
-import { changeThreshold, parseEpoch, type TxId, unwrap } from "@quorate/core";
+import { changeThreshold, parseEpoch, unwrap } from "@quorate/core";
 import type { CharterFile, Outcome, OutcomeJournal, VoteJournal } from "@quorate/ports";
 import { expect, test } from "vitest";
 import { nodeAt, testCluster, txIdOf, valueOf } from "../builders.ts";
@@ -28,15 +28,12 @@ export function charterFileContract(name: string, open: () => CharterFile): void
 
 /** The laws of `OutcomeJournal`. @param open another run's journal of the same disk each time */
 export function outcomeJournalContract(name: string, open: () => OutcomeJournal): void {
-  const [one, two, three, four] = ["tx-1", "tx-2", "tx-3", "tx-4"].map(txIdOf) as [
-    TxId,
-    TxId,
-    TxId,
-    TxId,
-  ];
+  const [one, two] = [txIdOf("tx-1"), txIdOf("tx-2")];
+  const [three, four] = [txIdOf("tx-3"), txIdOf("tx-4")];
   const epoch = unwrap(parseEpoch(2));
   const result: Outcome = { kind: "result", value: valueOf(2n ** 64n - 1n), epoch };
   const aborted: Outcome = { kind: "abort", final: false };
+  const final: Outcome = { kind: "abort", final: true };
 
   test(`${name}: an outcome journal tells the last word on each transaction, over restarts too`, async () => {
     const first = open();
@@ -51,7 +48,7 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
     await putting;
     const certified: Outcome = { kind: "abort", final: false, certifiedUnder: epoch };
     await first.put([
-      { txId: two, outcome: { kind: "abort", final: true } },
+      { txId: two, outcome: final },
       { txId: four, outcome: certified },
     ]);
     await first.put([]);
@@ -62,11 +59,7 @@ export function outcomeJournalContract(name: string, open: () => OutcomeJournal)
     for (let run = 0; run < 2; run++) {
       const next = open();
       await next.open();
-      expect([one, two, three].map((txId) => next.get(txId))).toEqual([
-        result,
-        { kind: "abort", final: true },
-        undefined,
-      ]);
+      expect([one, two, three].map((txId) => next.get(txId))).toEqual([result, final, undefined]);
       expect([next.all().size, next.get(four), next.recordedAt]).toEqual([3, certified, 17n]);
       await next.close();
     }

@@ -1,36 +1,32 @@
 import {
-  type Bytes32,
+  type Batch,
   bytesToHex,
-  type Certificate,
   certificateIdOf,
-  type EvmAddress,
   hash,
   parseBytes32,
   parseEpoch,
-  parseEvmAddress,
   parseSignature,
-  parseTxId,
-  parseValue,
-  type ResultCertificate,
   type ResultItem,
+  type SubmissionState,
   type TxId,
   unwrap,
   utf8,
 } from "@quorate/core";
-import {
-  type Hex,
-  type NewAttempt,
-  type NewSubmission,
-  type Sender,
-  type SenderLease,
-  type Slot,
-  StoreError,
-  type SubmissionStore,
-  type TakeRefusal,
+import type {
+  Hex,
+  NewAttempt,
+  NewSubmission,
+  Sender,
+  SenderLease,
+  Slot,
+  Submission,
+  SubmissionStore,
+  TakeRefusal,
 } from "@quorate/ports";
 import { afterEach, beforeEach, expect } from "vitest";
-
-import type { OperatorLogEntry } from "../database/memory-submission-store-tables.ts";
+import { addressOf, txIdOf, valueOf } from "../builders.ts";
+import type { OperatorLogEntry } from "../database/memory-submission-tables.ts";
+import { expectLost, fail } from "./laws.ts";
 
 /** One database, empty at first, as one test sees it. */
 export interface SubmissionStoreWorld {
@@ -48,178 +44,93 @@ export interface SubmissionStoreWorld {
   close(): Promise<void>;
 }
 
-export type Sign = Parameters<SubmissionStore["assign"]>[1]["sign"];
-export type Final = Parameters<SubmissionStore["markFinalized"]>[2];
+type Request = Parameters<SubmissionStore["assign"]>[1];
+type Final = Parameters<SubmissionStore["markFinalized"]>[2];
 
-const ADDRESS: EvmAddress = unwrap(parseEvmAddress(`0x${"a1".repeat(20)}`));
-export const SENDER: Sender = { chainId: 31337, address: ADDRESS };
-export const FEES = { maxFeePerGasWei: 30_000_000_000n, maxPriorityFeePerGasWei: 1_000_000_000n };
+export const SENDER: Sender = { chainId: 31337, address: addressOf("a1") };
 export const GAS_LIMIT = 500_000n;
-export const WINDOW_MAX = 8;
 export const REQUEUES_MAX = 3;
+export const [A, B, C, D] = [txIdOf("tx-a"), txIdOf("tx-b"), txIdOf("tx-c"), txIdOf("tx-d")];
+export const UNKNOWN = txIdOf("tx-unknown");
+const FEES = { maxFeePerGasWei: 30_000_000_000n, maxPriorityFeePerGasWei: 1_000_000_000n };
+const charter = unwrap(parseBytes32(hexOf("charter")));
 
-export function hexOf(...words: readonly string[]): Hex {
+function hexOf(...words: readonly string[]): Hex {
   return `0x${bytesToHex(hash(...words.map(utf8)))}`;
 }
 
-export function txIdOf(name: string): TxId {
-  return unwrap(parseTxId(name));
-}
+export const submission = (name: string, value = 7n): NewSubmission => ({
+  txId: txIdOf(name),
+  key: hexOf("key", name),
+  value: valueOf(value),
+  epoch: unwrap(parseEpoch(1)),
+  decisionRevision: 42n,
+});
 
-export function submission(name: string, value: bigint = 7n): NewSubmission {
-  return {
-    txId: txIdOf(name),
-    key: hexOf("key", name),
-    value: unwrap(parseValue(value)),
-    epoch: unwrap(parseEpoch(1)),
-    decisionRevision: 42n,
-  };
-}
+export const itemOf = ({ txId, value }: NewSubmission): ResultItem => ({ txId, value });
+export const itemsOf = (...names: readonly string[]) => names.map((id) => itemOf(submission(id)));
 
-export function itemOf({ txId, value }: NewSubmission): ResultItem {
-  return { txId, value };
-}
-
-/** What trustees have signed of these results, with its id. The store checks no signature. */
-export function certifiedBatch(items: readonly ResultItem[]): {
-  readonly id: Bytes32;
-  readonly certificate: ResultCertificate;
-} {
-  const certificate = { batch: { kind: "results", charter: CHARTER, items }, signatures } as const;
+/** What trustees have signed, with its id. The store checks no signature. */
+function certified<Signed extends Batch>(batch: Signed) {
+  const certificate = { batch, signatures: [unwrap(parseSignature(`0x${"5".repeat(128)}1b`))] };
   return { id: certificateIdOf(certificate), certificate };
 }
+export const certifiedBatch = (items: readonly ResultItem[]) =>
+  certified({ kind: "results", charter, items });
+export const certifiedAborts = (...names: readonly string[]) =>
+  certified({ kind: "aborts", charter, txIds: names.map(txIdOf) });
 
-export function certifiedAborts(...names: readonly string[]): {
-  readonly id: Bytes32;
-  readonly certificate: Certificate;
-} {
-  const batch = { kind: "aborts", charter: CHARTER, txIds: names.map(txIdOf) } as const;
-  const certificate = { batch, signatures };
-  return { id: certificateIdOf(certificate), certificate };
-}
-
-const CHARTER = unwrap(parseBytes32(hexOf("charter")));
-const signatures = [unwrap(parseSignature(`0x${"5".repeat(128)}1b`))];
+/** The hash that `sign` gives a nonce's transaction. */
+export const hashAt = (nonce: bigint): Hex => hexOf("signed", `${nonce}`);
 
 /** Deterministic, as a signer is: the same nonce gives the same bytes. */
-export const sign: Sign = async (nonce) => ({
-  hash: hexOf("signed", `${nonce}`),
+export const sign: Request["sign"] = async (nonce) => ({
+  hash: hashAt(nonce),
   raw: utf8(`signed for ${nonce}`),
   ...FEES,
 });
 
-export function attempt(kind: NewAttempt["kind"], name: string): NewAttempt {
+export function attempt(kind: NewAttempt["kind"], name: string = kind): NewAttempt {
   return { hash: hexOf("attempt", name), raw: utf8(name), kind, ...FEES };
 }
 
-export function inclusion(
-  mined: Hex,
-  block: bigint,
-  status: "success" | "reverted" = "success",
-): Parameters<SubmissionStore["markIncluded"]>[2] {
+export function inclusion(mined: Hex, block: bigint, status: "success" | "reverted" = "success") {
   return { hash: mined, blockNumber: block, blockHash: hexOf("block", `${block}`), status };
 }
 
 /** Every item of a nonce that ended without recording anything goes again. */
-export function again(...names: readonly string[]): Final {
-  return {
-    state: "FINALIZED_FOREIGN",
-    blockNumber: 9n,
-    items: names.map((each) => ({ txId: txIdOf(each), outcome: "again", txHash: null })),
-    requeuesMax: REQUEUES_MAX,
-  };
-}
+export const again = (...txIds: readonly TxId[]): Final => ({
+  state: "FINALIZED_FOREIGN",
+  blockNumber: 9n,
+  items: txIds.map((txId) => ({ txId, outcome: "again", txHash: null })),
+  requeuesMax: REQUEUES_MAX,
+});
 
-/** A nonce whose transaction has recorded these. */
-export function recorded(txHash: Hex, blockNumber: bigint, ...names: readonly string[]): Final {
-  const items = names.map(
-    (each) => ({ txId: txIdOf(each), outcome: "finalized", txHash }) as const,
-  );
-  return { ...again(), state: "FINALIZED_OK", blockNumber, items };
-}
+/** The first transaction of nonce 0 has recorded these. */
+export const recorded = (blockNumber: bigint, ...txIds: readonly TxId[]): Final => ({
+  state: "FINALIZED_OK",
+  blockNumber,
+  items: txIds.map((txId) => ({ txId, outcome: "finalized", txHash: hashAt(0n) })),
+  requeuesMax: REQUEUES_MAX,
+});
 
-export function firstHash(slot: Slot): Hex {
-  const [first] = slot.attempts;
-  if (first === undefined) throw new Error("a slot has an attempt");
-  return first.hash;
-}
-
-export async function expectRefused(call: Promise<unknown>): Promise<void> {
-  const error: unknown = await call.then(
-    () => "resolved",
-    (reason: unknown) => reason,
-  );
-  expect(error).toBeInstanceOf(StoreError);
-  expect(error).toMatchObject({ code: "REFUSED", retryable: false });
-}
-
-/** The reply was lost: the caller can't know, and may call again. */
-export async function expectLost(call: Promise<unknown>): Promise<void> {
-  await expect(call).rejects.toMatchObject({ name: "StoreError", retryable: true });
-}
-
-/** The running test's database, its store, and steps on that. */
-export let world: SubmissionStoreWorld;
-export let store: SubmissionStore;
-export let steps: ReturnType<typeof submissionSteps>;
-
-/** Gives each test of the enclosing suite an empty database. */
-export function useWorld(makeWorld: () => Promise<SubmissionStoreWorld>): void {
-  beforeEach(async () => {
-    world = await makeWorld();
-    store = world.store;
-    steps = submissionSteps(store);
-  });
-  afterEach(() => world.close());
+/** Asks for a nonce for the batch of exactly these items. */
+export function request(items: readonly ResultItem[], changes: Partial<Request> = {}): Request {
+  return { batch: certifiedBatch(items).id, windowMax: 8, gasLimit: GAS_LIMIT, sign, ...changes };
 }
 
 /** Steps on one store that many laws begin with. */
-export function submissionSteps(on: SubmissionStore) {
-  const request = (items: readonly ResultItem[]) => ({
-    batch: certifiedBatch(items).id,
-    windowMax: WINDOW_MAX,
-    gasLimit: GAS_LIMIT,
-  });
-  const own = {
-    lead: (floor: bigint) => on.becomeLeader(SENDER, floor),
-    enqueue: async (...names: readonly string[]): Promise<readonly ResultItem[]> => {
-      const submissions = names.map((each) => submission(each));
+function submissionSteps(on: SubmissionStore) {
+  return {
+    /** Queues the ids, and has trustees sign them in one batch. */
+    certify: async (under: SenderLease, ...names: readonly string[]) => {
+      const submissions = names.map((id) => submission(id));
+      const items = submissions.map(itemOf);
       await on.enqueue(submissions, SENDER);
-      return submissions.map(itemOf);
-    },
-    /** The same, signed by trustees in one batch. */
-    certify: async (lease: SenderLease, ...names: readonly string[]) => {
-      const items = await own.enqueue(...names);
-      expect(await on.certify(lease, certifiedBatch(items).certificate)).toBe("done");
+      expect(await on.certify(under, certifiedBatch(items).certificate)).toBe("done");
       return items;
     },
-    /** Takes a nonce for the batch of exactly these items. */
-    assign: (
-      lease: SenderLease,
-      items: readonly ResultItem[],
-      overrides: {
-        readonly windowMax?: number;
-        readonly sign?: Sign;
-        readonly nonce?: bigint;
-      } = {},
-    ) => on.assign(lease, { ...request(items), sign, ...overrides }),
-    reserve: (lease: SenderLease, items: readonly ResultItem[], { windowMax = WINDOW_MAX } = {}) =>
-      on.reserve(lease, { ...request(items), windowMax }),
-    /** Takes the named ids from new to ASSIGNED under one nonce, signed. */
-    assigned: async (lease: SenderLease, ...names: readonly string[]): Promise<Slot> =>
-      slotIn(await own.assign(lease, await own.certify(lease, ...names))),
-    /** The same without a signature. */
-    reserved: async (lease: SenderLease, ...names: readonly string[]): Promise<Slot> =>
-      slotIn(await own.reserve(lease, await own.certify(lease, ...names))),
-    get: (name: string) => on.get(txIdOf(name)),
-    stateOf: async (name: string) => (await on.get(txIdOf(name)))?.state,
   };
-  return own;
-}
-
-function slotIn(outcome: { readonly slot: Slot } | TakeRefusal): Slot {
-  if ("slot" in outcome) return outcome.slot;
-  throw new Error(`no nonce was taken: ${outcome.kind}`);
 }
 
 /** For other packages, where these names alone would be taken. */
@@ -236,3 +147,74 @@ export const submissionRows = {
   submission,
   submissionSteps,
 };
+
+/** The running test's database, its store, and the lease that `lead` took last. */
+export let world: SubmissionStoreWorld;
+export let store: SubmissionStore;
+export let lease: SenderLease;
+
+/** Gives each test of the enclosing suite an empty database. */
+export function useWorld(makeWorld: () => Promise<SubmissionStoreWorld>): void {
+  beforeEach(async () => {
+    world = await makeWorld();
+    store = world.store;
+  });
+  afterEach(() => world.close());
+}
+
+export async function lead(floor = 0n, by = store): Promise<SenderLease> {
+  lease = await by.becomeLeader(SENDER, floor);
+  return lease;
+}
+
+/** Another process becomes the leader. @returns the lease of the deposed one */
+export async function depose(): Promise<SenderLease> {
+  const old = lease;
+  await lead(0n, world.other);
+  return old;
+}
+
+export function enqueue(...ids: readonly (string | NewSubmission)[]) {
+  const submissions = ids.map((id) => (typeof id === "string" ? submission(id) : id));
+  return store.enqueue(submissions, SENDER);
+}
+
+export const certify = (...ids: readonly string[]) => submissionSteps(store).certify(lease, ...ids);
+export const assign = (items: readonly ResultItem[], changes?: Partial<Request>) =>
+  store.assign(lease, request(items, changes));
+/** Takes the ids from new to ASSIGNED under one nonce, signed. */
+export const assigned = async (...ids: readonly string[]) =>
+  slotIn(await assign(await certify(...ids)));
+/** The same without a signature. */
+export const reserved = async (...ids: readonly string[]) =>
+  slotIn(await store.reserve(lease, request(await certify(...ids))));
+export const slotIn = (taken: { readonly slot: Slot } | TakeRefusal): Slot =>
+  "slot" in taken ? taken.slot : expect.fail(`no nonce was taken: ${taken.kind}`);
+
+export const add = (nonce: bigint, kind: NewAttempt["kind"], name?: string) =>
+  store.addAttempt(lease, nonce, attempt(kind, name));
+/** Nonce 0 is found in a block. */
+export const include = (block: bigint, mined = hashAt(0n), status?: "reverted") =>
+  store.markIncluded(lease, 0n, inclusion(mined, block, status));
+export const finalize = (final: Final, nonce = 0n) => store.markFinalized(lease, nonce, final);
+export const quarantine = (txId: TxId) => store.quarantine(lease, txId, "why");
+/** The contract holds the id since block 4. */
+export const settle = (txId: TxId) => store.markAlreadyRecorded(lease, txId, 4n);
+
+export const liveSlots = () => store.liveSlots(SENDER);
+export const attemptKinds = async () =>
+  ((await liveSlots())[0] ?? fail()).attempts.map(({ kind }) => kind);
+
+export async function expectState(
+  txId: TxId,
+  state: SubmissionState,
+  fields: Partial<Submission> = {},
+): Promise<void> {
+  expect(await store.get(txId)).toMatchObject({ state, ...fields });
+}
+
+/** The call takes effect, and its caller does not hear of it. */
+export function loseReply(call: (lossy: SubmissionStore) => Promise<unknown>): Promise<void> {
+  world.loseNextReply();
+  return expectLost(call(world.lossy));
+}

@@ -1,35 +1,62 @@
-import { utf8 } from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
-import { describe, expect, test } from "vitest";
-
-import { certificateLaws } from "./submission-certificate.contract.ts";
+import type { SubmissionState, TxId } from "@quorate/core";
+import { beforeEach, describe, expect, test } from "vitest";
+import { addressOf, txIdOf } from "../builders.ts";
+import { ABORTED, expectAborted, expectRefused, fail, pagesOf, range } from "./laws.ts";
 import {
+  A,
+  add,
   again,
+  assign,
+  assigned,
   attempt,
+  B,
+  C,
+  certifiedAborts,
   certifiedBatch,
-  expectRefused,
-  FEES,
-  firstHash,
-  GAS_LIMIT,
-  hexOf,
-  inclusion,
+  certify,
+  D,
+  depose,
+  enqueue,
+  expectState,
+  finalize,
+  include,
   itemOf,
+  itemsOf,
+  lead,
+  lease,
+  liveSlots,
+  loseReply,
+  quarantine,
   recorded,
+  request,
+  reserved,
   SENDER,
-  type Sign,
   type SubmissionStoreWorld,
-  sign,
-  steps,
+  settle,
+  slotIn,
   store,
   submission,
-  txIdOf,
+  UNKNOWN,
   useWorld,
-  WINDOW_MAX,
   world,
 } from "./submission-fixture.ts";
-import { accountLaws } from "./submission-account.contract.ts";
-import { recoveryLaws } from "./submission-recovery.contract.ts";
-import { reservationLaws } from "./submission-reservation.contract.ts";
+import { nonceLaws } from "./submission-nonces.contract.ts";
+
+const NEIGHBOUR = { ...SENDER, address: addressOf("b2") };
+const ELSEWHERE = { ...SENDER, chainId: 1 };
+const QUEUED = { kind: "queued" };
+const exists = (state: SubmissionState) => ({ kind: "exists", state });
+const queued = (limit = 10) => store.peekQueued(SENDER, limit);
+const nextNonce = async (sender = SENDER) => (await world.other.senderState(sender))?.nextNonce;
+const release = (txId: TxId, by = store) => by.release(txId, "ada", "it is right");
+const operatorLog = async () =>
+  (await world.operatorLog()).map((row) => [row.action, row.subject, row.by, row.reason]);
+
+async function archive(txId: TxId): Promise<void> {
+  await settle(txId);
+  await store.markConfirmed([txId]);
+  await world.archive(txId);
+}
 
 /** The contract of SubmissionStore: to be run on each implementation. */
 export function submissionStoreContract(
@@ -38,619 +65,516 @@ export function submissionStoreContract(
 ): void {
   describe(`SubmissionStore contract: ${name}`, () => {
     useWorld(makeWorld);
-
-    describe("leadership", () => {
-      test("each new leader gets a higher epoch, and only the newest leads", async () => {
-        const first = await steps.lead(0n);
-        expect(await store.isLeader(first)).toBe(true);
-        const second = await world.other.becomeLeader(SENDER, 0n);
-        expect(second.leaderEpoch).toBeGreaterThan(first.leaderEpoch);
-        expect(await store.isLeader(first)).toBe(false);
-        expect(await store.isLeader(second)).toBe(true);
-      });
-
-      test("nobody leads a sender that is not there", async () => {
-        expect(await store.isLeader({ ...SENDER, leaderEpoch: 1n })).toBe(false);
-      });
-
-      test("leaders of two chains do not depose each other", async () => {
-        const here = await steps.lead(0n);
-        await store.becomeLeader({ ...SENDER, chainId: 1 }, 0n);
-        expect(await store.isLeader(here)).toBe(true);
-      });
-
-      test("the floor raises the next nonce and never lowers it", async () => {
-        const raised = await steps.assigned(await steps.lead(5n), "tx-a");
-        expect(raised.nonce).toBe(5n);
-        const kept = await steps.assigned(await steps.lead(2n), "tx-b");
-        expect(kept.nonce).toBe(6n);
-        const last = await steps.assigned(await steps.lead(9n), "tx-c");
-        expect(last.nonce).toBe(9n);
-      });
-
-      test("two leaders fencing: the deposed one changes nothing by any call", async () => {
-        const old = await steps.lead(0n);
-        const slot = await steps.assigned(old, "tx-a");
-        const [waiting] = await steps.certify(old, "tx-b");
-        if (waiting === undefined) throw new Error("one was certified");
-        await steps.enqueue("tx-c");
-        const current = await world.other.becomeLeader(SENDER, 0n);
-        const before = await store.liveSlots(SENDER);
-
-        let signed = 0;
-        const counting: Sign = (nonce) => {
-          signed += 1;
-          return sign(nonce);
-        };
-        expect(await steps.assign(old, [waiting], { sign: counting })).toEqual({ kind: "fenced" });
-        expect(await steps.reserve(old, [waiting])).toEqual({ kind: "fenced" });
-        expect(signed).toBe(0);
-        expect(await store.addAttempt(old, 0n, attempt("BUMP", "late"))).toBe("fenced");
-        expect(await store.markIncluded(old, 0n, inclusion(firstHash(slot), 1n))).toBe("fenced");
-        expect(await store.markReorged(old, 0n, "late")).toBe("fenced");
-        const final = again("tx-a");
-        expect(await store.markFinalized(old, 0n, final)).toBe("fenced");
-        expect(await store.markAlreadyRecorded(old, waiting.txId, 1n)).toBe("fenced");
-        expect(await store.quarantine(old, waiting.txId, "late")).toBe("fenced");
-        expect(await store.uncertify(old, certifiedBatch([waiting]).id)).toBe("fenced");
-        const late = certifiedBatch([itemOf(submission("tx-c"))]);
-        expect(await store.certify(old, late.certificate)).toBe("fenced");
-        expect(await store.abort(old, [txIdOf("tx-c")], "late")).toEqual({ kind: "fenced" });
-
-        expect(await store.liveSlots(SENDER)).toEqual(before);
-        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
-        expect(await steps.stateOf("tx-b")).toBe("CERTIFIED");
-        expect(await steps.stateOf("tx-c")).toBe("QUEUED");
-        // And no nonce was lost on the way.
-        const next = await steps.assign(current, [waiting]);
-        expect(next).toMatchObject({ kind: "assigned", slot: { nonce: 1n } });
-      });
+    describe("before any leader", leaderlessLaws);
+    describe("under a leader", () => {
+      beforeEach(async () => void (await lead()));
+      describe("leadership and floor", leaderLaws);
+      describe("queue", queueLaws);
+      describe("a certificate", certificateLaws);
+      describe("an aborted id", abortLaws);
+      nonceLaws();
+      describe("settling and confirming", settlingLaws);
+      describe("release and freeze", operatorLaws);
+      describe("what a person sees", viewLaws);
     });
+  });
+}
 
-    describe("queue", () => {
-      test("a decided transaction is queued once, however often it is enqueued", async () => {
-        expect(await store.enqueue([submission("tx-a")], SENDER)).toEqual([{ kind: "queued" }]);
-        expect(await world.other.enqueue([submission("tx-a")], SENDER)).toEqual([
-          { kind: "exists", state: "QUEUED" },
-        ]);
-        expect(await store.peekQueued(SENDER, 10)).toEqual([itemOf(submission("tx-a"))]);
-        expect(await steps.get("tx-a")).toMatchObject({
-          ...submission("tx-a"),
-          state: "QUEUED",
-          certificate: null,
-          nonce: null,
-          txHash: null,
-          blockNumber: null,
-          finalizedAtMs: null,
-        });
-      });
+function leaderlessLaws(): void {
+  test("a sender that is not there has no leader, state or gaps, and can't be frozen", async () => {
+    const invented = { ...SENDER, leaderEpoch: 1n };
+    expect(await store.isLeader(invented)).toBe(false);
+    expect(await store.raiseFloor(invented, 9n)).toBe("fenced");
+    expect(await store.freeze(SENDER, "why")).toBe(false);
+    expect(await store.unfreeze(SENDER, "ada")).toBe(false);
+    expect(await store.senderState(SENDER)).toBeNull();
+    expect(await store.gaps(SENDER, 0n, 10)).toEqual([]);
+    expect(await operatorLog()).toEqual([]);
+  });
 
-      test("outcomes come one per input, in order", async () => {
-        await steps.enqueue("tx-b");
-        const inputs = [submission("tx-c"), submission("tx-b"), submission("tx-a")];
-        expect(await store.enqueue(inputs, SENDER)).toEqual([
-          { kind: "queued" },
-          { kind: "exists", state: "QUEUED" },
-          { kind: "queued" },
-        ]);
-        expect(await store.enqueue([], SENDER)).toEqual([]);
-      });
+  test("gaps of a million nonces cost no more than what is asked for", async () => {
+    await lead(2n ** 60n);
+    expect(await store.gaps(SENDER, 5n, 3)).toEqual([5n, 6n, 7n]);
+  });
 
-      test("an id twice in one call is queued once", async () => {
-        expect(await store.enqueue([submission("tx-a"), submission("tx-a")], SENDER)).toEqual([
-          { kind: "queued" },
-          { kind: "exists", state: "QUEUED" },
-        ]);
-      });
+  test("a decided transaction is queued once, however often it is enqueued", async () => {
+    expect(await enqueue(A)).toEqual([QUEUED]);
+    expect(await world.other.enqueue([submission(A)], SENDER)).toEqual([exists("QUEUED")]);
+    expect(await queued()).toEqual(itemsOf(A));
+    const unsent = { certificate: null, nonce: null, txHash: null, blockNumber: null };
+    await expectState(A, "QUEUED", { ...submission(A), ...unsent, finalizedAtMs: null });
+  });
 
-      test("the same id with another value is a conflict, and is quarantined", async () => {
-        await steps.enqueue("tx-a", "tx-b");
-        const inputs = [submission("tx-a", 8n), submission("tx-b")];
-        expect(await store.enqueue(inputs, SENDER)).toEqual([
-          { kind: "conflict", storedValue: 7n },
-          { kind: "exists", state: "QUEUED" },
-        ]);
-        expect(await steps.get("tx-a")).toMatchObject({ state: "QUARANTINED", value: 7n });
-        expect(await store.peekQueued(SENDER, 10)).toEqual([itemOf(submission("tx-b"))]);
-        // The value that was stored first is still known, and still quarantined.
-        expect(await store.enqueue([submission("tx-a")], SENDER)).toEqual([
-          { kind: "exists", state: "QUARANTINED" },
-        ]);
-      });
+  test("an aborted signal rejects with its reason and changes nothing", async () => {
+    await expectAborted(store.becomeLeader(SENDER, 0n, ABORTED), store.counts(ABORTED));
+    await expectAborted(store.enqueue([submission(A)], SENDER, ABORTED));
+    expect(await store.get(A)).toBeNull();
+  });
+}
 
-      test("two values for one id in one call are a conflict", async () => {
-        expect(
-          await store.enqueue([submission("tx-a", 1n), submission("tx-a", 2n)], SENDER),
-        ).toEqual([{ kind: "queued" }, { kind: "conflict", storedValue: 1n }]);
-        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
-      });
+function leaderLaws(): void {
+  test("each new leader gets a higher epoch, and only the newest of a chain leads", async () => {
+    await store.becomeLeader(ELSEWHERE, 0n);
+    expect(await store.isLeader(lease)).toBe(true);
+    const first = await depose();
+    expect(lease.leaderEpoch).toBeGreaterThan(first.leaderEpoch);
+    expect([await store.isLeader(first), await store.isLeader(lease)]).toEqual([false, true]);
+  });
 
-      test("values up to 2^64 - 1 are kept exactly", async () => {
-        const values = [0n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n];
-        const inputs = values.map((value, index) => submission(`tx-${index}`, value));
-        await store.enqueue(inputs, SENDER);
-        const queued = await store.peekQueued(SENDER, 10);
-        expect(queued.map(({ value }) => value)).toEqual(values);
-        const lease = await steps.lead(0n);
-        const { certificate } = certifiedBatch(queued);
-        await store.certify(lease, certificate);
-        await steps.assign(lease, queued);
-        const [slot] = await store.liveSlots(SENDER);
-        expect(slot?.items).toEqual(queued);
-      });
+  test("a new leader's floor raises the next nonce and never lowers it", async () => {
+    const nonces = [];
+    for (const floor of [5n, 2n, 9n]) {
+      await lead(floor);
+      nonces.push((await assigned(`tx-${floor}`)).nonce);
+    }
+    expect(nonces).toEqual([5n, 6n, 9n]);
+  });
 
-      test("the queue is read oldest first, up to the limit, per chain", async () => {
-        await steps.enqueue("tx-c", "tx-a");
-        await steps.enqueue("tx-b");
-        await store.enqueue([submission("tx-elsewhere")], { ...SENDER, chainId: 1 });
-        const ids = (await store.peekQueued(SENDER, 10)).map(({ txId }) => txId);
-        expect(ids).toEqual(["tx-c", "tx-a", "tx-b"]);
-        expect(await store.peekQueued(SENDER, 2)).toHaveLength(2);
-      });
+  test("a floor is raised under the lease and never lowered, also after a lost reply", async () => {
+    await loseReply((lossy) => lossy.raiseFloor(lease, 7n));
+    expect(await nextNonce()).toBe(7n);
+    for (const floor of [7n, 3n]) expect(await store.raiseFloor(lease, floor)).toBe("done");
+    expect(await assigned(A)).toMatchObject({ nonce: 7n });
+    expect(await world.lossy.raiseFloor(lease, 7n)).toBe("done");
+    expect(await nextNonce()).toBe(8n);
+    expect(await store.gaps(SENDER, 5n, 10)).toEqual([5n, 6n]);
+  });
 
-      test("processes that enqueue the same ids at once queue each exactly once", async () => {
-        const names = Array.from({ length: 20 }, (_, index) => `tx-${index}`);
-        const forward = names.map((each) => submission(each));
-        const outcomes = await Promise.all([
-          store.enqueue(forward, SENDER),
-          world.other.enqueue(forward.toReversed(), SENDER),
-        ]);
-        const kinds = outcomes.flat().map(({ kind }) => kind);
-        expect(kinds.filter((kind) => kind === "queued")).toHaveLength(20);
-        expect(kinds.filter((kind) => kind === "exists")).toHaveLength(20);
-      });
+  test("a floor is raised while no nonce may be taken, and for its own sender only", async () => {
+    for (const sender of [NEIGHBOUR, ELSEWHERE]) await store.becomeLeader(sender, 1n);
+    await store.freeze(SENDER, "why");
+    expect(await store.raiseFloor(lease, 1_000_000n)).toBe("done");
+    const nonces = await Promise.all([SENDER, NEIGHBOUR, ELSEWHERE].map(nextNonce));
+    expect(nonces).toEqual([1_000_000n, 1n, 1n]);
+  });
 
-      test("a key that belongs to another id refuses the whole call", async () => {
-        await steps.enqueue("tx-a");
-        const stolen = { ...submission("tx-b"), key: submission("tx-a").key };
-        await expectRefused(store.enqueue([submission("tx-c"), stolen], SENDER));
-        expect(await steps.get("tx-b")).toBeNull();
-        expect(await steps.get("tx-c")).toBeNull();
-      });
+  test("a floor that no account could have come to is refused, and changes nothing", async () => {
+    await lead(5n);
+    const far = 1_000_006n;
+    await expectRefused(store.raiseFloor(lease, far));
+    await expectRefused(lead(far));
+    expect([await store.isLeader(lease), await nextNonce()]).toEqual([true, 5n]);
+    await lead(far - 1n);
+    expect(await nextNonce()).toBe(far - 1n);
+  });
 
-      test("counts name every state", async () => {
-        const open = { QUEUED: 0, CERTIFIED: 0, ASSIGNED: 0, INCLUDED: 0 };
-        const zero = { ...open, FINALIZED: 0, ABORTED: 0 };
-        expect(await store.counts()).toEqual({ ...zero, QUARANTINED: 0 });
-        const lease = await steps.lead(0n);
-        await steps.assigned(lease, "tx-a");
-        await steps.enqueue("tx-b", "tx-c");
-        await steps.certify(lease, "tx-d", "tx-e");
-        await store.quarantine(lease, txIdOf("tx-c"), "for the count");
-        const some = { QUEUED: 1, CERTIFIED: 2, ASSIGNED: 1, QUARANTINED: 1 };
-        expect(await store.counts()).toEqual({ ...zero, ...some });
-      });
+  test("a person lowers a floor: while frozen, past no slot, and under a new epoch", async () => {
+    await lead(3n);
+    await assigned(A);
+    expect(await store.raiseFloor(lease, 900n)).toBe("done");
+    expect(await store.lowerNonce(SENDER, 7n, "ada")).toBeNull();
+    expect(await store.lowerNonce(NEIGHBOUR, 7n, "ada")).toBeNull();
+    await store.freeze(SENDER, "why");
+    expect(await store.lowerNonce(SENDER, 7n, "ada")).toBe(7n);
+    expect(await store.isLeader(lease)).toBe(false);
+    expect(await store.lowerNonce(SENDER, 0n, "ada")).toBe(4n);
+    // It never raises.
+    expect(await store.lowerNonce(SENDER, 9n, "ada")).toBe(4n);
+    const state = { nextNonce: 4n, frozen: { reason: "why" } };
+    expect(await store.senderState(SENDER)).toMatchObject(state);
+  });
+
+  test("a floor and a nonce at the same time: no nonce below the floor is taken twice", async () => {
+    const waiting = request(await certify(A));
+    const calls = [store.raiseFloor(lease, 5n), world.other.reserve(lease, waiting)] as const;
+    const { nonce } = slotIn((await Promise.all(calls))[1]);
+    expect([0n, 5n]).toContain(nonce);
+    expect(await nextNonce()).toBe(nonce === 5n ? 6n : 5n);
+  });
+
+  test("another account on the chain takes over what is open under the first one's nonces", async () => {
+    await assigned(A);
+    await reserved(B);
+    const { items } = await assigned(C, D);
+    await include(5n);
+    await quarantine(D);
+    const states = () => Promise.all([A, B, C, D].map(async (id) => (await store.get(id))?.state));
+    await lead();
+    await store.becomeLeader({ ...NEIGHBOUR, chainId: 1 }, 0n);
+    expect(await states()).toEqual(["INCLUDED", "ASSIGNED", "ASSIGNED", "QUARANTINED"]);
+    const neighbour = await world.other.becomeLeader(NEIGHBOUR, 7n);
+    expect(await states()).toEqual(["CERTIFIED", "CERTIFIED", "CERTIFIED", "QUARANTINED"]);
+    expect(await store.assign(neighbour, request(items))).toMatchObject({ slot: { nonce: 7n } });
+    // The first account's nonce ends, and moves no result that has left it.
+    expect(await finalize(again(C, D), 2n)).toBe("done");
+    await expectState(C, "ASSIGNED", { nonce: 7n, tries: 0 });
+    expect((await store.detail(C))?.slots).toHaveLength(2);
+  });
+}
+
+function queueLaws(): void {
+  test("outcomes come one per input, in order, and an id twice in one call is queued once", async () => {
+    await enqueue(B);
+    expect(await enqueue(C, B, A, A)).toEqual([QUEUED, exists("QUEUED"), QUEUED, exists("QUEUED")]);
+    expect(await enqueue()).toEqual([]);
+  });
+
+  test("the same id with another value is a conflict and is quarantined, also within one call", async () => {
+    const conflict = { kind: "conflict", storedValue: 7n };
+    await enqueue(A, B);
+    expect(await enqueue(submission(A, 8n), B)).toEqual([conflict, exists("QUEUED")]);
+    expect(await enqueue(C, submission(C, 8n))).toEqual([QUEUED, conflict]);
+    for (const txId of [A, C]) await expectState(txId, "QUARANTINED", submission(txId));
+    expect(await queued()).toEqual(itemsOf(B));
+    // The value that was stored first is still known, and still quarantined.
+    expect(await enqueue(A)).toEqual([exists("QUARANTINED")]);
+  });
+
+  test("values up to 2^64 - 1 are kept exactly", async () => {
+    const values = [0n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n];
+    await enqueue(...values.map((value, index) => submission(`tx-${index}`, value)));
+    const items = await queued();
+    expect(items.map(({ value }) => value)).toEqual(values);
+    await store.certify(lease, certifiedBatch(items).certificate);
+    await assign(items);
+    expect(await liveSlots()).toMatchObject([{ items }]);
+  });
+
+  test("the queue is read oldest first, up to the limit, per chain", async () => {
+    await enqueue(C, A);
+    await enqueue(B);
+    await store.enqueue([submission(D)], ELSEWHERE);
+    expect([await queued(), await queued(2)]).toEqual([itemsOf(C, A, B), itemsOf(C, A)]);
+  });
+
+  test("processes that enqueue the same ids at once queue each exactly once", async () => {
+    const forward = range(20).map((index) => submission(`tx-${index}`));
+    const calls = [enqueue(...forward), world.other.enqueue(forward.toReversed(), SENDER)];
+    const kinds = (await Promise.all(calls)).flat().map(({ kind }) => kind);
+    expect(kinds.sort()).toEqual([...Array(20).fill("exists"), ...Array(20).fill("queued")]);
+  });
+
+  test("a key that belongs to another id refuses the whole call", async () => {
+    await enqueue(A);
+    await expectRefused(enqueue(C, { ...submission(B), key: submission(A).key }));
+    expect([await store.get(B), await store.get(C)]).toEqual([null, null]);
+  });
+
+  test("counts name every state", async () => {
+    const open = { QUEUED: 0, CERTIFIED: 0, ASSIGNED: 0, INCLUDED: 0 };
+    const zero = { ...open, FINALIZED: 0, ABORTED: 0, QUARANTINED: 0 };
+    expect(await store.counts()).toEqual(zero);
+    await assigned(A);
+    await enqueue(B, C);
+    await certify(D, "tx-e");
+    await quarantine(C);
+    const some = { QUEUED: 1, CERTIFIED: 2, ASSIGNED: 1, QUARANTINED: 1 };
+    expect(await store.counts()).toEqual({ ...zero, ...some });
+  });
+}
+
+function certificateLaws(): void {
+  const { id, certificate } = certifiedBatch(itemsOf(B, A));
+  const unsigned = { ...certificate, signatures: [] };
+
+  test("is stored with the move of its results, and found by each of them", async () => {
+    await enqueue(B, A);
+    expect(await store.certificateOf(A)).toBeNull();
+    expect(await store.certify(lease, certificate)).toBe("done");
+    await expectState(A, "CERTIFIED", { certificate: id });
+    expect(await world.other.certificateOf(A)).toEqual(certificate);
+    expect(await store.peekCertified(SENDER, 10)).toEqual([{ id, certificate }]);
+    expect(await queued()).toEqual([]);
+  });
+
+  test("certifies only what is queued with its value, and is kept all the same", async () => {
+    const first = (await assigned(A)).certified ?? fail();
+    await enqueue(B, C);
+    const named = [...itemsOf(A, B, UNKNOWN), itemOf(submission(C, 8n))];
+    const second = certifiedBatch(named);
+    await store.certify(lease, second.certificate);
+    await expectState(A, "ASSIGNED", { certificate: first.id });
+    await expectState(B, "CERTIFIED", { certificate: second.id });
+    await expectState(C, "QUEUED");
+    // It goes as a whole: the contract takes nothing less.
+    expect(await assign(named)).toMatchObject({ slot: { items: named } });
+    await expectState(C, "QUEUED");
+  });
+
+  test("of results that wait longest goes first", async () => {
+    await enqueue(B);
+    const [young, old] = [await certify(A), await certify(B)].map(certifiedBatch);
+    expect(await store.peekCertified(SENDER, 10)).toEqual([old, young]);
+    expect(await store.peekCertified(SENDER, 1)).toEqual([old]);
+    expect(await store.peekCertified(ELSEWHERE, 10)).toEqual([]);
+  });
+
+  test("that is of no use any more lets its results be signed anew, but for those with a nonce", async () => {
+    await certify(B, A);
+    await quarantine(B);
+    expect(await store.uncertify(lease, id)).toBe("done");
+    await expectState(A, "QUEUED", { certificate: null });
+    await expectState(B, "QUARANTINED");
+    await store.uncertify(lease, certifiedBatch((await assigned(C)).items).id);
+    await expectState(C, "ASSIGNED");
+  });
+
+  test("is stored once when the reply is lost, and signed again it keeps its first signatures", async () => {
+    await enqueue(B, A);
+    await loseReply((lossy) => lossy.certify(lease, certificate));
+    expect(await store.certify(lease, unsigned)).toBe("done");
+    expect(await store.certificateOf(A)).toEqual(certificate);
+  });
+
+  test("that does not verify keeps no good one of the same batch from its place", async () => {
+    await enqueue(B, A);
+    await store.certify(lease, unsigned);
+    const [bad = fail()] = await store.peekCertified(SENDER, 10);
+    expect(bad.certificate).toEqual(unsigned);
+    await store.uncertify(lease, bad.id);
+    await store.certify(lease, certificate);
+    expect(await store.peekCertified(SENDER, 10)).toEqual([{ id, certificate }]);
+    expect(await store.certificateOf(A)).toEqual(certificate);
+  });
+}
+
+function abortLaws(): void {
+  const abort = (...txIds: readonly TxId[]) => store.abort(lease, txIds, "dissent");
+
+  test("is kept for ever, and is never queued", async () => {
+    const done = { kind: "done", aborted: [B, A] };
+    expect(await abort(B, A, B)).toEqual(done);
+    expect(await world.other.abort(lease, [B, A, B], "again")).toEqual(done);
+    expect(await enqueue(A, C)).toEqual([{ kind: "aborted" }, QUEUED]);
+    expect(await store.get(A)).toBeNull();
+    expect(await store.abortedAmong([A, C])).toEqual(new Set([A]));
+    expect(await store.knownAmong([A, C, UNKNOWN])).toEqual(new Set([A, C]));
+  });
+
+  test("was queued at most: what trustees have signed as a result stays", async () => {
+    const archived = txIdOf("tx-archived");
+    await certify(A);
+    await assigned(B);
+    await enqueue(C, D, archived);
+    await settle(D);
+    await archive(archived);
+    expect(await abort(A, B, C, D, archived)).toEqual({ kind: "done", aborted: [C] });
+    await expectState(C, "ABORTED", { reason: "dissent" });
+    await expectState(A, "CERTIFIED");
+    expect(await enqueue(C)).toEqual([exists("ABORTED")]);
+    await expectRefused(quarantine(C));
+    expect(await release(C)).toBe("not-quarantined");
+  });
+
+  test("waits for its certificate, oldest first, and has one", async () => {
+    for (const txId of [B, A, C]) await abort(txId);
+    expect(await store.peekAborted(2)).toEqual([B, A]);
+    const { certificate } = certifiedAborts(B, A, UNKNOWN);
+    expect(await store.certify(lease, certificate)).toBe("done");
+    expect(await store.peekAborted(10)).toEqual([C]);
+    expect(await store.certificateOf(C)).toBeNull();
+    await store.certify(lease, certifiedAborts(A).certificate);
+    for (const txId of [A, B]) expect(await store.certificateOf(txId)).toEqual(certificate);
+  });
+
+  test("and its decision that come at the same time: it is aborted, whichever came first", async () => {
+    const ids = range(10).map((index) => txIdOf(`tx-${index}`));
+    const decisions = ids.map((txId) => world.other.enqueue([submission(txId)], SENDER));
+    await Promise.all([...decisions, abort(...ids)]);
+    expect(await store.abortedAmong(ids)).toEqual(new Set(ids));
+    expect(await queued()).toEqual([]);
+  });
+
+  test("and its certificate as a result that come at the same time: one of them has it", async () => {
+    await enqueue(A);
+    const { certificate } = certifiedBatch(itemsOf(A));
+    const [, outcome] = await Promise.all([world.other.certify(lease, certificate), abort(A)]);
+    const state = (await store.get(A))?.state;
+    expect(["CERTIFIED", "ABORTED"]).toContain(state);
+    expect(outcome).toEqual({ kind: "done", aborted: state === "ABORTED" ? [A] : [] });
+  });
+}
+
+function settlingLaws(): void {
+  test("what the contract already holds is settled without a nonce", async () => {
+    await enqueue(A);
+    expect(await settle(A)).toBe("done");
+    expect(await store.markAlreadyRecorded(lease, A, 5n)).toBe("done");
+    await expectState(A, "FINALIZED", { nonce: null, txHash: null, blockNumber: 4n });
+    await expectRefused(settle(UNKNOWN));
+  });
+
+  test("what somebody else delivered is settled, though its own nonce waits", async () => {
+    await assigned(A);
+    expect(await settle(A)).toBe("done");
+    await expectState(A, "FINALIZED", { nonce: 0n });
+    expect(await liveSlots()).toMatchObject([{ nonce: 0n, state: "SIGNED" }]);
+    await finalize(recorded(9n, A));
+    await expectState(A, "FINALIZED", { blockNumber: 4n, txHash: null });
+  });
+
+  test("quarantine is a no-op when repeated, and too late after finality", async () => {
+    await enqueue(A, B);
+    expect([await quarantine(A), await quarantine(A)]).toEqual(["done", "done"]);
+    await expectState(A, "QUARANTINED", { reason: "why" });
+    await expectRefused(settle(A));
+    await settle(B);
+    for (const txId of [B, UNKNOWN]) await expectRefused(quarantine(txId));
+  });
+
+  test("finalized submissions are unconfirmed, oldest first, until marked", async () => {
+    const unconfirmed = async () => (await store.unconfirmed(10)).map(({ txId }) => txId).sort();
+    await enqueue(A, B, C);
+    for (const txId of [C, A]) await settle(txId);
+    expect(await unconfirmed()).toEqual([A, C]);
+    const [first, second] = await store.unconfirmed(10);
+    expect(first?.finalizedAtMs).toBeLessThanOrEqual(second?.finalizedAtMs ?? fail());
+    expect(await store.unconfirmed(1)).toEqual([first]);
+    // One that is not final yet is not confirmed by being named.
+    for (const txIds of [[C, B], [C, B], []]) await store.markConfirmed(txIds);
+    expect(await unconfirmed()).toEqual([A]);
+    await settle(B);
+    expect(await unconfirmed()).toEqual([A, B]);
+  });
+
+  test("an archived id can never be enqueued again", async () => {
+    await enqueue(A);
+    await archive(A);
+    for (const value of [7n, 8n])
+      expect(await enqueue(submission(A, value))).toEqual([{ kind: "archived", storedValue: 7n }]);
+    expect(await queued()).toEqual([]);
+  });
+}
+
+function operatorLaws(): void {
+  test("only a quarantined submission is released: to its place in the queue, and logged", async () => {
+    await enqueue(A, B);
+    expect([await release(A), await release(UNKNOWN)]).toEqual(["not-quarantined", "unknown"]);
+    await quarantine(A);
+    expect(await release(A)).toBe("released");
+    await expectState(A, "QUEUED", { nonce: null, reason: null });
+    expect(await queued()).toEqual(itemsOf(A, B));
+    expect(await operatorLog()).toEqual([["RELEASE", A, "ada", "it is right"]]);
+  });
+
+  test.each(["RESERVED", "SIGNED", "INCLUDED"])("a release waits for no %s nonce", async (slot) => {
+    await (slot === "RESERVED" ? reserved(A) : assigned(A));
+    if (slot === "INCLUDED") await include(5n);
+    await quarantine(A);
+    expect(await release(A)).toBe("released");
+    expect(await operatorLog()).toHaveLength(1);
+    // Signed anew: what was released may have another charter by now.
+    await expectState(A, "QUEUED", { certificate: null });
+    expect(await assigned(A)).toMatchObject({ nonce: 1n });
+    await finalize(again(A));
+    await expectState(A, "ASSIGNED", { nonce: 1n });
+  });
+
+  test("a release happens once, of two at once and after a lost reply", async () => {
+    await enqueue(A, B);
+    for (const txId of [A, B]) await quarantine(txId);
+    const outcomes = await Promise.all([release(A), release(A, world.other)]);
+    expect(outcomes.sort()).toEqual(["not-quarantined", "released"]);
+    await loseReply((lossy) => release(B, lossy));
+    expect(await release(B)).toBe("not-quarantined");
+    await expectState(B, "QUEUED");
+    expect(await operatorLog()).toHaveLength(2);
+  });
+
+  test("the first reason of a freeze stays, and freeze and unfreeze are logged once, also after a lost reply", async () => {
+    const state = { ...(await lead(4n)), ...SENDER, nextNonce: 4n, frozen: null };
+    expect(await store.senderState(SENDER)).toEqual(state);
+    await loseReply((lossy) => lossy.freeze(SENDER, "first"));
+    for (const reason of ["first", "second"]) expect(await store.freeze(SENDER, reason)).toBe(true);
+    const frozen = (await world.other.senderState(SENDER))?.frozen;
+    expect(frozen?.reason).toBe("first");
+    expect(frozen?.sinceMs).toBeGreaterThan(0);
+    await loseReply((lossy) => lossy.unfreeze(SENDER, "ada"));
+    expect(await store.unfreeze(SENDER, "ada")).toBe(true);
+    expect(await store.senderState(SENDER)).toEqual(state);
+    const subject = `${SENDER.chainId}/${SENDER.address}`;
+    expect(await operatorLog()).toEqual([
+      ["FREEZE", subject, null, "first"],
+      ["UNFREEZE", subject, "ada", "first"],
+    ]);
+  });
+
+  test("what had its nonce before a freeze goes on to finality", async () => {
+    await assigned(A);
+    await reserved(B);
+    expect(await store.freeze(SENDER, "why")).toBe(true);
+    expect([await add(1n, "ORIGINAL"), await add(0n, "BUMP")]).toEqual(["done", "done"]);
+    expect([await include(5n), await finalize(recorded(9n, A))]).toEqual(["done", "done"]);
+    await expectState(A, "FINALIZED");
+  });
+}
+
+function viewLaws(): void {
+  const list = (limit: number, states?: readonly SubmissionState[]) =>
+    pagesOf((after) => world.other.list({ ...(states && { states }), after, limit }));
+  const listed = async (...query: Parameters<typeof list>) =>
+    (await list(...query)).map((page) => page.submissions.map(({ txId }) => txId));
+
+  test("pages of submissions, oldest first, each once", async () => {
+    expect(await list(5)).toEqual([{ submissions: [], next: null }]);
+    await enqueue(C, A, "tx-e", B, D);
+    expect(await listed(2)).toEqual([[C, A], ["tx-e", B], [D]]);
+    // A page that ends where the list does says so.
+    expect(await list(5)).toHaveLength(1);
+    for (const after of ["x", "", "-1", "1".repeat(19)])
+      await expectRefused(store.list({ after, limit: 2 }));
+  });
+
+  test("pages of chosen states only", async () => {
+    await assigned(A, D);
+    await enqueue(B, C);
+    await quarantine(B);
+    expect(await listed(10, ["QUARANTINED"])).toEqual([[B]]);
+    expect(await listed(10, ["QUARANTINED", "ASSIGNED"])).toEqual([[A, D, B]]);
+    expect(await listed(10, ["FINALIZED"])).toEqual([[]]);
+    const [a, d, c] = await Promise.all([A, D, C].map((txId) => store.get(txId)));
+    const pages = await list(2, ["ASSIGNED", "QUEUED"]);
+    expect(pages.map(({ submissions }) => submissions)).toEqual([[a, d], [c]]);
+  });
+
+  test("every nonce a submission had, with all that was signed and what became of it", async () => {
+    expect(await store.detail(A)).toBeNull();
+    await enqueue(A);
+    const fresh = { submission: await store.get(A), slots: [], history: [] };
+    expect(await store.detail(A)).toEqual(fresh);
+    const { items } = await reserved(A);
+    for (const kind of ["ORIGINAL", "BUMP"] as const) await add(0n, kind);
+    await include(5n, attempt("BUMP").hash);
+    await store.markReorged(lease, 0n, "block 5 left");
+    await finalize(again(A));
+    await assigned(B);
+    await assign(items);
+    const { submission: row, slots, history } = (await world.other.detail(A)) ?? fail();
+    expect(row).toEqual(await store.get(A));
+    expect(slots).toMatchObject([
+      { nonce: 0n, state: "FINALIZED_FOREIGN", attempts: [attempt("ORIGINAL"), attempt("BUMP")] },
+      { nonce: 2n, state: "SIGNED", attempts: [{ kind: "ORIGINAL" }] },
+    ]);
+    expect(history.map((step) => [step.nonce, step.from, step.to, step.blockNumber])).toEqual([
+      [0n, null, "RESERVED", null],
+      [0n, "RESERVED", "SIGNED", null],
+      [0n, "SIGNED", "INCLUDED", 5n],
+      [0n, "INCLUDED", "SIGNED", null],
+      [0n, "SIGNED", "FINALIZED_FOREIGN", 9n],
+      [2n, null, "SIGNED", null],
+    ]);
+    expect(history[3]).toMatchObject({ leaderEpoch: lease.leaderEpoch, reason: "block 5 left" });
+  });
+
+  test("an archived submission, whole", async () => {
+    await assigned(A);
+    await finalize(recorded(9n, A));
+    await expectState(A, "FINALIZED", { confirmedAtMs: null, archivedAtMs: null });
+    await store.markConfirmed([A]);
+    const before = await store.get(A);
+    expect(before?.confirmedAtMs).toBeGreaterThan(0);
+    await world.archive(A);
+    const after = await store.get(A);
+    expect(after).toEqual({ ...before, archivedAtMs: after?.archivedAtMs });
+    expect(after?.archivedAtMs).toBeGreaterThan(0);
+    expect(await store.detail(A)).toMatchObject({
+      submission: after,
+      slots: [{ nonce: 0n, state: "FINALIZED_OK" }],
+      history: [{ to: "SIGNED" }, { to: "FINALIZED_OK" }],
     });
-
-    describe("assign", () => {
-      test("claims, signs and stores in one step, and reads the slot back", async () => {
-        const lease = await steps.lead(3n);
-        const items = await steps.certify(lease, "tx-a", "tx-b");
-        const outcome = await steps.assign(lease, items);
-        const signed = await sign(3n);
-        expect(outcome).toMatchObject({
-          kind: "assigned",
-          slot: {
-            nonce: 3n,
-            state: "SIGNED",
-            gasLimit: GAS_LIMIT,
-            certified: certifiedBatch(items),
-            items,
-            attempts: [
-              { ...FEES, hash: signed.hash, raw: signed.raw, kind: "ORIGINAL", sentCount: 0 },
-            ],
-            included: null,
-          },
-        });
-        expect(await world.other.liveSlots(SENDER)).toEqual(
-          outcome.kind === "assigned" ? [outcome.slot] : [],
-        );
-        expect(await steps.get("tx-b")).toMatchObject({ state: "ASSIGNED", nonce: 3n });
-        expect(await store.peekCertified(SENDER, 10)).toEqual([]);
-      });
-
-      test("a batch of which nothing waits takes no nonce and signs nothing", async () => {
-        const lease = await steps.lead(0n);
-        const never: Sign = () => Promise.reject(new Error("must not sign"));
-        const nothing = { kind: "nothing-certified" };
-        expect(await steps.assign(lease, await steps.enqueue("tx-a"), { sign: never })).toEqual(
-          nothing,
-        );
-        const taken = (await steps.assigned(lease, "tx-b")).items;
-        expect(await steps.assign(lease, taken, { sign: never })).toEqual(nothing);
-        expect((await steps.assigned(lease, "tx-c")).nonce).toBe(1n);
-      });
-
-      test("crash between sign and commit: a sign that throws changes nothing and burns no nonce", async () => {
-        const lease = await steps.lead(0n);
-        const items = await steps.certify(lease, "tx-a");
-        const crash = new Error("crashed while signing");
-        await expect(
-          steps.assign(lease, items, { sign: () => Promise.reject(crash) }),
-        ).rejects.toBe(crash);
-        expect(await store.liveSlots(SENDER)).toEqual([]);
-        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
-        expect(await steps.assign(lease, items)).toMatchObject({
-          kind: "assigned",
-          slot: { nonce: 0n },
-        });
-      });
-
-      test("an abort before the commit changes nothing and rejects with the signal's reason", async () => {
-        const lease = await steps.lead(0n);
-        const items = await steps.certify(lease, "tx-a");
-        const controller = new AbortController();
-        const reason = new Error("shutting down");
-        const aborting: Sign = (nonce) => {
-          controller.abort(reason);
-          return sign(nonce);
-        };
-        const batch = certifiedBatch(items).id;
-        const request = { batch, windowMax: WINDOW_MAX, gasLimit: GAS_LIMIT, sign: aborting };
-        const call = store.assign(lease, request, { signal: controller.signal });
-        await expect(call).rejects.toBe(reason);
-        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
-        expect(await steps.assign(lease, items)).toMatchObject({
-          kind: "assigned",
-          slot: { nonce: 0n },
-        });
-      });
-
-      test("a request that names a nonce takes no other", async () => {
-        const lease = await steps.lead(0n);
-        const items = await steps.certify(lease, "tx-a");
-        await store.raiseFloor(lease, 9n);
-        expect(await steps.assign(lease, items, { nonce: 0n })).toEqual({ kind: "nonce-moved" });
-        expect(await steps.assign(lease, items, { nonce: 9n })).toMatchObject({ kind: "assigned" });
-      });
-
-      test("a full window takes nothing until a nonce is mined", async () => {
-        const lease = await steps.lead(0n);
-        const first = await steps.assigned(lease, "tx-a");
-        await steps.assigned(lease, "tx-b");
-        const items = await steps.certify(lease, "tx-c");
-        expect(await steps.assign(lease, items, { windowMax: 2 })).toEqual({ kind: "window-full" });
-        expect(await steps.stateOf("tx-c")).toBe("CERTIFIED");
-        await store.markIncluded(lease, 0n, inclusion(firstHash(first), 1n));
-        expect(await steps.assign(lease, items, { windowMax: 2 })).toMatchObject({
-          kind: "assigned",
-          slot: { nonce: 2n },
-        });
-      });
-
-      test("concurrent calls by one leader get distinct nonces without a gap", async () => {
-        const lease = await steps.lead(10n);
-        const names = Array.from({ length: 6 }, (_, index) => `tx-${index}`);
-        const batches = await Promise.all(names.map((name) => steps.certify(lease, name)));
-        const outcomes = await Promise.all(batches.map((items) => steps.assign(lease, items)));
-        const nonces = outcomes.map((each) => (each.kind === "assigned" ? each.slot.nonce : -1n));
-        expect(nonces.toSorted((a, b) => Number(a - b))).toEqual([10n, 11n, 12n, 13n, 14n, 15n]);
-        const slots = await store.liveSlots(SENDER);
-        expect(slots.map(({ nonce }) => nonce)).toEqual([10n, 11n, 12n, 13n, 14n, 15n]);
-      });
-
-      test("concurrent calls for one batch assign it once", async () => {
-        const lease = await steps.lead(0n);
-        const batch = certifiedBatch(await steps.certify(lease, "tx-a")).id;
-        const request = { batch, windowMax: WINDOW_MAX, gasLimit: GAS_LIMIT, sign };
-        const calls = [store, world.other, store].map((each) => each.assign(lease, request));
-        const kinds = (await Promise.all(calls)).map(({ kind }) => kind).toSorted();
-        expect(kinds).toEqual(["assigned", "nothing-certified", "nothing-certified"]);
-      });
-
-      test("a leader deposed while it signs has either committed before its successor leads, or is fenced", async () => {
-        const lease = await steps.lead(0n);
-        const items = await steps.certify(lease, "tx-a");
-        let successor: Promise<SenderLease> | undefined;
-        const slow: Sign = (nonce) => {
-          successor = world.other.becomeLeader(SENDER, 0n);
-          return sign(nonce);
-        };
-        const outcome = await steps.assign(lease, items, { sign: slow });
-        const next = await successor;
-        if (next === undefined) throw new Error("the signer ran");
-        expect(outcome.kind).toBe("assigned");
-        expect(await store.isLeader(lease)).toBe(false);
-        expect(await steps.assigned(next, "tx-b")).toMatchObject({ nonce: 1n });
-      });
-
-      test("a frozen sender takes no nonce until it is released", async () => {
-        const lease = await steps.lead(0n);
-        await store.freeze(SENDER, "for the test");
-        const items = await steps.certify(lease, "tx-a");
-        expect(await steps.assign(lease, items)).toEqual({ kind: "frozen" });
-        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
-        // A new leader does not unfreeze it.
-        const next = await steps.lead(0n);
-        expect(await steps.assign(next, items)).toEqual({ kind: "frozen" });
-        await store.unfreeze(SENDER, "ada");
-        expect(await steps.assign(next, items)).toMatchObject({ kind: "assigned" });
-      });
-    });
-
-    describe("attempts", () => {
-      test("are kept with the nonce, oldest first, and survive a new leader", async () => {
-        const lease = await steps.lead(0n);
-        const slot = await steps.assigned(lease, "tx-a");
-        expect(await store.addAttempt(lease, 0n, attempt("BUMP", "bump"))).toBe("done");
-        const next = await steps.lead(0n);
-        expect(await store.addAttempt(next, 0n, attempt("CANCEL", "cancel"))).toBe("done");
-        const [read] = await world.other.liveSlots(SENDER);
-        expect(read?.attempts.map(({ kind }) => kind)).toEqual(["ORIGINAL", "BUMP", "CANCEL"]);
-        expect(read?.attempts[0]).toEqual(slot.attempts[0]);
-        expect(read?.attempts[1]).toMatchObject(attempt("BUMP", "bump"));
-      });
-
-      test("the same one again is a no-op; its hash with other bytes is refused", async () => {
-        const lease = await steps.lead(0n);
-        await steps.assigned(lease, "tx-a");
-        await store.addAttempt(lease, 0n, attempt("BUMP", "bump"));
-        expect(await store.addAttempt(lease, 0n, attempt("BUMP", "bump"))).toBe("done");
-        const forged = { ...attempt("BUMP", "bump"), raw: utf8("other bytes") };
-        await expectRefused(store.addAttempt(lease, 0n, forged));
-        const [slot] = await store.liveSlots(SENDER);
-        expect(slot?.attempts).toHaveLength(2);
-      });
-
-      test("only a gap-filler opens a nonce that a floor jumped over, and none that was never taken", async () => {
-        const lease = await steps.lead(2n);
-        await expectRefused(store.addAttempt(lease, 1n, attempt("BUMP", "bump")));
-        await expectRefused(store.addAttempt(lease, 2n, attempt("GAPFILL", "ahead")));
-        expect(await store.addAttempt(lease, 1n, attempt("GAPFILL", "gap"))).toBe("done");
-        expect(await store.liveSlots(SENDER)).toMatchObject([
-          { nonce: 1n, state: "SIGNED", items: [], attempts: [{ kind: "GAPFILL" }] },
-        ]);
-      });
-
-      test("a final nonce takes no more attempts", async () => {
-        const lease = await steps.lead(0n);
-        await steps.assigned(lease, "tx-a");
-        await store.markFinalized(lease, 0n, again("tx-a"));
-        await expectRefused(store.addAttempt(lease, 0n, attempt("BUMP", "late")));
-      });
-
-      test("sends are counted, and a send of an unknown hash is forgotten", async () => {
-        const lease = await steps.lead(0n);
-        const hash = firstHash(await steps.assigned(lease, "tx-a"));
-        await store.noteSent(hash, "accepted");
-        await store.noteSent(hash, "x".repeat(1_000));
-        await store.noteSent(hexOf("unknown"), "accepted");
-        const [slot] = await store.liveSlots(SENDER);
-        expect(slot?.attempts[0]?.sentCount).toBe(2);
-      });
-    });
-
-    describe("inclusion and reorg", () => {
-      test("include, reorg, include elsewhere, finalize", async () => {
-        const lease = await steps.lead(0n);
-        const slot = await steps.assigned(lease, "tx-a", "tx-b");
-        const mined = firstHash(slot);
-        expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        expect(await steps.get("tx-a")).toMatchObject({
-          state: "INCLUDED",
-          txHash: mined,
-          blockNumber: 5n,
-          finalizedAtMs: null,
-        });
-        expect(await store.liveSlots(SENDER)).toMatchObject([
-          { state: "INCLUDED", included: { hash: mined, blockNumber: 5n } },
-        ]);
-
-        expect(await store.markReorged(lease, 0n, "block 5 is not canonical")).toBe("done");
-        expect(await store.liveSlots(SENDER)).toEqual([slot]);
-        expect(await steps.get("tx-b")).toMatchObject({
-          state: "ASSIGNED",
-          nonce: 0n,
-          txHash: null,
-          blockNumber: null,
-        });
-
-        await store.markIncluded(lease, 0n, inclusion(mined, 6n));
-        const final = recorded(mined, 6n, "tx-a", "tx-b");
-        expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await store.liveSlots(SENDER)).toEqual([]);
-        const done = await steps.get("tx-b");
-        expect(done).toMatchObject({
-          state: "FINALIZED",
-          nonce: 0n,
-          txHash: mined,
-          blockNumber: 6n,
-        });
-        expect(done?.finalizedAtMs).toBeGreaterThan(0);
-      });
-
-      test("every step repeated is a no-op", async () => {
-        const lease = await steps.lead(0n);
-        const mined = firstHash(await steps.assigned(lease, "tx-a"));
-        await store.markReorged(lease, 0n, "never included");
-        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
-        await store.markIncluded(lease, 0n, inclusion(mined, 5n));
-        expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        const final = recorded(mined, 5n, "tx-a");
-        await store.markFinalized(lease, 0n, final);
-        const once = await steps.get("tx-a");
-        expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await store.markIncluded(lease, 0n, inclusion(mined, 5n))).toBe("done");
-        expect(await steps.get("tx-a")).toEqual(once);
-      });
-
-      test("found in another block without a reorg between, it stands in the newer one", async () => {
-        const lease = await steps.lead(0n);
-        const mined = firstHash(await steps.assigned(lease, "tx-a"));
-        await store.markIncluded(lease, 0n, inclusion(mined, 5n));
-        await store.markIncluded(lease, 0n, inclusion(mined, 7n));
-        expect(await steps.get("tx-a")).toMatchObject({
-          state: "INCLUDED",
-          blockNumber: 7n,
-        });
-      });
-
-      test.each(["reverted", "cancelled"])(
-        "a %s inclusion takes the nonce but includes no submission",
-        async (how) => {
-          const lease = await steps.lead(0n);
-          const original = firstHash(await steps.assigned(lease, "tx-a"));
-          const cancel = attempt("CANCEL", "cancel");
-          await store.addAttempt(lease, 0n, cancel);
-          // First it looked well, then another block told otherwise.
-          await store.markIncluded(lease, 0n, inclusion(original, 5n));
-          const second =
-            how === "reverted" ? inclusion(original, 6n, "reverted") : inclusion(cancel.hash, 6n);
-          expect(await store.markIncluded(lease, 0n, second)).toBe("done");
-          expect(await store.liveSlots(SENDER)).toMatchObject([{ state: "INCLUDED" }]);
-          expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
-        },
-      );
-
-      test("a hash that was never signed for the nonce is refused", async () => {
-        const lease = await steps.lead(0n);
-        await steps.assigned(lease, "tx-a");
-        const other = firstHash(await steps.assigned(lease, "tx-b"));
-        await expectRefused(store.markIncluded(lease, 0n, inclusion(other, 5n)));
-        await expectRefused(store.markIncluded(lease, 7n, inclusion(other, 5n)));
-        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
-      });
-    });
-
-    describe("finality", () => {
-      test("what the nonce did not record goes again, with its certificate and at its place", async () => {
-        const lease = await steps.lead(0n);
-        const mined = firstHash(await steps.assigned(lease, "tx-a", "tx-b", "tx-c"));
-        await steps.certify(lease, "tx-z");
-        // Also what was INCLUDED goes again.
-        await store.markIncluded(lease, 0n, inclusion(mined, 5n));
-        const items = [
-          { txId: txIdOf("tx-a"), outcome: "again", txHash: null },
-          { txId: txIdOf("tx-b"), outcome: "quarantine", txHash: null },
-          { txId: txIdOf("tx-c"), outcome: "finalized", txHash: mined },
-        ] as const;
-        const final = { ...again(), state: "FINALIZED_REVERTED", blockNumber: 5n, items } as const;
-        expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await steps.get("tx-a")).toMatchObject({ state: "CERTIFIED", nonce: null });
-        expect(await steps.stateOf("tx-b")).toBe("QUARANTINED");
-        expect(await steps.stateOf("tx-c")).toBe("FINALIZED");
-        const batch = ["tx-a", "tx-b", "tx-c"].map((id) => itemOf(submission(id)));
-        expect(await store.peekCertified(SENDER, 10)).toMatchObject([
-          certifiedBatch(batch),
-          certifiedBatch([itemOf(submission("tx-z"))]),
-        ]);
-        expect(await steps.assign(lease, batch)).toMatchObject({
-          slot: { nonce: 1n, items: batch },
-        });
-        // The repetition of the old step does not take them back.
-        expect(await store.markFinalized(lease, 0n, final)).toBe("done");
-        expect(await steps.get("tx-a")).toMatchObject({ state: "ASSIGNED", nonce: 1n });
-        expect(await steps.stateOf("tx-c")).toBe("FINALIZED");
-      });
-
-      test("an item that was quarantined meanwhile stays so when its nonce is final", async () => {
-        const lease = await steps.lead(0n);
-        const mined = firstHash(await steps.assigned(lease, "tx-a"));
-        await store.enqueue([submission("tx-a", 8n)], SENDER);
-        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
-        // The bytes are signed; the slot still names what they carry.
-        expect(await store.liveSlots(SENDER)).toMatchObject([{ items: [{ txId: "tx-a" }] }]);
-        await store.markFinalized(lease, 0n, recorded(mined, 5n, "tx-a"));
-        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
-        expect(await store.liveSlots(SENDER)).toEqual([]);
-      });
-
-      test("an outcome that forgets an item, or names a stranger, is refused whole", async () => {
-        const lease = await steps.lead(0n);
-        await steps.assigned(lease, "tx-a", "tx-b");
-        for (const final of [again("tx-a"), again("tx-a", "tx-b", "tx-stranger")])
-          await expectRefused(store.markFinalized(lease, 0n, final));
-        expect(await store.liveSlots(SENDER)).toMatchObject([{ state: "SIGNED" }]);
-        expect(await steps.stateOf("tx-a")).toBe("ASSIGNED");
-      });
-
-      test("a final nonce never moves again", async () => {
-        const lease = await steps.lead(0n);
-        const mined = firstHash(await steps.assigned(lease, "tx-a"));
-        const final = { ...again("tx-a"), blockNumber: null };
-        await store.markFinalized(lease, 0n, final);
-        const other = { ...final, state: "FINALIZED_OK" } as const;
-        await expectRefused(store.markFinalized(lease, 0n, other));
-        await expectRefused(store.markIncluded(lease, 0n, inclusion(mined, 5n)));
-        await expectRefused(store.markReorged(lease, 0n, "too deep"));
-        expect(await steps.stateOf("tx-a")).toBe("CERTIFIED");
-      });
-
-      test("what the contract already holds is settled without a nonce", async () => {
-        const lease = await steps.lead(0n);
-        await steps.enqueue("tx-a");
-        expect(await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n)).toBe("done");
-        expect(await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 5n)).toBe("done");
-        expect(await steps.get("tx-a")).toMatchObject({
-          state: "FINALIZED",
-          nonce: null,
-          txHash: null,
-          blockNumber: 4n,
-        });
-        await expectRefused(store.markAlreadyRecorded(lease, txIdOf("tx-unknown"), 4n));
-      });
-
-      test("quarantine is a no-op when repeated, and too late after finality", async () => {
-        const lease = await steps.lead(0n);
-        await steps.enqueue("tx-a", "tx-b");
-        expect(await store.quarantine(lease, txIdOf("tx-a"), "guard differs")).toBe("done");
-        expect(await store.quarantine(lease, txIdOf("tx-a"), "again")).toBe("done");
-        expect(await steps.stateOf("tx-a")).toBe("QUARANTINED");
-        await expectRefused(store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n));
-        await store.markAlreadyRecorded(lease, txIdOf("tx-b"), 4n);
-        await expectRefused(store.quarantine(lease, txIdOf("tx-b"), "too late"));
-        await expectRefused(store.quarantine(lease, txIdOf("tx-unknown"), "no such"));
-      });
-    });
-
-    describe("confirmation and retention", () => {
-      test("finalized submissions are unconfirmed, oldest first, until marked", async () => {
-        const lease = await steps.lead(0n);
-        await steps.enqueue("tx-a", "tx-b", "tx-c");
-        for (const id of ["tx-c", "tx-a"]) await store.markAlreadyRecorded(lease, txIdOf(id), 4n);
-        const waiting = await store.unconfirmed(10);
-        expect(new Set(waiting.map(({ txId }) => txId))).toEqual(new Set(["tx-c", "tx-a"]));
-        const times = waiting.map(({ finalizedAtMs }) => finalizedAtMs ?? 0);
-        expect(times).toEqual(times.toSorted((a, b) => a - b));
-        expect(await store.unconfirmed(1)).toEqual(waiting.slice(0, 1));
-        // One that is not final yet is not confirmed by being named.
-        const ids = [txIdOf("tx-c"), txIdOf("tx-b")];
-        await store.markConfirmed(ids);
-        await store.markConfirmed(ids);
-        await store.markConfirmed([]);
-        expect((await store.unconfirmed(10)).map(({ txId }) => txId)).toEqual(["tx-a"]);
-        await store.markAlreadyRecorded(lease, txIdOf("tx-b"), 5n);
-        const left = (await store.unconfirmed(10)).map(({ txId }) => txId);
-        expect(new Set(left)).toEqual(new Set(["tx-a", "tx-b"]));
-      });
-
-      test("tombstone: an archived id can never be enqueued again", async () => {
-        const lease = await steps.lead(0n);
-        await steps.enqueue("tx-a");
-        await store.markAlreadyRecorded(lease, txIdOf("tx-a"), 4n);
-        await store.markConfirmed([txIdOf("tx-a")]);
-        await world.archive(txIdOf("tx-a"));
-        for (const value of [7n, 8n]) {
-          expect(await store.enqueue([submission("tx-a", value)], SENDER)).toEqual([
-            { kind: "archived", storedValue: 7n },
-          ]);
-        }
-        expect(await store.peekQueued(SENDER, 10)).toEqual([]);
-      });
-
-      test("an aborted signal rejects with its reason and changes nothing", async () => {
-        const reason = new Error("stopped");
-        const options = { signal: AbortSignal.abort(reason) };
-        await expect(store.becomeLeader(SENDER, 0n, options)).rejects.toBe(reason);
-        await expect(store.enqueue([submission("tx-a")], SENDER, options)).rejects.toBe(reason);
-        await expect(store.counts(options)).rejects.toBe(reason);
-        expect(await steps.get("tx-a")).toBeNull();
-      });
-    });
-
-    certificateLaws();
-    reservationLaws();
-    accountLaws();
-    recoveryLaws();
+    expect(await listed(10)).toEqual([[]]);
+    expect(await store.counts()).toMatchObject({ FINALIZED: 0 });
+    expect(await release(A)).toBe("not-quarantined");
+    await expectRefused(enqueue({ ...submission(B), key: submission(A).key }));
   });
 }

@@ -1,4 +1,3 @@
-import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import {
   type Charter,
   type ClusterId,
@@ -26,20 +25,19 @@ import {
   utf8,
   type Value,
   type VerifiedVote,
-  type Verify,
   verifyFrame,
 } from "@quorate/core";
 import type {
   ChangeSet,
-  CommitOutcome,
-  StandaloneViolation,
   TallyStore,
   TxCommit,
   VersionedSnapshot,
+  VoteSigner,
 } from "@quorate/ports";
-import { txIdOf, valueOf } from "../builders.ts";
-import { nodeEd25519 } from "../node-ed25519.ts";
-import type { TallyClient } from "../simulation/sim-tally-client.ts";
+import { nodeVerify as verify, nodeVoteSigner } from "../node-ed25519.ts";
+import { Changes } from "../stand-in.ts";
+import type { TallyClient } from "../tally/tally-streams.ts";
+import { fail, range, until } from "./laws.ts";
 
 /** One store, empty at first, as one test sees it. */
 export interface TallyWorld {
@@ -54,37 +52,34 @@ export interface TallyWorld {
   loseNextReply(client: TallyClient): Promise<void>;
   /** Stops the servers and starts them again on the same data. */
   restart(): Promise<void>;
-  /** Takes one charter away, or, for null, all of them and the epoch key: whoever reaches the store can. */
+  /** Takes one charter away, or, for null, all of them and the epoch key: any writer can. */
   loseCharters(epoch: Epoch | null): Promise<void>;
   /** Writes a key under the cluster that nobody can read. */
   writeUnreadable(): Promise<void>;
   close(): Promise<void>;
 }
 
-export const SEVEN: Value = valueOf(7);
-export const EIGHT: Value = valueOf(8);
-export const NINE: Value = valueOf(9);
 export const NOW_MS: number = Date.UTC(2026, 0, 1);
-const DEADLINE_MS = 20_000;
 const VOTES_PER_FRAME = 16;
-// PKCS#8 of an Ed25519 seed, up to the seed itself (RFC 8410).
-const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
-const testVerify: Verify = (key, message, signature) => nodeEd25519.verify(key, message, signature);
+export const testClusterId = (name: string): ClusterId => unwrap(parseClusterId(name));
 
-export interface Member {
-  readonly trustee: Trustee;
-  readonly key: KeyObject;
+function member(index: number): { readonly trustee: Trustee; readonly signer: VoteSigner } {
+  const signer = nodeVoteSigner(hash(utf8(`tally fixture ${index}`)));
+  const { publicKey } = signer;
+  const nodeId = unwrap(parseNodeId(`node-${String(index).padStart(3, "0")}`));
+  const evmAddress = unwrap(parseEvmAddress(`0x${String(index + 1).padStart(40, "0")}`));
+  return { trustee: { nodeId, peerId: peerIdOf(publicKey), publicKey, evmAddress }, signer };
 }
 
 /** Deterministic trustees with real keys, and votes that really verify. */
 export class TallyFixture {
   readonly clusterId: ClusterId;
   /** The first ones are trustees of `charter`; the others may come later. */
-  readonly members: readonly Member[];
+  readonly members: readonly ReturnType<typeof member>[];
   /** The cluster's first: more than half of its trustees must agree. */
   readonly charter: Charter;
-  readonly #publicKeys = new Map<string, KeyObject>();
+  readonly verify = verify;
 
   constructor(
     clusterId: ClusterId,
@@ -92,71 +87,46 @@ export class TallyFixture {
     { newcomers = 0, rules }: { readonly newcomers?: number; readonly rules?: Partial<Rules> } = {},
   ) {
     this.clusterId = clusterId;
-    this.members = Array.from({ length: size + newcomers }, (_, index) => {
-      const seed = hash(utf8(`tally fixture ${index}`));
-      const der = Buffer.concat([PKCS8_PREFIX, seed]);
-      const key = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
-      const spki = createPublicKey(key).export({ format: "der", type: "spki" });
-      const publicKey = Uint8Array.from(spki.subarray(-32));
-      const trustee: Trustee = {
-        nodeId: unwrap(parseNodeId(`node-${String(index).padStart(3, "0")}`)),
-        peerId: peerIdOf(publicKey),
-        publicKey,
-        evmAddress: unwrap(parseEvmAddress(`0x${String(index + 1).padStart(40, "0")}`)),
-      };
-      this.#publicKeys.set(Buffer.from(publicKey).toString("hex"), createPublicKey(key));
-      return { trustee, key };
+    this.members = range(size + newcomers).map(member);
+    const charter = makeCharter({
+      clusterId,
+      chainId: 31_337,
+      epoch: unwrap(parseEpoch(1)),
+      previous: unwrap(parseBytes32(`0x${"5a".repeat(32)}`)),
+      threshold: Math.floor(size / 2) + 1,
+      trustees: this.members.slice(0, size).map(({ trustee }) => trustee),
+      rules: { ...DEFAULT_RULES, ...rules },
+      validUntilSeconds: 0,
     });
-    this.charter = unwrap(
-      makeCharter({
-        clusterId,
-        chainId: 31_337,
-        epoch: unwrap(parseEpoch(1)),
-        previous: unwrap(parseBytes32(`0x${"5a".repeat(32)}`)),
-        threshold: Math.floor(size / 2) + 1,
-        trustees: this.members.slice(0, size).map(({ trustee }) => trustee),
-        rules: { ...DEFAULT_RULES, ...rules },
-        validUntilSeconds: 0,
-      }),
-    );
+    this.charter = unwrap(charter);
+  }
+
+  trustee(index: number): Trustee {
+    return (this.members[index] ?? fail()).trustee;
   }
 
   /** The charter that follows, with these trustees by index. */
   next(before: Charter, members: readonly number[], threshold: number): Charter {
-    return unwrap(
-      makeCharter({
-        ...before,
-        epoch: unwrap(parseEpoch(before.epoch + 1)),
-        previous: before.fingerprint,
-        threshold,
-        trustees: members.map((index) => this.#member(index).trustee),
-      }),
-    );
+    const follows = { epoch: unwrap(parseEpoch(before.epoch + 1)), previous: before.fingerprint };
+    const trustees = members.map((index) => this.trustee(index));
+    return unwrap(makeCharter({ ...before, ...follows, threshold, trustees }));
   }
 
   /** A receipt that really verifies. @param index which trustee refused */
   receipt(index: number, sequence: number, issuedAtMs: number = NOW_MS): Receipt {
-    const { trustee, key } = this.#member(index);
-    return signReceipt(
-      {
-        clusterId: this.clusterId,
-        nodeId: trustee.nodeId,
-        peerId: trustee.peerId,
-        sequence,
-        runStartedAtMs: NOW_MS - 60_000,
-        issuedAtMs,
-        reason: "malformed",
-        count: 1,
-        firstAtMs: issuedAtMs,
-        lastAtMs: issuedAtMs,
-        messageHash: refusedMessageHash(utf8(`message ${index} ${sequence}`)),
-        txId: null,
-        voter: null,
-        author: trustee.peerId,
-        forwarder: null,
-      },
-      (message) => Uint8Array.from(sign(null, message, key)),
-    );
+    const { trustee, signer } = this.members[index] ?? fail();
+    const { nodeId, peerId } = trustee;
+    const run = {
+      clusterId: this.clusterId,
+      nodeId,
+      peerId,
+      runStartedAtMs: NOW_MS - 60_000,
+    };
+    const when = { sequence, issuedAtMs, firstAtMs: issuedAtMs, lastAtMs: issuedAtMs, count: 1 };
+    const messageHash = refusedMessageHash(utf8(`message ${index} ${sequence}`));
+    const message = { messageHash, txId: null, voter: null, author: peerId, forwarder: null };
+    const body = { ...run, ...when, ...message, reason: "malformed" } as const;
+    return signReceipt(body, (bytes) => signer.sign(bytes));
   }
 
   /** The commit of votes that change something, as decided on this snapshot by a writer that knows of no ban. */
@@ -164,63 +134,32 @@ export class TallyFixture {
     { snapshot, version }: Omit<VersionedSnapshot, "revision">,
     votes: readonly VerifiedVote[],
   ): TxCommit {
-    const context = { set: this.charter, bans: new Map(), verify: this.verify };
+    const context = { set: this.charter, bans: new Map(), verify };
     const { writes } = decide(snapshot, { votes, nowMs: NOW_MS, deadlinePassed: false }, context);
     return { version, writes: writes ?? fail() };
   }
 
-  #member(index: number): Member {
-    return this.members[index] ?? fail();
-  }
-
   /** @param index which trustee votes */
   vote(index: number, txId: TxId, value: Value, charter: Charter = this.charter): VerifiedVote {
-    const [only] = this.#votes(this.#member(index), [txId], value, charter);
-    return only ?? fail();
+    return this.#votes(index, [txId], value, charter)[0] ?? fail();
   }
 
   /** Every trustee's vote for `value` on each transaction, many under one signature. */
   votesOn(txIds: readonly TxId[], value: Value): ReadonlyMap<TxId, readonly VerifiedVote[]> {
-    const byTx = new Map<TxId, VerifiedVote[]>(txIds.map((txId) => [txId, []]));
-    for (const member of this.members) {
-      for (let at = 0; at < txIds.length; at += VOTES_PER_FRAME) {
-        const some = txIds.slice(at, at + VOTES_PER_FRAME);
-        for (const vote of this.#votes(member, some, value, this.charter))
-          byTx.get(vote.vote.txId)?.push(vote);
-      }
-    }
-    return byTx;
+    const votes = [];
+    for (const index of this.members.keys())
+      for (let at = 0; at < txIds.length; at += VOTES_PER_FRAME)
+        votes.push(...this.#votes(index, txIds.slice(at, at + VOTES_PER_FRAME), value));
+    return Map.groupBy(votes, ({ vote }) => vote.txId);
   }
 
-  #votes(
-    { key, trustee: { nodeId } }: Member,
-    txIds: readonly TxId[],
-    value: Value,
-    charter: Charter,
-  ): readonly VerifiedVote[] {
-    const { fingerprint, epoch } = charter;
-    const frame = signFrame(
-      txIds.map((txId) => ({
-        charter: fingerprint,
-        epoch,
-        txId,
-        value,
-        nodeId,
-        issuedAtMs: NOW_MS,
-      })),
-      (message) => Uint8Array.from(sign(null, message, key)),
-    );
-    return unwrap(verifyFrame(frame, charter, this.verify));
+  #votes(index: number, txIds: readonly TxId[], value: Value, charter = this.charter) {
+    const { trustee, signer } = this.members[index] ?? fail();
+    const under = { charter: charter.fingerprint, epoch: charter.epoch, nodeId: trustee.nodeId };
+    const votes = txIds.map((txId) => ({ ...under, txId, value, issuedAtMs: NOW_MS }));
+    const frame = signFrame(votes, (bytes) => signer.sign(bytes));
+    return unwrap(verifyFrame(frame, charter, verify));
   }
-
-  readonly verify = (
-    publicKey: Uint8Array,
-    message: Uint8Array,
-    signature: Uint8Array,
-  ): boolean => {
-    const key = this.#publicKeys.get(Buffer.from(publicKey).toString("hex"));
-    return key !== undefined && verify(null, message, key, signature);
-  };
 }
 
 /**
@@ -237,12 +176,12 @@ export async function castVotes(
   let versioned = await store.read(txId);
   const bans = new Map([...(await store.readBans()).bans].map(([p, ban]) => [p, ban.grade]));
   for (let tries = 0; tries < 100; tries++) {
-    const context = { set, bans, verify: testVerify };
+    const context = { set, bans, verify };
     const { writes } = decide(versioned.snapshot, { votes, nowMs, deadlinePassed }, context);
     if (writes === null) return null;
-    const [outcome] = await store.commit([{ version: versioned.version, writes }], epochVersion);
-    if (outcome?.kind === "committed") return writes;
-    if (outcome === undefined) throw new Error("one commit has one outcome");
+    const commit = { version: versioned.version, writes };
+    const [outcome = fail()] = await store.commit([commit], epochVersion);
+    if (outcome.kind === "committed") return writes;
     versioned = outcome.fresh;
     for (const [peer, grade] of outcome.bans) bans.set(peer, grade);
   }
@@ -254,78 +193,35 @@ export class Watched {
   readonly sets: ChangeSet[] = [];
   readonly end: Promise<void>;
   readonly #abort = new AbortController();
-  #wake: () => void = () => {};
+  readonly #arrivals = new Changes();
 
   constructor(store: TallyStore, after: bigint) {
-    this.end = store.watch(
-      after,
-      (set) => {
-        this.sets.push(set);
-        this.#wake();
-      },
-      { signal: this.#abort.signal },
-    );
-    this.end.catch(() => this.#wake());
+    const collect = (set: ChangeSet): void => {
+      this.sets.push(set);
+      this.#arrivals.note();
+    };
+    this.end = store.watch(after, collect, { signal: this.#abort.signal });
+    // A failure is thrown by `stop`, or read from `end`.
+    this.end.catch(() => {});
   }
 
-  get changes(): readonly ChangeSet["changes"][number][] {
+  get changes(): ChangeSet["changes"] {
     return this.sets.flatMap((set) => set.changes);
   }
 
-  async until(condition: (watched: Watched) => boolean, what: string): Promise<void> {
-    let late = false;
-    const timer = setTimeout(() => {
-      late = true;
-      this.#wake();
-    }, DEADLINE_MS);
-    while (!condition(this)) {
-      if (late) throw new Error(`the watch did not show ${what} in time`);
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve;
-      });
-    }
-    clearTimeout(timer);
+  until(condition: (watched: Watched) => boolean, what: string): Promise<void> {
+    return until(this.#arrivals, () => condition(this), what);
   }
 
   async stop(): Promise<void> {
     this.#abort.abort();
     await this.end;
   }
+
+  /** Ends the watch once so many revisions have come. */
+  async take(count: number): Promise<this> {
+    await this.until(({ sets }) => sets.length >= count, `${count} revisions`);
+    await this.stop();
+    return this;
+  }
 }
-
-export function conflictOf(
-  outcome: CommitOutcome | undefined,
-): Extract<CommitOutcome, { kind: "conflict" }> {
-  if (outcome?.kind !== "conflict") throw new Error(`expected a conflict, got ${outcome?.kind}`);
-  return outcome;
-}
-
-export const sortedRevisions = (sets: readonly ChangeSet[]): boolean =>
-  sets.every((set, i) => i === 0 || set.revision > (sets[i - 1]?.revision ?? 0n));
-
-/** A forged vote caught by its envelope; the content does not matter to a store. */
-export function forgery(set: Charter): StandaloneViolation {
-  const trustee = set.trustees[2] ?? fail();
-  const evidence = {
-    type: "INVALID_SIGNATURE",
-    envelope: { from: "AA==", data: "AA==", seqno: "AA==", topic: "votes", signature: "AA==" },
-  } as const;
-  const common = { peerId: trustee.peerId, grade: "PROOF", evidence } as const;
-  const { nodeId } = trustee;
-  return {
-    violation: {
-      ...common,
-      txId: txIdOf("tx-forged"),
-      nodeId,
-      type: "INVALID_SIGNATURE",
-      detectedAtMs: NOW_MS,
-    },
-    ban: { ...common, nodeId, reason: "INVALID_SIGNATURE", bannedAtMs: NOW_MS },
-  };
-}
-
-export function fail(): never {
-  throw new Error("the fixture lacks what the test needs");
-}
-
-export const testClusterId = (name: string): ClusterId => unwrap(parseClusterId(name));

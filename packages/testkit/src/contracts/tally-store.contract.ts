@@ -1,4 +1,6 @@
 import {
+  type Batch,
+  batchIdOf,
   type Charter,
   DEFAULT_RULES,
   decide,
@@ -7,878 +9,988 @@ import {
   emptySnapshot,
   isArchived,
   LIMITS,
-  parseValue,
   type TxId,
-  type TxWrites,
-  unwrap,
+  utf8,
   type VerifiedVote,
 } from "@quorate/core";
-import type { Presence, PurgeLevel, PurgeOutcome, TxCommit } from "@quorate/ports";
+import type {
+  Change,
+  CommitOutcome,
+  Presence,
+  PurgeLevel,
+  StandaloneViolation,
+  TxCommit,
+} from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { txIdOf } from "../builders.ts";
-import type { TallyClient } from "../simulation/sim-tally-client.ts";
-import {
-  castVotes,
-  conflictOf,
-  EIGHT,
-  fail,
-  forgery,
-  NINE,
-  NOW_MS,
-  SEVEN,
-  sortedRevisions,
-  TallyFixture,
-  type TallyWorld,
-  Watched,
-} from "./tally-fixture.ts";
-import { tallyRecordsContract } from "./tally-records.contract.ts";
+import { testCertifier, txIdOf, valueOf } from "../builders.ts";
+import type { TallyClient } from "../tally/tally-streams.ts";
+import { expectAborted, expectLost, expectRefused, fail, pagesOf, REASON, range } from "./laws.ts";
+import { castVotes, NOW_MS, TallyFixture, type TallyWorld, Watched } from "./tally-fixture.ts";
 
-const VALUE_MAX = unwrap(parseValue(LIMITS.valueMax));
+let world: TallyWorld;
+let store: TallyClient;
+let fixture: TallyFixture;
+/** The first charter, with five trustees and a threshold of three, and its version. */
+let set: Charter;
+let epochVersion: bigint;
 
-/** The laws of `TallyStore`, `TallyMaintenance` and `Election`, for every implementation. */
+/** The laws of all ports of the tally, for every implementation. */
 export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyWorld>): void {
-  tallyRecordsContract(name, makeWorld);
   describe(`tally store: ${name}`, () => {
-    let world: TallyWorld;
-    let store: TallyClient;
-    let fixture: TallyFixture;
-    let set: Charter;
-    let epochVersion: bigint;
-
     beforeEach(async () => {
       world = await makeWorld();
       store = await world.client();
-      fixture = new TallyFixture(world.clusterId, 5);
+      fixture = new TallyFixture(world.clusterId, 5, { newcomers: 1 });
       set = fixture.charter;
       await store.initCluster(set);
       ({ epochVersion } = await store.readConfig());
     });
-    afterEach(async () => {
-      await world.close();
+    afterEach(() => world.close());
+
+    describe("charters", charterLaws);
+    describe("proposals", proposalLaws);
+    describe("commits", commitLaws);
+    describe("claims", claimLaws);
+    describe("violations and bans", violationLaws);
+    describe("receipts", receiptLaws);
+    describe("batches to sign", signingLaws);
+    describe("purging", purgeLaws);
+    describe("watch", watchLaws);
+    describe("presence and election", leaseLaws);
+  });
+}
+
+const [A, B, C] = [txIdOf("tx-a"), txIdOf("tx-b"), txIdOf("tx-c")];
+const idsOf = (count: number) => range(count).map((index) => txIdOf(`tx-${index}`));
+
+/** What trustees vote: a trustee's index is its vote for 7, and `[index, value]` any other. */
+type Ballot = number | readonly [number, number | bigint];
+const QUORUM = [0, 1, 2];
+const DOUBLE: readonly Ballot[] = [0, [0, 8]];
+
+function votesOf(txId: TxId, ballots: readonly Ballot[], charter = set): VerifiedVote[] {
+  return ballots.map((ballot) => {
+    const [index, value] = typeof ballot === "number" ? [ballot, 7] : ballot;
+    return fixture.vote(index, txId, valueOf(value), charter);
+  });
+}
+const cast = (txId: TxId, ...ballots: readonly Ballot[]) =>
+  castVotes(store, set, epochVersion, { txId, votes: votesOf(txId, ballots) });
+/** The first trustee's vote on each of these ids, one commit each. */
+async function open(...txIds: readonly TxId[]): Promise<void> {
+  for (const txId of txIds) await cast(txId, 0);
+}
+/** The first trustee votes twice, in two commits: it is banned, and the id aborted. */
+async function abort(txId: TxId): Promise<void> {
+  for (const ballot of DOUBLE) await cast(txId, ballot);
+}
+
+/** The commit of these votes as decided on what is stored now. */
+const prepare = async (txId: TxId, ...ballots: readonly Ballot[]) =>
+  fixture.commitOn(await store.read(txId), votesOf(txId, ballots));
+const prepareAll = (txIds: readonly TxId[], ...ballots: readonly Ballot[]) =>
+  Promise.all(txIds.map((txId) => prepare(txId, ...ballots)));
+async function prepareClaim(txId: TxId): Promise<TxCommit> {
+  const { snapshot, version } = await store.read(txId);
+  const claim = decideClaim(snapshot, set, fixture.verify);
+  return claim.kind === "claim" ? { version, writes: claim.writes } : fail();
+}
+
+const commit = (...commits: readonly TxCommit[]) => store.commit(commits, epochVersion);
+const kindsOf = (all: readonly { readonly kind: string }[]) => all.map(({ kind }) => kind);
+async function expectCommitted(...commits: readonly TxCommit[]): Promise<void> {
+  expect(kindsOf(await commit(...commits))).toEqual(commits.map(() => "committed"));
+}
+const conflictIn = ([outcome]: readonly CommitOutcome[]) =>
+  outcome?.kind === "conflict" ? outcome : expect.fail(`expected a conflict, got ${outcome?.kind}`);
+
+async function claim(txId: TxId): Promise<TxCommit> {
+  await cast(txId, ...QUORUM);
+  const claimed = await prepareClaim(txId);
+  await expectCommitted(claimed);
+  return claimed;
+}
+async function confirm(txId: TxId): Promise<void> {
+  await claim(txId);
+  const { snapshot, version } = await store.read(txId);
+  const chain = { txHash: `0x${"11".repeat(32)}`, blockNumber: "5" };
+  await expectCommitted({ version, writes: decideConfirm(snapshot, chain) ?? fail() });
+}
+
+const snapshotOf = async (txId: TxId) => (await store.read(txId)).snapshot;
+const versionOf = async (txId: TxId) => (await store.read(txId)).version;
+const votersOf = async (txId: TxId) => [...(await snapshotOf(txId)).votes.keys()].sort();
+const watch = async () => new Watched(store, await store.revision());
+/** The store and four more clients. */
+const fiveClients = async () => [store, ...(await Promise.all(range(4).map(() => world.client())))];
+
+/** The call must write nothing: the revision stays. */
+async function silently<T>(call: () => Promise<T>): Promise<T> {
+  const before = await store.revision();
+  const result = await call();
+  expect(await store.revision()).toBe(before);
+  return result;
+}
+
+/** The charter after `before`, of the first trustees, of whom more than half must agree. */
+const next = (size: number, before = set) =>
+  fixture.next(before, range(size), Math.floor(size / 2) + 1);
+/** @param version default: that of the charter in force */
+async function advance(charter: Charter, version?: bigint, client = store) {
+  const from = version ?? (await store.readConfig()).epochVersion;
+  return await client.advanceCharter({ charter, signatures: [] }, from);
+}
+const chartersOf = (all: readonly { readonly charter: Charter }[]) => all.map((one) => one.charter);
+
+/** A trustee's address, and its signature over a text. */
+function signedBy(index: number, text = "x") {
+  const signer = fixture.trustee(index).evmAddress;
+  return [signer, testCertifier(signer).sign(utf8(text))] as const;
+}
+
+function charterLaws(): void {
+  test("a cluster is initialised once, and its first charter is in force", async () => {
+    expect(await store.initCluster(new TallyFixture(world.clusterId, 4).charter)).toBe("exists");
+    const signed = [{ charter: set, signatures: [] }];
+    const sets = new Map([[1, set]]);
+    expect(await store.readConfig()).toEqual({ set, sets, signed, epochVersion });
+    expect(epochVersion).toBeGreaterThan(0n);
+  });
+
+  test("the next one comes into force in one step, with its signatures, and the one before is kept", async () => {
+    const charter = fixture.next(set, [0, 2, 3, 5], 2);
+    const second = { charter, signatures: [1, 2].map((by) => signedBy(by)[1]) };
+    const watched = await watch();
+    expect(await store.advanceCharter(second, epochVersion)).toBe("changed");
+    const { set: inForce, epochVersion: revision, sets, signed } = await store.readConfig();
+    expect(inForce).toEqual(charter);
+    expect(revision).toBeGreaterThan(epochVersion);
+    expect([...sets]).toEqual([set, charter].map((one, index) => [index + 1, one]));
+    expect(signed).toEqual([{ charter: set, signatures: [] }, second]);
+    expect((await watched.take(1)).sets).toEqual([{ revision, changes: [{ kind: "config" }] }]);
+  });
+
+  test("only what follows a charter of the store comes into force", async () => {
+    for (const charter of [set, next(2, next(3))])
+      await silently(() => expectRefused(advance(charter)));
+  });
+
+  test("what the contract holds replaces what somebody forged in its place, and what followed that", async () => {
+    await advance(next(1));
+    await advance(next(2, next(1)));
+    expect(await advance(next(4))).toBe("changed");
+    const { set: inForce, signed } = await store.readConfig();
+    expect([inForce, chartersOf(signed)]).toEqual([next(4), [set, next(4)]]);
+  });
+
+  test("a change from a charter that is no longer in force is a conflict, unless it repeats the one made", async () => {
+    await advance(next(4));
+    expect(await silently(() => advance(next(6), epochVersion))).toBe("conflict");
+    expect(await silently(() => advance(next(4), epochVersion))).toBe("changed");
+  });
+
+  test("of two changes at once one is made, the other is a conflict", async () => {
+    const other = await world.client();
+    for (const _ of range(10)) {
+      const { epochVersion: version, set: before } = await store.readConfig();
+      const rivals = [next(3, before), next(4, before)] as const;
+      const calls = [advance(rivals[0], version), advance(rivals[1], version, other)];
+      const outcomes = await Promise.all(calls);
+      expect(outcomes.toSorted()).toEqual(["changed", "conflict"]);
+      const config = await store.readConfig();
+      expect(config.set).toEqual(rivals[outcomes.indexOf("changed")]);
+      expect(config.sets.get(config.set.epoch)).toEqual(config.set);
+    }
+  });
+
+  test("those that the store has lost stop nobody who knows them, and can be written back", async () => {
+    const second = next(4);
+    await advance(second);
+    const whole = await store.readConfig();
+    const { signed: known } = whole;
+    await world.loseCharters(set.epoch);
+    expect((await store.readConfig()).signed).toEqual(known.slice(1));
+    await store.restoreCharters(known);
+    expect(await store.readConfig()).toEqual(whole);
+    await world.loseCharters(null);
+    await expectRefused(store.readConfig());
+    const lost = await store.readConfig({ known });
+    expect(lost).toMatchObject({ set: second, signed: [], problem: { code: "REFUSED" } });
+    await castVotes(store, second, lost.epochVersion, { txId: A, votes: votesOf(A, [0], second) });
+    await store.restoreCharters(known);
+    const restored = await store.readConfig();
+    expect(restored).toEqual({ ...whole, epochVersion: restored.epochVersion });
+    expect(restored.epochVersion).toBeGreaterThan(whole.epochVersion);
+    await silently(() => store.restoreCharters(known));
+  });
+
+  test("what opened before the change goes on under the charter that it opened under", async () => {
+    await cast(A, 4);
+    await advance(next(4));
+    const { sets, epochVersion: version } = await store.readConfig();
+    const votes = votesOf(A, [0, 1]);
+    await castVotes(store, sets.get(set.epoch) ?? fail(), version, { txId: A, votes });
+    expect((await snapshotOf(A)).status).toBe("THRESHOLD_REACHED");
+  });
+
+  test("a hundred trustees fit one commit with a hundred values, and make room for a hundred others", async () => {
+    const size = LIMITS.trusteesMax;
+    const large = new TallyFixture(world.clusterId, size, { newcomers: size });
+    const second = large.next(set, range(size), size);
+    await advance(second);
+    const config = await store.readConfig();
+    const votes = range(size).map((index) => large.vote(index, A, valueOf(index), second));
+    await castVotes(store, config.set, config.epochVersion, { txId: A, votes });
+    const { votes: stored, record } = await snapshotOf(A);
+    expect([stored.size, record?.reason]).toEqual([100, "SPLIT_VOTE"]);
+    const third = large.next(second, range(2 * size).slice(size), 51);
+    expect(await advance(third)).toBe("changed");
+    const { set: inForce, sets } = await store.readConfig();
+    expect([inForce, [...sets.keys()], sets.get(second.epoch)]).toEqual([third, [1, 2, 3], second]);
+  });
+
+  test(`all are read; transactions go by the newest ${LIMITS.epochsKept}`, async () => {
+    const epochs = range(LIMITS.epochsKept + 3).map((index) => index + 1);
+    for (const epoch of epochs.slice(1))
+      await advance(fixture.next((await store.readConfig()).set, [epoch % 6], 1));
+    const { sets, signed } = await store.readConfig();
+    expect([...sets.keys()]).toEqual(epochs.slice(3));
+    expect(signed.map(({ charter }) => charter.epoch)).toEqual(epochs);
+  });
+}
+
+function proposalLaws(): void {
+  test("are read with their signatures, a later one in the place of an earlier, and made once", async () => {
+    const [a, b] = [next(3), next(4)];
+    const watched = await watch();
+    for (const charter of [a, b]) await store.propose(charter);
+    for (const signed of [signedBy(1, "first"), signedBy(0), signedBy(1)])
+      await store.approve(a.fingerprint, ...signed);
+    await silently(() => store.propose(a));
+    expect(await store.readProposals()).toEqual([
+      { charter: a, signatures: new Map([signedBy(0), signedBy(1)]) },
+      { charter: b, signatures: new Map() },
+    ]);
+    expect((await watched.take(5)).changes).toEqual(range(5).map(() => ({ kind: "config" })));
+  });
+
+  test("that are not there can't be approved", async () => {
+    await expectRefused(store.approve(next(3).fingerprint, ...signedBy(0)));
+    expect(await store.readProposals()).toEqual([]);
+  });
+
+  test("leave with their epoch, and their signatures too", async () => {
+    for (const charter of [next(3), next(2)]) {
+      await store.propose(charter);
+      await store.approve(charter.fingerprint, ...signedBy(0));
+    }
+    await advance(next(3));
+    expect(await store.readProposals()).toEqual([]);
+    await store.propose(next(2));
+    expect(await store.readProposals()).toEqual([{ charter: next(2), signatures: new Map() }]);
+  });
+
+  test(`are ${LIMITS.proposalsMax} at most, and make room when somebody says which of them leave`, async () => {
+    const until = (validUntilSeconds: number) => next(3, { ...set, validUntilSeconds });
+    const last = until(LIMITS.proposalsMax);
+    for (const seconds of range(LIMITS.proposalsMax)) await store.propose(until(seconds));
+    await expectRefused(store.propose(last));
+    await store.propose(until(0));
+    const full = chartersOf(await store.readProposals());
+    expect(full).toHaveLength(LIMITS.proposalsMax);
+    const gone = full.slice(1, 3).map(({ fingerprint }) => fingerprint);
+    await store.propose(last, { makeRoom: (all) => (all.length === full.length ? gone : []) });
+    expect(chartersOf(await store.readProposals())).toEqual([...full.toSpliced(1, 2), last]);
+  });
+}
+
+function commitLaws(): void {
+  test("what is committed is what is read back, values up to 2^64-1 included", async () => {
+    const txId = txIdOf("tx:big_1.0");
+    expect(await store.read(txId)).toMatchObject({ snapshot: emptySnapshot(txId), version: 0n });
+    const before = await store.revision();
+    const ballots = QUORUM.map((index) => [index, LIMITS.valueMax] as const);
+    const writes = await cast(txId, ...ballots);
+    const { snapshot, version, revision } = await store.read(txId);
+    expect([snapshot.status, snapshot.record]).toEqual(["THRESHOLD_REACHED", writes?.record]);
+    expect(snapshot.record?.value).toBe(LIMITS.valueMax);
+    expect(await votersOf(txId)).toEqual(["node-000", "node-001", "node-002"]);
+    for (const { vote, proof } of votesOf(txId, ballots)) {
+      const stored = snapshot.votes.get(vote.nodeId);
+      expect([stored?.vote, stored?.proof]).toEqual([vote, proof]);
+    }
+    expect(version).toBeGreaterThan(before);
+    for (const now of [revision, await store.revision()])
+      expect(now).toBeGreaterThanOrEqual(version);
+  });
+
+  test("of two commits on one version the second is a conflict that shows the first", async () => {
+    const [first, second] = [await prepare(A, 0), await prepare(A, 1)];
+    await expectCommitted(first);
+    const { fresh } = conflictIn(await commit(second));
+    expect([...fresh.snapshot.votes.keys()]).toEqual(["node-000"]);
+    expect(fresh).toEqual(await store.read(A));
+  });
+
+  test("every commit moves the version, even when the status word stays", async () => {
+    await cast(A, 0);
+    const before = await store.read(A);
+    await cast(A, 1);
+    expect((await snapshotOf(A)).status).toBe(before.snapshot.status);
+    expect(await versionOf(A)).toBeGreaterThan(before.version);
+  });
+
+  test("one vote delivered to five writers at once counts once", async () => {
+    const writers = await fiveClients();
+    for (const txId of idsOf(20)) {
+      const input = { txId, votes: votesOf(txId, [0]) };
+      await Promise.all(writers.map((writer) => castVotes(writer, set, epochVersion, input)));
+      const { votes, status } = await snapshotOf(txId);
+      expect([votes.size, status]).toEqual([1, "COLLECTING"]);
+    }
+  });
+
+  test("a commit of a lost reply, repeated, changes nothing", async () => {
+    const same = await prepare(A, 0);
+    await world.loseNextReply(store);
+    await expectLost(commit(same));
+    const { fresh } = conflictIn(await commit(same));
+    expect(fresh.snapshot.votes.size).toBe(1);
+    expect(conflictIn(await commit(same)).fresh.version).toBe(fresh.version);
+  });
+
+  test("when the epoch has moved on every commit is a conflict and nothing is written", async () => {
+    const commits = await prepareAll([A, B], 0);
+    await advance(next(5));
+    expect(kindsOf(await commit(...commits))).toEqual(["conflict", "conflict"]);
+    expect(await versionOf(A)).toBe(0n);
+  });
+
+  test("who was absent is kept", async () => {
+    await cast(A, 0, 1, 2, 3);
+    const late = { nowMs: NOW_MS + DEFAULT_RULES.deadlineMs, deadlinePassed: true };
+    await castVotes(store, set, epochVersion, { txId: A, votes: [], ...late });
+    expect((await snapshotOf(A)).record?.absent).toEqual(["node-004"]);
+  });
+
+  test("each commit of a batch has its own outcome, in order", async () => {
+    const ids = idsOf(10);
+    const commits = await prepareAll(ids, 0);
+    for (const txId of ids.filter((_, i) => i % 3 === 0)) await cast(txId, 1);
+    const kinds = kindsOf(await commit(...commits));
+    expect(kinds).toEqual(ids.map((_, i) => (i % 3 === 0 ? "conflict" : "committed")));
+    const voters = await Promise.all(ids.map(votersOf));
+    expect(voters).toEqual(ids.map((_, i) => [i % 3 === 0 ? "node-001" : "node-000"]));
+  });
+
+  test("more commits than one Txn holds all go in, also with bans", async () => {
+    const ids = idsOf(300);
+    const crimes = await Promise.all(ids.slice(0, 5).map((txId, i) => prepare(txId, i, [i, 8])));
+    const plain: TxCommit[] = [];
+    for (const txId of ids.slice(5)) plain.push(await prepare(txId, ...range(5)));
+    await expectCommitted(...plain);
+    await expectCommitted(...crimes);
+    expect((await store.readBans()).bans.size).toBe(5);
+    for (const { writes } of [...crimes, ...plain]) {
+      const { votes, status } = await snapshotOf(writes.txId);
+      expect([votes.size, status]).toEqual([writes.newVotes.length, writes.status]);
+    }
+  });
+
+  test("transactions are listed oldest first, page by page, each once", async () => {
+    const ids = range(25).map((i) => txIdOf(`tx-${(i * 7) % 25}`));
+    await open(...ids.slice(0, 5));
+    await commit(...(await prepareAll(ids.slice(5), 0)));
+    const pages = await pagesOf(async (after) => {
+      const rows = await store.listTransactions({ after: after as TxId | null, limit: 4 });
+      expect(rows.length).toBeLessThanOrEqual(4);
+      for (const row of rows) expect([row.status, row.record.epoch]).toEqual(["COLLECTING", 1]);
+      return { rows, next: rows.at(-1)?.txId ?? null };
     });
+    const listed = pages.flatMap(({ rows }) => rows.map(({ txId }) => txId));
+    expect(listed.slice(0, 5)).toEqual(ids.slice(0, 5));
+    expect(listed.sort()).toEqual(ids.sort());
+  });
 
-    const cast = (txId: TxId, ...votes: readonly VerifiedVote[]): Promise<TxWrites | null> =>
-      castVotes(store, set, epochVersion, { txId, votes });
+  test("one trustee's votes are read from many transactions", async () => {
+    const own = [txIdOf("tx-3"), txIdOf("tx-299")];
+    await open(...own);
+    await cast(txIdOf("tx-4"), 1);
+    const read = await store.readVotesOf(fixture.trustee(0).nodeId, idsOf(300));
+    const votes = own.flatMap((txId) => votesOf(txId, [0]));
+    expect(read.map(({ vote }) => vote)).toEqual(votes.map(({ vote }) => vote));
+  });
+}
 
-    /** The commit of these votes as decided on what is stored now. */
-    const prepare = async (txId: TxId, ...votes: readonly VerifiedVote[]): Promise<TxCommit> =>
-      fixture.commitOn(await store.read(txId), votes);
+function claimLaws(): void {
+  test("one is read back with its transaction, and shown with its commit", async () => {
+    await cast(A, ...QUORUM);
+    expect((await snapshotOf(A)).claim).toBeNull();
+    const watched = await watch();
+    await expectCommitted(await prepareClaim(A));
+    expect(await snapshotOf(A)).toMatchObject({ status: "SUBMITTED", claim: 7n });
+    expect((await watched.take(1)).changes).toContainEqual({ kind: "claim", txId: A, value: 7n });
+  });
 
-    /** The first trustee's vote for 7 on each of these ids, one commit each. */
-    const open = async (...ids: readonly string[]): Promise<void> => {
-      for (const txId of ids.map(txIdOf)) await cast(txId, fixture.vote(0, txId, SEVEN));
+  test("none follows an abort, though its status guard holds: a decision is written once", async () => {
+    await cast(A, ...QUORUM);
+    const { writes } = await prepareClaim(A);
+    await cast(A, [0, 8]);
+    const { fresh } = conflictIn(await commit({ version: await versionOf(A), writes }));
+    expect(fresh.snapshot).toMatchObject({ status: "ABORTED_BYZANTINE", claim: null });
+  });
+
+  test("after one no abort is written, whatever its writer holds the status to be", async () => {
+    await claim(A);
+    const unclaimed = { status: "THRESHOLD_REACHED", claim: null, decision: null } as const;
+    const { snapshot, version } = await store.read(A);
+    const unaware = { snapshot: { ...snapshot, ...unclaimed }, version };
+    const { writes } = fixture.commitOn(unaware, votesOf(A, [[3, 8]]));
+    expect(writes.status).toBe("ABORTED_BYZANTINE");
+    const late = { version, writes: { ...writes, decision: null } };
+    expect(conflictIn(await silently(() => commit(late))).fresh.snapshot.claim).toBe(7n);
+  });
+
+  test("one is removed with its decision, and the transaction can be claimed again", async () => {
+    const removed = { status: "THRESHOLD_REACHED", decision: null } as const;
+    const writes = { ...(await claim(A)).writes, ...removed };
+    const watched = await watch();
+    await expectCommitted({ version: await versionOf(A), writes, removes: true });
+    expect(await snapshotOf(A)).toMatchObject({ ...removed, claim: null });
+    const { changes } = await watched.take(1);
+    expect(changes).toContainEqual({ kind: "claim", txId: A, value: null });
+    expect(changes).toContainEqual({ kind: "decision", txId: A, decision: null });
+    await expectCommitted(await prepareClaim(A));
+  });
+
+  test("one takes the place of what is removed in the same step", async () => {
+    const decision = { kind: "SUBMIT", value: valueOf(8) } as const;
+    const writes = { ...(await claim(A)).writes, decision };
+    await commit({ version: await versionOf(A), writes, removes: true });
+    expect(await snapshotOf(A)).toMatchObject({ claim: 8n, decision });
+  });
+}
+
+/** A forged vote caught by its envelope; the content does not matter to a store. */
+function forgery(index: number, txId = B, atMs = NOW_MS): StandaloneViolation {
+  const { nodeId, peerId } = fixture.trustee(index);
+  const type = "INVALID_SIGNATURE" as const;
+  const envelope = { from: "AA==", data: "AA==", seqno: "AA==", topic: "votes", signature: "AA==" };
+  const common = { nodeId, peerId, grade: "PROOF", evidence: { type, envelope } } as const;
+  return {
+    violation: { ...common, txId, type, detectedAtMs: atMs },
+    ban: { ...common, reason: type, bannedAtMs: atMs },
+  };
+}
+
+function violationLaws(): void {
+  const offender = () => fixture.trustee(0);
+  const banOf = async () => (await store.readBans()).bans.get(offender().peerId);
+
+  test("of two differing votes of one trustee the second brings proof, ban and abort in one commit", async () => {
+    await abort(A);
+    const { nodeId } = offender();
+    const { status, votes, violations } = await snapshotOf(A);
+    expect([status, votes.get(nodeId)?.vote.value]).toEqual(["ABORTED_BYZANTINE", 7n]);
+    expect(violations.get(nodeId)).toEqual(new Set(["DOUBLE_VOTING"]));
+    const ban = await banOf();
+    expect(ban).toMatchObject({ reason: "DOUBLE_VOTING", grade: "PROOF", bannedAtMs: NOW_MS });
+    const [violation] = await store.readViolations(A);
+    expect(violation).toMatchObject({ type: "DOUBLE_VOTING", nodeId, txId: A });
+    expect(violation?.evidence).toEqual(ban?.evidence);
+  });
+
+  test("a vote of a peer that was banned meanwhile is a conflict that names the ban", async () => {
+    const late = await prepare(B, 0, 1);
+    await abort(A);
+    const { fresh, bans } = conflictIn(await commit(late));
+    expect([fresh.version, [...bans]]).toEqual([0n, [[offender().peerId, "PROOF"]]]);
+    await cast(B, 0, 1);
+    expect(await votersOf(B)).toEqual(["node-001"]);
+  });
+
+  test("a ban key voids a commit only until its writer has seen the key", async () => {
+    await store.recordViolation(forgery(0));
+    const { revision } = await store.readBans();
+    const late = await prepare(A, 0);
+    conflictIn(await commit({ ...late, bansSeen: revision - 1n }));
+    await expectCommitted({ ...late, bansSeen: revision });
+  });
+
+  test("an OPINION is not written over a PROOF that its writer has not heard of", async () => {
+    const { peerId } = offender();
+    await cast(B, [0, 8], 1, 2);
+    const late = await prepare(B, 3);
+    expect(late.writes.bans).toMatchObject([{ peerId, grade: "OPINION" }]);
+    await abort(A);
+    expect([...conflictIn(await commit(late)).bans]).toEqual([[peerId, "PROOF"]]);
+    expect((await banOf())?.grade).toBe("PROOF");
+  });
+
+  test("a standalone violation is recorded and bans once, also by five clients at once", async () => {
+    const entry = forgery(0);
+    const calls = (await fiveClients()).map((client) => client.recordViolation(entry));
+    expect((await Promise.all(calls)).filter(Boolean)).toEqual([true]);
+    expect(await silently(() => store.recordViolation(entry))).toBe(false);
+    expect([await banOf(), await store.readViolations(B)]).toEqual([entry.ban, [entry.violation]]);
+  });
+
+  test("a ban is written back with its violation, over the version that was read and no other", async () => {
+    const real = forgery(0);
+    expect(await store.restoreBan(forgery(0, B, 1), 0n)).toBe(true);
+    await silently(() => store.restoreBan(real, 0n));
+    const version = (await store.readBans()).versions.get(real.ban.peerId) ?? fail();
+    expect(await store.restoreBan(real, version)).toBe(true);
+    expect([...(await store.readBans()).bans.values()]).toEqual([real.ban]);
+    expect(await store.readViolations(B)).toEqual([real.violation]);
+  });
+
+  test("those of all transactions are listed page by page, each once, in order", async () => {
+    const list = (limit: number) => pagesOf((after) => store.listViolations({ after, limit }));
+    expect(await list(10)).toEqual([{ violations: [], next: null }]);
+    const ids = [C, A, B, txIdOf("tx-a:1"), txIdOf("tx-d")];
+    const entries = ids.flatMap((txId) => [forgery(0, txId), forgery(1, txId)]);
+    for (const entry of entries) await store.recordViolation(entry);
+    await cast(txIdOf("tx-crime"), 2, [2, 8]);
+    for (const limit of [1, 3, 10, 11, 500]) {
+      const pages = (await list(limit)).map(({ violations }) => violations);
+      expect(pages).toHaveLength(Math.ceil(11 / limit));
+      for (const page of pages) expect(page.length).toBeLessThanOrEqual(limit);
+      const listed = pages.flat();
+      const keys = listed.map(({ txId, peerId, type }) => `${txId}/${peerId}/${type}`);
+      expect([keys.length, keys]).toEqual([11, keys.toSorted()]);
+      for (const { violation } of entries) expect(listed).toContainEqual(violation);
+      expect(listed.filter(({ type }) => type === "DOUBLE_VOTING")).toHaveLength(1);
+    }
+  });
+
+  test("a place that no page gave is refused", async () => {
+    const foreign = Buffer.from("votes/tx-1/node-1").toString("base64url");
+    for (const after of ["", "nonsense", "!", foreign])
+      await expectRefused(store.listViolations({ after, limit: 10 }));
+  });
+}
+
+function receiptLaws(): void {
+  const receiptsOf = (...sequences: readonly number[]) =>
+    sequences.map((sequence) => fixture.receipt(0, sequence));
+
+  test("of all nodes are read newest first, as many as asked for", async () => {
+    const at = (second: number) =>
+      fixture.receipt([3, 4].includes(second) ? 1 : 0, second, NOW_MS + second * 1_000);
+    await store.recordReceipts([1, 2, 5].map(at));
+    await store.recordReceipts([3, 4].map(at));
+    expect(await store.readReceipts(100)).toEqual([5, 4, 3, 2, 1].map(at));
+    expect(await store.readReceipts(2)).toEqual([4, 3].map(at));
+    expect(await store.readReceipts(1)).toHaveLength(1);
+  });
+
+  test("that are recorded twice, also after a lost reply, are there and shown once", async () => {
+    const watched = await watch();
+    const [first, second] = [receiptsOf(1, 2), receiptsOf(3, 4, 5)];
+    await store.recordReceipts(first);
+    await silently(() => store.recordReceipts(first));
+    await world.loseNextReply(store);
+    await expectLost(store.recordReceipts(second));
+    await silently(() => store.recordReceipts(second));
+    const shown = [first, second].map((receipts) => ({ kind: "receipts", receipts }));
+    expect((await watched.take(2)).changes).toEqual(shown);
+    expect(await store.readReceipts(100)).toHaveLength(5);
+  });
+
+  test("that were added to ones recorded already are not lost", async () => {
+    for (const count of [2, 4, 4]) await store.recordReceipts(receiptsOf(...range(count)));
+    expect(await store.readReceipts(100)).toEqual(receiptsOf(3, 2, 1, 0));
+  });
+
+  test("none, and as many as may be written at once, are written", async () => {
+    await silently(() => store.recordReceipts([]));
+    const many = receiptsOf(...range(LIMITS.receiptsPerWriteMax));
+    await store.recordReceipts(many);
+    expect(await store.readReceipts(1_000)).toEqual(many.toReversed());
+  });
+
+  test("of two runs of a node with the same numbers stay apart, for the time promised", async () => {
+    const one = fixture.receipt(0, 1);
+    const two = { ...one, runStartedAtMs: one.runStartedAtMs + 1, issuedAtMs: NOW_MS + 1 };
+    for (const receipt of [one, two]) await store.recordReceipts([receipt]);
+    await world.pass(LIMITS.receiptsTtlSeconds * 1_000 - 1);
+    expect(await store.readReceipts(100)).toEqual([two, one]);
+  });
+}
+
+function signingLaws(): void {
+  const results = (...txIds: readonly TxId[]): Batch => {
+    const items = txIds.map((txId) => ({ txId, value: valueOf(7) }));
+    return { kind: "results", charter: set.fingerprint, items };
+  };
+  const idOf = (batch: Batch) => batchIdOf(batch, world.clusterId);
+
+  test("are asked for once and answered, oldest first, and shown as they come", async () => {
+    const large = results(...idsOf(LIMITS.chainBatchMax));
+    const aborts: Batch = { kind: "aborts", charter: set.fingerprint, txIds: [A, B] };
+    const [batchId, answers] = [idOf(large), [signedBy(2), signedBy(0)]];
+    const watched = await watch();
+    for (const batch of [large, aborts]) await store.ask(batch);
+    await silently(() => store.ask(large));
+    for (const answer of answers) await store.answer(batchId, ...answer);
+    expect(await store.asked()).toEqual([
+      { id: batchId, batch: large, signatures: new Map(answers) },
+      { id: idOf(aborts), batch: aborts, signatures: new Map() },
+    ]);
+    expect((await watched.take(4)).changes).toEqual([
+      ...[large, aborts].map((batch) => ({ kind: "batch", id: idOf(batch), batch })),
+      ...answers.map(([signer, signature]) => ({ kind: "signature", batchId, signer, signature })),
+    ]);
+  });
+
+  test("that are withdrawn go with their signatures, and take no others", async () => {
+    const [stays, late] = [results(A), results(B)];
+    const batches = [stays, late, ...idsOf(68).map((txId) => results(txId))];
+    const gone = batches.slice(1).map(idOf);
+    for (const batch of batches) await store.ask(batch);
+    for (const batch of batches.slice(0, 3)) await store.answer(idOf(batch), ...signedBy(0));
+    const watched = await watch();
+    await store.withdraw(gone);
+    expect((await store.asked()).map(({ id }) => id)).toEqual([idOf(stays)]);
+    await silently(() => store.withdraw(gone));
+    await silently(() => store.answer(idOf(late), ...signedBy(1)));
+    await store.ask(late);
+    expect((await store.asked()).at(-1)?.signatures.size).toBe(0);
+    await watched.until(({ changes }) => changes.length > gone.length, "their end");
+    await watched.stop();
+    const ends = gone.map((id) => ({ kind: "batch", id, batch: null }));
+    expect(watched.changes.slice(0, gone.length)).toEqual(ends);
+  });
+}
+
+function purgeLaws(): void {
+  const LEVELS = ["votes", "all"] as const;
+  const decision = { kind: "SUBMIT", value: 7n };
+  async function purge(txId: TxId, level: PurgeLevel, through?: bigint) {
+    const throughRevision = through ?? (await store.revision());
+    return (await store.purge([{ txId, level, throughRevision }]))[0];
+  }
+
+  test("a dropped id leaves nothing and opens again; what changed or is decided is not dropped", async () => {
+    await open(A);
+    const version = await versionOf(A);
+    expect(await store.drop(A, version)).toBe(true);
+    expect(await snapshotOf(A)).toEqual(emptySnapshot(A));
+    await open(A);
+    expect(await store.drop(A, version)).toBe(false);
+    await abort(A);
+    expect(await store.drop(A, await versionOf(A))).toBe(false);
+  });
+
+  test("of a confirmed transaction the votes go first, and its status, record and decision stay", async () => {
+    await confirm(A);
+    const before = await store.read(A);
+    expect(isArchived(before.snapshot)).toBe(false);
+    expect(await purge(A, "votes")).toBe("purged");
+    const { snapshot, version } = await store.read(A);
+    const { record } = before.snapshot;
+    expect(snapshot).toMatchObject({ status: "CONFIRMED", record, claim: 7n, decision });
+    expect([snapshot.votes.size, isArchived(snapshot)]).toEqual([0, true]);
+    expect(version).toBeGreaterThan(before.version);
+  });
+
+  test("of an aborted transaction all goes but its decision, its violations and the ban", async () => {
+    await abort(A);
+    expect(await purge(A, "all")).toBe("purged");
+    const { snapshot, version } = await store.read(A);
+    expect([snapshot.status, snapshot.record, version]).toEqual([null, null, 0n]);
+    expect(snapshot.decision).toEqual({ kind: "ABORT", reason: "DOUBLE_VOTING" });
+    expect(isArchived(snapshot)).toBe(true);
+    expect(await store.readViolations(A)).toHaveLength(1);
+    expect((await store.readBans()).bans.size).toBe(1);
+    expect(await store.listTransactions({ after: null, limit: 10 })).toEqual([]);
+  });
+
+  test("what is open, reached or submitted is kept", async () => {
+    await open(A);
+    await cast(B, ...QUORUM);
+    await claim(C);
+    for (const txId of [A, B, C]) {
+      const before = await snapshotOf(txId);
+      for (const level of LEVELS) expect(await purge(txId, level)).toBe("kept");
+      expect(await snapshotOf(txId)).toEqual(before);
+    }
+  });
+
+  test("what was written after the revision that history has is kept", async () => {
+    await confirm(A);
+    const projected = await store.revision();
+    await cast(A, 3);
+    for (const level of LEVELS) expect(await purge(A, level, projected)).toBe("kept");
+    expect(await votersOf(A)).toHaveLength(4);
+    expect(await purge(A, "votes")).toBe("purged");
+    // The purge itself moved the status, and wrote nothing that history lacks.
+    expect(await purge(A, "all", projected)).toBe("purged");
+  });
+
+  test("purging again writes nothing, and transactions are counted while they have a status", async () => {
+    await confirm(A);
+    await open(B);
+    expect(await store.countTransactions()).toBe(2);
+    for (const level of LEVELS) {
+      expect(await purge(A, level)).toBe("purged");
+      expect(await silently(() => purge(A, level))).toBe("gone");
+      expect(await silently(() => purge(A, "votes"))).toBe("gone");
+      expect(await store.countTransactions()).toBe(level === "all" ? 1 : 2);
+    }
+    expect(await purge(C, "all")).toBe("gone");
+  });
+
+  test("each request of a call has its own outcome, in order, however many there are", async () => {
+    const ids = idsOf(70);
+    // A split vote bans nobody, so that it can be had many times.
+    for (const txId of ids.filter((_, i) => i % 7 !== 0))
+      await cast(txId, 0, 1, [2, 8], [3, 8], [4, 9]);
+    const request = { level: "votes", throughRevision: await store.revision() } as const;
+    const outcomes = await store.purge(ids.map((txId) => ({ txId, ...request })));
+    expect(outcomes).toEqual(ids.map((_, i) => (i % 7 === 0 ? "gone" : "purged")));
+  });
+
+  test("a vote that was decided on before the purge is a conflict after it, and is then refused", async () => {
+    await confirm(A);
+    const late = await prepare(A, 3);
+    expect(await purge(A, "votes")).toBe("purged");
+    const { snapshot } = conflictIn(await commit(late)).fresh;
+    expect(isArchived(snapshot)).toBe(true);
+    const input = { votes: late.writes.newVotes, nowMs: NOW_MS, deadlinePassed: true };
+    const again = decide(snapshot, input, { set, bans: new Map(), verify: fixture.verify });
+    expect(again).toMatchObject({ writes: null, outcomes: [{ kind: "ARCHIVED" }] });
+    expect(await votersOf(A)).toEqual([]);
+  });
+
+  test("a purged id is never open again, though its claim left and only its decision stays", async () => {
+    // Decided before anything was stored, as a node does that has never seen the id.
+    const commits = await prepareAll([A, B], 3);
+    await confirm(A);
+    expect(await purge(A, "all")).toBe("purged");
+    const outcomes = await commit(...commits);
+    expect(kindsOf(outcomes)).toEqual(["conflict", "committed"]);
+    expect(isArchived(conflictIn(outcomes).fresh.snapshot)).toBe(true);
+    expect(await snapshotOf(A)).toMatchObject({ status: null, claim: null, decision });
+  });
+
+  test("the watch tells that votes are archived, and that a status is gone", async () => {
+    await confirm(A);
+    const watched = await watch();
+    for (const level of LEVELS) await purge(A, level);
+    const [first = [], second] = (await watched.take(2)).sets.map(({ changes }) => changes);
+    expect(new Set(kindsOf(first))).toEqual(new Set(["archived", "status"]));
+    expect(first).toContainEqual(statusChange(A, "CONFIRMED", false));
+    expect(second).toContainEqual(statusChange(A, null, false));
+  });
+
+  test("a compaction forgets history once, and repeating it is harmless", async () => {
+    await confirm(A);
+    const revision = await store.revision();
+    expect(await store.compact(revision)).toBe(true);
+    for (const again of [revision, revision - 1n]) expect(await store.compact(again)).toBe(false);
+    const { end } = new Watched(store, 1n);
+    await expect(end).rejects.toMatchObject({ code: "CORRUPT", retryable: false });
+    expect((await snapshotOf(A)).status).toBe("CONFIRMED");
+  });
+
+  test("storage tells sizes and alarms, and defragmenting and disarming a healthy store change nothing", async () => {
+    await confirm(A);
+    const { alarms, dbSizeInUseBytes, dbSizeBytes } = await store.storage();
+    expect(alarms).toEqual([]);
+    expect(dbSizeInUseBytes).toBeLessThanOrEqual(dbSizeBytes);
+    await store.defragment();
+    expect(await store.disarm()).toBe(0);
+    expect((await snapshotOf(A)).status).toBe("CONFIRMED");
+  });
+}
+
+function statusChange(txId: TxId, status: string | null, created: boolean) {
+  return { kind: "status", txId, status, created };
+}
+
+function watchLaws(): void {
+  function expectInOrder({ sets }: Watched): void {
+    const revisions = sets.map(({ revision }) => Number(revision));
+    expect(revisions).toEqual([...new Set(revisions)].sort((a, b) => a - b));
+  }
+  const isOf = (txId: TxId) => (change: Change) => "txId" in change && change.txId === txId;
+
+  test("every revision comes once, in order, and whole", async () => {
+    const watched = await watch();
+    const ids = idsOf(30);
+    const outcomes = await commit(...(await prepareAll(ids, 0, 1)));
+    await open(A);
+    await watched.until(({ changes }) => changes.some(isOf(A)), "the last commit");
+    await watched.stop();
+    expectInOrder(watched);
+    for (const [i, txId] of ids.entries()) {
+      const sets = watched.sets.filter(({ changes }) => changes.some(isOf(txId)));
+      expect(sets.map(({ revision }) => ({ kind: "committed", revision }))).toEqual([outcomes[i]]);
+      const own = watched.changes.filter(isOf(txId));
+      expect(kindsOf(own).sort()).toEqual(["count", "record", "status", "vote", "vote"]);
+      expect(own).toContainEqual(statusChange(txId, "COLLECTING", true));
+    }
+  });
+
+  test("the past is delivered from any revision on, and a later status is not an opening", async () => {
+    const after = await store.revision();
+    for (const index of QUORUM) await cast(A, index);
+    const { sets, changes } = await new Watched(store, after).take(3);
+    expect(changes.filter(({ kind }) => kind === "status")).toEqual([
+      statusChange(A, "COLLECTING", true),
+      statusChange(A, "COLLECTING", false),
+      statusChange(A, "THRESHOLD_REACHED", false),
+    ]);
+    const rest = await new Watched(store, sets[0]?.revision ?? fail()).take(2);
+    expect(rest.sets).toEqual(sets.slice(1));
+  });
+
+  test("the next change set waits for the callback, and what that throws ends the watch", async () => {
+    const after = await store.revision();
+    await open(A, B, C);
+    const stop = new AbortController();
+    const steps: string[] = [];
+    const slow = async (): Promise<void> => {
+      steps.push("in");
+      await new Promise((resolve) => setImmediate(resolve));
+      if (steps.push("out") === 6) stop.abort();
     };
-
-    describe("configuration", () => {
-      test("a cluster is initialised once, and its first charter stands", async () => {
-        const other = new TallyFixture(world.clusterId, 4).charter;
-        expect(await store.initCluster(other)).toBe("exists");
-        const config = await store.readConfig();
-        expect(config.set).toEqual(set);
-        expect(config.epochVersion).toBeGreaterThan(0n);
-      });
-
-      test("the revision grows with every write", async () => {
-        const before = await store.revision();
-        await cast(txIdOf("tx-rev"), fixture.vote(0, txIdOf("tx-rev"), SEVEN));
-        expect(await store.revision()).toBeGreaterThan(before);
-      });
-    });
-
-    describe("guards", () => {
-      test("what is committed is what is read back, values up to 2^64-1 included", async () => {
-        const txId = txIdOf("tx:big_1.0");
-        const votes = [0, 1, 2].map((i) => fixture.vote(i, txId, VALUE_MAX));
-        const writes = await cast(txId, ...votes);
-        const { snapshot, version, revision } = await store.read(txId);
-        expect(snapshot.status).toBe("THRESHOLD_REACHED");
-        expect(snapshot.record).toEqual(writes?.record);
-        expect(snapshot.record?.value).toBe(LIMITS.valueMax);
-        expect([...snapshot.votes.keys()].sort()).toEqual(["node-000", "node-001", "node-002"]);
-        for (const vote of votes) {
-          const stored = snapshot.votes.get(vote.vote.nodeId);
-          expect(stored?.vote).toEqual(vote.vote);
-          expect(stored?.proof).toEqual(vote.proof);
-        }
-        expect(version).toBeGreaterThan(0n);
-        expect(revision).toBeGreaterThanOrEqual(version);
-      });
-
-      test("a transaction that nobody voted on is empty and has version 0", async () => {
-        const { snapshot, version } = await store.read(txIdOf("tx-none"));
-        expect(version).toBe(0n);
-        expect(snapshot.status).toBeNull();
-        expect(snapshot.votes.size).toBe(0);
-      });
-
-      test("of two commits on one version the second is a conflict that shows the first", async () => {
-        const txId = txIdOf("tx-race");
-        const first = await prepare(txId, fixture.vote(0, txId, SEVEN));
-        const second = await prepare(txId, fixture.vote(1, txId, SEVEN));
-        expect((await store.commit([first], epochVersion))[0]?.kind).toBe("committed");
-        const { fresh } = conflictOf((await store.commit([second], epochVersion))[0]);
-        expect([...fresh.snapshot.votes.keys()]).toEqual(["node-000"]);
-        expect(fresh).toEqual(await store.read(txId));
-      });
-
-      test("every commit moves the version, even when the status word stays", async () => {
-        const txId = txIdOf("tx-move");
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        const before = await store.read(txId);
-        await cast(txId, fixture.vote(1, txId, SEVEN));
-        const after = await store.read(txId);
-        expect(after.snapshot.status).toBe(before.snapshot.status);
-        expect(after.version).toBeGreaterThan(before.version);
-      });
-
-      test("one vote delivered to five writers at once counts once", async () => {
-        const writers = await Promise.all([0, 1, 2, 3].map(() => world.client()));
-        for (let round = 0; round < 20; round++) {
-          const txId = txIdOf(`tx-once-${round}`);
-          const votes = [fixture.vote(0, txId, SEVEN)];
-          await Promise.all(
-            [store, ...writers].map((writer) =>
-              castVotes(writer, set, epochVersion, { txId, votes }),
-            ),
-          );
-          const { snapshot } = await store.read(txId);
-          expect(snapshot.votes.size).toBe(1);
-          expect(snapshot.status).toBe("COLLECTING");
-        }
-      });
-
-      test("a commit of a lost reply, repeated, changes nothing", async () => {
-        const txId = txIdOf("tx-lost");
-        const commit = await prepare(txId, fixture.vote(0, txId, SEVEN));
-        await world.loseNextReply(store);
-        await expect(store.commit([commit], epochVersion)).rejects.toMatchObject({
-          name: "StoreError",
-          retryable: true,
-        });
-        const { fresh } = conflictOf((await store.commit([commit], epochVersion))[0]);
-        expect(fresh.snapshot.votes.size).toBe(1);
-        const again = conflictOf((await store.commit([commit], epochVersion))[0]);
-        expect(again.fresh.version).toBe(fresh.version);
-      });
-
-      test("when the epoch has moved on every commit is a conflict and nothing is written", async () => {
-        const [a, b] = [txIdOf("tx-epoch-a"), txIdOf("tx-epoch-b")];
-        const commits = [
-          await prepare(a, fixture.vote(0, a, SEVEN)),
-          await prepare(b, fixture.vote(0, b, SEVEN)),
-        ];
-        const next = fixture.next(set, [0, 1, 2, 3, 4], 4);
-        await store.advanceCharter({ charter: next, signatures: [] }, epochVersion);
-        const outcomes = await store.commit(commits, epochVersion);
-        expect(outcomes.map(({ kind }) => kind)).toEqual(["conflict", "conflict"]);
-        expect((await store.read(a)).version).toBe(0n);
-        const config = await store.readConfig();
-        expect(config.set.epoch).toBe(2);
-        expect(config.epochVersion).not.toBe(epochVersion);
-      });
-    });
-
-    describe("violations and bans", () => {
-      test("of two differing votes of one trustee the second brings proof, ban and abort in one commit", async () => {
-        const txId = txIdOf("tx-double");
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        await cast(txId, fixture.vote(0, txId, EIGHT));
-        const { snapshot } = await store.read(txId);
-        expect(snapshot.status).toBe("ABORTED_BYZANTINE");
-        expect(snapshot.votes.get(set.trustees[0]?.nodeId ?? fail())?.vote.value).toBe(7n);
-        expect([...(snapshot.violations.get(set.trustees[0]?.nodeId ?? fail()) ?? [])]).toEqual([
-          "DOUBLE_VOTING",
-        ]);
-        const { bans } = await store.readBans();
-        const ban = bans.get(set.trustees[0]?.peerId ?? fail());
-        expect(ban).toMatchObject({ reason: "DOUBLE_VOTING", grade: "PROOF", bannedAtMs: NOW_MS });
-        const [violation] = await store.readViolations(txId);
-        expect(violation).toMatchObject({ type: "DOUBLE_VOTING", nodeId: "node-000", txId });
-        expect(violation?.evidence).toEqual(ban?.evidence);
-      });
-
-      test("a vote of a peer that was banned meanwhile is a conflict that names the ban", async () => {
-        const [crime, race] = [txIdOf("tx-crime"), txIdOf("tx-ban-race")];
-        const vote = fixture.vote(0, race, SEVEN);
-        const commit = await prepare(race, vote, fixture.vote(1, race, SEVEN));
-        await cast(crime, fixture.vote(0, crime, SEVEN));
-        await cast(crime, fixture.vote(0, crime, EIGHT));
-        const { fresh, bans } = conflictOf((await store.commit([commit], epochVersion))[0]);
-        expect(fresh.version).toBe(0n);
-        expect([...bans]).toEqual([[vote.peerId, "PROOF"]]);
-        await cast(race, vote, fixture.vote(1, race, SEVEN));
-        expect([...(await store.read(race)).snapshot.votes.keys()]).toEqual(["node-001"]);
-      });
-
-      test("an OPINION is not written over a PROOF that its writer has not heard of", async () => {
-        const [crime, other] = [txIdOf("tx-crime"), txIdOf("tx-other")];
-        const dissent = fixture.vote(0, other, EIGHT);
-        await cast(other, dissent, fixture.vote(1, other, SEVEN), fixture.vote(2, other, SEVEN));
-        const commit = await prepare(other, fixture.vote(3, other, SEVEN));
-        expect(commit.writes.bans).toMatchObject([{ peerId: dissent.peerId, grade: "OPINION" }]);
-        await cast(crime, fixture.vote(0, crime, SEVEN));
-        await cast(crime, fixture.vote(0, crime, EIGHT));
-        const { bans } = conflictOf((await store.commit([commit], epochVersion))[0]);
-        expect([...bans]).toEqual([[dissent.peerId, "PROOF"]]);
-        expect((await store.readBans()).bans.get(dissent.peerId)?.grade).toBe("PROOF");
-      });
-
-      test("a standalone violation is recorded and bans once", async () => {
-        const entry = forgery(set);
-        expect(await store.recordViolation(entry)).toBe(true);
-        const before = await store.revision();
-        expect(await store.recordViolation(entry)).toBe(false);
-        expect(await store.revision()).toBe(before);
-        expect((await store.readBans()).bans.get(entry.ban.peerId)).toEqual(entry.ban);
-        expect(await store.readViolations(entry.violation.txId)).toEqual([entry.violation]);
-      });
-
-      test("five clients that record the same violation at once record it once", async () => {
-        const clients = await Promise.all([0, 1, 2, 3].map(() => world.client()));
-        const entry = forgery(set);
-        const recorded = await Promise.all(
-          [store, ...clients].map((c) => c.recordViolation(entry)),
-        );
-        expect(recorded.filter(Boolean)).toHaveLength(1);
-      });
-
-      test("who was absent is kept", async () => {
-        const txId = txIdOf("tx-silent");
-        const votes = [0, 1, 2, 3].map((i) => fixture.vote(i, txId, SEVEN));
-        await cast(txId, ...votes);
-        const nowMs = NOW_MS + DEFAULT_RULES.deadlineMs;
-        await castVotes(store, set, epochVersion, { txId, votes: [], nowMs, deadlinePassed: true });
-        expect((await store.read(txId)).snapshot.record?.absent).toEqual(["node-004"]);
-      });
-    });
-
-    describe("batches", () => {
-      test("each commit of a batch has its own outcome, in order", async () => {
-        const ids = Array.from({ length: 10 }, (_, i) => txIdOf(`tx-batch-${i}`));
-        const commits = await Promise.all(
-          ids.map((txId) => prepare(txId, fixture.vote(0, txId, SEVEN))),
-        );
-        const taken = ids.filter((_, i) => i % 3 === 0);
-        for (const txId of taken) await cast(txId, fixture.vote(1, txId, SEVEN));
-        const outcomes = await store.commit(commits, epochVersion);
-        expect(outcomes.map(({ kind }) => kind)).toEqual(
-          ids.map((_, i) => (i % 3 === 0 ? "conflict" : "committed")),
-        );
-        for (const [i, txId] of ids.entries()) {
-          const { snapshot } = await store.read(txId);
-          expect([...snapshot.votes.keys()]).toEqual([i % 3 === 0 ? "node-001" : "node-000"]);
-        }
-      });
-
-      test("more commits than one Txn holds all go in, with bans among them", async () => {
-        const ids = Array.from({ length: 300 }, (_, i) => txIdOf(`tx-many-${i}`));
-        const commits: TxCommit[] = [];
-        for (const [i, txId] of ids.entries()) {
-          // Every fiftieth is a double vote by another trustee: bans and an abort.
-          const offender = i / 50;
-          const votes = [0, 1, 2, 3, 4].map((n) => fixture.vote(n, txId, SEVEN));
-          const isCrime = Number.isInteger(offender) && offender < 5;
-          const own = isCrime ? [SEVEN, EIGHT].map((v) => fixture.vote(offender, txId, v)) : votes;
-          commits.push(await prepare(txId, ...own));
-        }
-        const plain = commits.filter(({ writes }) => writes.bans.length === 0);
-        const outcomes = await store.commit(plain, epochVersion);
-        expect(outcomes.every(({ kind }) => kind === "committed")).toBe(true);
-        const crimes = commits.filter(({ writes }) => writes.bans.length > 0);
-        expect(crimes).toHaveLength(5);
-        const others = await store.commit(crimes, epochVersion);
-        expect(others.every(({ kind }) => kind === "committed")).toBe(true);
-        expect((await store.readBans()).bans.size).toBe(5);
-        for (const { writes } of commits) {
-          const { snapshot } = await store.read(writes.txId);
-          expect(snapshot.votes.size).toBe(writes.newVotes.length);
-          expect(snapshot.status).toBe(writes.status);
-        }
-      });
-
-      test("a hundred votes on a hundred values fit one commit", async () => {
-        const large = new TallyFixture(world.clusterId, LIMITS.trusteesMax);
-        const everybody = large.members.map((_, i) => i);
-        const charter = large.next(set, everybody, LIMITS.trusteesMax);
-        await store.advanceCharter({ charter, signatures: [] }, epochVersion);
-        const config = await store.readConfig();
-        const txId = txIdOf("tx-hundred");
-        const votes = large.members.map((_, i) =>
-          large.vote(i, txId, unwrap(parseValue(BigInt(i))), charter),
-        );
-        await castVotes(store, config.set, config.epochVersion, { txId, votes });
-        const { snapshot } = await store.read(txId);
-        expect(snapshot.votes.size).toBe(100);
-        expect(snapshot.record?.reason).toBe("SPLIT_VOTE");
-      });
-    });
-
-    describe("decisions", () => {
-      test("a final decision is written once, though its status guard holds", async () => {
-        const txId = txIdOf("tx-decided");
-        await cast(txId, ...[0, 1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
-        const claim = decideClaim((await store.read(txId)).snapshot, set, fixture.verify);
-        if (claim.kind !== "claim") throw new Error(`expected a claim, got ${claim.kind}`);
-        await cast(txId, fixture.vote(0, txId, EIGHT));
-        const { version } = await store.read(txId);
-        const refused = await store.commit([{ version, writes: claim.writes }], epochVersion);
-        expect(conflictOf(refused[0]).fresh.snapshot).toMatchObject({
-          status: "ABORTED_BYZANTINE",
-          claim: null,
-        });
-      });
-    });
-
-    describe("listing", () => {
-      test("transactions are listed oldest first, page by page, each once", async () => {
-        const ids = Array.from({ length: 25 }, (_, i) => txIdOf(`tx-list-${(i * 7) % 25}`));
-        for (const txId of ids.slice(0, 5)) await cast(txId, fixture.vote(0, txId, SEVEN));
-        const rest = await Promise.all(
-          ids.slice(5).map((txId) => prepare(txId, fixture.vote(0, txId, SEVEN))),
-        );
-        await store.commit(rest, epochVersion);
-        const listed: TxId[] = [];
-        for (let after: TxId | null = null; ; ) {
-          const page = await store.listTransactions({ after, limit: 4 });
-          expect(page.length).toBeLessThanOrEqual(4);
-          listed.push(...page.map(({ txId }) => txId));
-          expect(
-            page.every(({ status, record }) => status === "COLLECTING" && record.epoch === 1),
-          ).toBe(true);
-          after = page.at(-1)?.txId ?? null;
-          if (after === null) break;
-        }
-        expect(listed.slice(0, 5)).toEqual(ids.slice(0, 5));
-        expect([...listed].sort()).toEqual([...ids].sort());
-      });
-    });
-
-    describe("purging", () => {
-      const commit = async (txId: TxId, writes: TxWrites): Promise<void> => {
-        const { version } = await store.read(txId);
-        const [outcome] = await store.commit([{ version, writes }], epochVersion);
-        expect(outcome?.kind).toBe("committed");
-      };
-      const claim = async (txId: TxId): Promise<void> => {
-        await cast(txId, ...[0, 1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
-        const claimed = decideClaim((await store.read(txId)).snapshot, set, fixture.verify);
-        if (claimed.kind !== "claim") throw new Error(`expected a claim, got ${claimed.kind}`);
-        await commit(txId, claimed.writes);
-      };
-      const confirm = async (txId: TxId): Promise<void> => {
-        await claim(txId);
-        const chain = { txHash: `0x${"11".repeat(32)}`, blockNumber: "5" };
-        await commit(txId, decideConfirm((await store.read(txId)).snapshot, chain) ?? fail());
-      };
-      const abort = async (txId: TxId): Promise<void> => {
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        await cast(txId, fixture.vote(0, txId, EIGHT));
-      };
-      const lateVote = (txId: TxId, index: number): Promise<TxCommit> =>
-        prepare(txId, fixture.vote(index, txId, SEVEN));
-      const purge = async (
-        txId: TxId,
-        level: PurgeLevel,
-        throughRevision?: bigint,
-      ): Promise<PurgeOutcome | undefined> => {
-        const through = throughRevision ?? (await store.revision());
-        return (await store.purge([{ txId, level, throughRevision: through }]))[0];
-      };
-
-      test("a dropped id leaves nothing and opens again; what changed or is decided is not dropped", async () => {
-        const txId = txIdOf("lone");
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        const { version } = await store.read(txId);
-        expect(await store.drop(txId, version)).toBe(true);
-        expect((await store.read(txId)).snapshot).toEqual(emptySnapshot(txId));
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        expect(await store.drop(txId, version)).toBe(false);
-        await abort(txId);
-        expect(await store.drop(txId, (await store.read(txId)).version)).toBe(false);
-      });
-
-      test("of a confirmed transaction the votes go first, and its status, record and decision stay", async () => {
-        const txId = txIdOf("tx-votes");
-        await confirm(txId);
-        const before = await store.read(txId);
-        expect(isArchived(before.snapshot)).toBe(false);
-        expect(await purge(txId, "votes")).toBe("purged");
-        const { snapshot, version } = await store.read(txId);
-        expect(snapshot).toMatchObject({
-          status: "CONFIRMED",
-          record: before.snapshot.record,
-          claim: 7n,
-          decision: { kind: "SUBMIT", value: 7n },
-        });
-        expect(snapshot.votes.size).toBe(0);
-        expect(isArchived(snapshot)).toBe(true);
-        expect(version).toBeGreaterThan(before.version);
-      });
-
-      test("of an aborted transaction all goes but its decision, its violations and the ban", async () => {
-        const txId = txIdOf("tx-aborted");
-        await abort(txId);
-        expect(await purge(txId, "all")).toBe("purged");
-        const { snapshot, version } = await store.read(txId);
-        expect(snapshot).toMatchObject({ status: null, record: null });
-        expect(snapshot.decision).toEqual({ kind: "ABORT", reason: "DOUBLE_VOTING" });
-        expect(isArchived(snapshot)).toBe(true);
-        expect(version).toBe(0n);
-        expect(await store.readViolations(txId)).toHaveLength(1);
-        expect((await store.readBans()).bans.size).toBe(1);
-        expect(await store.listTransactions({ after: null, limit: 10 })).toEqual([]);
-      });
-
-      test("a claim leaves with the last that is left of its transaction", async () => {
-        const txId = txIdOf("tx-claimed");
-        await confirm(txId);
-        expect(await purge(txId, "all")).toBe("purged");
-        expect((await store.read(txId)).snapshot).toMatchObject({
-          status: null,
-          claim: null,
-          decision: { kind: "SUBMIT", value: 7n },
-        });
-      });
-
-      test("what is open, reached or submitted is kept", async () => {
-        const [reached, submitted] = [txIdOf("tx-reached"), txIdOf("tx-submitted")];
-        await open("tx-open");
-        await cast(reached, ...[0, 1, 2].map((i) => fixture.vote(i, reached, SEVEN)));
-        await claim(submitted);
-        for (const txId of [txIdOf("tx-open"), reached, submitted]) {
-          const before = (await store.read(txId)).snapshot;
-          for (const level of ["votes", "all"] as const)
-            expect(await purge(txId, level)).toBe("kept");
-          expect((await store.read(txId)).snapshot).toEqual(before);
-        }
-      });
-
-      test("what was written after the revision that history has is kept", async () => {
-        const txId = txIdOf("tx-late-vote");
-        await confirm(txId);
-        const projected = await store.revision();
-        await cast(txId, fixture.vote(3, txId, SEVEN));
-        for (const level of ["votes", "all"] as const)
-          expect(await purge(txId, level, projected)).toBe("kept");
-        expect((await store.read(txId)).snapshot.votes.size).toBe(4);
-        expect(await purge(txId, "votes")).toBe("purged");
-        // The purge itself moved the status, and wrote nothing that history lacks.
-        expect(await purge(txId, "all", projected)).toBe("purged");
-      });
-
-      test("purging again finds nothing and writes nothing", async () => {
-        const txId = txIdOf("tx-again");
-        await confirm(txId);
-        for (const level of ["votes", "all"] as const) {
-          expect(await purge(txId, level)).toBe("purged");
-          const before = await store.revision();
-          expect(await purge(txId, level)).toBe("gone");
-          expect(await purge(txId, "votes")).toBe("gone");
-          expect(await store.revision()).toBe(before);
-        }
-        expect(await purge(txIdOf("tx-never"), "all")).toBe("gone");
-      });
-
-      test("each request of a call has its own outcome, in order, however many there are", async () => {
-        const ids = Array.from({ length: 70 }, (_, i) => txIdOf(`tx-many-${i}`));
-        for (const [i, txId] of ids.entries()) if (i % 7 !== 0) await abortAlone(txId);
-        const throughRevision = await store.revision();
-        const outcomes = await store.purge(
-          ids.map((txId) => ({ txId, level: "votes", throughRevision }) as const),
-        );
-        expect(outcomes).toEqual(ids.map((_, i) => (i % 7 === 0 ? "gone" : "purged")));
-      });
-      /** No ban comes of it, so that it can be done many times. */
-      const abortAlone = async (txId: TxId): Promise<void> => {
-        const votes = [0, 1, 2, 3, 4].map((i) =>
-          fixture.vote(i, txId, i < 2 ? SEVEN : i < 4 ? EIGHT : NINE),
-        );
-        await cast(txId, ...votes);
-      };
-
-      test("a vote that was decided on before the purge is a conflict after it, and is then refused", async () => {
-        const txId = txIdOf("tx-stale");
-        await confirm(txId);
-        const late = await lateVote(txId, 3);
-        expect(await purge(txId, "votes")).toBe("purged");
-        const { fresh } = conflictOf((await store.commit([late], epochVersion))[0]);
-        expect(isArchived(fresh.snapshot)).toBe(true);
-        const again = decide(
-          fresh.snapshot,
-          { votes: late.writes.newVotes, nowMs: NOW_MS, deadlinePassed: true },
-          { set, bans: new Map(), verify: fixture.verify },
-        );
-        expect(again).toMatchObject({
-          writes: null,
-          outcomes: [{ kind: "ARCHIVED" }],
-        });
-        expect((await store.read(txId)).snapshot.votes.size).toBe(0);
-      });
-
-      test("a purged id is never open again, though nothing but its decision is left", async () => {
-        const txId = txIdOf("tx-replayed");
-        const fresh = txIdOf("tx-fresh");
-        // Decided before anything was stored, as a node does that has never seen the id.
-        const replay = await lateVote(txId, 3);
-        const other = await lateVote(fresh, 3);
-        await confirm(txId);
-        expect(await purge(txId, "all")).toBe("purged");
-        const outcomes = await store.commit([replay, other], epochVersion);
-        expect(isArchived(conflictOf(outcomes[0]).fresh.snapshot)).toBe(true);
-        expect(outcomes[1]?.kind).toBe("committed");
-        expect((await store.read(txId)).snapshot.status).toBeNull();
-      });
-
-      test("the watch tells that votes are archived, and that a status is gone", async () => {
-        const txId = txIdOf("tx-watched");
-        await confirm(txId);
-        const watched = new Watched(store, await store.revision());
-        await purge(txId, "votes");
-        await purge(txId, "all");
-        await watched.until(
-          ({ changes }) => changes.some((c) => c.kind === "status" && c.status === null),
-          "the end of the status",
-        );
-        const [first, second] = watched.sets;
-        const kinds = (changes: (typeof watched)["changes"]): string[] => [
-          ...new Set(changes.map(({ kind }) => kind)),
-        ];
-        expect(kinds(first?.changes ?? []).sort()).toEqual(["archived", "status"]);
-        expect(first?.changes.find((c) => c.kind === "status")).toMatchObject({
-          status: "CONFIRMED",
-          created: false,
-        });
-        expect(second?.changes).toContainEqual({
-          kind: "status",
-          txId,
-          status: null,
-          created: false,
-        });
-        await watched.stop();
-      });
-
-      test("transactions are counted while they have a status", async () => {
-        const [a, b] = [txIdOf("tx-count-a"), txIdOf("tx-count-b")];
-        await confirm(a);
-        await cast(b, fixture.vote(0, b, SEVEN));
-        expect(await store.countTransactions()).toBe(2);
-        await purge(a, "votes");
-        expect(await store.countTransactions()).toBe(2);
-        await purge(a, "all");
-        expect(await store.countTransactions()).toBe(1);
-      });
-
-      test("a compaction forgets history once, and repeating it is harmless", async () => {
-        const txId = txIdOf("tx-compact");
-        await confirm(txId);
-        const revision = await store.revision();
-        expect(await store.compact(revision)).toBe(true);
-        expect(await store.compact(revision)).toBe(false);
-        expect(await store.compact(revision - 1n)).toBe(false);
-        const watched = new Watched(store, 1n);
-        await expect(watched.end).rejects.toMatchObject({ code: "CORRUPT", retryable: false });
-        expect((await store.read(txId)).snapshot.status).toBe("CONFIRMED");
-      });
-
-      test("storage tells sizes and alarms, and defragmenting and disarming a healthy store change nothing", async () => {
-        await confirm(txIdOf("tx-storage"));
-        const before = await store.storage();
-        expect(before.alarms).toEqual([]);
-        expect(before.dbSizeInUseBytes).toBeLessThanOrEqual(before.dbSizeBytes);
-        await store.defragment();
-        expect(await store.disarm()).toBe(0);
-        expect((await store.read(txIdOf("tx-storage"))).snapshot.status).toBe("CONFIRMED");
-      });
-    });
-
-    describe("watch", () => {
-      test("every revision comes once, in order, and whole", async () => {
-        const watched = new Watched(store, await store.revision());
-        const ids = Array.from({ length: 30 }, (_, i) => txIdOf(`tx-watch-${i}`));
-        const commits = await Promise.all(
-          ids.map((txId) =>
-            prepare(txId, fixture.vote(0, txId, SEVEN), fixture.vote(1, txId, SEVEN)),
-          ),
-        );
-        const outcomes = await store.commit(commits, epochVersion);
-        const last = await cast(txIdOf("tx-end"), fixture.vote(0, txIdOf("tx-end"), SEVEN));
-        expect(last).not.toBeNull();
-        await watched.until(
-          ({ changes }) => changes.some((c) => c.kind === "status" && c.txId === "tx-end"),
-          "the last commit",
-        );
-        await watched.stop();
-        expect(sortedRevisions(watched.sets)).toBe(true);
-        for (const [i, txId] of ids.entries()) {
-          const outcome = outcomes[i];
-          const of = watched.sets.filter((s) =>
-            s.changes.some((c) => "txId" in c && c.txId === txId),
-          );
-          expect(of.map(({ revision }) => revision)).toEqual([
-            outcome?.kind === "committed" ? outcome.revision : null,
-          ]);
-          const kinds = of[0]?.changes.filter((c) => "txId" in c && c.txId === txId);
-          expect(kinds?.map(({ kind }) => kind).sort()).toEqual([
-            "count",
-            "record",
-            "status",
-            "vote",
-            "vote",
-          ]);
-          expect(kinds?.find(({ kind }) => kind === "status")).toEqual({
-            kind: "status",
-            txId,
-            status: "COLLECTING",
-            created: true,
-          });
-        }
-      });
-
-      test("a later status of a transaction is not its opening", async () => {
-        const after = await store.revision();
-        const txId = txIdOf("tx-reopen");
-        await cast(txId, fixture.vote(0, txId, SEVEN));
-        await cast(txId, ...[1, 2].map((i) => fixture.vote(i, txId, SEVEN)));
-        const watched = new Watched(store, after);
-        const statuses = (w: Watched): readonly unknown[] =>
-          w.changes.filter(({ kind }) => kind === "status");
-        await watched.until((w) => statuses(w).length === 2, "both statuses");
-        await watched.stop();
-        expect(statuses(watched)).toEqual([
-          { kind: "status", txId, status: "COLLECTING", created: true },
-          { kind: "status", txId, status: "THRESHOLD_REACHED", created: false },
-        ]);
-      });
-
-      test("the past is delivered from any revision on", async () => {
-        const after = await store.revision();
-        await open("tx-0", "tx-1", "tx-2");
-        const all = new Watched(store, after);
-        await all.until(({ sets }) => sets.length === 3, "three revisions");
-        await all.stop();
-        const rest = new Watched(store, all.sets[0]?.revision ?? fail());
-        await rest.until(({ sets }) => sets.length === 2, "two revisions");
-        await rest.stop();
-        expect(rest.sets).toEqual(all.sets.slice(1));
-      });
-
-      test("the next change set waits for the callback", async () => {
-        const after = await store.revision();
-        await open("tx-0", "tx-1", "tx-2");
-        const abort = new AbortController();
-        let inside = 0;
-        let calls = 0;
-        const end = store.watch(
-          after,
-          async () => {
-            inside++;
-            expect(inside).toBe(1);
-            await new Promise((resolve) => setImmediate(resolve));
-            inside--;
-            if (++calls === 3) abort.abort();
-          },
-          { signal: abort.signal },
-        );
-        await end;
-        expect(calls).toBe(3);
-      });
-
-      test("what the callback throws ends the watch", async () => {
-        const after = await store.revision();
-        await open("tx-throw");
-        const boom = new Error("callback failed");
-        const end = store.watch(
-          after,
-          () => {
-            throw boom;
-          },
-          { signal: new AbortController().signal },
-        );
-        await expect(end).rejects.toBe(boom);
-      });
-
-      test("an abort ends it though nothing happens", async () => {
-        const watched = new Watched(store, await store.revision());
-        await watched.stop();
-        expect(watched.sets).toEqual([]);
-      });
-
-      test("over a restart of the servers nothing is missed and nothing comes twice", async () => {
-        const watched = new Watched(store, await store.revision());
-        const ids = Array.from({ length: 6 }, (_, i) => txIdOf(`tx-restart-${i}`));
-        for (const txId of ids.slice(0, 3)) await cast(txId, fixture.vote(0, txId, SEVEN));
-        await watched.until(({ sets }) => sets.length === 3, "what came before the restart");
-        await world.restart();
-        for (const txId of ids.slice(3)) {
-          // The client may find its connection broken once.
-          await cast(txId, fixture.vote(0, txId, SEVEN)).catch(() =>
-            cast(txId, fixture.vote(0, txId, SEVEN)),
-          );
-        }
-        await watched.until(({ sets }) => sets.length >= 6, "what came after the restart");
-        await watched.stop();
-        expect(sortedRevisions(watched.sets)).toBe(true);
-        const opened = watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []));
-        expect(opened).toEqual(ids);
-      });
-
-      test("a key that nobody can read is named, and the watch goes on", async () => {
-        const watched = new Watched(store, await store.revision());
-        await world.writeUnreadable();
-        await open("tx-after");
-        await watched.until(({ sets }) => sets.length === 2, "two revisions");
-        await watched.stop();
-        expect(watched.sets[0]?.changes).toMatchObject([{ kind: "unreadable" }]);
-      });
-
-      test("bans, violations and decisions are shown with their commit", async () => {
-        const watched = new Watched(store, await store.revision());
-        const txId = txIdOf("tx-shown");
-        await cast(txId, fixture.vote(0, txId, SEVEN), fixture.vote(0, txId, EIGHT));
-        await watched.until(({ sets }) => sets.length === 1, "the commit");
-        await watched.stop();
-        const kinds = watched.changes.map(({ kind }) => kind).sort();
-        expect(kinds).toEqual([
-          "ban",
-          "count",
-          "decision",
-          "record",
-          "status",
-          "violation",
-          "vote",
-        ]);
-      });
-    });
-
-    const presenceOf = (index: number): Presence => {
-      const trustee = set.trustees[index] ?? fail();
-      return {
-        peerId: trustee.peerId,
-        nodeId: trustee.nodeId,
-        addresses: [`/ip4/127.0.0.1/tcp/${4_000 + index}`],
-        apiUrl: null,
-        version: "0.1.0",
-        startedAtMs: NOW_MS,
-        answers: NOW_MS + 1,
-        signature: "c2lnbmVk",
-      };
+    await store.watch(after, slow, { signal: stop.signal });
+    expect(steps).toEqual(["in", "out", "in", "out", "in", "out"]);
+    const throwing = (): never => {
+      throw REASON;
     };
-    const gone = ({ changes }: Watched): boolean =>
-      changes.some((c) => c.kind === "presence" && c.presence === null);
-    const there = ({ changes }: Watched): boolean =>
-      changes.some((c) => c.kind === "presence" && c.presence !== null);
+    await expectAborted(store.watch(after, throwing, { signal: new AbortController().signal }));
+  });
 
-    describe("presence", () => {
-      test("an announced node is seen, and gone at once when it ends in good order", async () => {
-        const watched = new Watched(store, await store.revision());
-        const abort = new AbortController();
-        const announced = store.announce(presenceOf(0), 60, { signal: abort.signal });
-        await watched.until(there, "the presence");
-        expect(await store.readPresence()).toEqual([presenceOf(0)]);
-        abort.abort();
-        await announced;
-        await watched.until(gone, "its end");
-        await watched.stop();
-        expect(await store.readPresence()).toEqual([]);
-      });
+  test("an abort ends it though nothing happens", async () => {
+    expect((await (await watch()).take(0)).sets).toEqual([]);
+  });
 
-      test("a crashed node is gone when its lease has run out, a live one stays", async () => {
-        const crashing = await world.client();
-        const watched = new Watched(store, await store.revision());
-        const abort = new AbortController();
-        const live = store.announce(presenceOf(0), 2, { signal: abort.signal });
-        const dead = crashing.announce(presenceOf(1), 2, { signal: abort.signal });
-        await watched.until(({ sets }) => sets.length >= 2, "both presences");
-        await world.crash(crashing);
-        for (let i = 0; i < 12; i++) await world.pass(500);
-        await watched.until(gone, "the crashed node's end");
-        expect(await store.readPresence()).toEqual([presenceOf(0)]);
-        abort.abort();
-        await Promise.allSettled([live, dead]);
-        await watched.stop();
-      });
+  test("over a restart of the servers nothing is missed and nothing comes twice", async () => {
+    const watched = await watch();
+    const ids = idsOf(6);
+    await open(...ids.slice(0, 3));
+    await watched.until(({ sets }) => sets.length === 3, "what came before the restart");
+    await world.restart();
+    // The client may find its connection broken once.
+    for (const txId of ids.slice(3)) await open(txId).catch(() => open(txId));
+    expectInOrder(await watched.take(6));
+    expect(watched.changes.flatMap((c) => (c.kind === "vote" ? [c.txId] : []))).toEqual(ids);
+  });
+
+  test("a key that nobody can read is named, and the watch goes on", async () => {
+    const watched = await watch();
+    await world.writeUnreadable();
+    await open(A);
+    expect((await watched.take(2)).sets[0]?.changes).toMatchObject([{ kind: "unreadable" }]);
+  });
+
+  test("bans, violations and decisions are shown with their commit", async () => {
+    const watched = await watch();
+    await cast(A, ...DOUBLE);
+    const [first = fail()] = (await watched.take(1)).sets;
+    const kinds = ["ban", "count", "decision", "record", "status", "violation", "vote"];
+    expect(kindsOf(first.changes).sort()).toEqual(kinds);
+  });
+}
+
+function leaseLaws(): void {
+  function presenceOf(index: number): Presence {
+    const { peerId, nodeId } = fixture.trustee(index);
+    const place = { addresses: [`/ip4/127.0.0.1/tcp/${4_000 + index}`], apiUrl: null };
+    const run = { version: "0.1.0", startedAtMs: NOW_MS, answers: NOW_MS + 1 };
+    return { peerId, nodeId, ...place, ...run, signature: "c2lnbmVk" };
+  }
+  const shows = (isThere: boolean) => (watched: Watched) =>
+    watched.changes.some((c) => c.kind === "presence" && (c.presence !== null) === isThere);
+  /** Crashes a client, and lets three lives of a lease of 2 s pass. */
+  async function crash(client: TallyClient): Promise<void> {
+    await world.crash(client);
+    for (const _ of range(12)) await world.pass(500);
+  }
+  /** Candidate "a" leads until it is released or loses its lease. */
+  async function leading(client: TallyClient, ttlSeconds = 60) {
+    const began = Promise.withResolvers<void>();
+    const { promise, resolve: release } = Promise.withResolvers<string>();
+    const ended = client.campaign("n", "a", ttlSeconds, (lost) => {
+      lost.addEventListener("abort", () => release("lost"));
+      began.resolve();
+      return promise;
     });
+    await began.promise;
+    return { ended, release, reason: promise };
+  }
 
-    describe("election", () => {
-      test("candidates lead one after another, in the order of their coming", async () => {
-        const second = await world.client();
-        const order: string[] = [];
-        const leading = Promise.withResolvers<void>();
-        const release = Promise.withResolvers<void>();
-        const a = store.campaign("submitter", "a", 60, async () => {
-          order.push("a");
-          leading.resolve();
-          await release.promise;
-          order.push("a ends");
-          return 1;
-        });
-        await leading.promise;
-        expect(await second.leader("submitter")).toBe("a");
-        const b = second.campaign("submitter", "b", 60, async () => {
-          order.push("b");
-          return 2;
-        });
-        release.resolve();
-        expect(await Promise.all([a, b])).toEqual([1, 2]);
-        expect(order).toEqual(["a", "a ends", "b"]);
-        expect(await store.leader("submitter")).toBeNull();
-      });
+  test("an announced node is seen, and gone at once when it ends in good order", async () => {
+    const watched = await watch();
+    const stop = new AbortController();
+    const announced = store.announce(presenceOf(0), 60, { signal: stop.signal });
+    await watched.until(shows(true), "the presence");
+    expect(await store.readPresence()).toEqual([presenceOf(0)]);
+    stop.abort();
+    await announced;
+    await watched.until(shows(false), "its end");
+    await watched.stop();
+    expect(await store.readPresence()).toEqual([]);
+  });
 
-      test("a candidate that gives up waiting leaves the queue", async () => {
-        const second = await world.client();
-        const leading = Promise.withResolvers<void>();
-        const release = Promise.withResolvers<void>();
-        const a = store.campaign("projector", "a", 60, async () => {
-          leading.resolve();
-          await release.promise;
-        });
-        await leading.promise;
-        const abort = new AbortController();
-        const b = second.campaign("projector", "b", 60, async () => {}, { signal: abort.signal });
-        const reason = new Error("no patience");
-        abort.abort(reason);
-        await expect(b).rejects.toBe(reason);
-        release.resolve();
-        await a;
-        expect(await store.leader("projector")).toBeNull();
-      });
+  test("a crashed node is gone when its lease has run out, a live one stays", async () => {
+    const [crashing, watched, stop] = [await world.client(), await watch(), new AbortController()];
+    const options = { signal: stop.signal };
+    const both = [store, crashing].map((client, i) => client.announce(presenceOf(i), 2, options));
+    await watched.until(({ sets }) => sets.length >= 2, "both presences");
+    await crash(crashing);
+    await watched.until(shows(false), "the crashed node's end");
+    expect(await store.readPresence()).toEqual([presenceOf(0)]);
+    stop.abort();
+    await Promise.allSettled(both);
+    await watched.stop();
+  });
 
-      test("names do not meet, even when one begins like another", async () => {
-        await store.campaign("a", "x", 60, async () => {
-          expect(await store.leader("a/b")).toBeNull();
-          await store.campaign("a/b", "y", 60, async () => {
-            expect(await store.leader("a")).toBe("x");
-            expect(await store.leader("a/b")).toBe("y");
-          });
-        });
-      });
+  test("candidates lead one after another, in the order of their coming", async () => {
+    const second = await world.client();
+    const a = await leading(store);
+    const order: string[] = [];
+    void a.reason.then((reason) => order.push(reason));
+    expect(await second.leader("n")).toBe("a");
+    const b = second.campaign("n", "b", 60, async () => order.push("b"));
+    a.release("a ends");
+    expect(await Promise.all([a.ended, b])).toEqual(["a ends", 2]);
+    expect([order, await store.leader("n")]).toEqual([["a ends", "b"], null]);
+  });
 
-      test("what the leader throws is thrown, and the leadership is free", async () => {
-        const boom = new Error("leader failed");
-        const campaign = store.campaign("n", "a", 60, async () => {
-          throw boom;
-        });
-        await expect(campaign).rejects.toBe(boom);
-        expect(await store.leader("n")).toBeNull();
-      });
+  test("a candidate that gives up waiting leaves the queue", async () => {
+    const [second, a, stop] = [await world.client(), await leading(store), new AbortController()];
+    const b = second.campaign("n", "b", 60, async () => {}, { signal: stop.signal });
+    stop.abort(REASON);
+    await expectAborted(b);
+    a.release("a ends");
+    await a.ended;
+    expect(await store.leader("n")).toBeNull();
+  });
 
-      test("a crashed leader learns that it has lost, and the next one takes over", async () => {
-        const crashing = await world.client();
-        const leading = Promise.withResolvers<void>();
-        const lost = Promise.withResolvers<void>();
-        const a = crashing.campaign("s", "a", 2, async (signal) => {
-          leading.resolve();
-          signal.addEventListener("abort", () => lost.resolve());
-          await lost.promise;
-        });
-        await leading.promise;
-        const b = store.campaign("s", "b", 2, async () => store.leader("s"));
-        await world.crash(crashing);
-        for (let i = 0; i < 12; i++) await world.pass(500);
-        expect(await b).toBe("b");
-        await lost.promise;
-        await Promise.allSettled([a]);
-      });
+  test("names do not meet, even when one begins like another", async () => {
+    const leaders = async () => [await store.leader("a"), await store.leader("a/b")];
+    await store.campaign("a", "x", 60, async () => {
+      expect(await leaders()).toEqual(["x", null]);
+      expect(await store.campaign("a/b", "y", 60, leaders)).toEqual(["x", "y"]);
     });
+  });
+
+  test("what the leader throws is thrown, and the leadership is free", async () => {
+    await expectAborted(store.campaign("n", "a", 60, () => Promise.reject(REASON)));
+    expect(await store.leader("n")).toBeNull();
+  });
+
+  test("a crashed leader learns that it has lost, and the next one takes over", async () => {
+    const crashing = await world.client();
+    const a = await leading(crashing, 2);
+    const b = store.campaign("n", "b", 2, () => store.leader("n"));
+    await crash(crashing);
+    expect([await b, await a.reason]).toEqual(["b", "lost"]);
+    await Promise.allSettled([a.ended]);
   });
 }

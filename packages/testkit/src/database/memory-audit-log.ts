@@ -15,11 +15,11 @@ import {
   type HistoryLineage,
   type ReceiptRow,
   type ReputationRow,
-  StoreError,
   type TransactionRow,
   type ViolationRow,
   type VoteRow,
 } from "@quorate/ports";
+import { type Mutable, refused } from "../stand-in.ts";
 
 /** All rows that an audit log holds, in order of recording. */
 export interface AuditRecords {
@@ -43,20 +43,12 @@ type Faults = Partial<Record<"before" | "after", (operation: keyof AuditLog) => 
 const ORDER: readonly AuditRow["kind"][] = ["vote", "violation", "ban", "transaction", "receipt"];
 
 /** An AuditLog in memory, with the semantics of the one in PostgreSQL, reputation included. */
-export function createMemoryAuditLog({
-  faults,
-}: {
-  readonly faults?: Faults;
-} = {}): MemoryAuditLog {
+export function createMemoryAuditLog({ faults }: { faults?: Faults } = {}): MemoryAuditLog {
   const tables = new HistoryTables();
   let position: bigint | null = null;
   let lineage: HistoryLineage = { id: null, restarts: 0 };
-  const call = async <T>(
-    operation: keyof AuditLog,
-    options: AbortOptions | undefined,
-    body: () => T,
-  ) => {
-    options?.signal?.throwIfAborted();
+  const call = async <T>(operation: keyof AuditLog, options: AbortOptions = {}, body: () => T) => {
+    options.signal?.throwIfAborted();
     faults?.before?.(operation);
     const result = body();
     if (result === "appended" || result === "begun") faults?.after?.(operation);
@@ -79,9 +71,7 @@ export function createMemoryAuditLog({
     append: (expected, { revision, rows, partial }, options) =>
       call("append", options, () => {
         if (revision < (expected ?? 0n) || rows.some((row) => row.revision > revision))
-          throw new StoreError("REFUSED", "a batch must cover its rows and follow the position", {
-            retryable: false,
-          });
+          throw refused("a batch must cover its rows and follow the position");
         if (position !== expected) return "stale";
         const ordered = rows.toSorted(
           (a, b) =>
@@ -95,7 +85,7 @@ export function createMemoryAuditLog({
   };
 }
 
-type Reputation = { -readonly [K in keyof ReputationRow]: ReputationRow[K] };
+type Reputation = Mutable<ReputationRow>;
 
 class HistoryTables {
   /** Is added to etcd's revisions. Rows up to it are of an earlier etcd. */
@@ -174,15 +164,8 @@ class HistoryTables {
   }
 
   #reputation(peerId: PeerId, nodeId: NodeId | null, lastSeenMs: number): Reputation {
-    const fresh = {
-      peerId,
-      nodeId,
-      state: SPOTLESS,
-      totalVotes: 0,
-      violationsCount: 0,
-      lastSeenMs,
-    };
-    const peer = this.#reputations.get(peerId) ?? fresh;
+    const fresh = { peerId, nodeId, state: SPOTLESS, totalVotes: 0, violationsCount: 0 };
+    const peer = this.#reputations.get(peerId) ?? { ...fresh, lastSeenMs };
     peer.nodeId = nodeId ?? peer.nodeId;
     if (peer.totalVotes === 0) peer.lastSeenMs = Math.min(peer.lastSeenMs, lastSeenMs);
     this.#reputations.set(peerId, peer);

@@ -1,5 +1,5 @@
 import type { AbortOptions } from "@quorate/ports";
-import type { SimClock } from "../sim-clock.ts";
+import type { SimClock } from "../clocks.ts";
 import type { SimProcess } from "./sim-process.ts";
 
 /** What one call meets on its way. */
@@ -17,31 +17,23 @@ export interface CallFate {
 export class SimServer {
   readonly name: string;
   /** Counts restarts: what was under way over one is cut off. */
-  #generation = 0;
-  #isDown = false;
-  #upAgain: (() => void)[] = [];
+  generation = 0;
+  isDown = false;
+  readonly #upAgain: (() => void)[] = [];
   #standsStill = false;
 
   constructor(name: string) {
     this.name = name;
   }
 
-  get generation(): number {
-    return this.#generation;
-  }
-
-  get isDown(): boolean {
-    return this.#isDown;
-  }
-
   /** Connections break and new ones are refused. */
   stop(): void {
-    this.#generation++;
-    this.#isDown = true;
+    this.generation++;
+    this.isDown = true;
   }
 
   start(): void {
-    this.#isDown = false;
+    this.isDown = false;
   }
 
   /** Takes requests and does nothing, as etcd without a leader; they are carried out afterwards. */
@@ -51,9 +43,7 @@ export class SimServer {
 
   unfreeze(): void {
     this.#standsStill = false;
-    const waiting = this.#upAgain;
-    this.#upAgain = [];
-    for (const go of waiting) go();
+    for (const go of this.#upAgain.splice(0)) go();
   }
 
   /** Calls back as soon as the server does something at all. */
@@ -83,11 +73,7 @@ export class SimLink {
 
   constructor(
     options: SimLinkOptions,
-    dependencies: {
-      readonly clock: SimClock;
-      readonly process: SimProcess;
-      readonly server: SimServer;
-    },
+    dependencies: { clock: SimClock; process: SimProcess; server: SimServer },
   ) {
     this.#options = options;
     this.#clock = dependencies.clock;
@@ -99,83 +85,63 @@ export class SimLink {
    * Carries out one call. The effect happens at the server, at most once, perhaps long after
    * the caller gave up; an abort ends the wait and nothing else.
    */
-  call<T>(
-    operation: string,
-    effect: () => T | Promise<T>,
-    { signal }: AbortOptions = {},
-  ): Promise<T> {
+  call<T>(operation: string, effect: () => T | Promise<T>, options: AbortOptions = {}): Promise<T> {
+    const { signal } = options;
+    const { timeoutMs, isCut, errorOf } = this.#options;
+    const server = this.#server;
     return new Promise<T>((resolve, reject) => {
       // A dead process says nothing more, and waits for ever.
       if (!this.process.isAlive) return;
-      if (signal?.aborted === true) {
-        reject(signal.reason);
-        return;
-      }
-      let open = true;
+      signal?.throwIfAborted();
       const end = (settle: () => void): void => {
-        if (!open) return;
-        open = false;
         cancelTimeout();
         signal?.removeEventListener("abort", onAbort);
         settle();
       };
-      const fail = (kind: "unreachable" | "timeout"): void =>
-        end(() => reject(this.#options.errorOf(kind, operation)));
       const onAbort = (): void => end(() => reject(signal?.reason));
+      const unreachable = (): void => reject(errorOf("unreachable", operation));
+      const timeout = (): void => reject(errorOf("timeout", operation));
       signal?.addEventListener("abort", onAbort, { once: true });
-      const cancelTimeout = this.process.clock.schedule(this.#options.timeoutMs, () =>
-        fail("timeout"),
-      );
-      this.#send(operation, effect, {
-        answer: (value) => end(() => resolve(value)),
-        refuse: (error) => end(() => reject(error)),
-        unreachable: () => fail("unreachable"),
+      const cancelTimeout = this.process.clock.schedule(timeoutMs, () => end(timeout));
+
+      const { requestMs, replyMs, requestLost, replyLost } = this.#options.fate(operation);
+      const back = (settle: () => void): void =>
+        void this.process.after(replyMs, () => isCut() || end(settle));
+      if (requestLost === "at once") back(unreachable);
+      if (requestLost !== undefined) return;
+      const sentAt = server.generation;
+      this.#clock.schedule(requestMs, () => {
+        if (isCut()) return;
+        if (server.isDown || server.generation !== sentAt) return back(unreachable);
+        server.whenMoving(() => {
+          const doneAt = server.generation;
+          const reply = (settle: () => void): void => {
+            if (replyLost === "silently") return;
+            back(() => (replyLost || server.generation !== doneAt ? unreachable() : settle()));
+          };
+          // Even the effect of a call that was given up: the server does not know that.
+          Promise.resolve()
+            .then(effect)
+            .then(
+              (value) => reply(() => resolve(value)),
+              (error: unknown) => reply(() => reject(error)),
+            );
+        });
       });
     });
   }
 
-  #send<T>(
-    operation: string,
-    effect: () => T | Promise<T>,
-    caller: {
-      readonly answer: (value: T) => void;
-      readonly refuse: (error: unknown) => void;
-      readonly unreachable: () => void;
-    },
-  ): void {
-    const server = this.#server;
-    const fate = this.#options.fate(operation);
-    const sentAt = server.generation;
-    const back = (deliver: () => void): void => {
-      this.process.after(fate.replyMs, () => {
-        if (this.#options.isCut()) return;
-        deliver();
-      });
-    };
-    if (fate.requestLost !== undefined) {
-      if (fate.requestLost === "at once") back(caller.unreachable);
-      return;
-    }
-    this.#clock.schedule(fate.requestMs, () => {
-      if (this.#options.isCut()) return;
-      if (server.isDown || server.generation !== sentAt) return back(caller.unreachable);
-      server.whenMoving(() => {
-        const doneAt = server.generation;
-        const reply = (deliver: () => void): void => {
-          if (fate.replyLost === "silently") return;
-          const lost = fate.replyLost === "at once";
-          back(() => (lost || server.generation !== doneAt ? caller.unreachable() : deliver()));
-        };
-        // Even the effect of a call that was given up: the server does not know that.
-        Promise.resolve()
-          .then(effect)
-          .then(
-            (value) => reply(() => caller.answer(value)),
-            (error: unknown) => reply(() => caller.refuse(error)),
-          );
-      });
+  /** `call` of a port's method. Its signal stays on this side: a server does not hear of an abort. */
+  readonly forward: Forward = (operation, args, method) => {
+    let signal: AbortSignal | undefined;
+    const sent = args.map((arg) => {
+      if (typeof arg !== "object" || arg === null || !("signal" in arg)) return arg;
+      if (arg.signal instanceof AbortSignal) signal = arg.signal;
+      const { signal: _, ...rest } = arg;
+      return rest;
     });
-  }
+    return this.call(operation, () => method(sent), { signal });
+  };
 
   /**
    * Resolves, in the process, when what the server says now has arrived there: after the
@@ -185,7 +151,6 @@ export class SimLink {
     return new Promise((resolve) => {
       let open = true;
       const done = (): void => {
-        if (!open) return;
         open = false;
         signal?.removeEventListener("abort", done);
         resolve();
@@ -205,3 +170,27 @@ export class SimLink {
 
 /** How soon a stream goes on after a cut, in ms. */
 const CUT_LOOK_MS = 200;
+
+type Arguments = readonly unknown[];
+export type Forward = (
+  name: string,
+  args: Arguments,
+  method: (args: Arguments) => unknown,
+) => unknown;
+
+/** A client of a server's port: it has its `own` methods, and forwards the others. */
+export function clientOf<Port extends object>(
+  server: Port,
+  forward: Forward,
+  own: Partial<Port> = {},
+): Port {
+  return new Proxy(server, {
+    get: (_, name) => {
+      if (Object.hasOwn(own, name)) return Reflect.get(own, name);
+      const member: unknown = Reflect.get(server, name);
+      if (typeof member !== "function") return member;
+      return (...args: Arguments) =>
+        forward(String(name), args, (sent) => Reflect.apply(member, server, sent));
+    },
+  });
+}

@@ -1,6 +1,6 @@
 import { assert } from "@quorate/core";
-import type { AbortOptions, Clock } from "@quorate/ports";
-import type { SimClock } from "../sim-clock.ts";
+import type { Clock } from "@quorate/ports";
+import { type SimClock, sleepOn } from "../clocks.ts";
 
 export interface SimProcessOptions {
   readonly name: string;
@@ -27,15 +27,11 @@ export class SimProcess {
   constructor(options: SimProcessOptions, dependencies: { readonly clock: SimClock }) {
     this.name = options.name;
     this.#base = dependencies.clock;
-    this.clock = new ProcessClock(this, dependencies.clock, options);
+    this.clock = processClock(this, dependencies.clock, options);
   }
 
   get isAlive(): boolean {
     return this.#state !== "dead";
-  }
-
-  get isRunning(): boolean {
-    return this.#state === "running";
   }
 
   /** Runs the work in this process: now, or in order once it runs again, or never. */
@@ -91,57 +87,25 @@ export class SimProcess {
   }
 }
 
-class ProcessClock implements Clock {
-  readonly #process: SimProcess;
-  readonly #base: SimClock;
-  readonly #rate: number;
-  readonly #skewMs: () => number;
-  readonly #startMs: number;
-
-  constructor(process: SimProcess, base: SimClock, { drift = 0, skewMs }: SimProcessOptions) {
-    this.#process = process;
-    this.#base = base;
-    this.#rate = 1 + drift;
-    this.#skewMs = skewMs ?? ((): number => 0);
-    this.#startMs = base.nowMs() - base.monotonicMs();
-  }
-
-  /** Whole milliseconds, as the systems' own wall clocks tell them. */
-  nowMs(): number {
-    return Math.floor(this.#startMs + this.monotonicMs() + this.#skewMs());
-  }
-
-  monotonicMs(): number {
-    return this.#base.monotonicMs() * this.#rate;
-  }
-
-  sleep(ms: number, { signal }: AbortOptions = {}): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (signal?.aborted === true) {
-        reject(signal.reason);
-        return;
-      }
-      const cancel = this.schedule(ms, () => {
-        signal?.removeEventListener("abort", onAbort);
-        resolve();
+function processClock(process: SimProcess, base: SimClock, options: SimProcessOptions): Clock {
+  const rate = 1 + (options.drift ?? 0);
+  const startMs = base.nowMs() - base.monotonicMs();
+  const clock: Clock = {
+    // Whole milliseconds, as the systems' own wall clocks tell them.
+    nowMs: () => Math.floor(startMs + clock.monotonicMs() + (options.skewMs?.() ?? 0)),
+    monotonicMs: () => base.monotonicMs() * rate,
+    sleep: (ms, abort) => sleepOn(clock, ms, abort),
+    schedule: (ms, callback) => {
+      let cancelled = false;
+      // It may be due while the process is paused, and be cancelled by what it does first when it wakes.
+      const cancel = process.after(Math.max(0, ms) / rate, () => {
+        if (!cancelled) callback();
       });
-      const onAbort = (): void => {
+      return () => {
+        cancelled = true;
         cancel();
-        reject(signal?.reason);
       };
-      signal?.addEventListener("abort", onAbort, { once: true });
-    });
-  }
-
-  schedule(ms: number, callback: () => void): () => void {
-    let cancelled = false;
-    // It may be due while the process is paused, and be cancelled by what it does first when it wakes.
-    const cancel = this.#process.after(Math.max(0, ms) / this.#rate, () => {
-      if (!cancelled) callback();
-    });
-    return () => {
-      cancelled = true;
-      cancel();
-    };
-  }
+    },
+  };
+  return clock;
 }

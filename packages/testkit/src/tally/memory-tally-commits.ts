@@ -1,7 +1,7 @@
 import {
   addViolation,
-  assert,
   claimOf,
+  decisionOf,
   type EvidenceGrade,
   guardedPeers,
   type NodeId,
@@ -10,13 +10,18 @@ import {
   type TxId,
   type ViolationType,
 } from "@quorate/core";
-import {
-  type Change,
-  type CommitOutcome,
-  type TxCommit,
-  type VersionedSnapshot,
+import type {
+  BanEntry,
+  Change,
+  CommitOutcome,
+  PurgeOutcome,
+  PurgeRequest,
+  StandaloneViolation,
+  TxCommit,
+  VersionedSnapshot,
+  ViolationsPage,
 } from "@quorate/ports";
-import { setBan, violationKey } from "./memory-tally-bans.ts";
+import { refused } from "../stand-in.ts";
 import type { OpenViolation, SharedTally, TxState } from "./memory-tally-shared.ts";
 
 /** What a commit is guarded by. */
@@ -40,19 +45,11 @@ export function commitAll(
     const good = txn.filter((commit) => guardsHold(shared, forgets, commit, epochVersion));
     const changes = good.flatMap((commit) => apply(shared, commit));
     if (good.length > 0) shared.publish(changes);
-    for (const commit of txn) {
-      const committed = good.includes(commit);
-      outcomes.set(
-        commit,
-        committed ? { kind: "committed", revision: shared.revision } : conflictOf(shared, commit),
-      );
-    }
+    const committed = { kind: "committed", revision: shared.revision } as const;
+    for (const commit of txn)
+      outcomes.set(commit, good.includes(commit) ? committed : conflictOf(shared, commit));
   }
-  return commits.map((commit) => {
-    const outcome = outcomes.get(commit);
-    assert(outcome !== undefined, "every commit has its outcome");
-    return outcome;
-  });
+  return commits.flatMap((commit) => outcomes.get(commit) ?? []);
 }
 
 function guardsHold(
@@ -62,22 +59,16 @@ function guardsHold(
   epochVersion: bigint,
 ): boolean {
   const tx = shared.transactions.get(writes.txId);
+  const isOpenPlace = (nodeId: NodeId) => tx?.votes.has(nodeId) !== true || tx.version <= votesSeen;
+  const isBanSeen = (peerId: PeerId) => (shared.bans.get(peerId)?.version ?? 0n) <= bansSeen;
   const guards: readonly (readonly [TallyGuard, boolean])[] = [
     ["epoch", (shared.config?.epochVersion ?? 0n) === epochVersion],
     ["status", (tx?.version ?? 0n) === version],
     ["decision", removes || tx !== undefined || !shared.tombstones.has(writes.txId)],
     ["decision", removes || writes.decision === null || (tx?.decision ?? null) === null],
     ["claim", removes || !needsNoClaim(writes) || (tx?.claim ?? null) === null],
-    [
-      "vote",
-      writes.newVotes.every(
-        ({ vote }) => tx?.votes.has(vote.nodeId) !== true || tx.version <= votesSeen,
-      ),
-    ],
-    [
-      "ban",
-      guardedPeers(writes).every((peerId) => (shared.bans.get(peerId)?.version ?? 0n) <= bansSeen),
-    ],
+    ["vote", writes.newVotes.every(({ vote }) => isOpenPlace(vote.nodeId))],
+    ["ban", guardedPeers(writes).every(isBanSeen)],
   ];
   return guards.every(([guard, holds]) => holds || forgets?.has(guard) === true);
 }
@@ -128,17 +119,8 @@ function apply(shared: SharedTally, { writes, removes = false }: TxCommit): read
     tx.decision = writes.decision;
     changes.push({ kind: "decision", txId, decision: writes.decision });
   }
-  for (const violation of writes.violations) {
-    const key = violationKey(violation);
-    tx.violations.set(key, violation);
-    // One key, also when it was recorded before anybody voted.
-    shared.strayViolations.delete(key);
-    changes.push({ kind: "violation", violation });
-  }
-  for (const ban of writes.bans) {
-    setBan(shared, ban);
-    changes.push({ kind: "ban", peerId: ban.peerId, ban });
-  }
+  for (const violation of writes.violations) changes.push(putViolation(shared, violation));
+  for (const ban of writes.bans) changes.push(putBan(shared, ban));
   return changes;
 }
 
@@ -173,4 +155,101 @@ export function violationsOf(shared: SharedTally, txId: TxId): readonly OpenViol
   const { transactions, strayViolations } = shared;
   const stray = [...strayViolations.values()].filter((v) => v.txId === txId);
   return [...(transactions.get(txId)?.violations.values() ?? []), ...stray];
+}
+
+const keyOf = ({ txId, peerId, type }: OpenViolation): string => `${txId}/${peerId}/${type}`;
+
+function putViolation(shared: SharedTally, violation: OpenViolation): Change {
+  const { transactions, strayViolations: stray } = shared;
+  // One key, also when it was recorded before anybody voted.
+  stray.delete(keyOf(violation));
+  (transactions.get(violation.txId)?.violations ?? stray).set(keyOf(violation), violation);
+  return { kind: "violation", violation };
+}
+
+function putBan(shared: SharedTally, ban: BanEntry): Change {
+  shared.bans.set(ban.peerId, { ban, version: shared.nextRevision });
+  return { kind: "ban", peerId: ban.peerId, ban };
+}
+
+export function restoreBan(shared: SharedTally, entry: StandaloneViolation, version: bigint) {
+  if ((shared.bans.get(entry.ban.peerId)?.version ?? 0n) !== version) return false;
+  shared.publish([putViolation(shared, entry.violation), putBan(shared, entry.ban)]);
+  return true;
+}
+
+export function recordViolation(shared: SharedTally, { violation, ban }: StandaloneViolation) {
+  if (violationsOf(shared, violation.txId).map(keyOf).includes(keyOf(violation))) return false;
+  const before = shared.bans.get(violation.peerId)?.ban;
+  const bans = before === undefined || (before.grade === "OPINION" && ban.grade === "PROOF");
+  shared.publish([putViolation(shared, violation), ...(bans ? [putBan(shared, ban)] : [])]);
+  return true;
+}
+
+export function pageOfViolations(
+  { strayViolations, transactions }: SharedTally,
+  { after, limit }: { readonly after: string | null; readonly limit: number },
+): ViolationsPage {
+  const placeOf = (violation: OpenViolation): string => `violations/${keyOf(violation)}`;
+  const cursorOf = (place: string): string => Buffer.from(place, "latin1").toString("base64url");
+  const from = Buffer.from(after ?? "", "base64url").toString("latin1");
+  if (after !== null && !(cursorOf(from) === after && from.startsWith("violations/")))
+    throw refused("unknown place to continue the list at");
+  const rest = [strayViolations, ...[...transactions.values()].map((tx) => tx.violations)]
+    .flatMap((some) => [...some.values()])
+    .filter((violation) => placeOf(violation) > from)
+    .sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  const last = rest.length > limit ? rest[limit - 1] : undefined;
+  return { violations: rest.slice(0, limit), next: last ? cursorOf(placeOf(last)) : null };
+}
+
+/** One mutation for all of them, as in etcd. */
+export function purgeAll(shared: SharedTally, requests: readonly PurgeRequest[]) {
+  const changes: Change[] = [];
+  const outcomes = requests.map((request) => purgeOne(shared, request, changes));
+  if (outcomes.includes("purged")) shared.publish(changes);
+  return outcomes;
+}
+
+function purgeOne(
+  shared: SharedTally,
+  { txId, level, throughRevision }: PurgeRequest,
+  changes: Change[],
+): PurgeOutcome {
+  const tx = shared.transactions.get(txId);
+  if (tx === undefined) return "gone";
+  const decision = decisionOf(tx);
+  if (decision === null) return "kept";
+  if (level === "votes" && tx.votes.size === 0 && tx.decision !== null) return "gone";
+  // Its version is also the revision of its last change: every commit rewrites the status.
+  if (tx.version > throughRevision && tx.votes.size > 0) return "kept";
+  // Watchers see what etcd's keys tell: a decision that had to be written, and votes that went.
+  if (tx.decision === null) changes.push({ kind: "decision", txId, decision });
+  if (tx.votes.size > 0) changes.push({ kind: "archived", txId });
+  tx.decision ??= decision;
+  tx.votes.clear();
+  if (level === "votes") {
+    // Moved on, so that what was decided on the votes finds its guard void.
+    tx.version = shared.nextRevision;
+    changes.push({ kind: "status", txId, status: tx.status, created: false });
+  } else {
+    shared.transactions.delete(txId);
+    shared.tombstones.set(txId, tx.decision);
+    for (const [key, violation] of tx.violations) shared.strayViolations.set(key, violation);
+    changes.push({ kind: "status", txId, status: null, created: false });
+    if (tx.claim !== null) changes.push({ kind: "claim", txId, value: null });
+  }
+  return "purged";
+}
+
+export function dropOne(shared: SharedTally, txId: TxId, version: bigint): boolean {
+  const tx = shared.transactions.get(txId);
+  if (tx?.version !== version || tx.decision !== null || tx.claim !== null) return false;
+  shared.transactions.delete(txId);
+  for (const [key, violation] of tx.violations) shared.strayViolations.set(key, violation);
+  shared.publish([
+    { kind: "archived", txId },
+    { kind: "status", txId, status: null, created: false },
+  ]);
+  return true;
 }

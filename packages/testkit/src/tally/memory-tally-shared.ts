@@ -29,6 +29,7 @@ import {
   StoreError,
   type TallyStorage,
 } from "@quorate/ports";
+import { Changes } from "../stand-in.ts";
 
 export type OpenViolation = StandaloneViolation["violation"];
 
@@ -44,6 +45,8 @@ export interface TxState {
   decision: FinalDecision | null;
 }
 
+type Signed = { readonly signatures: Map<EvmAddress, Signature> };
+
 interface Lease {
   readonly ttlSeconds: number;
   cancelExpiry: () => void;
@@ -56,47 +59,33 @@ export class SharedTally {
   /** As etcd's cluster id: a restored snapshot has another. */
   readonly lineage: string;
   #revision = 1n;
-  #compacted = 0n;
+  /** History before this revision is forgotten. */
+  compacted = 0n;
   readonly #history: ChangeSet[] = [];
-  readonly #waiting = new Set<() => void>();
+  readonly publications = new Changes();
   readonly #leases = new Map<number, Lease>();
   #leaseCount = 0;
-  readonly transactions: Map<TxId, TxState> = new Map();
+  readonly transactions = new Map<TxId, TxState>();
   /** Decisions of transactions that are purged to the last; they stand for ever. */
-  readonly tombstones: Map<TxId, FinalDecision> = new Map();
+  readonly tombstones = new Map<TxId, FinalDecision>();
   /** What the files would take, and the quota: set by tests. Writes are refused while an alarm is raised. */
   storage: TallyStorage = { dbSizeBytes: 0, dbSizeInUseBytes: 0, quotaBytes: null, alarms: [] };
-  readonly strayViolations: Map<string, OpenViolation> = new Map();
-  readonly bans: Map<PeerId, { readonly ban: BanEntry; readonly version: bigint }> = new Map();
+  readonly strayViolations = new Map<string, OpenViolation>();
+  readonly bans = new Map<PeerId, { readonly ban: BanEntry; readonly version: bigint }>();
   /** What was put together, by node, run and first sequence number; the last written is the last. */
-  readonly receipts: Map<
-    string,
-    { readonly receipts: readonly Receipt[]; readonly untilMs: number }
-  > = new Map();
-  readonly presences: Map<PeerId, { readonly presence: Presence; readonly leaseId: number }> =
-    new Map();
+  readonly receipts = new Map<string, { receipts: readonly Receipt[]; untilMs: number }>();
+  readonly presences = new Map<PeerId, { readonly presence: Presence; readonly leaseId: number }>();
   /** Candidates by leadership, oldest first. */
-  readonly queues: Map<string, { readonly candidate: string; readonly leaseId: number }[]> =
-    new Map();
+  readonly queues = new Map<string, { readonly candidate: string; readonly leaseId: number }[]>();
   config: ClusterConfig | null = null;
-  readonly proposals: Map<
-    Bytes32,
-    { readonly charter: Charter; readonly signatures: Map<EvmAddress, Signature> }
-  > = new Map();
+  readonly proposals = new Map<Bytes32, { readonly charter: Charter } & Signed>();
   /** Oldest first. */
-  readonly batches: Map<
-    Bytes32,
-    { readonly batch: Batch; readonly signatures: Map<EvmAddress, Signature> }
-  > = new Map();
+  readonly batches = new Map<Bytes32, { readonly batch: Batch } & Signed>();
   readonly #observers: ((set: ChangeSet) => void)[] = [];
 
   constructor(dependencies: { readonly clock: Clock }, lineage = "memory") {
     this.#clock = dependencies.clock;
     this.lineage = lineage;
-  }
-
-  get compacted(): bigint {
-    return this.#compacted;
   }
 
   get revision(): bigint {
@@ -114,7 +103,7 @@ export class SharedTally {
     const set = { revision: this.#revision, changes };
     this.#history.push(set);
     for (const observer of this.#observers) observer(set);
-    this.#wake();
+    this.publications.note();
   }
 
   /** Calls back with each revision in the moment in which it comes to be, before any client knows of it. */
@@ -127,13 +116,14 @@ export class SharedTally {
     this.publish(changes);
   }
 
-  /** Forgets history before `revision`; watchers that need it get CORRUPT. */
-  compact(revision: bigint): void {
+  /** Forgets history before `revision`; watchers that need it get CORRUPT. @returns false when it was forgotten */
+  compact(revision: bigint): boolean {
     assert(revision <= this.#revision, "only the past can be compacted");
-    while (this.#history[0] !== undefined && this.#history[0].revision < revision)
-      this.#history.shift();
-    this.#compacted = revision;
-    this.#wake();
+    if (revision <= this.compacted) return false;
+    while ((this.#history[0]?.revision ?? revision) < revision) this.#history.shift();
+    this.compacted = revision;
+    this.publications.note();
+    return true;
   }
 
   /** Puts a charter in force, whatever it follows; the proposals of the epoch before go. */
@@ -153,20 +143,16 @@ export class SharedTally {
     );
     if (lost.length === 0) return;
     const kept = held.filter(({ charter }) => lost.every((l) => l.charter.epoch !== charter.epoch));
-    this.#keepCharters(
-      [...kept, ...lost].sort((a, b) => a.charter.epoch - b.charter.epoch),
-      epochVersion,
-    );
+    const all = [...kept, ...lost].sort((a, b) => a.charter.epoch - b.charter.epoch);
+    this.#keepCharters(all, epochVersion);
   }
 
   /** Takes charters away, as whoever reaches the store can. @param epoch one of them; null for all, and the epoch key */
   loseCharters(epoch: Epoch | null): void {
     const left = (this.config?.signed ?? []).filter(({ charter }) => charter.epoch !== epoch);
-    if (epoch !== null) this.#keepCharters(left, this.config?.epochVersion ?? 0n);
-    else {
-      this.config = null;
-      this.publish([{ kind: "config" }]);
-    }
+    if (epoch !== null) return this.#keepCharters(left, this.config?.epochVersion ?? 0n);
+    this.config = null;
+    this.publish([{ kind: "config" }]);
   }
 
   #keepCharters(signed: readonly SignedCharter[], epochVersion: bigint): void {
@@ -178,49 +164,51 @@ export class SharedTally {
     this.publish([{ kind: "config" }]);
   }
 
-  keepReceipts(key: string, receipts: readonly Receipt[]): void {
+  recordReceipts(receipts: readonly Receipt[]): void {
+    const [first] = receipts;
+    if (first === undefined) return;
+    assert(receipts.length <= LIMITS.receiptsPerWriteMax, "a write of receipts is bounded");
+    for (const [at, { nodeId, runStartedAtMs, sequence }] of receipts.entries()) {
+      assert(nodeId === first.nodeId, "receipts that are written at once are one node's");
+      assert(runStartedAtMs === first.runStartedAtMs, "and of one run of it");
+      assert(sequence > (receipts[at - 1]?.sequence ?? -1), "and in the order of their numbers");
+    }
+    const key = `${first.nodeId}/${first.runStartedAtMs}/${first.sequence}`;
+    if (JSON.stringify(this.#liveReceipts().get(key)?.receipts) === JSON.stringify(receipts))
+      return;
     const untilMs = this.#clock.monotonicMs() + LIMITS.receiptsTtlSeconds * 1_000;
+    this.receipts.delete(key);
     this.receipts.set(key, { receipts, untilMs });
+    this.publish([{ kind: "receipts", receipts }]);
   }
 
-  /** Without a timer, which would keep a simulated clock from ever being idle. */
-  expireReceipts(): void {
+  newestReceipts(limit: number): readonly Receipt[] {
+    const newest: Receipt[] = [];
+    for (const { receipts } of [...this.#liveReceipts().values()].reverse())
+      if (newest.length < limit) newest.push(...receipts);
+    const byNode = (a: Receipt, b: Receipt): number =>
+      a.nodeId === b.nodeId ? b.sequence - a.sequence : a.nodeId < b.nodeId ? -1 : 1;
+    return newest.sort((a, b) => b.issuedAtMs - a.issuedAtMs || byNode(a, b)).slice(0, limit);
+  }
+
+  /** They expire without a timer, which would keep a simulated clock from ever being idle. */
+  #liveReceipts(): SharedTally["receipts"] {
     const nowMs = this.#clock.monotonicMs();
     for (const [key, { untilMs }] of this.receipts) if (untilMs <= nowMs) this.receipts.delete(key);
+    return this.receipts;
   }
 
   /** The first change set after a revision, or null while there is none. */
   changesAfter(after: bigint): ChangeSet | null {
+    const corrupt = (why: string) => new StoreError("CORRUPT", why, { retryable: false });
     if (after > this.#revision)
-      throw new StoreError("CORRUPT", `history ends before ${after}: a snapshot was restored`, {
-        retryable: false,
-      });
-    if (after + 1n < this.#compacted)
-      throw new StoreError("CORRUPT", `revisions after ${after} are compacted away`, {
-        retryable: false,
-      });
-    const first = this.#history[0];
-    if (first === undefined) return null;
-    return (
-      this.#history[Number(after >= first.revision ? after - first.revision + 1n : 0n)] ?? null
-    );
+      throw corrupt(`history ends before ${after}: a snapshot was restored`);
+    if (after + 1n < this.compacted) throw corrupt(`revisions after ${after} are compacted away`);
+    const oldest = this.#history[0]?.revision ?? 0n;
+    return this.#history[Math.max(0, Number(after - oldest) + 1)] ?? null;
   }
 
-  /** Resolves at the next publication, or when aborted. */
-  async nextPublication(signal: AbortSignal): Promise<void> {
-    if (signal.aborted) return;
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
-        this.#waiting.delete(done);
-        signal.removeEventListener("abort", done);
-        resolve();
-      };
-      this.#waiting.add(done);
-      signal.addEventListener("abort", done);
-    });
-  }
-
-  grantLease(ttlSeconds: number): number {
+  #grantLease(ttlSeconds: number): number {
     const id = ++this.#leaseCount;
     const cancelExpiry = this.#scheduleExpiry(id, ttlSeconds);
     this.#leases.set(id, { ttlSeconds, cancelExpiry, onEnd: [] });
@@ -230,7 +218,7 @@ export class SharedTally {
   /** Shows a presence for as long as a new lease lives. @returns the lease */
   announce(presence: Presence, ttlSeconds: number): number {
     const { peerId } = presence;
-    const leaseId = this.grantLease(ttlSeconds);
+    const leaseId = this.#grantLease(ttlSeconds);
     this.onLeaseEnd(leaseId, () => {
       if (this.presences.get(peerId)?.leaseId !== leaseId) return;
       this.presences.delete(peerId);
@@ -243,7 +231,7 @@ export class SharedTally {
 
   /** Gives a candidate the last place in a queue, for as long as a new lease lives. @returns the lease */
   stand(name: string, candidate: string, ttlSeconds: number): number {
-    const entry = { candidate, leaseId: this.grantLease(ttlSeconds) };
+    const entry = { candidate, leaseId: this.#grantLease(ttlSeconds) };
     const queue = this.queues.get(name) ?? [];
     this.queues.set(name, queue);
     queue.push(entry);
@@ -273,9 +261,8 @@ export class SharedTally {
   /** Ends one of the leases, as an operator or a lost heartbeat would. @returns false when there is none */
   endSomeLease(place: number): boolean {
     const id = [...this.#leases.keys()].at(place % Math.max(1, this.#leases.size));
-    if (id === undefined) return false;
-    this.endLease(id);
-    return true;
+    if (id !== undefined) this.endLease(id);
+    return id !== undefined;
   }
 
   endLease(id: number): void {
@@ -288,9 +275,5 @@ export class SharedTally {
 
   #scheduleExpiry(id: number, ttlSeconds: number): () => void {
     return this.#clock.schedule(ttlSeconds * 1_000, () => this.endLease(id));
-  }
-
-  #wake(): void {
-    for (const waiter of this.#waiting) waiter();
   }
 }

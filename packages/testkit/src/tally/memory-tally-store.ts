@@ -1,11 +1,19 @@
 import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
 import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
-import type { TallyClient as Port } from "../simulation/sim-tally-client.ts";
-import { pageOfViolations, recordViolation, restoreBan } from "./memory-tally-bans.ts";
-import { commitAll, snapshotOf, type TallyGuard, violationsOf } from "./memory-tally-commits.ts";
-import { dropOne, purgeAll } from "./memory-tally-purge.ts";
-import { newestReceipts, recordReceipts } from "./memory-tally-receipts.ts";
+import { refused } from "../stand-in.ts";
+import {
+  commitAll,
+  dropOne,
+  pageOfViolations,
+  purgeAll,
+  recordViolation,
+  restoreBan,
+  snapshotOf,
+  type TallyGuard,
+  violationsOf,
+} from "./memory-tally-commits.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
+import { type TallyClient as Port, tallyStreams } from "./tally-streams.ts";
 
 export type TallyOperation =
   | "start"
@@ -35,19 +43,14 @@ export interface TallyFault {
   readonly loseReply?: boolean;
 }
 
-export interface MemoryTallyStoreOptions {
+interface MemoryTallyStoreOptions {
   /** Guards that commits go without, for tests of tests: what breaks then must be noticed. */
   readonly forgets?: ReadonlySet<TallyGuard>;
   /** The client's name, for the fault hook. */
   readonly name?: string;
   /** Asked at each call, and by watches at each delivery; null for no fault. */
-  readonly fault?: (call: {
-    readonly client: string;
-    readonly operation: TallyOperation;
-  }) => TallyFault | null;
+  readonly fault?: (call: { client: string; operation: TallyOperation }) => TallyFault | null;
 }
-
-const refused = (message: string) => new StoreError("REFUSED", message, { retryable: false });
 
 /**
  * The tally in memory: the twin of the one in etcd, with the same guards, one
@@ -58,8 +61,7 @@ export class MemoryTallyStore implements Port {
   readonly #shared: SharedTally;
   readonly #clock: Clock;
   readonly #options: MemoryTallyStoreOptions;
-  readonly #over = new AbortController();
-  readonly #running = new Set<Promise<unknown>>();
+  readonly #streams: ReturnType<typeof tallyStreams>;
   #crashed = false;
 
   constructor(
@@ -70,19 +72,24 @@ export class MemoryTallyStore implements Port {
     this.#shared = shared;
     this.#clock = dependencies.clock;
     this.#options = options;
+    this.#streams = tallyStreams(shared, {
+      stand: (effect) => effect(),
+      arrival: async () => {},
+      keepLease: (...lease) => this.#keepLease(...lease),
+      revoke: async (leaseId) => this.#revoke(leaseId),
+    });
   }
 
   start: Port["start"] = (options) => this.#call("start", options, () => {});
 
-  async stop(): Promise<void> {
-    this.#over.abort(new Error("the store is stopping"));
-    await Promise.allSettled(this.#running);
+  stop(): Promise<void> {
+    return this.#streams.stop();
   }
 
   /** Ends this client as a crash would: nothing is revoked, every call fails, its leases run out. */
   crash(): void {
     this.#crashed = true;
-    this.#over.abort(new Error("the client has crashed"));
+    this.#streams.over.abort(new Error("the client has crashed"));
   }
 
   initCluster: Port["initCluster"] = (first, options) =>
@@ -186,10 +193,10 @@ export class MemoryTallyStore implements Port {
   }
 
   recordReceipts: Port["recordReceipts"] = (receipts, options) =>
-    this.#call("receipts", options, (shared) => recordReceipts(shared, receipts));
+    this.#call("receipts", options, (shared) => shared.recordReceipts(receipts));
 
   readReceipts: Port["readReceipts"] = (limit, options) =>
-    this.#call("receipts", options, (shared) => newestReceipts(shared, limit));
+    this.#call("receipts", options, (shared) => shared.newestReceipts(limit));
 
   listViolations: Port["listViolations"] = (page, options) =>
     this.#call("violation", options, (shared) => pageOfViolations(shared, page));
@@ -230,11 +237,7 @@ export class MemoryTallyStore implements Port {
   storage: Port["storage"] = (options) => this.#call("storage", options, ({ storage }) => storage);
 
   compact: Port["compact"] = (revision, options) =>
-    this.#call("storage", options, (shared) => {
-      if (revision <= shared.compacted) return false;
-      shared.compact(revision);
-      return true;
-    });
+    this.#call("storage", options, (shared) => shared.compact(revision));
 
   defragment: Port["defragment"] = (options) =>
     this.#call("storage", options, (shared) => {
@@ -257,11 +260,11 @@ export class MemoryTallyStore implements Port {
     this.#call("election", options, ({ queues }) => queues.get(name)?.[0]?.candidate ?? null);
 
   watch(...[after, onChanges, options]: Parameters<Port["watch"]>): Promise<void> {
-    return this.#untilOver(options, async (signal) => {
+    return this.#streams.lasting(options, async (signal) => {
       for (let last = after; !signal.aborted; ) {
         const set = this.#shared.changesAfter(last);
         if (set === null) {
-          await this.#shared.nextPublication(signal);
+          await this.#shared.publications.next(signal);
           continue;
         }
         const delayMs = this.#faultOf("watch").delayMs ?? 0;
@@ -275,39 +278,19 @@ export class MemoryTallyStore implements Port {
   }
 
   announce: Port["announce"] = (presence, ttlSeconds, options) =>
-    this.#untilOver(options, async (signal) => {
+    this.#streams.lasting(options, async (signal) => {
       while (!signal.aborted) {
         const leaseId = this.#shared.announce(presence, ttlSeconds);
         await this.#keepLease(leaseId, ttlSeconds, signal);
-        if (!this.#crashed) this.#shared.endLease(leaseId);
+        this.#revoke(leaseId);
       }
     });
 
-  campaign: Port["campaign"] = (name, candidate, ttlSeconds, lead, options = {}) =>
-    this.#untilOver(options, async (signal) => {
-      const shared = this.#shared;
-      for (;;) {
-        signal.throwIfAborted();
-        const leaseId = shared.stand(name, candidate, ttlSeconds);
-        const lost = new AbortController();
-        const over = new AbortController();
-        const ended = AbortSignal.any([over.signal, this.#over.signal]);
-        const kept = this.#keepLease(leaseId, ttlSeconds, ended).finally(() =>
-          lost.abort(new Error("the lease was lost")),
-        );
-        try {
-          const either = AbortSignal.any([signal, lost.signal]);
-          while (!either.aborted && shared.queues.get(name)?.[0]?.leaseId !== leaseId)
-            await shared.nextPublication(either);
-          signal.throwIfAborted();
-          if (!lost.signal.aborted) return await lead(lost.signal);
-        } finally {
-          over.abort();
-          await kept;
-          if (!this.#crashed) shared.endLease(leaseId);
-        }
-      }
-    });
+  campaign: Port["campaign"] = (...candidacy) => this.#streams.campaign(...candidacy);
+
+  #revoke(leaseId: number): void {
+    if (!this.#crashed) this.#shared.endLease(leaseId);
+  }
 
   /** Resolves when the lease is lost or the signal aborts. */
   async #keepLease(leaseId: number, ttlSeconds: number, signal: AbortSignal): Promise<void> {
@@ -334,7 +317,7 @@ export class MemoryTallyStore implements Port {
     // Even without a delay a call is never done before the caller has gone on.
     else await Promise.resolve();
     signal?.throwIfAborted();
-    if (this.#over.signal.aborted) throw refused("the memory store has been stopped");
+    if (this.#streams.over.signal.aborted) throw refused("the memory store has been stopped");
     if (fault.failBefore === true)
       throw new StoreError("UNAVAILABLE", `${operation} failed by order`, { retryable: true });
     const result = effect(this.#shared);
@@ -346,17 +329,6 @@ export class MemoryTallyStore implements Port {
   #faultOf(operation: TallyOperation): TallyFault {
     const client = this.#options.name ?? "client";
     return this.#options.fault?.({ client, operation }) ?? {};
-  }
-
-  /** Runs what lasts, until its signal aborts or this client ends. */
-  async #untilOver<T>({ signal }: AbortOptions, run: (signal: AbortSignal) => Promise<T>) {
-    const task = run(signal ? AbortSignal.any([signal, this.#over.signal]) : this.#over.signal);
-    this.#running.add(task);
-    try {
-      return await task;
-    } finally {
-      this.#running.delete(task);
-    }
   }
 }
 

@@ -17,10 +17,10 @@ import {
   type Verify,
   type Violation,
 } from "@quorate/core";
-import { nodeEd25519 } from "../node-ed25519.ts";
+import { nodeVerify } from "../node-ed25519.ts";
 
 /** The snapshot that a commit of `writes` leaves behind. Pure. */
-export function applyWrites(snapshot: TxSnapshot, writes: TxWrites): TxSnapshot {
+function applyWrites(snapshot: TxSnapshot, writes: TxWrites): TxSnapshot {
   assert(writes.txId === snapshot.txId, "a commit belongs to its own transaction");
   const votes = new Map(snapshot.votes);
   for (const { vote, proof } of writes.newVotes) votes.set(vote.nodeId, { vote, proof });
@@ -53,10 +53,7 @@ export class TallyFold {
   readonly #snapshots = new Map<TxId, TxSnapshot>();
   readonly #verify: Verify;
 
-  constructor(
-    set: Charter,
-    verify: Verify = (key, message, signature) => nodeEd25519.verify(key, message, signature),
-  ) {
+  constructor(set: Charter, verify: Verify = nodeVerify) {
     this.set = set;
     this.#verify = verify;
   }
@@ -75,15 +72,9 @@ export class TallyFold {
 
   /** Decides on the current snapshot and commits what follows. */
   commit(txId: TxId, input: Partial<DecideInput>): Decision {
-    const decision = decide(
-      this.snapshot(txId),
-      { votes: [], nowMs: 0, deadlinePassed: false, ...input },
-      {
-        set: this.set,
-        bans: this.banGrades(),
-        verify: this.#verify,
-      },
-    );
+    const context = { set: this.set, bans: this.banGrades(), verify: this.#verify };
+    const given = { votes: [], nowMs: 0, deadlinePassed: false, ...input };
+    const decision = decide(this.snapshot(txId), given, context);
     if (decision.writes !== null) this.apply(decision.writes);
     return decision;
   }
