@@ -19,19 +19,8 @@ const STDERR = 2;
 const FAULT =
   /^(?<name>[a-z0-9][a-z0-9.-]*)(?:=(?<mode>kill|stop|lose))?(?:@(?<passage>[1-9]\d{0,8}))?$/;
 
-/** What happens at the place: SIGKILL of this process, SIGSTOP of it, or the message that goes past is lost. */
-export type FaultMode = "kill" | "stop" | "lose";
-
-/** One armed fault. */
-export interface Fault {
-  readonly name: string;
-  readonly mode: FaultMode;
-  /** It fires at this passage and at no other, counted from 1. */
-  readonly passage: number;
-}
-
 /** Takes what befalls the process out of the module, for its tests. */
-export interface FaultActions {
+interface FaultActions {
   readonly signal: (signal: "SIGKILL" | "SIGSTOP") => void;
   readonly say: (line: string) => void;
 }
@@ -55,35 +44,26 @@ const REAL: FaultActions = {
  * by default; each fires once, after a line on standard error that says so. Null without the variable.
  * @throws TypeError naming the part that can't be read.
  */
-export function faultPointFrom(
-  env: NodeJS.ProcessEnv,
-  actions: FaultActions = REAL,
-): FaultPoint | null {
+export function faultPointFrom(env: NodeJS.ProcessEnv, { signal, say } = REAL): FaultPoint | null {
   const text = env[VARIABLE];
   if (text === undefined || text === "") return null;
-  return faultPointOf(text.split(",").map(parseFault), actions);
+  const faults = text.split(",").map(parseFault);
+  return (name) => {
+    // All count the passage, also when the first one throws.
+    const firing = faults.filter((one) => one.name === name && ++one.passed === one.passage);
+    for (const { mode, passage } of firing) {
+      say(`fault point ${name}=${mode}@${passage}`);
+      if (mode === "lose") throw new FaultLoss(name);
+      signal(mode === "kill" ? "SIGKILL" : "SIGSTOP");
+    }
+  };
 }
 
-function parseFault(text: string): Fault {
+function parseFault(text: string) {
   const { name, mode = "kill", passage = "1" } = FAULT.exec(text.trim())?.groups ?? {};
-  if (name === undefined || (mode !== "kill" && mode !== "stop" && mode !== "lose"))
+  if (name === undefined)
     throw new TypeError(
       `${VARIABLE}: ${JSON.stringify(text)} is no fault; write name, name=kill, name=stop or name=lose, with @n for the n-th passage, and commas between several`,
     );
-  return { name, mode, passage: Number(passage) };
-}
-
-function faultPointOf(faults: readonly Fault[], { signal, say }: FaultActions): FaultPoint {
-  const passed = new Map<string, number>(faults.map(({ name }) => [name, 0]));
-  return (name) => {
-    const before = passed.get(name);
-    if (before === undefined) return;
-    passed.set(name, before + 1);
-    for (const fault of faults) {
-      if (fault.name !== name || fault.passage !== before + 1) continue;
-      say(`fault point ${name}=${fault.mode}@${fault.passage}`);
-      if (fault.mode === "lose") throw new FaultLoss(name);
-      signal(fault.mode === "kill" ? "SIGKILL" : "SIGSTOP");
-    }
-  };
+  return { name, mode, passage: Number(passage), passed: 0 };
 }

@@ -1,152 +1,114 @@
-import { emptySnapshot, parseTxId, type TxWrites, unwrap } from "@quorate/core";
+import type { TxCommit } from "@quorate/ports";
 import { describe, expect, it } from "vitest";
-import { FaultLoss, type FaultPoint } from "./fault-point.ts";
-import {
-  FAULT_OPERATIONS,
-  FAULT_POINTS,
-  type SendingPorts,
-  withFaultPoints,
-} from "./faulty-ports.ts";
+import { FaultLoss, faultPointFrom } from "./fault-point.ts";
+import { FAULT_POINTS, type SendingPorts, withFaultPoints } from "./faulty-ports.ts";
 
-/** Ports that note each call and answer nothing, with a private field as the real adapters have. */
-class Noted {
-  readonly #calls: string[];
-  constructor(calls: string[]) {
-    this.#calls = calls;
-    return new Proxy(this, {
-      get: (target, property) => {
-        if (property === "address") return "0xabc";
-        return async function (this: unknown) {
-          if (this !== target && !(this instanceof Noted)) throw new Error("called unbound");
-          target.#calls.push(String(property));
-          return { kind: "accepted", detail: "" };
-        };
-      },
-    });
-  }
-}
-
-function world(fault: FaultPoint) {
-  const calls: string[] = [];
-  const passed: string[] = [];
-  const port = new Noted(calls);
-  const ports = { store: port, submissions: port, chain: port, signer: port };
-  const faulty = withFaultPoints(ports as unknown as SendingPorts, (name) => {
-    passed.push(name);
-    fault(name);
+describe("CHAOS_FAULT_POINT", () => {
+  it("arms nothing when it names no point", () => {
+    for (const env of [{}, { CHAOS_FAULT_POINT: "" }]) expect(faultPointFrom(env)).toBeNull();
   });
-  return { faulty, calls, passed };
-}
 
-const call = (port: object, method: string): Promise<unknown> =>
-  Reflect.apply(Reflect.get(port, method), port, []);
+  // Each passage is shown, and after it what the process says and suffers.
+  it.each([
+    ["a", "b a a", "b a [a=kill@1] SIGKILL a"],
+    ["a=stop@3", "a a a a", "a a a [a=stop@3] SIGSTOP a"],
+    ["a=lose", "a a", "a [a=lose@1] FaultLoss a"],
+    ["a=lose@2, a@3,b=stop@2", "a a b a", "a a [a=lose@2] FaultLoss b a [a=kill@3] SIGKILL"],
+  ])("%s fires once, at its passage, and says so first", (text, passages, expected) => {
+    const seen: string[] = [];
+    const say = (line: string) => seen.push(line.replace(/^fault point (.*)/, "[$1]"));
+    const fault = faultPointFrom({ CHAOS_FAULT_POINT: text }, { signal: say, say })!;
+    for (const point of passages.split(" "))
+      try {
+        seen.push(point);
+        fault(point);
+      } catch (error) {
+        seen.push((error as Error).name);
+      }
+    expect(seen.join(" ")).toBe(expected);
+  });
 
-const losing =
-  (point: string): FaultPoint =>
-  (name) => {
-    if (name === point) throw new FaultLoss(name);
-  };
-
-const writes = (status: "SUBMITTED" | "CONFIRMED"): TxWrites => ({
-  ...emptySnapshot(unwrap(parseTxId("tx"))),
-  newVotes: [],
-  counts: new Map(),
-  status,
-  decision: null,
-  violations: [],
-  bans: [],
+  it.each(["pg.assign=burn", "a@0", "a=kill@", "a,,b", "=kill", "A b"])("refuses %s", (text) => {
+    const read = () => faultPointFrom({ CHAOS_FAULT_POINT: text });
+    expect(read).toThrow(/CHAOS_FAULT_POINT: ".*" is no fault/);
+  });
 });
 
+/** Ports that note each call and each point, and lose what passes one of the points. */
+function world(losing = "") {
+  const seen: string[] = [];
+  const methodOf = (name: string) =>
+    async function (this: unknown, first: unknown) {
+      // The real adapters have private fields.
+      if (this !== port) throw new Error("called unbound");
+      if (name === "watchHeads") await (first as (head: object) => unknown)({});
+      else seen.push(name);
+    };
+  const port: object = new Proxy(
+    {},
+    { get: (_, n: string) => (n === "address" ? "0xa" : methodOf(n)) },
+  );
+  const ports = { store: port, submissions: port, chain: port, signer: port } as SendingPorts;
+  const faulty = withFaultPoints(ports, (point) => {
+    seen.push(point);
+    if (point === losing) throw new FaultLoss(point);
+  });
+  const call = (name: keyof SendingPorts, method: string, status?: string): Promise<unknown> =>
+    Reflect.get(faulty[name], method)([{ writes: { status } } as TxCommit]);
+  return { faulty, seen, call };
+}
+
 describe("the fault points of a submitter", () => {
-  it("lie before and after at least 27 named operations", () => {
-    expect(new Set(FAULT_OPERATIONS).size).toBe(FAULT_OPERATIONS.length);
-    expect(FAULT_OPERATIONS.length).toBeGreaterThanOrEqual(27);
-    expect(FAULT_POINTS).toHaveLength(2 * FAULT_OPERATIONS.length);
+  it("lie before and after at least 27 named operations, and at nothing that is no call", () => {
+    expect(new Set(FAULT_POINTS).size).toBe(FAULT_POINTS.length);
+    expect(FAULT_POINTS.length).toBeGreaterThanOrEqual(2 * 27);
+    const { faulty, seen } = world();
+    expect([faulty.signer.address, seen]).toEqual(["0xa", []]);
   });
 
-  it("are each passed, in order, around the call of their operation", async () => {
-    const { faulty, calls, passed } = world(() => {});
-    const { store, submissions, chain, signer } = faulty;
-    const operations = [
-      ...Object.entries({ enqueue: submissions, assign: submissions, becomeLeader: submissions }),
-      ...Object.entries({ send: chain, receipt: chain, recordsOf: chain }),
-      ["sign", signer] as const,
-      ["read", store] as const,
-    ];
-    for (const [name, port] of operations) await call(port, name);
-    await store.commit([{ version: 1n, writes: writes("SUBMITTED") }], 1n);
-    await store.commit([{ version: 1n, writes: writes("CONFIRMED") }], 1n);
-    expect(calls).toEqual([...operations.map(([name]) => name), "commit", "commit"]);
-    expect(passed).toEqual(
-      "pg.enqueue pg.assign pg.become-leader chain.send chain.receipt chain.records signer.sign etcd.read etcd.claim etcd.confirm"
-        .split(" ")
-        .flatMap((name) => [`${name}.before`, `${name}.after`]),
+  const unavailable = { code: "UNAVAILABLE", retryable: true };
+  const unreachable = { code: "RPC_UNREACHABLE", retryable: true };
+  describe.each<[string, keyof SendingPorts, method: string, loss: object, status?: string]>([
+    ["pg.enqueue", "submissions", "enqueue", unavailable],
+    ["pg.assign", "submissions", "assign", unavailable],
+    ["pg.become-leader", "submissions", "becomeLeader", unavailable],
+    ["etcd.read", "store", "read", unavailable],
+    ["etcd.claim", "store", "commit", unavailable, "SUBMITTED"],
+    ["etcd.confirm", "store", "commit", unavailable, "CONFIRMED"],
+    ["chain.head", "chain", "head", unreachable],
+    ["chain.receipt", "chain", "receipt", unreachable],
+    ["chain.records", "chain", "recordsOf", unreachable],
+    // A send never rejects.
+    ["chain.send", "chain", "send", { kind: "unreachable" }],
+    ["signer.sign", "signer", "sign", { code: "TIMEOUT" }],
+  ])("%s", (name, port, method, loss, status) => {
+    const all = [`${name}.before`, method, `${name}.after`];
+
+    it("are passed in order around the call", async () => {
+      const { seen, call } = world();
+      await call(port, method, status);
+      expect(seen).toEqual(all);
+      expect(FAULT_POINTS).toEqual(expect.arrayContaining([all[0], all[2]]));
+    });
+
+    it.each([0, 2])(
+      "lose a request or an answer in words that the caller knows: %i",
+      async (at) => {
+        const { seen, call } = world(all[at]);
+        const told = expect(call(port, method, status));
+        await (method === "send" ? told.resolves : told.rejects).toMatchObject(loss);
+        expect(seen).toEqual(all.slice(0, at + 1));
+      },
     );
-    expect(passed.filter((name) => !FAULT_POINTS.includes(name))).toEqual([]);
-  });
-
-  it("leave alone what is no call over a network", () => {
-    const { faulty, passed } = world(() => {});
-    expect(faulty.signer.address).toBe("0xabc");
-    expect(passed).toEqual([]);
-  });
-
-  it("lose a request before it has an effect", async () => {
-    const { faulty, calls } = world(losing("pg.assign.before"));
-    const lost = call(faulty.submissions, "assign");
-    await expect(lost).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
-    expect(calls).toEqual([]);
-  });
-
-  it("lose an answer after the effect", async () => {
-    const { faulty, calls } = world(losing("etcd.claim.after"));
-    const lost = faulty.store.commit([{ version: 1n, writes: writes("SUBMITTED") }], 1n);
-    await expect(lost).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
-    expect(calls).toEqual(["commit"]);
-  });
-
-  it("lose in the words that each caller knows", async () => {
-    const chain = world(losing("chain.head.after")).faulty.chain;
-    await expect(chain.head()).rejects.toMatchObject({ code: "RPC_UNREACHABLE", retryable: true });
-    const signer = world(losing("signer.sign.after")).faulty.signer;
-    await expect(call(signer, "sign")).rejects.toMatchObject({ code: "TIMEOUT" });
   });
 
   it("let a lost head pass unheard, and nothing else", async () => {
-    const heads: bigint[] = [];
-    const watched = async (point: string, fails = false): Promise<void> => {
-      const { faulty } = world(losing(point));
-      const port = {
-        watchHeads: async (onHead: (head: { number: bigint }) => unknown) => {
-          await onHead({ number: 1n });
-        },
-      };
-      const { chain } = withFaultPoints(
-        { ...faulty, chain: port as unknown as SendingPorts["chain"] },
-        losing(point),
-      );
-      await chain.watchHeads(
-        ({ number }) => {
-          heads.push(number);
-          if (fails) throw new Error("deposed");
-        },
-        { signal: AbortSignal.timeout(1_000) },
-      );
-    };
-    await watched("chain.head.before");
-    expect(heads).toEqual([]);
-    await watched("chain.head.after");
-    expect(heads).toEqual([1n]);
-    await expect(watched("none", true)).rejects.toThrow("deposed");
-  });
-
-  it("make of a lost send what a send says, for it never rejects", async () => {
-    for (const point of ["chain.send.before", "chain.send.after"]) {
-      const { faulty, calls } = world(losing(point));
-      await expect(faulty.chain.send(new Uint8Array())).resolves.toMatchObject({
-        kind: "unreachable",
-      });
-      expect(calls).toHaveLength(point.endsWith("after") ? 1 : 0);
-    }
+    const watch = (point: string, onHead: () => void) =>
+      world(point).faulty.chain.watchHeads(onHead, { signal: AbortSignal.timeout(1_000) });
+    const heard: string[] = [];
+    for (const point of ["chain.head.before", "chain.head.after"])
+      await watch(point, () => void heard.push(point));
+    expect(heard).toEqual(["chain.head.after"]);
+    await expect(watch("", () => expect.fail("deposed"))).rejects.toThrow("deposed");
   });
 });

@@ -11,6 +11,7 @@ import {
   type TxCommit,
 } from "@quorate/ports";
 import type { SubmitterPorts } from "@quorate/submitter";
+import { wrapping } from "../wrapping.ts";
 import { FaultLoss, type FaultPoint } from "./fault-point.ts";
 
 /** The ports on the way from a decision to the chain. */
@@ -77,21 +78,14 @@ const STORE_OPERATIONS = {
 const CLAIM = "etcd.claim";
 const CONFIRM = "etcd.confirm";
 
-/** All operations at which a fault can be armed, each as `.before` and `.after`. */
-export const FAULT_OPERATIONS: readonly string[] = [
+/** The names that `CHAOS_FAULT_POINT` may give to a submitter. At `.before` a loss is the request's, at `.after` the answer's. */
+export const FAULT_POINTS: readonly string[] = [
   CLAIM,
   CONFIRM,
-  ...Object.values(STORE_OPERATIONS),
-  ...Object.values(SUBMISSION_OPERATIONS),
-  ...Object.values(CHAIN_OPERATIONS),
-  ...Object.values(SIGNER_OPERATIONS),
-];
-
-/** The names that `CHAOS_FAULT_POINT` may give to a submitter. At `.before` a loss is the request's, at `.after` the answer's. */
-export const FAULT_POINTS: readonly string[] = FAULT_OPERATIONS.flatMap((name) => [
-  `${name}.before`,
-  `${name}.after`,
-]);
+  ...[STORE_OPERATIONS, SUBMISSION_OPERATIONS, CHAIN_OPERATIONS, SIGNER_OPERATIONS].flatMap(
+    (table) => Object.values(table),
+  ),
+].flatMap((name) => [`${name}.before`, `${name}.after`]);
 
 /**
  * The same ports, with a fault point before and after each call that writes or goes over a network. A loss there is what
@@ -207,22 +201,13 @@ async function passing<T>(
   return result;
 }
 
-/** The port itself with some of its methods named; the others, and what is no method, are the port's own. */
 function around<Port extends object>(
   port: Port,
   names: Operations<Port>,
   fault: FaultPoint,
   lossOf: (cause: FaultLoss) => Error,
 ): Port {
-  const named = new Map<PropertyKey, unknown>(Object.entries(names));
-  return new Proxy(port, {
-    get: (target, property) => {
-      const member: unknown = Reflect.get(target, property, target);
-      if (typeof member !== "function") return member;
-      const name = named.get(property);
-      if (typeof name !== "string") return member.bind(target);
-      return (...args: readonly unknown[]) =>
-        passing(name, fault, lossOf, async () => await Reflect.apply(member, target, args));
-    },
+  return wrapping(port, names as Record<string, string>, (call, name) => {
+    return (...args) => passing(name, fault, lossOf, async () => await call(...args));
   });
 }

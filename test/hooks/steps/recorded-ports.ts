@@ -1,6 +1,7 @@
 import { overriding } from "@quorate/engine";
 import type { SubmissionStore, TallyStore } from "@quorate/ports";
 import type { SubmitterPorts } from "@quorate/submitter";
+import { wrapping } from "../wrapping.ts";
 import { nowUs, type StepFile } from "./step-file.ts";
 import { attemptOf, banOf, batchOf, CHAIN, type Recipe, SUBMISSIONS, TALLY } from "./steps.ts";
 
@@ -55,12 +56,12 @@ export function recordedSubmissions(store: SubmissionStore, log: StepFile): Subm
 
 /** The port with the methods of a table on record. A call that fails gets no outcome: it may still take effect. */
 function recorded<Port extends object>(port: Port, recipes: object, log: StepFile): Port {
-  const methods = Object.entries(recipes).map(([op, { steps, replies, saw }]: [string, Recipe]) => {
+  return wrapping(port, recipes as Record<string, Recipe>, (real, { steps, replies, saw }, op) => {
     // Most reads repeat the one before. Only what is new is recorded.
     let seen = new Set<string>();
-    const method = async (...args: unknown[]): Promise<unknown> => {
+    return async (...args) => {
       const calls = log.begin(op, steps?.(...args) ?? []);
-      const result = await Reflect.apply(Reflect.get(port, op) as () => unknown, port, args);
+      const result = await real(...args);
       const [endedAt, added] = [nowUs(), replies?.(result)];
       log.write(
         calls.map((call, i) => {
@@ -76,7 +77,5 @@ function recorded<Port extends object>(port: Port, recipes: object, log: StepFil
       seen = new Set(sights.keys());
       return result;
     };
-    return [op, method];
   });
-  return overriding(port, Object.fromEntries(methods));
 }

@@ -207,16 +207,10 @@ export function batchOf(id: string, batch: Batch) {
   return { batch: id, charter: batch.charter, items };
 }
 
+type Signed = { kind: AttemptKind; hash: string; raw: Uint8Array };
+
 /** A send names the bytes themselves, and not the hash that they should have. */
-export function attemptOf({
-  kind,
-  hash,
-  raw,
-}: {
-  kind: AttemptKind;
-  hash: string;
-  raw: Uint8Array;
-}) {
+export function attemptOf({ kind, hash, raw }: Signed) {
   return { kind, hash, bytes: digestOf(raw) };
 }
 
