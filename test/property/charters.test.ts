@@ -1,6 +1,6 @@
 import {
-  type Batch,
   batchIdOf,
+  type Bytes32,
   type Charter,
   charterToJson,
   checkCertificate,
@@ -11,16 +11,22 @@ import {
   parseCharterFile,
   parseClusterId,
   parseEpoch,
-  quorumOf,
   renewCharter,
+  type Signature,
   signingDigest,
   unwrap,
 } from "@quorate/core";
-import { dnsLabels, nodeAt, testCluster, txIdOf, valueOf } from "@quorate/testkit";
+import {
+  dnsLabels,
+  nodeAt,
+  type TestCluster,
+  testCluster,
+  txIdOf,
+  valueOf,
+} from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { Scenario } from "./scenario.ts";
-import { clusterOf, NODES_MAX, POLICIES } from "./vote-pool.ts";
+import { clusterOf, NODES_MAX, POLICIES } from "./scenario.ts";
 import { forAll } from "./budget.ts";
 
 const DOMAIN = {
@@ -46,62 +52,42 @@ const signings = fc.integer({ min: 1, max: NODES_MAX }).chain((trustees) =>
   }),
 );
 
-describe("signatures of trustees", () => {
-  const signed = (
-    { trustees, threshold, order, by }: typeof signings extends fc.Arbitrary<infer T> ? T : never,
-    digestOf: (charter: Charter) => Uint8Array,
-  ) => {
-    const cluster = clusterOf(trustees, threshold);
+/** What is signed under a charter, and whether the product then takes the signatures. */
+type Deed = (of: TestCluster) => [digest: Bytes32, takes: (all: readonly Signature[]) => boolean];
+
+const certifying: Deed = ({ set, recover }) => {
+  const items = [{ txId: txIdOf("tx"), value: valueOf(1) }];
+  const batch = { kind: "results", charter: set.fingerprint, items } as const;
+  const id = batchIdOf(batch, set.clusterId);
+  return [id, (signatures) => checkCertificate({ batch, signatures }, set, DOMAIN, recover).ok];
+};
+
+const renewing: Deed = ({ set, recover }) => {
+  const charter = unwrap(renewCharter(set, { validUntilSeconds: 7 }));
+  const id = charter.fingerprint;
+  return [id, (signatures) => checkSuccessor(set, { charter, signatures }, DOMAIN, recover).ok];
+};
+
+it.each([
+  ["are a certificate only with t different ones", certifying, false],
+  ["put a charter in force only with t different ones, and of more than half", renewing, true],
+])("signatures of trustees %s", (_, deed, needsMajority) => {
+  let good = 0;
+  forAll(2_000, signings, ({ order, by, ...terms }) => {
+    const cluster = clusterOf(terms);
     const signers = (order.endsWith("once") ? [...new Set(by)] : by).map((index) =>
       index < NODES_MAX ? nodeAt(cluster, index) : nodeAt(STRANGERS, index - NODES_MAX),
     );
     if (order !== "any")
       signers.sort((a, b) => (a.trustee.evmAddress < b.trustee.evmAddress ? -1 : 1));
-    const digest = digestOf(cluster.set);
-    return {
-      cluster,
-      distinct: new Set(by.filter((index) => index < NODES_MAX)).size,
-      signatures: signers.map(({ certifier }) => certifier.sign(digest)),
-    };
-  };
-
-  it("are a certificate only with t different ones", () => {
-    let good = 0;
-    forAll(2_000, signings, (signing) => {
-      const batchOf = ({ fingerprint }: Charter): Batch => ({
-        kind: "results",
-        charter: fingerprint,
-        items: [{ txId: txIdOf("tx"), value: valueOf(1) }],
-      });
-      const { cluster, distinct, signatures } = signed(signing, (charter) =>
-        signingDigest(batchIdOf(batchOf(charter), charter.clusterId), DOMAIN),
-      );
-      const { set, recover } = cluster;
-      const certificate = { batch: batchOf(set), signatures };
-      if (!checkCertificate(certificate, set, DOMAIN, recover).ok) return;
-      expect(distinct).toBeGreaterThanOrEqual(signing.threshold);
-      good++;
-    });
-    expect(good).toBeGreaterThan(20);
+    const [id, takes] = deed(cluster);
+    if (!takes(signers.map(({ certifier }) => certifier.sign(signingDigest(id, DOMAIN))))) return;
+    const distinct = new Set(by.filter((index) => index < NODES_MAX)).size;
+    expect(distinct).toBeGreaterThanOrEqual(terms.threshold);
+    if (needsMajority) expect(2 * distinct).toBeGreaterThan(terms.trustees);
+    good++;
   });
-
-  it("put a charter in force only with t different ones, and of more than half", () => {
-    let good = 0;
-    forAll(2_000, signings, (signing) => {
-      const nextOf = (charter: Charter): Charter =>
-        unwrap(renewCharter(charter, { validUntilSeconds: 7 }));
-      const { cluster, distinct, signatures } = signed(signing, (charter) =>
-        signingDigest(nextOf(charter).fingerprint, DOMAIN),
-      );
-      const { set, recover } = cluster;
-      const next = { charter: nextOf(set), signatures };
-      if (!checkSuccessor(set, next, DOMAIN, recover).ok) return;
-      expect(distinct).toBeGreaterThanOrEqual(quorumOf(set));
-      expect(2 * distinct).toBeGreaterThan(signing.trustees);
-      good++;
-    });
-    expect(good).toBeGreaterThan(50);
-  });
+  expect(good).toBeGreaterThan(needsMajority ? 50 : 20);
 });
 
 const charters: fc.Arbitrary<Charter> = fc
@@ -120,7 +106,7 @@ const charters: fc.Arbitrary<Charter> = fc
     }),
   )
   .map(({ trustees, threshold, epoch, previous, settleMs, policy, ...terms }) => {
-    const { set } = clusterOf(trustees, threshold);
+    const { set } = clusterOf({ trustees, threshold });
     return unwrap(
       makeCharter({
         ...set,
@@ -154,40 +140,5 @@ describe("a charter's JSON", () => {
       others++;
     });
     expect(others).toBeGreaterThan(50);
-  });
-});
-
-it("what a stored record says of rules and times changes no decision", () => {
-  const worlds = fc.record({
-    policy: fc.constantFrom(...POLICIES),
-    before: fc.array(fc.tuple(fc.nat(4), fc.constantFrom(1, 1, 2)), { minLength: 1, maxLength: 5 }),
-    late: fc.array(fc.tuple(fc.nat(4), fc.constantFrom(1, 1, 2)), { maxLength: 5 }),
-    forged: fc.record({
-      policy: fc.constantFrom(...POLICIES),
-      settleMs: fc.nat(),
-      deadlineMs: fc.nat(),
-      openedAtMs: fc.nat(),
-      deadlineAtMs: fc.nat(),
-    }),
-    deadlinePassed: fc.boolean(),
-  });
-  forAll(300, worlds, ({ policy, before, late, forged, deadlinePassed }) => {
-    const s = new Scenario({ trustees: 5, threshold: 3, policy });
-    s.cast(...before);
-    const { record } = s.snapshot();
-    if (record === null) return;
-    const decided = (stored: typeof record) => {
-      const input = { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed };
-      const { writes, outcomes } = s.decide(input, { ...s.snapshot(), record: stored });
-      return {
-        outcomes,
-        status: writes?.status,
-        decision: writes?.decision,
-        value: (writes?.record ?? stored).value,
-        convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
-        banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
-      };
-    };
-    expect(decided({ ...record, ...forged })).toEqual(decided(record));
   });
 });

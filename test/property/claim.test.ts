@@ -7,195 +7,122 @@ import {
   TX_STATUSES,
   votedUnder,
 } from "@quorate/core";
-import { nodeAt, tamper, testCluster, valueOf, vote } from "@quorate/testkit";
+import { tamper, testCluster, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { five, QUARANTINE, Scenario, type ScenarioOptions } from "./scenario.ts";
+import { five, ON_CHAIN, type Scenario, type Terms, TX } from "./scenario.ts";
 
-const ready = (options: Partial<ScenarioOptions> = {}): Scenario =>
-  five({ threshold: 3, ...options }).agree(0, 1, 2);
+const ready = (terms: Partial<Terms> = {}): Scenario =>
+  five({ threshold: 3, ...terms }).agree(0, 1, 2);
+const quarantine = (): Scenario => ready({ policy: "quarantine-and-continue" });
 
-const equivocated = (s: Scenario): Scenario => {
-  const { nodeId } = nodeAt(s.cluster, 0);
-  return s.forge({ violations: new Map([[nodeId, new Set(["DOUBLE_VOTING"] as const)]]) });
-};
+const equivocated = (s: Scenario): Scenario =>
+  s.forge({ violations: new Map([[s.idOf(0), new Set(["DOUBLE_VOTING"] as const)]]) });
 
-const flawed = (honest: SignedVote): SignedVote => ({
-  vote: honest.vote,
-  proof: { ...honest.proof, signature: tamper(honest.proof.signature, 5) },
-});
+/** Plants a vote with a bad signature. */
+function flawed(s: Scenario, node: number, value = 1): Scenario {
+  const { vote, proof } = s.vote([node, value]);
+  return s.plant(node, { vote, proof: { ...proof, signature: tamper(proof.signature, 5) } });
+}
+
+const signed = (node: number, value: number): SignedVote => ready().vote([node, value]);
+const other = (changes: object) => testCluster({ trustees: 5, threshold: 3, ...changes });
+
+/** Trustee 2's vote, stored as one for another value. */
+function misread(value: number, stored: number): SignedVote {
+  const { vote, proof } = signed(2, value);
+  return { vote: { ...vote, value: valueOf(stored) }, proof };
+}
 
 describe("decideClaim", () => {
   it("claims t valid identical votes, with the write-once decision SUBMIT", () => {
     const s = ready();
-    expect(s.claim()).toMatchObject({
-      kind: "claim",
-      value: 1n,
-      writes: {
-        status: "SUBMITTED",
-        decision: { kind: "SUBMIT", value: 1n },
-        record: s.snapshot().record,
-      },
-    });
-    expect(s.outcome()).toBe("SUBMITTED 1");
+    const decision = { kind: "SUBMIT", value: 1n };
+    const writes = { status: "SUBMITTED", decision, record: s.snapshot().record };
+    expect(s.claim()).toMatchObject({ kind: "claim", value: 1n, writes });
   });
 
   it("has nothing to do in any other status, and so claims nothing twice", () => {
-    const s = ready();
-    for (const status of [null, ...TX_STATUSES]) {
-      if (status === "THRESHOLD_REACHED") continue;
-      s.forge({ status });
-      expect(s.claim()).toEqual({ kind: "not-ready" });
-    }
+    for (const status of [null, ...TX_STATUSES].filter((one) => one !== "THRESHOLD_REACHED"))
+      expect(ready().forge({ status }).claim()).toEqual({ kind: "not-ready" });
   });
 
-  it("counts a vote with a bad signature for nothing", () => {
-    const s = ready();
-    s.plant(2, flawed(s.vote([2, 1])));
-    expect(s.claim()).toEqual({ kind: "unbacked", validVotes: 2, needed: 3 });
-    expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
+  const copied = signed(0, 1);
+  it.each<[string, Scenario, validVotes: number]>([
+    ["a vote with a bad signature", flawed(ready(), 2), 2],
+    ["a vote copied under other keys", ready().plant(1, copied).plant(2, copied), 1],
+    ["a vote from another transaction", ready().plant(2, ready().vote([2, 1], "other")), 2],
+    ["a vote from another epoch", ready().plant(2, vote(other({ epoch: 2 }), 2, TX, 1)), 2],
+    ["a vote from another cluster", ready().plant(2, vote(other({ clusterId: "a" }), 2, TX, 1)), 2],
+    ["a dissent that is stored as consent", ready().plant(2, misread(9, 1)), 2],
+    ["a forgery, whoever else equivocated", equivocated(flawed(quarantine(), 2)), 1],
+  ])("counts %s for nothing", (_, s, validVotes) => {
+    expect(s.claim()).toEqual({ kind: "unbacked", validVotes, needed: 3 });
   });
 
-  it("counts a vote copied under other nodes' keys once", () => {
-    const s = ready();
-    const copied = s.vote([0, 1]);
-    s.plant(1, copied);
-    s.plant(2, copied);
-    expect(s.claim()).toEqual({ kind: "unbacked", validVotes: 1, needed: 3 });
-  });
+  const rivals = five({ trustees: 4, threshold: 2, policy: "quarantine-and-continue" }).agree(0, 1);
+  for (const node of [2, 3]) rivals.plant(node, rivals.vote([node, 2]));
+  it.each<[string, Scenario]>([
+    ["another value than its votes are for", ready().forgeRecord({ value: valueOf(66) })],
+    ["what has no record", ready().forge({ record: null })],
+    ["one of two values with t votes each", rivals],
+  ])("does not submit %s", (_, s) => expect(s.claim().kind).toBe("unbacked"));
 
-  it("counts a vote from another transaction, epoch or cluster for nothing", () => {
-    for (const foreign of [
-      vote(ready().cluster, 2, "other", 1),
-      vote(testCluster({ trustees: 5, threshold: 3, epoch: 2 }), 2, "tx", 1),
-      vote(testCluster({ trustees: 5, threshold: 3, clusterId: "elsewhere" }), 2, "tx", 1),
-    ]) {
-      expect(ready().plant(2, foreign).claim()).toMatchObject({ kind: "unbacked", validVotes: 2 });
-    }
-  });
+  it.each<[string, Scenario]>([
+    ["valid dissent that the status hides", ready().plant(4, signed(4, 2))],
+    ["an equivocator among t", equivocated(ready())],
+    ["an equivocator beside t others", equivocated(ready().agree(3))],
+    ["an equivocator among t, under quarantine", equivocated(quarantine())],
+  ])("sees %s", (_, s) => expect(s.claim()).toEqual({ kind: "dissent" }));
 
-  it("counts what was signed, not what the stored fields say", () => {
-    const s = ready();
-    const honest = s.vote([2, 1]);
-    s.plant(2, { ...honest, vote: { ...honest.vote, value: valueOf(9) } });
-    expect(s.claim()).toMatchObject({ kind: "claim", value: 1n });
-    const other = ready();
-    const against = other.vote([2, 9]);
-    other.plant(2, { ...against, vote: { ...against.vote, value: valueOf(1) } });
-    expect(other.claim()).toMatchObject({ kind: "unbacked", validVotes: 2 });
-  });
-
-  it("does not submit another value than its votes are for", () => {
-    const s = ready();
-    const snapshot = s.snapshot();
-    s.fold.forge({ ...snapshot, record: { ...snapshot.record!, value: valueOf(66) } });
-    expect(s.claim()).toMatchObject({ kind: "unbacked" });
-    s.fold.forge({ ...snapshot, record: null });
-    expect(s.claim()).toMatchObject({ kind: "unbacked" });
-  });
-
-  it("sees valid dissent that the status hides, under strict-abort", () => {
-    const s = ready();
-    s.plant(4, s.vote([4, 2]));
-    expect(s.claim()).toEqual({ kind: "dissent" });
-  });
-
-  it("lets no forged dissent hold a transaction up", () => {
-    const s = ready();
-    s.plant(4, flawed(s.vote([4, 2])));
-    expect(s.claim()).toMatchObject({ kind: "claim", value: 1n });
-  });
-
-  it("takes a recorded equivocator's vote out, and under strict-abort refuses with it", () => {
-    for (const [policy, more, expected] of [
-      ["strict-abort", [], "dissent"],
-      ["strict-abort", [3], "dissent"],
-      ["quarantine-and-continue", [], "dissent"],
-      ["quarantine-and-continue", [3], "claim"],
-    ] as const) {
-      const s = ready({ policy }).agree(...more);
-      expect(equivocated(s).claim().kind).toBe(expected);
-    }
-  });
-
-  it("tells a forgery from an equivocator: without t signatures it is unbacked, whoever equivocated", () => {
-    const s = ready(QUARANTINE);
-    s.plant(2, flawed(s.vote([2, 1])));
-    expect(equivocated(s).claim()).toMatchObject({ kind: "unbacked", validVotes: 1 });
-  });
-
-  it("claims neither of two values with t votes each", () => {
-    const s = new Scenario({ trustees: 4, threshold: 2, policy: "quarantine-and-continue" });
-    s.cast([0, 1], [1, 1]);
-    s.plant(2, s.vote([2, 2]));
-    s.plant(3, s.vote([3, 2]));
-    expect(s.claim()).toMatchObject({ kind: "unbacked" });
-  });
+  it.each<[string, Scenario]>([
+    ["consent that is stored as dissent", ready().plant(2, misread(1, 9))],
+    ["forged dissent", flawed(ready(), 4, 2)],
+    ["an equivocator beside t others, under quarantine", equivocated(quarantine().agree(3))],
+  ])("is not held up by %s", (_, s) =>
+    expect(s.claim()).toMatchObject({ kind: "claim", value: 1n }),
+  );
 
   it("asks the verifier about every vote that it counts", () => {
     const s = ready();
-    const never = (): boolean => false;
-    expect(backing(s.snapshot(), s.cluster.set, never)).toMatchObject({ validVotes: 0 });
-    expect(decideClaim(s.snapshot(), s.cluster.set, never).kind).toBe("unbacked");
+    expect(backing(s.snapshot(), s.cluster.set, () => false)).toMatchObject({ validVotes: 0 });
+    expect(decideClaim(s.snapshot(), s.cluster.set, () => false).kind).toBe("unbacked");
   });
 });
 
 describe("votes behind a value that is claimed", () => {
-  const VALUE = valueOf(1);
+  const { set, verify } = ready().cluster;
   const under = (s: Scenario, ...counting: readonly Charter[]): Charter | null =>
-    votedUnder(s.snapshot(), VALUE, counting, s.cluster.verify);
+    votedUnder(s.snapshot(), valueOf(1), counting, verify);
 
   it("are t valid ones under one charter that counts", () => {
-    const s = ready();
-    const { set } = s.cluster;
-    expect(under(s, set)).toBe(set);
-    expect(under(s)).toBeNull();
-    expect(votedUnder(s.snapshot(), valueOf(2), [set], s.cluster.verify)).toBeNull();
-    s.plant(2, flawed(s.vote([2, 1])));
-    expect(under(s, set)).toBeNull();
+    expect(under(ready(), set)).toBe(set);
+    expect(under(ready())).toBeNull();
+    expect(votedUnder(ready().snapshot(), valueOf(2), [set], verify)).toBeNull();
+    expect(under(flawed(ready(), 2), set)).toBeNull();
   });
 
   it("are never added up over two charters", () => {
-    const s = five({ threshold: 3 });
-    const next = testCluster({ trustees: 5, threshold: 3, epoch: 2 });
-    s.cast([0, 1], [1, 1]);
-    s.plant(2, vote(next, 2, "tx", 1));
-    s.plant(3, vote(next, 3, "tx", 1));
-    expect(under(s, next.set, s.cluster.set)).toBeNull();
-    s.plant(4, vote(next, 4, "tx", 1));
-    expect(under(s, s.cluster.set, next.set)).toBe(next.set);
+    const s = five({ threshold: 3 }).agree(0, 1);
+    const next = other({ epoch: 2 });
+    s.plant(2, vote(next, 2, TX, 1)).plant(3, vote(next, 3, TX, 1));
+    expect(under(s, next.set, set)).toBeNull();
+    expect(under(s.plant(4, vote(next, 4, TX, 1)), set, next.set)).toBe(next.set);
   });
 
   it("stand against dissent and equivocation that came after the claim", () => {
     const s = ready();
     expect(s.claim().kind).toBe("claim");
-    s.cast([3, 2], [4, 2], [0, 2]);
-    expect(s.violations()).not.toEqual([]);
-    const { set, verify } = s.cluster;
+    expect(s.cast([3, 4, 0].map((node) => [node, 2])).writes?.violations).toMatchObject([{}]);
     expect(backing(s.snapshot(), set, verify)).toEqual({ kind: "backed", value: 1n });
     expect(under(s, set)).toBe(set);
-    s.plant(1, flawed(s.vote([1, 1])));
-    expect(backing(s.snapshot(), set, verify)).toMatchObject({ kind: "unbacked", validVotes: 2 });
+    const spoilt = flawed(s, 1).snapshot();
+    expect(backing(spoilt, set, verify)).toMatchObject({ kind: "unbacked", validVotes: 2 });
   });
 });
 
-describe("decideConfirm", () => {
-  const chain = { txHash: `0x${"ab".repeat(32)}`, blockNumber: "7" };
-
-  it("confirms what was submitted, with its place in the chain, once", () => {
-    const s = ready();
-    s.claim();
-    expect(s.confirm()).toBe(true);
-    expect(s.outcome()).toBe("CONFIRMED 1");
-    expect(s.snapshot().record?.chain).toEqual(chain);
-    expect(s.confirm()).toBe(false);
-  });
-
-  it("confirms nothing in any other status, nor without a record", () => {
-    const s = ready();
-    for (const status of [null, ...TX_STATUSES])
-      expect(decideConfirm({ ...s.snapshot(), status }, chain) !== null).toBe(
-        status === "SUBMITTED",
-      );
-    expect(decideConfirm({ ...s.snapshot(), status: "SUBMITTED", record: null }, chain)).toBeNull();
-  });
+it("decideConfirm confirms only what is SUBMITTED, and has a record", () => {
+  const confirms = (changes: object) =>
+    decideConfirm({ ...ready().snapshot(), ...changes }, ON_CHAIN) !== null;
+  expect([null, ...TX_STATUSES].filter((status) => confirms({ status }))).toEqual(["SUBMITTED"]);
+  expect(confirms({ status: "SUBMITTED", record: null })).toBe(false);
 });

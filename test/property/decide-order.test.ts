@@ -1,44 +1,22 @@
 import type { DissentPolicy, TxStatus, ViolationType } from "@quorate/core";
-import {
-  deliveries,
-  nodeAt,
-  TallyFold,
-  txIdOf,
-  type VotingPlan,
-  votingPlans,
-} from "@quorate/testkit";
+import { deliveries, type VotingPlan, votingPlans } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import type { Cast } from "./scenario.ts";
-import { clusterOf, NODES_MAX, POLICIES, votesOf } from "./vote-pool.ts";
 import { forAll } from "./budget.ts";
-
-const TX = txIdOf("tx");
+import { type Cast, NODES_MAX, POLICIES, Scenario } from "./scenario.ts";
 
 const castsOf = ({ nodes }: VotingPlan): readonly Cast[] =>
   nodes.flatMap(({ values }, node) => values.map((value): Cast => [node, value]));
 
-interface World {
-  readonly plan: VotingPlan;
-  readonly policy: DissentPolicy;
-  /** What arrives together, in order. */
-  readonly groups: readonly (readonly Cast[])[];
-}
-
-/** A plan and one way in which its votes may arrive. */
-const worlds: fc.Arbitrary<World> = votingPlans({ trusteesMax: NODES_MAX }).chain((plan) =>
-  fc.record({
-    plan: fc.constant(plan),
-    policy: fc.constantFrom(...POLICIES),
-    groups: deliveries(castsOf(plan)),
-  }),
+/** A plan, and one way in which its votes may arrive: what comes together, in order. */
+const worlds = votingPlans({ trusteesMax: NODES_MAX }).chain((plan) =>
+  fc.tuple(fc.constant(plan), fc.constantFrom(...POLICIES), deliveries(castsOf(plan))),
 );
 
-function run({ plan, policy, groups }: World): TallyFold {
-  const cluster = clusterOf(plan.nodes.length, plan.threshold, { policy });
-  const fold = new TallyFold(cluster.set);
-  for (const casts of groups) fold.commit(TX, { votes: votesOf(cluster, casts, TX) });
-  return fold;
+function run(plan: VotingPlan, policy: DissentPolicy, groups: readonly (readonly Cast[])[]) {
+  const s = new Scenario({ trustees: plan.nodes.length, threshold: plan.threshold, policy });
+  for (const casts of groups) s.cast(casts);
+  return s;
 }
 
 /** The rules once more, over what was sent and not over what arrived when: so no order can matter. */
@@ -68,91 +46,62 @@ const conceivableWinners = ({ nodes, threshold }: VotingPlan): readonly number[]
     (value) => nodes.filter(({ values }) => values.includes(value)).length >= threshold,
   );
 
-const convicted = (fold: TallyFold, type: ViolationType): readonly string[] =>
-  [...fold.snapshot(TX).violations]
-    .filter(([, types]) => types.has(type))
-    .map(([node]) => node)
-    .sort();
+const convicted = (s: Scenario, type: ViolationType): readonly string[] =>
+  [...s.snapshot().violations].flatMap(([node, types]) => (types.has(type) ? [node] : [])).sort();
 
-function summary(fold: TallyFold) {
-  const { status, record, violations } = fold.snapshot(TX);
-  const strongest = (types: ReadonlySet<ViolationType>): ViolationType =>
-    types.has("DOUBLE_VOTING") ? "DOUBLE_VOTING" : "MINORITY_VOTE";
-  return {
-    status,
-    value: record?.value ?? null,
-    bans: [...fold.bans.values()].map((b) => `${b.nodeId} ${b.reason} ${b.grade}`).sort(),
-    violations: [...violations].map(([node, types]) => `${node} ${strongest(types)}`).sort(),
-  };
+function summary(s: Scenario) {
+  const { status, record, violations } = s.snapshot();
+  const bans = [...s.fold.bans.values()].map((b) => `${b.nodeId} ${b.reason} ${b.grade}`);
+  return { status, value: record?.value ?? null, bans: bans.sort(), violations };
 }
 
 describe("decide, over random clusters, votes, orders and groupings", () => {
-  it("(a) ends as the rules say of all votes together, in whatever order and groups they came", () => {
-    forAll(1_500, worlds, (world) => {
-      const { status, record } = run(world).snapshot(TX);
-      const rules = expected(world.plan, world.policy);
-      expect({ status, value: record?.value ?? null }).toEqual({
-        status: rules.status,
-        value: rules.value,
-      });
-    });
-  });
+  it("(a) ends as the rules say of all votes together, in whatever order and groups they came", () =>
+    forAll(1_500, worlds, ([plan, policy, groups]) => {
+      const { status, value } = expected(plan, policy);
+      expect(summary(run(plan, policy, groups))).toMatchObject({ status, value });
+    }));
 
   it("(a) gives two deliveries of the same votes the same bans and violations", () => {
     const pairs = worlds
-      .filter(({ plan }) => plan.nodes.every(({ values }) => values.length < 2))
-      .chain((world) =>
-        fc.record({ world: fc.constant(world), groups: deliveries(castsOf(world.plan)) }),
-      );
-    forAll(700, pairs, ({ world, groups }) => {
-      expect(summary(run({ ...world, groups }))).toEqual(summary(run(world)));
+      .filter(([plan]) => plan.nodes.every(({ values }) => values.length < 2))
+      .chain((world) => fc.tuple(fc.constant(world), deliveries(castsOf(world[0]))));
+    forAll(700, pairs, ([[plan, policy, groups], others]) => {
+      expect(summary(run(plan, policy, others))).toEqual(summary(run(plan, policy, groups)));
     });
   });
 
   // An equivocator's first vote may make a majority that its second unmakes. Whoever dissented from
   // that majority is convicted when it was seen and not when it never stood: t trustees did sign it,
   // and a ban can't be taken back. So beside equivocators the order decides OPINION bans, within these bounds.
-  it("(a) convicts every dissenter from the final majority, and none without t signatures against it", () => {
-    forAll(700, worlds, (world) => {
-      const { plan } = world;
-      const cluster = clusterOf(plan.nodes.length, plan.threshold);
-      const { winner } = expected(plan, world.policy);
-      const minority = convicted(run(world), "MINORITY_VOTE");
+  it("(a) convicts every dissenter from the final majority, and none without t signatures against it", () =>
+    forAll(700, worlds, ([plan, policy, groups]) => {
+      const s = run(plan, policy, groups);
+      const { winner } = expected(plan, policy);
+      const minority = convicted(s, "MINORITY_VOTE");
       for (const [node, { values }] of plan.nodes.entries()) {
-        const { nodeId } = nodeAt(cluster, node);
-        const [only] = values;
-        const against = conceivableWinners(plan).filter((value) => value !== only);
-        if (winner !== null && values.length === 1 && only !== winner)
-          expect(minority).toContain(nodeId);
+        const against = conceivableWinners(plan).filter((value) => value !== values[0]);
+        if (winner !== null && values.length === 1 && values[0] !== winner)
+          expect(minority).toContain(s.idOf(node));
         if (values.length === 0 || (values.length === 1 && against.length === 0))
-          expect(minority).not.toContain(nodeId);
+          expect(minority).not.toContain(s.idOf(node));
       }
-    });
-  });
+    }));
 
-  it("(b) the same votes again, all of them, change nothing", () => {
+  it("(b) the same votes again, all of them, change nothing", () =>
     forAll(300, worlds, fc.integer({ min: 1, max: 3 }), (world, times) => {
-      const fold = run(world);
-      const before = fold.snapshot(TX);
-      const { nodes, threshold } = world.plan;
-      const cluster = clusterOf(nodes.length, threshold, { policy: world.policy });
-      const votes = votesOf(cluster, castsOf(world.plan), TX);
-      for (let i = 0; i < times; i++) expect(fold.commit(TX, { votes }).writes).toBeNull();
-      expect(fold.snapshot(TX)).toEqual(before);
-    });
-  });
+      const s = run(...world);
+      const before = s.snapshot();
+      for (let i = 0; i < times; i++) expect(s.cast(castsOf(world[0])).writes).toBeNull();
+      expect(s.snapshot()).toEqual(before);
+    }));
 
-  it("(e) gives a PROOF ban to exactly those who signed two values", () => {
+  it("(e) gives a PROOF ban to exactly those who signed two values", () =>
     forAll(700, worlds, (world) => {
-      const { plan } = world;
-      const cluster = clusterOf(plan.nodes.length, plan.threshold);
-      const fold = run(world);
-      const guilty = plan.nodes.flatMap(({ values }, node) =>
-        values.length > 1 ? [nodeAt(cluster, node).nodeId] : [],
-      );
-      const proven = [...fold.bans.values()].filter((ban) => ban.grade === "PROOF");
+      const s = run(...world);
+      const guilty = world[0].nodes.flatMap((n, i) => (n.values.length > 1 ? [s.idOf(i)] : []));
+      const proven = [...s.fold.bans.values()].filter((ban) => ban.grade === "PROOF");
       expect(proven.map((ban) => ban.nodeId).sort()).toEqual(guilty);
-      expect(convicted(fold, "DOUBLE_VOTING")).toEqual(guilty);
-    });
-  });
+      expect(convicted(s, "DOUBLE_VOTING")).toEqual(guilty);
+    }));
 });

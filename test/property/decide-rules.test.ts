@@ -1,251 +1,194 @@
-import {
-  onlySet,
-  parseNodeId,
-  unwrap,
-  type VerifiedVote,
-  verifyEvidence,
-  voteToJson,
-} from "@quorate/core";
-import { nodeAt, valueOf, vote } from "@quorate/testkit";
-import { describe, expect, it } from "vitest";
-import { five, outcomesOf, QUARANTINE, Scenario } from "./scenario.ts";
+import { describe } from "vitest";
+import { transcripts } from "./transcript.ts";
 
-it("violations forged under strangers' names do not enter the record", () => {
-  const s = five().agree(0, 1, 2, 3);
-  s.claim();
-  const stranger = unwrap(parseNodeId("stranger"));
-  s.forge({ violations: new Map([[stranger, new Set(["MINORITY_VOTE"] as const)]]) });
-  expect(s.agree(4).snapshot().record?.offenders).toEqual([]);
-});
+describe("[rule 1] the same trustee's votes", () =>
+  transcripts(`
+    the same vote twice counts once, in one input and in two
+      0=1 0=1          → COLLECTING; DUPLICATE
+      0=1              → COLLECTING; DUPLICATE; no write
 
-describe("[rule 1] the same trustee's votes", () => {
-  it("the same vote twice counts once, in one input and in two", () => {
-    const s = five();
-    expect(outcomesOf(s.cast([0, 1], [0, 1]))).toEqual(["RECORDED", "DUPLICATE"]);
-    const again = s.cast([0, 1]);
-    expect(outcomesOf(again)).toEqual(["DUPLICATE"]);
-    expect(again.writes).toBeNull();
-    expect(s.fold.count(s.tx, valueOf(1))).toBe(1);
-  });
+    two values in one input are DOUBLE_VOTING, and a third adds no second violation
+      0=1 0=2          → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      0=3              → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; no write
 
-  it("the same value signed at another time is still the same vote", () => {
-    const s = five().agree(0);
-    const later = vote(s.cluster, 0, "tx", 1, 5);
-    expect(outcomesOf(s.fold.commit(s.tx, { votes: [later] }))).toEqual(["DUPLICATE"]);
-  });
+    two values in two commits are DOUBLE_VOTING, and the first vote stands for ever
+      0=1              → COLLECTING
+      0=2              → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
 
-  it.each([
-    ["in one input", true],
-    ["in two commits", false],
-  ])("two values %s are DOUBLE_VOTING, banned with both votes as the proof", (_, together) => {
-    const s = five();
-    if (together) expect(outcomesOf(s.cast([0, 1], [0, 2]))).toEqual(["RECORDED", "EQUIVOCATION"]);
-    else {
-      s.cast([0, 1]);
-      expect(outcomesOf(s.cast([0, 2]))).toEqual(["EQUIVOCATION"]);
-    }
-    expect(s.bans()).toEqual(["0 DOUBLE_VOTING PROOF"]);
-    expect(s.evidenceHolds()).toBe(true);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE DOUBLE_VOTING");
-    // The first vote stands in its place for ever.
-    expect(s.snapshot().votes.get(nodeAt(s.cluster, 0).nodeId)?.vote.value).toBe(1n);
-    expect([s.fold.count(s.tx, valueOf(1)), s.fold.count(s.tx, valueOf(2))]).toEqual([1, 0]);
-  });
+    an equivocator is never MINORITY_VOTE too in the commit that convicts it [quarantine]
+      4=2 0=1 1=1 2=1 3=1 4=3 → THRESHOLD_REACHED 1; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+      4=5              → THRESHOLD_REACHED 1; EQUIVOCATION; no write
 
-  it("a third value adds no second violation", () => {
-    const s = five();
-    s.cast([0, 1], [0, 2]);
-    expect(outcomesOf(s.cast([0, 3]))).toEqual(["EQUIVOCATION"]);
-    expect(s.violations()).toEqual(["0 DOUBLE_VOTING"]);
-  });
+    a minority voter that equivocates later is banned for the stronger reason
+      4=2 0=1 1=1 2=1 3=1 → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
+      4=1              → ABORTED_BYZANTINE MINORITY_VOTE; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+  `));
 
-  it("an equivocator is never MINORITY_VOTE too in the commit that convicts it", () => {
-    const s = five(QUARANTINE);
-    s.cast([4, 2], [0, 1], [1, 1], [2, 1], [3, 1], [4, 3]);
-    expect(s.violations()).toEqual(["4 DOUBLE_VOTING"]);
-    s.cast([4, 5]);
-    expect(s.violations()).toEqual(["4 DOUBLE_VOTING"]);
-  });
+describe("[rule 2] a vote against the majority", () =>
+  transcripts(`
+    is MINORITY_VOTE when it came last [spec §3.1, the example]
+      0=1 1=1 2=1 3=1  → THRESHOLD_REACHED 1
+      4=2              → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
 
-  it("a minority voter that equivocates later is banned for the stronger reason", () => {
-    const s = five();
-    s.cast([4, 2], [0, 1], [1, 1], [2, 1], [3, 1]);
-    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
-    s.cast([4, 1]);
-    expect(s.bans()).toEqual(["4 DOUBLE_VOTING PROOF"]);
-    expect(s.evidenceHolds()).toBe(true);
-  });
-});
+    is MINORITY_VOTE when it came first, which the specification's Algorithm 1 misses
+      4=2              → COLLECTING
+      0=1 1=1 2=1      → COLLECTING
+      3=1              → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
 
-describe("[rule 2] a vote against the majority", () => {
-  it("is MINORITY_VOTE when it came last [spec §3.1, the example]", () => {
-    const s = five().agree(0, 1, 2, 3);
-    expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
-    s.cast([4, 2]);
-    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE MINORITY_VOTE");
-  });
+    is no violation while no value has t votes [3 of 5]
+      0=1 1=1 2=2      → COLLECTING
 
-  it("is MINORITY_VOTE when it came first, which the specification's Algorithm 1 misses", () => {
-    const s = five();
-    s.cast([4, 2]);
-    expect(s.bans()).toEqual([]);
-    for (const node of [0, 1, 2, 3]) s.agree(node);
-    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION"]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE MINORITY_VOTE");
-    expect(s.evidenceHolds()).toBe(true);
-  });
+    convicts all dissenters, whatever they voted [4 of 7]
+      4=2 5=3 0=1 1=1 2=1 3=1 → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION; 5 MINORITY_VOTE OPINION
+      6=2              → ABORTED_BYZANTINE MINORITY_VOTE; 6 MINORITY_VOTE OPINION
 
-  it("is nobody's fault while no value has t votes", () => {
-    const s = five({ threshold: 3 });
-    s.cast([0, 1], [1, 1], [2, 2]);
-    expect(s.bans()).toEqual([]);
-    expect(s.outcome()).toBe("COLLECTING");
-  });
+    convicts no dissenter where t is at most half of N [2 of 4]
+      0=1 1=1 2=2      → ABORTED_BYZANTINE MINORITY_VOTE
+  `));
 
-  it("convicts all dissenters, whatever they voted", () => {
-    const s = new Scenario({ trustees: 7, threshold: 4 });
-    s.cast([4, 2], [5, 3], [0, 1], [1, 1], [2, 1], [3, 1]);
-    expect(s.bans()).toEqual(["4 MINORITY_VOTE OPINION", "5 MINORITY_VOTE OPINION"]);
-    expect(s.snapshot().record?.offenders).toEqual(["node-005", "node-006"]);
-    s.cast([6, 2]);
-    expect(s.bans()).toHaveLength(3);
-  });
+describe("[rule 3] t identical votes and no dissent", () =>
+  transcripts(`
+    reach the threshold with the t-th vote, and are unanimous with the last
+      0=7              → COLLECTING
+      1=7              → COLLECTING
+      2=7              → COLLECTING
+      3=7              → THRESHOLD_REACHED 7
+      4=7              → THRESHOLD_REACHED 7 by all
 
-  it("names in its evidence exactly t of the majority", () => {
-    const s = new Scenario({ trustees: 7, threshold: 4 });
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1], [4, 1], [5, 1]);
-    s.cast([6, 2]);
-    const { evidence } = s.fold.violations[0]!;
-    expect(evidence).toMatchObject({ type: "MINORITY_VOTE", threshold: 4 });
-    expect(evidence.type === "MINORITY_VOTE" && evidence.majority).toHaveLength(4);
-    expect(verifyEvidence(evidence, onlySet(s.cluster.set), s.cluster.verify).ok).toBe(true);
-  });
-});
+    are not unanimous with an equivocator among them [3 of 5, quarantine]
+      0=1 1=1 2=1 3=1 4=1 → THRESHOLD_REACHED 1 by all
+      4=2              → THRESHOLD_REACHED 1; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
 
-describe("[rule 3] t identical votes and no dissent", () => {
-  it("reach the threshold with the t-th vote and not before", () => {
-    const s = five();
-    const seen = [0, 1, 2, 3].map((node) => {
-      s.cast([node, 7]);
-      return s.outcome();
-    });
-    expect(seen).toEqual(["COLLECTING", "COLLECTING", "COLLECTING", "THRESHOLD_REACHED 7"]);
-    expect(s.fold.decisions.size).toBe(0);
-  });
+    can be a single trustee's word [1 of 1]
+      0=9              → THRESHOLD_REACHED 9 by all
+  `));
 
-  it("are unanimous only when every expected trustee agrees", () => {
-    const s = five().agree(0, 1, 2, 3);
-    expect(s.snapshot().record?.unanimous).toBe(false);
-    s.cast([4, 1]);
-    expect(s.snapshot().record?.unanimous).toBe(true);
-  });
+describe("[rule 4] when no value can reach t any more", () =>
+  transcripts(`
+    aborts as SPLIT_VOTE and bans no trustee: there is no majority
+      0=1 1=1          → COLLECTING
+      2=2              → COLLECTING
+      3=2              → ABORTED_BYZANTINE SPLIT_VOTE
 
-  it("do not wait for a trustee that was banned when the transaction opened", () => {
-    const s = five({ threshold: 3 });
-    s.castIn("earlier", [4, 1], [4, 2]);
-    s.cast([0, 1], [1, 1], [2, 1], [3, 1]);
-    expect(s.snapshot().record).toMatchObject({ excluded: ["node-005"], unanimous: true });
-  });
+    aborts as SPLIT_VOTE when two values reach a t of at most N/2 [2 of 4]
+      0=1 1=1 2=2 3=2  → ABORTED_BYZANTINE SPLIT_VOTE
 
-  it("are not unanimous because a trustee voted who was not waited for: one who was is missing", () => {
-    const s = five({ threshold: 3 });
-    s.castIn("earlier", [0, 1], [1, 1], [2, 1], [4, 2]);
-    s.cast([0, 1], [1, 1]);
-    // The ban ends while the transaction is open.
-    s.fold.bans.clear();
-    s.cast([2, 1], [4, 1]);
-    expect(s.snapshot().record).toMatchObject({ excluded: ["node-005"], unanimous: false });
-    s.cast([3, 1]);
-    expect(s.snapshot().record?.unanimous).toBe(true);
-  });
+    aborts as SPLIT_VOTE when two values reach a t of at most N/2 [2 of 4, quarantine]
+      0=1 1=1 2=2 3=2  → ABORTED_BYZANTINE SPLIT_VOTE
 
-  it("are waited for, whoever a forged record calls excluded", () => {
-    const s = five().agree(0);
-    const excluded = s.cluster.nodes.slice(2).map(({ nodeId }) => nodeId);
-    s.forge({ record: { ...s.snapshot().record!, excluded } });
-    for (const node of [1, 2, 3]) s.cast([node, 1]);
-    expect([s.outcome(), s.snapshot().record?.unanimous]).toEqual(["THRESHOLD_REACHED 1", false]);
-  });
+    aborts as QUORUM_UNREACHABLE when bans leave too few voters
+      @a 3=1 3=2       → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 3 DOUBLE_VOTING PROOF
+      @b 4=1 4=2       → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+      0=1              → COLLECTING
+      1=1              → ABORTED_BYZANTINE QUORUM_UNREACHABLE
 
-  it("convict no dissenter where t is at most half of N", () => {
-    const s = new Scenario({ trustees: 4, threshold: 2 });
-    s.cast([0, 1], [1, 1], [2, 2]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE MINORITY_VOTE");
-    expect([s.violations(), s.bans()]).toEqual([[], []]);
-    const { set, verify } = s.cluster;
-    const json = (vote: VerifiedVote) => voteToJson(vote, vote.peerId);
-    const majority = [s.vote([0, 1]), s.vote([1, 1])].map(json);
-    const dissent = json(s.vote([2, 2]));
-    const evidence = { type: "MINORITY_VOTE", vote: dissent, threshold: 2, majority } as const;
-    expect(verifyEvidence(evidence, onlySet(set), verify)).toMatchObject({
-      error: "2 of 4 trustees are no majority",
-    });
-  });
+    aborts as QUORUM_UNREACHABLE when equivocators leave too few [quarantine]
+      0=1 1=1 3=1 3=2  → COLLECTING; EQUIVOCATION; 3 DOUBLE_VOTING PROOF
+      4=1 4=2          → ABORTED_BYZANTINE QUORUM_UNREACHABLE; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+  `));
 
-  it("are not unanimous with an equivocator among them", () => {
-    const s = five({ threshold: 3, ...QUARANTINE }).agree(0, 1, 2, 3, 4);
-    expect(s.snapshot().record?.unanimous).toBe(true);
-    s.cast([4, 2]);
-    expect(s.outcome()).toBe("THRESHOLD_REACHED 1");
-    expect(s.snapshot().record?.unanimous).toBe(false);
-  });
+describe("[rule 5] at the deadline", () =>
+  transcripts(`
+    without t votes: aborts as SILENT_FAILURE and records the absent, once its clock runs [3 of 5]
+      0=1 1=1          → COLLECTING
+      deadline         → COLLECTING; no write
+      2=2              → COLLECTING
+      deadline         → ABORTED_BYZANTINE SILENT_FAILURE; 3 SILENT_FAILURE; 4 SILENT_FAILURE; absent 3 4
 
-  it("keep the time at which the threshold was first reached", () => {
-    const s = five();
-    const votes = [0, 1, 2, 3, 4].map((node) => s.vote([node, 1]));
-    s.fold.commit(s.tx, { votes: votes.slice(0, 4), nowMs: 100 });
-    s.fold.commit(s.tx, { votes: votes.slice(4), nowMs: 200 });
-    expect(s.snapshot().record).toMatchObject({
-      openedAtMs: 100,
-      thresholdAtMs: 100,
-      deadlineAtMs: 30_100,
-    });
-  });
+    with t votes: records the absent once, and the transaction goes on [spec §14.2]
+      0=1 1=1 2=1 3=1  → THRESHOLD_REACHED 1
+      deadline         → THRESHOLD_REACHED 1; 4 SILENT_FAILURE; absent 4
+      deadline         → THRESHOLD_REACHED 1; no write
+      claim            → SUBMITTED 1
 
-  it("can be a single trustee's word when t is 1 of 1", () => {
-    const s = new Scenario({ trustees: 1, threshold: 1 });
-    s.cast([0, 9]);
-    expect(s.outcome()).toBe("THRESHOLD_REACHED 9");
-  });
-});
+    writes nothing of an unknown transaction, nor when the last vote was recorded first
+      deadline         → -; no write
+      0=1 1=1 2=1 3=1 4=1 → THRESHOLD_REACHED 1 by all
+      deadline         → THRESHOLD_REACHED 1 by all; no write
 
-describe("[rule 4] when no value can reach t any more", () => {
-  it("aborts as SPLIT_VOTE and bans nobody: there is no majority", () => {
-    const s = five().agree(0, 1);
-    s.cast([2, 2]);
-    expect(s.outcome()).toBe("COLLECTING");
-    s.cast([3, 2]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE SPLIT_VOTE");
-    expect(s.bans()).toEqual([]);
-    expect(s.fold.decisions.get(s.tx)).toEqual({ kind: "ABORT", reason: "SPLIT_VOTE" });
-  });
+    takes votes that come in the same commit into account
+      0=1 1=1 2=1      → COLLECTING
+      3=1 deadline     → THRESHOLD_REACHED 1; 4 SILENT_FAILURE; absent 4
 
-  it("aborts as SPLIT_VOTE when two values reach a t of at most N/2", () => {
-    for (const policy of ["strict-abort", "quarantine-and-continue"] as const) {
-      const s = new Scenario({ trustees: 4, threshold: 2, policy });
-      s.cast([0, 1], [1, 1], [2, 2], [3, 2]);
-      expect(s.outcome()).toBe("ABORTED_BYZANTINE SPLIT_VOTE");
-      expect(s.bans()).toEqual([]);
-    }
-  });
+    blames no trustee when more than N−t are missing at once: an outage
+      0=1 1=1 2=1      → COLLECTING
+      deadline         → ABORTED_BYZANTINE SILENT_FAILURE; absent 3 4
 
-  it("aborts as QUORUM_UNREACHABLE when bans leave too few voters", () => {
-    const s = five();
-    s.castIn("a", [3, 1], [3, 2]);
-    s.castIn("b", [4, 1], [4, 2]);
-    s.cast([0, 1]);
-    expect(s.outcome()).toBe("COLLECTING");
-    s.cast([1, 1]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE QUORUM_UNREACHABLE");
-    expect(s.bans()).toHaveLength(2);
-  });
+    judges no trustee for a transaction that was aborted before
+      0=1 0=2          → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      deadline         → ABORTED_BYZANTINE DOUBLE_VOTING; no write
 
-  it("aborts as QUORUM_UNREACHABLE when equivocators leave too few under quarantine", () => {
-    const s = five(QUARANTINE);
-    s.cast([0, 1], [1, 1], [3, 1], [3, 2]);
-    expect(s.outcome()).toBe("COLLECTING");
-    s.cast([4, 1], [4, 2]);
-    expect(s.outcome()).toBe("ABORTED_BYZANTINE QUORUM_UNREACHABLE");
-  });
+    does not expect trustees that are banned [3 of 5]
+      @a 4=1 4=2       → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+      0=1 1=1 2=1      → THRESHOLD_REACHED 1
+      deadline         → THRESHOLD_REACHED 1; 3 SILENT_FAILURE; absent 3
+  `));
+
+describe("[rule 6] votes that may not count", () =>
+  transcripts(`
+    of a trustee banned for something else are refused, open nothing, and stop nothing
+      @a 4=1 4=2       → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+      4=9              → -; BANNED; no write
+      4=9 0=1          → COLLECTING; BANNED
+
+    of a trustee under an OPINION ban still prove its equivocation, and make the ban a PROOF
+      4=1              → COLLECTING
+      @a 0=1 1=1 2=1 3=1 4=2 → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE OPINION
+      4=2              → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+
+    never weaken a PROOF ban: later dissent is recorded without another ban
+      4=2              → COLLECTING
+      @a 4=1 4=2       → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+      0=1 1=1 2=1 3=1  → ABORTED_BYZANTINE MINORITY_VOTE; 4 MINORITY_VOTE
+  `));
+
+describe("[R6] quarantine-and-continue", () =>
+  transcripts(`
+    sets a dissenter aside and goes on with t identical votes [quarantine]
+      4=2 0=1 1=1 2=1 3=1 → THRESHOLD_REACHED 1; 4 MINORITY_VOTE OPINION
+      claim            → SUBMITTED 1
+
+    counts an equivocator's word for nothing, though it is in the counters [3 of 5, quarantine]
+      0=1 0=2 1=1 2=1  → COLLECTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      3=1              → THRESHOLD_REACHED 1
+  `));
+
+const CLAIMED = `0=1 1=1 2=1 3=1 → THRESHOLD_REACHED 1
+      claim            → SUBMITTED 1`;
+
+describe("[spec §6] once the outcome is settled", () => {
+  for (const status of ["SUBMITTED", "CONFIRMED"]) {
+    const settled = status === "SUBMITTED" ? CLAIMED : `${CLAIMED}\nconfirm → CONFIRMED 1`;
+    transcripts(`
+    late dissent in ${status} only convicts
+      ${settled}
+      4=2              → ${status} 1; 4 MINORITY_VOTE OPINION
+
+    a late double vote in ${status} only convicts
+      ${settled}
+      0=2              → ${status} 1; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      # One of the t has gone, so the remaining three prove no majority against trustee 4.
+      4=2              → ${status} 1
+    `);
+  }
+  transcripts(`
+    late votes for the value are recorded, and it is confirmed once
+      ${CLAIMED}
+      4=1              → SUBMITTED 1 by all
+      confirm          → CONFIRMED 1 by all
+      confirm          → CONFIRMED 1 by all; no write
+
+    the deadline of a submitted transaction still judges silence
+      ${CLAIMED}
+      deadline         → SUBMITTED 1; 4 SILENT_FAILURE; absent 4
+
+    late votes after an abort are recorded and judged, and the abort's reason stays
+      0=1 0=2          → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      1=1 2=1 3=1 4=1  → ABORTED_BYZANTINE DOUBLE_VOTING
+      4=2              → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 4 DOUBLE_VOTING PROOF
+
+    late dissent after an abort is convicted when a majority forms [3 of 5]
+      0=1 0=2 1=1 2=1 4=2 → ABORTED_BYZANTINE DOUBLE_VOTING; EQUIVOCATION; 0 DOUBLE_VOTING PROOF
+      3=1              → ABORTED_BYZANTINE DOUBLE_VOTING; 4 MINORITY_VOTE OPINION
+  `);
 });

@@ -7,7 +7,7 @@ import {
   verifyEvidence,
   voteToJson,
 } from "@quorate/core";
-import { nodeAt, signedEnvelope, signedFrame, tamper, testCluster, votes } from "@quorate/testkit";
+import { nodeAt, signedEnvelope, signedFrame, tamper, testCluster, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";
@@ -32,16 +32,6 @@ const minority = {
 const invalidSignature = around(forgedFrame);
 
 const judge = (evidence: Evidence) => verifyEvidence(evidence, onlySet(set), verify);
-const refused = (evidence: Evidence): string => {
-  const result = judge(evidence);
-  expect(result.ok).toBe(false);
-  return result.ok ? "" : result.error;
-};
-
-it("silence has no evidence: it is an observation", () => {
-  const silence = { nodeId: "node-001", openedAtMs: 0, deadlineAtMs: 1, voted: [] };
-  expect(refused({ type: "SILENT_FAILURE", ...silence })).toContain("observation");
-});
 
 const BASE64_FIELDS = new Set(["leaf", "signature", "path", "from", "data", "seqno"]);
 
@@ -75,102 +65,59 @@ describe("changed evidence", () => {
       { index: 0 },
       { size: 4 },
     ])
-      refused(double({ ...doubleVoting.second, ...change }));
-    expect(refused({ ...minority, threshold: 2 })).toContain("threshold of epoch 1 is 3");
-    refused({
-      ...invalidSignature,
-      envelope: { ...invalidSignature.envelope, topic: "quorate/test/other" },
-    });
+      expect(judge(double({ ...doubleVoting.second, ...change })).ok).toBe(false);
   });
 
   it("is refused in another cluster and in another epoch", () => {
-    for (const other of [
-      testCluster({ trustees: 4, threshold: 3, clusterId: "elsewhere" }),
-      testCluster({ trustees: 4, threshold: 3, epoch: 2 }),
-      testCluster({ trustees: 4, threshold: 3, seed: 2 }),
-    ])
+    for (const changes of [{ clusterId: "elsewhere" }, { epoch: 2 }, { seed: 2 }])
       for (const evidence of [doubleVoting, minority, invalidSignature])
-        expect(verifyEvidence(evidence, onlySet(other.set), verify).ok).toBe(false);
+        expect(verifyEvidence(evidence, onlySet(other(changes).set), verify).ok).toBe(false);
   });
 });
 
-describe("framing", () => {
-  it("by putting two trustees' votes together fails", () => {
-    expect(refused(double(json(1, "tx", 2)))).toBe("the two votes are by different trustees");
-  });
+const [a, b, c] = minority.majority;
+const against = (...majority: VoteJson[]) => ({ ...minority, majority });
+const sealed = (changes: Partial<EnvelopeJson>) => {
+  return { ...invalidSignature, envelope: { ...invalidSignature.envelope, ...changes } };
+};
+const other = (changes: object) => testCluster({ trustees: 4, threshold: 3, ...changes });
+const frameOf = (node: number, of = cluster) =>
+  encodeFrame(signedFrame(of, node, [{ txId: "tx", value: 1 }]));
+const later = voteToJson(vote(cluster, 0, "tx", 1, 5), nodeAt(cluster, 0).peerId);
+const byAnother = signedEnvelope(cluster, 2, forgedFrame);
+const silence = { nodeId: "node-001", openedAtMs: 0, deadlineAtMs: 1, voted: [] };
 
-  it("by the same value twice fails, also when it was signed at another time", () => {
-    const later = votes(cluster, 0, [{ txId: "tx", value: 1, issuedAtMs: 5 }])[0]!;
-    for (const second of [json(0, "tx", 1), voteToJson(later, nodeAt(cluster, 0).peerId)])
-      expect(refused(double(second))).toBe("the two votes are for the same value");
-  });
-
-  it("by votes for different transactions fails", () => {
-    expect(refused(double(json(0, "tx2", 2)))).toBe("the two votes are for different transactions");
-  });
-
-  it("by a vote from another epoch or cluster fails", () => {
-    for (const options of [{ epoch: 2 }, { clusterId: "elsewhere" }]) {
-      const other = testCluster({ trustees: 4, threshold: 3, ...options });
-      refused(double(json(0, "tx", 2, other)));
-    }
-  });
-
-  it("by a majority that is too small, counted twice, divided or elsewhere fails", () => {
-    const [a, b, c] = minority.majority;
-    expect(refused({ ...minority, majority: [a, b] })).toContain("only 2 of 3");
-    expect(refused({ ...minority, majority: [a, b, b] })).toContain("only 2 of 3");
-    expect(refused({ ...minority, majority: [a, b, c, c] })).toContain("more than the 3");
-    expect(refused({ ...minority, majority: [] })).toContain("only 0 of 3");
-    expect(refused({ ...minority, majority: [a, b, json(2, "tx", 3)] })).toContain("differ");
-    expect(refused({ ...minority, majority: [a, b, json(2, "tx2", 1)] })).toContain(
-      "another transaction",
-    );
-    expect(refused({ ...minority, vote: json(3, "tx", 1), majority: [a, b, c] })).toContain(
-      "agrees with the majority",
-    );
-  });
-
-  it("by an envelope around a good vote fails: nobody did anything", () => {
-    const good = encodeFrame(signedFrame(cluster, 1, [{ txId: "tx", value: 1 }]));
-    for (const publisher of [1, 3])
-      expect(refused(around(good, publisher))).toBe("the vote's signature is valid");
-  });
-
-  it("by an envelope that its publisher did not sign fails", () => {
-    const { envelope } = invalidSignature;
-    const from = signedEnvelope(cluster, 2, forgedFrame).from;
-    const forgeries: EnvelopeJson[] = [
-      { ...envelope, from },
-      { ...envelope, signature: signedEnvelope(cluster, 2, forgedFrame).signature },
-    ];
-    for (const forged of forgeries)
-      expect(refused({ type: "INVALID_SIGNATURE", envelope: forged })).toContain(
-        "publisher's own signature is not valid",
-      );
-  });
-
-  it("by an envelope from outside the trustee set fails", () => {
-    const larger = testCluster({ trustees: 6, threshold: 3 });
-    expect(refused(around(forgedFrame, 5, larger))).toBe("the publisher is not a trustee");
-  });
-
-  it("by an envelope around what is no vote of this cluster and epoch fails: it may be honest elsewhere", () => {
-    const elsewhere = testCluster({ trustees: 4, threshold: 3, epoch: 2 });
-    const cases: [Uint8Array, string][] = [
-      [new Uint8Array(), "no vote"],
-      [Uint8Array.of(1, 2, 3), "no vote"],
-      [forgedFrame.slice(0, -1), "no vote"],
-      [encodeFrame(signedFrame(elsewhere, 3, [{ txId: "tx", value: 1 }])), "epoch 2"],
-    ];
-    for (const [data, reason] of cases) expect(refused(around(data))).toContain(reason);
-  });
-
-  it("by unreadable base64 fails", () => {
-    const { envelope } = invalidSignature;
-    for (const field of ["from", "data", "seqno", "signature"] as const)
-      expect(refused({ type: "INVALID_SIGNATURE", envelope: { ...envelope, [field]: "%" } })).toBe(
-        "the envelope is not readable",
-      );
-  });
+it.each<[string, Evidence]>([
+  ["observation", { type: "SILENT_FAILURE", ...silence }],
+  ["the two votes are by different trustees", double(json(1, "tx", 2))],
+  ["the two votes are for the same value", double(json(0, "tx", 1))],
+  ["the two votes are for the same value", double(later)],
+  ["the two votes are for different transactions", double(json(0, "tx2", 2))],
+  ["epoch 2", double(json(0, "tx", 2, other({ epoch: 2 })))],
+  ["charter", double(json(0, "tx", 2, other({ clusterId: "elsewhere" })))],
+  ["threshold of epoch 1 is 3", { ...minority, threshold: 2 }],
+  ["only 2 of 3", against(a, b)],
+  ["only 2 of 3", against(a, b, b)],
+  ["more than the 3", against(a, b, c, c)],
+  ["only 0 of 3", against()],
+  ["differ", against(a, b, json(2, "tx", 3))],
+  ["another transaction", against(a, b, json(2, "tx2", 1))],
+  ["agrees with the majority", { ...minority, vote: json(3, "tx", 1) }],
+  ["the vote's signature is valid", around(frameOf(1), 1)],
+  ["the vote's signature is valid", around(frameOf(1))],
+  ["publisher's own signature is not valid", sealed({ from: byAnother.from })],
+  ["publisher's own signature is not valid", sealed({ signature: byAnother.signature })],
+  ["", sealed({ topic: "quorate/test/other" })],
+  ["the publisher is not a trustee", around(forgedFrame, 5, other({ trustees: 6 }))],
+  // What is no vote of this cluster and epoch may be honest elsewhere.
+  ["no vote", around(new Uint8Array())],
+  ["no vote", around(Uint8Array.of(1, 2, 3))],
+  ["no vote", around(forgedFrame.slice(0, -1))],
+  ["epoch 2", around(frameOf(3, other({ epoch: 2 })))],
+  ["the envelope is not readable", sealed({ from: "%" })],
+  ["the envelope is not readable", sealed({ data: "%" })],
+  ["the envelope is not readable", sealed({ seqno: "%" })],
+  ["the envelope is not readable", sealed({ signature: "%" })],
+])("framing a trustee fails: %s", (reason, evidence) => {
+  expect(judge(evidence)).toEqual({ ok: false, error: expect.stringContaining(reason) });
 });

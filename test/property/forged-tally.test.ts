@@ -1,187 +1,130 @@
-import {
-  type Decision,
-  emptySnapshot,
-  onlySet,
-  openFrame,
-  type SignedVote,
-  signFrame,
-  TX_STATUSES,
-  type TxSnapshot,
-  unwrap,
-  verifyEvidence,
-} from "@quorate/core";
-import {
-  HONEST_VALUE,
-  nodeAt,
-  TallyFold,
-  type TestCluster,
-  tamper,
-  testCluster,
-  txIdOf,
-  unsignedVote,
-  valueOf,
-} from "@quorate/testkit";
+import { openFrame, type SignedVote, signFrame, TX_STATUSES, unwrap } from "@quorate/core";
+import { nodeAt, tamper, testCluster, unsignedVote, valueOf } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { outcomesOf } from "./scenario.ts";
-import { clusterOf, NODES_MAX, POLICIES, voteBy } from "./vote-pool.ts";
 import { forAll } from "./budget.ts";
+import { type Cast, five, NODES_MAX, outcomesOf, POLICIES, Scenario, TX } from "./scenario.ts";
+import { play } from "./transcript.ts";
 
-const STRANGER = testCluster({ trustees: 1, threshold: 1, seed: 9 });
-
-/** What somebody who can write to the store, but has not the trustee's key, can put in its place. */
-const FORGERIES = {
-  "a tampered signature": ({ cluster, node, value }) => {
-    const { vote, proof } = voteBy(cluster, node, "tx", value);
-    return { vote, proof: { ...proof, signature: tamper(proof.signature, 7) } };
-  },
-  "another key's signature": ({ cluster, node, value }) => {
-    const vote = unsignedVote(cluster, node, { txId: "tx", value });
-    const frame = signFrame([vote], (message) => nodeAt(STRANGER, 0).signer.sign(message));
-    return unwrap(openFrame(frame)).votes[0]!;
-  },
-  "its vote on another transaction": ({ cluster, node, value }) => {
-    const { vote, proof } = voteBy(cluster, node, "tx-other", value);
-    return { vote: { ...vote, txId: txIdOf("tx") }, proof };
-  },
-  "its vote with another value written beside it": ({ cluster, node, value }) => {
-    const { vote, proof } = voteBy(cluster, node, "tx", HONEST_VALUE);
-    return { vote: { ...vote, value: valueOf(value) }, proof };
-  },
-} as const satisfies Record<string, (place: Place) => SignedVote>;
-
-interface Place {
-  readonly cluster: TestCluster;
-  readonly node: number;
-  /** Not the one that honest trustees vote. */
-  readonly value: number;
-}
-
-type Forgery = keyof typeof FORGERIES;
-const KINDS = Object.keys(FORGERIES) as readonly Forgery[];
+const of = fc.constantFrom;
+const STRANGER = nodeAt(testCluster({ trustees: 1, threshold: 1, seed: 9 }), 0);
+/** Honest trustees vote 1. */
 const LIE = 2;
 
-/** A snapshot that holds genuine votes and forged ones in the places of trustees. */
-function snapshotOf(
-  cluster: TestCluster,
-  genuine: readonly (readonly [node: number, value: number])[],
-  forged: readonly (readonly [node: number, kind: Forgery])[],
-): TxSnapshot {
-  const stored = [
-    ...genuine.map(([node, value]) => [node, voteBy(cluster, node, "tx", value)] as const),
-    ...forged.map(
-      ([node, kind]) => [node, FORGERIES[kind]({ cluster, node, value: LIE })] as const,
-    ),
-  ];
-  return {
-    ...emptySnapshot(txIdOf("tx")),
-    votes: new Map(stored.map(([node, vote]) => [nodeAt(cluster, node).nodeId, vote])),
+/** What somebody who can write to the store, but has not the trustee's key, can put in its place. */
+const FORGERIES: Readonly<Record<string, (s: Scenario, node: number) => SignedVote>> = {
+  "a tampered signature": (s, node) => {
+    const { vote, proof } = s.vote([node, LIE]);
+    return { vote, proof: { ...proof, signature: tamper(proof.signature, 7) } };
+  },
+  "another key's signature": ({ cluster }, node) => {
+    const vote = unsignedVote(cluster, node, { txId: TX, value: LIE });
+    const frame = signFrame([vote], (message) => STRANGER.signer.sign(message));
+    return unwrap(openFrame(frame)).votes[0]!;
+  },
+  "its vote on another transaction": (s, node) => {
+    const { vote, proof } = s.vote([node, LIE], "tx-other");
+    return { vote: { ...vote, txId: TX }, proof };
+  },
+  "its vote with another value written beside it": (s, node) => {
+    const { vote, proof } = s.vote([node, 1]);
+    return { vote: { ...vote, value: valueOf(LIE) }, proof };
+  },
+};
+
+describe.each(Object.entries(FORGERIES))("a vote that is forged by %s", (_, forgery) => {
+  const forged = (...nodes: readonly number[]): Scenario => {
+    const s = five({ threshold: 3, policy: "quarantine-and-continue" });
+    for (const node of nodes) s.plant(node, forgery(s, node));
+    return s.forge({ status: "COLLECTING" });
   };
-}
+  const withLiar = (s: Scenario): Scenario => s.plant(4, s.vote([4, LIE]));
 
-function commit(cluster: TestCluster, snapshot: TxSnapshot, ...nodes: readonly number[]): Decision {
-  const fold = new TallyFold(cluster.set);
-  fold.forge({ ...snapshot, status: "COLLECTING" });
-  return fold.commit(txIdOf("tx"), {
-    votes: nodes.map((node) => voteBy(cluster, node, "tx", HONEST_VALUE)),
-  });
-}
-
-describe("a vote that somebody forged in the store", () => {
-  const cluster = clusterOf(5, 3, { policy: "quarantine-and-continue" });
-
-  it.each(KINDS)("does not make the trustee's own vote a second one: %s", (kind) => {
-    const decision = commit(cluster, snapshotOf(cluster, [], [[0, kind]]), 0);
+  it("does not make the trustee's own vote a second one", () => {
+    const decision = forged(0).cast([[0, 1]]);
     expect(outcomesOf(decision)).toEqual(["RECORDED"]);
     expect(decision.writes?.counts.get(valueOf(LIE))).toBe(0);
-    expect(decision.writes?.violations ?? []).toEqual([]);
-  });
-
-  it.each(KINDS)("does not make its trustee a minority voter: %s", (kind) => {
-    const decision = commit(cluster, snapshotOf(cluster, [], [[0, kind]]), 1, 2, 3);
-    expect(decision.writes?.newVotes).toHaveLength(3);
     expect(decision.writes?.violations).toEqual([]);
   });
 
-  it.each(KINDS)("is no part of a majority that anybody is accused by: %s", (kind) => {
+  it("does not make its trustee a minority voter, nor shield a real one", () => {
+    play(forged(0), "1=1 2=1 3=1 → THRESHOLD_REACHED 1");
+    play(withLiar(forged(0)), "1=1 2=1 3=1 → THRESHOLD_REACHED 1; 4 MINORITY_VOTE OPINION");
+  });
+
+  it("is no part of a majority that anybody is accused by", () => {
     // Three for the lie, two of them forged, and the only honest vote would be the dissent.
-    const forged = [0, 1].map((node) => [node, kind] as const);
-    const stored = snapshotOf(cluster, [[4, LIE]], forged);
-    const decision = commit(cluster, stored, 2);
-    expect(outcomesOf(decision)).toEqual(["RECORDED"]);
-    expect(decision.writes?.violations).toEqual([]);
+    play(withLiar(forged(0, 1)), "2=1 → COLLECTING");
   });
+});
 
-  it("does not stand in the way of those who really dissent", () => {
-    const stored = snapshotOf(cluster, [[4, LIE]], [[0, "a tampered signature"]]);
-    const decision = commit(cluster, stored, 1, 2, 3);
-    expect(decision.writes?.violations.map(({ nodeId, type }) => [nodeId, type])).toEqual([
-      ["node-005", "MINORITY_VOTE"],
-    ]);
+it("while fewer than t lie, no forgery gets an honest trustee accused of anything but silence", () => {
+  const place = of("absent", "genuine", "genuine", ...Object.keys(FORGERIES));
+  const worlds = fc.integer({ min: 2, max: NODES_MAX }).chain((trustees) =>
+    fc.integer({ min: Math.floor(trustees / 2) + 1, max: trustees }).chain((threshold) =>
+      fc.record({
+        terms: fc.record({
+          trustees: of(trustees),
+          threshold: of(threshold),
+          policy: of(...POLICIES),
+        }),
+        // The first ones are honest.
+        honest: fc.nat(threshold - 1).map((liars) => trustees - liars),
+        places: fc.array(place, { minLength: trustees, maxLength: trustees }),
+        status: of(null, ...TX_STATUSES),
+        value: of(null, valueOf(1), valueOf(LIE)),
+        late: fc.array(fc.tuple(fc.nat(trustees - 1), fc.boolean()), { maxLength: 6 }),
+        deadlinePassed: fc.boolean(),
+      }),
+    ),
+  );
+  forAll(1_000, worlds, ({ terms, honest, places, status, value, late, deadlinePassed }) => {
+    const castOf = (node: number, lies: boolean): Cast => [node, node >= honest && lies ? LIE : 1];
+    // A record as a real commit would have left it, or one with a forged value.
+    const record = { ...new Scenario(terms).agree(0).snapshot().record!, value };
+    const s = new Scenario(terms).forge({ status, record });
+    for (const [node, kind] of places.entries())
+      if (kind !== "absent")
+        s.plant(node, FORGERIES[kind]?.(s, node) ?? s.vote(castOf(node, node % 2 === 0)));
+    const casts = late.map((one) => castOf(...one));
+    s.cast(casts, { deadlinePassed, nowMs: 1_000 });
+    const liars = s.cluster.nodes.slice(honest).map(({ nodeId }) => nodeId);
+    for (const { type, nodeId, evidence } of s.fold.violations) {
+      if (type === "SILENT_FAILURE") continue;
+      expect(liars).toContain(nodeId);
+      expect(s.convicted(evidence)).toBe(nodeId);
+    }
   });
+});
 
-  it("gets no honest trustee accused of anything but silence, whatever else is stored, while fewer than t lie", () => {
-    const worlds = fc
-      .integer({ min: 2, max: NODES_MAX })
-      .chain((trustees) =>
-        fc.tuple(
-          fc.constant(trustees),
-          fc.integer({ min: Math.floor(trustees / 2) + 1, max: trustees }),
-        ),
-      )
-      .chain(([trustees, threshold]) => {
-        const kinds = fc.constantFrom<"absent" | "genuine" | Forgery>(
-          "absent",
-          "genuine",
-          "genuine",
-          ...KINDS,
-        );
-        const places = fc.array(kinds, { minLength: trustees, maxLength: trustees });
-        return fc.record({
-          trustees: fc.constant(trustees),
-          threshold: fc.constant(threshold),
-          liars: fc.nat(threshold - 1),
-          places,
-          status: fc.constantFrom(null, ...TX_STATUSES),
-          recordValue: fc.constantFrom(null, HONEST_VALUE, LIE),
-          policy: fc.constantFrom(...POLICIES),
-          late: fc.array(fc.tuple(fc.nat(trustees - 1), fc.boolean()), { maxLength: 6 }),
-          deadlinePassed: fc.boolean(),
-        });
-      });
-    forAll(1_000, worlds, (world) => {
-      const cluster = clusterOf(world.trustees, world.threshold, { policy: world.policy });
-      // The first ones are honest.
-      const honest = world.trustees - world.liars;
-      const valueOfNode = (node: number, lies: boolean): number =>
-        node >= honest && lies ? LIE : HONEST_VALUE;
-      const genuine = world.places.flatMap((kind, node) =>
-        kind === "genuine" ? [[node, valueOfNode(node, node % 2 === 0)] as const] : [],
-      );
-      const forged = world.places.flatMap((kind, node) =>
-        kind === "genuine" || kind === "absent" ? [] : [[node, kind] as const],
-      );
-      const fold = new TallyFold(cluster.set);
-      // A record as a real commit would have left it, or one with a forged value.
-      const votes = [voteBy(cluster, 0, "tx", HONEST_VALUE)];
-      const opened = new TallyFold(cluster.set).commit(txIdOf("tx"), { votes }).writes?.record;
-      const value = world.recordValue === null ? null : valueOf(world.recordValue);
-      const record = opened === null || opened === undefined ? null : { ...opened, value };
-      fold.forge({ ...snapshotOf(cluster, genuine, forged), status: world.status, record });
-      fold.commit(txIdOf("tx"), {
-        votes: world.late.map(([node, lies]) =>
-          voteBy(cluster, node, "tx", valueOfNode(node, lies)),
-        ),
-        deadlinePassed: world.deadlinePassed,
-        nowMs: 1_000,
-      });
-      const liars = new Set(cluster.nodes.slice(honest).map(({ nodeId }) => nodeId));
-      for (const { type, nodeId, evidence } of fold.violations) {
-        if (type === "SILENT_FAILURE") continue;
-        expect([...liars]).toContain(nodeId);
-        const finding = verifyEvidence(evidence, onlySet(cluster.set), cluster.verify);
-        expect(unwrap(finding).nodeId).toBe(nodeId);
-      }
-    });
+it("what a stored record says of rules and times changes no decision", () => {
+  const casts = (minLength: number) =>
+    fc.array(fc.tuple(fc.nat(4), of(1, 1, 2)), { minLength, maxLength: 5 });
+  const [policy, ms] = [of(...POLICIES), fc.nat()];
+  const lies = fc.record({
+    policy,
+    settleMs: ms,
+    deadlineMs: ms,
+    openedAtMs: ms,
+    deadlineAtMs: ms,
+  });
+  forAll(300, policy, casts(1), casts(0), lies, fc.boolean(), (policy, before, late, lie, due) => {
+    const s = five({ threshold: 3, policy });
+    s.cast(before);
+    const input = { votes: late.map((cast) => s.vote(cast)), nowMs: 1, deadlinePassed: due };
+    const decided = () => {
+      const { writes, outcomes } = s.decide(input);
+      return {
+        outcomes,
+        status: writes?.status,
+        decision: writes?.decision,
+        value: (writes?.record ?? s.snapshot().record)?.value,
+        convicted: writes?.violations.map(({ nodeId, type }) => [nodeId, type]),
+        banned: writes?.bans.map(({ nodeId, reason }) => [nodeId, reason]),
+      };
+    };
+    const truly = decided();
+    s.forgeRecord(lie);
+    expect(decided()).toEqual(truly);
   });
 });

@@ -1,6 +1,5 @@
 import {
   type Charters,
-  fromBase64,
   isAuthorVerified,
   onlySet,
   parseNodeId,
@@ -22,6 +21,7 @@ import { forAll } from "./budget.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const [own, other] = [nodeAt(cluster, 0), nodeAt(cluster, 1)];
+const elsewhere = testCluster({ trustees: 1, threshold: 1, clusterId: "other", seed: 9 });
 const sets = onlySet(cluster.set);
 
 const times = fc.integer({ min: 0, max: 8_640_000_000_000_000 });
@@ -54,6 +54,8 @@ const receipts: fc.Arbitrary<Receipt> = fc
     ),
   );
 
+const sample = fc.sample(receipts, { numRuns: 1, seed: 7 })[0]!;
+
 const check = (receipt: Receipt, known: Charters = sets): boolean =>
   verifyReceipt(receipt, known, cluster.verify).ok;
 
@@ -63,7 +65,7 @@ function changed(receipt: Receipt): readonly Receipt[] {
     id === other.peerId ? null : other.peerId;
   const bytes = Uint8Array.from({ length: 64 }, (_, i) => i);
   const all: Required<{ readonly [Name in keyof Receipt]: Receipt[Name] }> = {
-    clusterId: testCluster({ trustees: 1, threshold: 1, clusterId: "other" }).set.clusterId,
+    clusterId: elsewhere.set.clusterId,
     nodeId: other.nodeId,
     peerId: other.peerId,
     sequence: receipt.sequence + 1,
@@ -84,59 +86,38 @@ function changed(receipt: Receipt): readonly Receipt[] {
 }
 
 describe("a receipt", () => {
-  it("is believed as it was signed, and not with any field changed", () => {
+  it("is believed as it was signed, and with any field changed has other bytes and is not", () => {
     forAll(30, receipts, (receipt) => {
       expect(check(receipt)).toBe(true);
-      for (const forged of changed(receipt))
+      for (const forged of changed(receipt)) {
         expect(check(forged), JSON.stringify(forged)).toBe(false);
-    });
-  });
-
-  it("shares its signed bytes with no receipt that differs", () => {
-    forAll(30, receipts, (receipt) => {
-      const bytes = toBase64(receiptSigningBytes(receipt));
-      for (const { signature, ...fields } of changed(receipt))
-        if (signature === receipt.signature)
-          expect(toBase64(receiptSigningBytes(fields))).not.toBe(bytes);
+        if (forged.signature === receipt.signature)
+          expect(receiptSigningBytes(forged)).not.toEqual(receiptSigningBytes(receipt));
+      }
     });
   });
 
   it("keeps an id in its own field: a voter is no transaction, an author no forwarder", () => {
-    const receipt = fc.sample(receipts, { numRuns: 1, seed: 7 })[0]!;
     const id = unwrap(parseTxId("a"));
     const name = unwrap(parseNodeId("a"));
     const bytesOf = (fields: Partial<Receipt>): string =>
-      toBase64(receiptSigningBytes({ ...receipt, ...fields }));
+      toBase64(receiptSigningBytes({ ...sample, ...fields }));
     expect(bytesOf({ txId: id, voter: null })).not.toBe(bytesOf({ txId: null, voter: name }));
     expect(bytesOf({ author: own.peerId, forwarder: null })).not.toBe(
       bytesOf({ author: null, forwarder: own.peerId }),
     );
   });
 
-  it("by somebody who is in no known set is not believed, whatever signed it", () => {
-    const stranger = nodeAt(testCluster({ trustees: 1, threshold: 1, seed: 9 }), 0);
-    const sample = fc.sample(receipts, { numRuns: 1, seed: 1 })[0]!;
+  it("is believed only of a known trustee, in its own name and for its own cluster", () => {
     const { signature: _, ...fields } = sample;
-    const signed = signReceipt({ ...fields, peerId: stranger.peerId }, (b) =>
-      stranger.signer.sign(b),
-    );
-    const { publicKey } = stranger.signer;
-    const signature = fromBase64(signed.signature) ?? new Uint8Array();
-    expect(cluster.verify(publicKey, receiptSigningBytes(signed), signature)).toBe(true);
-    expect(check(signed)).toBe(false);
+    const by = ({ signer, peerId }: typeof own, changes: Partial<Receipt>): boolean =>
+      check(signReceipt({ ...fields, peerId, ...changes }, (bytes) => signer.sign(bytes)));
+    const { nodeId } = other;
+    expect(by(other, { nodeId })).toBe(true);
+    expect(by(other, {})).toBe(false);
+    expect(by(other, { nodeId, clusterId: elsewhere.set.clusterId })).toBe(false);
+    expect(by(nodeAt(elsewhere, 0), {})).toBe(false);
     expect(check(sample, new Map())).toBe(false);
-  });
-
-  it("in another trustee's name or for another cluster is not believed, although a trustee signed it", () => {
-    const sample = fc.sample(receipts, { numRuns: 1, seed: 2 })[0]!;
-    const { signature: _, ...fields } = sample;
-    const sign = (changes: Partial<Receipt>): Receipt =>
-      signReceipt({ ...fields, ...changes }, (bytes) => other.signer.sign(bytes));
-    const { nodeId, peerId } = other;
-    const elsewhere = testCluster({ trustees: 1, threshold: 1, clusterId: "other" }).set;
-    expect(check(sign({ nodeId, peerId }))).toBe(true);
-    expect(check(sign({ peerId }))).toBe(false);
-    expect(check(sign({ nodeId, peerId, clusterId: elsewhere.clusterId }))).toBe(false);
   });
 
   it("is the same after a way through JSON", () => {

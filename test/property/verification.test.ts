@@ -92,34 +92,24 @@ describe("verifyFrame and verifyVote", () => {
     });
   });
 
+  const spec = { txId: "tx", value: 1 };
+  const other = (changes: object) => testCluster({ trustees: 4, threshold: 3, ...changes });
+  const larger = other({ trustees: 5 });
+  const inNameOf = (name: number, signer: number) =>
+    signFrame([{ ...unsignedVote(larger, name, spec), charter: set.fingerprint }], (message) =>
+      nodeAt(larger, signer).signer.sign(message),
+    );
+
   it.each([
-    ["WRONG_CHARTER", { clusterId: "elsewhere" }],
-    ["WRONG_CHARTER", { rules: { settleMs: 7 } }],
-    ["WRONG_EPOCH", { epoch: 2 }],
-  ] as const)("refuse a vote that was signed for another set: %s", (code, options) => {
-    const other = testCluster({ trustees: 4, threshold: 3, ...options });
-    const frame = signedFrame(other, 0, [{ txId: "tx", value: 1 }]);
+    ["WRONG_CHARTER", signedFrame(other({ clusterId: "elsewhere" }), 0, [spec])],
+    ["WRONG_CHARTER", signedFrame(other({ rules: { settleMs: 7 } }), 0, [spec])],
+    ["WRONG_EPOCH", signedFrame(other({ epoch: 2 }), 0, [spec])],
+    ["UNKNOWN_TRUSTEE", inNameOf(4, 4)],
+    ["BAD_SIGNATURE", inNameOf(1, 0)],
+  ])("refuse a vote of another set, or in another's name: %s", (code, frame) => {
     expect(verifyFrame(frame, set, verify)).toMatchObject({ ok: false, error: { code } });
     const [signed] = unwrap(openFrame(frame)).votes;
     expect(verifyVote(signed!, set, verify)).toMatchObject({ ok: false, error: { code } });
-  });
-
-  it("refuse a vote by somebody who is no trustee", () => {
-    const larger = testCluster({ trustees: 5, threshold: 3 });
-    const stranger = { ...unsignedVote(larger, 4, { txId: "tx", value: 1 }) };
-    const frame = signFrame([{ ...stranger, charter: set.fingerprint }], (message) =>
-      nodeAt(larger, 4).signer.sign(message),
-    );
-    expect(verifyFrame(frame, set, verify)).toMatchObject({ error: { code: "UNKNOWN_TRUSTEE" } });
-  });
-
-  it("take the key from the trustee set: a vote in another's name is refused", () => {
-    const forged = signFrame([unsignedVote(cluster, 1, { txId: "tx", value: 1 })], (message) =>
-      nodeAt(cluster, 0).signer.sign(message),
-    );
-    expect(verifyFrame(forged, set, verify)).toMatchObject({ error: { code: "BAD_SIGNATURE" } });
-    const [signed] = unwrap(openFrame(forged)).votes;
-    expect(verifyVote(signed!, set, verify)).toMatchObject({ error: { code: "BAD_SIGNATURE" } });
   });
 
   it("do not let a signature over one batch pass for a batch of another size", () => {

@@ -4,7 +4,7 @@ import { Command, Option } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
 import { runAll } from "../lib/threads.ts";
 import type { Finding } from "./lib/laws/law.ts";
-import { findMutant, MUTANTS } from "./lib/mutants/mutants.ts";
+import { findMutant, MUTANTS } from "./lib/mutants.ts";
 import { drawPlan, type Plan } from "./lib/plan.ts";
 import { parsePlanFile, planFileText } from "./lib/plan-file.ts";
 import { type FailedSeed, reportText, sumUp } from "./lib/report.ts";
@@ -91,7 +91,7 @@ async function cutDown({ seed, findings }: SeedAnswer, mutant: string | null) {
 
 async function runMutants(options: Options): Promise<boolean> {
   const { firstSeed, seeds } = options;
-  const names = options.mutant === undefined ? MUTANTS.map(({ name }) => name) : [options.mutant];
+  const names = options.mutant === undefined ? Object.keys(MUTANTS) : [options.mutant];
   const tasks = names.map((mutant): Task => ({ kind: "hunt", mutant, seed: firstSeed, seeds }));
   const answers = new Map<string | null, HuntAnswer | Error>();
   const mutantLine = (name: string): string => {
@@ -142,9 +142,7 @@ const program: Command = new Command("sim")
   .option("--seed <n>", "one seed only", wholeNumberFrom(0))
   .option("--replay <file>", "one plan from a file, as a failing seed is written to")
   .option("--trace", "of one seed or plan, print all that happened (with --json on standard error)")
-  .addOption(
-    new Option("--mutant <name>", "plant a mistake").choices(MUTANTS.map(({ name }) => name)),
-  )
+  .addOption(new Option("--mutant <name>", "plant a mistake").choices(Object.keys(MUTANTS)))
   .option("--mutants", "plant each mistake in turn, and say which seed found it")
   .option("--threads <n>", "default: one for each core", wholeNumberFrom(1))
   .option("--json", "the report as JSON on standard output")

@@ -1,8 +1,7 @@
-import { assert, expect, test } from "vitest";
-import { drawFaults, FAULT_KINDS, type Fault, type FaultKind } from "./lib/faults/faults.ts";
-import type { Finding } from "./lib/laws/law.ts";
-import { findMutant } from "./lib/mutants/mutants.ts";
-import { drawPlan, type Plan } from "./lib/plan.ts";
+import { expect, test } from "vitest";
+import { drawFaults, FAULT_KINDS, type FaultKind, faultOf } from "./lib/faults/faults.ts";
+import { findMutant } from "./lib/mutants.ts";
+import { calmPlan, drawPlan, type Plan } from "./lib/plan.ts";
 import { parsePlanFile, planFileText } from "./lib/plan-file.ts";
 import { runPlan } from "./lib/run-seed.ts";
 import { fewest, shrink } from "./lib/shrink.ts";
@@ -34,35 +33,40 @@ test("a seed decides everything: its trace is the same to the byte", async () =>
   expect(other.digest).not.toBe(digests[0]);
 });
 
+/** All trustees are honest, and each votes on each transaction at its time. */
+function unanimous({ seed, trustees, threshold, transactions, clocks }: Plan): Plan {
+  const casts = transactions.flatMap((tx) =>
+    clocks.map((_, node) => ({ ...tx, node, mistake: null })),
+  );
+  return calmPlan({ seed, trustees, threshold, casts });
+}
+
 test.each<{ kinds: FaultKind[] }>([
   { kinds: [] },
   { kinds: ["node-clock-60s-off", "node-double"] },
 ])("honest trustees that are all needed confirm everything, under $kinds", async ({ kinds }) => {
-  const plan = drawPlan(900_060);
-  const honest = Array.from({ length: plan.trustees }, (_, node) => node);
+  const plan = unanimous(drawPlan(900_060));
   const { findings, transactions } = await runPlan({
     ...plan,
     threshold: plan.trustees,
     deadlineMs: 30_000,
-    faults: kinds.map((kind, id) => ({
-      id,
-      kind,
-      atMs: 5_000,
-      forMs: 20_000,
-      target: id,
-      extent: 0,
-      salt: id,
-    })),
-    byzantine: [],
-    storeLies: false,
-    clocks: honest.map(() => ({ skewMs: 0, drift: 0 })),
-    casts: plan.transactions.flatMap(({ txId, value, atMs }) =>
-      honest.map((node) => ({ txId, value, atMs, node, mistake: null })),
-    ),
+    faults: kinds.map((kind, id) => faultOf(kind, 5_000, 20_000, { id, target: id, salt: id })),
   });
   expect(findings).toEqual([]);
   expect(transactions).toEqual({ confirmed: plan.transactions.length, aborted: 0 });
 });
+
+/** The first of these plans that breaks a law with the mutant: this law, if one is named. */
+async function hunt(name: string, plans: readonly Plan[], law?: string) {
+  for (const plan of plans) {
+    const { findings } = await runPlan(plan, { mutant: findMutant(name) });
+    const finding = findings.find((one) => one.law === (law ?? one.law));
+    if (finding !== undefined) return { plan, law: finding.law };
+  }
+  return expect.fail(`${name} is not found`);
+}
+
+const PLANS = Array.from({ length: 80 }, (_, i) => drawPlan(i + 1));
 
 test.each([
   "recorded-before-commit",
@@ -71,11 +75,7 @@ test.each([
   "threshold-minus-one",
   "send-before-commit",
 ])("the mutant %s is found within a few seeds", async (name) => {
-  const mutant = findMutant(name);
-  let findings: readonly Finding[] = [];
-  for (let seed = 1; seed <= 8 && findings.length === 0; seed++)
-    findings = (await runPlan(drawPlan(seed), { mutant })).findings;
-  expect(findings).not.toEqual([]);
+  await hunt(name, PLANS.slice(0, 8));
 });
 
 test.each([
@@ -83,61 +83,30 @@ test.each([
   ["outcomes-forgotten", "one outcome a transaction"],
   ["contract-not-read", "what is said for good is true"],
   ["charters-of-etcd", "charters are the contract's"],
-] as const)(
-  "under an etcd that lies, the mutant %s breaks the law that %s",
-  async (name, law) => {
-    const mutant = findMutant(name);
-    const laws = new Set<string>();
-    for (let seed = 1; seed <= 80 && !laws.has(law); seed++) {
-      const plan = drawPlan(seed);
-      if (!plan.storeLies) continue;
-      for (const finding of (await runPlan(plan, { mutant })).findings) laws.add(finding.law);
-    }
-    expect(laws).toContain(law);
-  },
-  90_000,
-);
+])("under an etcd that lies, the mutant %s breaks the law that %s", async (name, law) => {
+  const lying = PLANS.filter(({ storeLies }) => storeLies);
+  await hunt(name, lying, law);
+});
 
 /** Two transactions while requests to etcd are lost, beside two faults that do no harm. */
-function planOfLostRequests(seed: number): Plan {
-  const drawn = drawPlan(seed);
-  const fault = (kind: FaultKind, id: number): Fault => {
-    // Befalls every client: a place beyond the last one.
-    const target = drawn.trustees + drawn.submitters;
-    return { id, kind, atMs: 950, forMs: 4_000, target, extent: 0.9, salt: id };
-  };
+function withLostRequests(drawn: Plan): Plan {
   const transactions = drawn.transactions.slice(0, 2).map((tx) => ({ ...tx, atMs: 1_000 }));
-  return {
-    ...drawn,
-    storeLies: false,
-    stormMs: 6_000,
-    transactions,
-    casts: transactions.flatMap(({ txId, value, atMs }) =>
-      drawn.clocks.map((_, node) => ({ txId, value, atMs, node, mistake: null })),
-    ),
-    faults: [fault("rpc-slow", 1), fault("etcd-request-lost", 2), fault("pg-slow", 3)],
-  };
+  const kinds = ["rpc-slow", "etcd-request-lost", "pg-slow"] as const;
+  const faults = kinds.map((kind, id) => faultOf(kind, 950, 4_000, { id, extent: 0.9 }));
+  return { ...unanimous({ ...drawn, transactions }), stormMs: 6_000, faults };
 }
 
 test("a failing plan is cut down to the fault that it needs, and fails again from the file", async () => {
-  const mutant = findMutant("unknown-taken-for-success");
-  const breaking = async (seed: number) => {
-    const plan = planOfLostRequests(seed);
-    const [finding] = (await runPlan(plan, { mutant })).findings;
-    return finding && { plan, finding };
-  };
-  let found: Awaited<ReturnType<typeof breaking>>;
-  for (let seed = 1; seed <= 40 && found === undefined; seed++) found = await breaking(seed);
-  assert(found !== undefined, "the mutant is found");
-  const { plan, finding } = found;
-  const shrunk = await shrink(plan, finding.law, mutant, 20);
+  const name = "unknown-taken-for-success";
+  const { plan, law } = await hunt(name, PLANS.slice(0, 40).map(withLostRequests));
+  const shrunk = await shrink(plan, law, findMutant(name), 20);
   expect(shrunk.faults.map(({ kind }) => kind)).toEqual(["etcd-request-lost"]);
-  const text = planFileText({ version: 1, mutant: mutant.name, findings: [], plan: shrunk });
-  const read = parsePlanFile(text);
+  const read = parsePlanFile(
+    planFileText({ version: 1, mutant: name, findings: [], plan: shrunk }),
+  );
   expect(read.plan).toEqual(shrunk);
-  const again = await runPlan(read.plan, { mutant });
-  expect(again.findings.map(({ law }) => law)).toContain(finding.law);
-}, 90_000);
+  await hunt(name, [read.plan], law);
+});
 
 test("cutting down keeps what is needed together and nothing else", async () => {
   const all = Array.from({ length: 23 }, (_, i) => i);

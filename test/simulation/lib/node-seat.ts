@@ -1,13 +1,4 @@
-import { parseTxId, unwrap } from "@quorate/core";
 import { overriding, type TrustedCharters, TrusteeNode } from "@quorate/engine";
-import type {
-  AccusationJournal,
-  Chain,
-  Ed25519,
-  Gossip,
-  OutcomeJournal,
-  VoteJournal,
-} from "@quorate/ports";
 import {
   MemoryGossip,
   MemoryNetwork,
@@ -19,6 +10,7 @@ import {
   simVoteJournal,
   type TallyClient,
   type TestNode,
+  txIdOf,
 } from "@quorate/testkit";
 import { withNodeFaultPoints } from "../../hooks/faults/faulty-ports.ts";
 import type { TrusteeNow } from "./laws/trust-law.ts";
@@ -26,18 +18,13 @@ import { FINALITY, Seat } from "./seat.ts";
 import type { World } from "./world.ts";
 
 /** The trustee's own ports, as a mutant may spoil them. */
-export interface NodePorts {
+export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "ed25519" | Journals> & {
   readonly store: TallyClient;
-  readonly chain: Chain;
-  readonly gossip: Gossip;
-  readonly journal: VoteJournal;
-  readonly outcomes: OutcomeJournal;
-  readonly accusations: AccusationJournal;
-  readonly bans: AccusationJournal;
-  readonly ed25519: Ed25519;
   /** What the node gets in place of its charters. */
   readonly charters: (real: TrustedCharters) => TrustedCharters;
-}
+};
+type Dependencies = ConstructorParameters<typeof TrusteeNode>[1];
+type Journals = "journal" | "outcomes" | "accusations" | "bans";
 
 const STOP_MS_MAX = 25_000;
 
@@ -70,6 +57,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
     const gossip = new MemoryGossip(this.identity, this.#network, {
       enter: (work) => process.enter(work),
     });
+    world.gossips[this.index] = gossip;
     process.onEnd(() => gossip.crash());
     process.onEnd(() => world.witness.conflicts.ended(process.name));
     const honest: NodePorts = {
@@ -130,7 +118,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       nodeId: name,
       charter: node.set.fingerprint,
       saysOf: (name) => {
-        const txId = unwrap(parseTxId(name));
+        const txId = txIdOf(name);
         // Whatever etcd says: it must not be enough.
         for (const claimed of ["CONFIRMED", "ABORTED_BYZANTINE"] as const) {
           const { status, final } = node.standingOf({ txId, status: claimed, claim: null });

@@ -8,17 +8,12 @@ export function usePlainSignals(): () => void {
   AbortSignal.any = (signals) => {
     const controller = new AbortController();
     const sources = [...signals];
-    const over = sources.find((signal) => signal.aborted);
-    if (over !== undefined) {
-      controller.abort(over.reason);
-      return controller.signal;
-    }
-    const end = (event: Event): void => {
+    const end = (): void => {
       for (const source of sources) source.removeEventListener("abort", end);
-      const { target } = event;
-      controller.abort(target instanceof AbortSignal ? target.reason : undefined);
+      controller.abort(sources.find(({ aborted }) => aborted)?.reason);
     };
-    for (const source of sources) source.addEventListener("abort", end, { once: true });
+    if (sources.some(({ aborted }) => aborted)) end();
+    else for (const source of sources) source.addEventListener("abort", end);
     return controller.signal;
   };
   return () => {

@@ -126,6 +126,22 @@ export function drawPlan(seed: number): Plan {
   };
 }
 
+/** A plan in which nothing happens but these changes. Its transactions are those of its casts. */
+export function calmPlan(changes: Partial<Plan> & Pick<Plan, "trustees" | "threshold">): Plan {
+  const firsts = [...Map.groupBy(changes.casts ?? [], ({ txId }) => txId).values()];
+  return {
+    ...drawPlan(changes.seed ?? 0),
+    submittersFromMs: 0,
+    byzantine: [],
+    storeLies: false,
+    clocks: [],
+    casts: [],
+    transactions: firsts.map(([first]) => first!),
+    faults: [],
+    ...changes,
+  };
+}
+
 /** Some come together: what is decided on one then meets what is under way on the others. */
 function drawTransactions(
   random: SeededRandom,

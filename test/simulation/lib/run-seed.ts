@@ -1,7 +1,6 @@
-import { nodeAt } from "@quorate/testkit";
 import { act } from "./faults/act.ts";
-import { ByzantinePeer } from "./faults/byzantine-peer.ts";
-import { Client } from "./client.ts";
+import { startByzantine } from "./faults/byzantine-peer.ts";
+import { startClient } from "./client.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
@@ -20,47 +19,57 @@ const CALM_MS_MIN = 20_000;
 
 export type RunResult = Awaited<ReturnType<typeof runPlan>>;
 
-/** Runs one plan from beginning to end. */
-export async function runPlan(plan: Plan, options: WorldOptions = {}) {
+/** Seats a plan's processes, schedules its faults, and lets `play` move the clock. */
+export async function inWorld(
+  plan: Plan,
+  options: WorldOptions,
+  play: (world: World) => Promise<void>,
+): Promise<World> {
   const world = new World(plan, options);
-  const { clock, witness, trace, weather } = world;
   // What nobody catches would end a real process: it is a finding, not the end of the simulator.
   const stray = (error: unknown): void =>
-    witness.accuse("no assertion fails", `nobody caught: ${textOf(error)}`);
+    world.witness.accuse("bug", `nobody caught: ${textOf(error)}`);
   process.on("unhandledRejection", stray);
   const restoreSignals = usePlainSignals();
   try {
     await world.etcdServer.initCluster(world.cluster.set);
     await takeSeats(world);
-    for (const fault of plan.faults) clock.schedule(fault.atMs, () => act(world, fault));
+    for (const fault of plan.faults) world.clock.schedule(fault.atMs, () => act(world, fault));
     mine(world);
     world.liar?.begin();
-    while (clock.monotonicMs() < plan.stormMs && witness.findings.length === 0) {
-      await clock.advance(Math.min(STORM_STEP_MS, plan.stormMs - clock.monotonicMs()));
-      witness.lookAtTrustees();
-    }
-    weather.on.clear();
-    world.liar?.end();
-    trace.note("the storm is over");
-    for (let calmMs = 0; witness.findings.length === 0; ) {
-      await clock.advance(CALM_STEP_MS);
-      calmMs += CALM_STEP_MS;
-      witness.lookAtTrustees();
-      if (witness.findings.length > 0) break;
-      if (calmMs < CALM_MS_MIN) continue;
-      // What a lying store has stopped need not go on.
-      if (plan.storeLies) break;
-      const open = unsettled(world);
-      if (open.length === 0) break;
-      if (calmMs < CALM_MS_MAX) continue;
-      for (const text of open) witness.accuse("everything settles", text);
-      break;
-    }
-    witness.atEnd();
+    await play(world);
+    world.witness.atEnd();
   } finally {
     process.off("unhandledRejection", stray);
     restoreSignals();
   }
+  return world;
+}
+
+/** Lets the faults pass, and then waits until everything has settled. */
+export async function stormAndCalm(world: World): Promise<void> {
+  const { plan, clock, witness } = world;
+  while (clock.monotonicMs() < plan.stormMs && witness.findings.length === 0) {
+    await clock.advance(Math.min(STORM_STEP_MS, plan.stormMs - clock.monotonicMs()));
+    witness.lookAtTrustees();
+  }
+  world.weather.on.clear();
+  world.liar?.end();
+  world.trace.note("the storm is over");
+  for (let calmMs = CALM_STEP_MS; witness.findings.length === 0; calmMs += CALM_STEP_MS) {
+    await clock.advance(CALM_STEP_MS);
+    witness.lookAtTrustees();
+    if (witness.findings.length > 0 || calmMs < CALM_MS_MIN) continue;
+    // What a lying store has stopped need not go on.
+    const open = plan.storeLies ? [] : unsettled(world);
+    if (open.length === 0) return;
+    if (calmMs >= CALM_MS_MAX) for (const text of open) witness.accuse("settles", text);
+  }
+}
+
+/** Runs one plan from beginning to end. */
+export async function runPlan(plan: Plan, options: WorldOptions = {}) {
+  const { clock, witness, trace, weather } = await inWorld(plan, options, stormAndCalm);
   const folds = [...witness.tally.transactions.values()];
   return {
     seed: plan.seed,
@@ -87,8 +96,7 @@ async function takeSeats(world: World): Promise<void> {
     { length: plan.submitters },
     (_, index) => new SubmitterSeat(world, index),
   );
-  for (const bad of plan.byzantine)
-    await new ByzantinePeer(world, bad, nodeAt(cluster, bad.index)).begin();
+  for (const bad of plan.byzantine) await startByzantine(world, bad);
   for (const seat of world.nodes) seat.start();
   for (const seat of world.submitters)
     world.clock.schedule(plan.submittersFromMs, () => {
@@ -96,9 +104,8 @@ async function takeSeats(world: World): Promise<void> {
     });
   world.clients = plan.casts.flatMap((cast) => {
     const seat = world.nodes.find(({ index }) => index === cast.node);
-    return seat === undefined ? [] : [new Client(world, seat, cast)];
+    return seat === undefined ? [] : [startClient(world, seat, cast)];
   });
-  for (const client of world.clients) client.begin();
 }
 
 /** Blocks come at their own pace, whatever happens. */

@@ -1,5 +1,5 @@
 import type { LawName } from "./laws/law.ts";
-import type { Mutant } from "./mutants/mutants.ts";
+import type { Mutant } from "./mutants.ts";
 import type { Plan } from "./plan.ts";
 import { runPlan } from "./run-seed.ts";
 

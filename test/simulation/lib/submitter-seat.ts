@@ -40,7 +40,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
       chain: this.chain(process),
       signer: memoryChainSigner(SENDER_ADDRESS, { kind }),
     };
-    const spoilt = world.mutant?.submitter?.(honest) ?? honest;
+    const spoilt = world.mutant?.submitter?.(honest, world) ?? honest;
     const fault = (point: string): void => this.atPoint(process, point);
     const ports = withFaultPoints(spoilt, fault);
     return new SubmitterService(

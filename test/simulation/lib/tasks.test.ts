@@ -1,5 +1,5 @@
 import { beforeEach, expect, test, vi } from "vitest";
-import type { Mutant } from "./mutants/mutants.ts";
+import type { Mutant } from "./mutants.ts";
 import type { Plan } from "./plan.ts";
 import { type RunResult, runPlan } from "./run-seed.ts";
 import { carryOut, type Task } from "./tasks.ts";

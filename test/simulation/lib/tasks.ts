@@ -1,6 +1,6 @@
 import type { Beat } from "../../lib/threads.ts";
 import type { Finding, LawName } from "./laws/law.ts";
-import { findMutant, type Mutant } from "./mutants/mutants.ts";
+import { findMutant, type Mutant } from "./mutants.ts";
 import { drawPlan } from "./plan.ts";
 import { type RunResult, runPlan } from "./run-seed.ts";
 import { shrink } from "./shrink.ts";

@@ -1,17 +1,11 @@
-import { type Charter, parseTxId, recordKeyOf, unwrap } from "@quorate/core";
-import type {
-  AuditLog,
-  BanEntry,
-  ChangeSet,
-  GossipMessage,
-  LogFields,
-  SubmissionStore,
-} from "@quorate/ports";
+import { type Charter, recordKeyOf } from "@quorate/core";
+import type { AuditBatch, BanEntry, ChangeSet, GossipMessage, LogFields } from "@quorate/ports";
+import { txIdOf } from "@quorate/testkit";
 import type { GossipDelivery, MemoryAuditLog, MemorySubmissionStore } from "@quorate/testkit";
 import { describeChanges } from "./describe.ts";
 import { ConflictLaw } from "./laws/conflict-law.ts";
-import { HistoryLaw } from "./laws/history-law.ts";
-import { type Finding, type LawName, Roll, TRUST_LAWS } from "./laws/law.ts";
+import { historyLaw } from "./laws/history-law.ts";
+import { type Accuse, type Finding, LAWS, Roll, TRUST_LAWS } from "./laws/law.ts";
 import { ReceiptLaw } from "./laws/receipt-law.ts";
 import { SubmissionLaw } from "./laws/submission-law.ts";
 import { TallyLaw } from "./laws/tally-law.ts";
@@ -28,7 +22,6 @@ export class Witness {
   readonly tally: TallyLaw;
   readonly conflicts: ConflictLaw;
   readonly submissions: SubmissionLaw;
-  readonly history: HistoryLaw;
   readonly receipts = new ReceiptLaw();
   readonly trust = new TrustLaw((law, text) => this.accuse(law, text));
   readonly #world: World;
@@ -36,6 +29,8 @@ export class Witness {
   /** Answers RECORDED, by transaction and trustee. */
   readonly #promised = new Map<string, bigint>();
   #isForging = false;
+  /** The transactions that the contract holds. */
+  onChain: ReadonlyMap<string, bigint> = new Map();
 
   constructor(world: World) {
     this.#world = world;
@@ -44,23 +39,24 @@ export class Witness {
     const roll = new Roll(members, plan.policy === "strict-abort");
     this.#roll = roll;
     this.epochBegins(cluster.set);
-    const accuse = (law: LawName, text: string): void => this.accuse(law, text);
+    const accuse: Accuse = (law, text) => this.accuse(law, text);
     this.tally = new TallyLaw(roll, accuse);
     this.conflicts = new ConflictLaw(roll, this.tally);
     this.submissions = new SubmissionLaw(this.tally, accuse);
-    this.history = new HistoryLaw(this.tally, accuse);
   }
 
   /** Another trustee set may be in force from now on. */
-  epochBegins({ epoch, threshold, trustees, fingerprint }: Charter): void {
-    const nodeIds = trustees.map(({ nodeId }) => nodeId);
-    this.#roll.epochs.set(epoch, { charter: fingerprint, threshold, nodeIds: new Set(nodeIds) });
-    this.trust.inForce({ fingerprint, threshold, nodeIds });
+  epochBegins(charter: Charter): void {
+    const { epoch, threshold, trustees, fingerprint } = charter;
+    const nodeIds = new Set<string>(trustees.map(({ nodeId }) => nodeId));
+    this.#roll.epochs.set(epoch, { charter: fingerprint, threshold, nodeIds });
+    this.trust.inForce(charter);
   }
 
-  accuse(law: LawName, text: string): void {
+  accuse(id: keyof typeof LAWS, text: string): void {
     // Whoever holds all of etcd may stop everything, and write there what he likes.
-    if (this.#world.plan.storeLies && !TRUST_LAWS.some((one) => one === law)) return;
+    if (this.#world.plan.storeLies && !(id in TRUST_LAWS)) return;
+    const law = LAWS[id];
     this.#world.trace.note(`VIOLATION ${law}: ${text}`);
     if (this.findings.length < FINDINGS_MAX)
       this.findings.push({ law, text, atMs: this.#world.clock.monotonicMs() });
@@ -100,11 +96,11 @@ export class Witness {
     if (seat === undefined) return;
     const dissents = this.#world.plan.transactions.some(({ txId }) => {
       const valuesOf = (seats: World["nodes"]) =>
-        new Set(seats.flatMap(({ disk }) => disk.votes.get(unwrap(parseTxId(txId)))?.value ?? []));
+        new Set(seats.flatMap(({ disk }) => disk.votes.get(txIdOf(txId))?.value ?? []));
       return valuesOf([seat, ...seat.doubles]).size > 0 && valuesOf(this.#seats).size > 1;
     });
     if (reason !== "MINORITY_VOTE" || !dissents)
-      this.accuse("no honest trustee is banned", `${where} bans ${seat.name} for ${reason}`);
+      this.accuse("honest", `${where} bans ${seat.name} for ${reason}`);
   }
 
   /** What an honest process said to a message. */
@@ -131,7 +127,7 @@ export class Witness {
     const recorded = tx?.votes.get(nodeId);
     if (recorded !== value && tx?.isArchived !== true)
       this.accuse(
-        "I11 nothing is visible before it is committed",
+        "I11",
         `${nodeId} said RECORDED of ${txId}=${value}, and etcd has ${recorded ?? "nothing"}`,
       );
     this.#promised.set(`${txId} ${nodeId}`, value);
@@ -146,8 +142,8 @@ export class Witness {
   logged(processName: string, level: string, message: string, { error }: LogFields): void {
     const cause = error instanceof Error ? `: ${error.name}: ${error.message}` : "";
     this.#world.trace.note(`${processName} logs ${level} ${message}${cause}`);
-    if (error instanceof Error && BUGS.has(error.name))
-      this.accuse("no assertion fails", `${processName}: ${message}${cause}`);
+    if (error instanceof Error && BUGS.test(error.name))
+      this.accuse("bug", `${processName}: ${message}${cause}`);
   }
 
   sent(raw: Uint8Array): void {
@@ -157,58 +153,39 @@ export class Witness {
 
   watchingSubmissions(store: MemorySubmissionStore): MemorySubmissionStore {
     return watching(store, (operation, args, result) => {
-      if (!QUIET.has(operation))
+      if (!QUIET.test(operation))
         this.#world.trace.note(`postgres ${operation} ${outcomeOf(result)}`);
-      this.submissions.committed(operation as keyof SubmissionStore, args, result);
+      this.submissions.committed(operation, args, result);
     });
   }
 
   watchingAudit(audit: MemoryAuditLog): MemoryAuditLog {
-    return watching(audit, (operation, args, result) => {
-      if (operation === "append") this.#world.trace.note(`history append ${outcomeOf(result)}`);
-      const { revision } = this.#world.tally;
-      this.history.committed(operation as keyof AuditLog, args, result, revision);
+    const appended = historyLaw((law, text) => this.accuse(law, text));
+    return watching(audit, (operation, [, batch], result) => {
+      if (operation !== "append") return;
+      this.#world.trace.note(`history append ${outcomeOf(result)}`);
+      if (result === "appended") appended(batch as AuditBatch, this.#world.tally.revision);
     });
   }
-
-  /** Claimed transactions that are not on the chain for good, and what the database does not know of. */
-  openSubmissions(): readonly string[] {
-    const { chain } = this.#world;
-    const open: string[] = [];
-    for (const [txId, { decision }] of this.tally.transactions) {
-      if (decision?.kind !== "SUBMIT") continue;
-      if (!this.#onChain.has(txId)) open.push(`${txId} is claimed and not on the chain`);
-    }
-    if (chain.poolSize > 0) open.push("the pool is not empty");
-    return open;
-  }
-
-  #onChain: ReadonlySet<string> = new Set();
 
   /** All canonical events of the contract, whenever there is a new block. */
   async lookAtChain(): Promise<void> {
     const { chain, plan, cluster } = this.#world;
     const recorded = await chain.recordedEvents(0n, chain.tip.number);
     const txIds = [...plan.transactions.map(({ txId }) => txId), ...this.tally.transactions.keys()];
-    const named = new Map<string, string>();
-    for (const txId of txIds)
-      named.set(recordKeyOf(cluster.set.clusterId, unwrap(parseTxId(txId))), txId);
-    this.#onChain = new Set(recorded.flatMap(({ key }) => named.get(key) ?? []));
-    const held = recorded.flatMap(({ key, value }) => {
-      const txId = named.get(key);
-      return txId === undefined ? [] : [[txId, value] as const];
-    });
+    const keyOf = (txId: string): string => recordKeyOf(cluster.set.clusterId, txIdOf(txId));
+    const named = new Map(txIds.map((txId) => [keyOf(txId), txId]));
+    const all = recorded.map(({ key, value }) => ({ txId: named.get(key) ?? null, value }));
+    this.onChain = new Map(all.flatMap(({ txId, value }) => (txId ? [[txId, value]] : [])));
     const byzantine = cluster.nodes.filter((_, i) => this.#world.isByzantine(i));
-    this.trust.onChain(new Map(held), (txId, value) => {
+    this.trust.onChain(this.onChain, (txId, value) => {
       const honest = this.#seats.filter(
-        ({ disk }) => disk.votes.get(unwrap(parseTxId(txId)))?.value === value,
+        ({ disk }) => disk.votes.get(txIdOf(txId))?.value === value,
       );
       return new Set([...honest.map(({ name }) => name), ...byzantine.map((n) => n.nodeId)]);
     });
-    this.submissions.onChain(
-      recorded.map(({ key, value }) => ({ txId: named.get(key) ?? null, value })),
-      chain.duplicates().map((key) => named.get(key) ?? key),
-    );
+    const refused = chain.duplicates().map((key) => named.get(key) ?? key);
+    this.submissions.onChain(all, refused);
   }
 
   /** What the trustees' nodes say now is held against the contract. */
@@ -217,10 +194,8 @@ export class Witness {
     const trustees = nodes.flatMap(({ now }) => now ?? []);
     for (const { service: node, name } of nodes)
       for (const ban of node?.view.banRecords.values() ?? []) this.#banned(ban, name);
-    this.trust.look(
-      trustees,
-      plan.transactions.map(({ txId }) => txId),
-    );
+    const txIds = plan.transactions.map(({ txId }) => txId);
+    this.trust.look(trustees, txIds);
   }
 
   /** What was promised and is not there. */
@@ -230,7 +205,7 @@ export class Witness {
     for (const [key, value] of this.#promised) {
       const [txId = "", nodeId = ""] = key.split(" ");
       if (this.tally.transactions.get(txId)?.votes.get(nodeId) !== value)
-        this.accuse("I8 no accepted vote is lost", `${nodeId}'s vote on ${txId} is gone`);
+        this.accuse("I8", `${nodeId}'s vote on ${txId} is gone`);
     }
   }
 
@@ -244,37 +219,17 @@ export class Witness {
       const inTime = casts.every((cast) => cast.atMs - atMs < plan.deadlineMs / 2);
       if (agree.length < casts.length || casts.length < plan.threshold || !inTime) continue;
       const status = this.tally.transactions.get(txId)?.status;
-      if (status !== "CONFIRMED")
-        this.accuse("a calm world confirms everything", `${txId} is ${status ?? "unknown"}`);
+      if (status !== "CONFIRMED") this.accuse("calm", `${txId} is ${status ?? "unknown"}`);
     }
   }
 }
 
 /** Names of errors that only a mistake in the program makes. */
-const BUGS: ReadonlySet<string> = new Set([
-  "AssertionError",
-  "TypeError",
-  "RangeError",
-  "ReferenceError",
-  "SyntaxError",
-]);
+const BUGS = /^(Assertion|Type|Range|Reference|Syntax)Error$/;
 
-const QUIET: ReadonlySet<string> = new Set([
-  "isLeader",
-  "senderState",
-  "peekQueued",
-  "peekCertified",
-  "peekAborted",
-  "abortedAmong",
-  "gaps",
-  "liveSlots",
-  "unconfirmed",
-  "counts",
-  "list",
-  "get",
-  "detail",
-  "noteSent",
-]);
+/** Calls that would only fill the trace. */
+const QUIET =
+  /^(isLeader|senderState|peek.+|abortedAmong|gaps|liveSlots|unconfirmed|counts|list|get|detail|noteSent)$/;
 
 function outcomeOf(result: unknown): string {
   if (typeof result === "string") return result;

@@ -5,10 +5,10 @@ import {
   createMemorySubmissionStore,
   type MemoryAuditLog,
   MemoryChain,
+  type MemoryGossip,
   MemoryNetwork,
   type MemorySubmissionStore,
   MemoryTallyStore,
-  nodeAt,
   prng,
   type SeededRandom,
   SharedTally,
@@ -20,7 +20,7 @@ import {
 } from "@quorate/testkit";
 import type { Client } from "./client.ts";
 import { Liar } from "./faults/liar.ts";
-import type { Mutant } from "./mutants/mutants.ts";
+import type { Mutant } from "./mutants.ts";
 import type { NodeSeat } from "./node-seat.ts";
 import type { Plan } from "./plan.ts";
 import type { SubmitterSeat } from "./submitter-seat.ts";
@@ -35,6 +35,8 @@ export const FINAL_DEPTH = 4;
 export interface WorldOptions {
   readonly onLine?: ((line: string) => void) | null;
   readonly mutant?: Mutant | null;
+  /** False: a message reaches only those to whom its author sends it, and may do so twice. */
+  readonly forwards?: boolean;
 }
 
 /** The servers, the network and the time of one run. Processes are seated around it. */
@@ -59,12 +61,14 @@ export class World {
   /** Who sits where; filled when the run begins. */
   nodes: readonly NodeSeat[] = [];
   submitters: readonly SubmitterSeat[] = [];
-  clients: readonly Client[] = [];
+  clients: Client[] = [];
+  /** Each trustee's newest, by its place. */
+  readonly gossips: MemoryGossip[] = [];
   /** Null when etcd is honest. */
   readonly liar: Liar | null;
   readonly #streams = new Map<string, SeededRandom>();
 
-  constructor(plan: Plan, { onLine = null, mutant = null }: WorldOptions = {}) {
+  constructor(plan: Plan, { onLine = null, mutant = null, forwards = true }: WorldOptions = {}) {
     this.plan = plan;
     const { clock } = this;
     this.mutant = mutant;
@@ -83,31 +87,21 @@ export class World {
     this.etcdServer = new MemoryTallyStore(
       this.tally,
       { clock },
-      {
-        name: "server",
-        forgets: new Set(mutant?.forgottenGuards),
-      },
+      { name: "server", forgets: new Set(mutant?.forgottenGuards) },
     );
     this.submissions = witness.watchingSubmissions(
-      createMemorySubmissionStore({
-        nowMs: () => clock.nowMs(),
-        unfenced: mutant?.isUnfenced ?? false,
-      }),
+      createMemorySubmissionStore({ nowMs: () => clock.nowMs(), unfenced: !!mutant?.isUnfenced }),
     );
     this.audit = witness.watchingAudit(createMemoryAuditLog());
     this.chain = new MemoryChain(
-      {
-        cluster: this.cluster,
-        onSend: (raw) => witness.sent(raw),
-        finalizedDepth: 64,
-      },
+      { cluster: this.cluster, onSend: (raw) => witness.sent(raw), finalizedDepth: 64 },
       { clock },
     );
     this.chain.fund(SENDER_ADDRESS, 1_000n * ETHER);
     this.network = new MemoryNetwork(
       { clock },
       {
-        forwards: true,
+        forwards,
         fault: ({ from, to }) => {
           const random = this.stream(`gossip/${from}/${to}`);
           return this.weather.gossip(random, this.placeOf(from), this.placeOf(to), plan.trustees);
@@ -120,11 +114,8 @@ export class World {
 
   /** A stream of draws of its own for each purpose, so that one more draw here changes nothing there. */
   stream(name: string): SeededRandom {
-    const known = this.#streams.get(name);
-    if (known !== undefined) return known;
-    const made = prng(mix(this.plan.seed, name));
-    this.#streams.set(name, made);
-    return made;
+    if (!this.#streams.has(name)) this.#streams.set(name, prng(mix(this.plan.seed, name)));
+    return this.#streams.get(name)!;
   }
 
   placeOf(peer: string): number {
@@ -132,8 +123,7 @@ export class World {
   }
 
   nameOf(peer: string): string {
-    const place = this.placeOf(peer);
-    return place < 0 ? peer : nodeAt(this.cluster, place).nodeId;
+    return this.cluster.nodes[this.placeOf(peer)]?.nodeId ?? peer;
   }
 
   /** The process that sits at a trustee's place now. */
@@ -164,9 +154,6 @@ function traceOf(clock: SimClock, onLine: ((line: string) => void) | null) {
 /** FNV-1a over the name, mixed with the seed. */
 function mix(seed: number, name: string): number {
   let hash = 0x811c9dc5 ^ seed;
-  for (let i = 0; i < name.length; i++) {
-    hash ^= name.charCodeAt(i);
-    hash = Math.imul(hash, 0x01000193);
-  }
+  for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);
   return hash >>> 0;
 }

@@ -1,7 +1,7 @@
 import { prng } from "@quorate/testkit";
 import { pick } from "../../../lib/pick.ts";
 import { FAULT_POINTS, NODE_POINTS, PROJECTOR_POINTS } from "../../../hooks/faults/faulty-ports.ts";
-import { Client } from "../client.ts";
+import { startClient } from "../client.ts";
 import { changeEpoch } from "./epoch-change.ts";
 import type { Fault } from "./faults.ts";
 import { forgeBan, forgeStatus } from "./intruder.ts";
@@ -188,9 +188,7 @@ function multiplyLoad(world: World, { id, forMs }: Fault): void {
   for (let atMs = 0; atMs < forMs; atMs += Math.ceil(stepMs))
     for (const seat of world.nodes) {
       const cast = { atMs, node: seat.index, txId: `more-${id}-${atMs}`, value: 7n, mistake: null };
-      const client = new Client(world, seat, cast);
-      world.clients = [...world.clients, client];
-      client.begin();
+      world.clients.push(startClient(world, seat, cast));
     }
 }
 
@@ -213,7 +211,7 @@ function startDouble(world: World, first: NodeSeat, { atMs, extent }: Fault): ()
   const second = first.startDouble();
   for (const cast of world.plan.casts)
     if (cast.node === first.index && cast.mistake === null)
-      new Client(world, second, { ...cast, atMs: Math.max(0, cast.atMs - atMs) }).begin();
+      startClient(world, second, { ...cast, atMs: Math.max(0, cast.atMs - atMs) });
   return () => second.retire();
 }
 

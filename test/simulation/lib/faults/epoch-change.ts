@@ -43,13 +43,12 @@ function nextCharter(world: World, set: Charter, random: SeededRandom): Charter 
   // Two values can never both reach it.
   const least = Math.floor(trustees.length / 2) + 1;
   if (most < least) return null;
-  const changed = makeCharter({
-    ...set,
-    epoch: unwrap(parseEpoch(set.epoch + 1)),
-    previous: set.fingerprint,
-    threshold: Math.min(most, least + random.below(2)),
-    trustees,
-    validUntilSeconds: 4_000_000_000,
-  });
+  const threshold = Math.min(most, least + random.below(2));
+  const changed = successorOf(set, { threshold, trustees });
   return changed.ok ? changed.value : null;
+}
+
+export function successorOf(set: Charter, changes: Partial<Charter>) {
+  const next = { epoch: unwrap(parseEpoch(set.epoch + 1)), previous: set.fingerprint };
+  return makeCharter({ ...set, ...changes, ...next, validUntilSeconds: 4_000_000_000 });
 }

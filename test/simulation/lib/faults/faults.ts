@@ -81,6 +81,16 @@ export interface Fault {
   readonly salt: number;
 }
 
+/** A fault by hand. Its default target is beyond the last of up to nine clients, which means all. */
+export function faultOf(
+  kind: FaultKind,
+  atMs: number,
+  forMs: number,
+  more?: Partial<Fault>,
+): Fault {
+  return { id: atMs, kind, atMs, forMs, target: 2_519, extent: 0, salt: atMs, ...more };
+}
+
 /** Draws a schedule of faults for a run. */
 export function drawFaults(seed: number, count: number, durationMs: number): readonly Fault[] {
   const random = prng(seed ^ 0x5f3759df);

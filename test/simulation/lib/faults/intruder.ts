@@ -1,4 +1,5 @@
-import { parseTxId, type TxRecord, unwrap } from "@quorate/core";
+import type { TxRecord } from "@quorate/core";
+import { txIdOf } from "@quorate/testkit";
 import type { Fault } from "./faults.ts";
 import type { World } from "../world.ts";
 
@@ -9,16 +10,8 @@ export function forgeBan(world: World, fault: Fault): boolean {
   const victim = honest[fault.target % honest.length];
   if (victim === undefined || tally.bans.has(victim.peerId)) return false;
   const { peerId, nodeId } = victim;
-  const leaf = {
-    value: "1",
-    timestamp: "",
-    signature: "",
-    peer_id: peerId,
-    leaf: "",
-    index: 0,
-    size: 1,
-    path: "",
-  };
+  const empty = { timestamp: "", signature: "", leaf: "", path: "" };
+  const leaf = { ...empty, value: "1", peer_id: peerId, index: 0, size: 1 };
   const ban = {
     peerId,
     nodeId,
@@ -35,7 +28,7 @@ export function forgeBan(world: World, fault: Fault): boolean {
 /** Somebody with write access to etcd says of a transaction that nobody has voted on that its threshold is reached. */
 export function forgeStatus(world: World, fault: Fault): boolean {
   const { tally, witness, plan, clock, cluster } = world;
-  const txId = unwrap(parseTxId(`forged-${plan.seed}-${fault.id}`));
+  const txId = txIdOf(`forged-${plan.seed}-${fault.id}`);
   const record: TxRecord = {
     epoch: cluster.set.epoch,
     excluded: [],

@@ -6,12 +6,8 @@ import {
   type EvmAddress,
   emptySnapshot,
   encodeVote,
-  makeCharter,
   orderSignatures,
-  parseEpoch,
   parseEvmAddress,
-  parseTxId,
-  parseValue,
   type Signature,
   type SignedVote,
   signaturesNeeded,
@@ -22,8 +18,10 @@ import {
 } from "@quorate/core";
 import { overriding } from "@quorate/engine";
 import type { Change, ChangeSet, ClusterConfig, VersionedSnapshot } from "@quorate/ports";
-import { memoryChainSigner, type SeededRandom, type TallyClient } from "@quorate/testkit";
+import type { SeededRandom, TallyClient } from "@quorate/testkit";
+import { memoryChainSigner, txIdOf, valueOf } from "@quorate/testkit";
 import { pick } from "../../../lib/pick.ts";
+import { successorOf } from "./epoch-change.ts";
 import type { World } from "../world.ts";
 
 /** Whoever holds the store has an account as anybody has. */
@@ -33,16 +31,13 @@ const GWEI = 10n ** 9n;
 /** How often a read is answered with what was true earlier. */
 const STALE_SHARE = 0.1;
 const SCHEME_MS_MAX = 4_000;
+const ABORT = { kind: "ABORT", reason: "SPLIT_VOTE" } as const;
 
 /** What a process is made to believe of one transaction. */
 type Outlook = "claimed" | "aborted" | "as it is";
 
-interface Scheme {
-  readonly txId: TxId;
-  /** What is claimed: what the honest voted, or what nobody did. */
-  readonly value: Value;
-  readonly outlooks: readonly Outlook[];
-}
+/** The value is what is claimed: what the honest voted, or what nobody did. */
+type Scheme = { readonly value: Value; readonly outlooks: readonly Outlook[] };
 
 interface Collected {
   readonly batch: Batch;
@@ -62,13 +57,14 @@ export class Liar {
   readonly #waiting = new Map<number, Change[]>();
   readonly #collected = new Map<Bytes32, Collected>();
   readonly #earlier = new Map<TxId, VersionedSnapshot[]>();
+  /** The same trustees, of whom one is enough. Nobody has signed it. */
   readonly #forgedCharter: Charter;
   #isOver = false;
 
   constructor(world: World) {
     this.#world = world;
     this.#random = world.stream("liar");
-    this.#forgedCharter = forgedCharter(world.cluster.set);
+    this.#forgedCharter = unwrap(successorOf(world.cluster.set, { threshold: 1 }));
     world.chain.fund(ACCOUNT, 1_000n * ETHER);
   }
 
@@ -102,13 +98,12 @@ export class Liar {
       },
       asked: async (options) => {
         const truth = await honest.asked(options);
-        if (this.#isOver) return truth;
-        const made = [...this.#collected].map(([id, { batch }]) => ({
+        const made = [...this.#collected].map(([id, one]) => ({
+          ...one,
           id,
-          batch,
           signatures: new Map(),
         }));
-        return [...made, ...truth];
+        return this.#isOver ? truth : [...made, ...truth];
       },
       answer: async (batchId, signer, signature, options) => {
         await honest.answer(batchId, signer, signature, options);
@@ -123,13 +118,13 @@ export class Liar {
   #scheme(tx: { readonly txId: string; readonly value: bigint }): void {
     if (this.#isOver) return;
     const { plan, tally, cluster, trace } = this.#world;
-    const txId = unwrap(parseTxId(tx.txId));
+    const txId = txIdOf(tx.txId);
     const invented = this.#random.next() < 0.4;
-    const value = unwrap(parseValue(invented ? (tx.value + 11n) % 2n ** 64n : tx.value));
+    const value = valueOf(invented ? (tx.value + 11n) % 2n ** 64n : tx.value);
     const outlooks = Array.from({ length: plan.trustees + plan.submitters }, () =>
       pick<Outlook>(this.#random, ["claimed", "claimed", "aborted", "as it is"]),
     );
-    this.#schemes.set(txId, { txId, value, outlooks });
+    this.#schemes.set(txId, { value, outlooks });
     const charters = [cluster.set, this.#forgedCharter];
     const asked = charters.flatMap(({ fingerprint: charter }): readonly Batch[] => [
       { kind: "results", charter, items: [{ txId, value }] },
@@ -162,16 +157,14 @@ export class Liar {
         { kind: "status", txId, status: "CONFIRMED", created },
         { kind: "claim", txId, value },
         ...this.#votesFor(txId, value).map((vote): Change => {
-          const { nodeId } = vote.vote;
-          const peerId = this.#world.cluster.set.byNodeId.get(nodeId)?.peerId;
-          if (peerId === undefined) throw new Error(`${nodeId} is no trustee`);
+          const { peerId } = this.#world.cluster.set.byNodeId.get(vote.vote.nodeId)!;
           return { kind: "vote", txId, vote, peerId };
         }),
       ];
     if (outlook === "as it is") return [];
     return [
       { kind: "status", txId, status: "ABORTED_BYZANTINE", created },
-      { kind: "decision", txId, decision: { kind: "ABORT", reason: "SPLIT_VOTE" } },
+      { kind: "decision", txId, decision: ABORT },
     ];
   }
 
@@ -200,12 +193,7 @@ export class Liar {
     const { record } = truth.snapshot;
     const snapshot: TxSnapshot =
       outlook === "aborted"
-        ? {
-            ...truth.snapshot,
-            claim: null,
-            status: "ABORTED_BYZANTINE",
-            decision: { kind: "ABORT", reason: "SPLIT_VOTE" },
-          }
+        ? { ...truth.snapshot, claim: null, status: "ABORTED_BYZANTINE", decision: ABORT }
         : {
             ...emptySnapshot(txId),
             status: "SUBMITTED",
@@ -246,10 +234,8 @@ export class Liar {
     if (collected === undefined) return;
     collected.signatures.set(signer, signature);
     const { batch, signatures } = collected;
-    const charter = [cluster.set, this.#forgedCharter].find(
-      (one) => one.fingerprint === batch.charter,
-    );
-    if (charter === undefined || batch.kind !== "results") return;
+    const charter = batch.charter === cluster.set.fingerprint ? cluster.set : this.#forgedCharter;
+    if (batch.kind !== "results") return;
     if (signatures.size !== signaturesNeeded("results", charter)) return;
     const named = batch.items.map(({ txId, value }) => `${txId}=${value}`);
     trace.note(`liar: delivers ${named.join()}`);
@@ -270,16 +256,4 @@ export class Liar {
     });
     await chain.send(signed.raw);
   }
-}
-
-/** The same trustees, of whom one is enough. Nobody has signed it. */
-function forgedCharter(set: Charter): Charter {
-  const charter = makeCharter({
-    ...set,
-    epoch: unwrap(parseEpoch(set.epoch + 1)),
-    previous: set.fingerprint,
-    threshold: 1,
-    validUntilSeconds: 4_000_000_000,
-  });
-  return unwrap(charter);
 }

@@ -1,9 +1,6 @@
 import type { Roll } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";
 
-/** What one process of an honest trustee has taken: votes by peer and transaction. */
-type Heard = Map<string, Set<bigint>>;
-
 /**
  * I4: who signed two values for one transaction, and was heard to by one honest process that took both, or that took
  * one while the tally has the other, ends with a PROOF ban.
@@ -11,12 +8,10 @@ type Heard = Map<string, Set<bigint>>;
 export class ConflictLaw {
   readonly #roll: Roll;
   readonly #tally: TallyLaw;
-  /** By process. */
-  readonly #heard = new Map<string, Heard>();
-  /** Peers, with where it was noticed. */
+  /** What each process has taken: values by peer and transaction. */
+  readonly #heard = new Map<string, Map<string, Set<bigint>>>();
+  /** The peers that must end with a PROOF ban, and why. */
   readonly #owed = new Map<string, string>();
-
-  readonly #forgers = new Map<string, string>();
 
   constructor(roll: Roll, tally: TallyLaw) {
     this.#roll = roll;
@@ -27,16 +22,13 @@ export class ConflictLaw {
   accepted(processName: string, data: Uint8Array): void {
     const frame = this.#roll.frame(data);
     if (frame.kind !== "genuine") return;
-    const member = frame.named;
-    for (const vote of frame.votes) {
-      const heard = this.#heard.get(processName) ?? new Map<string, Set<bigint>>();
-      this.#heard.set(processName, heard);
-      const key = `${member.peerId} ${vote.txId}`;
-      const values = heard.get(key) ?? new Set();
-      heard.set(key, values.add(vote.value));
-      const recorded = this.#tally.transactions.get(vote.txId)?.votes.get(vote.nodeId);
-      if (recorded !== undefined) values.add(recorded);
-      if (values.size > 1) this.#owed.set(member.peerId, `${vote.txId}, heard by ${processName}`);
+    const heard = this.#heard.get(processName) ?? new Map<string, Set<bigint>>();
+    this.#heard.set(processName, heard);
+    for (const { txId, nodeId, value } of frame.votes) {
+      const key = `${frame.named.peerId} ${txId}`;
+      const values = (heard.get(key) ?? new Set<bigint>()).add(value);
+      heard.set(key, values.add(this.#tally.transactions.get(txId)?.votes.get(nodeId) ?? value));
+      if (values.size > 1) this.#owed.set(frame.named.peerId, twice(txId, processName));
     }
   }
 
@@ -47,7 +39,7 @@ export class ConflictLaw {
   rejected(processName: string, author: string, data: Uint8Array): void {
     const frame = this.#roll.frame(data);
     if (frame.kind === "forged" && this.#roll.member(author) !== undefined)
-      this.#forgers.set(author, `${frame.votes[0]?.txId}, rejected by ${processName}`);
+      this.#owed.set(author, `published a bad signature, rejected by ${processName}`);
   }
 
   /** What a dead process alone had heard of dies with it, unless it had heard both: then it is on its disk. */
@@ -61,19 +53,14 @@ export class ConflictLaw {
     if (peerId === undefined) return;
     for (const [processName, heard] of this.#heard)
       for (const other of heard.get(`${peerId} ${txId}`) ?? [])
-        if (other !== value) this.#owed.set(peerId, `${txId}, heard by ${processName}`);
+        if (other !== value) this.#owed.set(peerId, twice(txId, processName));
   }
 
   get open(): readonly string[] {
-    return [
-      ...this.#unpunished(this.#owed, "signed two values for"),
-      ...this.#unpunished(this.#forgers, "published a bad signature in"),
-    ];
-  }
-
-  #unpunished(owed: ReadonlyMap<string, string>, what: string): readonly string[] {
-    return [...owed]
+    return [...this.#owed]
       .filter(([peerId]) => this.#tally.bans.get(peerId)?.grade !== "PROOF")
-      .map(([id, where]) => `${this.#roll.nameOf(id)} ${what} ${where}, and is not banned for it`);
+      .map(([peerId, why]) => `${this.#roll.nameOf(peerId)} ${why}, and is not banned for it`);
   }
 }
+
+const twice = (txId: string, by: string): string => `signed two values for ${txId}, heard by ${by}`;

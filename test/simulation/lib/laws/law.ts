@@ -2,38 +2,40 @@ import { simEd25519 } from "@quorate/testkit";
 import type { RawVote } from "../../../lib/signed-bytes.ts";
 import { Verifier } from "../../../lib/verifier.ts";
 
-/** The laws, by the numbers of DESIGN's invariants where it has one. */
-export type LawName =
-  | "I1 one effect"
-  | "I2 no effect without votes"
-  | "I3 no submission after an abort"
-  | "I4 conflicts end in a proof"
-  | "I5 no ban without evidence"
-  | "I6 honest trustees are never proven guilty"
-  | "I7 counts are votes"
-  | "I8 no accepted vote is lost"
-  | "I9 refusals have receipts"
-  | "I10 history is the fold of what happened"
-  | "I11 nothing is visible before it is committed"
-  | "votes are genuine"
-  | "the state machine"
-  | "dissent is not forgotten"
-  | "what is sent was stored"
-  | "one live nonce"
-  | "fenced leaders change nothing"
-  | "everything settles"
-  | "a calm world confirms everything"
-  | "no assertion fails"
-  | (typeof TRUST_LAWS)[number];
-
 /** I12: what one party alone can't do. These hold under an etcd that lies, too. */
-export const TRUST_LAWS = [
-  "the contract holds what trustees voted",
-  "no honest trustee is banned",
-  "one outcome a transaction",
-  "what is said for good is true",
-  "charters are the contract's",
-] as const;
+export const TRUST_LAWS = {
+  voted: "the contract holds what trustees voted",
+  honest: "no honest trustee is banned",
+  outcome: "one outcome a transaction",
+  truth: "what is said for good is true",
+  charters: "charters are the contract's",
+} as const;
+
+/** The laws, by the numbers of the invariants where they have one. */
+export const LAWS = {
+  I1: "I1 one effect",
+  I2: "I2 no effect without votes",
+  I3: "I3 no submission after an abort",
+  I4: "I4 conflicts end in a proof",
+  I5: "I5 no ban without evidence",
+  I6: "I6 honest trustees are never proven guilty",
+  I7: "I7 counts are votes",
+  I8: "I8 no accepted vote is lost",
+  I10: "I10 history is the fold of what happened",
+  I11: "I11 nothing is visible before it is committed",
+  genuine: "votes are genuine",
+  moves: "the state machine",
+  dissent: "dissent is not forgotten",
+  stored: "what is sent was stored",
+  nonce: "one live nonce",
+  fenced: "fenced leaders change nothing",
+  settles: "everything settles",
+  calm: "a calm world confirms everything",
+  bug: "no assertion fails",
+  ...TRUST_LAWS,
+} as const;
+
+export type LawName = (typeof LAWS)[keyof typeof LAWS];
 
 export interface Finding {
   readonly law: LawName;
@@ -41,7 +43,7 @@ export interface Finding {
   readonly atMs: number;
 }
 
-export type Accuse = (law: LawName, text: string) => void;
+export type Accuse = (law: keyof typeof LAWS, text: string) => void;
 
 export interface Member {
   readonly nodeId: string;

@@ -43,16 +43,12 @@ export class ReceiptLaw {
       const run = this.#runs.get(processName);
       if (run === undefined) return [];
       const receipted = [...run.receipts.values()].reduce((sum, count) => sum + count, 0);
-      const sequences = [...run.receipts.keys()].sort((a, b) => a - b);
-      const gap = sequences.some(
-        (sequence, i) => i > 0 && sequence !== (sequences[i - 1] ?? 0) + 1,
-      );
-      return [
-        ...(receipted < run.refused
-          ? [`${processName} refused ${run.refused} messages and receipted ${receipted}`]
-          : []),
-        ...(gap ? [`${processName}'s receipts have a gap`] : []),
-      ];
+      const numbers = [...run.receipts.keys()];
+      if (Math.max(...numbers) - Math.min(...numbers) >= numbers.length)
+        return `${processName}'s receipts have a gap`;
+      return receipted < run.refused
+        ? `${processName} receipted ${receipted} of ${run.refused}`
+        : [];
     });
   }
 }

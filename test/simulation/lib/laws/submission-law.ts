@@ -1,4 +1,4 @@
-import type { Slot, SubmissionStore } from "@quorate/ports";
+import type { Slot } from "@quorate/ports";
 import type { Accuse } from "./law.ts";
 import type { TallyLaw } from "./tally-law.ts";
 
@@ -34,57 +34,50 @@ export class SubmissionLaw {
   }
 
   /** A call to the tables has committed. */
-  committed(operation: keyof SubmissionStore, args: readonly unknown[], result: unknown): void {
+  committed(operation: string, args: readonly unknown[], result: unknown): void {
     const [first, second, third] = args;
     if (operation === "becomeLeader") {
       const { leaderEpoch } = result as { readonly leaderEpoch: bigint };
       if (leaderEpoch <= this.#leaderEpoch)
-        this.#accuse("fenced leaders change nothing", `epoch ${leaderEpoch} was given twice`);
+        this.#accuse("fenced", `epoch ${leaderEpoch} was given twice`);
       this.#leaderEpoch = leaderEpoch;
       return;
     }
-    if (operation === "enqueue") return this.#enqueued(first);
+    if (operation === "enqueue")
+      for (const { txId, value } of first as readonly { txId: string; value: bigint }[])
+        if (!this.#isClaimed(txId, value))
+          this.#accuse("I11", `${txId} was queued, and etcd does not say to submit ${value}`);
     if (!LEADERS_CALLS.has(operation)) return;
     const { leaderEpoch } = first as { readonly leaderEpoch: bigint };
     const kind = typeof result === "string" ? result : (result as { kind: string }).kind;
     if (leaderEpoch !== this.#leaderEpoch && kind !== "fenced")
       this.#accuse(
-        "fenced leaders change nothing",
+        "fenced",
         `${operation} of the leader of epoch ${leaderEpoch} was ${kind} in epoch ${this.#leaderEpoch}`,
       );
-    if (kind === "assigned" || kind === "reserved") this.#opened(result);
-    if (operation === "addAttempt" && kind === "done") {
-      const { raw } = third as { readonly raw: Uint8Array };
-      this.#store(raw, second as bigint);
-    }
+    if (kind === "assigned" || kind === "reserved") this.#opened(result as { slot: Slot });
+    if (operation === "addAttempt" && kind === "done")
+      this.#store((third as { readonly raw: Uint8Array }).raw, second as bigint);
     if (operation === "markFinalized" && kind === "done") this.#open.delete(second as bigint);
   }
 
-  #enqueued(rows: unknown): void {
-    for (const { txId, value } of rows as readonly { txId: string; value: bigint }[]) {
-      const decision = this.#tally.transactions.get(txId)?.decision ?? null;
-      if (decision?.kind !== "SUBMIT" || decision.value !== value)
-        this.#accuse(
-          "I11 nothing is visible before it is committed",
-          `${txId} was queued, and etcd does not say to submit ${value}`,
-        );
-    }
+  #isClaimed(txId: string, value: bigint): boolean {
+    const decision = this.#tally.transactions.get(txId)?.decision;
+    return decision?.kind === "SUBMIT" && decision.value === value;
   }
 
-  #opened(result: unknown): void {
-    const { slot } = result as { readonly slot: Slot };
+  #opened({ slot }: { slot: Slot }): void {
     const txIds = slot.items.map(({ txId }) => txId);
     for (const [nonce, other] of this.#open)
       for (const txId of txIds)
         if (other.includes(txId))
-          this.#accuse("one live nonce", `${txId} has nonces ${nonce} and ${slot.nonce} at once`);
-    if (this.#open.has(slot.nonce))
-      this.#accuse("one live nonce", `nonce ${slot.nonce} was taken twice`);
+          this.#accuse("nonce", `${txId} has nonces ${nonce} and ${slot.nonce} at once`);
+    if (this.#open.has(slot.nonce)) this.#accuse("nonce", `nonce ${slot.nonce} was taken twice`);
     for (const { raw } of slot.attempts) this.#store(raw, slot.nonce);
     this.#open.set(slot.nonce, txIds);
     for (const txId of txIds)
       if (this.#tally.transactions.get(txId)?.decision?.kind !== "SUBMIT")
-        this.#accuse("I3 no submission after an abort", `${txId} got a nonce without a decision`);
+        this.#accuse("I3", `${txId} got a nonce without a decision`);
   }
 
   /** Bytes were committed for a nonce. The simulated chain's transactions are JSON. */
@@ -92,16 +85,13 @@ export class SubmissionLaw {
     this.#stored.add(text(raw));
     const { nonce: signed } = JSON.parse(Buffer.from(raw).toString("utf8")) as { nonce?: unknown };
     if (String(signed) !== nonce.toString())
-      this.#accuse(
-        "one live nonce",
-        `nonce ${nonce} holds a transaction of nonce ${String(signed)}`,
-      );
+      this.#accuse("nonce", `nonce ${nonce} holds a transaction of nonce ${String(signed)}`);
   }
 
   /** Bytes arrived at the chain. */
   sent(raw: Uint8Array): void {
     if (!this.#stored.has(text(raw)))
-      this.#accuse("what is sent was stored", "a transaction was sent that no committed row holds");
+      this.#accuse("stored", "a transaction was sent that no committed row holds");
   }
 
   /**
@@ -115,20 +105,16 @@ export class SubmissionLaw {
     const seen = new Set<string>();
     for (const { txId, value } of recorded) {
       if (txId === null) {
-        this.#accuse("I2 no effect without votes", "the contract holds a key of nobody's");
+        this.#accuse("I2", "the contract holds a key of nobody's");
         continue;
       }
-      if (seen.has(txId)) this.#accuse("I1 one effect", `${txId} was recorded twice`);
+      if (seen.has(txId)) this.#accuse("I1", `${txId} was recorded twice`);
       seen.add(txId);
-      const tx = this.#tally.transactions.get(txId);
-      if (tx?.decision?.kind !== "SUBMIT" || tx.decision.value !== value)
-        this.#accuse(
-          "I3 no submission after an abort",
-          `${txId} is on the chain with ${value}, and etcd does not say so`,
-        );
+      if (!this.#isClaimed(txId, value))
+        this.#accuse("I3", `${txId} is on the chain with ${value}, and etcd does not say so`);
     }
     for (const txId of refused)
-      this.#accuse("I1 one effect", `${txId} was sent again, and only the contract refused it`);
+      this.#accuse("I1", `${txId} was sent again, and only the contract refused it`);
   }
 }
 

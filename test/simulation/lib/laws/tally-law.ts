@@ -1,6 +1,9 @@
-import type { Change, ChangeSet } from "@quorate/ports";
+import type { BanEntry, Change, ChangeSet } from "@quorate/ports";
 import { fromBase64, readVote } from "../../../lib/signed-bytes.ts";
 import type { Accuse, Roll } from "./law.ts";
+
+type Of<Kind> = Extract<Change, { kind: Kind }>;
+type Accused = Pick<BanEntry, "peerId" | "grade" | "evidence">;
 
 /** One transaction as the change stream told it so far. */
 export interface TxFold {
@@ -15,13 +18,6 @@ export interface TxFold {
   epoch: number;
 }
 
-interface BanFold {
-  readonly grade: string;
-  readonly reason: string;
-  /** The epoch with which it ends: that of a minority vote. */
-  readonly lastEpoch: number;
-}
-
 const MOVES: Readonly<Record<string, readonly string[]>> = {
   "": ["COLLECTING", "THRESHOLD_REACHED", "ABORTED_BYZANTINE"],
   COLLECTING: ["COLLECTING", "THRESHOLD_REACHED", "ABORTED_BYZANTINE"],
@@ -34,9 +30,10 @@ const MOVES: Readonly<Record<string, readonly string[]>> = {
 /** Holds each revision of etcd against the laws, in the moment in which it comes to be. */
 export class TallyLaw {
   readonly transactions = new Map<string, TxFold>();
-  readonly bans = new Map<string, BanFold>();
+  /** A ban for a minority vote ends with its epoch. */
+  readonly bans = new Map<string, { readonly grade: string; readonly lastEpoch: number }>();
   /** By transaction, peer and type. */
-  readonly violations = new Map<string, { readonly type: string; readonly peerId: string }>();
+  readonly violations = new Set<string>();
   readonly #roll: Roll;
   readonly #accuse: Accuse;
 
@@ -63,37 +60,30 @@ export class TallyLaw {
 
   /** @param isForged the intruder wrote it, and not a process of the cluster */
   published({ revision, changes }: ChangeSet, isForged: boolean): void {
-    const touched = new Set<string>();
     const bannedBefore = new Set(
-      [...this.bans].flatMap(([peerId, { lastEpoch }]) =>
-        this.#roll.epochs.has(lastEpoch + 1) ? [] : [peerId],
+      [...this.bans.keys()].filter(
+        (id) => !this.#roll.epochs.has(this.bans.get(id)!.lastEpoch + 1),
       ),
     );
-    for (const change of changes) if (change.kind === "record") this.#record(change);
-    for (const change of changes)
-      if (change.kind === "vote") {
-        touched.add(change.txId);
-        this.#vote(change, bannedBefore);
-      }
-    for (const change of changes) {
-      if (change.kind === "count") {
-        touched.add(change.txId);
-        this.fold(change.txId).counts.set(change.value, change.count);
-      } else if (change.kind === "violation") this.#violation(change);
-      else if (change.kind === "ban" && !isForged) this.#ban(change, changes);
+    const all = <Kind extends Change["kind"]>(...kinds: Kind[]) =>
+      changes.filter((one): one is Of<Kind> => kinds.some((kind) => kind === one.kind));
+    for (const change of all("record")) this.#record(change);
+    for (const change of all("vote")) this.#vote(change, bannedBefore);
+    for (const { txId, value, count } of all("count")) this.fold(txId).counts.set(value, count);
+    const violations = all("violation").map(({ violation }) => violation);
+    for (const { txId, type, ...accused } of violations) {
+      this.#accusation(accused, type, `${this.#roll.nameOf(accused.peerId)}'s ${type} in ${txId}`);
+      this.violations.add(`${txId}/${accused.peerId}/${type}`);
     }
-    for (const change of changes) if (change.kind === "decision") this.#decision(change);
-    for (const change of changes)
-      if (change.kind === "status") {
-        touched.add(change.txId);
-        this.#status(change, isForged);
-      }
-    for (const change of changes)
-      if (change.kind === "archived") this.fold(change.txId).isArchived = true;
-    for (const txId of touched) this.#counts(txId, revision);
+    if (!isForged) for (const change of all("ban")) this.#ban(change, violations);
+    for (const change of all("decision")) this.#decision(change);
+    for (const change of all("status")) this.#status(change, isForged);
+    for (const { txId } of all("archived")) this.fold(txId).isArchived = true;
+    for (const txId of new Set(all("vote", "count", "status").map((one) => one.txId)))
+      this.#counts(txId, revision);
   }
 
-  #record({ txId, record }: Extract<Change, { kind: "record" }>): void {
+  #record({ txId, record }: Of<"record">): void {
     const tx = this.fold(txId);
     const moves = tx.status !== null && tx.epoch !== record.epoch;
     // A lone id whose charter counts no more opens anew.
@@ -101,7 +91,7 @@ export class TallyLaw {
       tx.votes.clear();
       tx.counts.clear();
     } else if (moves && !tx.isTampered)
-      this.#accuse("the state machine", `${txId} moved from epoch ${tx.epoch} to ${record.epoch}`);
+      this.#accuse("moves", `${txId} moved from epoch ${tx.epoch} to ${record.epoch}`);
     tx.epoch = record.epoch;
   }
 
@@ -113,10 +103,7 @@ export class TallyLaw {
     return tx.votes.size < Math.min(t, Math.max(2, trustees - t + 1));
   }
 
-  #vote(
-    { txId, vote, peerId }: Extract<Change, { kind: "vote" }>,
-    bannedBefore: ReadonlySet<string>,
-  ): void {
+  #vote({ txId, vote, peerId }: Of<"vote">, bannedBefore: ReadonlySet<string>): void {
     const tx = this.fold(txId);
     const read = this.#roll.vote(vote.proof);
     const isGenuine =
@@ -126,28 +113,26 @@ export class TallyLaw {
       read.nodeId === vote.vote.nodeId &&
       read.value === vote.vote.value &&
       Number(read.epoch) === tx.epoch;
-    if (!isGenuine) return this.#accuse("votes are genuine", `${txId} got a vote that is none`);
+    if (!isGenuine) return this.#accuse("genuine", `${txId} got a vote that is none`);
     if (tx.votes.has(read.nodeId))
-      this.#accuse("I8 no accepted vote is lost", `${txId}: ${read.nodeId}'s vote was overwritten`);
+      this.#accuse("I8", `${txId}: ${read.nodeId}'s vote was overwritten`);
     if (bannedBefore.has(peerId))
-      this.#accuse("the state machine", `${txId} took a vote of ${read.nodeId}, who was banned`);
+      this.#accuse("moves", `${txId} took a vote of ${read.nodeId}, who was banned`);
     tx.votes.set(read.nodeId, read.value);
   }
 
   #counts(txId: string, revision: bigint): void {
     const { votes, counts, isTampered } = this.fold(txId);
     if (isTampered) return;
-    const own = new Map<bigint, number>();
-    for (const value of votes.values()) own.set(value, (own.get(value) ?? 0) + 1);
-    for (const value of new Set([...own.keys(), ...counts.keys()]))
-      if ((own.get(value) ?? 0) !== (counts.get(value) ?? 0))
-        this.#accuse(
-          "I7 counts are votes",
-          `${txId} at ${revision}: value ${value} has ${own.get(value) ?? 0} votes and counts ${counts.get(value) ?? 0}`,
-        );
+    const own = Map.groupBy(votes.values(), (value) => value);
+    for (const value of new Set([...own.keys(), ...counts.keys()])) {
+      const [is, says] = [own.get(value)?.length ?? 0, counts.get(value) ?? 0];
+      if (is !== says)
+        this.#accuse("I7", `${txId} at ${revision}: ${value} has ${is} votes and counts ${says}`);
+    }
   }
 
-  #decision({ txId, decision }: Extract<Change, { kind: "decision" }>): void {
+  #decision({ txId, decision }: Of<"decision">): void {
     const tx = this.fold(txId);
     // Removed by the submitter: the votes spoke against it.
     if (decision === null) {
@@ -157,35 +142,33 @@ export class TallyLaw {
     }
     if (tx.decision !== null)
       return this.#accuse(
-        "I3 no submission after an abort",
+        "I3",
         `${txId} was decided ${tx.decision.kind} and then ${decision.kind}`,
       );
     if (decision.kind === "ABORT") {
       tx.decision = { kind: "ABORT" };
       if (this.isLone(txId) && !tx.isTampered && decision.reason !== "DOUBLE_VOTING")
-        this.#accuse("the state machine", `${txId} is aborted before its clock runs`);
+        this.#accuse("moves", `${txId} is aborted before its clock runs`);
       if (tx.status === "SUBMITTED" || tx.status === "CONFIRMED")
-        this.#accuse("I3 no submission after an abort", `${txId} is aborted after its submission`);
+        this.#accuse("I3", `${txId} is aborted after its submission`);
       return;
     }
     tx.decision = { kind: "SUBMIT", value: decision.value };
     const agreeing = [...tx.votes.values()].filter((value) => value === decision.value).length;
-    if (agreeing < this.#roll.thresholdOf(tx.epoch))
-      this.#accuse(
-        "I2 no effect without votes",
-        `${txId} is claimed with ${agreeing} votes of ${this.#roll.thresholdOf(tx.epoch)}`,
-      );
+    const needed = this.#roll.thresholdOf(tx.epoch);
+    if (agreeing < needed)
+      this.#accuse("I2", `${txId} is claimed with ${agreeing} of ${needed} votes`);
     for (const [nodeId, value] of tx.votes) {
       if (value === decision.value) continue;
       const peerId = this.#roll.member(nodeId)?.peerId ?? "";
       if (this.#roll.strictAbort)
-        this.#accuse("dissent is not forgotten", `${txId} is claimed against ${nodeId}'s vote`);
+        this.#accuse("dissent", `${txId} is claimed against ${nodeId}'s vote`);
       else if (!this.bans.has(peerId))
-        this.#accuse("dissent is not forgotten", `${txId} is claimed and ${nodeId} is not banned`);
+        this.#accuse("dissent", `${txId} is claimed and ${nodeId} is not banned`);
     }
   }
 
-  #status({ txId, status }: Extract<Change, { kind: "status" }>, isForged: boolean): void {
+  #status({ txId, status }: Of<"status">, isForged: boolean): void {
     const tx = this.fold(txId);
     if (isForged) {
       tx.isTampered = true;
@@ -195,71 +178,44 @@ export class TallyLaw {
     // Purged: the decision stands.
     if (status === null) return;
     if (!(MOVES[tx.status ?? ""] ?? []).includes(status) && !tx.isTampered)
-      this.#accuse("the state machine", `${txId} went from ${tx.status ?? "nothing"} to ${status}`);
+      this.#accuse("moves", `${txId} went from ${tx.status ?? "nothing"} to ${status}`);
     tx.status = status;
     const isSubmit = status === "SUBMITTED" || status === "CONFIRMED";
     if (isSubmit && tx.decision?.kind !== "SUBMIT")
-      this.#accuse("the state machine", `${txId} is ${status} without a decision to submit`);
+      this.#accuse("moves", `${txId} is ${status} without a decision to submit`);
     if (status === "ABORTED_BYZANTINE" && tx.decision?.kind !== "ABORT")
-      this.#accuse("the state machine", `${txId} is aborted without a decision to abort`);
+      this.#accuse("moves", `${txId} is aborted without a decision to abort`);
     if (status !== "THRESHOLD_REACHED") return;
     const most = Math.max(0, ...tx.counts.values());
     if (most < this.#roll.thresholdOf(tx.epoch))
-      this.#accuse("I2 no effect without votes", `${txId} has its threshold with ${most} votes`);
+      this.#accuse("I2", `${txId} has its threshold with ${most} votes`);
   }
 
-  #violation({ violation }: Extract<Change, { kind: "violation" }>): void {
-    const { txId, peerId, type, grade, evidence } = violation;
-    const why = this.#whyUnproven(peerId, evidence);
-    const is = `${this.#roll.nameOf(peerId)}'s ${type} in ${txId}`;
-    if (why !== null) this.#accuse("I5 no ban without evidence", `${is}: ${why}`);
-    const isProof = type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE";
-    if ((grade === "PROOF") !== isProof)
-      this.#accuse("I5 no ban without evidence", `${is} is of grade ${grade}`);
-    if (isProof && this.#roll.member(peerId)?.isHonest)
-      this.#accuse("I6 honest trustees are never proven guilty", is);
-    this.violations.set(`${txId}/${peerId}/${type}`, { type, peerId });
-  }
-
-  #ban({ peerId, ban }: Extract<Change, { kind: "ban" }>, changes: readonly Change[]): void {
-    if (ban === null)
-      return this.#accuse(
-        "I4 conflicts end in a proof",
-        `${this.#roll.nameOf(peerId)}'s ban was deleted`,
-      );
-    const { grade, reason, evidence } = ban;
-    const before = this.bans.get(peerId);
-    if (before?.grade === "PROOF" && grade === "OPINION")
-      this.#accuse(
-        "I4 conflicts end in a proof",
-        `${this.#roll.nameOf(peerId)}'s proof was replaced`,
-      );
-    const is = `${this.#roll.nameOf(peerId)} is banned for ${reason}`;
-    const why = this.#whyUnproven(peerId, evidence);
-    if (why !== null) this.#accuse("I5 no ban without evidence", `${is}: ${why}`);
-    const dissent =
-      why === null && evidence.type === "MINORITY_VOTE"
-        ? readVote(fromBase64(evidence.vote.leaf))
-        : null;
-    this.bans.set(peerId, { grade, reason, lastEpoch: Number(dissent?.epoch ?? Infinity) });
-    if (grade === "PROOF" && this.#roll.member(peerId)?.isHonest)
-      this.#accuse("I6 honest trustees are never proven guilty", is);
-    if (grade === "PROOF" && !["DOUBLE_VOTING", "INVALID_SIGNATURE"].includes(reason))
-      this.#accuse("I5 no ban without evidence", `${is} with grade PROOF`);
-    const named = changes.some(
-      (change) =>
-        change.kind === "violation" &&
-        change.violation.peerId === peerId &&
-        change.violation.type === reason,
-    );
-    if (!named)
-      this.#accuse("I5 no ban without evidence", `${is}, and no violation is recorded with it`);
-  }
-
-  #whyUnproven(peerId: string, evidence: { readonly type: string }): string | null {
-    // An observation of the cluster: no signature can support it, and no PROOF may rest on it.
-    if (evidence.type === "SILENT_FAILURE") return null;
+  /** A violation or a ban. @returns whether its evidence holds */
+  #accusation({ peerId, grade, evidence }: Accused, type: string, what: string): boolean {
     const accused = this.#roll.member(peerId);
-    return accused ? this.#roll.whyUnproven(accused, evidence) : "the peer is unknown";
+    let why = accused ? this.#roll.whyUnproven(accused, evidence) : "the peer is unknown";
+    // An observation of the cluster: no signature can support it, and no PROOF may rest on it.
+    if (evidence.type === "SILENT_FAILURE") why = null;
+    if (why !== null) this.#accuse("I5", `${what}: ${why}`);
+    const isProof = type === "DOUBLE_VOTING" || type === "INVALID_SIGNATURE";
+    if ((grade === "PROOF") !== isProof) this.#accuse("I5", `${what} is of grade ${grade}`);
+    if (isProof && accused?.isHonest) this.#accuse("I6", what);
+    return why === null;
+  }
+
+  #ban({ peerId, ban }: Of<"ban">, violations: readonly { peerId: string; type: string }[]): void {
+    const name = this.#roll.nameOf(peerId);
+    if (ban === null) return this.#accuse("I4", `${name}'s ban was deleted`);
+    const { grade, reason, evidence } = ban;
+    if (this.bans.get(peerId)?.grade === "PROOF" && grade === "OPINION")
+      this.#accuse("I4", `${name}'s proof was replaced`);
+    const what = `${name}'s ban for ${reason}`;
+    const holds = this.#accusation({ peerId, grade, evidence }, reason, what);
+    const dissent = holds && evidence.type === "MINORITY_VOTE" ? evidence.vote.leaf : null;
+    const lastEpoch = dissent === null ? Infinity : Number(readVote(fromBase64(dissent))?.epoch);
+    this.bans.set(peerId, { grade, lastEpoch });
+    if (!violations.some((one) => one.peerId === peerId && one.type === reason))
+      this.#accuse("I5", `${what} is recorded without a violation`);
   }
 }

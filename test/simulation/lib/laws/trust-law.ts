@@ -1,13 +1,5 @@
+import type { Batch, Charter } from "@quorate/core";
 import type { Accuse } from "./law.ts";
-
-/** What trustees are asked to sign, as far as this law reads it. */
-type Asked =
-  | {
-      readonly kind: "results";
-      readonly charter: string;
-      readonly items: readonly { readonly txId: string; readonly value: bigint }[];
-    }
-  | { readonly kind: "aborts"; readonly charter: string; readonly txIds: readonly string[] };
 
 /** What a trustee has signed for one transaction, and the charters that it did so under. */
 interface Signed {
@@ -26,12 +18,6 @@ export interface TrusteeNow {
   readonly saysOf: (txId: string) => "CONFIRMED" | "aborted" | null;
 }
 
-export interface CharterInContract {
-  readonly fingerprint: string;
-  readonly threshold: number;
-  readonly nodeIds: readonly string[];
-}
-
 /**
  * I12: whoever holds one thing alone, all of etcd among them, writes no value, changes no rule, and makes nobody say what
  * is not so. Held against the contract and the trustees' own disks, and not against etcd.
@@ -39,8 +25,8 @@ export interface CharterInContract {
 export class TrustLaw {
   readonly #accuse: Accuse;
   /** Every charter that was in force. */
-  readonly #charters: CharterInContract[] = [];
-  readonly #batches = new Map<string, Asked>();
+  readonly #charters: Charter[] = [];
+  readonly #batches = new Map<string, Batch>();
   /** What each trustee has signed for, by trustee and transaction. */
   readonly #signed = new Map<string, Signed>();
   readonly #aborted = new Set<string>();
@@ -50,11 +36,11 @@ export class TrustLaw {
     this.#accuse = accuse;
   }
 
-  inForce(charter: CharterInContract): void {
+  inForce(charter: Charter): void {
     this.#charters.push(charter);
   }
 
-  asked(id: string, batch: Asked): void {
+  asked(id: string, batch: Batch): void {
     this.#batches.set(id, batch);
   }
 
@@ -62,7 +48,7 @@ export class TrustLaw {
   answered(nodeId: string, batchId: string): void {
     const batch = this.#batches.get(batchId);
     if (batch === undefined)
-      return this.#accuse("one outcome a transaction", `${nodeId} signed what nobody asked for`);
+      return this.#accuse("outcome", `${nodeId} signed what nobody asked for`);
     const outcomes =
       batch.kind === "results"
         ? batch.items.map(({ txId, value }) => [txId, `${value}`] as const)
@@ -74,10 +60,7 @@ export class TrustLaw {
       else this.#signed.set(key, { outcome, charters: new Set([batch.charter]) });
       if (before === undefined || before.outcome === outcome) continue;
       if (outcome === ABORT && this.#isOver(txId, before)) continue;
-      this.#accuse(
-        "one outcome a transaction",
-        `${nodeId} signed ${before.outcome} for ${txId}, and then ${outcome}`,
-      );
+      this.#accuse("outcome", `${nodeId} signed ${before.outcome} for ${txId}, then ${outcome}`);
     }
   }
 
@@ -99,15 +82,15 @@ export class TrustLaw {
   ): void {
     for (const [txId, value] of recorded) {
       if (this.#aborted.has(txId))
-        this.#accuse("what is said for good is true", `${txId} was aborted for good, and is paid`);
+        this.#accuse("truth", `${txId} was aborted for good, and is paid`);
       if (this.#recorded.get(txId) === value) continue;
       const voters = votersOf(txId, value);
       const isVoted = this.#charters.some(
-        ({ threshold, nodeIds }) => nodeIds.filter((id) => voters.has(id)).length >= threshold,
+        (one) => one.trustees.filter(({ nodeId }) => voters.has(nodeId)).length >= one.threshold,
       );
       if (!isVoted)
         this.#accuse(
-          "the contract holds what trustees voted",
+          "voted",
           `${txId} is ${value} there, which only ${[...voters].join(", ") || "nobody"} voted`,
         );
     }
@@ -118,21 +101,12 @@ export class TrustLaw {
   look(trustees: readonly TrusteeNow[], txIds: readonly string[]): void {
     for (const { nodeId, charter, saysOf } of trustees) {
       if (!this.#charters.some(({ fingerprint }) => fingerprint === charter))
-        this.#accuse("charters are the contract's", `${nodeId} goes by charter ${charter}`);
+        this.#accuse("charters", `${nodeId} goes by charter ${charter}`);
       for (const txId of txIds) {
         const says = saysOf(txId);
-        if (says === "CONFIRMED" && !this.#recorded.has(txId))
-          this.#accuse(
-            "what is said for good is true",
-            `${nodeId} says that ${txId} is CONFIRMED, and the contract holds nothing`,
-          );
-        if (says !== "aborted") continue;
-        this.#aborted.add(txId);
-        if (this.#recorded.has(txId))
-          this.#accuse(
-            "what is said for good is true",
-            `${nodeId} says that ${txId} is aborted for good, and the contract holds a value`,
-          );
+        if (says === "aborted") this.#aborted.add(txId);
+        if (says !== null && (says === "CONFIRMED") !== this.#recorded.has(txId))
+          this.#accuse("truth", `${nodeId} calls ${txId} ${says}, and the contract says otherwise`);
       }
     }
   }
