@@ -4,7 +4,7 @@ import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-li
 import { runAll } from "../lib/threads.ts";
 import type { InstanceReport } from "./lib/check-instance.ts";
 import type { TraceStep } from "./lib/counterexample.ts";
-import { instanceFiles, twinProblem, twins } from "./lib/instances.ts";
+import { instanceFiles, problemOf, twins } from "./lib/instances.ts";
 
 const WORKERS = {
   script: new URL("./check-worker.ts", import.meta.url),
@@ -24,11 +24,7 @@ function verdictLines(report: InstanceReport, breaks: string | undefined): reado
   const seconds = `${(durationMs / 1_000).toFixed(1)} s`;
   if (verdict.kind === "holds") {
     const found = `${states} distinct states, ${report.properties.length} properties, ${seconds}`;
-    return [
-      breaks === undefined
-        ? `✓ ${file}: holds (${found})`
-        : `✗ ${file}: NO counterexample (${found})`,
-    ];
+    return [breaks ? `✗ ${file}: NO counterexample (${found})` : `✓ ${file}: holds (${found})`];
   }
   if (verdict.kind === "failed") return [`✗ ${file}: not checked: ${verdict.message}`];
   const { steps, cycle } = verdict.counterexample;
@@ -40,11 +36,6 @@ function verdictLines(report: InstanceReport, breaks: string | undefined): reado
   if (cycle === null) return lines;
   if (cycle.length === 0) return [...lines, "      and then nothing happens for ever"];
   return [...lines, "      and then for ever:", ...stepLines(cycle, steps.length + 1)];
-}
-
-function instanceProblem({ file, verdict }: InstanceReport): string | null {
-  if (verdict.kind === "broken") return `${file}: ${verdict.property} does not hold`;
-  return verdict.kind === "failed" ? `${file} was not checked: ${verdict.message}` : null;
 }
 
 async function run(options: { readonly json?: boolean; readonly only?: string }): Promise<void> {
@@ -65,21 +56,15 @@ async function run(options: { readonly json?: boolean; readonly only?: string })
     if (report instanceof Error) return void problems.push(`${file}: ${report.message}`);
     reports.set(file, report);
     say(verdictLines(report, breaks.get(file)).join("\n"));
-    const twin = defective.find((one) => one.file === file);
-    const problem = twin ? twinProblem(twin, report.verdict) : instanceProblem(report);
+    const problem = problemOf(file, report.verdict, breaks.get(file));
     if (problem !== null) problems.push(problem);
   });
   const of = (files: readonly string[]): readonly InstanceReport[] =>
     files.flatMap((file) => reports.get(file) ?? []);
   const ok = problems.length === 0;
   const durationMs = performance.now() - startedMs;
-  const report = {
-    ok,
-    durationMs,
-    instances: of(holding),
-    twins: of([...breaks.keys()]),
-    problems,
-  };
+  const [instances, broken] = [of(holding), of([...breaks.keys()])];
+  const report = { ok, durationMs, instances, twins: broken, problems };
   const states = report.instances.reduce((sum, one) => sum + one.states, 0);
   printReport(options, report, [
     `${report.instances.length} instances, ${states} distinct states in all; ${report.twins.length} broken twins; ${(durationMs / 1_000).toFixed(0)} s`,

@@ -3,8 +3,8 @@ import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } fr
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { checkInstance, moduleOf } from "./lib/check-instance.ts";
-import { BREAKS, instanceFiles, twinProblem, twins } from "./lib/instances.ts";
+import { checkInstance, moduleOf, type Verdict } from "./lib/check-instance.ts";
+import { BREAKS, instanceFiles, problemOf, twins } from "./lib/instances.ts";
 import { loadModule, parseCfg, TLA_DIRECTORY } from "./lib/source.ts";
 
 // All of them take minutes: npm run check:tla. Here are the ones that take seconds.
@@ -18,8 +18,6 @@ const SMALL_INSTANCES = [
   // The only one of these that has Table 12's Liveness.
   "Voting-undecided.cfg",
 ];
-// About a second each on an idle core; the slowest takes three.
-const CHECK_TIMEOUT_MS = 240_000;
 
 function scratch(): string {
   const directory = mkdtempSync(join(tmpdir(), "quorate-tla-"));
@@ -42,15 +40,11 @@ function changed(file: string, from: string, to: string): string {
 }
 
 describe("the model", () => {
-  it.each(SMALL_INSTANCES)(
-    "holds: %s",
-    (file) => {
-      const report = checkInstance(file);
-      expect(report.verdict).toEqual({ kind: "holds" });
-      expect(report.states).toBeGreaterThan(40);
-    },
-    CHECK_TIMEOUT_MS,
-  );
+  it.each(SMALL_INSTANCES)("holds: %s", (file) => {
+    const report = checkInstance(file);
+    expect(report.verdict).toEqual({ kind: "holds" });
+    expect(report.states).toBeGreaterThan(40);
+  });
 
   it("has a twin for every planted defect that its modules know, and no other", () => {
     const names = twins().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));
@@ -64,21 +58,13 @@ describe("the model", () => {
     expect(twins().filter(({ base }) => !instances.has(base))).toEqual([]);
   });
 
-  it.each(twins().map((twin) => [twin.file, twin.breaks, twin] as const))(
-    "notices a planted defect: %s breaks %s",
-    (_file, _breaks, twin) => {
-      const { verdict } = checkInstance(twin.file);
-      expect(twinProblem(twin, verdict)).toBeNull();
-      if (verdict.kind !== "broken") return;
-      const { steps } = verdict.counterexample;
-      expect(steps.length).toBeGreaterThan(0);
-      for (const { action, changes } of steps) {
-        expect(action).toMatch(/^\w+$/);
-        expect(changes.length).toBeGreaterThan(0);
-      }
-    },
-    CHECK_TIMEOUT_MS,
-  );
+  it.each(twins())("notices a planted defect: $file breaks $breaks", ({ file, breaks }) => {
+    const { verdict } = checkInstance(file);
+    expect(problemOf(file, verdict, breaks)).toBeNull();
+    const steps = verdict.kind === "broken" ? verdict.counterexample.steps : [];
+    expect(steps.length).toBeGreaterThan(0);
+    expect(steps.filter((one) => !/^\w+$/.test(one.action) || !one.changes.length)).toEqual([]);
+  });
 
   it.each(globSync("large/*.cfg", { cwd: TLA_DIRECTORY }))(
     "has constants and properties that its module knows: %s",
@@ -99,12 +85,9 @@ describe("the model", () => {
   );
 
   it("has all of the specification's Table 12 and of its own invariants in its instances", () => {
-    const checked = new Set(
-      instanceFiles().flatMap((file) => {
-        const cfg = cfgOf(file);
-        return [...cfg.invariants, ...cfg.properties];
-      }),
-    );
+    const checked = instanceFiles()
+      .map(cfgOf)
+      .flatMap(({ invariants, properties }) => [...invariants, ...properties]);
     const table12 = [
       "TypeInvariant",
       "SafetyInvariant",
@@ -116,66 +99,60 @@ describe("the model", () => {
       "Liveness",
       "EveryClaimIsFinalized",
     ];
-    expect(table12.filter((name) => !checked.has(name))).toEqual([]);
+    expect(table12.filter((name) => !checked.includes(name))).toEqual([]);
   });
 });
 
 describe("the check", () => {
-  it("fails when an invariant does not hold, and names it", () => {
-    const directory = changed(
-      "Submission.tla",
-      "FinalizedIsFinal ==\n",
-      "FinalizedIsFinal ==\n  /\\ epoch < 2\n  /\\\n",
-    );
-    const { verdict } = checkInstance("Submission-crash.cfg", directory);
-    expect(verdict).toMatchObject({ kind: "broken", property: "FinalizedIsFinal" });
-  });
+  const CRASH = "Submission-crash.cfg";
+  const MODULE = "Submission.tla";
+  const broken = (property: string, more = {}) =>
+    ({ kind: "broken", property, ...more }) as Verdict;
+  const failed = (message: RegExp) => ({ kind: "failed", message: expect.stringMatching(message) });
+  const endless = broken("EveryClaimIsFinalized", { counterexample: { cycle: expect.any(Array) } });
+  const FINAL = "FinalizedIsFinal";
 
-  it("fails when something promised never happens, and shows what goes on instead", () => {
-    const directory = changed("Submission.tla", "  /\\ WF_submissionVars(Finalize)\n", "");
-    const { verdict } = checkInstance("Submission-crash.cfg", directory);
-    expect(verdict).toMatchObject({ kind: "broken", property: "EveryClaimIsFinalized" });
-    expect(verdict.kind === "broken" && verdict.counterexample.cycle).not.toBeNull();
+  it.each<[string, file: string, from: string, to: string, verdict: object]>([
+    [
+      "a false invariant",
+      MODULE,
+      `${FINAL} ==\n`,
+      `${FINAL} ==\n  /\\ epoch < 2\n  /\\\n`,
+      broken(FINAL),
+    ],
+    ["a promise that is never kept", MODULE, "  /\\ WF_submissionVars(Finalize)\n", "", endless],
+    ["a model that stands still", CRASH, "MaxEpoch = 2", "MaxEpoch = 0", broken("no deadlock")],
+    ["a module with a mistake", MODULE, "final' = final + 1", "final' = nowhere", failed(/./)],
+    // TLC calls it a tautology.
+    [
+      "a promise about nothing",
+      CRASH,
+      "TxIds = {tx1}",
+      "TxIds = {}",
+      failed(/Finalized can't fail/),
+    ],
+  ])("does not pass %s, and says what is wrong", (_, file, from, to, verdict) => {
+    expect(checkInstance(CRASH, changed(file, from, to)).verdict).toMatchObject(verdict);
   });
 
   it("does not pass a promise that is made for a while only, for then the checker would not see it", () => {
     for (const left of ["met[tx] /\\ ~due[tx]", 'tally[tx].status = "COLLECTING"']) {
       const directory = changed("Voting.tla", "    met[tx] ~>\n", `    (${left}) ~>\n`);
       const { verdict } = checkInstance("Voting-undecided.cfg", directory);
-      expect(verdict).toMatchObject({ kind: "failed" });
-      expect(verdict.kind === "failed" && verdict.message).toMatch(/left of ~> in Liveness/);
+      expect(verdict).toEqual(failed(/left of ~> in Liveness/));
     }
   });
 
-  it("does not pass a promise about what never happens in the instance, which TLC calls a tautology", () => {
-    const directory = changed("Submission-crash.cfg", "TxIds = {tx1}", "TxIds = {}");
-    const { verdict } = checkInstance("Submission-crash.cfg", directory);
-    expect(verdict).toMatchObject({ kind: "failed" });
-    expect(verdict.kind === "failed" && verdict.message).toMatch(
-      /EveryClaimIsFinalized can't fail/,
-    );
-  });
-
   it("does not pass a property whose form it does not know", () => {
-    const directory = changed(
-      "Submission.tla",
-      'ruling[tx] = "SUBMIT" ~> row',
-      '<>(ruling[tx] = "SUBMIT") => <>row',
-    );
-    expect(() => checkInstance("Submission-crash.cfg", directory)).toThrow(
-      /must be \[\]\[A\]_vars/,
-    );
+    const left = 'ruling[tx] = "SUBMIT"';
+    const directory = changed(MODULE, `${left} ~> row`, `<>(${left}) => <>row`);
+    expect(() => checkInstance(CRASH, directory)).toThrow("must be [][A]_vars");
   });
 
   it("does not take a twin for caught that breaks another property than its own", () => {
-    const [twin] = twins();
-    if (twin === undefined) throw new Error("there are no twins");
-    const counterexample = { steps: [], cycle: null };
-    const broken = (property: string) =>
-      twinProblem(twin, { kind: "broken", property, counterexample });
-    expect(broken(twin.breaks)).toBeNull();
-    expect(broken("TypeInvariant")).toMatch(/breaks TypeInvariant, and should break/);
-    expect(twinProblem(twin, { kind: "holds" })).toMatch(/not noticed/);
+    expect(problemOf("x", broken("A"), "A")).toBeNull();
+    expect(problemOf("x", broken("B"), "A")).toBe("x breaks B, and should break A");
+    expect(problemOf("x", { kind: "holds" }, "A")).toMatch(/not noticed/);
   });
 
   it.each([["--nonsense"], ["--only", "no-such-instance"], ["--only"]])(
@@ -208,24 +185,9 @@ describe("the check", () => {
     },
   );
 
-  it("fails when the model stands still before it is done", () => {
-    const directory = changed("Submission-crash.cfg", "MaxEpoch = 2", "MaxEpoch = 0");
-    const { verdict } = checkInstance("Submission-crash.cfg", directory);
-    expect(verdict).toMatchObject({ kind: "broken", property: "no deadlock" });
-  });
-
-  it("does not pass a module with a mistake in it", () => {
-    const directory = changed("Submission.tla", "final' = final + 1", "final' = nowhere");
-    expect(checkInstance("Submission-crash.cfg", directory).verdict.kind).toBe("failed");
-  });
-
   it("refuses a twin that differs from its instance in more than the defect", () => {
-    const directory = changed(
-      "broken/Submission-crash--final-at-inclusion.cfg",
-      "MaxNonce = 2",
-      "MaxNonce = 3",
-    );
-    expect(() => twins(directory)).toThrow(/must be Submission-crash\.cfg/);
+    const twin = "broken/Submission-crash--final-at-inclusion.cfg";
+    expect(() => twins(changed(twin, "MaxNonce = 2", "MaxNonce = 3"))).toThrow(`must be ${CRASH}`);
   });
 
   it("says where a .cfg is wrong", () => {

@@ -18,17 +18,7 @@ export type Verdict =
   /** The checker could not say: a mistake in the module, or too many states. */
   | { readonly kind: "failed"; readonly message: string };
 
-export interface InstanceReport {
-  /** The .cfg file, from `tla/`. */
-  readonly file: string;
-  readonly about: string;
-  readonly verdict: Verdict;
-  /** Distinct states found. */
-  readonly states: number;
-  readonly durationMs: number;
-  /** What was checked. */
-  readonly properties: readonly string[];
-}
+export type InstanceReport = ReturnType<typeof checkInstance>;
 
 /** The module that an instance is of: the part of its file's name before the first "-". */
 export function moduleOf(file: string): string {
@@ -39,67 +29,54 @@ export function moduleOf(file: string): string {
  * Explores every reachable state of one instance and checks all that its .cfg names.
  * @param file the .cfg, from `tla/`
  */
-export function checkInstance(file: string, directory: string = TLA_DIRECTORY): InstanceReport {
+export function checkInstance(file: string, directory: string = TLA_DIRECTORY) {
   const startedMs = performance.now();
   const cfg = parseCfg(readFileSync(join(directory, file), "utf8"), file);
   const instance = instanceOf(moduleOf(file), cfg, directory);
-  const run = (source: string, text: string): Answer => check({ source, cfg: text }, STATES_MAX);
-  const answer = run(instance.source, instance.cfg);
-  let broken = brokenProperty(answer, cfg.invariants);
-  // The checker says which formula fails, not its name: each is asked for by itself, and the last one only if it is the only one.
-  // (What is asserted of steps has held on all of them by then.)
-  if (answer.error_type === "LivenessViolation")
-    broken =
-      instance.temporal
-        .slice(0, -1)
-        .find((name) => !run(instance.plainSource, instance.cfgOf([name])).success) ??
-      instance.temporal.at(-1) ??
-      "a liveness property";
-  let verdict: Verdict = { kind: "failed", message: answer.error_message ?? "no reason given" };
-  const unstable = broken === null ? undefined : instance.stability.get(broken);
-  if (answer.success) {
-    const idle = [...instance.cfgOfNever].find(([, never]) => run(instance.source, never).success);
-    verdict =
-      idle === undefined
-        ? { kind: "holds" }
-        : {
-            kind: "failed",
-            message: `${idle[0]} can't fail in it, for what is left of ~> never happens: take it out of the .cfg`,
-          };
-  } else if (unstable !== undefined)
-    verdict = {
-      kind: "failed",
-      message: `what is left of ~> in ${unstable} does not stay true until what is right of it: the checker would not see it (tla/README.md)`,
-    };
-  else if (broken !== null) {
-    const step = instance.steps.has(broken) ? broken : null;
-    const counterexample = counterexampleOf(instance, answer.trace ?? [], step);
-    verdict = { kind: "broken", property: broken, counterexample };
+  const { source, plainSource, cfgWith, temporal } = instance;
+  const answer = check({ source, cfg: cfgWith(cfg.invariants, temporal) }, STATES_MAX);
+  const holds = (source: string, cfg: string) => check({ source, cfg }, STATES_MAX).success;
+  const failed = (message: string): Verdict => ({ kind: "failed", message });
+
+  function brokenProperty({ error_type, error_message }: Answer): string | undefined {
+    const message = error_message ?? "";
+    if (error_type === "Deadlock") return "no deadlock";
+    if (error_type === "NextError") return /^Assertion failed: "(\w+)"/.exec(message)?.[1];
+    // The checker counts them, from 0.
+    if (error_type === "InvariantViolation")
+      return cfg.invariants[Number(/^Invariant (\d+) violated/.exec(message)?.[1])] ?? message;
+    if (error_type !== "LivenessViolation") return undefined;
+    // The checker says which formula fails, not its name: each is asked for by itself, but the last.
+    // (What is asserted of steps has held on all of them by then.)
+    return temporal.find(
+      (one) => one === temporal.at(-1) || !holds(plainSource, cfgWith([], [one])),
+    );
   }
+
+  function verdictOf(): Verdict {
+    if (answer.success) {
+      const idle = temporal.find((name) => holds(source, cfgWith([`${name}Never`], [])));
+      const why = "can't fail in it, for what is left of ~> never happens: take it out of the .cfg";
+      return idle === undefined ? { kind: "holds" } : failed(`${idle} ${why}`);
+    }
+    const property = brokenProperty(answer);
+    if (property === undefined) return failed(answer.error_message ?? "no reason given");
+    const unstable = temporal.find((name) => property === `${name}Stays`);
+    if (unstable !== undefined)
+      return failed(
+        `what is left of ~> in ${unstable} does not stay true until what is right of it: the checker would not see it (tla/README.md)`,
+      );
+    const counterexample = counterexampleOf(instance, answer.trace ?? [], property);
+    return { kind: "broken", property, counterexample };
+  }
+
   return {
     file,
     about: cfg.about,
-    verdict,
+    verdict: verdictOf(),
+    /** Distinct states found. */
     states: answer.states_explored,
     durationMs: performance.now() - startedMs,
     properties: [...cfg.invariants, ...cfg.properties, "no deadlock"],
   };
-}
-
-function brokenProperty(
-  { error_type, error_message }: Answer,
-  invariants: readonly string[],
-): string | null {
-  const message = error_message ?? "";
-  switch (error_type ?? "") {
-    case "InvariantViolation":
-      // The checker counts them, from 0.
-      return invariants[Number(/^Invariant (\d+) violated/.exec(message)?.[1])] ?? message;
-    case "Deadlock":
-      return "no deadlock";
-    case "NextError":
-      return /^Assertion failed: "(\w+)"/.exec(message)?.[1] ?? null;
-    default:
-      return null;
-  }
 }

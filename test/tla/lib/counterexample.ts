@@ -14,35 +14,24 @@ export interface Counterexample {
 }
 
 /** The states of one of the checker's printed traces, each as one text that two equal states share. */
-function printedStates(text: string | undefined): readonly string[] {
-  if (text === undefined) return [];
-  return text
-    .split(/^State \d+.*$/m)
-    .slice(1)
-    .map((state) =>
-      state
-        .trim()
-        .split("\n")
-        .map((line) => line.trim())
-        .sort()
-        .join("\n"),
-    );
+function printedStates(text = ""): readonly string[] {
+  const states = text.split(/^State \d+.*$/m).slice(1);
+  return states.map((state) => sorted(state.trim().split(/\s*\n\s*/)));
 }
 
-const textOf = (state: State): string =>
-  Object.entries(state.display)
-    .map(([name, value]) => `${name} = ${value}`)
-    .sort()
-    .join("\n");
+const sorted = (lines: readonly string[]): string => lines.toSorted().join("\n");
+
+const textOf = ({ display }: State): string =>
+  sorted(Object.entries(display).map(([name, value]) => `${name} = ${value}`));
 
 /** Walks the checker's states again, to name the action of each step. */
 export function counterexampleOf(
   instance: Instance,
   printed: readonly string[],
-  brokenStep: string | null,
+  property: string,
 ): Counterexample {
   const prefix = printedStates(printed[0]);
-  const plain = { source: instance.plainSource, cfg: instance.plainCfg };
+  const plain = { source: instance.plainSource, cfg: instance.cfgWith([], []) };
   let at = initialStates(plain).find((state) => textOf(state) === prefix[0]);
   const walk = (states: readonly string[]): TraceStep[] => {
     const steps: TraceStep[] = [];
@@ -56,48 +45,38 @@ export function counterexampleOf(
     return steps;
   };
   const steps = walk(prefix.slice(1));
-  if (brokenStep !== null && at !== undefined) {
-    const culprit = offending(instance, at, brokenStep);
-    if (culprit !== null) steps.push(stepOf(at, culprit));
+  const box = instance.boxOf(property);
+  if (box !== undefined && at !== undefined) {
+    // The step that a property forbids is gone when the property is a condition of every step.
+    const allowed = successors({ ...plain, source: instance.sourceWith([box]) }, at);
+    const texts = new Set(allowed.map(({ state }) => textOf(state)));
+    const culprit = successors(plain, at).find(({ state }) => !texts.has(textOf(state)));
+    if (culprit !== undefined) steps.push(stepOf(at, culprit));
   }
   const loop = printed[1] === undefined ? null : walk(printedStates(printed[1]).slice(1));
   return { steps, cycle: loop };
 }
 
-/** The step from a state that the property forbids: one that is gone when the property is made a condition of every step. */
-function offending(instance: Instance, from: State, property: string): Transition | null {
-  const box = instance.steps.get(property);
-  if (box === undefined) return null;
-  const conditioned = instance.source.replaceAll(/^ {2}\/\\ Assert\((\w+), "\w+"\)$/gm, (_, a) =>
-    a === box ? `  /\\ ${box}` : "  /\\ TRUE",
+function stepOf(before: State, { action, state }: Transition): TraceStep {
+  const changes = Object.entries(state.json).flatMap(([k, now]) =>
+    differences(k, before.json[k], now),
   );
-  const { plainSource: source, plainCfg: cfg } = instance;
-  const allowed = successors({ source: conditioned, cfg }, from);
-  const texts = new Set(allowed.map((t) => textOf(t.state)));
-  return successors({ source, cfg }, from).find((t) => !texts.has(textOf(t.state))) ?? null;
-}
-
-function stepOf(before: State, taken: Transition): TraceStep {
-  const changes: string[] = [];
-  for (const name of Object.keys(taken.state.json))
-    differences(name, before.json[name], taken.state.json[name], changes);
-  return { action: taken.action ?? "?", changes };
+  return { action: action ?? "?", changes };
 }
 
 /** What differs between two values, each place by its path. */
-function differences(path: string, before: unknown, after: unknown, into: string[]): void {
-  if (JSON.stringify(before) === JSON.stringify(after)) return;
+function differences(path: string, before: unknown, after: unknown): readonly string[] {
+  if (JSON.stringify(before) === JSON.stringify(after)) return [];
   const [a, b] = [entriesOf(before), entriesOf(after)];
-  if (a !== null && b !== null && [...a.keys()].join() === [...b.keys()].join()) {
-    for (const [key, value] of a) differences(`${path}${key}`, value, b.get(key), into);
-  } else if (Array.isArray(before) && Array.isArray(after)) {
-    const had = new Set(before.map((one) => JSON.stringify(one)));
-    const has = new Set(after.map((one) => JSON.stringify(one)));
-    const added = after.filter((one) => !had.has(JSON.stringify(one)));
-    const gone = before.filter((one) => !has.has(JSON.stringify(one)));
-    for (const one of added) into.push(`${path} gets ${valueText(one)}`);
-    for (const one of gone) into.push(`${path} loses ${valueText(one)}`);
-  } else into.push(`${path} becomes ${valueText(after)}`);
+  if (a !== null && b !== null && [...a.keys()].join() === [...b.keys()].join())
+    return [...a].flatMap(([key, value]) => differences(path + key, value, b.get(key)));
+  if (!Array.isArray(before) || !Array.isArray(after))
+    return [`${path} becomes ${valueText(after)}`];
+  const [had, has] = [new Set(before.map(valueText)), new Set(after.map(valueText))];
+  return [
+    ...[...has.difference(had)].map((one) => `${path} gets ${one}`),
+    ...[...had.difference(has)].map((one) => `${path} loses ${one}`),
+  ];
 }
 
 /** A function's, record's or tuple's parts; null for anything else. */

@@ -4,19 +4,7 @@ import type { Verdict } from "./check-instance.ts";
 import { TLA_DIRECTORY } from "./source.ts";
 
 /** The instances that must hold, from `tla/`. */
-export function instanceFiles(directory: string = TLA_DIRECTORY): readonly string[] {
-  return globSync("*.cfg", { cwd: directory }).sort();
-}
-
-/** A twin of an instance with one planted defect, which must have a counterexample. */
-export interface Twin {
-  readonly file: string;
-  /** The instance it is a twin of. */
-  readonly base: string;
-  readonly defect: string;
-  /** The invariant or property that the defect must break, or "no deadlock". */
-  readonly breaks: string;
-}
+export const instanceFiles = (): string[] => globSync("*.cfg", { cwd: TLA_DIRECTORY }).sort();
 
 /** What each planted defect breaks, by the name of its twin. Anything else that broke would be another mistake. */
 export const BREAKS: Readonly<Record<string, string>> = {
@@ -62,8 +50,8 @@ export const BREAKS: Readonly<Record<string, string>> = {
 
 const NO_DEFECT = "  Defects = {}\n";
 
-/** The twins, from `tla/broken`. Throws when one differs from its instance in anything but the defect: then it would show nothing; and when it is not said what it breaks. */
-export function twins(directory: string = TLA_DIRECTORY): readonly Twin[] {
+/** The twins, from `tla/broken`: instances with one planted defect. Throws when one differs from its instance in anything but the defect: then it would show nothing; and when it is not said what it breaks. */
+export function twins(directory: string = TLA_DIRECTORY) {
   return globSync("broken/*.cfg", { cwd: directory })
     .map((file) => file.replaceAll("\\", "/"))
     .sort()
@@ -83,16 +71,11 @@ export function twins(directory: string = TLA_DIRECTORY): readonly Twin[] {
     });
 }
 
-/** What is wrong with a twin's verdict, in words; null when it broke what it must. */
-export function twinProblem({ file, breaks }: Twin, verdict: Verdict): string | null {
-  switch (verdict.kind) {
-    case "holds":
-      return `${file}: the defect was not noticed`;
-    case "failed":
-      return `${file} was not checked: ${verdict.message}`;
-    case "broken":
-      return verdict.property === breaks
-        ? null
-        : `${file} breaks ${verdict.property}, and should break ${breaks}`;
-  }
+/** What is wrong with a verdict, in words; null when all is well. @param breaks what a twin must break */
+export function problemOf(file: string, verdict: Verdict, breaks?: string): string | null {
+  if (verdict.kind === "failed") return `${file} was not checked: ${verdict.message}`;
+  if (verdict.kind === "holds") return breaks ? `${file}: the defect was not noticed` : null;
+  if (breaks === undefined) return `${file}: ${verdict.property} does not hold`;
+  const { property } = verdict;
+  return property === breaks ? null : `${file} breaks ${property}, and should break ${breaks}`;
 }

@@ -50,22 +50,11 @@ export function loadModule(
   return [...head, ...bodies, "====", ""].join("\n");
 }
 
-function withoutComments(text: string): string {
-  return text.replace(/\(\*[\s\S]*?\*\)/g, "").replace(/\\\*.*$/gm, "");
-}
-
-/** What a .cfg file says, as far as it matters here. */
-export interface Cfg {
-  /** The first comment: what the instance is for. */
-  readonly about: string;
-  readonly specification: string;
-  readonly constants: readonly string[];
-  readonly invariants: readonly string[];
-  readonly properties: readonly string[];
-}
+const withoutComments = (text: string): string =>
+  text.replace(/\(\*[\s\S]*?\*\)/g, "").replace(/\\\*.*$/gm, "");
 
 /** Reads the part of TLC's .cfg language that the files of `tla/` use; anything else is an error. */
-export function parseCfg(text: string, file: string): Cfg {
+export function parseCfg(text: string, file: string) {
   const lists: Record<string, string[]> = {};
   let section: string | undefined;
   const about = /^\\\*\s*(.+)$/m.exec(text)?.[1] ?? "";
@@ -83,6 +72,7 @@ export function parseCfg(text: string, file: string): Cfg {
   if (lists["CHECK_DEADLOCK"]?.[0] !== "TRUE")
     throw new Error(`${file} must say CHECK_DEADLOCK TRUE: a state without a step is a finding`);
   return {
+    /** The first comment: what the instance is for. */
     about,
     specification,
     constants: lists["CONSTANTS"] ?? [],
@@ -91,87 +81,43 @@ export function parseCfg(text: string, file: string): Cfg {
   };
 }
 
-/** What the checker is given for one instance. */
-export interface Instance {
-  readonly source: string;
-  /** The same without the checks of steps: to find out which step it was. */
-  readonly plainSource: string;
-  readonly cfg: string;
-  /** The same with these temporal properties only, and nothing else to check. */
-  readonly cfgOf: (temporal: readonly string[]) => string;
-  readonly plainCfg: string;
-  /** Properties of whole behaviours. */
-  readonly temporal: readonly string[];
-  /** For each of them what to check to find out that it can't fail here: an invariant that must not hold. */
-  readonly cfgOfNever: ReadonlyMap<string, string>;
-  /** Properties of single steps, by name, with what they say of the step. */
-  readonly steps: ReadonlyMap<string, string>;
-  /** What is asserted of every step so that a property of whole behaviours can be checked at all, with that property's name. */
-  readonly stability: ReadonlyMap<string, string>;
-}
+export type Instance = ReturnType<typeof instanceOf>;
 
 /**
  * TLC checks a property `P == [][A]_v` as it stands. tla-checker knows temporal properties of states only, so such a P
  * becomes an assertion in the next-state relation here, which is evaluated for every step that is found: the same thing. Of a
  * property `P ~> Q` it is asserted there that P stays true until Q is (see leadsTo).
  */
-export function instanceOf(module: string, cfg: Cfg, directory?: string): Instance {
+export function instanceOf(module: string, cfg: ReturnType<typeof parseCfg>, directory?: string) {
   const plainSource = loadModule(module, directory);
-  const steps = new Map<string, string>();
-  const temporal: string[] = [];
-  const stability = new Map<string, string>();
-  const nevers = new Map<string, string>();
-  const added = new Set<string>();
-  for (const property of cfg.properties) {
-    const box = new RegExp(`^${property} == \\[\\]\\[(\\w+)\\]_\\w+$`, "m").exec(plainSource)?.[1];
-    if (box !== undefined) {
-      steps.set(property, box);
-      continue;
-    }
-    temporal.push(property);
-    const { stays, never, definitions } = leadsTo(property, plainSource);
-    stability.set(stays, property);
-    nevers.set(property, never);
-    for (const definition of definitions) added.add(definition);
-  }
+  const boxOf = (name: string): string | undefined =>
+    new RegExp(`^${name} == \\[\\]\\[(\\w+)\\]_\\w+$`, "m").exec(plainSource)?.[1];
+  /** Properties of whole behaviours. The others are of single steps. */
+  const temporal = cfg.properties.filter((name) => boxOf(name) === undefined);
+  const steps = cfg.properties.filter((name) => !temporal.includes(name));
+  const added = new Set(temporal.flatMap((name) => leadsTo(name, plainSource)));
   const specification = new RegExp(`^${cfg.specification} == .*\\[\\]\\[(\\w+)\\]_`, "m");
   const next = specification.exec(plainSource)?.[1];
   if (next === undefined) throw new Error(`${module} does not define ${cfg.specification}`);
+  /** The module with these conditions on every step. */
+  const sourceWith = (conditions: readonly string[]): string =>
+    plainSource.replace(specification, (line) => {
+      const all = [next, ...conditions].map((one) => `  /\\ ${one}`);
+      const changed = line.replace(`[][${next}]`, `[][${next}Asserted]`);
+      return [...added, `${next}Asserted ==`, ...all, "", changed].join("\n");
+    });
   const asserted = [
-    ...[...steps].map(([name, box]) => `  /\\ Assert(${box}, "${name}")`),
-    ...[...stability.keys()].map((stays) => `  /\\ Assert(${stays}, "${stays}")`),
+    ...steps.map((name) => `Assert(${boxOf(name)}, "${name}")`),
+    ...temporal.map((name) => `Assert(${name}Stays, "${name}Stays")`),
   ];
-  const source =
-    asserted.length === 0
-      ? plainSource
-      : plainSource.replace(specification, (line) =>
-          [
-            ...added,
-            `${next}Asserted ==`,
-            `  /\\ ${next}`,
-            ...asserted,
-            "",
-            line.replace(`[][${next}]`, `[][${next}Asserted]`),
-          ].join("\n"),
-        );
-  const constants = ["CONSTANTS", ...cfg.constants.map((line) => `  ${line}`)];
-  const head = [`SPECIFICATION ${cfg.specification}`, ...constants];
   const cfgWith = (invariants: readonly string[], properties: readonly string[]): string =>
     [
-      ...head,
+      `SPECIFICATION ${cfg.specification}\nCONSTANTS`,
+      ...cfg.constants.map((line) => `  ${line}`),
       ...invariants.map((name) => `INVARIANT ${name}`),
       ...properties.map((name) => `PROPERTY ${name}`),
       "",
     ].join("\n");
-  return {
-    source,
-    plainSource,
-    cfg: cfgWith(cfg.invariants, temporal),
-    cfgOf: (some) => cfgWith([], some),
-    plainCfg: cfgWith([], []),
-    temporal,
-    cfgOfNever: new Map([...nevers].map(([name, never]) => [name, cfgWith([never], [])])),
-    steps,
-    stability,
-  };
+  const source = asserted.length === 0 ? plainSource : sourceWith(asserted);
+  return { source, plainSource, sourceWith, cfgWith, boxOf, temporal };
 }
