@@ -18,8 +18,6 @@ import { POLICIES } from "./scenario.ts";
 
 /** All nodes are up by then. */
 const START_MS = 500;
-/** Longer than the retries after a reply that is lost silently. */
-const DEADLINE_MS = 8_000;
 const TX = txIdOf("tx");
 
 const of = fc.constantFrom;
@@ -67,15 +65,17 @@ function publish({ cluster, clock, gossips }: World, word: Word): void {
 
 /** Plays votes without a submitter, until all deadlines have passed. No peer forwards. */
 async function play({ honest, faulty, casts = [], said = [], ...terms }: Play) {
+  // Short, for simulated time costs real time. But longer than the retries after a lost reply.
+  const deadlineMs = faulty ? 8_000 : 2_000;
   const plan = calmPlan({
     policy: "strict-abort",
     ...terms,
-    deadlineMs: DEADLINE_MS,
+    deadlineMs,
     submitters: 0,
     byzantine: range(honest, terms.trustees).map((index) => ({ index, kind: "silent" })),
     casts: casts.map(castOf),
     faults: [
-      faultOf("gossip-duplicate", 0, DEADLINE_MS),
+      faultOf("gossip-duplicate", 0, deadlineMs),
       ...(faulty ? [faultOf("etcd-reply-lost", START_MS, 1_500, { extent: 1 / 6 })] : []),
     ],
   });
@@ -96,7 +96,7 @@ async function play({ honest, faulty, casts = [], said = [], ...terms }: Play) {
   const world = await inWorld(plan, { mutant: { node }, forwards: false }, async (world) => {
     world.tally.observe(({ changes }) => revisions.push(changes));
     for (const word of said) world.clock.schedule(word.atMs, () => publish(world, word));
-    await world.clock.advance(2 * DEADLINE_MS);
+    await world.clock.advance(deadlineMs + 5_000);
   });
   const { snapshot } = await world.etcdServer.read(TX);
   const bans = new Map([...world.tally.bans].map(([peer, { ban }]) => [world.placeOf(peer), ban]));
@@ -152,11 +152,12 @@ const hearers = (minLength: number, nodes: number) =>
   };
   const law = "idempotency: votes that are repeated in any way come to what each once comes to";
   slowLaw(law, 15, fc.tuple(words, fc.nat()), async ([once, seed]) => {
-    const repeated = once.flatMap(({ to: _, repeats, ...word }) =>
+    const repeated = once.flatMap(({ node, value, atMs, repeats }) =>
       repeats.map(({ afterMs, how, to }) => ({
-        ...word,
-        atMs: word.atMs + 1 + afterMs,
-        ...(how !== "re-sign" && { signedAtMs: word.atMs }),
+        node,
+        value,
+        atMs: atMs + 1 + afterMs,
+        ...(how !== "re-sign" && { signedAtMs: atMs }),
         ...(how !== "to all" && { to }),
       })),
     );
