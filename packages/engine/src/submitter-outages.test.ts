@@ -1,27 +1,41 @@
-import { type Chain, ChainError, type ChainSigner, SignerError } from "@quorate/ports";
+import { type Chain, ChainError, SignerError } from "@quorate/ports";
 import {
   createMemoryAuditLog,
   createMemorySubmissionStore,
   MemoryChain,
-  MemoryTallyStore,
   memoryChainSigner,
-  memoryCharterFile,
   memoryLogger,
   memoryMetrics,
   nodeEd25519,
-  vote,
 } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
-import { address } from "./testing/claims-world.ts";
+import { ADDRESS, chartersOf, CLUSTER, MINUTE_MS } from "./testing/fixtures.ts";
+import { ETHER, GWEI } from "./testing/sender-world.ts";
+import { Tally } from "./testing/tally.ts";
 import { TestTrustees } from "./testing/test-trustees.ts";
-import { World } from "./testing/node-world.ts";
-import { TrustedCharters } from "./contract/trusted-charters.ts";
+import { overriding } from "./util/port-overrides.ts";
 
-const SECOND = 1_000;
-const OUTAGE_MS = 600 * SECOND;
-const BLOCK_MS = 4 * SECOND;
-const RESULT_EVERY_MS = 20 * SECOND;
+const OUTAGE_MS = 10 * MINUTE_MS;
+const BLOCK_MS = 4_000;
+const RESULT_EVERY_MS = 20_000;
+const OPTIONS = {
+  candidate: "submitter",
+  leaseTtlSeconds: 10,
+  clusterId: CLUSTER.set.clusterId,
+  claims: { windowMs: 10, batchMax: 100 },
+  certifier: { batchWindowMs: 100 },
+  batchMax: 200,
+  sender: {
+    windowMax: 8,
+    resendMs: 15_000,
+    bumpAfterMs: MINUTE_MS,
+    cancelAfterMs: 15 * MINUTE_MS,
+    feeCapWei: 500n * GWEI,
+    requeuesMax: 5,
+  },
+  finality: { kind: "confirmations", blocks: 2 },
+} as const;
 
 /** How far results get while a method fails: all the way, onto the chain, or nowhere. */
 const METHODS = {
@@ -42,177 +56,86 @@ const METHODS = {
   sign: "queued",
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
-/** A submitter with its cluster, on a chain of which one method can fail. */
-class Outage {
-  readonly world: World;
-  readonly chain: MemoryChain;
-  readonly service: SubmitterService;
-  readonly trustees: TestTrustees;
-  readonly #ended = new AbortController();
-  /** A method of the chain's client, or `sign`. */
-  failing: string | null = null;
-  decided = 0;
-  readonly fatal: unknown[] = [];
-
-  constructor(world: World) {
-    const { clock } = world;
-    this.world = world;
-    const { set, recover } = world.cluster;
-    const { clusterId } = set;
-    const finality = { kind: "confirmations", blocks: 2 } as const;
-    this.chain = new MemoryChain({ cluster: world.cluster }, { clock });
-    this.chain.fund(address, 10n ** 18n);
-    const store = new MemoryTallyStore(world.shared, { clock });
-    const chain = this.#breakable(this.chain, (text) => {
-      return new ChainError("RPC_UNREACHABLE", text, { retryable: true });
-    });
-    const { signal } = this.#ended;
-    this.trustees = new TestTrustees({ cluster: world.cluster, store, chain: this.chain, signal });
-    this.service = new SubmitterService(
-      {
-        candidate: "submitter",
-        leaseTtlSeconds: 10,
-        clusterId,
-        claims: { windowMs: 10, batchMax: 100 },
-        certifier: { batchWindowMs: 100 },
-        batchMax: 200,
-        sender: {
-          windowMax: 8,
-          resendMs: 15 * SECOND,
-          bumpAfterMs: 60 * SECOND,
-          cancelAfterMs: 900 * SECOND,
-          feeCapWei: 500n * 10n ** 9n,
-          requeuesMax: 5,
-        },
-        finality,
-      },
-      {
-        store,
-        election: store,
-        submissions: createMemorySubmissionStore({ nowMs: () => clock.nowMs() }),
-        audit: createMemoryAuditLog(),
-        chain,
-        charters: new TrustedCharters(
-          { clusterId, first: set.fingerprint, finality },
-          {
-            store,
-            chain,
-            addressOf: () => this.chain.contractAddress,
-            file: memoryCharterFile(),
-            recover,
-            clock,
-            logger: memoryLogger(),
-          },
-        ),
-        recover,
-        signer: this.#breakable(memoryChainSigner(address), (text) => {
-          return new SignerError("TIMEOUT", text);
-        }),
-        ed25519: nodeEd25519,
-        clock,
-        logger: memoryLogger(),
-        metrics: memoryMetrics(),
-        onFatal: (error) => void this.fatal.push(error),
-      },
-    );
-  }
-
-  async stop(): Promise<void> {
-    this.#ended.abort();
-    await Promise.all([this.service.stop(), this.world.clock.advance(SECOND)]);
-    await this.world.close();
-  }
-
-  #breakable<Port extends Chain | ChainSigner>(port: Port, errorOf: (text: string) => Error): Port {
-    return new Proxy(port, {
-      get: (target, property) => {
-        const member: unknown = Reflect.get(target, property, target);
-        if (typeof member !== "function") return member;
-        if (!Object.hasOwn(METHODS, property)) return member.bind(target);
-        if (property === "watchHeads")
-          return (onHead: Parameters<Chain["watchHeads"]>[0], options: { signal: AbortSignal }) =>
-            this.chain.watchHeads((head) => {
-              if (this.failing !== "watchHeads") return onHead(head);
-            }, options);
-        return async (...args: readonly unknown[]) => {
-          if (property !== this.failing) return Reflect.apply(member, target, args);
-          const text = `${property} fails`;
-          if (property === "send") return { kind: "unreachable", detail: text };
-          throw errorOf(text);
-        };
-      },
-    });
-  }
-
-  /** Blocks come, and a decided result now and then. */
-  async pass(ms: number, { deciding }: { readonly deciding: boolean }): Promise<void> {
-    const { world, chain } = this;
+/** A running submitter with its cluster, on a chain of which one method can fail. */
+async function start() {
+  const tally = new Tally();
+  const { clock } = tally;
+  const real = new MemoryChain({ cluster: CLUSTER }, tally);
+  real.fund(ADDRESS, ETHER);
+  new TestTrustees(tally, real);
+  /** Methods of the chain's client and of the signer that replace the real ones. */
+  const broken: Record<string, () => Promise<unknown>> = {};
+  const watchHeads: Chain["watchHeads"] = (onHead, options) =>
+    real.watchHeads((head) => ("watchHeads" in broken ? undefined : onHead(head)), options);
+  const chain = overriding<Chain>(overriding<Chain>(real, broken), { watchHeads });
+  const store = tally.client();
+  const fatal: unknown[] = [];
+  const service = new SubmitterService(OPTIONS, {
+    store,
+    election: store,
+    submissions: createMemorySubmissionStore({ nowMs: () => clock.nowMs() }),
+    audit: createMemoryAuditLog(),
+    chain,
+    charters: chartersOf(CLUSTER, { store, chain, clock }, { finality: OPTIONS.finality }),
+    recover: CLUSTER.recover,
+    signer: overriding(memoryChainSigner(ADDRESS), broken),
+    ed25519: nodeEd25519,
+    clock,
+    logger: memoryLogger(),
+    metrics: memoryMetrics(),
+    onFatal: (error) => void fatal.push(error),
+  });
+  await service.start();
+  onTestFinished(async () => void (await Promise.all([service.stop(), tally.pass(1_000)])));
+  const decided: string[] = [];
+  /** Blocks come, and a decided result now and then. @returns how many lag behind at the end */
+  const pass = async (ms: number, { deciding = false } = {}) => {
     for (let at = 0; at < ms; at += BLOCK_MS) {
-      if (deciding && at % RESULT_EVERY_MS === 0) {
-        const txId = `tx-${this.decided++}`;
-        for (const i of [0, 1, 2, 3, 4])
-          world.nodes[0]?.pipeline.offer(vote(world.cluster, i, txId, 7));
-      }
-      await world.clock.advance(BLOCK_MS);
-      chain.mine();
+      if (deciding && at % RESULT_EVERY_MS === 0)
+        await tally.vote(`tx-${decided.push(`tx-${decided.length + 1}`)}`, "77777");
+      await tally.pass(BLOCK_MS);
+      real.mine();
     }
-  }
+    const statuses = await Promise.all(decided.map((id) => tally.status(id)));
+    const unrecorded = decided.length - (await real.recordedEvents(0n, real.tip.number)).length;
+    return { unrecorded, unconfirmed: statuses.filter((status) => status !== "CONFIRMED").length };
+  };
+  return { tally, real, service, broken, fatal, pass };
+}
 
-  async confirmed(): Promise<number> {
-    let count = 0;
-    for (let i = 0; i < this.decided; i++)
-      if ((await this.world.snapshot(`tx-${i}`)).status === "CONFIRMED") count++;
-    return count;
-  }
-
-  async recorded(): Promise<number> {
-    return (await this.chain.recordedEvents(0n, this.chain.tip.number)).length;
-  }
+async function failureOf(method: string) {
+  const text = `${method} fails`;
+  if (method === "send") return { kind: "unreachable", detail: text };
+  if (method === "sign") throw new SignerError("TIMEOUT", text);
+  throw new ChainError("RPC_UNREACHABLE", text, { retryable: true });
 }
 
 test.each(Object.entries(METHODS))(
   "while %s alone fails for ten minutes results are %s, and a minute later all are confirmed",
   async (method, reach) => {
-    const world = await World.open({ running: 1 });
-    const outage = new Outage(world);
-    try {
-      await outage.service.start();
-      await outage.pass(60 * SECOND, { deciding: true });
-      expect(await outage.confirmed()).toBeGreaterThanOrEqual(outage.decided - 1);
-      const before = outage.decided;
-      outage.failing = method;
-      await outage.pass(OUTAGE_MS, { deciding: true });
-      const came = { recorded: await outage.recorded(), confirmed: await outage.confirmed() };
-      const isThrough = (count: number): boolean => count >= outage.decided - 3;
-      expect({ recorded: isThrough(came.recorded), confirmed: isThrough(came.confirmed) }).toEqual({
-        recorded: reach !== "queued",
-        confirmed: reach === "confirmed",
-      });
-      expect(outage.decided - before).toBe(OUTAGE_MS / RESULT_EVERY_MS);
-      outage.failing = null;
-      await outage.pass(60 * SECOND, { deciding: false });
-      expect(await outage.confirmed()).toBe(outage.decided);
-      expect(await outage.recorded()).toBe(outage.decided);
-      expect(outage.chain.duplicates()).toEqual([]);
-      expect(outage.fatal).toEqual([]);
-      expect(outage.service.checks().filter(({ ok }) => !ok)).toEqual([]);
-    } finally {
-      await outage.stop();
-    }
+    const { real, service, broken, fatal, pass } = await start();
+    expect((await pass(MINUTE_MS, { deciding: true })).unconfirmed).toBeLessThanOrEqual(1);
+    broken[method] = () => failureOf(method);
+    const { unrecorded, unconfirmed } = await pass(OUTAGE_MS, { deciding: true });
+    expect([unrecorded <= 3, unconfirmed <= 3]).toEqual([
+      reach !== "queued",
+      reach === "confirmed",
+    ]);
+    delete broken[method];
+    expect(await pass(MINUTE_MS)).toEqual({ unrecorded: 0, unconfirmed: 0 });
+    expect([real.duplicates(), fatal]).toEqual([[], []]);
+    expect(service.checks().filter(({ ok }) => !ok)).toEqual([]);
   },
 );
 
 test.each(["submitter", "projector"])(
   "a %s that loses its lease ends, and says so",
   async (role) => {
-    const world = await World.open({ running: 1 });
-    const outage = new Outage(world);
-    await outage.service.start();
-    await outage.pass(BLOCK_MS, { deciding: false });
-    for (const [name, [leader]] of world.shared.queues)
-      if (name.startsWith(role) && leader !== undefined) world.shared.endLease(leader.leaseId);
-    await outage.pass(BLOCK_MS, { deciding: false });
-    await outage.stop();
-    expect(outage.fatal).toEqual([new Error(`the ${role}'s lease was lost`)]);
+    const { tally, fatal, pass } = await start();
+    await pass(BLOCK_MS);
+    for (const [name, [leader]] of tally.shared.queues)
+      if (name.startsWith(role) && leader !== undefined) tally.shared.endLease(leader.leaseId);
+    await pass(BLOCK_MS);
+    expect(fatal).toEqual([new Error(`the ${role}'s lease was lost`)]);
   },
 );

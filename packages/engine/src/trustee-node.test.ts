@@ -1,158 +1,122 @@
-import type { PeerId } from "@quorate/core";
 import {
+  memoryAccusationJournal,
   MemoryChain,
   MemoryGossip,
-  MemoryNetwork,
-  MemoryTallyStore,
-  memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
+  MemoryNetwork,
+  memoryOutcomeJournal,
   memoryVoteJournal,
   minorityOffence,
   nodeAt,
   nodeEd25519,
-  SharedTally,
-  SimClock,
   signedCharter,
-  type TallyFault,
-  testCluster,
-  txIdOf,
-  valueOf,
 } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { contractOf, nextOf, peek, PIPELINE } from "./testing/node-world.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { chartersOf, CLUSTER, FINALIZED, nextOf, peek, SEVEN, tx } from "./testing/fixtures.ts";
+import { PIPELINE } from "./testing/node-world.ts";
+import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-const cluster = testCluster({ trustees: 5, threshold: 4 });
-const next = nextOf(cluster, { trustees: cluster.set.trustees.slice(0, 4), threshold: 3 });
-
-const FINALITY = { kind: "finalized" } as const;
-
-class Start {
-  readonly clock = new SimClock();
-  readonly shared = new SharedTally({ clock: this.clock });
-  readonly store = new MemoryTallyStore(this.shared, { clock: this.clock });
-  /** What happened, in order. */
-  readonly steps: string[] = [];
-  beforeBansAreRead: () => Promise<void> = async () => {};
-  storeIsAway = false;
-  readonly chain = new MemoryChain({ cluster, finalizedDepth: 1 }, { clock: this.clock });
-  readonly node = this.#make();
-
-  #make(): TrusteeNode {
-    const { nodeId, signer, certifier } = nodeAt(cluster, 0);
-    const { steps } = this;
-    const beforeBansAreRead = async (): Promise<void> => this.beforeBansAreRead();
-    class WatchedStore extends MemoryTallyStore {
-      override async readBans(): ReturnType<MemoryTallyStore["readBans"]> {
-        await beforeBansAreRead();
-        return super.readBans();
-      }
-    }
-    class WatchedGossip extends MemoryGossip {
-      override ban(peer: PeerId): void {
-        steps.push(`ban ${peer}`);
-        super.ban(peer);
-      }
-      override setAuthors(peers: readonly PeerId[]): void {
-        steps.push(`authors ${peers.length}`);
-        super.setAuthors(peers);
-      }
-      override async start(): Promise<void> {
-        steps.push("port opens");
-        await super.start();
-      }
-    }
-    const fault = (): TallyFault => (this.storeIsAway ? { failBefore: true } : {});
-    const store = new WatchedStore(this.shared, { clock: this.clock }, { fault });
-    const network = new MemoryNetwork({ clock: this.clock });
-    const gossip = new WatchedGossip(nodeAt(cluster, 0), network);
-    return new TrusteeNode(
-      {
-        clusterId: cluster.set.clusterId,
-        nodeId,
-        chain: { finality: FINALITY, endpoints: 1 },
-        pipeline: PIPELINE,
-        publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
-        presenceTtlSeconds: 10,
-        apiUrl: null,
-        version: "0",
-      },
-      {
-        store,
-        ...contractOf(cluster, { clock: this.clock, store, chain: this.chain }),
-        gossip,
-        signer,
-        certifier,
-        ed25519: nodeEd25519,
-        journal: memoryVoteJournal(),
-        accusations: memoryAccusationJournal(),
-        bans: memoryAccusationJournal(),
-        clock: this.clock,
-        logger: memoryLogger(),
-        metrics: memoryMetrics(),
-        onFatal: () => {},
-      },
+function stage() {
+  const tally = new Tally();
+  const { clock } = tally;
+  const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
+  const etcd = { isAway: false };
+  const store = tally.client(() => ({ failBefore: etcd.isAway }));
+  const chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1 }, tally);
+  const gossip = new MemoryGossip(nodeAt(CLUSTER, 0), new MemoryNetwork({ clock }));
+  const { calls: banned } = vi.spyOn(gossip, "ban").mock;
+  const { calls: authors } = vi.spyOn(gossip, "setAuthors").mock;
+  /** Whom the gossip had been told of when its port opened. */
+  const told: unknown[] = [];
+  const open = gossip.start.bind(gossip);
+  gossip.start = () => {
+    told.push(
+      banned.flat(),
+      authors.map(([peers]) => peers.length),
     );
-  }
+    return open();
+  };
+  const node = new TrusteeNode(
+    {
+      clusterId: CLUSTER.set.clusterId,
+      nodeId,
+      chain: { finality: FINALIZED, endpoints: 1 },
+      pipeline: PIPELINE,
+      publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
+      presenceTtlSeconds: 10,
+      apiUrl: null,
+      version: "0",
+    },
+    {
+      store,
+      chain,
+      charters: chartersOf(CLUSTER, { clock, store, chain }),
+      recover: CLUSTER.recover,
+      outcomes: memoryOutcomeJournal(),
+      gossip,
+      signer,
+      certifier,
+      ed25519: nodeEd25519,
+      journal: memoryVoteJournal(),
+      accusations: memoryAccusationJournal(),
+      bans: memoryAccusationJournal(),
+      clock,
+      logger: memoryLogger(),
+      metrics: memoryMetrics(),
+      onFatal: () => {},
+    },
+  );
+  onTestFinished(async () => {
+    await Promise.all([node.stop({ signal: AbortSignal.abort() }), tally.pass(20_000)]);
+  });
+  return { tally, node, store, chain, etcd, told, banned };
 }
 
-let start: Start;
-
-beforeEach(async () => {
-  start = new Start();
-  await start.store.initCluster(cluster.set);
-});
-
-afterEach(async () => {
-  const stopped = start.node.stop({ signal: AbortSignal.abort() });
-  await start.clock.advance(20_000);
-  await stopped;
-});
-
 test("who is banned is disconnected, and who may speak is known, before the port opens", async () => {
-  await start.store.recordViolation(minorityOffence(cluster, 1));
-  await start.node.start();
-  expect(start.steps.slice(0, 3).sort()).toEqual(
-    [`ban ${nodeAt(cluster, 1).peerId}`, "authors 5", "port opens"].sort(),
-  );
-  expect(start.steps[2]).toBe("port opens");
+  const { node, store, told } = stage();
+  await store.recordViolation(minorityOffence(CLUSTER, 1));
+  await node.start();
+  expect(told).toEqual([[nodeAt(CLUSTER, 1).peerId], [5]]);
 });
 
 test("a forged ban that is there at the start disconnects nobody, and holds up no vote", async () => {
-  const { violation, ban } = minorityOffence(cluster, 0);
-  const { evidence } = minorityOffence(cluster, 1).ban;
-  await start.store.recordViolation({ violation, ban: { ...ban, evidence } });
-  await start.node.start();
-  expect(start.steps).toEqual(["authors 5", "port opens"]);
-  expect(start.node.view.bans.size).toBe(0);
-  const cast = peek(start.node.cast(txIdOf("tx"), valueOf(7)));
-  await start.clock.advance(100);
+  const { tally, node, store, told, banned } = stage();
+  const { violation, ban } = minorityOffence(CLUSTER, 0);
+  const { evidence } = minorityOffence(CLUSTER, 1).ban;
+  await store.recordViolation({ violation, ban: { ...ban, evidence } });
+  await node.start();
+  expect([told, banned, node.view.bans.size]).toEqual([[[], [5]], [], 0]);
+  const cast = peek(node.cast(tx("tx"), SEVEN));
+  await tally.pass(100);
   expect(cast.value()).toMatchObject({ kind: "RECORDED" });
 });
 
 test("a change of trustees while a node starts is not missed", async () => {
-  start.beforeBansAreRead = async () => {
-    const { epochVersion } = await start.store.readConfig();
-    const signed = signedCharter(cluster, next.set, start.chain.domain);
-    await start.store.advanceCharter(signed, epochVersion);
-    start.chain.putInForce(next.set);
-    start.chain.mine(2);
-  };
-  await start.node.start();
-  await start.clock.advance(100);
-  expect(start.node.set.epoch).toBe(2);
+  const { tally, node, store, chain } = stage();
+  const { set } = nextOf(CLUSTER, { trustees: CLUSTER.set.trustees.slice(0, 4), threshold: 3 });
+  vi.spyOn(store, "readBans").mockImplementationOnce(async () => {
+    await tally.putCharter(signedCharter(CLUSTER, set, chain.domain));
+    chain.putInForce(set);
+    chain.mine(2);
+    return tally.store.readBans();
+  });
+  await node.start();
+  await tally.pass(100);
+  expect(node.set.epoch).toBe(2);
 });
 
 test("an idle node is not ready while its store is away, and ready again when it is back", async () => {
-  const etcd = () => start.node.checks().find(({ name }) => name === "etcd");
-  await start.node.start();
-  await start.clock.advance(10_000);
-  expect(etcd()).toMatchObject({ ok: true });
-  start.storeIsAway = true;
-  await start.clock.advance(5_000);
-  expect(etcd()).toMatchObject({ ok: false, detail: expect.stringContaining("not answered") });
-  start.storeIsAway = false;
-  await start.clock.advance(2_000);
-  expect(etcd()).toMatchObject({ ok: true });
+  const { tally, node, etcd } = stage();
+  await node.start();
+  for (const [isAway, ms, check] of [
+    [false, 10_000, { ok: true }],
+    [true, 5_000, { ok: false, detail: expect.stringContaining("not answered") }],
+    [false, 2_000, { ok: true }],
+  ] as const) {
+    etcd.isAway = isAway;
+    await tally.pass(ms);
+    expect(node.checks().find(({ name }) => name === "etcd")).toMatchObject(check);
+  }
 });

@@ -1,11 +1,11 @@
 import type { ChangeSet } from "@quorate/ports";
-import { statusWrites } from "@quorate/core";
 import { nodeAt, vote } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
-import { Absences } from "./absences.ts";
+import { beforeEach, expect, test } from "vitest";
 import { viewOpenTransactions } from "../tally/current-snapshot.ts";
 import { TallyView } from "../tally/tally-view.ts";
-import { tx, World } from "../testing/node-world.ts";
+import { CLUSTER } from "../testing/fixtures.ts";
+import { World } from "../testing/node-world.ts";
+import { Absences } from "./absences.ts";
 
 const DEADLINE_MS = 10_000;
 let world: World;
@@ -15,7 +15,6 @@ beforeEach(async () => {
   world = await World.open({ running: 1, rules: { deadlineMs: DEADLINE_MS } });
   live = await started();
 });
-afterEach(() => world.close());
 
 async function started(): Promise<Absences> {
   const { store, clock, cluster, sets } = world;
@@ -29,25 +28,22 @@ async function started(): Promise<Absences> {
     view.apply(set);
     absences.onChanges(set);
   };
-  void store.watch(await store.revision(), onChanges, world);
+  world.watch(onChanges, world.shared.revision);
   return absences;
 }
 
 async function cast(txId: string, voters: number[], atMs = world.clock.nowMs()): Promise<void> {
-  for (const i of voters) world.nodes[0]?.pipeline.offer(vote(world.cluster, i, txId, 7, atMs));
-  await world.clock.advance(1_000);
+  for (const i of voters) world.node.pipeline.offer(vote(world.cluster, i, txId, 7, atMs));
+  await world.pass(1_000);
 }
 
 /** Writes that the fifth trustee missed the deadline. @returns when the transaction was opened */
 async function recordSilence(txId: string, afterMs = DEADLINE_MS): Promise<number> {
-  await world.clock.advance(afterMs);
-  const { snapshot, version } = await world.store.read(tx(txId));
-  if (snapshot.record === null) throw new Error(`${txId} is not open`);
-  const record = { ...snapshot.record, absent: [nodeAt(world.cluster, 4).nodeId] };
-  const writes = statusWrites(tx(txId), "COLLECTING", { record, decision: null });
-  await world.store.commit([{ version, writes }], (await world.config()).epochVersion);
-  await world.clock.advance(10);
-  return record.openedAtMs;
+  await world.pass(afterMs);
+  const { record } = await world.snapshot(txId);
+  await world.write(txId, { record: { ...record!, absent: [nodeAt(CLUSTER, 4).nodeId] } });
+  await world.pass(10);
+  return record!.openedAtMs;
 }
 
 /** A node that ran all the time and one that starts now must agree. */

@@ -1,140 +1,97 @@
+import { LIMITS, onlySet, type PeerId } from "@quorate/core";
+import type { BanEntry, ChangeSet, StandaloneViolation } from "@quorate/ports";
 import {
-  doubleVotingEvidence,
-  type Evidence,
-  encodeFrame,
-  LIMITS,
-  onlySet,
-  type PeerId,
-  statusWrites,
-} from "@quorate/core";
-import type { BanEntry, StandaloneViolation } from "@quorate/ports";
-import {
-  MemoryTallyStore,
   memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
   minorityOffence,
   nodeAt,
-  SharedTally,
-  SimClock,
-  signedEnvelope,
-  signedFrame,
   type TestCluster,
-  tamper,
-  testCluster,
-  txIdOf,
-  vote,
 } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
-import { violationBehind } from "./verify-violation.ts";
-import { ByzantineResponse } from "./byzantine-response.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
+import { expect, test } from "vitest";
 import { CommittedFeed } from "../tally/committed-feed.ts";
 import { TallyView } from "../tally/tally-view.ts";
-import { nextOf } from "../testing/node-world.ts";
+import { nodeMetrics } from "../telemetry/metrics.ts";
+import {
+  CLUSTER,
+  doubleOffence,
+  nextOf,
+  signatureOffence,
+  silence,
+  tx,
+} from "../testing/fixtures.ts";
+import { Tally } from "../testing/tally.ts";
+import { ByzantineResponse } from "./byzantine-response.ts";
 import { withVerifiedViolations } from "./verified-violations.ts";
+import { violationBehind } from "./verify-violation.ts";
 
-const cluster = testCluster({ trustees: 5, threshold: 4 });
-const sets = onlySet(cluster.set);
+const { verify } = CLUSTER;
+const peerAt = (index: number) => nodeAt(CLUSTER, index).peerId;
+const double = doubleOffence(CLUSTER, 1).ban;
+const minority = minorityOffence(CLUSTER, 4).ban;
+const badSignature = signatureOffence(2).ban;
 
-const banOf = (index: number, evidence: Evidence, change: Partial<BanEntry> = {}): BanEntry => {
-  const { peerId, nodeId } = nodeAt(cluster, index);
-  const proof = evidence.type === "DOUBLE_VOTING" || evidence.type === "INVALID_SIGNATURE";
-  const grade = proof ? "PROOF" : "OPINION";
-  const reason = proof ? evidence.type : "MINORITY_VOTE";
-  return { peerId, nodeId, reason, grade, bannedAtMs: 5, evidence, ...change };
-};
+/** The same ban and evidence, against another trustee. */
+function against(index: number, ban: BanEntry): BanEntry {
+  return { ...ban, peerId: peerAt(index), nodeId: nodeAt(CLUSTER, index).nodeId };
+}
 
-const double = doubleVotingEvidence(vote(cluster, 1, "tx", 7), vote(cluster, 1, "tx", 8));
-
-const minority = (): Evidence => minorityOffence(cluster, 4).ban.evidence;
-
-const badSignature = (by: number): Evidence => {
-  const frame = encodeFrame(signedFrame(cluster, 0, [{ txId: "tx", value: 7 }]));
-  return { type: "INVALID_SIGNATURE", envelope: signedEnvelope(cluster, by, tamper(frame, 5)) };
-};
-
-const judge = (ban: BanEntry): string =>
-  violationBehind(ban, sets, cluster.verify) === null ? "unproven" : "verified";
-
-describe("a ban's own evidence", () => {
-  test("supports what the rules and the gossip door convict for", () => {
-    expect(judge(banOf(1, double))).toBe("verified");
-    expect(judge(banOf(4, minority()))).toBe("verified");
-    expect(judge(banOf(2, badSignature(2)))).toBe("verified");
-  });
-
-  test("against another peer, of another kind or of another grade is none", () => {
-    expect(judge(banOf(2, double))).toBe("unproven");
-    expect(judge(banOf(0, badSignature(2)))).toBe("unproven");
-    expect(judge(banOf(1, double, { reason: "MINORITY_VOTE" }))).toBe("unproven");
-    expect(judge(banOf(1, double, { reason: "INVALID_SIGNATURE" }))).toBe("unproven");
-    expect(judge(banOf(4, minority(), { grade: "PROOF" }))).toBe("unproven");
-    expect(judge(banOf(1, double, { nodeId: nodeAt(cluster, 2).nodeId }))).toBe("unproven");
-    const times = { openedAtMs: 0, deadlineAtMs: 1 };
-    const silence = { type: "SILENT_FAILURE", nodeId: "node-002", voted: [], ...times } as const;
-    expect(judge(banOf(1, silence))).toBe("unproven");
-  });
+test("a ban's evidence supports what the rules convict for, and no other peer, kind or grade", () => {
+  const isBacked = (ban: BanEntry) => violationBehind(ban, onlySet(CLUSTER.set), verify) !== null;
+  const forged: readonly BanEntry[] = [
+    against(2, double),
+    against(0, badSignature),
+    { ...double, reason: "MINORITY_VOTE" },
+    { ...double, reason: "INVALID_SIGNATURE" },
+    { ...minority, grade: "PROOF" },
+    { ...double, nodeId: badSignature.nodeId },
+    { ...against(1, minority), evidence: silence(1).evidence },
+  ];
+  expect([double, minority, badSignature].map(isBacked)).toEqual([true, true, true]);
+  expect(forged.filter(isBacked)).toEqual([]);
 });
 
 const entryOf = (ban: BanEntry): StandaloneViolation => {
   const { reason: type, bannedAtMs: detectedAtMs, ...rest } = ban;
-  return { violation: { ...rest, type, detectedAtMs, txId: txIdOf("tx") }, ban };
+  return { violation: { ...rest, type, detectedAtMs, txId: tx("tx") }, ban };
 };
 
 /** A running node with this disk, on an empty etcd. */
 async function started(bans = memoryAccusationJournal()) {
-  const clock = new SimClock();
-  const shared = new SharedTally({ clock });
-  const raw = new MemoryTallyStore(shared, { clock });
-  await raw.initCluster(cluster.set);
-  let config = await raw.readConfig();
-  const { verify } = cluster;
-  const store = withVerifiedViolations(raw, () => config, verify);
-  const view = new TallyView();
-  const metrics = memoryMetrics();
-  const shutOut = new Set<PeerId>();
+  const tally = new Tally();
+  const { clock, shared } = tally;
+  let config = await tally.config();
+  const store = withVerifiedViolations(tally.store, () => config, verify);
+  const [view, metrics, disconnected] = [new TallyView(), memoryMetrics(), new Set<PeerId>()];
   const gossip = {
-    localPeerId: nodeAt(cluster, 0).peerId,
-    ban: (peer: PeerId) => void shutOut.add(peer),
-    unban: (peer: PeerId) => void shutOut.delete(peer),
+    localPeerId: peerAt(0),
+    ban: (peer: PeerId) => void disconnected.add(peer),
+    unban: (peer: PeerId) => void disconnected.delete(peer),
   };
-  const response = new ByzantineResponse({
-    store,
-    bans,
-    gossip,
-    view,
-    committed: new CommittedFeed(),
-    clock,
-    logger: memoryLogger(),
-    metrics: nodeMetrics(metrics),
-    config: () => config,
-    verify,
-  });
+  const parts = { store, bans, gossip, view, clock, verify, logger: memoryLogger() };
+  const more = { committed: new CommittedFeed(), metrics: nodeMetrics(metrics) };
+  const response = new ByzantineResponse({ ...parts, ...more, config: () => config });
   await response.load(new Map());
-  const running = new AbortController();
-  void response.run(running);
-  void raw.watch(0n, (set) => void view.apply(response.sift(set)), running);
+  void response.run(tally);
+  tally.watch((set) => void view.apply(response.sift(set)));
   const write = async (ban: BanEntry): Promise<void> => {
-    await raw.restoreBan(entryOf(ban), shared.bans.get(ban.peerId)?.version ?? 0n);
-    await clock.advance(2_000);
+    await tally.store.restoreBan(entryOf(ban), shared.bans.get(ban.peerId)?.version ?? 0n);
+    await tally.pass(2_000);
   };
-  const adopt = async ({ set }: TestCluster): Promise<void> => {
-    await raw.advanceCharter({ charter: set, signatures: [] }, config.epochVersion);
-    config = await raw.readConfig();
+  const adopt = async (next: TestCluster): Promise<void> => {
+    await tally.advance(next);
+    config = await tally.config();
     response.onCharter();
-    await clock.advance(2_000);
+    await tally.pass(2_000);
   };
-  return { raw, clock, shared, store, bans, view, metrics, shutOut, response, write, adopt };
+  return { ...parts, tally, shared, metrics, disconnected, response, write, adopt };
 }
 
 test("a forged ban and its violation count for nothing, by watch or by read", async () => {
   const node = await started();
-  await node.write(banOf(2, double));
-  const txId = txIdOf("tx");
-  expect([node.shutOut.size, node.view.bans.size, node.view.violations(txId).size]).toEqual([
-    0, 0, 0,
-  ]);
+  await node.write(against(2, double));
+  const txId = tx("tx");
+  expect([...node.disconnected, ...node.view.bans, ...node.view.violations(txId)]).toEqual([]);
   expect((await node.store.read(txId)).snapshot.violations.size).toBe(0);
   expect((await node.store.listViolations({ after: null, limit: 9 })).violations).toEqual([]);
   expect(node.metrics.value("bans_tampered_total")).toBe(1);
@@ -142,73 +99,70 @@ test("a forged ban and its violation count for nothing, by watch or by read", as
 
 test("a ban that is overwritten or deleted is written back, also after a restart", async () => {
   const node = await started();
-  const ban = banOf(1, double);
+  const ban = double;
   const { peerId } = ban;
   await node.write(ban);
-  await node.write(banOf(1, badSignature(2)));
+  await node.write(against(1, badSignature));
   expect(node.shared.bans.get(peerId)?.ban).toEqual(ban);
   node.shared.bans.clear();
   node.shared.inject([{ kind: "ban", peerId, ban: null }]);
   const again = await started(node.bans);
-  for (const { clock, shared, shutOut, store } of [node, again]) {
+  for (const { clock, shared, disconnected, store } of [node, again]) {
     await clock.advance(2_000);
-    expect([[...shutOut], shared.bans.get(peerId)?.ban]).toEqual([[peerId], ban]);
+    expect([[...disconnected], shared.bans.get(peerId)?.ban]).toEqual([[peerId], ban]);
     shared.strayViolations.clear();
     await clock.advance(61_000);
-    expect(await store.readViolations(txIdOf("tx"))).toEqual([entryOf(ban).violation]);
+    expect(await store.readViolations(tx("tx"))).toEqual([entryOf(ban).violation]);
   }
   expect(await node.bans.load()).toHaveLength(1);
 });
 
 test("a ban for a minority vote ends with its charter, and its evidence can't be used again", async () => {
   const node = await started();
-  await node.write(banOf(4, minority()));
-  expect(node.shutOut.size).toBe(1);
-  await node.adopt(nextOf(cluster));
-  await node.write(banOf(4, minority()));
-  expect([node.shutOut.size, node.view.bans.size]).toEqual([0, 0]);
+  await node.write(minority);
+  expect(node.disconnected.size).toBe(1);
+  await node.adopt(nextOf(CLUSTER));
+  await node.write(minority);
+  expect([node.disconnected.size, node.view.bans.size]).toEqual([0, 0]);
 });
 
 test("a proof counts once its charter is known, and however old that is", async () => {
   const node = await started();
-  let next = nextOf(cluster);
-  await node.write(banOf(2, doubleVotingEvidence(vote(next, 2, "tx", 7), vote(next, 2, "tx", 8))));
-  expect(node.shutOut.size).toBe(0);
+  let next = nextOf(CLUSTER);
+  await node.write(doubleOffence(next, 2).ban);
+  expect(node.disconnected.size).toBe(0);
   for (let i = 0; i <= LIMITS.epochsKept; i++, next = nextOf(next)) await node.adopt(next);
-  await node.write(banOf(1, double));
-  expect([...node.shutOut]).toEqual([2, 1].map((i) => nodeAt(cluster, i).peerId));
+  await node.write(double);
+  expect([...node.disconnected]).toEqual([2, 1].map(peerAt));
 });
 
 test("a ban is in force when the call returns, and a node does not disconnect itself", async () => {
   const node = await started();
-  for (const ban of [banOf(1, double), banOf(0, badSignature(0))])
+  for (const ban of [double, signatureOffence(0).ban])
     node.response.enforce(ban, node.clock.monotonicMs());
-  expect([...node.shutOut]).toEqual([nodeAt(cluster, 1).peerId]);
+  expect([...node.disconnected]).toEqual([peerAt(1)]);
   expect([...node.view.bans.values()]).toEqual(["PROOF", "PROOF"]);
   expect(node.metrics.observations("ban_enforcement_seconds")).toEqual([0, 0]);
 });
 
 test("a violation bans also where its transaction's charter does not know the offender", async () => {
   const node = await started();
-  await node.adopt(nextOf(cluster, { trustees: cluster.set.trustees.toSpliced(1, 1) }));
-  const { violation } = entryOf(banOf(1, double));
-  const { changes } = node.response.sift({
-    revision: 9n,
-    changes: [{ kind: "violation", violation }],
-  });
-  expect([changes, [...node.shutOut]]).toEqual([[], [violation.peerId]]);
+  await node.adopt(nextOf(CLUSTER, { trustees: CLUSTER.set.trustees.toSpliced(1, 1) }));
+  const { violation } = entryOf(double);
+  const set: ChangeSet = { revision: 9n, changes: [{ kind: "violation", violation }] };
+  const { changes } = node.response.sift(set);
+  expect([changes, [...node.disconnected]]).toEqual([[], [violation.peerId]]);
 });
 
 test("a violation without its ban bans once its charter is known", async () => {
   const node = await started();
-  const next = nextOf(cluster);
-  const evidence = doubleVotingEvidence(vote(next, 2, "tx", 7), vote(next, 2, "tx", 8));
-  const { violation } = entryOf(banOf(2, evidence));
-  const opened = statusWrites(violation.txId, "COLLECTING", { record: null, decision: null });
-  const writes = { ...opened, violations: [{ ...violation, nodeId: nodeAt(cluster, 2).nodeId }] };
-  await node.raw.commit([{ version: 0n, writes }], (await node.raw.readConfig()).epochVersion);
+  const next = nextOf(CLUSTER);
+  const { violation } = doubleOffence(next, 2);
+  await node.tally.write("tx", {
+    violations: [{ ...violation, nodeId: nodeAt(CLUSTER, 2).nodeId }],
+  });
   await node.clock.advance(2_000);
-  expect(node.shutOut.size).toBe(0);
+  expect(node.disconnected.size).toBe(0);
   await node.adopt(next);
-  expect([[...node.shutOut], node.shared.bans.size]).toEqual([[violation.peerId], 1]);
+  expect([[...node.disconnected], node.shared.bans.size]).toEqual([[violation.peerId], 1]);
 });

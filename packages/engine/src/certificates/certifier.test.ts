@@ -1,319 +1,228 @@
-import {
-  type Charter,
-  changeThreshold,
-  checkCertificate,
-  parseEvmAddress,
-  recordKeyOf,
-  signingDigest,
-  txIdsOf,
-  unwrap,
-} from "@quorate/core";
-import type { SenderLease } from "@quorate/ports";
+import { type Charter, checkCertificate, txIdsOf } from "@quorate/core";
 import {
   createMemorySubmissionStore,
   MemoryChain,
-  MemoryTallyStore,
   memoryLogger,
   memoryMetrics,
-  nodeAt,
-  SharedTally,
-  SimClock,
   testCluster,
-  txIdOf,
-  valueOf,
 } from "@quorate/testkit";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { BatchSize } from "./batch-size.ts";
+import { beforeEach, describe, expect, test } from "vitest";
 import { submitterMetrics } from "../telemetry/metrics.ts";
-import { Certifier } from "./certifier.ts";
-import { Problems } from "../util/problems.ts";
+import {
+  ADDRESS,
+  HOUR_MS,
+  logged,
+  MINUTE_MS,
+  names,
+  nextOf,
+  queuedRow,
+  SEVEN,
+  testScope,
+  tx,
+} from "../testing/fixtures.ts";
+import { Tally } from "../testing/tally.ts";
 import { TestTrustees } from "../testing/test-trustees.ts";
+import { Problems } from "../util/problems.ts";
+import { BatchSize } from "./batch-size.ts";
+import { Certifier } from "./certifier.ts";
 
-const MINUTE_MS = 60_000;
 const BATCH_MAX = 4;
+const cluster = testCluster({ trustees: 4, threshold: 3 });
+const next = nextOf(cluster, { threshold: 4 }).set;
 
 /** A submitter's certifier with its queue, and the trustees that it asks. */
-class Stage {
-  readonly clock = new SimClock();
-  readonly cluster = testCluster({ trustees: 4, threshold: 3 });
-  readonly shared = new SharedTally({ clock: this.clock });
-  readonly store = new MemoryTallyStore(this.shared, { clock: this.clock });
-  readonly chain = new MemoryChain({ cluster: this.cluster }, { clock: this.clock });
+class Stage extends Tally {
+  readonly chain = new MemoryChain({ cluster }, this);
   readonly submissions = createMemorySubmissionStore({ nowMs: () => this.clock.nowMs() });
   readonly logger = memoryLogger();
   readonly problems = new Problems(this);
-  readonly ended = new AbortController();
-  readonly trustees = new TestTrustees({
-    cluster: this.cluster,
-    store: this.store,
-    chain: this.chain,
-    signal: this.ended.signal,
-  });
+  readonly trustees = new TestTrustees(this, this.chain);
   readonly recorded: string[] = [];
-  counting: readonly Charter[] = [this.cluster.set];
+  counting: readonly Charter[] = [cluster.set];
   certified = 0;
-  #certifier: Certifier | null = null;
 
-  /** A process that leads, until the signal that it returns aborts. */
-  async lead(): Promise<{ readonly lease: SenderLease; readonly process: AbortController }> {
-    const { clock, logger, problems, submissions, chain, store, trustees } = this;
-    const sender = { chainId: chain.chainId, address: ADDRESS };
-    const lease = await submissions.becomeLeader(sender, 0n);
+  /** Starts a process that leads. */
+  async lead() {
+    const { clock, logger, problems, submissions, chain, store } = this;
+    const lease = await submissions.becomeLeader({ chainId: chain.chainId, address: ADDRESS }, 0n);
+    const parts = { clock, logger, problems, submissions, chain, exchange: store };
     const certifier = new Certifier(
       lease,
       { batchWindowMs: 10 },
       {
-        exchange: store,
+        ...parts,
         charters: { counting: () => this.counting },
-        chain,
-        recover: this.cluster.recover,
-        submissions,
+        recover: cluster.recover,
         batchSize: new BatchSize(BATCH_MAX),
-        isPresent: () => trustees.isRunning,
-        clock,
-        logger,
+        isPresent: () => this.trustees.isRunning,
         metrics: submitterMetrics(memoryMetrics()),
-        problems,
         onCertified: () => void this.certified++,
         onRecorded: (txIds) => void this.recorded.push(...txIds),
       },
     );
-    this.#certifier = certifier;
-    const process = new AbortController();
-    const signal = AbortSignal.any([process.signal, this.ended.signal]);
-    void store.watch(await store.revision(), async (set) => certifier.onChanges(set), { signal });
-    void certifier.run({ signal });
-    return { lease, process };
-  }
-
-  async queue(...ids: readonly string[]): Promise<void> {
-    const { clusterId, epoch } = this.cluster.set;
-    const rows = ids.map(txIdOf).map((txId) => ({
-      txId,
-      key: recordKeyOf(clusterId, txId),
-      value: valueOf(7),
-      epoch,
-      decisionRevision: 1n,
-    }));
-    await this.submissions.enqueue(rows, { chainId: this.chain.chainId, address: ADDRESS });
-    this.wake();
-  }
-
-  wake(): void {
-    this.#certifier?.wake();
-  }
-
-  async states(...ids: readonly string[]): Promise<string> {
-    const rows = await Promise.all(ids.map((id) => this.submissions.get(txIdOf(id))));
-    return rows.map((row) => row?.state).join(" ");
-  }
-
-  askedIds(): readonly (readonly string[])[] {
-    return this.trustees.asked.map(txIdsOf);
+    const scope = testScope();
+    void store.watch(await store.revision(), (set) => certifier.onChanges(set), scope);
+    void certifier.run(scope);
+    return { lease, scope, certifier };
   }
 }
 
-const ADDRESS = unwrap(parseEvmAddress(`0x${"aa".repeat(20)}`));
-const names = (count: number, name = "tx"): readonly string[] =>
-  Array.from({ length: count }, (_, i) => `${name}-${i}`);
-
 let stage: Stage;
+let trustees: TestTrustees;
+let leader: Awaited<ReturnType<Stage["lead"]>>;
+
 beforeEach(async () => {
-  stage = new Stage();
-  await stage.store.initCluster(stage.cluster.set);
+  stage = new Stage(cluster);
+  trustees = stage.trustees;
+  leader = await stage.lead();
 });
-afterEach(() => stage.ended.abort());
+
+/** Queues results, and wakes the certifier. Then so much time passes. */
+async function queue(ids: readonly string[], ms = 100): Promise<void> {
+  const rows = ids.map((id) => queuedRow(id));
+  await stage.submissions.enqueue(rows, leader.lease);
+  leader.certifier.wake();
+  await stage.pass(ms);
+}
+
+async function expectState(state: string, ...ids: readonly string[]): Promise<void> {
+  for (const id of ids) expect((await stage.submissions.get(tx(id)))?.state, id).toBe(state);
+}
+
+const certificateOf = async (id: string) => (await stage.submissions.certificateOf(tx(id)))!;
+/** The ids of the batches that are in etcd now. */
+const inEtcd = async () => (await stage.store.asked()).map(({ batch }) => txIdsOf(batch));
 
 describe("queued results", () => {
   test("are certified by as many signatures as the contract needs, and the batch is taken back", async () => {
-    await stage.lead();
-    await stage.queue("a", "b");
-    await stage.clock.advance(100);
-    expect(await stage.states("a", "b")).toBe("CERTIFIED CERTIFIED");
-    const certificate = await stage.submissions.certificateOf(txIdOf("a"));
-    expect(certificate?.signatures).toHaveLength(3);
-    const { cluster, chain } = stage;
-    const checked =
-      certificate && checkCertificate(certificate, cluster.set, chain.domain, cluster.recover);
-    expect(checked).toMatchObject({ ok: true });
-    expect(await stage.store.asked()).toEqual([]);
-    expect(stage.certified).toBe(1);
+    await queue(["a", "b"]);
+    await expectState("CERTIFIED", "a", "b");
+    const signed = await certificateOf("a");
+    expect(signed.signatures).toHaveLength(3);
+    const checked = checkCertificate(signed, cluster.set, stage.chain.domain, cluster.recover);
+    expect([checked.ok, await inEtcd(), stage.certified]).toEqual([true, [], 1]);
   });
 
   test("stay before the trustees for a minute after enough have signed, and no longer", async () => {
-    await stage.lead();
-    const late = nodeAt(stage.cluster, 0);
-    stage.trustees.away.add(late.certifier.address);
-    await stage.queue("a");
-    await stage.clock.advance(30_000);
-    expect(await stage.states("a")).toBe("CERTIFIED");
-    expect(await stage.store.asked()).toMatchObject([{ batch: { items: [{ txId: "a" }] } }]);
+    trustees.away.add(0);
+    await queue(["a"], 30_000);
+    await expectState("CERTIFIED", "a");
+    expect(await inEtcd()).toEqual([["a"]]);
     // Others are not held up by it, and nothing is said against it.
-    await stage.queue("b");
-    await stage.clock.advance(10_000);
-    expect([await stage.states("b"), stage.problems.text]).toEqual(["CERTIFIED", null]);
-    const first = (await stage.store.asked())[0] ?? expect.fail("it is still there");
-    const signature = late.certifier.sign(signingDigest(first.id, stage.chain.domain));
-    await stage.store.answer(first.id, late.certifier.address, signature);
-    await stage.clock.advance(100);
-    expect(stage.askedIds()).toEqual([["a"], ["b"]]);
-    expect(await stage.store.asked()).toMatchObject([{ batch: { items: [{ txId: "b" }] } }]);
-    await stage.clock.advance(MINUTE_MS);
-    expect(await stage.store.asked()).toEqual([]);
+    await queue(["b"], 10_000);
+    await expectState("CERTIFIED", "b");
+    expect(stage.problems.text).toBeNull();
+    await trustees.answer((await stage.store.asked())[0]!.id, 0);
+    await stage.pass(100);
+    expect([trustees.asked, await inEtcd()]).toEqual([[["a"], ["b"]], [["b"]]]);
+    await stage.pass(MINUTE_MS);
+    expect(await inEtcd()).toEqual([]);
   });
 
   test("that come back while their batch stays are certified again at once", async () => {
-    const { lease } = await stage.lead();
-    stage.trustees.away.add(nodeAt(stage.cluster, 0).certifier.address);
-    await stage.queue("a");
-    await stage.clock.advance(100);
-    const stored =
-      (await stage.submissions.peekCertified(lease, 1))[0] ?? expect.fail("it is stored");
-    await stage.submissions.uncertify(lease, stored.id);
-    expect(await stage.states("a")).toBe("QUEUED");
-    stage.wake();
-    await stage.clock.advance(1_000);
-    expect(await stage.states("a")).toBe("CERTIFIED");
+    trustees.away.add(0);
+    await queue(["a"]);
+    const [stored] = await stage.submissions.peekCertified(leader.lease, 1);
+    await stage.submissions.uncertify(leader.lease, stored!.id);
+    await expectState("QUEUED", "a");
+    await queue([], 1_000);
+    await expectState("CERTIFIED", "a");
   });
 
   test("that come later never change a batch that is being signed, and full batches go at once", async () => {
-    await stage.lead();
-    stage.trustees.isRunning = false;
-    await stage.queue("a");
-    await stage.clock.advance(100);
-    await stage.queue(...names(BATCH_MAX + 1));
-    await stage.clock.advance(200);
-    expect(stage.askedIds()).toEqual([["a"], names(BATCH_MAX)]);
+    trustees.isRunning = false;
+    await queue(["a"]);
+    await queue(names(BATCH_MAX + 1), 200);
+    expect(trustees.asked).toEqual([["a"], names(BATCH_MAX)]);
     // The one that is left has waited long enough for company.
-    await stage.clock.advance(1_000);
-    expect(stage.askedIds().slice(2)).toEqual([[`tx-${BATCH_MAX}`]]);
-    await stage.trustees.start();
-    await stage.clock.advance(100);
-    expect(await stage.submissions.counts()).toMatchObject({ QUEUED: 0, CERTIFIED: 6 });
+    await stage.pass(1_000);
+    expect(trustees.asked.slice(2)).toEqual([[`tx-${BATCH_MAX}`]]);
+    await trustees.start();
+    await stage.pass(100);
+    await expectState("CERTIFIED", "a", ...names(BATCH_MAX + 1));
   });
 
   test("wait for company while certified ones wait for a nonce, but not for ever", async () => {
-    await stage.lead();
-    await stage.queue("first");
-    await stage.clock.advance(100);
-    await stage.queue("a");
-    await stage.clock.advance(2_000);
-    await stage.queue("b");
-    await stage.clock.advance(2_000);
-    expect(stage.askedIds()).toEqual([["first"]]);
-    await stage.clock.advance(2_000);
-    expect(stage.askedIds()).toEqual([["first"], ["a", "b"]]);
+    await queue(["first"]);
+    for (const id of ["a", "b"]) await queue([id], 2_000);
+    expect(trustees.asked).toEqual([["first"]]);
+    await stage.pass(2_000);
+    expect(trustees.asked).toEqual([["first"], ["a", "b"]]);
   });
 
   test("of nodes that are away for an hour wait in the batches that they were in", async () => {
-    await stage.lead();
-    stage.trustees.isRunning = false;
-    await stage.queue(...names(2 * BATCH_MAX));
-    await stage.clock.advance(60 * MINUTE_MS);
-    expect(stage.askedIds()).toHaveLength(2);
+    trustees.isRunning = false;
+    await queue(names(2 * BATCH_MAX), HOUR_MS);
     expect(stage.problems.text).toContain("8 transactions wait for trustees' signatures");
-    await stage.trustees.start();
-    await stage.clock.advance(20_000);
-    expect(await stage.submissions.counts()).toMatchObject({ CERTIFIED: 2 * BATCH_MAX });
-    expect(stage.askedIds()).toHaveLength(2);
-    expect(stage.problems.text).toBeNull();
+    await trustees.start();
+    await stage.pass(20_000);
+    await expectState("CERTIFIED", ...names(2 * BATCH_MAX));
+    expect([trustees.asked.length, stage.problems.text]).toEqual([2, null]);
   });
 
   test("that nobody decided hold up no other: a row that was forged in PostgreSQL is never certified", async () => {
-    await stage.lead();
-    stage.trustees.refused.add(txIdOf("forged"));
-    await stage.queue("a", "forged", "b", "c");
-    await stage.clock.advance(MINUTE_MS);
-    expect(await stage.states("a", "b", "c")).toBe("CERTIFIED CERTIFIED CERTIFIED");
-    await stage.queue("later");
-    await stage.clock.advance(10 * MINUTE_MS);
-    expect(await stage.states("later", "forged")).toBe("CERTIFIED QUEUED");
+    trustees.refused.add("forged");
+    await queue(["a", "forged", "b", "c"], MINUTE_MS);
+    await expectState("CERTIFIED", "a", "b", "c");
+    await queue(["later"], 10 * MINUTE_MS);
+    await expectState("CERTIFIED", "later");
+    await expectState("QUEUED", "forged");
     expect(stage.problems.text).toContain("1 transactions wait");
     const message = "trustees run and do not sign what PostgreSQL says of a transaction";
-    expect(stage.logger.records).toContainEqual(
-      expect.objectContaining({ level: "error", message }),
-    );
+    expect(logged(stage.logger, "error")).toContain(message);
   });
 
   test("that newcomers do not sign are certified under the charter before, by as many as that one needs", async () => {
-    const { set } = stage.cluster;
-    const terms = { validUntilSeconds: 4_000_000_000, threshold: 4 };
-    stage.counting = [unwrap(changeThreshold(set, terms)), set];
-    stage.trustees.away.add(nodeAt(stage.cluster, 0).certifier.address);
-    await stage.lead();
-    await stage.queue("a");
-    await stage.clock.advance(MINUTE_MS);
-    expect(await stage.states("a")).toBe("CERTIFIED");
-    const certificate = await stage.submissions.certificateOf(txIdOf("a"));
-    expect(certificate?.batch.charter).toBe(set.fingerprint);
+    stage.counting = [next, cluster.set];
+    trustees.away.add(0);
+    await queue(["a"], MINUTE_MS);
+    await expectState("CERTIFIED", "a");
+    expect((await certificateOf("a")).batch.charter).toBe(cluster.set.fingerprint);
   });
 
   test("that the contract holds already are not asked for", async () => {
-    await stage.lead();
-    stage.chain.plant(txIdOf("a"), valueOf(7));
-    await stage.queue("a", "b");
-    await stage.clock.advance(100);
-    expect(stage.askedIds()).toEqual([["b"]]);
-    expect(stage.recorded).toEqual(["a"]);
+    stage.chain.plant(tx("a"), SEVEN);
+    await queue(["a", "b"]);
+    expect([trustees.asked, stage.recorded]).toEqual([[["b"]], ["a"]]);
   });
 });
 
-test("a new leader goes on with what was asked for, and asks for nothing twice", async () => {
-  const { process } = await stage.lead();
-  stage.trustees.isRunning = false;
-  await stage.queue("a", "b");
-  await stage.clock.advance(100);
-  process.abort();
-  // Signed while nobody leads.
-  await stage.trustees.start();
-  await stage.lead();
-  await stage.clock.advance(100);
-  expect(await stage.states("a", "b")).toBe("CERTIFIED CERTIFIED");
-  expect(stage.askedIds()).toEqual([["a", "b"]]);
-  expect(await stage.store.asked()).toEqual([]);
-});
+describe("a batch that waits for its trustees", () => {
+  beforeEach(async () => {
+    trustees.isRunning = false;
+    await queue(["a", "b"]);
+  });
 
-test("a signature counts only for the trustee who gave it", async () => {
-  await stage.lead();
-  stage.trustees.isRunning = false;
-  await stage.queue("a");
-  await stage.clock.advance(100);
-  const asked = (await stage.store.asked())[0] ?? expect.fail("one was asked for");
-  // One trustee signs in the name of all.
-  const forged = nodeAt(stage.cluster, 0).certifier.sign(
-    signingDigest(asked.id, stage.chain.domain),
-  );
-  for (const { certifier } of stage.cluster.nodes)
-    await stage.store.answer(asked.id, certifier.address, forged);
-  await stage.clock.advance(5_000);
-  expect(await stage.states("a")).toBe("QUEUED");
-});
+  test("is taken over by a new leader, which asks for nothing twice", async () => {
+    leader.scope.abort();
+    // Signed while nobody leads.
+    await trustees.start();
+    await stage.lead();
+    await stage.pass(100);
+    await expectState("CERTIFIED", "a", "b");
+    expect([trustees.asked, await inEtcd()]).toEqual([[["a", "b"]], []]);
+  });
 
-test("what was asked for under a charter that counts no more is signed under the next one", async () => {
-  await stage.lead();
-  stage.trustees.isRunning = false;
-  await stage.queue("a");
-  await stage.clock.advance(100);
-  const terms = { validUntilSeconds: 4_000_000_000, threshold: 4 };
-  const next = unwrap(changeThreshold(stage.cluster.set, terms));
-  stage.counting = [next];
-  stage.wake();
-  await stage.clock.advance(100);
-  await stage.trustees.start();
-  await stage.clock.advance(100);
-  const certificate = await stage.submissions.certificateOf(txIdOf("a"));
-  expect(certificate?.batch.charter).toBe(next.fingerprint);
-  expect(certificate?.signatures).toHaveLength(4);
-  expect(await stage.store.asked()).toEqual([]);
+  test("is not certified by one trustee that signs in the name of all", async () => {
+    const [asked] = await stage.store.asked();
+    for (const as of cluster.nodes.keys()) await trustees.answer(asked!.id, as, 0);
+    await stage.pass(5_000);
+    await expectState("QUEUED", "a");
+  });
+
+  test("is signed under the next charter when its own counts no more", async () => {
+    stage.counting = [next];
+    await queue([]);
+    await trustees.start();
+    await stage.pass(100);
+    const { batch, signatures } = await certificateOf("a");
+    expect([batch.charter, signatures.length, await inEtcd()]).toEqual([next.fingerprint, 4, []]);
+  });
 });
 
 test("aborted ids are signed likewise, and never as a result", async () => {
-  const { lease } = await stage.lead();
-  await stage.submissions.abort(lease, [txIdOf("a"), txIdOf("b")], "dissent");
-  stage.wake();
-  await stage.clock.advance(100);
-  const certificate = await stage.submissions.certificateOf(txIdOf("b"));
-  expect(certificate?.batch).toMatchObject({ kind: "aborts", txIds: ["a", "b"] });
-  expect(await stage.submissions.peekAborted(10)).toEqual([]);
-  expect(stage.certified).toBe(0);
+  await stage.submissions.abort(leader.lease, [tx("a"), tx("b")], "dissent");
+  await queue([]);
+  expect((await certificateOf("b")).batch).toMatchObject({ kind: "aborts", txIds: ["a", "b"] });
+  expect([await stage.submissions.peekAborted(10), stage.certified]).toEqual([[], 0]);
 });

@@ -1,287 +1,258 @@
-import {
-  type Batch,
-  batchIdOf,
-  type Charter,
-  checkCertificate,
-  orderSignatures,
-  type ResultItem,
-  statusWrites,
-} from "@quorate/core";
+import { type Batch, batchIdOf, checkCertificate, orderSignatures } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
 import {
   type ChainFault,
   MemoryChain,
-  type MemoryOutcomeJournal,
-  MemoryTallyStore,
-  memoryLogger,
-  memoryMetrics,
   memoryOutcomeJournal,
   nodeAt,
-  SimClock,
   signedCharter,
-  type TallyFault,
   type TestCluster,
-  valueOf,
+  vote,
 } from "@quorate/testkit";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { nodeMetrics } from "../telemetry/metrics.ts";
-import { Cosigner, type CosignerDependencies } from "./cosigner.ts";
+import { beforeEach, describe, expect, test } from "vitest";
 import { TallyView } from "../tally/tally-view.ts";
-import { CLUSTER, Tally, votesBy } from "../testing/cosigner-world.ts";
-import { contractOf, nextOf, tx } from "../testing/node-world.ts";
+import {
+  chartersOf,
+  CLUSTER,
+  DAY_MS,
+  FINALIZED,
+  nextOf,
+  SEVEN,
+  testScope,
+  tx,
+  unobserved,
+} from "../testing/fixtures.ts";
+import { Tally } from "../testing/tally.ts";
+import { overriding } from "../util/port-overrides.ts";
+import { Cosigner } from "./cosigner.ts";
 
-const SEVEN = valueOf(7);
-const DAY_MS = 86_400_000;
-const item = (id: string, value = SEVEN): ResultItem => ({ txId: tx(id), value });
+/** Four for 7, and the dissent of the fifth. */
+const DISSENT = "77778";
+/** Two against two, and four must agree. */
+const SPLIT = "7788";
 
-let clock: SimClock;
-let chain: MemoryChain;
-let tally: Tally;
-/** Whether no endpoint answers. */
-let isAway: boolean;
-const stops: AbortController[] = [];
+/** One etcd, as whoever writes to it shows it. */
+class Exchange extends Tally {
+  /** Has a batch signed. @returns which trustees do within that time */
+  async ask(batch: Batch, ms = 100): Promise<readonly number[]> {
+    await this.store.ask(batch);
+    return this.signersOf(batch, ms);
+  }
 
-beforeEach(async () => {
-  clock = new SimClock();
-  isAway = false;
-  const fault = (): ChainFault => ({ fail: isAway });
-  chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1, fault }, { clock });
-  chain.mine(2);
-  tally = await Tally.open(clock);
-});
-afterEach(() => {
-  for (const stop of stops.splice(0)) stop.abort();
-});
+  async signersOf(batch: Batch, afterMs = 0): Promise<readonly number[]> {
+    await this.pass(afterMs);
+    const { signatures } = this.shared.batches.get(batchIdOf(batch, CLUSTER.set.clusterId))!;
+    return CLUSTER.nodes.flatMap(({ certifier }, i) =>
+      signatures.has(certifier.address) ? i : [],
+    );
+  }
 
-const results = (items: readonly ResultItem[], { fingerprint }: Charter = CLUSTER.set): Batch => ({
-  kind: "results",
-  charter: fingerprint,
-  items,
-});
-const aborts = (...ids: readonly string[]): Batch => ({
-  kind: "aborts",
-  charter: CLUSTER.set.fingerprint,
-  txIds: ids.map(tx),
-});
-
-interface Signing {
-  readonly journal?: MemoryOutcomeJournal;
-  readonly at?: Tally;
-  readonly endpoints?: number;
-  readonly fault?: () => TallyFault;
-  readonly reads?: CosignerDependencies["chain"];
+  /** Writes the charter to etcd, puts it in force on the chain, and lets time pass. */
+  async enact(next: TestCluster, ms = 20_000): Promise<TestCluster> {
+    await this.putCharter(signedCharter(CLUSTER, next.set, chain.domain, [0, 1, 2, 3]));
+    chain.putInForce(next.set);
+    chain.mine();
+    await this.pass(ms);
+    return next;
+  }
 }
 
-/** One trustee's cosigner with a view of its own. @returns its journal, and how it ends */
+let chain: MemoryChain;
+let tally: Exchange;
+/** Another etcd of the same cluster. */
+let other: Exchange;
+/** Whether no endpoint answers. */
+let isAway: boolean;
+
+beforeEach(() => {
+  tally = new Exchange();
+  other = new Exchange(CLUSTER, tally.clock);
+  isAway = false;
+  const fault = (): ChainFault => ({ fail: isAway });
+  chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1, fault }, tally);
+  chain.mine(2);
+});
+
+/** @param ids separated by spaces */
+function results(ids: string, { set } = CLUSTER): Batch {
+  const items = ids.split(" ").map((id) => ({ txId: tx(id), value: SEVEN }));
+  return { kind: "results", charter: set.fingerprint, items };
+}
+
+function aborts(ids: string, { set } = CLUSTER): Batch {
+  return { kind: "aborts", charter: set.fingerprint, txIds: ids.split(" ").map(tx) };
+}
+
+/** One trustee's cosigner with a view of its own. */
 async function start(
   index: number,
-  {
-    journal = memoryOutcomeJournal(),
-    at = tally,
-    endpoints = 2,
-    fault,
-    reads = chain,
-  }: Signing = {},
-): Promise<{ readonly journal: MemoryOutcomeJournal; readonly cosigner: Cosigner; stop(): void }> {
-  const stop = new AbortController();
-  stops.push(stop);
-  const store = new MemoryTallyStore(at.shared, { clock }, fault === undefined ? {} : { fault });
-  const view = new TallyView();
-  const { charters, recover } = contractOf(CLUSTER, { clock, store: at.store, chain });
+  { disk = memoryOutcomeJournal(), at = tally, endpoints = 2, reads = chain, lag = { ms: 0 } } = {},
+) {
+  const { clock } = tally;
+  const scope = testScope();
+  const store = at.client(() => (lag.ms > 0 ? { delayMs: lag.ms } : null));
+  const [view, journal] = [new TallyView(), disk.restarted()];
+  const charters = chartersOf(CLUSTER, { clock, store: at.store, chain });
   let config = await charters.follow();
-  void charters.run((changed) => {
-    config = changed;
-  }, stop);
+  void charters.run((changed) => void (config = changed), scope);
   await journal.open();
+  const signer = nodeAt(CLUSTER, index).certifier;
+  const parts = { store, view, charters, signer, journal, clock, chain: reads };
   const cosigner = new Cosigner(
-    { finality: { kind: "finalized" }, endpoints },
-    {
-      store,
-      view,
-      config: () => config,
-      charters,
-      chain: reads,
-      signer: nodeAt(CLUSTER, index).certifier,
-      journal,
-      verify: CLUSTER.verify,
-      recover,
-      clock,
-      logger: memoryLogger(),
-      metrics: nodeMetrics(memoryMetrics()),
-    },
+    { finality: FINALIZED, endpoints },
+    { ...CLUSTER, ...parts, ...unobserved(), config: () => config },
   );
   const onChanges = async (set: ChangeSet): Promise<void> => {
     cosigner.onChanges(set, view.apply(set));
     if (set.changes.some(({ kind }) => kind === "config")) config = await charters.readChanged();
   };
-  void store.watch(0n, onChanges, stop);
-  void cosigner.run(stop);
+  void store.watch(0n, onChanges, scope);
+  void cosigner.run(scope);
   await clock.advance(10);
-  return { journal, cosigner, stop: () => stop.abort() };
+  return { journal, cosigner, stop: () => scope.abort() };
 }
 
-/** Writes the charter to etcd. @returns puts it in force on the chain */
-async function advance({ set }: TestCluster, { store } = tally): Promise<() => void> {
-  const signed = signedCharter(CLUSTER, set, chain.domain, [0, 1, 2, 3]);
-  await store.advanceCharter(signed, (await store.readConfig()).epochVersion);
-  return () => {
-    chain.putInForce(set);
-    chain.mine();
-  };
-}
+type Signer = Awaited<ReturnType<typeof start>>;
 
-const enact = async (next: TestCluster, at = tally) => (await advance(next, at))();
+const startFour = async () => [await start(0), await start(1), await start(2), await start(3)];
+const finals = (running: readonly Signer[], id: string) =>
+  running.map(({ cosigner }) => cosigner.isAborted(tx(id)));
+
+/** The first trustee has signed "a" as a result. The other etcd shows it as aborted. */
+async function signedResult(): Promise<Signer> {
+  const first = await start(0);
+  await tally.decide("a");
+  await other.vote("a", DISSENT);
+  expect(await tally.ask(results("a"))).toEqual([0]);
+  return first;
+}
 
 describe("results", () => {
   test("that are claimed and voted for are signed, and t signatures are a certificate", async () => {
-    for (const index of [0, 1, 2, 3]) await start(index);
-    await tally.decide("a", "b");
-    const batch = results([item("a"), item("b")]);
+    await startFour();
+    for (const id of "ab") await tally.decide(id);
+    const batch = results("a b");
     expect(await tally.ask(batch)).toEqual([0, 1, 2, 3]);
     const [asked] = await tally.store.asked();
-    const signatures = orderSignatures(asked?.signatures ?? new Map());
-    const certificate = { batch, signatures };
+    const certificate = { batch, signatures: orderSignatures(asked!.signatures) };
     expect(checkCertificate(certificate, CLUSTER.set, chain.domain, CLUSTER.recover).ok).toBe(true);
   });
 
   test("are signed as soon as the claim is seen, when the batch came first", async () => {
     await start(0);
-    await tally.vote("a", votesBy([0, 1, 2, 3], "a"));
-    expect(await tally.ask(results([item("a")]))).toEqual([]);
+    await tally.vote("a", "7777");
+    expect(await tally.ask(results("a"))).toEqual([]);
     await tally.claim("a");
-    await clock.advance(10);
-    expect(await tally.signersOf(results([item("a")]))).toEqual([0]);
+    expect(await tally.signersOf(results("a"), 10)).toEqual([0]);
   });
 
   test("are signed though somebody had written another batch under the name of theirs", async () => {
     await start(0);
     await tally.decide("a");
-    const batch = results([item("a")]);
-    const id = batchIdOf(batch, CLUSTER.set.clusterId);
-    for (const written of [results([item("b")]), batch]) {
-      tally.shared.batches.set(id, { batch: written, signatures: new Map() });
-      tally.shared.publish([{ kind: "batch", id, batch: written }]);
-      await clock.advance(100);
+    const id = batchIdOf(results("a"), CLUSTER.set.clusterId);
+    for (const batch of [results("b"), results("a")]) {
+      tally.shared.batches.set(id, { batch, signatures: new Map() });
+      tally.shared.publish([{ kind: "batch", id, batch }]);
+      await tally.pass(100);
     }
-    expect(await tally.signersOf(batch)).toEqual([0]);
+    expect(await tally.signersOf(results("a"))).toEqual([0]);
   });
 
   test("are signed against the own vote, and whatever dissent comes after the claim", async () => {
     await start(4);
     await tally.decide("a");
-    await tally.vote("a", votesBy([4], "a", 8));
-    expect((await tally.store.read(tx("a"))).snapshot.votes.size).toBe(5);
-    expect(await tally.ask(results([item("a")]))).toEqual([4]);
+    await tally.vote("a", "....8");
+    expect((await tally.snapshot("a")).votes.size).toBe(5);
+    expect(await tally.ask(results("a"))).toEqual([4]);
   });
 
   test("of votes that somebody forged in etcd are not signed", async () => {
     const { journal } = await start(0);
-    await tally.vote("a", votesBy([0, 1, 2], "a"));
-    const genuine = votesBy([0], "a")[0]!;
-    const { nodeId } = nodeAt(CLUSTER, 3);
-    const forged = { ...genuine, vote: { ...genuine.vote, nodeId } };
-    const decision = { kind: "SUBMIT", value: SEVEN } as const;
-    const claim = statusWrites(tx("a"), "SUBMITTED", { record: null, decision });
-    await tally.commit(tx("a"), { ...claim, newVotes: [forged], counts: new Map([[SEVEN, 4]]) });
-    expect((await tally.store.read(tx("a"))).snapshot).toMatchObject({ claim: SEVEN });
-    expect(await tally.ask(results([item("a")]))).toEqual([]);
-    await clock.advance(60_000);
-    expect([await tally.signersOf(results([item("a")])), journal.kept.size]).toEqual([[], 0]);
+    await tally.vote("a", "777");
+    const real = vote(CLUSTER, 0, "a", 7);
+    const newVotes = [{ ...real, vote: { ...real.vote, nodeId: nodeAt(CLUSTER, 3).nodeId } }];
+    const claim = { status: "SUBMITTED", decision: { kind: "SUBMIT", value: SEVEN } } as const;
+    await tally.write("a", { ...claim, newVotes, counts: new Map([[SEVEN, 4]]) });
+    expect((await tally.snapshot("a")).claim).toBe(SEVEN);
+    expect([await tally.ask(results("a"), 60_000), journal.kept.size]).toEqual([[], 0]);
   });
 
   test("wait for a view that is behind, and are signed when it has caught up", async () => {
-    let delayMs = 5_000;
-    await start(0, { fault: () => ({ delayMs }) });
+    const lag = { ms: 5_000 };
+    await start(0, { lag });
     await tally.decide("a");
-    expect(await tally.ask(results([item("a")]))).toEqual([]);
-    delayMs = 0;
-    await clock.advance(30_000);
-    expect(await tally.signersOf(results([item("a")]))).toEqual([0]);
+    expect(await tally.ask(results("a"))).toEqual([]);
+    lag.ms = 0;
+    expect(await tally.signersOf(results("a"), 30_000)).toEqual([0]);
   });
 
   test("hold up no other: one that can't be signed binds nobody to the rest of its batch", async () => {
     const { journal } = await start(0);
     await tally.decide("a");
-    await tally.split("b", "c");
-    expect(await tally.ask(results([item("a"), item("b"), item("c")]))).toEqual([]);
-    expect(journal.kept.size).toBe(0);
-    expect(await tally.ask(results([item("a")]))).toEqual([0]);
-    expect(await tally.ask(aborts("b", "c"))).toEqual([0]);
+    for (const id of "bc") await tally.vote(id, SPLIT);
+    expect([await tally.ask(results("a b c")), journal.kept.size]).toEqual([[], 0]);
+    expect([await tally.ask(results("a")), await tally.ask(aborts("b c"))]).toEqual([[0], [0]]);
   });
 
   test("need a charter that counts: the one before for a day, with what its trustees voted", async () => {
     await start(0);
-    await tally.decide("a", "b");
+    for (const id of "ab") await tally.decide(id);
     const next = nextOf(CLUSTER, { threshold: 3 });
-    const putInForce = await advance(next);
-    expect(await tally.ask(results([item("a")], next.set))).toEqual([]);
-    putInForce();
-    await clock.advance(20_000);
-    expect(await tally.signersOf(results([item("a")], next.set))).toEqual([0]);
-    expect(await tally.ask(results([item("b")]))).toEqual([0]);
-    await tally.vote("c", votesBy([0, 1, 2, 3], "c", 7, next), next.set);
-    await tally.claim("c", next.set);
-    await clock.advance(DAY_MS);
-    expect(await tally.ask(results([item("c")]))).toEqual([]);
-    expect(await tally.ask(results([item("c")], next.set))).toEqual([0]);
+    await tally.putCharter(signedCharter(CLUSTER, next.set, chain.domain, [0, 1, 2, 3]));
+    expect(await tally.ask(results("a", next))).toEqual([]);
+    chain.putInForce(next.set);
+    chain.mine();
+    expect(await tally.signersOf(results("a", next), 20_000)).toEqual([0]);
+    expect(await tally.ask(results("b"))).toEqual([0]);
+    await tally.decide("c", next);
+    await tally.pass(DAY_MS);
+    expect([await tally.ask(results("c")), await tally.ask(results("c", next))]).toEqual([[], [0]]);
     // Signed before, and so again, under the charter that counts now.
-    expect(await tally.ask(results([item("b")], next.set))).toEqual([0]);
+    expect(await tally.ask(results("b", next))).toEqual([0]);
   });
 
   test("are left to those who were trustees when it was voted: a newcomer has signed no abort of it", async () => {
-    await start(0);
-    await start(4);
-    const four = nextOf(CLUSTER, { threshold: 3, trustees: CLUSTER.set.trustees.slice(0, 4) });
-    await enact(four);
-    await clock.advance(20_000);
-    await tally.vote("a", votesBy([0, 1, 2], "a", 7, four), four.set);
-    await tally.claim("a", four.set);
-    const five = nextOf(four, { trustees: CLUSTER.set.trustees });
-    await enact(five);
-    await clock.advance(20_000);
-    expect(await tally.ask(results([item("a")], five.set))).toEqual([0]);
+    for (const index of [0, 4]) await start(index);
+    const { trustees } = CLUSTER.set;
+    const four = await tally.enact(
+      nextOf(CLUSTER, { threshold: 3, trustees: trustees.slice(0, 4) }),
+    );
+    await tally.decide("a", four);
+    const five = await tally.enact(nextOf(four, { trustees }));
+    expect(await tally.ask(results("a", five))).toEqual([0]);
   });
 });
 
 describe("one outcome a transaction, for ever", () => {
   test("an abort is not signed after a result, nor a result after an abort, over restarts too", async () => {
-    await tally.decide("a");
-    await tally.abort("b");
-    const first = await start(0);
-    expect(await tally.ask(results([item("a")]))).toEqual([0]);
+    const first = await signedResult();
+    await tally.vote("b", DISSENT);
     expect(await tally.ask(aborts("b"))).toEqual([0]);
     first.stop();
-    // Whoever holds etcd shows each of them the other way round.
-    const forged = await Tally.open(clock);
-    await forged.abort("a");
-    await forged.decide("b");
-    await start(0, { journal: first.journal.restarted(), at: forged });
-    await start(1, { at: forged });
-    expect(await forged.ask(aborts("a"))).toEqual([1]);
-    expect(await forged.ask(results([item("b")]))).toEqual([1]);
-    await clock.advance(60_000);
-    expect(await forged.signersOf(aborts("a"))).toEqual([1]);
+    await other.decide("b");
+    await start(0, { disk: first.journal, at: other });
+    await start(1, { at: other });
+    for (const batch of [aborts("a"), results("b")])
+      expect(await other.ask(batch, 60_000)).toEqual([1]);
   });
 
   test("who shows a claim to some and an abort to others gets one certificate at most", async () => {
-    const other = await Tally.open(clock);
     await tally.decide("a");
-    await other.abort("a");
-    const journals = CLUSTER.nodes.map(() => memoryOutcomeJournal());
-    const show = async (at: Tally, ...indices: readonly number[]): Promise<void> => {
+    await other.vote("a", DISSENT);
+    const disks = CLUSTER.nodes.map(() => memoryOutcomeJournal());
+    const show = async (at: Exchange, ...indices: readonly number[]): Promise<void> => {
       for (const index of indices) {
-        const journal = (journals[index] ?? memoryOutcomeJournal()).restarted();
-        const running = await start(index, { journal, at });
-        await clock.advance(100);
-        running.stop();
+        const { stop } = await start(index, { disk: disks[index], at });
+        await at.pass(100);
+        stop();
       }
     };
-    await tally.store.ask(results([item("a")]));
+    await tally.store.ask(results("a"));
     await other.store.ask(aborts("a"));
     await show(tally, 0, 1, 2);
     await show(other, 3, 4, 0, 1, 2);
     await show(tally, 3, 4);
-    expect(await tally.signersOf(results([item("a")]))).toEqual([0, 1, 2]);
+    expect(await tally.signersOf(results("a"))).toEqual([0, 1, 2]);
     expect(await other.signersOf(aborts("a"))).toEqual([3, 4]);
   });
 
@@ -289,191 +260,119 @@ describe("one outcome a transaction, for ever", () => {
     const { journal } = await start(0);
     await tally.decide("a");
     journal.isFull = true;
-    expect(await tally.ask(results([item("a")]))).toEqual([]);
+    expect(await tally.ask(results("a"))).toEqual([]);
     journal.isFull = false;
-    await clock.advance(60_000);
-    expect(await tally.signersOf(results([item("a")]))).toEqual([]);
+    expect(await tally.signersOf(results("a"), 60_000)).toEqual([]);
   });
 
-  /** Signed as a result, under a charter that is replaced then; etcd calls it aborted. */
-  async function takenBack(endpoints: number): Promise<Tally> {
-    await tally.decide("a");
-    const first = await start(0);
-    expect(await tally.ask(results([item("a")]))).toEqual([0]);
+  test.for([
+    ["until its charter counts no more and two endpoints find it unrecorded", 2, false, [0]],
+    ["for ever when it is in the contract", 2, true, []],
+    ["for ever with one endpoint", 1, false, []],
+  ] as const)("a result binds %s", async ([, endpoints, isRecorded, signers]) => {
+    if (isRecorded) chain.plant(tx("a"), SEVEN);
+    const first = await signedResult();
     first.stop();
-    const later = await Tally.open(clock);
-    await later.abort("a");
-    const next = nextOf(CLUSTER, { threshold: 3 });
-    await enact(next, later);
-    await start(0, { journal: first.journal.restarted(), at: later, endpoints });
-    await later.store.ask({ ...aborts("a"), charter: next.set.fingerprint });
-    await clock.advance(DAY_MS - 60_000);
-    expect(await signedAborts(later)).toBe(0);
-    return later;
-  }
-  const signedAborts = async ({ store }: Tally): Promise<number> =>
-    (await store.asked())[0]?.signatures.size ?? 0;
-
-  test("a result binds until its charter counts no more and the contract holds nothing, by two endpoints", async () => {
-    const later = await takenBack(2);
-    await clock.advance(120_000);
-    expect(await signedAborts(later)).toBe(0);
+    const abort = aborts("a", await other.enact(nextOf(CLUSTER, { threshold: 3 }), 0));
+    await start(0, { disk: first.journal, at: other, endpoints });
+    expect(await other.ask(abort, DAY_MS + 60_000)).toEqual([]);
     chain.mine(2);
-    await clock.advance(120_000);
-    expect(await signedAborts(later)).toBe(1);
+    expect(await other.signersOf(abort, 120_000)).toEqual(signers);
   });
-
-  test("a result that is in the contract binds for ever, and with one endpoint every one does", async () => {
-    chain.plant(tx("a"), SEVEN);
-    const later = await takenBack(2);
-    const alone = await takenBackAlone();
-    await clock.advance(120_000);
-    chain.mine(2);
-    await clock.advance(120_000);
-    expect([await signedAborts(later), await signedAborts(alone)]).toEqual([0, 0]);
-  });
-
-  async function takenBackAlone(): Promise<Tally> {
-    clock = new SimClock();
-    chain = new MemoryChain({ cluster: CLUSTER, finalizedDepth: 1 }, { clock });
-    chain.mine(2);
-    tally = await Tally.open(clock);
-    return await takenBack(1);
-  }
 });
 
 describe("aborts", () => {
   test("are signed of what is aborted and not claimed, and final with t signatures", async () => {
     const running = [await start(0), await start(1), await start(2)];
-    await tally.abort("a");
+    await tally.vote("a", DISSENT);
     await tally.decide("b");
-    expect(await tally.ask(aborts("a", "b"))).toEqual([]);
-    expect(await tally.ask(aborts("a"))).toEqual([0, 1, 2]);
-    const finals = () => running.map(({ cosigner }) => cosigner.isAborted(tx("a")));
-    expect(finals()).toEqual([false, false, false]);
+    expect([await tally.ask(aborts("a b")), await tally.ask(aborts("a"))]).toEqual([[], [0, 1, 2]]);
+    expect(finals(running, "a")).not.toContain(true);
     await start(3);
-    await clock.advance(1_000);
-    expect(finals()).toEqual([true, true, true]);
+    await tally.pass(1_000);
+    expect(finals(running, "a")).not.toContain(false);
   });
 
   test("are not final while the charter before counts: its trustees may have signed a result", async () => {
-    const running = [await start(0), await start(1), await start(2), await start(3)];
-    const next = nextOf(CLUSTER, { threshold: 3, trustees: CLUSTER.set.trustees.slice(0, 4) });
-    await enact(next, tally);
-    await clock.advance(20_000);
-    const finalOf = async (id: string): Promise<readonly boolean[]> => {
-      const split = [0, 1, 2, 3].flatMap((i) => votesBy([i], id, i, next));
-      await tally.vote(id, split, next.set);
-      const batch = { ...aborts(id), charter: next.set.fingerprint };
-      expect(await tally.ask(batch)).toEqual([0, 1, 2, 3]);
-      return running.map(({ cosigner }) => cosigner.isAborted(tx(id)));
+    const running = await startFour();
+    const trustees = CLUSTER.set.trustees.slice(0, 4);
+    const next = await tally.enact(nextOf(CLUSTER, { threshold: 3, trustees }));
+    const finalsOf = async (id: string): Promise<readonly boolean[]> => {
+      await tally.vote(id, "0123", next);
+      expect(await tally.ask(aborts(id, next))).toEqual([0, 1, 2, 3]);
+      return finals(running, id);
     };
-    expect(await finalOf("a")).toEqual([false, false, false, false]);
-    expect(await finalOf("paid")).toEqual([false, false, false, false]);
+    for (const id of ["a", "paid"]) expect(await finalsOf(id)).not.toContain(true);
     // It restarts, and can't tell while its endpoints are away. The batch is gone, and what it said stays.
-    const [first] = running;
-    first?.stop();
-    const [asked] = await tally.store.asked();
-    if (asked === undefined) throw new Error("the batch is asked for still");
-    await tally.store.withdraw([asked.id]);
+    running[0]!.stop();
+    await tally.store.withdraw([batchIdOf(aborts("a", next), next.set.clusterId)]);
     isAway = true;
-    const again = await start(0, { journal: first?.journal.restarted() ?? memoryOutcomeJournal() });
-    await clock.advance(DAY_MS);
-    expect(again.cosigner.isAborted(tx("a"))).toBe(false);
+    running[0] = await start(0, { disk: running[0]!.journal });
+    await tally.pass(DAY_MS);
+    expect(finals(running, "a")[0]).toBe(false);
     isAway = false;
     chain.plant(tx("paid"), SEVEN);
     chain.mine(2);
-    await clock.advance(100_000);
-    for (const { cosigner } of [again, ...running.slice(1)])
-      expect([cosigner.isAborted(tx("a")), cosigner.isAborted(tx("paid"))]).toEqual([true, false]);
-    const late = await finalOf("b");
-    expect(late.slice(1)).toEqual([true, true, true]);
+    await tally.pass(100_000);
+    expect(finals(running, "paid")).not.toContain(true);
+    expect([...finals(running, "a"), ...(await finalsOf("b"))]).not.toContain(false);
   });
 
   test("are not signed of what t trustees voted for and none against, before or after somebody called it aborted", async () => {
     const { journal } = await start(0);
-    await tally.vote("before", votesBy([0, 1, 2, 3], "before"));
-    await tally.vote("after", votesBy([0, 1], "after"));
-    await clock.advance(1_000);
-    await tally.forgeAbort("before");
-    await tally.forgeAbort("after");
-    await tally.vote("after", votesBy([2, 3], "after"));
+    await tally.vote("before", "7777");
+    await tally.vote("after", "77");
+    await tally.pass(1_000);
+    for (const id of ["before", "after"]) await tally.forgeAbort(id);
+    await tally.vote("after", "..77");
     await start(1);
-    for (const id of ["before", "after"]) expect(await tally.ask(aborts(id))).toEqual([]);
-    await clock.advance(2 * CLUSTER.set.rules.deadlineMs);
-    for (const id of ["before", "after"]) expect(await tally.signersOf(aborts(id))).toEqual([]);
-    expect(journal.kept.size).toBe(0);
+    await tally.ask(aborts("before"));
+    expect(await tally.ask(aborts("after"), 2 * CLUSTER.set.rules.deadlineMs)).toEqual([]);
+    expect([await tally.signersOf(aborts("before")), journal.kept.size]).toEqual([[], 0]);
   });
 
   test("are signed though votes come after the deadline that would have been enough", async () => {
     await start(0);
-    await tally.vote("a", votesBy([0, 1, 2], "a"));
-    await clock.advance(CLUSTER.set.rules.deadlineMs);
+    await tally.vote("a", "777");
+    await tally.pass(CLUSTER.set.rules.deadlineMs);
     await tally.forgeAbort("a");
-    await tally.vote("a", votesBy([3], "a"));
+    await tally.vote("a", "...7");
     expect(await tally.ask(aborts("a"))).toEqual([0]);
   });
 
   test("are not signed of ids that nobody voted on, or one trustee alone", async () => {
     const { journal } = await start(0);
-    await tally.vote("lone", votesBy([4], "lone"));
+    await tally.vote("lone", "....7");
     for (const id of ["made-up", "lone"]) {
       await tally.forgeAbort(id);
       expect(await tally.ask(aborts(id))).toEqual([]);
     }
-    await tally.split("genuine");
-    expect(await tally.ask(aborts("genuine"))).toEqual([0]);
-    expect([...journal.kept.keys()]).toEqual([tx("genuine")]);
+    await tally.vote("real", SPLIT);
+    expect([await tally.ask(aborts("real")), [...journal.kept.keys()]]).toEqual([[0], ["real"]]);
   });
 
-  test("are not signed of what the contract holds, though nobody here remembers it", async () => {
-    const { cosigner, journal } = await start(0);
-    await tally.decide("a");
-    expect(await tally.ask(results([item("a")]))).toEqual([0]);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine();
-    cosigner.recorded([tx("a")], chain.tip.number - 1n);
-    expect(journal.kept.size).toBe(0);
-    const forged = await Tally.open(clock);
-    await forged.abort("a");
-    await start(0, { journal: journal.restarted(), at: forged });
-    expect(await forged.ask(aborts("a"))).toEqual([]);
-  });
-
-  test("are not signed after a restart of what an endpoint, being behind, does not hold yet", async () => {
-    const behind = await chain.finalizedHead({ kind: "finalized" });
-    const { cosigner, journal } = await start(0);
-    await tally.decide("a");
-    expect(await tally.ask(results([item("a")]))).toEqual([0]);
-    chain.plant(tx("a"), SEVEN);
-    chain.mine(2);
-    cosigner.recorded([tx("a")], chain.tip.number - 1n);
-    const forged = await Tally.open(clock);
-    await forged.abort("a");
-    chain.finalizedHead = async () => behind;
-    await start(0, { journal: journal.restarted(), at: forged });
-    expect(await forged.ask(aborts("a"))).toEqual([]);
-    await clock.advance(30_000);
-    expect(await forged.signersOf(aborts("a"))).toEqual([]);
-  });
+  test.for([false, true])(
+    "are not signed of what the contract holds, though no journal remembers it (endpoint behind: %s)",
+    async (isBehind) => {
+      const behind = await chain.finalizedHead(FINALIZED);
+      const { cosigner, journal } = await signedResult();
+      chain.plant(tx("a"), SEVEN);
+      chain.mine(2);
+      cosigner.recorded([tx("a")], chain.tip.number - 1n);
+      expect(journal.kept.size).toBe(0);
+      if (isBehind) chain.finalizedHead = async () => behind;
+      await start(0, { disk: journal, at: other });
+      expect(await other.ask(aborts("a"), 30_000)).toEqual([]);
+    },
+  );
 
   test("that others have made final stay so when the own signature comes last", async () => {
-    const running = [await start(0), await start(1), await start(2), await start(3)];
-    const slow = await start(4, {
-      reads: {
-        domain: chain.domain,
-        finalizedHead: async (...asked) => {
-          await clock.sleep(300);
-          return chain.finalizedHead(...asked);
-        },
-        recordsOf: (...asked) => chain.recordsOf(...asked),
-      },
-    });
-    await tally.abort("a");
+    const finalizedHead = () => tally.clock.sleep(300).then(() => chain.finalizedHead(FINALIZED));
+    const reads = overriding(chain, { finalizedHead });
+    const running = [...(await startFour()), await start(4, { reads })];
+    await tally.vote("a", DISSENT);
     expect(await tally.ask(aborts("a"))).toEqual([0, 1, 2, 3]);
-    await clock.advance(10_000);
-    expect(await tally.signersOf(aborts("a"))).toEqual([0, 1, 2, 3, 4]);
-    const said = [...running, slow].map(({ cosigner }) => cosigner.isAborted(tx("a")));
-    expect(said).toEqual([true, true, true, true, true]);
+    expect(await tally.signersOf(aborts("a"), 10_000)).toEqual([0, 1, 2, 3, 4]);
+    expect(finals(running, "a")).not.toContain(false);
   });
 });

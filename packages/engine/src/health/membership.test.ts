@@ -1,48 +1,27 @@
-import { type Charter, type Epoch, removeTrustee, unwrap } from "@quorate/core";
+import { onlySet } from "@quorate/core";
 import { nodeAt, testCluster } from "@quorate/testkit";
-import { describe, expect, test } from "vitest";
-import { describeMembership, type Membership } from "./membership.ts";
+import { expect, test } from "vitest";
+import { CLUSTER, nextOf } from "../testing/fixtures.ts";
+import { describeMembership } from "./membership.ts";
 
-const cluster = testCluster({ trustees: 4, threshold: 3 });
-const stranger = nodeAt(testCluster({ trustees: 5, threshold: 3 }), 4);
-const first = cluster.set;
-const second = unwrap(removeTrustee(first, nodeAt(cluster, 3).nodeId, { validUntilSeconds: 1 }));
+const [trustee, gone] = [nodeAt(CLUSTER, 0), nodeAt(CLUSTER, 4)];
+const stranger = nodeAt(testCluster({ trustees: 6, threshold: 4 }), 5);
+const first = CLUSTER.set;
+const second = nextOf(CLUSTER, { trustees: first.trustees.slice(0, 4) }).set;
+const HOW_TO_JOIN = `this node's key (${stranger.peerId}) is not in the trustee set of epoch 1; to join, hand its card.json to a trustee, who proposes it: quorate trustee add card.json`;
+const part = (text: string): unknown => expect.stringContaining(text);
 
-function membership(sets: readonly Charter[], open: readonly Epoch[] = []): Membership {
-  const set = sets.at(-1) ?? first;
-  return { set, sets: new Map(sets.map((s) => [s.epoch, s])), openEpochs: new Set(open) };
-}
-
-describe("what a node says of its membership", () => {
-  const gone = nodeAt(cluster, 3);
-
-  test("a trustee is one", () => {
-    const { nodeId, peerId } = nodeAt(cluster, 0);
-    expect(describeMembership(nodeId, peerId, membership([first]))).toBe(
-      "trustee node-001 of epoch 1",
-    );
-  });
-
-  test("who was never admitted says how it is done", () => {
-    const said = describeMembership(stranger.nodeId, stranger.peerId, membership([first]));
-    expect(said).toBe(
-      `this node's key (${stranger.peerId}) is not in the trustee set of epoch 1; to join, hand its card.json to a trustee, who proposes it: quorate trustee add card.json`,
-    );
-  });
-
-  test("who runs under another name is told the right one", () => {
-    const said = describeMembership(stranger.nodeId, gone.peerId, membership([first]));
-    expect(said).toContain("is that of trustee node-004 in epoch 1, not of node-005");
-  });
-
-  test("who was removed is told to run on, and then that it may stop", () => {
-    const drains = describeMembership(
-      gone.nodeId,
-      gone.peerId,
-      membership([first, second], [first.epoch]),
-    );
-    expect(drains).toContain("not in the trustee set of epoch 2, but transactions");
-    const over = describeMembership(gone.nodeId, gone.peerId, membership([first, second]));
-    expect(over).toContain("it may be stopped");
-  });
-});
+test.each([
+  [trustee, trustee, first, [], "trustee node-001 of epoch 1"],
+  [stranger, stranger, first, [], HOW_TO_JOIN],
+  [stranger, gone, first, [], part("is that of trustee node-005 in epoch 1, not of node-006")],
+  [gone, gone, second, [first.epoch], part("not in the trustee set of epoch 2, but transactions")],
+  [gone, gone, second, [], part("it may be stopped")],
+])(
+  "a node says whether it is a trustee, and what to do if not: %#",
+  (name, key, set, open, said) => {
+    const sets = new Map([...onlySet(first), ...onlySet(set)]);
+    const membership = { set, sets, openEpochs: new Set(open) };
+    expect(describeMembership(name.nodeId, key.peerId, membership)).toEqual(said);
+  },
+);

@@ -1,67 +1,45 @@
 import { SimClock } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { testScope } from "../testing/fixtures.ts";
 import { StoreProbe } from "./store-probe.ts";
 
-let clock: SimClock;
-let answer: () => Promise<bigint>;
-let asked: number;
-let stop: AbortController;
-let probe: StoreProbe;
-let running: Promise<void>;
+const answers = async () => 1n;
+const refuses = () => Promise.reject(new Error("ECONNREFUSED"));
 
-beforeEach(() => {
-  clock = new SimClock();
-  answer = async () => 1n;
-  asked = 0;
-  stop = new AbortController();
-  const revision = async (): Promise<bigint> => {
-    asked += 1;
-    return await answer();
+function start() {
+  const [clock, revision] = [new SimClock(), vi.fn(answers)];
+  const probe = new StoreProbe({ store: { revision }, clock });
+  void probe.run(testScope());
+  /** The store behaves so for so long. @returns the problem then */
+  const after = async (ms: number, answer: () => Promise<bigint>) => {
+    revision.mockImplementation(answer);
+    await clock.advance(ms);
+    return probe.problem;
   };
-  probe = new StoreProbe({ store: { revision }, clock });
-  running = probe.run(stop);
-});
-
-afterEach(async () => {
-  stop.abort();
-  await running;
-});
-
-const refused = async (): Promise<bigint> => {
-  throw new Error("ECONNREFUSED");
-};
+  return { after, asked: revision.mock.calls };
+}
 
 test("a store that is away is noticed although nothing is committed, and so is its return", async () => {
-  await clock.advance(10_000);
-  expect(probe.problem).toBeNull();
-  answer = refused;
-  await clock.advance(6_000);
-  expect(probe.problem).toBe("it has not answered for 4 s");
-  answer = async () => 2n;
-  await clock.advance(2_000);
-  expect(probe.problem).toBeNull();
+  const { after } = start();
+  expect(await after(10_000, answers)).toBeNull();
+  expect(await after(6_000, refuses)).toBe("it has not answered for 4 s");
+  expect(await after(2_000, answers)).toBeNull();
 });
 
 test("one failure is no outage", async () => {
-  answer = refused;
-  await clock.advance(2_000);
-  answer = async () => 1n;
-  await clock.advance(1_999);
-  expect(probe.problem).toBeNull();
-  await clock.advance(20_000);
-  expect(probe.problem).toBeNull();
+  const { after } = start();
+  await after(2_000, refuses);
+  expect([await after(1_999, answers), await after(20_000, answers)]).toEqual([null, null]);
 });
 
 test("a store that hangs is noticed while the question is open, and is asked one question at a time", async () => {
+  const { after, asked } = start();
   const hanging = Promise.withResolvers<bigint>();
-  await clock.advance(2_000);
-  answer = () => hanging.promise;
-  await clock.advance(9_000);
-  const before = asked;
-  expect(probe.problem).toMatch(/^it has not answered for \d s$/);
-  await clock.advance(60_000);
-  expect(asked).toBe(before);
+  await after(2_000, answers);
+  expect(await after(9_000, () => hanging.promise)).toMatch(/^it has not answered for \d s$/);
+  const { length } = asked;
+  await after(60_000, answers);
+  expect(asked).toHaveLength(length);
   hanging.resolve(1n);
-  await clock.advance(1);
-  expect(probe.problem).toBeNull();
+  expect(await after(1, answers)).toBeNull();
 });

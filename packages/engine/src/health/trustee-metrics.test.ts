@@ -1,129 +1,96 @@
+import type { NodeId } from "@quorate/core";
 import type { Change, ChangeSet } from "@quorate/ports";
 import {
   memoryMetrics,
+  type MemoryMetrics,
   minorityOffence,
   nodeAt,
   testCluster,
-  txIdOf,
-  vote,
 } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
 import { TallyView } from "../tally/tally-view.ts";
+import { CLUSTER, tx, voted } from "../testing/fixtures.ts";
 import { TrusteeBoard } from "./trustee-metrics.ts";
 
-const cluster = testCluster({ trustees: 3, threshold: 2 });
+const nodeId = (index: number) => nodeAt(CLUSTER, index).nodeId;
 
-let metrics: ReturnType<typeof memoryMetrics>;
+let metrics: MemoryMetrics;
 let view: TallyView;
 let board: TrusteeBoard;
-let absent: readonly number[];
-let revision = 0n;
-
-const connected = (index: number) => ({
-  peerId: nodeAt(cluster, index).peerId,
-  address: "/ip4/127.0.0.1/tcp/1",
-  direction: "inbound" as const,
-  openedAtMs: 1,
-  roundTripMs: 20,
-});
-const present = (index: number): Change => {
-  const { nodeId, peerId } = nodeAt(cluster, index);
-  const presence = { nodeId, peerId, addresses: [], apiUrl: null, version: "1", startedAtMs: 1 };
-  return { kind: "presence", peerId, presence };
-};
-function refresh(...open: readonly number[]): void {
-  const peers = { connections: open.map(connected), self: nodeAt(cluster, 0).peerId };
-  const status = { listening: [], mesh: [], subscribers: [], ...peers };
-  board.refresh(cluster.set, view, status, [{ name: "etcd", ok: true }]);
-}
-
-function apply(...changes: readonly Change[]): void {
-  const set: ChangeSet = { revision: ++revision, changes };
-  board.note(set, view);
-  view.apply(set);
-}
-
-const voted = (index: number, id: string): Change => {
-  const { peerId, ...signed } = vote(cluster, index, id, 7);
-  return { kind: "vote", txId: txIdOf(id), vote: signed, peerId };
-};
-const status = (id: string, word: "COLLECTING" | "SUBMITTED", created = false): Change => ({
-  kind: "status",
-  txId: txIdOf(id),
-  status: word,
-  created,
-});
+let absent: readonly NodeId[];
 
 beforeEach(() => {
   metrics = memoryMetrics();
   view = new TallyView();
   absent = [];
-  board = new TrusteeBoard(metrics, (nodeId) =>
-    absent.some((index) => nodeAt(cluster, index).nodeId === nodeId) ? 9_000 : null,
-  );
+  board = new TrusteeBoard(metrics, (name) => (absent.includes(name) ? 9_000 : null));
   refresh();
 });
 
-const count = (name: string, index: number): number | null =>
-  metrics.value(name, { node: nodeAt(cluster, index).nodeId });
+/** @returns how many trustees could vote, while these are connected */
+function refresh(...open: readonly number[]): number | null {
+  const link = { address: "/ip4", direction: "inbound", openedAtMs: 1, roundTripMs: 20 } as const;
+  const connections = open.map((index) => ({ ...link, peerId: nodeAt(CLUSTER, index).peerId }));
+  const peers = { connections, self: nodeAt(CLUSTER, 0).peerId };
+  const status = { listening: [], mesh: [], subscribers: [], ...peers };
+  board.refresh(CLUSTER.set, view, status, [{ name: "etcd", ok: true }]);
+  return metrics.value("quorum_trustees_voting");
+}
 
-describe("what is seen of each trustee", () => {
-  test("is born at 0, so that its first vote is an increase", () => {
-    for (const name of ["trustee_votes_total", "trustee_late_votes_total"])
-      expect([0, 1, 2].map((i) => count(name, i))).toEqual([0, 0, 0]);
-  });
+function apply(...changes: readonly Change[]): void {
+  const set: ChangeSet = { revision: view.revision + 1n, changes };
+  board.note(set, view);
+  view.apply(set);
+}
 
-  test("counts a vote once, however often the stream brings it", () => {
-    apply(status("a", "COLLECTING", true), voted(1, "a"));
-    apply(voted(1, "a"));
-    expect(count("trustee_votes_total", 1)).toBe(1);
-    expect(count("trustee_late_votes_total", 1)).toBe(0);
-  });
+function present(index: number): Change {
+  const { nodeId, peerId } = nodeAt(CLUSTER, index);
+  const presence = { nodeId, peerId, addresses: [], apiUrl: null, version: "1", startedAtMs: 1 };
+  return { kind: "presence", peerId, presence };
+}
 
-  test("calls a vote late when the transaction was claimed before it, not when it came along with that", () => {
-    apply(status("a", "COLLECTING", true), voted(1, "a"));
-    apply(status("a", "SUBMITTED"), voted(2, "a"));
-    expect(count("trustee_late_votes_total", 2)).toBe(0);
-    apply(voted(0, "a"));
-    expect(count("trustee_late_votes_total", 0)).toBe(1);
-  });
+const opened: Change = { kind: "status", txId: tx("a"), status: "COLLECTING", created: true };
+const banThird = () => view.setBan(nodeAt(CLUSTER, 2).peerId, minorityOffence(CLUSTER, 2).ban);
+/** A metric of the first three trustees. */
+const series = (name: string) => [0, 1, 2].map((i) => metrics.value(name, { node: nodeId(i) }));
 
-  test("names no one who is not in the set: a stranger makes no series", () => {
-    const { peerId, ...signed } = vote(testCluster({ trustees: 5, threshold: 3 }), 4, "a", 7);
-    apply({ kind: "vote", txId: txIdOf("a"), vote: signed, peerId });
-    expect(metrics.value("trustee_votes_total", { node: signed.vote.nodeId })).toBeNull();
-  });
+test("votes are counted from 0, each once, and late only after the change that claimed their id", () => {
+  const counts = () => [...series("trustee_votes_total"), ...series("trustee_late_votes_total")];
+  expect(counts()).toEqual([0, 0, 0, 0, 0, 0]);
+  apply(opened, voted(1, "a"));
+  apply(voted(1, "a"));
+  apply({ ...opened, status: "SUBMITTED", created: false }, voted(2, "a"));
+  apply(voted(0, "a"));
+  expect(counts()).toEqual([1, 1, 1, 1, 0, 0]);
+});
 
-  test("shows who is connected, how far away, and how many could vote", () => {
-    apply(present(0), present(1), present(2));
-    view.setBan(nodeAt(cluster, 2).peerId, minorityOffence(cluster, 2).ban);
-    refresh(1);
-    expect([1, 2].map((i) => count("trustee_connected", i))).toEqual([1, 0]);
-    expect(count("trustee_connected", 0)).toBeNull();
-    expect(count("trustee_round_trip_seconds", 1)).toBe(0.02);
-    expect(metrics.value("quorum_trustees_voting")).toBe(2);
-    expect(metrics.value("quorum_threshold")).toBe(2);
-    expect(metrics.value("node_check", { check: "etcd" })).toBe(1);
-    expect(metrics.value("node_check", { check: "peers" })).toBe(0);
-  });
+test("a stranger makes no series", () => {
+  apply(voted(5, "a", testCluster({ trustees: 6, threshold: 4 })));
+  expect(metrics.value("trustee_votes_total", { node: "node-006" })).toBeNull();
+});
 
-  test("counts an absent trustee as not voting, online or not, and calls no banned one absent", () => {
-    apply(present(0), present(1));
-    absent = [1, 2];
-    refresh();
-    expect(metrics.value("quorum_trustees_voting")).toBe(1);
-    view.setBan(nodeAt(cluster, 2).peerId, minorityOffence(cluster, 2).ban);
-    refresh();
-    expect([1, 2].map((i) => count("trustee_absent_since_timestamp_seconds", i))).toEqual([9, 0]);
-    absent = [];
-    refresh();
-    expect(metrics.value("quorum_trustees_voting")).toBe(2);
-  });
+test("the board shows who is connected, how far away, and how many could vote", () => {
+  apply(present(0), present(1), present(2));
+  banThird();
+  expect([refresh(1), metrics.value("quorum_threshold")]).toEqual([2, 4]);
+  expect(series("trustee_connected")).toEqual([null, 1, 0]);
+  expect(series("trustee_round_trip_seconds")[1]).toBe(0.02);
+  expect(["etcd", "peers"].map((check) => metrics.value("node_check", { check }))).toEqual([1, 0]);
+});
 
-  test("shows a clock that is ahead as negative", () => {
-    const { nodeId } = nodeAt(cluster, 1);
-    board.heard(nodeId, 5_000, 3_000);
-    expect(count("trustee_clock_offset_seconds", 1)).toBe(-2);
-    expect(board.clockOffsetMs(nodeId)).toBe(-2_000);
-  });
+test("an absent trustee counts as not voting, online or not, and no banned one is absent", () => {
+  apply(present(0), present(1));
+  absent = [nodeId(1), nodeId(2)];
+  expect(refresh()).toBe(1);
+  banThird();
+  refresh();
+  expect(series("trustee_absent_since_timestamp_seconds").slice(1)).toEqual([9, 0]);
+  absent = [];
+  expect(refresh()).toBe(2);
+});
+
+test("a clock that is ahead is shown as negative", () => {
+  board.heard(nodeId(1), 5_000, 3_000);
+  expect(series("trustee_clock_offset_seconds")[1]).toBe(-2);
+  expect(board.clockOffsetMs(nodeId(1))).toBe(-2_000);
 });

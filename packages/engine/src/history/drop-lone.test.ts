@@ -1,57 +1,51 @@
 import { DEFAULT_RETENTION, emptySnapshot, LIMITS } from "@quorate/core";
-import { MemoryRetentionStore, memoryLogger, memoryMetrics, vote } from "@quorate/testkit";
-import { expect, onTestFinished, test } from "vitest";
+import { memoryLogger, memoryMetrics, MemoryRetentionStore } from "@quorate/testkit";
+import { beforeEach, expect, test } from "vitest";
+import { CLUSTER, testScope, tx } from "../testing/fixtures.ts";
+import { World } from "../testing/node-world.ts";
 import { dropLone } from "./drop-lone.ts";
 import { GarbageCollector } from "./garbage-collector.ts";
-import { nextOf, tx, World } from "../testing/node-world.ts";
 
-async function open() {
-  const world = await World.open({ running: 1 });
-  onTestFinished(() => world.close());
-  const { store, clock, cluster } = world;
-  const retention = new MemoryRetentionStore(clock);
-  const cast = async (id: string, voters: readonly number[], under = cluster): Promise<void> => {
-    for (const i of voters) world.nodes[0]?.pipeline.offer(vote(under, i, id, 7));
-    await clock.advance(100);
-    retention.open(tx(id), under.set.epoch, clock.nowMs());
-  };
-  const given = (closedAt: bigint | null, position = world.shared.revision) => {
-    const charters = { readConfig: () => store.readConfig(), closedAt: () => closedAt };
-    const audit = {
-      position: async () => position,
-      lineage: async () => ({ id: null, restarts: 0 }),
-    };
-    return { store, election: store, charters, retention, audit, clock, verify: cluster.verify };
-  };
-  const drop = (...at: Parameters<typeof given>) => dropLone(given(...at), {});
-  await cast("lone", [0]);
-  await cast("timed", [0, 1]);
-  return { world, cast, drop, given };
+let world: World;
+let retention: MemoryRetentionStore;
+
+beforeEach(async () => {
+  world = await World.open({ running: 1 });
+  retention = new MemoryRetentionStore(world.clock);
+  await world.votes("lone", "7");
+  await world.votes("timed", "77", 100);
+  for (const id of ["lone", "timed"])
+    retention.open(tx(id), CLUSTER.set.epoch, world.clock.nowMs());
+});
+
+function given(closedAt: bigint | null, position = world.shared.revision) {
+  const { store, clock } = world;
+  const charters = { readConfig: () => store.readConfig(), closedAt: () => closedAt };
+  const lineage = async () => ({ id: null, restarts: 0 });
+  const audit = { position: async () => position, lineage };
+  return { store, election: store, charters, retention, audit, clock, verify: CLUSTER.verify };
 }
 
 test("a lone id leaves etcd after a day, once history has it, and takes the same vote again", async () => {
-  const { world, cast, drop } = await open();
-  expect(await drop(null)).toBe(0);
+  expect(await dropLone(given(null), {})).toBe(0);
   world.clock.jump(LIMITS.loneTransactionMs + 1);
-  expect([await drop(null, 1n), await drop(null)]).toEqual([0, 1]);
-  await world.clock.advance(10);
+  expect([await dropLone(given(null, 1n), {}), await dropLone(given(null), {})]).toEqual([0, 1]);
+  await world.pass(10);
   expect(await world.snapshot("lone")).toEqual(emptySnapshot(tx("lone")));
-  await cast("lone", [0, 1, 2, 3]);
-  expect((await world.snapshot("lone")).status).toBe("THRESHOLD_REACHED");
+  await world.votes("lone", "7777", 100);
+  expect(await world.status("lone")).toBe("THRESHOLD_REACHED");
 });
 
 test("the collector drops it as soon as its charter counts no more, and it opens under the next", async () => {
-  const { world, cast, drop, given } = await open();
-  const next = nextOf(world.cluster);
-  await world.advance(next);
-  expect(await drop(null)).toBe(0);
-  const stop = new AbortController();
+  const next = await world.advance();
+  expect(await dropLone(given(null), {})).toBe(0);
+  const scope = testScope();
   void new GarbageCollector(
     { retention: DEFAULT_RETENTION, candidate: "one", leaseTtlSeconds: 10, watchIntervalMs: 500 },
     { ...given(9n), logger: memoryLogger(), metrics: memoryMetrics(), random: { next: () => 0 } },
-  ).run(stop);
-  await world.clock.advance(1_000);
-  stop.abort();
-  await cast("lone", [0, 1, 2, 3], next);
+  ).run(scope);
+  await world.pass(1_000);
+  scope.abort();
+  await world.votes("lone", "7777", 100, next);
   expect((await world.snapshot("lone")).record).toMatchObject({ epoch: 2, value: 7n });
 });

@@ -1,8 +1,9 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
 import type { SenderLease } from "@quorate/ports";
-import { memoryChainSigner, txIdOf, valueOf } from "@quorate/testkit";
+import { valueOf } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { submitterMetrics } from "../telemetry/metrics.ts";
+import { ADDRESS, logged, submissionsOf, tx } from "../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../testing/sender-world.ts";
 import { FencedError } from "../util/fenced-error.ts";
 import { type AccountDependencies, leadAccount, refreshAccount } from "./account.ts";
@@ -18,48 +19,38 @@ function dependencies(): AccountDependencies {
   return { chain, submissions, logger, problems, metrics: submitterMetrics(world.metrics) };
 }
 
-async function lead(): Promise<SenderLease> {
-  const lease = await leadAccount(world.sender, dependencies(), { signal: world.signal });
-  world.senderWith(lease);
-  return lease;
-}
+const lead = async () => world.senderWith(await leadAccount(world.sender, dependencies(), world));
+const refresh = (lease: SenderLease) => refreshAccount(lease, dependencies(), world);
+const nextNonce = async () => (await world.submissions.senderState(world.sender))?.nextNonce;
+const isReported = () => logged(world.logger).join().includes("the database does not");
 
-const refresh = (lease: SenderLease) =>
-  refreshAccount(lease, dependencies(), { signal: world.signal });
-const state = () => world.submissions.senderState(world.sender);
-const isReported = (): boolean =>
-  world.logger.records.some(({ message }) => message.includes("the database does not"));
+async function expectLowered(): Promise<void> {
+  await world.submissions.freeze(world.sender, "an endpoint lied");
+  expect(await world.submissions.lowerNonce(world.sender, 0n, "ada")).toBe(0n);
+}
 
 describe("a database that has lost what was sent", () => {
   beforeEach(async () => {
     await world.queue("a", "b");
     await lead();
-    await world.heads(6);
-    expect(await world.states("a", "b")).toEqual(["FINALIZED", "FINALIZED"]);
-    world.submissions = world.newStore();
+    await world.expectPaid(6, ["a", "b"]);
+    world.submissions = submissionsOf(world);
   });
 
-  test.each([
-    ["restored", true],
-    ["empty", false],
-  ])("%s, pays for nothing twice and goes on without an operator", async (_, knowsSender) => {
-    if (knowsSender) await world.submissions.becomeLeader(world.sender, 0n);
+  test.each(["restored", "empty"])("%s, pays for nothing twice and goes on", async (kind) => {
+    if (kind === "restored") await world.lead(0n);
     await lead();
-    await world.queue("a");
-    await world.queue("c");
-    await world.heads(12);
-    expect(await world.states("a", "c")).toEqual(["FINALIZED", "FINALIZED"]);
-    expect(await world.chain.transactionCount(world.sender.address, "latest")).toBe(2n);
-    expect([world.chain.duplicates(), isReported()]).toEqual([[], knowsSender]);
+    for (const id of ["a", "c"]) await world.queue(id);
+    await world.expectPaid(12, ["a", "c"]);
+    expect([await world.count(), isReported()]).toEqual([2n, kind === "restored"]);
   });
 
   test("sends nothing for a result that the contract holds with another value", async () => {
     const sent = world.chain.sent.length;
-    world.chain.plant(txIdOf("c"), valueOf(8));
+    world.chain.plant(tx("c"), valueOf(8));
     await lead();
     await world.queue("c");
-    await world.heads(15);
-    expect(await world.states("c")).toEqual(["QUARANTINED"]);
+    await world.expectStates(15, { c: "QUARANTINED" });
     expect(world.chain.sent).toHaveLength(sent);
   });
 });
@@ -68,65 +59,56 @@ test("nonces that another program uses are skipped and reported, and cost no val
   const lease = await lead();
   await refresh(lease);
   expect(isReported()).toBe(false);
-  for (let i = 0; i < 100; i++) world.chain.takeNonce(world.sender.address);
+  for (let i = 0; i < 100; i++) world.chain.takeNonce(ADDRESS);
   await world.queue("a");
   await refresh(lease);
-  expect([(await state())?.nextNonce, isReported()]).toEqual([100n, true]);
+  expect([await nextNonce(), isReported()]).toEqual([100n, true]);
   expect(world.metrics.value("submitter_foreign_nonces_total")).toBeGreaterThanOrEqual(99);
   await world.queue("b", "c");
-  await world.heads(12);
-  expect(await world.states("a", "b", "c")).toEqual(["FINALIZED", "FINALIZED", "FINALIZED"]);
-  expect(world.chain.duplicates()).toEqual([]);
+  await world.expectPaid(12, ["a", "b", "c"]);
 });
 
 test("a nonce that a stranger takes from under a slot is counted", async () => {
   await lead();
   await world.queue("a");
-  world.chain.takeNonce(world.sender.address);
+  world.chain.takeNonce(ADDRESS);
   await world.heads(20);
   expect(world.metrics.value("submitter_foreign_nonces_total")).toBe(1);
 });
 
 test("a database far behind the chain sends at once, also where finality is far", async () => {
-  world = new SenderWorld({ finality: { kind: "confirmations", blocks: 64 } });
-  for (let i = 0; i < 100; i++) world.chain.takeNonce(world.sender.address);
+  world.finality = { kind: "confirmations", blocks: 64 };
+  for (let i = 0; i < 100; i++) world.chain.takeNonce(ADDRESS);
   world.chain.mine(200);
   await lead();
   await world.queue("a");
-  expect(await world.states("a")).toEqual(["ASSIGNED"]);
+  await world.expectStates(0, "ASSIGNED");
 });
 
-test("a frozen sender skips no nonce", async () => {
-  const lease = await lead();
-  await world.submissions.freeze(world.sender, "endpoints lie");
-  world.chain.takeNonce(world.sender.address);
-  await refresh(lease);
-  expect((await state())?.nextNonce).toBe(0n);
-});
-
-test("no nonce is skipped by one endpoint's word, or by a deposed leader", async () => {
-  const lease = await world.lead();
-  world.chain.takeNonce(world.sender.address);
+test("no nonce is skipped by one endpoint's word, by a deposed leader, or while frozen", async () => {
+  const deposed = await world.lead();
+  world.chain.takeNonce(ADDRESS);
   world.chainFault = () => ({ disagree: true });
-  await expect(refresh(lease)).rejects.toThrow("by order");
+  await expect(refresh(deposed)).rejects.toThrow("by order");
   world.chainFault = () => null;
-  await world.lead(0n);
-  await expect(refresh(lease)).rejects.toBeInstanceOf(FencedError);
-  expect((await state())?.nextNonce).toBe(0n);
+  const lease = await world.lead(0n);
+  await expect(refresh(deposed)).rejects.toBeInstanceOf(FencedError);
+  await world.submissions.freeze(world.sender, "endpoints lie");
+  await refresh(lease);
+  expect(await nextNonce()).toBe(0n);
 });
 
-test("a nonce that a lie has put out of reach is not taken, so an operator can lower it", async () => {
-  world.senderWith(await world.lead(900n));
+test("a nonce that a lie has put out of reach is not taken and no gap is filled, so an operator can lower it", async () => {
+  await world.start({}, 900n);
   await world.queue("a");
-  await world.heads(15);
-  expect([await world.states("a"), world.chain.sent]).toEqual([["CERTIFIED"], []]);
-  expect(world.problems.text).toContain("lower-nonce");
-  await world.submissions.freeze(world.sender, "an endpoint lied");
-  expect(await world.submissions.lowerNonce(world.sender, 0n, "ada")).toBe(0n);
+  await world.expectStates(30, "CERTIFIED");
+  const fills = world.metrics.value("submission_attempts_total", { kind: "GAPFILL" });
+  expect([world.chain.sent, fills]).toEqual([[], 0]);
+  expect(world.problems.text).toContain("quorate submissions lower-nonce");
+  await expectLowered();
   await world.submissions.unfreeze(world.sender, "ada");
   await lead();
-  await world.heads(5);
-  expect(await world.states("a")).toEqual(["FINALIZED"]);
+  await world.expectPaid(5);
 });
 
 test.for(["before", "while"])(
@@ -143,8 +125,7 @@ test.for(["before", "while"])(
     await world.queue("a");
     await world.heads(1);
     Object.assign(chain, { transactionCount: count, suggestFees: fees });
-    await world.submissions.freeze(world.sender, "an endpoint lied");
-    expect(await world.submissions.lowerNonce(world.sender, 0n, "ada")).toBe(0n);
+    await expectLowered();
   },
 );
 
@@ -155,42 +136,36 @@ test("a result that a reorg takes back after a restore is sent again", async () 
   // The old leader ends.
   await world.lead();
   world.chain.mine();
-  world.submissions = world.newStore();
+  world.submissions = submissionsOf(world);
   await lead();
   await world.queue("a");
   world.chain.reorg(1);
-  await world.heads(200);
-  expect([await world.states("a"), world.chain.duplicates()]).toEqual([["FINALIZED"], []]);
+  await world.expectPaid(200);
 });
 
-test("a freeze is reported, and holds results back until an operator ends it", async () => {
+test("a frozen sender signs nothing and says so, until an operator unfreezes it", async () => {
   const lease = await lead();
   await world.submissions.freeze(world.sender, "maintenance");
   await world.queue("a");
-  await world.heads(12);
+  await world.expectStates(12, "CERTIFIED");
   await refresh(lease);
-  expect(await world.states("a")).toEqual(["CERTIFIED"]);
   expect(world.problems.text).toContain("frozen: maintenance");
-  expect(world.metrics.value("submitter_frozen")).toBe(1);
+  expect([world.chain.sent, world.metrics.value("submitter_frozen")]).toEqual([[], 1]);
   await world.submissions.unfreeze(world.sender, "ada");
   await refresh(lease);
   expect([world.problems.text, world.metrics.value("submitter_frozen")]).toEqual([null, 0]);
-  await world.heads(15);
-  expect(await world.states("a")).toEqual(["FINALIZED"]);
+  await world.expectPaid(15);
 });
 
 test("another account delivers what is stuck under the nonce of the first, once", async () => {
   await lead();
-  world.chainFault = (operation) => (operation === "send" ? { fail: true } : null);
-  await world.queue("a");
-  expect(await world.states("a")).toEqual(["ASSIGNED"]);
+  await world.queueUnsent("a");
+  await world.expectStates(0, "ASSIGNED");
   // The first account's leader ends.
   await world.lead();
-  world.chainFault = () => null;
   const address = unwrap(parseEvmAddress(`0x${"cc".repeat(20)}`));
   world.chain.fund(address, ETHER);
-  const lease = await world.submissions.becomeLeader({ ...world.sender, address }, 0n);
-  world.senderWith(lease, {}, memoryChainSigner(address));
-  await world.heads(8);
-  expect([await world.states("a"), world.chain.duplicates()]).toEqual([["FINALIZED"], []]);
+  world.senderWith(await world.submissions.becomeLeader({ ...world.sender, address }, 0n));
+  await world.expectStates(8, "FINALIZED");
+  expect(world.chain.duplicates()).toEqual([]);
 });

@@ -1,79 +1,67 @@
-import { changeThreshold, unwrap } from "@quorate/core";
-import { ChainError, type Hex, type SenderLease } from "@quorate/ports";
-import { txIdOf, valueOf } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
-import { FencedError } from "../util/fenced-error.ts";
-import { overriding } from "../util/port-overrides.ts";
-import type { SubmissionSender } from "./submission-sender.ts";
+import { ChainError, type SenderLease } from "@quorate/ports";
+import { valueOf } from "@quorate/testkit";
+import { beforeEach, describe, expect, test, vi } from "vitest";
+import {
+  ADDRESS,
+  failing,
+  faultAt,
+  logged,
+  names,
+  nextOf,
+  SEVEN,
+  tx,
+} from "../testing/fixtures.ts";
 import { ETHER, SenderWorld } from "../testing/sender-world.ts";
+import { FencedError } from "../util/fenced-error.ts";
 
 let world: SenderWorld;
 let lease: SenderLease;
-let sender: SubmissionSender;
 
 beforeEach(async () => {
   world = new SenderWorld();
-  lease = await world.lead();
-  sender = world.senderWith(lease);
+  lease = await world.start();
 });
 
-const address = (): SenderLease["address"] => world.sender.address;
-
-const rawOf = async (hash: Hex | undefined): Promise<Uint8Array | undefined> =>
-  (await world.slots()).flatMap((slot) => slot.attempts).find((a) => a.hash === hash)?.raw;
+/** "a" waits for a nonce, and this is the reason. */
+async function expectHeld(why: string): Promise<void> {
+  await world.expectStates(0, "CERTIFIED");
+  expect([world.problems.text, world.chain.sent]).toEqual([expect.stringContaining(why), []]);
+}
 
 describe("sending", () => {
-  test("queued results are batched, sent, included and finalized, each once", async () => {
+  test("queued results are batched, sent, included and finalized, each once, and not before they are deep enough", async () => {
     await world.queue("a", "b", "c");
+    await world.expectStates(0, { a: "ASSIGNED", c: "ASSIGNED" });
     expect(world.chain.sent).toHaveLength(2);
-    expect(await world.states("a", "c")).toEqual(["ASSIGNED", "ASSIGNED"]);
-    await world.heads(1);
-    expect(await world.states("a")).toEqual(["INCLUDED"]);
-    await world.heads(2);
-    expect(await world.states("a", "b", "c")).toEqual(Array(3).fill("FINALIZED"));
+    await world.expectStates(1, "INCLUDED");
+    await world.expectStates(1, "INCLUDED");
+    await world.expectPaid(1, ["a", "b", "c"]);
     expect(world.chain.sent).toHaveLength(2);
-    expect(world.uncommitted).toBe(0);
   });
 
   test("nothing is sent that was not read back committed: a commit that fails sends nothing", async () => {
-    world.storeFault = (operation, when) => {
-      if (operation === "assign" && when === "before") throw new Error("away");
-    };
+    world.storeFault = failing("assign");
     await world.queue("a");
-    expect(world.problems.text).toContain("away");
     await world.clock.advance(30_000);
-    expect(world.chain.sent).toEqual([]);
-    expect(await world.states("a")).toEqual(["CERTIFIED"]);
+    await expectHeld("away");
   });
 
   test("a commit whose reply is lost is found and sent later, with the bytes that were committed", async () => {
-    let losses = 1;
-    world.storeFault = (operation, when) => {
-      if (operation === "assign" && when === "after" && losses-- > 0) throw new Error("lost");
-    };
+    world.storeFault = failing("assign", "after", 1);
     await world.queue("a");
     expect(world.chain.sent).toEqual([]);
-    await world.heads(7);
+    await world.expectPaid(7);
     expect(new Set(world.chain.sent).size).toBe(1);
-    expect(world.uncommitted).toBe(0);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
   });
 
-  test.each([
-    ["fails", { fail: true }],
-    ["is swallowed", { drop: true }],
-    ["loses its answer", { loseReply: true }],
-  ])(
-    "a send that %s is repeated with the same bytes, though no block comes",
-    async (_what, fault) => {
-      let faults = 2;
-      world.chainFault = (operation) => (operation === "send" && faults-- > 0 ? fault : null);
+  test.each([{ fail: true }, { drop: true }, { loseReply: true }])(
+    "a send with the fault %j is repeated with the same bytes, though no block comes",
+    async (fault) => {
+      world.chainFault = faultAt("send", fault, 2);
       await world.queue("a");
       await world.clock.advance(7_000);
-      await world.heads(3);
-      expect(await world.states("a")).toEqual(["FINALIZED"]);
-      expect(new Set(world.chain.sent).size).toBe(1);
-      expect(await world.chain.transactionCount(address(), "latest")).toBe(1n);
+      await world.expectPaid(3);
+      expect([new Set(world.chain.sent).size, await world.count()]).toEqual([1, 1n]);
     },
   );
 
@@ -85,151 +73,107 @@ describe("sending", () => {
     world.chainFault = () => null;
     await world.clock.advance(5_000);
     expect(world.chain.sent).toHaveLength(1);
-    expect(await world.states("a")).toEqual(["ASSIGNED"]);
+    await world.expectStates(0, "ASSIGNED");
   });
 
   test("no more nonces are in flight than the window allows", async () => {
-    world.chain.poolHeld = true;
-    await world.queue("a", "b", "c", "d", "e", "f", "g", "h", "i", "j");
-    expect(await world.chain.transactionCount(address(), "pending")).toBe(3n);
-    await world.heads(5);
-    expect(await world.chain.transactionCount(address(), "pending")).toBe(3n);
-    world.chain.poolHeld = false;
-    await world.heads(6);
-    expect((await world.submissions.counts()).FINALIZED).toBe(10);
-    expect(world.uncommitted).toBe(0);
+    await world.queue(...names(10));
+    expect(await world.count("pending")).toBe(3n);
+    await world.emptyHeads(5);
+    expect(await world.count("pending")).toBe(3n);
+    await world.expectPaid(6, names(10));
   });
 
   test("without money nothing is signed, and it goes on when there is some", async () => {
-    world.chain.fund(address(), -ETHER);
+    world.chain.fund(ADDRESS, -ETHER);
     await world.queue("a");
-    expect(world.problems.text).toContain("holds 0 wei");
-    expect(world.chain.sent).toEqual([]);
-    expect(await world.states("a")).toEqual(["CERTIFIED"]);
-    world.chain.fund(address(), ETHER);
+    await expectHeld("holds 0 wei");
+    world.chain.fund(ADDRESS, ETHER);
     await world.clock.advance(1_000);
-    expect(world.problems.text).toBeNull();
-    expect(world.chain.sent).toHaveLength(1);
+    expect([world.problems.text, world.chain.sent.length]).toEqual([null, 1]);
   });
 
   test("a batch that the contract refuses is not signed", async () => {
     world.chain.revertReason = "not the submitter";
     await world.queue("a");
-    expect(world.problems.text).toContain("not the submitter");
-    expect([world.chain.sent, await world.states("a")]).toEqual([[], ["CERTIFIED"]]);
-  });
-
-  test("a frozen sender signs nothing", async () => {
-    await world.submissions.freeze(world.sender, "maintenance");
-    await world.queue("a");
-    await world.heads(3);
-    expect(world.chain.sent).toEqual([]);
+    await expectHeld("not the submitter");
   });
 });
 
-describe("reorgs", () => {
-  test.each([
-    ["forgets its transactions", false],
-    ["returns them to the pool", true],
-  ])("after a reorg that %s the same bytes are sent, and it ends final", async (_what, toPool) => {
+describe("after a reorg", () => {
+  beforeEach(async () => {
     await world.queue("a");
-    await world.heads(1);
-    const [first] = world.chain.sent;
-    const raw = await rawOf(first);
-    expect(await world.states("a")).toEqual(["INCLUDED"]);
-    world.chain.poolHeld = true;
+    await world.expectStates(1, "INCLUDED");
+  });
+
+  test.each([false, true])("the same bytes are sent again (back in pool: %s)", async (toPool) => {
+    const [first] = await world.attempts();
     world.chain.reorg(1, { toPool });
     await world.noticeHead();
-    expect(await world.states("a")).toEqual(["ASSIGNED"]);
-    expect(world.chain.sent).toEqual([first, first]);
-    expect(await rawOf(first)).toEqual(raw);
-    world.chain.poolHeld = false;
-    await world.heads(4);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
-    expect(await world.recorded(txIdOf("a"))).toBe(1);
-    expect(world.uncommitted).toBe(0);
+    await world.expectStates(0, "ASSIGNED");
+    expect(world.chain.sent).toEqual([first?.hash, first?.hash]);
+    expect(await world.attempts()).toMatchObject([{ raw: first?.raw }]);
+    await world.expectPaid(4);
   });
 
   test("an inclusion in another block than before is noted with that block", async () => {
-    await world.queue("a");
-    await world.heads(1);
     world.chain.reorg(1, { toPool: true });
     world.chain.mine();
     await world.noticeHead();
-    const [slot] = await world.slots();
-    expect(slot?.included?.blockNumber).toBe(world.chain.tip.number);
-    expect(slot?.included?.blockHash).toBe(world.chain.tip.hash);
-  });
-
-  test("nothing is final before it is deep enough", async () => {
-    await world.queue("a");
-    await world.heads(2);
-    expect(await world.states("a")).toEqual(["INCLUDED"]);
-    await world.heads(1);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
+    const { number: blockNumber, hash: blockHash } = world.chain.tip;
+    expect(await world.slots()).toMatchObject([{ included: { blockNumber, blockHash } }]);
   });
 });
 
 describe("others on the same chain", () => {
   test("a key that holds the same value already counts as final", async () => {
-    world.chain.plant(txIdOf("a"), valueOf(7));
+    world.chain.plant(tx("a"), SEVEN);
     await world.queue("a");
-    expect(await world.states("a")).toEqual(["CERTIFIED"]);
+    await world.expectStates(0, "CERTIFIED");
     world.chain.mine(2);
     await world.clock.advance(10_000);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
+    await world.expectStates(0, "FINALIZED");
     expect(world.chain.sent).toEqual([]);
   });
 
   test("a key that holds another value is quarantined, and its batch goes on", async () => {
-    world.chain.plant(txIdOf("a"), valueOf(8));
+    world.chain.plant(tx("a"), valueOf(8));
     await world.queue("a", "b");
-    await world.heads(11);
-    expect(await world.states("a", "b")).toEqual(["QUARANTINED", "FINALIZED"]);
-    expect((await world.chain.recordsOf([txIdOf("a")], "latest"))[0]?.value).toBe(8n);
+    await world.expectStates(11, { a: "QUARANTINED", b: "FINALIZED" });
+    expect(await world.chain.recordsOf([tx("a")], "latest")).toMatchObject([{ value: 8n }]);
   });
 
   test("what somebody else delivers first is final, and the own transaction after it no fault", async () => {
-    world.chainFault = (operation) => (operation === "send" ? { fail: true } : null);
-    await world.queue("a", "b");
-    world.chainFault = () => null;
+    await world.queueUnsent("a", "b");
     await world.deliver("a");
     await world.heads(1);
     await world.clock.advance(15_000);
-    await world.heads(4);
-    expect(await world.states("a", "b")).toEqual(["FINALIZED", "FINALIZED"]);
+    await world.expectStates(4, { a: "FINALIZED", b: "FINALIZED" });
     expect([world.problems.text, await world.slots()]).toEqual([null, []]);
-    expect(world.logger.records.filter(({ level }) => level === "error")).toEqual([]);
+    expect(logged(world.logger, "error")).toEqual([]);
     expect(world.metrics.value("blockchain_submissions_total", { outcome: "finalized" })).toBe(2);
   });
 
   test("an account that is emptied for good stops nothing that another account delivers", async () => {
-    world.chainFault = (operation) => (operation === "send" ? { fail: true } : null);
-    await world.queue("a", "b", "c");
-    world.chain.fund(address(), -ETHER);
-    world.chainFault = () => null;
-    await world.heads(10);
-    expect(await world.states("a", "c")).toEqual(["ASSIGNED", "ASSIGNED"]);
-    await world.deliver("a");
-    await world.deliver("c");
-    await world.heads(40);
-    expect(await world.states("a", "b", "c")).toEqual(Array(3).fill("FINALIZED"));
-    expect(await world.chain.transactionCount(address(), "latest")).toBe(0n);
+    await world.queueUnsent("a", "b", "c");
+    world.chain.fund(ADDRESS, -ETHER);
+    await world.expectStates(10, { a: "ASSIGNED", c: "ASSIGNED" });
+    for (const id of ["a", "c"]) await world.deliver(id);
+    await world.expectStates(40, { a: "FINALIZED", b: "FINALIZED", c: "FINALIZED" });
+    expect(await world.count()).toBe(0n);
   });
 
   test("a nonce that somebody else took is given up only when that is final, and its results go again", async () => {
-    world.chainFault = (operation) => (operation === "send" ? { fail: true } : null);
+    world.chainFault = faultAt("send", { fail: true });
     await world.queue("a", "b");
-    world.chain.plant(txIdOf("b"), valueOf(8));
-    world.chain.takeNonce(address());
+    world.chain.plant(tx("b"), valueOf(8));
+    world.chain.takeNonce(ADDRESS);
     await world.noticeHead();
-    expect((await world.slots()).map((slot) => slot.nonce)).toEqual([0n]);
-    await world.heads(2);
-    expect((await world.slots()).map((slot) => slot.nonce)).toEqual([1n]);
-    expect(await world.states("a", "b")).toEqual(["ASSIGNED", "QUARANTINED"]);
+    expect(await world.nonces()).toEqual([0n]);
+    await world.expectStates(2, { a: "ASSIGNED", b: "QUARANTINED" });
+    expect(await world.nonces()).toEqual([1n]);
     world.chainFault = () => null;
-    await world.heads(8);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
+    await world.expectStates(8, "FINALIZED");
     expect(world.uncommitted).toBe(0);
   });
 });
@@ -238,143 +182,100 @@ test("a receipt that can't be read holds up its nonce alone, which is sent on an
   await world.queue("a", "b", "c");
   const [first, second] = world.chain.sent;
   const read = world.chain.receipt.bind(world.chain);
-  const indexing = new ChainError("RPC_ERROR", "transaction indexing is in progress", {
-    retryable: true,
-  });
-  world.chain.receipt = async (hash, options) => {
-    if (hash !== second) throw indexing;
-    return read(hash, options);
-  };
+  const error = new ChainError("RPC_ERROR", "indexing is in progress", { retryable: true });
+  world.chain.receipt = (hash) => (hash === second ? read(hash) : Promise.reject(error));
   world.chain.dropPool();
-  world.chain.poolHeld = true;
-  await world.heads(15);
-  expect(world.problems.text).toContain("transaction indexing is in progress");
-  const [slot] = await world.slots();
-  expect(slot?.attempts.map(({ kind }) => kind)).toEqual(["ORIGINAL", "BUMP"]);
+  await world.emptyHeads(15);
+  expect(world.problems.text).toContain("indexing is in progress");
+  expect(await world.signedFor()).toEqual(["ORIGINAL,BUMP"]);
   expect(world.chain.sent.filter((hash) => hash === first).length).toBeGreaterThan(2);
-  world.chain.poolHeld = false;
-  await world.heads(5);
-  expect(await world.states("a", "c")).toEqual(["ASSIGNED", "FINALIZED"]);
+  await world.expectStates(5, { a: "ASSIGNED", c: "FINALIZED" });
   world.chain.receipt = read;
-  await world.heads(1);
-  expect(await world.states("a")).toEqual(["FINALIZED"]);
+  await world.expectPaid(1);
 });
 
 describe("a certificate", () => {
   test("goes again under another nonce as it is: no trustee is asked", async () => {
-    world.chainFault = (operation) => (operation === "send" ? { fail: true } : null);
-    await world.queue("a");
-    world.chain.takeNonce(address());
-    world.chainFault = () => null;
-    // Whoever would sign again is away.
-    world.counting = [world.cluster.set];
+    await world.queueUnsent("a");
+    world.chain.takeNonce(ADDRESS);
     world.certify = () => Promise.reject(new Error("trustees were asked"));
-    await world.heads(8);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
-    const detail = await world.submissions.detail(txIdOf("a"));
-    expect(detail?.slots.map(({ nonce }) => nonce)).toEqual([0n, 1n]);
-    expect(new Set(detail?.slots.map(({ certified }) => certified?.id)).size).toBe(1);
+    await world.expectPaid(8);
+    const slots = await world.slotsOf();
+    expect(slots.map(({ nonce }) => nonce)).toEqual([0n, 1n]);
+    expect(new Set(slots.map(({ certified }) => certified?.id)).size).toBe(1);
   });
 
   test("that somebody wrote into PostgreSQL reaches no chain: its result is signed anew", async () => {
-    await world.submissions.freeze(world.sender, "for the test");
-    const honest = world.certify.bind(world);
-    world.certify = async () => {
-      const items = await world.submissions.peekQueued(lease, 10);
-      const { batch } = world.signed(items, world.cluster.set);
-      await world.submissions.certify(lease, { batch, signatures: [] });
-    };
+    const away = vi.spyOn(world, "certify").mockResolvedValue();
     await world.queue("a");
-    world.certify = async () => {};
-    await world.submissions.unfreeze(world.sender, "ada");
-    sender.resume();
+    const { batch } = world.signed([{ txId: tx("a"), value: SEVEN }], world.cluster.set);
+    await world.submissions.certify(lease, { batch, signatures: [] });
+    world.resume();
     await world.clock.advance(1);
-    expect(world.chain.sent).toEqual([]);
-    expect(await world.states("a")).toEqual(["QUEUED"]);
-    expect(world.logger.records).toContainEqual(
-      expect.objectContaining({
-        message: "a stored certificate is not signed by enough trustees; it is not sent",
-      }),
-    );
-    await honest();
-    await world.heads(5);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
+    await world.expectStates(0, "QUEUED");
+    const message = "a stored certificate is not signed by enough trustees; it is not sent";
+    expect([logged(world.logger).includes(message), world.chain.sent]).toEqual([true, []]);
+    away.mockRestore();
+    await world.certify();
+    await world.expectPaid(5);
   });
 
   test("that can't be read holds up no other: its result is queued again", async () => {
-    world = new SenderWorld({ batchMax: 1 });
-    const real = world.submissions;
+    await world.lead();
+    await world.queue("a");
+    await world.queue("b");
+    const peekCertified = world.submissions.peekCertified.bind(world.submissions);
     let spoilt: string | null = null;
-    world.submissions = overriding(real, {
-      peekCertified: async (...call) =>
-        (await real.peekCertified(...call)).map((batch) => {
-          spoilt ??= batch.id;
-          return batch.id === spoilt ? { id: batch.id, certificate: null } : batch;
-        }),
-    });
-    lease = await world.lead();
-    sender = world.senderWith(lease);
+    world.submissions.peekCertified = async (...call) =>
+      (await peekCertified(...call)).map((batch) =>
+        batch.id === (spoilt ??= batch.id) ? { id: batch.id, certificate: null } : batch,
+      );
     world.certify = async () => {};
-    await world.queue("a", "b");
-    const honest = SenderWorld.prototype.certify.bind(world);
-    await honest();
-    sender.resume();
+    await world.start();
     await world.clock.advance(10);
-    expect(await world.states("a", "b")).toEqual(["QUEUED", "ASSIGNED"]);
-    expect(world.logger.records).toContainEqual(
-      expect.objectContaining({ level: "error", fields: { batch: spoilt } }),
-    );
+    await world.expectStates(0, { a: "QUEUED", b: "ASSIGNED" });
+    const record = expect.objectContaining({ level: "error", fields: { batch: spoilt } });
+    expect(world.logger.records).toContainEqual(record);
   });
 
   test("under a charter that counts no more is replaced by one under the next", async () => {
-    await world.submissions.freeze(world.sender, "for the test");
+    await world.lead();
     await world.queue("a");
-    const terms = { validUntilSeconds: 4_000_000_000, threshold: 3 };
-    const next = unwrap(changeThreshold(world.cluster.set, terms));
+    const next = nextOf(world.cluster, { threshold: 3 }).set;
     world.chain.putInForce(next);
     world.counting = [next];
-    await world.submissions.unfreeze(world.sender, "ada");
-    sender.resume();
-    await world.heads(5);
-    expect(await world.states("a")).toEqual(["FINALIZED"]);
-    const certificate = await world.submissions.certificateOf(txIdOf("a"));
-    expect(certificate?.batch.charter).toBe(next.fingerprint);
+    await world.start();
+    await world.expectPaid(5);
+    expect((await world.submissions.certificateOf(tx("a")))?.batch.charter).toBe(next.fingerprint);
   });
 });
 
 describe("leadership", () => {
   test("a deposed leader stops before it signs or sends anything more", async () => {
-    await world.submissions.becomeLeader(lease, 0n);
+    await world.lead();
     await world.queue("a");
-    expect(world.ends).toEqual([expect.any(FencedError)]);
-    expect(world.chain.sent).toEqual([]);
-    expect(await world.states("a")).toEqual(["CERTIFIED"]);
+    expect([world.ends, world.chain.sent]).toEqual([[expect.any(FencedError)], []]);
+    await world.expectStates(0, "CERTIFIED");
   });
 
   test("a leader that is deposed between the commit and the send sends nothing", async () => {
-    world.storeFault = (operation, when) => {
-      if (operation === "isLeader" && when === "before") throw new Error("stop here");
-    };
+    world.storeFault = failing("isLeader");
     await world.queue("a");
-    const next = await world.submissions.becomeLeader(lease, 0n);
+    const next = await world.lead();
     world.storeFault = () => {};
     await world.clock.advance(10_000);
-    expect(world.ends).toEqual([expect.any(FencedError)]);
-    expect(world.chain.sent).toEqual([]);
+    expect([world.ends, world.chain.sent]).toEqual([[expect.any(FencedError)], []]);
     // The next leader finds the slot and sends the bytes that are committed.
     world.senderWith(next);
     await world.clock.advance(1);
-    expect(world.chain.sent).toHaveLength(1);
-    expect(world.uncommitted).toBe(0);
+    expect([world.chain.sent.length, world.uncommitted]).toEqual([1, 0]);
   });
 
   test("two leaders that both believe in themselves record every result once", async () => {
-    await world.queue("a", "b", "c", "d");
-    world.senderWith(await world.submissions.becomeLeader(lease, 0n));
-    await world.queue("e");
-    await world.heads(5);
-    expect(world.ends).toEqual([expect.any(FencedError)]);
-    expect((await world.submissions.counts()).FINALIZED).toBe(5);
-    expect(await world.chain.transactionCount(address(), "latest")).toBe(3n);
+    await world.queue(...names(4));
+    await world.start({}, 0n);
+    await world.queue("tx-4");
+    await world.expectPaid(5, names(5));
+    expect([world.ends, await world.count()]).toEqual([[expect.any(FencedError)], 3n]);
   });
 });

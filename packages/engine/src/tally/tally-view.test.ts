@@ -9,70 +9,42 @@ import {
   type TxSnapshot,
   type TxWrites,
 } from "@quorate/core";
-import type { ChangeSet, CommitOutcome, PurgeLevel, VersionedSnapshot } from "@quorate/ports";
-import {
-  MemoryTallyStore,
-  nodeAt,
-  SharedTally,
-  SimClock,
-  testCluster,
-  txIdOf,
-  vote,
-} from "@quorate/testkit";
+import type { ChangeSet, PurgeLevel, VersionedSnapshot } from "@quorate/ports";
+import { nodeAt, testCluster, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
+import { doubleOffence, tx } from "../testing/fixtures.ts";
+import { Tally } from "../testing/tally.ts";
 import { TallyView } from "./tally-view.ts";
-import { doubleOffence } from "../testing/node-world.ts";
 
 const rules = { policy: "quarantine-and-continue" } as const;
 const cluster = testCluster({ trustees: 5, threshold: 4, rules });
 const IDS = ["a", "b", "c", "d"] as const;
 
 /** A store whose history is written one decision at a time. */
-class Tally {
-  readonly shared: SharedTally = new SharedTally({ clock: new SimClock() });
-  readonly store: MemoryTallyStore = new MemoryTallyStore(this.shared, { clock: new SimClock() });
+class History extends Tally {
   /** Every state there ever was, by transaction and version. */
   readonly states = new Map<string, TxSnapshot>();
-  epochVersion = 0n;
   #read = 0n;
 
-  async open(): Promise<this> {
-    await this.store.initCluster(cluster.set);
-    this.epochVersion = (await this.store.readConfig()).epochVersion;
-    return this;
-  }
-
   read(id: string): Promise<VersionedSnapshot> {
-    return this.store.read(txIdOf(id));
+    return this.store.read(tx(id));
   }
 
-  async bans(): Promise<ReadonlyMap<PeerId, EvidenceGrade>> {
-    const { bans } = await this.store.readBans();
-    return new Map([...bans].map(([peer, ban]) => [peer, ban.grade]));
+  bans(): ReadonlyMap<PeerId, EvidenceGrade> {
+    return new Map([...this.shared.bans].map(([peer, { ban }]) => [peer, ban.grade]));
   }
 
   /** Change sets that were not taken yet. */
   news(): readonly ChangeSet[] {
-    const sets: ChangeSet[] = [];
-    for (let set = this.shared.changesAfter(this.#read); set !== null; ) {
-      sets.push(set);
-      this.#read = set.revision;
-      set = this.shared.changesAfter(this.#read);
-    }
-    return sets;
-  }
-
-  async commit(version: bigint, writes: TxWrites): Promise<CommitOutcome> {
-    const [outcome] = await this.store.commit([{ version, writes }], this.epochVersion);
-    if (outcome === undefined) throw new Error("a commit has an outcome");
-    const after = await this.store.read(writes.txId);
-    this.states.set(`${writes.txId}/${after.version}`, after.snapshot);
-    return outcome;
+    const set = this.shared.changesAfter(this.#read);
+    if (set === null) return [];
+    this.#read = set.revision;
+    return [set, ...this.news()];
   }
 
   /** What the rules make of one step on a snapshot; null when nothing. */
-  async decide(base: TxSnapshot, step: Decided): Promise<TxWrites | null> {
+  #writesOf(base: TxSnapshot, step: Decided): TxWrites | null {
     if (step.kind === "confirm") return decideConfirm(base, { txHash: "0x11", blockNumber: "5" });
     if (step.kind === "claim") {
       const claim = decideClaim(base, cluster.set, cluster.verify);
@@ -80,21 +52,41 @@ class Tally {
     }
     const votes = step.kind === "vote" ? [vote(cluster, step.node, base.txId, step.value)] : [];
     const input = { votes, nowMs: 1, deadlinePassed: step.kind === "deadline" };
-    return decide(base, input, { ...cluster, bans: await this.bans() }).writes;
+    return decide(base, input, { ...cluster, bans: this.bans() }).writes;
   }
 
-  async do(step: Step): Promise<void> {
+  /** @param view a node's: it decides on what that offers, and reads when it offers nothing */
+  async do(step: Step, view?: TallyView): Promise<void> {
+    const before = await this.read(step.id);
     if (step.kind === "purge") {
-      const txId = txIdOf(step.id);
       const throughRevision = this.shared.revision;
-      await this.store.purge([{ txId, level: step.level, throughRevision }]);
-      const after = await this.store.read(txId);
-      this.states.set(`${txId}/${after.version}`, after.snapshot);
-      return;
+      await this.store.purge([{ txId: tx(step.id), level: step.level, throughRevision }]);
+    } else {
+      const base = view?.snapshot(tx(step.id)) ?? before;
+      if (base === before) view?.adopt(base);
+      const writes = this.#writesOf(base.snapshot, step);
+      if (writes === null) return;
+      const { epochVersion } = await this.config();
+      const [outcome] = await this.store.commit([{ version: base.version, writes }], epochVersion);
+      if (outcome?.kind === "committed") {
+        // Only what is decided on the newest state may pass.
+        expect(plain(base.snapshot)).toEqual(plain(before.snapshot));
+        view?.adoptCommit(base, writes, outcome.revision);
+      } else view?.adopt(outcome!.fresh);
     }
-    const base = await this.read(step.id);
-    const writes = await this.decide(base.snapshot, step);
-    if (writes !== null) await this.commit(base.version, writes);
+    const after = await this.read(step.id);
+    this.states.set(`${step.id}/${after.version}`, after.snapshot);
+  }
+
+  async cast(id: string, ...nodes: readonly number[]): Promise<void> {
+    for (const node of nodes) await this.do({ kind: "vote", id, node, value: 7 });
+  }
+
+  /** Tells a view what is stored, as a process does at its start. */
+  async join(view: TallyView): Promise<void> {
+    this.news();
+    for (const { txId, status, record } of await this.list())
+      view.noteExisting(txId, status, record);
   }
 }
 
@@ -117,152 +109,98 @@ const steps: fc.Arbitrary<Step> = fc.oneof(often(15, decided), often(3, purge));
 
 /** Snapshots in a form that compares by content; verified and decoded votes are the same vote. */
 function plain(snapshot: TxSnapshot): object {
-  const votes = Object.fromEntries(
-    [...snapshot.votes].map(([node, { vote: v, proof }]) => [node, { v, proof }]),
-  );
-  const violations = Object.fromEntries(
-    [...snapshot.violations].map(([node, types]) => [node, [...types].toSorted()]),
-  );
-  return { ...snapshot, votes, violations };
+  const votes = new Map([...snapshot.votes].map(([node, one]) => [node, [one.vote, one.proof]]));
+  return { ...snapshot, votes };
 }
 
-describe("folding", () => {
-  test("the fold of the stream is what the store reads, for any history", async () => {
-    await fc.assert(
-      fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (history) => {
-        const tally = await new Tally().open();
-        const view = new TallyView();
-        for (const step of history) await tally.do(step);
-        for (const set of tally.news()) view.apply(set);
-        for (const one of IDS) {
-          const stored = await tally.read(one);
-          const seen = view.snapshot(txIdOf(one));
-          expect(seen).not.toBeNull();
-          expect(seen?.version).toBe(stored.version);
-          // Of what is purged to the last the store keeps violations, which concern no decision any more.
-          const violations = isArchived(stored.snapshot) ? new Map() : stored.snapshot.violations;
-          const snapshot = seen?.snapshot ?? stored.snapshot;
-          if (stored.version > 0n) expect(plain(snapshot)).toEqual(plain(stored.snapshot));
-          else expect(plain(snapshot)).toEqual(plain({ ...stored.snapshot, violations }));
-        }
-        expect(view.bans).toEqual(await tally.bans());
-        expect(view.revision).toBe(await tally.store.revision());
-      }),
-      { numRuns: 100 },
-    );
+test("the fold of the stream is what the store reads, for any history", async () => {
+  const property = fc.asyncProperty(fc.array(steps, { maxLength: 40 }), async (history) => {
+    const [tally, view] = [new History(cluster), new TallyView()];
+    for (const step of history) await tally.do(step);
+    for (const set of tally.news()) view.apply(set);
+    for (const one of IDS) {
+      const { snapshot, version } = await tally.read(one);
+      // Of what is purged to the last the store keeps violations, which concern no decision any more.
+      const violations = version === 0n && isArchived(snapshot) ? new Map() : snapshot.violations;
+      const seen = view.snapshot(tx(one))!;
+      expect(seen.version).toBe(version);
+      expect(plain(seen.snapshot)).toEqual(plain({ ...snapshot, violations }));
+    }
+    expect([view.bans, view.revision]).toEqual([tally.bans(), tally.shared.revision]);
   });
-
-  const actions = fc.oneof(
-    { weight: 6, arbitrary: steps.map((step) => ({ kind: "others", step }) as const) },
-    { weight: 4, arbitrary: decided.map((step) => ({ kind: "own", step }) as const) },
-    { weight: 4, arbitrary: fc.constant({ kind: "stream" } as const) },
-    { weight: 2, arbitrary: id.map((one) => ({ kind: "distrust", one }) as const) },
-    { weight: 2, arbitrary: id.map((one) => ({ kind: "slow read", one }) as const) },
-    { weight: 2, arbitrary: fc.constant({ kind: "read arrives" } as const) },
-  );
-
-  test("whatever a view holds was the store's state at the version it names, or nothing is decided on it", async () => {
-    await fc.assert(
-      fc.asyncProperty(
-        fc.array(actions, { maxLength: 60 }),
-        fc.constantFrom(2, 100),
-        fc.boolean(),
-        async (history, entriesMax, joinsLate) => {
-          const tally = await new Tally().open();
-          const view = new TallyView({ entriesMax });
-          if (joinsLate) {
-            await tally.do({ kind: "vote", id: "a", node: 0, value: 7 });
-            await tally.do({ kind: "vote", id: "b", node: 1, value: 7 });
-            tally.news();
-            for (const open of await tally.store.listTransactions({ after: null, limit: 10 }))
-              view.noteExisting(open.txId, open.status, open.record);
-          }
-          const stream: ChangeSet[] = [];
-          const reads: VersionedSnapshot[] = [];
-          for (const action of history) {
-            if (action.kind === "others") await tally.do(action.step);
-            else if (action.kind === "own") await decideOnView(tally, view, action.step);
-            else if (action.kind === "distrust") view.distrust(txIdOf(action.one));
-            else if (action.kind === "slow read") reads.push(await tally.read(action.one));
-            else if (action.kind === "read arrives") {
-              const read = reads.shift();
-              if (read !== undefined) view.adopt(read);
-            } else {
-              const set = stream.shift();
-              if (set !== undefined) view.apply(set);
-            }
-            stream.push(...tally.news());
-            expect(view.size).toBeLessThanOrEqual(entriesMax);
-            for (const one of IDS) {
-              const seen = view.snapshot(txIdOf(one));
-              if (seen === null || seen.version === 0n) continue;
-              const then = tally.states.get(`${one}/${seen.version}`);
-              expect(then).toBeDefined();
-              if (then !== undefined) expect(plain(seen.snapshot)).toEqual(plain(then));
-            }
-          }
-          for (const set of stream) view.apply(set);
-          for (const one of IDS) {
-            const stored = await tally.read(one);
-            const seen = view.snapshot(txIdOf(one));
-            // With room for all of them, nothing is behind once the stream has been read.
-            if (entriesMax === 100 && seen !== null) expect(seen.version).toBe(stored.version);
-            if (entriesMax === 100) expect(view.status(txIdOf(one))).toBe(stored.snapshot.status);
-          }
-        },
-      ),
-      { numRuns: 300 },
-    );
-  });
+  await fc.assert(property, { numRuns: 100 });
 });
 
-/** A node's own step: decided on what the view offers, read from the store when it offers nothing. */
-async function decideOnView(tally: Tally, view: TallyView, step: Decided): Promise<void> {
-  const seen = view.snapshot(txIdOf(step.id));
-  const base = seen ?? (await tally.read(step.id));
-  if (seen === null) view.adopt(base);
-  const writes = await tally.decide(base.snapshot, step);
-  if (writes === null) return;
-  const before = await tally.read(step.id);
-  const outcome = await tally.commit(base.version, writes);
-  if (outcome.kind === "committed") {
-    // Only what is decided on the newest state may pass.
-    expect(plain(base.snapshot)).toEqual(plain(before.snapshot));
-    view.adoptCommit(base, writes, outcome.revision);
-  } else view.adopt(outcome.fresh);
-}
+const action = fc.oneof(
+  often(6, fc.record({ kind: fc.constant("others"), step: steps })),
+  often(4, fc.record({ kind: fc.constant("own"), step: decided })),
+  often(4, fc.record(named("stream"))),
+  often(2, fc.record(named("distrust"))),
+  often(2, fc.record(named("slow read"))),
+  often(2, fc.record(named("read arrives"))),
+);
+
+test("whatever a view holds was the store's state at the version it names, or nothing is decided on it", async () => {
+  const actions = fc.array(action, { maxLength: 60 });
+  const runs = fc.record({ actions, entriesMax: fc.constantFrom(2, 100), joinsLate: fc.boolean() });
+  const property = fc.asyncProperty(runs, async ({ actions, entriesMax, joinsLate }) => {
+    const [tally, view] = [new History(cluster), new TallyView({ entriesMax })];
+    if (joinsLate) {
+      await tally.cast("a", 0);
+      await tally.cast("b", 1);
+      await tally.join(view);
+    }
+    const stream: ChangeSet[] = [];
+    const reads: VersionedSnapshot[] = [];
+    for (const next of actions) {
+      if (next.kind === "others") await tally.do(next.step);
+      else if (next.kind === "own") await tally.do(next.step, view);
+      else if (next.kind === "distrust") view.distrust(tx(next.id));
+      else if (next.kind === "slow read") reads.push(await tally.read(next.id));
+      else if (next.kind === "stream") for (const set of stream.splice(0, 1)) view.apply(set);
+      else for (const read of reads.splice(0, 1)) view.adopt(read);
+      stream.push(...tally.news());
+      expect(view.size).toBeLessThanOrEqual(entriesMax);
+      for (const one of IDS) {
+        const seen = view.snapshot(tx(one));
+        if (seen === null || seen.version === 0n) continue;
+        expect(plain(seen.snapshot)).toEqual(plain(tally.states.get(`${one}/${seen.version}`)!));
+      }
+    }
+    for (const set of stream) view.apply(set);
+    // With room for all of them, nothing is behind once the stream has been read.
+    for (const one of entriesMax === 100 ? IDS : []) {
+      const { snapshot, version } = await tally.read(one);
+      expect(view.snapshot(tx(one))?.version ?? version).toBe(version);
+      expect(view.status(tx(one))).toBe(snapshot.status);
+    }
+  });
+  await fc.assert(property, { numRuns: 300 });
+});
 
 describe("single steps", () => {
-  const A = txIdOf("a");
-  let tally: Tally;
+  const A = tx("a");
+  let tally: History;
   let view: TallyView;
 
-  beforeEach(async () => {
-    tally = await new Tally().open();
+  beforeEach(() => {
+    tally = new History(cluster);
     view = new TallyView();
   });
 
   const follow = () => tally.news().flatMap((set) => [...view.apply(set)]);
 
-  async function cast(id: string, ...nodes: readonly number[]): Promise<void> {
-    for (const node of nodes) await tally.do({ kind: "vote", id, node, value: 7 });
-  }
   test("an own commit is in view before the stream brings it, and its echo changes nothing", async () => {
     follow();
-    await decideOnView(tally, view, { kind: "vote", id: "a", node: 0, value: 7 });
-    const adopted = view.snapshot(A);
-    expect(adopted?.snapshot.votes.size).toBe(1);
-    const [echo] = tally.news();
-    if (echo === undefined) throw new Error("the commit is in the stream");
+    await tally.do({ kind: "vote", id: "a", node: 0, value: 7 }, view);
+    expect(view.snapshot(A)?.snapshot.votes.size).toBe(1);
     // Those who wait for the change are told all the same.
-    expect([...view.apply(echo)]).toEqual([A]);
-    expect(plain(view.snapshot(A)?.snapshot ?? ({} as TxSnapshot))).toEqual(
-      plain((await tally.read("a")).snapshot),
-    );
+    expect(follow()).toEqual([A]);
+    expect(plain(view.snapshot(A)!.snapshot)).toEqual(plain(await tally.snapshot("a")));
   });
 
   test("a violation recorded by itself touches its transaction, and no older read or decision hides it", async () => {
-    await cast("a", 0);
+    await tally.cast("a", 0);
     follow();
     const before = await tally.read("a");
     await tally.store.recordViolation(doubleOffence(cluster, 4, "a"));
@@ -277,26 +215,22 @@ describe("single steps", () => {
   });
 
   test("a transaction that was there before the view began is not decided upon unread", async () => {
-    await cast("a", 0);
-    tally.news();
-    const [open] = await tally.store.listTransactions({ after: null, limit: 10 });
-    if (open === undefined) throw new Error("one transaction is open");
-    view.noteExisting(open.txId, open.status, open.record);
-    expect(view.status(open.txId)).toBe("COLLECTING");
-    expect(view.snapshot(open.txId)).toBeNull();
+    await tally.cast("a", 0);
+    await tally.join(view);
+    expect([view.status(A), view.snapshot(A)]).toEqual(["COLLECTING", null]);
     // Changes that come meanwhile do not make it whole.
-    await cast("a", 1);
+    await tally.cast("a", 1);
     follow();
-    expect(view.snapshot(open.txId)).toBeNull();
+    expect(view.snapshot(A)).toBeNull();
     view.adopt(await tally.read("a"));
-    expect(view.snapshot(open.txId)?.snapshot.votes.size).toBe(2);
+    expect(view.snapshot(A)?.snapshot.votes.size).toBe(2);
   });
 
   test("a read that the stream has overtaken does not hide what came since", async () => {
-    await cast("a", 0);
+    await tally.cast("a", 0);
     const slow = await tally.read("a");
     view.noteExisting(A, "COLLECTING", null as never);
-    for (let node = 1; node < 4; node++) await tally.do({ kind: "vote", id: "a", node, value: 7 });
+    await tally.cast("a", 1, 2, 3);
     for (const set of tally.news().slice(2)) view.apply(set);
     expect(view.status(A)).toBe("THRESHOLD_REACHED");
     view.adopt(slow);
@@ -304,7 +238,7 @@ describe("single steps", () => {
   });
 
   test("a read from before a purge does not bring back what was purged", async () => {
-    for (const node of [0, 1]) await tally.do({ kind: "vote", id: "a", node, value: 7 });
+    await tally.cast("a", 0, 1);
     await tally.do({ kind: "deadline", id: "a" });
     const slow = await tally.read("a");
     await tally.do({ kind: "purge", id: "a", level: "all" });
@@ -316,13 +250,13 @@ describe("single steps", () => {
 
   test("settled transactions are dropped before open ones", async () => {
     view = new TallyView({ entriesMax: 2 });
-    await cast("a", 0);
-    for (let node = 0; node < 4; node++) await tally.do({ kind: "vote", id: "b", node, value: 7 });
+    await tally.cast("a", 0);
+    await tally.cast("b", 0, 1, 2, 3);
     await tally.do({ kind: "claim", id: "b" });
-    await cast("c", 0);
+    await tally.cast("c", 0);
     follow();
-    expect(view.recent(10)).toEqual([txIdOf("c"), A]);
-    expect(view.withStatus("COLLECTING")).toEqual([A, txIdOf("c")]);
+    expect(view.recent(10)).toEqual([tx("c"), A]);
+    expect(view.withStatus("COLLECTING")).toEqual([A, tx("c")]);
   });
 
   test("a change stream that goes backwards is a broken invariant", () => {

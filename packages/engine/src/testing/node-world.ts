@@ -1,58 +1,37 @@
 import {
   type Charters,
-  type CharterTerms,
-  doubleVotingEvidence,
   LIMITS,
-  makeCharter,
   type NodeId,
   onlySet,
-  parseEpoch,
   type RefusedByRules,
   type Rules,
-  type TxId,
-  type TxSnapshot,
-  unwrap,
   type VerifiedVote,
 } from "@quorate/core";
-import type {
-  BanEntry,
-  Chain,
-  Change,
-  ChangeSet,
-  ClusterConfig,
-  StandaloneViolation,
-  Tracer,
-} from "@quorate/ports";
+import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/ports";
 import {
-  type MemoryAccusationJournal,
   memoryAccusationJournal,
-  memoryCharterFile,
+  type MemoryAccusationJournal,
   memoryLogger,
   memoryMetrics,
-  memoryOutcomeJournal,
-  MemoryTallyStore,
+  type MemoryTallyStore,
   nodeAt,
-  SharedTally,
-  SimClock,
   type TallyFault,
   type TallyOperation,
-  type TestCluster,
   testCluster,
-  txIdOf,
   vote,
 } from "@quorate/testkit";
+import { expect, onTestFinished } from "vitest";
 import { Accusations } from "../byzantine/accusations.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
 import { Muted } from "../byzantine/muted.ts";
-import { rendezvousRank } from "../voting/rendezvous.ts";
 import { TallyView } from "../tally/tally-view.ts";
-import { type TrustDependencies, TrustedCharters } from "../contract/trusted-charters.ts";
-import type { TrusteeNodeDependencies } from "../trustee-node.ts";
-import { VotePipeline } from "../voting/vote-pipeline.ts";
-import type { PipelineOptions } from "../voting/vote-pipeline-options.ts";
+import { nodeMetrics } from "../telemetry/metrics.ts";
 import { VoteSpans } from "../telemetry/vote-spans.ts";
-import { provenOffence } from "../byzantine/verify-violation.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "../voting/deadline-monitor.ts";
+import { rendezvousRank } from "../voting/rendezvous.ts";
+import type { PipelineOptions } from "../voting/vote-pipeline-options.ts";
+import { VotePipeline } from "../voting/vote-pipeline.ts";
+import { faultAt, tx, votesOf } from "./fixtures.ts";
+import { Tally, type TallyFaults } from "./tally.ts";
 
 export interface WorldOptions {
   readonly trustees?: number;
@@ -83,9 +62,9 @@ export class WorldNode {
   readonly refusals: { readonly vote: VerifiedVote; readonly code: RefusedByRules }[] = [];
   /** What it asked the store, oldest first. */
   readonly operations: TallyOperation[] = [];
-  /** Faults of its calls, taken from the front; then `fault`. */
-  readonly faults: { readonly operation: TallyOperation; readonly fault: TallyFault }[] = [];
-  fault: (operation: TallyOperation) => TallyFault | null = () => null;
+  /** Faults of its next commits, taken from the front; then `fault`. */
+  readonly commitFaults: TallyFault[] = [];
+  fault: TallyFaults = () => null;
   readonly #world: World;
 
   constructor(world: World, index: number, first: ClusterConfig, options: WorldOptions) {
@@ -96,11 +75,7 @@ export class WorldNode {
     this.#world = world;
     this.name = nodeId;
     this.view = new TallyView({ entriesMax });
-    this.store = new MemoryTallyStore(
-      world.shared,
-      { clock },
-      { name: nodeId, fault: ({ operation }) => this.#faultOf(operation) },
-    );
+    this.store = world.client((operation) => this.#faultOf(operation), nodeId);
     this.spans = tracer && new VoteSpans({ tracer, clock, nodeId });
     this.muted = new Muted({ ...this.#parts(), config: () => config });
     this.pipeline = new VotePipeline(
@@ -145,7 +120,7 @@ export class WorldNode {
 
   /** From now on, until `fault` is set again. */
   failCommits(): void {
-    this.fault = (operation) => (operation === "commit" ? { failBefore: true } : null);
+    this.fault = faultAt("commit", { failBefore: true });
   }
 
   accusationsOver(journal: MemoryAccusationJournal): Accusations {
@@ -175,44 +150,30 @@ export class WorldNode {
 
   #faultOf(operation: TallyOperation): TallyFault | null {
     this.operations.push(operation);
-    const at = this.faults.findIndex((f) => f.operation === operation);
-    return at >= 0 ? (this.faults.splice(at, 1)[0]?.fault ?? null) : this.fault(operation);
+    return (operation === "commit" && this.commitFaults.shift()) || this.fault(operation);
   }
 }
 
 export const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
 
-/** Several pipelines over one tally in memory, under one simulated clock. */
-export class World {
-  readonly clock = new SimClock();
-  readonly shared: SharedTally = new SharedTally({ clock: this.clock });
-  readonly cluster: TestCluster;
+/** Several pipelines over one tally. They stop with the test. */
+export class World extends Tally {
   readonly nodes: WorldNode[] = [];
-  sets: Charters;
-  /** A client without faults, for the test itself. */
-  readonly store: MemoryTallyStore = new MemoryTallyStore(this.shared, { clock: this.clock });
+  sets: Charters = onlySet(this.cluster.set);
   readonly history: ChangeSet[] = [];
-  readonly #ended = new AbortController();
-  readonly signal = this.#ended.signal;
 
-  private constructor(options: WorldOptions) {
-    this.cluster = testCluster({
-      trustees: options.trustees ?? 5,
-      threshold: options.threshold ?? 4,
-      rules: options.rules ?? {},
-    });
-    this.sets = onlySet(this.cluster.set);
+  static open(options: WorldOptions = {}): Promise<World> {
+    const { trustees = 5, threshold = 4, rules = {} } = options;
+    return new World(testCluster({ trustees, threshold, rules })).run(options);
   }
 
-  static async open(options: WorldOptions = {}): Promise<World> {
-    const world = new World(options);
-    await world.store.initCluster(world.cluster.set);
-    void world.store.watch(0n, (set) => void world.history.push(set), world);
-    const running = options.running ?? world.cluster.nodes.length;
-    for (let i = 0; i < running; i++)
-      world.nodes.push(new WorldNode(world, i, await world.config(), options));
-    await world.clock.advance(1);
-    return world;
+  protected async run(options: WorldOptions): Promise<this> {
+    onTestFinished(() => this.close());
+    this.watch((set) => void this.history.push(set));
+    for (let i = 0; i < (options.running ?? this.cluster.nodes.length); i++)
+      this.nodes.push(new WorldNode(this, i, await this.config(), options));
+    await this.pass(1);
+    return this;
   }
 
   /** The first node. */
@@ -221,36 +182,25 @@ export class World {
   }
 
   at(index: number): WorldNode {
-    const node = this.nodes[index];
-    if (node === undefined) throw new Error(`no node ${index} runs`);
-    return node;
+    return this.nodes[index] ?? expect.fail(`no node ${index} runs`);
   }
 
   /** Every node hears these trustees' votes. Then so much time passes. */
   async hear(txId: string, voters: readonly number[], ms: number, value = 7): Promise<void> {
     for (const node of this.nodes) node.hear(txId, voters, value);
-    await this.clock.advance(ms);
+    await this.pass(ms);
   }
 
-  async config(): Promise<ClusterConfig> {
-    return this.store.readConfig();
-  }
-
-  /** Puts the next charter in force. */
-  async advance({ set }: TestCluster): Promise<void> {
-    const { epochVersion } = await this.config();
-    await this.store.advanceCharter({ charter: set, signatures: [] }, epochVersion);
-    await this.clock.advance(10);
-  }
-
-  async snapshot(txId: string): Promise<TxSnapshot> {
-    return (await this.store.read(txIdOf(txId))).snapshot;
+  /** The first node hears a ballot, and has 20 ms to record it. Then so much time passes. */
+  async votes(txId: string, ballot: string, ms = 0, under = this.cluster): Promise<void> {
+    for (const one of votesOf(txId, ballot, under)) this.node.pipeline.offer(one);
+    await this.pass(20 + ms);
   }
 
   /** The nodes in the order in which they write a transaction: its owner first. */
   byRank(txId: string): readonly WorldNode[] {
     const live = this.nodes.map(({ name }) => name);
-    const rank = ({ name }: WorldNode): number => rendezvousRank(txIdOf(txId), name, live);
+    const rank = ({ name }: WorldNode): number => rendezvousRank(tx(txId), name, live);
     return this.nodes.toSorted((a, b) => rank(a) - rank(b));
   }
 
@@ -266,63 +216,7 @@ export class World {
   }
 
   async close(): Promise<void> {
-    this.#ended.abort();
     for (const node of this.nodes) node.pipeline.stop();
-    await Promise.all(this.nodes.map((node) => node.store.stop()));
-    await this.store.stop();
+    await Promise.all([...this.nodes, this].map(({ store }) => store.stop()));
   }
 }
-
-/** What is recorded when a trustee has voted 7 and 8. */
-export function doubleOffence(
-  cluster: TestCluster,
-  index: number,
-  txId = "tx",
-): StandaloneViolation {
-  const evidence = doubleVotingEvidence(
-    vote(cluster, index, txId, 7),
-    vote(cluster, index, txId, 8),
-  );
-  return provenOffence({ ...nodeAt(cluster, index), txId: tx(txId) }, evidence, 0);
-}
-
-/** What a node knows of its cluster's contract, with a disk that is empty at first. */
-export function contractOf(
-  cluster: TestCluster,
-  { clock, store, chain }: Pick<TrustDependencies, "store" | "clock"> & { readonly chain: Chain },
-): Pick<TrusteeNodeDependencies, "chain" | "charters" | "recover" | "outcomes"> {
-  const { clusterId, fingerprint: first } = cluster.set;
-  const { recover } = cluster;
-  const charters = new TrustedCharters(
-    { clusterId, first, finality: { kind: "finalized" } },
-    {
-      store,
-      chain,
-      addressOf: () => chain.contractAddress,
-      file: memoryCharterFile(),
-      recover,
-      clock,
-      logger: memoryLogger(),
-    },
-  );
-  return { chain, charters, recover, outcomes: memoryOutcomeJournal() };
-}
-
-/** The same nodes under the charter that follows, with what differs. */
-export function nextOf(cluster: TestCluster, terms: Partial<CharterTerms> = {}): TestCluster {
-  const { set } = cluster;
-  const epoch = unwrap(parseEpoch(set.epoch + 1));
-  const next = makeCharter({ ...set, ...terms, epoch, previous: set.fingerprint });
-  return { ...cluster, set: unwrap(next) };
-}
-
-/** Lets a promise be looked at without waiting for it. */
-export function peek<T>(promise: Promise<T>): { readonly value: () => T | null } {
-  let value: T | null = null;
-  void promise.then((settled) => {
-    value = settled;
-  });
-  return { value: () => value };
-}
-
-export const tx = (id: string): TxId => txIdOf(id);

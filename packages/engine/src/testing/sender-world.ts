@@ -1,44 +1,42 @@
 import {
   batchIdOf,
   type Charter,
-  parseEpoch,
   parseEvmAddress,
   type ResultCertificate,
   type ResultItem,
-  recordKeyOf,
   signingDigest,
-  type TxId,
   unwrap,
 } from "@quorate/core";
-import type { ChainSigner, FinalityMode, Hex, Sender, SenderLease, Slot } from "@quorate/ports";
+import type { Attempt, FinalityMode, SenderLease, Slot } from "@quorate/ports";
 import {
   type ChainFault,
   type ChainOperation,
-  createMemorySubmissionStore,
   MemoryChain,
-  type MemoryLogger,
-  type MemoryMetrics,
-  type MemorySubmissionStore,
   memoryChainSigner,
   memoryLogger,
   memoryMetrics,
   SimClock,
-  type TestCluster,
   testCluster,
-  txIdOf,
-  valueOf,
+  type TestCluster,
 } from "@quorate/testkit";
+import { expect } from "vitest";
 import { BatchSize } from "../certificates/batch-size.ts";
-import { submitterMetrics } from "../telemetry/metrics.ts";
 import { Finality } from "../sending/finality.ts";
-import { Problems } from "../util/problems.ts";
 import { type SenderOptions, SubmissionSender } from "../sending/submission-sender.ts";
+import { submitterMetrics } from "../telemetry/metrics.ts";
+import { Problems } from "../util/problems.ts";
+import {
+  ADDRESS,
+  type DatabaseFault,
+  faultAt,
+  queuedRow,
+  submissionsOf,
+  testScope,
+  tx,
+} from "./fixtures.ts";
 
 export const GWEI = 10n ** 9n;
 export const ETHER = 10n ** 18n;
-export const FINAL_DEPTH = 2;
-const address = unwrap(parseEvmAddress(`0x${"aa".repeat(20)}`));
-const epoch = unwrap(parseEpoch(1));
 
 const OPTIONS: SenderOptions = {
   windowMax: 3,
@@ -49,98 +47,72 @@ const OPTIONS: SenderOptions = {
   requeuesMax: 2,
 };
 
-/** Senders on a chain and a database in memory, with everything that is sent held against what was committed. */
+/** Senders on a chain and a database in memory. What is sent is held against what was committed. */
 export class SenderWorld {
   readonly clock = new SimClock();
-  readonly logger: MemoryLogger = memoryLogger();
-  readonly metrics: MemoryMetrics = memoryMetrics();
-  readonly signal: AbortSignal = new AbortController().signal;
-  readonly chain: MemoryChain;
-  readonly sender: Sender;
-  submissions: MemorySubmissionStore;
-  chainFault: (operation: ChainOperation) => ChainFault | null = () => null;
-  storeFault: (operation: string, when: "before" | "after") => void = () => {};
+  readonly logger = memoryLogger();
+  readonly metrics = memoryMetrics();
+  readonly signal = testScope().signal;
   readonly cluster: TestCluster = testCluster({ trustees: 3, threshold: 2 });
+  chainFault: (operation: ChainOperation) => ChainFault | null = () => null;
+  storeFault: DatabaseFault = () => {};
+  /** It names no "finalized" block. */
+  readonly chain: MemoryChain = new MemoryChain(
+    {
+      cluster: this.cluster,
+      finalizedDepth: Infinity,
+      fault: (operation) => this.chainFault(operation),
+      onSend: async (raw) => {
+        if ((await this.attemptOf(raw)) === undefined) this.uncommitted++;
+      },
+    },
+    this,
+  );
+  readonly sender = { chainId: this.chain.chainId, address: ADDRESS };
+  submissions = submissionsOf(this);
   /** The charters that count, for senders. */
   counting: readonly Charter[] = [this.cluster.set];
-  readonly batchSize: BatchSize;
+  /** For the senders that start from now on, as is `batchSize`. */
+  finality: FinalityMode = { kind: "confirmations", blocks: 2 };
+  batchSize = new BatchSize(2);
   /** What reached the chain although no committed attempt holds it. */
   uncommitted = 0;
   /** What senders ended with, though the test goes on. */
   readonly ends: unknown[] = [];
-  readonly #senders: SubmissionSender[] = [];
-
   /** What stands against the work of the newest sender. */
   problems: Problems = new Problems(this);
-  readonly #finality: FinalityMode;
+  readonly #senders: SubmissionSender[] = [];
 
-  constructor({
-    finality = { kind: "confirmations", blocks: FINAL_DEPTH },
-    batchMax = 2,
-  }: {
-    /** As senders here take it; the chain names no "finalized" block. */
-    readonly finality?: FinalityMode;
-    /** Results in one batch. */
-    readonly batchMax?: number;
-  } = {}) {
-    this.#finality = finality;
-    this.batchSize = new BatchSize(batchMax);
-    this.chain = new MemoryChain(
-      {
-        cluster: this.cluster,
-        finalizedDepth: Number.POSITIVE_INFINITY,
-        fault: (operation) => this.chainFault(operation),
-        onSend: (raw) => this.#judge(raw),
-      },
-      { clock: this.clock },
-    );
-    this.sender = { chainId: this.chain.chainId, address };
-    this.submissions = this.newStore();
-    this.chain.fund(address, ETHER);
+  constructor() {
+    this.chain.fund(ADDRESS, ETHER);
   }
 
-  newStore(): MemorySubmissionStore {
-    return createMemorySubmissionStore({
-      nowMs: () => this.clock.nowMs(),
-      faults: {
-        before: (operation) => this.storeFault(operation, "before"),
-        after: (operation) => this.storeFault(operation, "after"),
-      },
-    });
-  }
-
+  /** Deposes the leader. @param floor the least next nonce; by default the chain's */
   async lead(floor?: bigint): Promise<SenderLease> {
-    return this.submissions.becomeLeader(
-      this.sender,
-      floor ?? (await this.chain.nonceFloor(address)),
-    );
+    const least = floor ?? (await this.chain.nonceFloor(ADDRESS));
+    return this.submissions.becomeLeader(this.sender, least);
   }
 
-  /** Starts one; it runs as long as the test. */
-  senderWith(
-    lease: SenderLease,
-    changes: Partial<SenderOptions> = {},
-    signer: ChainSigner = memoryChainSigner(address),
-  ): SubmissionSender {
-    const { chain, submissions, clock, logger, batchSize, cluster, signal } = this;
-    const problems = new Problems(this);
-    this.problems = problems;
+  /** Starts a new leader. */
+  async start(changes: Partial<SenderOptions> = {}, floor?: bigint): Promise<SenderLease> {
+    return this.senderWith(await this.lead(floor), changes);
+  }
+
+  /** Starts a sender; it runs as long as the test. */
+  senderWith(lease: SenderLease, changes = {}, signer = memoryChainSigner(lease.address)) {
+    this.problems = new Problems(this);
+    const { chain, submissions, clock, logger, batchSize, cluster, problems } = this;
+    const parts = { chain, signer, submissions, clock, logger, problems, batchSize };
     const sender = new SubmissionSender(
       lease,
       { ...OPTIONS, ...changes },
       {
-        chain,
-        signer,
-        submissions,
-        finality: new Finality(this.#finality, address, chain),
-        clock,
-        logger,
+        ...parts,
+        finality: new Finality(this.finality, ADDRESS, chain),
         metrics: submitterMetrics(this.metrics),
-        problems,
         clusterId: cluster.set.clusterId,
         charters: { counting: () => this.counting },
         recover: cluster.recover,
-        batchSize,
         onProgress: () => {},
         onUncertified: () => void this.certify(),
         onUnrecorded: () => {},
@@ -148,8 +120,12 @@ export class SenderWorld {
     );
     this.#senders.push(sender);
     void this.certify();
-    void sender.run({ signal }).catch((error: unknown) => void this.ends.push(error));
-    return sender;
+    void sender.run(this).catch((error: unknown) => void this.ends.push(error));
+    return lease;
+  }
+
+  resume(): void {
+    for (const sender of this.#senders) sender.resume();
   }
 
   /** Trustees sign all that is queued, for whoever leads. */
@@ -164,7 +140,7 @@ export class SenderWorld {
       if (items.length === 0) break;
       await submissions.certify(lease, this.signed(items, charter));
     }
-    for (const sender of this.#senders) sender.resume();
+    this.resume();
   }
 
   signed(items: readonly ResultItem[], charter: Charter): ResultCertificate {
@@ -181,7 +157,7 @@ export class SenderWorld {
   /** Somebody with an account of his own delivers what trustees have signed of this id and others. */
   async deliver(id: string): Promise<void> {
     const { chain, cluster } = this;
-    const certificate = await this.submissions.certificateOf(txIdOf(id));
+    const certificate = await this.submissions.certificateOf(tx(id));
     if (certificate?.batch.kind !== "results") throw new Error(`${id} is not certified`);
     const { batch, signatures } = certificate;
     const delivery = { certificate: { batch, signatures }, charter: cluster.set };
@@ -201,17 +177,18 @@ export class SenderWorld {
 
   /** Queues results, which are signed and sent at once. */
   async queue(...ids: readonly string[]): Promise<void> {
-    const rows = ids.map((id) => ({
-      txId: txIdOf(id),
-      key: recordKeyOf(this.cluster.set.clusterId, txIdOf(id)),
-      value: valueOf(7),
-      epoch,
-      decisionRevision: 1n,
-    }));
+    const rows = ids.map((id) => queuedRow(id));
     await this.submissions.enqueue(rows, this.sender);
-    for (const sender of this.#senders) sender.noteQueued(rows.map(({ txId }) => txId));
+    for (const sender of this.#senders) sender.noteQueued(ids.map(tx));
     await this.certify();
     await this.clock.advance(1);
+  }
+
+  /** Queues results, whose first transactions reach no endpoint. */
+  async queueUnsent(...ids: readonly string[]): Promise<void> {
+    this.chainFault = faultAt("send", { fail: true });
+    await this.queue(...ids);
+    this.chainFault = () => null;
   }
 
   /** New blocks, a second apart. */
@@ -222,14 +199,32 @@ export class SenderWorld {
     }
   }
 
+  /** New blocks that take nothing from the pool. */
+  async emptyHeads(count: number): Promise<void> {
+    this.chain.poolHeld = true;
+    await this.heads(count);
+    this.chain.poolHeld = false;
+  }
+
   /** Tells of the newest block as it is, after a reorg too, and lets time pass. */
   async noticeHead(ms = 1): Promise<void> {
     for (const sender of this.#senders) sender.noteHead();
     await this.clock.advance(ms);
   }
 
-  async states(...ids: readonly string[]): Promise<readonly (string | undefined)[]> {
-    return Promise.all(ids.map(async (id) => (await this.submissions.get(txIdOf(id)))?.state));
+  /** After so many new blocks the ids, by default "a", are in these states. */
+  async expectStates(heads: number, states: Readonly<Record<string, string>> | string) {
+    await this.heads(heads);
+    for (const [id, state] of Object.entries(typeof states === "string" ? { a: states } : states))
+      expect((await this.submissions.get(tx(id)))?.state, id).toBe(state);
+  }
+
+  /** After so many new blocks the ids are final, each was recorded once, and only committed bytes were sent. */
+  async expectPaid(heads: number, ids: Iterable<string> = ["a"]): Promise<void> {
+    await this.expectStates(heads, Object.fromEntries([...ids].map((id) => [id, "FINALIZED"])));
+    const keys = (await this.chain.recordedEvents(0n, this.chain.tip.number)).map(({ key }) => key);
+    for (const id of ids) expect(keys.filter((key) => key === queuedRow(id).key)).toHaveLength(1);
+    expect([this.chain.duplicates(), this.uncommitted]).toEqual([[], 0]);
   }
 
   /** The live slots, without faults. */
@@ -241,15 +236,31 @@ export class SenderWorld {
     return slots;
   }
 
-  /** How often the contract was asked to record each id, refused repetitions included, over all blocks. */
-  async recorded(txId: TxId): Promise<number> {
-    const key: Hex = recordKeyOf(this.cluster.set.clusterId, txId);
-    const events = await this.chain.recordedEvents(0n, this.chain.tip.number);
-    return events.filter((event) => event.key === key).length;
+  async nonces(): Promise<readonly bigint[]> {
+    return (await this.slots()).map(({ nonce }) => nonce);
   }
 
-  async #judge(raw: Uint8Array): Promise<void> {
-    const attempts = (await this.slots()).flatMap((slot) => slot.attempts);
-    if (!attempts.some((a) => Buffer.compare(a.raw, raw) === 0)) this.uncommitted++;
+  /** The transactions of all live slots. */
+  async attempts(): Promise<readonly Attempt[]> {
+    return (await this.slots()).flatMap((slot) => slot.attempts);
+  }
+
+  async attemptOf(raw: Uint8Array): Promise<Attempt | undefined> {
+    return (await this.attempts()).find((one) => Buffer.compare(one.raw, raw) === 0);
+  }
+
+  /** The slots that a result has had, oldest first. */
+  async slotsOf(id = "a") {
+    return (await this.submissions.detail(tx(id)))?.slots ?? [];
+  }
+
+  /** What was signed for each of them, as "ORIGINAL,BUMP". */
+  async signedFor(id = "a"): Promise<readonly string[]> {
+    return (await this.slotsOf(id)).map(({ attempts }) => attempts.map(({ kind }) => kind).join());
+  }
+
+  /** The account's transactions on the chain. */
+  count(at: "latest" | "pending" = "latest"): Promise<bigint> {
+    return this.chain.transactionCount(ADDRESS, at);
   }
 }

@@ -15,41 +15,30 @@ export interface TestSpan {
 /** A tracer that keeps what it is told, in the order of starts. */
 export class TestTracer implements Tracer {
   readonly spans: TestSpan[] = [];
-  readonly enabled: boolean;
-  samples: (txId: TxId) => boolean;
+  enabled = true;
+  samples: (txId: TxId) => boolean = () => true;
 
-  constructor(enabled = true, samples: (txId: TxId) => boolean = () => true) {
-    this.enabled = enabled;
-    this.samples = samples;
-  }
-
-  start: Tracer["start"] = (name, { parent, knownAs, startMs, attributes }) => {
-    const span: TestSpan = {
-      name,
-      parent:
-        parent === null || typeof parent === "string"
-          ? parent
-          : (this.spans[Number(parent.id)]?.name ?? null),
-      knownAs,
-      startMs,
-      endMs: null,
-      failed: false,
-      attributes,
-    };
-    const id = String(this.spans.push(span) - 1);
+  start: Tracer["start"] = (name, { parent: given, knownAs, startMs, attributes }) => {
+    const isKnown = given === null || typeof given === "string";
+    const parent = isKnown ? given : (this.spans[Number(given.id)]?.name ?? null);
+    const span = { name, parent, knownAs, startMs, endMs: null, failed: false, attributes };
     return {
-      id,
+      id: String(this.spans.push(span) - 1),
       end: (endMs, more = {}, failed = false) => {
         if (span.endMs !== null) throw new Error(`${name} ended twice`);
-        span.endMs = endMs;
-        span.failed = failed;
-        span.attributes = { ...span.attributes, ...more };
+        Object.assign(span, { endMs, failed, attributes: { ...attributes, ...more } });
       },
     };
   };
 
   named(name: SpanName): readonly TestSpan[] {
     return this.spans.filter((span) => span.name === name);
+  }
+
+  outcomes(name: SpanName): readonly string[] {
+    return this.named(name).map(
+      ({ attributes, failed }) => `${attributes["quorate.outcome"]}${failed ? " failed" : ""}`,
+    );
   }
 
   /** Names and parents' names, as a person would draw them. */

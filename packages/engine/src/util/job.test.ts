@@ -1,5 +1,6 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test } from "vitest";
+import { testScope } from "../testing/fixtures.ts";
 import { FencedError } from "./fenced-error.ts";
 import { eachAlone, Job, runTogether } from "./job.ts";
 import { Problems } from "./problems.ts";
@@ -14,22 +15,17 @@ let work: () => Promise<void>;
 beforeEach(() => {
   clock = new SimClock();
   problems = new Problems({ clock, logger: memoryLogger() });
-  stop = new AbortController();
+  stop = testScope();
   runs = [];
   work = async () => {};
 });
-afterEach(() => stop.abort());
 
 function jobEvery(everyMs: number | null): Job {
-  const plan = {
-    name: "counting",
-    everyMs: () => everyMs,
-    work: async () => {
-      runs.push(clock.monotonicMs());
-      await work();
-    },
+  const noted = () => {
+    runs.push(clock.monotonicMs());
+    return work();
   };
-  return new Job(plan, { clock, problems });
+  return new Job({ name: "counting", everyMs: () => everyMs, work: noted }, { clock, problems });
 }
 
 test("a job runs at once, at news, and by the clock at the latest", async () => {
@@ -57,9 +53,7 @@ test("news that comes while it runs has it run once more", async () => {
 
 test("a job that fails is tried again ever later, says why, and does not hurry for a stream of news", async () => {
   const job = jobEvery(null);
-  work = async () => {
-    throw new Error("away");
-  };
+  work = () => Promise.reject(new Error("away"));
   void job.run(stop);
   await clock.advance(30_000);
   const pauses = runs.slice(1).map((at, i) => at - (runs[i] ?? 0));
@@ -79,9 +73,7 @@ test("a job that fails is tried again ever later, says why, and does not hurry f
 
 test("of many jobs one that is deposed ends all, and one that fails none", async () => {
   const failing = jobEvery(1_000);
-  work = async () => {
-    throw new Error("away");
-  };
+  work = () => Promise.reject(new Error("away"));
   const ending = { run: () => clock.sleep(3_000).then(() => Promise.reject(new FencedError())) };
   const all = runTogether([failing, ending], stop);
   const ended = expect(all).rejects.toBeInstanceOf(FencedError);

@@ -4,7 +4,6 @@ import {
   emptySnapshot,
   encodeFrame,
   LIMITS,
-  onlySet,
   unwrap,
   type VerifiedVote,
   verifyEvidence,
@@ -15,25 +14,23 @@ import {
   MemoryNetwork,
   minorityOffence,
   nodeAt,
-  nodeEd25519,
   signedFrame,
   SimClock,
   tamper,
   testCluster,
-  txIdOf,
   vote,
 } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
-import { Admission, type AdmissionReason } from "./admission.ts";
-import { nodeMetrics } from "../telemetry/metrics.ts";
-import { LoneTransactions } from "./lone-transactions.ts";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import type { Refusal } from "../receipts/refusal.ts";
 import { TallyView } from "../tally/tally-view.ts";
-import { doubleOffence } from "../testing/node-world.ts";
+import { nodeMetrics } from "../telemetry/metrics.ts";
+import { CLUSTER, doubleOffence, misSigned, names, nextOf, tx } from "../testing/fixtures.ts";
+import { Admission, type AdmissionReason } from "./admission.ts";
+import { LoneTransactions } from "./lone-transactions.ts";
 
-const cluster = testCluster({ trustees: 5, threshold: 4 });
 // The last two of it are no trustees of the charter, which has the first five of the same keys.
-const wider = { ...testCluster({ trustees: 7, threshold: 5 }), set: cluster.set };
+const wider = { ...testCluster({ trustees: 7, threshold: 5 }), set: CLUSTER.set };
+const peerAt = (index: number) => nodeAt(wider, index).peerId;
 
 const framesOf = ({ perSecond, burst }: { perSecond: number; burst: number }) => ({
   perSecond: perSecond / LIMITS.frameCostVotesMin,
@@ -46,12 +43,11 @@ class Door {
   readonly metrics = memoryMetrics();
   readonly offered: VerifiedVote[] = [];
   readonly blamed: StandaloneViolation[] = [];
-  verifications = 0;
+  readonly verify = vi.fn(CLUSTER.verify);
   full = false;
   readonly receipts: Refusal[] = [];
   readonly held: VerifiedVote[] = [];
-  readonly sets = new Map([[cluster.set.epoch, cluster.set]]);
-  authors = new Set(cluster.set.byPeerId.keys());
+  readonly sets = new Map([[CLUSTER.set.epoch, CLUSTER.set]]);
   readonly #network = new MemoryNetwork({ clock: this.clock });
   /** Votes that wait to be recorded, by their ids. */
   readonly pending = new Set<string>();
@@ -61,27 +57,19 @@ class Door {
     this.pending.add(taken.vote.txId);
     return true;
   };
+  readonly #parts = { sets: () => this.sets, view: this.view, clock: this.clock };
   readonly #lone = new LoneTransactions({
-    sets: () => this.sets,
-    view: this.view,
+    ...this.#parts,
     pipeline: { offer: this.#offer, isPending: (txId) => this.pending.has(txId) },
-    verify: cluster.verify,
-    clock: this.clock,
+    verify: CLUSTER.verify,
   });
   readonly #admission = new Admission({
+    ...this.#parts,
     lone: this.#lone,
-    isAuthor: (peer) => this.authors.has(peer),
-    sets: () => this.sets,
+    isAuthor: (peer) => CLUSTER.set.byPeerId.has(peer),
     receipts: { refuse: (refusal) => this.receipts.push(refusal) },
     onRefusedVote: (vote) => void this.held.push(vote),
-    view: this.view,
-    ed25519: {
-      verify: (key, message, signature) => {
-        this.verifications++;
-        return nodeEd25519.verify(key, message, signature);
-      },
-    },
-    clock: this.clock,
+    ed25519: { verify: this.verify },
     metrics: nodeMetrics(this.metrics),
     offer: this.#offer,
     onBadSignature: (entry) => void this.blamed.push(entry),
@@ -89,23 +77,27 @@ class Door {
 
   /** Publishes bytes as one node, forwarded by another; each time under a new sequence number. */
   hear(author: number, data: Uint8Array, forwarder = 4): string {
-    const node = nodeAt(wider, author);
-    const envelope = this.#network.seal(node, data);
-    const peers = { author: node.peerId, forwarder: nodeAt(wider, forwarder).peerId };
+    const envelope = this.#network.seal(nodeAt(wider, author), data);
+    const peers = { author: peerAt(author), forwarder: peerAt(forwarder) };
     return this.#admission.validate({ topic: envelope.topic, data, envelope, ...peers });
   }
 
-  frame(by: number, ids: string | string[], value = 7, from = cluster, offMs = 0): Uint8Array {
+  frame(by: number, ids: string | string[], value = 7, from = CLUSTER, offMs = 0): Uint8Array {
     const issuedAtMs = this.clock.nowMs() + offMs;
     const specs = [ids].flat().map((txId) => ({ txId, value, issuedAtMs }));
     return encodeFrame(signedFrame(from, by, specs));
+  }
+
+  /** A trustee publishes its own votes. */
+  cast(...[by, ...rest]: Parameters<Door["frame"]>): string {
+    return this.hear(by, this.frame(by, ...rest));
   }
 
   /** etcd holds these votes on an id now; with none the id has left it. */
   stored(id: string, ...held: readonly VerifiedVote[]): void {
     const votes = new Map(held.map((one) => [one.vote.nodeId, one]));
     const status = held.length === 0 ? null : "COLLECTING";
-    const snapshot = { ...emptySnapshot(txIdOf(id)), status, votes } as const;
+    const snapshot = { ...emptySnapshot(tx(id)), status, votes } as const;
     this.view.adopt({ snapshot, version: 1n, revision: 1n });
     this.pending.delete(id);
     for (const part of [this.#admission, this.#lone]) part.onView([snapshot.txId]);
@@ -116,7 +108,7 @@ class Door {
   }
 
   ban(node: number, grade: "PROOF" | "OPINION" = "PROOF"): void {
-    const { ban } = (grade === "PROOF" ? doubleOffence : minorityOffence)(cluster, node);
+    const { ban } = (grade === "PROOF" ? doubleOffence : minorityOffence)(CLUSTER, node);
     this.view.setBan(ban.peerId, ban);
   }
 }
@@ -126,91 +118,73 @@ beforeEach(() => {
   door = new Door();
 });
 
+const verifications = () => door.verify.mock.calls.length;
+const offered = () => door.offered.map((v) => v.vote.txId);
+
 describe("what is let in", () => {
-  test("a trustee's votes are verified once for the frame, and taken all", () => {
-    expect(door.hear(0, door.frame(0, ["a", "b", "c"]))).toBe("ACCEPT");
-    expect(door.offered.map((v) => v.vote.txId)).toEqual(["a", "b", "c"]);
-    expect(door.verifications).toBe(1);
+  test("a trustee's votes are verified once for the frame, and count as its own whoever publishes them", () => {
+    expect(door.hear(1, door.frame(0, ["a", "b", "c"]), 2)).toBe("ACCEPT");
+    expect([offered(), verifications(), door.blamed]).toEqual([["a", "b", "c"], 1, []]);
+    expect(door.offered[0]?.peerId).toBe(peerAt(0));
     expect(door.metrics.value("votes_received_total", { source: "gossip" })).toBe(3);
   });
 
-  test("another's votes, replayed unchanged, count as theirs, and nobody is blamed", () => {
-    expect(door.hear(1, door.frame(0, "a"), 2)).toBe("ACCEPT");
-    expect(door.offered.map((v) => v.peerId)).toEqual([nodeAt(cluster, 0).peerId]);
-    expect(door.blamed).toEqual([]);
-  });
-
   test("a vote that was taken or recorded is a duplicate whenever it was signed, until its id leaves etcd", async () => {
-    expect(door.hear(0, door.frame(0, "a"))).toBe("ACCEPT");
-    door.stored("b", vote(cluster, 0, "b", 7));
+    expect(door.cast(0, "a")).toBe("ACCEPT");
+    door.stored("b", vote(CLUSTER, 0, "b", 7));
     await door.clock.advance(1);
     for (const id of ["a", "b"]) expect(door.hear(3, door.frame(0, id))).toBe("IGNORE");
-    expect([door.refused("duplicate"), door.verifications]).toEqual([2, 1]);
-    expect(door.hear(0, door.frame(0, "b", 8))).toBe("ACCEPT");
+    expect([door.refused("duplicate"), verifications()]).toEqual([2, 1]);
+    expect(door.cast(0, "b", 8)).toBe("ACCEPT");
+    // A frame that is new in part is let in.
+    expect([door.cast(0, ["a", "c"]), offered().at(-1)]).toEqual(["ACCEPT", "c"]);
     door.stored("a");
-    expect(door.hear(0, door.frame(0, "a"))).toBe("ACCEPT");
-  });
-
-  test("a frame that is new in part is let in", () => {
-    door.hear(0, door.frame(0, "a"));
-    expect(door.hear(0, door.frame(0, ["a", "b"]))).toBe("ACCEPT");
-    expect(door.offered.map((v) => v.vote.txId)).toContain("b");
+    expect(door.cast(0, "a")).toBe("ACCEPT");
   });
 
   test("what a full queue refused may come again", () => {
-    const frame = door.frame(0, "a");
     door.full = true;
-    expect(door.hear(0, frame)).toBe("IGNORE");
-    expect(door.refused("queue_full")).toBe(1);
+    expect([door.cast(0, "a"), door.refused("queue_full")]).toEqual(["IGNORE", 1]);
     door.full = false;
-    expect(door.hear(0, frame)).toBe("ACCEPT");
-    expect(door.offered).toHaveLength(1);
+    expect([door.cast(0, "a"), offered()]).toEqual(["ACCEPT", ["a"]]);
   });
 });
 
 describe("what is refused, and at what cost", () => {
-  test("who is no trustee is ignored, even with a trustee's valid vote", () => {
-    expect(door.hear(6, door.frame(0, "a"))).toBe("IGNORE");
-    expect(door.hear(6, Uint8Array.of(1, 2, 3))).toBe("IGNORE");
-    expect(door.refused("author_not_trustee")).toBe(2);
-    expect([door.verifications, door.offered.length, door.blamed.length]).toEqual([0, 0, 0]);
-  });
+  const junk = Uint8Array.of(1, 2, 3);
+  const elsewhere = testCluster({ trustees: 5, threshold: 4, clusterId: "elsewhere" });
 
-  test("a banned author is ignored, whatever it sends", () => {
-    door.ban(0);
-    expect(door.hear(0, door.frame(0, "a"))).toBe("IGNORE");
-    expect(door.hear(0, door.frame(1, "a"))).toBe("IGNORE");
-    expect(door.hear(0, Uint8Array.of(9))).toBe("IGNORE");
-    expect(door.refused("author_banned")).toBe(3);
-    expect([door.verifications, door.offered.length]).toEqual([0, 0]);
-  });
-
-  test("a banned trustee's vote is ignored, whoever brings it, and the bringer goes free", () => {
-    door.ban(0, "PROOF");
-    expect(door.hear(1, door.frame(0, "a"))).toBe("IGNORE");
-    expect(door.refused("trustee_banned")).toBe(1);
-    expect([door.verifications, door.blamed.length, door.held.length]).toEqual([0, 0, 0]);
+  // The fourth trustee is banned.
+  test.for([
+    ["author_not_trustee", () => door.hear(6, door.frame(0, "a"))],
+    ["author_not_trustee", () => door.hear(6, junk)],
+    ["author_banned", () => door.cast(3, "a")],
+    ["author_banned", () => door.hear(3, door.frame(1, "a"))],
+    ["author_banned", () => door.hear(3, junk)],
+    ["trustee_banned", () => door.hear(1, door.frame(3, "a"))],
+    ["wrong_cluster", () => door.cast(0, "a", 7, elsewhere)],
+    ["wrong_epoch", () => door.cast(0, "a", 7, nextOf(CLUSTER))],
+    ["unknown_trustee", () => door.hear(0, door.frame(6, "a", 7, wider))],
+  ] as const)("%s is ignored, costs no signature, and blames nobody (%#)", ([reason, hear]) => {
+    door.ban(3);
+    expect([hear(), door.refused(reason), verifications()]).toEqual(["IGNORE", 1, 0]);
+    expect([...door.offered, ...door.blamed, ...door.held]).toEqual([]);
   });
 
   test("the vote of a trustee that is out for an opinion is held against it, for two make a proof", () => {
     door.ban(0, "OPINION");
-    expect(door.hear(1, door.frame(0, "a", 7))).toBe("IGNORE");
-    expect(door.hear(1, door.frame(0, "a", 8))).toBe("IGNORE");
+    for (const value of [7, 8]) expect(door.hear(1, door.frame(0, "a", value))).toBe("IGNORE");
     expect(door.held.map((v) => v.vote.value)).toEqual([7n, 8n]);
-    expect(door.offered).toEqual([]);
-    expect(door.refused("trustee_banned")).toBe(2);
+    expect([door.offered, door.refused("trustee_banned")]).toEqual([[], 2]);
   });
 
   test("each refusal gets a receipt that names reason, author and bytes, and a duplicate gets none", () => {
-    const frame = door.frame(0, "a");
-    door.hear(0, frame);
-    door.hear(0, frame);
-    door.hear(6, frame);
-    const bad = tamper(door.frame(0, "b"), 5);
+    const [frame, bad] = [door.frame(0, "a"), tamper(door.frame(0, "b"), 5)];
+    for (const author of [0, 0, 6]) door.hear(author, frame);
     door.hear(2, bad, 3);
     expect(door.receipts.map((r) => [r.reason, r.author, r.forwarder, r.voter, r.txId])).toEqual([
-      ["author_not_trustee", nodeAt(wider, 6).peerId, nodeAt(wider, 4).peerId, null, null],
-      ["bad_signature", nodeAt(wider, 2).peerId, nodeAt(wider, 3).peerId, "node-001", "b"],
+      ["author_not_trustee", peerAt(6), peerAt(4), null, null],
+      ["bad_signature", peerAt(2), peerAt(3), "node-001", "b"],
     ]);
     expect(door.receipts.map((r) => r.bytes)).toEqual([frame, bad]);
   });
@@ -226,24 +200,22 @@ describe("what is refused, and at what cost", () => {
 
   test("an author beyond its rate is ignored until time has passed, and no other pays for it", async () => {
     const { perSecond, burst } = framesOf(LIMITS.authorVotes);
-    const verdicts = Array.from({ length: burst + 5 }, (_, i) =>
-      door.hear(0, door.frame(0, `a${i}`)),
-    );
+    const verdicts = names(burst + 5).map((id) => door.cast(0, id));
     expect(verdicts.filter((v) => v === "ACCEPT")).toHaveLength(burst);
     expect(door.refused("rate_limited")).toBe(5);
-    expect(door.hear(1, door.frame(1, "b"))).toBe("ACCEPT");
+    expect(door.cast(1, "b")).toBe("ACCEPT");
     await door.clock.advance(1_000 / perSecond);
-    expect(door.hear(0, door.frame(0, "c"))).toBe("ACCEPT");
-    expect(door.hear(0, door.frame(0, "d"))).toBe("IGNORE");
+    expect(door.cast(0, "c")).toBe("ACCEPT");
+    expect(door.cast(0, "d")).toBe("IGNORE");
   });
 
   /** Opens transactions, as many in a frame as go. @returns how many were let in */
-  function openMany(by: number, count: number, prefix: string, of = cluster): number {
-    const ids = Array.from({ length: count }, (_, i) => `${prefix}${i}`);
+  function openMany(by: number, count: number, prefix: string, of = CLUSTER): number {
+    const ids = names(count, prefix);
     let accepted = 0;
     for (let at = 0; at < count; at += 200) {
       const some = ids.slice(at, at + 200);
-      if (door.hear(by, door.frame(by, some, 7, of)) === "ACCEPT") accepted += some.length;
+      if (door.cast(by, some, 7, of) === "ACCEPT") accepted += some.length;
     }
     return accepted;
   }
@@ -254,31 +226,30 @@ describe("what is refused, and at what cost", () => {
     expect(door.refused("quota")).toBe(2);
     expect(openMany(1, 200, "b")).toBe(200);
     // It may still vote on what others opened, in any company.
-    expect(door.hear(0, door.frame(0, ["x", "b5"]))).toBe("ACCEPT");
-    expect(door.offered.slice(max + 200).map((v) => v.vote.txId)).toEqual(["b5"]);
+    expect(door.cast(0, ["x", "b-5"])).toBe("ACCEPT");
+    expect(door.offered.slice(max + 200).map((v) => v.vote.txId)).toEqual(["b-5"]);
   });
 
   test("trustees that are all at their quota still open what enough of them vote on", () => {
     for (const by of [0, 1]) openMany(by, LIMITS.authorLoneTransactionsMax, `a${by}-`);
-    expect([0, 1].map((by) => door.hear(by, door.frame(by, "x")))).toEqual(["IGNORE", "ACCEPT"]);
+    expect([0, 1].map((by) => door.cast(by, "x"))).toEqual(["IGNORE", "ACCEPT"]);
     expect(door.offered.filter((v) => v.vote.txId === "x")).toHaveLength(2);
   });
 
   test("an id counts for as long as it is lone in etcd, also one that was only found there", async () => {
-    const own = vote(cluster, 0, "old", 7);
-    const other = vote(cluster, 1, "old", 7);
-    const proof = { ...other.proof, signature: own.proof.signature };
-    door.stored("old", own, { ...other, proof });
+    const own = vote(CLUSTER, 0, "old", 7);
+    const other = vote(CLUSTER, 1, "old", 7);
+    door.stored("old", own, misSigned(other, own.proof.signature));
     openMany(0, LIMITS.authorLoneTransactionsMax - 1, "a");
-    const isRefused = (txId: string): boolean => door.hear(0, door.frame(0, txId)) === "IGNORE";
+    const isRefused = (txId: string): boolean => door.cast(0, txId) === "IGNORE";
     await door.clock.advance(LIMITS.loneTransactionMs);
     expect(isRefused("x1")).toBe(true);
-    door.hear(1, door.frame(1, "a7"));
+    door.cast(1, "a-7");
     expect([isRefused("x1"), isRefused("x2")]).toEqual([false, true]);
     door.stored("old");
     expect([isRefused("x2"), isRefused("x3")]).toEqual([false, true]);
     // Refused by the rules: it never came to etcd.
-    door.pending.delete("a8");
+    door.pending.delete("a-8");
     await door.clock.advance(1_000);
     expect([isRefused("x3"), isRefused("x4")]).toEqual([false, true]);
   });
@@ -286,13 +257,11 @@ describe("what is refused, and at what cost", () => {
   test("liars who vote on each other's transactions free none of them: an honest voter must be among so many", () => {
     const six = testCluster({ trustees: 6, threshold: 4 });
     door.sets.set(six.set.epoch, six.set);
-    const max = LIMITS.authorLoneTransactionsMax;
-    openMany(0, max, "a", six);
-    const vote = (by: number, txId: string): string => door.hear(by, door.frame(by, txId, 7, six));
-    vote(1, "a7");
-    expect(vote(0, "x1")).toBe("IGNORE");
-    vote(2, "a7");
-    expect(vote(0, "x1")).toBe("ACCEPT");
+    openMany(0, LIMITS.authorLoneTransactionsMax, "a", six);
+    for (const by of [1, 2]) {
+      door.cast(by, "a-7", 7, six);
+      expect(door.cast(0, "x1", 7, six)).toBe(by === 1 ? "IGNORE" : "ACCEPT");
+    }
   });
 
   test("bytes that are no frame of one trustee are rejected before any signature is looked at", () => {
@@ -310,12 +279,12 @@ describe("what is refused, and at what cost", () => {
     ];
     for (const data of bad) expect(door.hear(0, data)).toBe("REJECT");
     expect(door.refused("malformed")).toBe(bad.length);
-    expect([door.verifications, door.blamed.length]).toEqual([0, 0]);
+    expect([verifications(), door.blamed.length]).toEqual([0, 0]);
   });
 
   test("a vote is stale more than 30 s from now in either direction, and not before", () => {
     const limit = LIMITS.clockSkewRejectedMs;
-    const at = (offMs: number, id: string) => door.hear(0, door.frame(0, id, 7, cluster, offMs));
+    const at = (offMs: number, id: string) => door.cast(0, id, 7, CLUSTER, offMs);
     expect([at(-limit, "a"), at(limit, "b")]).toEqual(["ACCEPT", "ACCEPT"]);
     expect([at(-limit - 1, "c"), at(limit + 1, "d")]).toEqual(["IGNORE", "IGNORE"]);
     expect(door.refused("stale")).toBe(2);
@@ -327,30 +296,16 @@ describe("what is refused, and at what cost", () => {
   test("stale votes cost only so many signatures, and then none", () => {
     const { burst } = framesOf(LIMITS.authorSpareVotes);
     const offMs = -LIMITS.clockSkewRejectedMs - 1;
-    for (let i = 0; i < burst + 5; i++) door.hear(0, door.frame(0, `s${i}`, 7, cluster, offMs));
-    expect([door.verifications, door.held.length]).toEqual([burst, burst]);
+    for (let i = 0; i < burst + 5; i++) door.cast(0, `s${i}`, 7, CLUSTER, offMs);
+    expect([verifications(), door.held.length]).toEqual([burst, burst]);
     expect(door.refused("stale")).toBe(burst + 5);
-  });
-
-  test("a vote of another cluster or epoch is ignored, not punished", () => {
-    const elsewhere = testCluster({ trustees: 5, threshold: 4, clusterId: "elsewhere" });
-    const later = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
-    expect(door.hear(0, door.frame(0, "a", 7, elsewhere))).toBe("IGNORE");
-    expect(door.hear(0, door.frame(0, "a", 7, later))).toBe("IGNORE");
-    expect([door.refused("wrong_cluster"), door.refused("wrong_epoch")]).toEqual([1, 1]);
-    expect(door.blamed).toEqual([]);
   });
 
   test("a vote is verified with the keys of its own epoch", () => {
     const later = testCluster({ trustees: 5, threshold: 4, epoch: 2, seed: 9 });
     door.sets.set(later.set.epoch, later.set);
-    expect(door.hear(0, door.frame(0, "a", 7, later))).toBe("ACCEPT");
+    expect(door.cast(0, "a", 7, later)).toBe("ACCEPT");
     expect(door.offered.map((v) => v.peerId)).toEqual([nodeAt(later, 0).peerId]);
-  });
-
-  test("a vote in a stranger's name is ignored", () => {
-    expect(door.hear(0, door.frame(6, "a", 7, wider))).toBe("IGNORE");
-    expect(door.refused("unknown_trustee")).toBe(1);
   });
 });
 
@@ -358,18 +313,13 @@ describe("who is to blame", () => {
   test("a tampered vote is the author's fault alone: not the named trustee's, not the forwarder's", () => {
     const good = door.frame(0, "a");
     // The last byte belongs to the issue time: the frame still decodes.
-    const tampered = tamper(good, good.length - 1);
-    expect(door.hear(2, tampered, 3)).toBe("REJECT");
-    expect(door.refused("bad_signature")).toBe(1);
-    expect(door.blamed.map((b) => [b.violation.peerId, b.ban.peerId, b.ban.grade])).toEqual([
-      [nodeAt(cluster, 2).peerId, nodeAt(cluster, 2).peerId, "PROOF"],
-    ]);
-    expect(door.offered).toEqual([]);
+    expect(door.hear(2, tamper(good, good.length - 1), 3)).toBe("REJECT");
+    expect([door.refused("bad_signature"), door.offered]).toEqual([1, []]);
+    const guilty = { peerId: peerAt(2), grade: "PROOF" };
+    expect(door.blamed).toMatchObject([{ violation: guilty, ban: guilty }]);
     // The evidence convinces somebody who has nothing but the trustee set.
-    const evidence = door.blamed[0]?.violation.evidence;
-    if (evidence === undefined) throw new Error("somebody is blamed");
-    const finding = verifyEvidence(evidence, onlySet(cluster.set), cluster.verify);
-    expect(finding.ok && finding.value.nodeId).toBe(nodeAt(cluster, 2).nodeId);
+    const finding = verifyEvidence(door.blamed[0]!.violation.evidence, door.sets, CLUSTER.verify);
+    expect(unwrap(finding).nodeId).toBe("node-003");
   });
 
   test("every byte of a frame is covered: flipped anywhere it is never taken", () => {
@@ -380,16 +330,10 @@ describe("who is to blame", () => {
     }
   });
 
-  test("a forged copy that comes first does not keep the real vote out", () => {
+  test("a forged copy does not keep the real vote out, and after that is a duplicate that blames nobody", () => {
     const good = door.frame(0, "a");
-    expect(door.hear(2, tamper(good, 5))).toBe("REJECT");
-    expect(door.hear(0, good)).toBe("ACCEPT");
-  });
-
-  test("a copy with a broken signature of what is known already is a duplicate, and blames nobody", () => {
-    const good = door.frame(0, "a");
-    door.hear(0, good);
-    expect(door.hear(2, tamper(good, 5))).toBe("IGNORE");
-    expect(door.blamed).toEqual([]);
+    const forged = tamper(good, 5);
+    const verdicts = [door.hear(2, forged), door.hear(0, good), door.hear(2, forged)];
+    expect([verdicts, door.blamed.length]).toEqual([["REJECT", "ACCEPT", "IGNORE"], 1]);
   });
 });

@@ -1,33 +1,30 @@
-import { MemoryTallyStore, nodeAt, SharedTally, SimClock, testCluster } from "@quorate/testkit";
+import type { ChangeSet } from "@quorate/ports";
+import { nodeAt } from "@quorate/testkit";
 import { expect, test } from "vitest";
+import { CLUSTER, peek, testScope } from "../testing/fixtures.ts";
+import { Tally } from "../testing/tally.ts";
 import { Announcer } from "./announcer.ts";
-import { peek } from "../testing/node-world.ts";
 
-const cluster = testCluster({ trustees: 5, threshold: 4 });
-const { nodeId, peerId, signer } = nodeAt(cluster, 0);
+const { nodeId, peerId, signer } = nodeAt(CLUSTER, 0);
 const DOUBLE = expect.stringContaining("another process runs with this key, at host-1");
 
 function stage() {
-  const clock = new SimClock();
-  const store = new MemoryTallyStore(new SharedTally({ clock }), { clock });
+  const { clock, store } = new Tally();
   const start = (startedAtMs: number) => {
     const self = { nodeId, peerId, apiUrl: null, version: "0", startedAtMs };
     const announcer = new Announcer(
-      { clusterId: cluster.set.clusterId, presenceTtlSeconds: 10, ...self },
-      { store, signer, verify: cluster.verify, clock },
+      { clusterId: CLUSTER.set.clusterId, presenceTtlSeconds: 10, ...self },
+      { store, signer, verify: CLUSTER.verify, clock },
     );
-    const over = new AbortController();
+    const over = testScope();
     let hasStarted = false;
     const life = async () => {
       await announcer.refuseDouble(over);
       hasStarted = true;
-      void store.watch(
-        await store.revision(),
-        ({ changes }) => {
-          for (const c of changes) if (c.kind === "presence") announcer.onPresence(c.presence);
-        },
-        over,
-      );
+      const onChanges = ({ changes }: ChangeSet): void => {
+        for (const c of changes) if (c.kind === "presence") announcer.onPresence(c.presence);
+      };
+      void store.watch(await store.revision(), onChanges, over);
       await announcer.run([`host-${startedAtMs}`], over);
     };
     const end = peek(life().catch(String));

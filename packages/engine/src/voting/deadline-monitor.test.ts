@@ -1,12 +1,12 @@
 import type { Rules, TxId } from "@quorate/core";
 import type { Change } from "@quorate/ports";
 import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
-import { afterEach, expect, test, vi } from "vitest";
+import { expect, test, vi } from "vitest";
 import { TallyView } from "../tally/tally-view.ts";
-import { doubleOffence, tx, World, type WorldOptions } from "../testing/node-world.ts";
+import { doubleOffence, misSigned, SEVEN, tx } from "../testing/fixtures.ts";
+import { World, type WorldOptions } from "../testing/node-world.ts";
 
 let world: World;
-afterEach(() => world.close());
 
 const QUARANTINE = { policy: "quarantine-and-continue" } as const;
 const ALONE = { running: 1 };
@@ -16,7 +16,7 @@ async function open(deadlineMs: number, options: WorldOptions = {}, rules: Parti
   world = await World.open({ ...options, rules: { deadlineMs, ...rules } });
   const monitors = world.nodes.map((node) => node.monitor());
   for (const monitor of monitors)
-    void world.store.watch(0n, (set) => monitor.onView(set.changes.flatMap(touchedBy)), world);
+    world.watch((set) => monitor.onView(set.changes.flatMap(touchedBy)));
   return () => monitors.map((monitor) => monitor.openTransactions);
 }
 
@@ -26,7 +26,7 @@ function touchedBy(change: Change): readonly TxId[] {
 }
 
 const pass = (ms: number) => world.clock.advance(ms);
-const status = async () => (await world.snapshot("tx")).status;
+const status = () => world.status("tx");
 const reason = async (id = "tx") => (await world.snapshot(id)).record?.reason;
 const commits = (): number =>
   world.changes("record").filter((c) => c.record.absent !== null).length;
@@ -155,22 +155,14 @@ test("a transaction that comes back into view without its record keeps its deadl
   expect(await reason("a")).toBe("SILENT_FAILURE");
 });
 
-test("an equivocation recorded by itself, which forbids the claim, ends the transaction at its deadline", async () => {
-  await open(1_000, ALONE);
-  await world.store.recordViolation(minorityOffence(world.cluster, 4));
+test.each(["before", "after"])("a violation written %s the threshold aborts", async (when) => {
+  await open(1_000, when === "after" ? ALONE : {});
+  const offence = when === "after" ? minorityOffence : doubleOffence;
+  await world.store.recordViolation(offence(world.cluster, 4));
   await pass(50);
   await world.hear("tx", [0, 1, 2, 3], 100);
-  expect(await status()).toBe("THRESHOLD_REACHED");
-  await world.store.recordViolation(doubleOffence(world.cluster, 4));
+  if (when === "after") await world.store.recordViolation(doubleOffence(world.cluster, 4));
   await pass(5_000);
-  await expectAborted("DOUBLE_VOTING");
-});
-
-test("an equivocation recorded before the transaction opens ends it too", async () => {
-  await open(1_000);
-  await world.store.recordViolation(doubleOffence(world.cluster, 4));
-  await pass(50);
-  await world.hear("tx", [0, 1, 2, 3], 10_000);
   await expectAborted("DOUBLE_VOTING");
 });
 
@@ -190,11 +182,11 @@ test("what a node has in view only in part it reads, and starts the clock if the
     const [own, other] = [vote(world.cluster, 0, id, 7), vote(world.cluster, 1, id, 7)];
     const { signature } = (id === "forged" ? own : other).proof;
     world.node.pipeline.offer(own);
-    world.node.pipeline.offer({ ...other, proof: { ...other.proof, signature } });
+    world.node.pipeline.offer(misSigned(other, signature));
   }
   await pass(100);
   const view = new TallyView();
-  const listed = await world.store.listTransactions({ after: null, limit: 9 });
+  const listed = await world.list();
   for (const { txId, status, record } of listed) view.noteExisting(txId, status, record);
   const monitor = world.node.monitor({ view });
   monitor.onView(view.withStatus("COLLECTING"));
@@ -220,4 +212,18 @@ test("a transaction that loses its threshold after silence was judged is aborted
   expect(await status()).toBe("COLLECTING");
   await pass(3_000);
   await expectAborted("SILENT_FAILURE");
+});
+
+test("nobody is called silent in a transaction whose votes are archived", async () => {
+  await open(5_000, ALONE);
+  await world.hear("tx", [0, 1, 2, 3], 100);
+  // Decided and purged before its deadline, as only a mistaken configuration would.
+  await world.write("tx", { status: "CONFIRMED", decision: { kind: "SUBMIT", value: SEVEN } });
+  await world.purge("tx");
+  await pass(10_000);
+  world.node.operations.length = 0;
+  await pass(10_000);
+  // It is not asked about again and again either.
+  expect(world.node.operations.filter((name) => name !== "lease")).toEqual([]);
+  expect([commits(), world.node.pipeline.pendingVotes]).toEqual([0, 0]);
 });

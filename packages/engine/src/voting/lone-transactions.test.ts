@@ -1,8 +1,8 @@
 import { LIMITS, onlySet } from "@quorate/core";
 import { vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { LoneTransactions } from "./lone-transactions.ts";
 import { World } from "../testing/node-world.ts";
+import { LoneTransactions } from "./lone-transactions.ts";
 
 test("one trustee's ids open at a pace, all in the end, and at once with a second vote", async () => {
   const world = await World.open({ running: 1 });
@@ -23,5 +23,4 @@ test("one trustee's ids open at a pace, all in the end, and at once with a secon
   expect((await world.snapshot("real")).votes.size).toBe(2);
   await clock.advance(3_000);
   expect(world.changes("vote")).toHaveLength(3 * burst + 2);
-  await world.close();
 });

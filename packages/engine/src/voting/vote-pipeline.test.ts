@@ -1,53 +1,56 @@
-import { emptySnapshot, LIMITS, type VerifiedVote } from "@quorate/core";
-import { deliveries, prng, testCluster, vote } from "@quorate/testkit";
+import { emptySnapshot, isArchived, LIMITS } from "@quorate/core";
+import { deliveries, prng, type TallyFault, vote } from "@quorate/testkit";
 import fc from "fast-check";
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
+  CLUSTER,
   doubleOffence,
+  faultAt,
+  logged,
+  names,
   peek,
   tx,
-  World,
-  type WorldNode,
-  type WorldOptions,
-} from "../testing/node-world.ts";
+  votesOf,
+} from "../testing/fixtures.ts";
+import { World, type WorldNode, type WorldOptions } from "../testing/node-world.ts";
 
 let world: World;
 
-afterEach(() => world.close());
-
-/** By default one node runs. @returns the first */
-async function open(options: WorldOptions = { running: 1 }): Promise<WorldNode> {
+/** @param faults of every node's first commits. @returns the first node */
+async function open(options: WorldOptions = { running: 1 }, ...faults: TallyFault[]) {
   world = await World.open(options);
+  for (const node of world.nodes) node.commitFaults.push(...faults);
   return world.node;
 }
 
-/** Five nodes that all decide before the first commit arrives. */
-async function openRace(running = 5): Promise<void> {
-  await open({ running, pipeline: { staggerMs: 0 } });
-  for (const node of world.nodes) node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
-}
+/** Nodes that all decide before the first commit arrives. */
+const openRace = (running = 5) => open({ running, pipeline: { staggerMs: 0 } }, { delayMs: 5 });
+const commitsOf = (node: WorldNode) => node.operations.filter((o) => o === "commit").length;
+const recorded = () => world.changes("vote").length;
+const expectIdle = ({ pipeline }: WorldNode) =>
+  expect([pipeline.pendingVotes, pipeline.failingSinceMs]).toEqual([0, null]);
 
-const commitsOf = (node?: WorldNode) => node?.operations.filter((o) => o === "commit").length;
+/** The kinds of the outcomes after so much time. */
+async function within(ms: number, ...outcomes: Promise<{ kind: string }>[]) {
+  const seen = outcomes.map(peek);
+  await world.pass(ms);
+  return seen.map((one) => one.value()?.kind ?? "waiting");
+}
 
 describe("counting", () => {
   test("a vote handed to five pipelines at once counts once", async () => {
     await openRace();
-    const one = vote(world.cluster, 0, "tx", 7);
-    const outcomes = world.nodes.map((node) => node.pipeline.record(one));
-    await world.clock.advance(1_000);
-    expect(await Promise.all(outcomes)).toEqual(Array(5).fill({ kind: "RECORDED" }));
-    expect(world.sum("commit_conflicts_total")).toBe(4);
-    expect(world.changes("vote")).toHaveLength(1);
+    const outcomes = await within(1_000, ...world.nodes.map((node) => node.record("tx", 0)));
+    expect(outcomes).toEqual(Array(5).fill("RECORDED"));
+    expect([world.sum("commit_conflicts_total"), recorded()]).toEqual([4, 1]);
     expect(world.changes("count").map((c) => c.count)).toEqual([1]);
   });
 
   test("five votes seen by five nodes at once cross the threshold once, with a counter of five", async () => {
     await openRace();
     await world.hear("tx", [0, 1, 2, 3, 4], 1_000);
-    const snapshot = await world.snapshot("tx");
-    expect(snapshot.status).toBe("THRESHOLD_REACHED");
-    expect(snapshot.record?.unanimous).toBe(true);
-    expect(snapshot.votes.size).toBe(5);
+    const { status, record, votes } = await world.snapshot("tx");
+    expect([status, record?.unanimous, votes.size]).toEqual(["THRESHOLD_REACHED", true, 5]);
     expect(world.changes("count").at(-1)?.count).toBe(5);
     expect(world.sum("threshold_reached_total")).toBe(1);
   });
@@ -57,49 +60,38 @@ describe("counting", () => {
     await world.hear("tx", [0, 1, 2, 3], 40);
     expect(world.changes("vote")).toHaveLength(0);
     await world.hear("tx", [4], 0);
-    expect(world.changes("vote")).toHaveLength(5);
-    expect(commitsOf(world.node)).toBe(1);
+    expect([recorded(), commitsOf(world.node)]).toEqual([5, 1]);
     expect(world.changes("status").map((c) => c.status)).toEqual(["THRESHOLD_REACHED"]);
   });
 
   test("lost replies, repeated and reordered deliveries change nothing", async () => {
     const all = ["a", "b", "c"];
-    const cluster = testCluster({ trustees: 5, threshold: 4 });
-    const every = all.flatMap((id) => cluster.nodes.map((_, i) => vote(cluster, i, id, 7)));
-    const runs = fc.asyncProperty(
-      fc.tuple(deliveries(every), deliveries(every), deliveries(every)),
-      fc.integer(),
-      async (groups, seed) => {
-        await open({ running: 3, pipeline: { staggerMs: 2 } });
-        const random = prng(seed);
-        for (const node of world.nodes)
-          node.fault = (operation) => {
-            if (operation !== "commit" && operation !== "watch" && operation !== "read")
-              return null;
-            const delayMs = random.below(10);
-            const dice = random.below(8);
-            if (operation === "watch") return { delayMs };
-            return { delayMs, failBefore: dice === 0, loseReply: dice === 1 };
-          };
-        for (const [i, group] of groups.entries())
-          for (const some of group) {
-            for (const v of some) world.at(i).pipeline.offer(v);
-            await world.clock.advance(random.below(6));
-          }
-        await world.clock.advance(60_000);
-        for (const id of all) {
-          const { status, votes: recorded, violations } = await world.snapshot(id);
-          expect(status).toBe("THRESHOLD_REACHED");
-          expect(recorded.size).toBe(5);
-          expect(violations.size).toBe(0);
-          const counts = world.changes("count").filter((c) => c.txId === id);
-          expect(counts.at(-1)?.count).toBe(5);
+    const every = deliveries(all.flatMap((id) => votesOf(id, "77777")));
+    const thrice = fc.tuple(every, every, every);
+    const runs = fc.asyncProperty(thrice, fc.integer(), async (groups, seed) => {
+      await open({ running: 3, pipeline: { staggerMs: 2 } });
+      const random = prng(seed);
+      for (const node of world.nodes)
+        node.fault = (operation) => {
+          if (!["commit", "watch", "read"].includes(operation)) return null;
+          const [delayMs, dice] = [random.below(10), random.below(8)];
+          if (operation === "watch") return { delayMs };
+          return { delayMs, failBefore: dice === 0, loseReply: dice === 1 };
+        };
+      for (const [i, group] of groups.entries())
+        for (const some of group) {
+          for (const v of some) world.at(i).pipeline.offer(v);
+          await world.pass(random.below(6));
         }
-        expect(world.changes("vote")).toHaveLength(15);
-        expect(world.nodes.map((n) => n.pipeline.pendingVotes)).toEqual([0, 0, 0]);
-        await world.close();
-      },
-    );
+      await world.pass(60_000);
+      for (const id of all) {
+        const { status, votes, violations } = await world.snapshot(id);
+        expect([status, votes.size, violations.size]).toEqual(["THRESHOLD_REACHED", 5, 0]);
+        expect(world.changes("count").findLast((c) => c.txId === id)?.count).toBe(5);
+      }
+      expect(world.changes("vote")).toHaveLength(15);
+      expect(world.nodes.map((n) => n.pipeline.pendingVotes)).toEqual([0, 0, 0]);
+    });
     await fc.assert(runs, { numRuns: 40 });
   });
 });
@@ -108,24 +100,18 @@ describe("races", () => {
   test("everyone who waits gets the outcome of their own vote", async () => {
     const node = await open();
     const cast = (voter: number, value: number) => node.record("tx", voter, value);
-    const all = [cast(0, 7), cast(1, 7), cast(0, 8), cast(2, 7), cast(1, 7)];
-    await world.clock.advance(100);
-    const kinds = (await Promise.all(all)).map(({ kind }) => kind);
-    expect(kinds).toEqual(["RECORDED", "RECORDED", "EQUIVOCATION", "RECORDED", "RECORDED"]);
+    const all = await within(100, cast(0, 7), cast(1, 7), cast(0, 8), cast(2, 7), cast(1, 7));
+    expect(all).toEqual(["RECORDED", "RECORDED", "EQUIVOCATION", "RECORDED", "RECORDED"]);
     expect(commitsOf(node)).toBe(1);
   });
 
   test("of many dissenters at once each commit convicts as many as it holds, until all are", async () => {
     const node = await open({ running: 1, trustees: 100, threshold: 67 });
-    for (let i = 0; i < 100; i++) node.hear("tx", [i], i < 33 ? 8 : 7);
-    await world.clock.advance(5_000);
-    const perCommit = world.history
-      .map((set) => set.changes.filter((c) => c.kind === "violation").length)
-      .filter((count) => count > 0);
-    expect(perCommit.reduce((sum, count) => sum + count, 0)).toBe(33);
-    expect(Math.max(...perCommit) * 2 * 67).toBeLessThanOrEqual(LIMITS.evidenceVotesPerCommitMax);
-    expect((await world.store.readBans()).bans.size).toBe(33);
-    expect(node.pipeline.pendingVotes).toBe(0);
+    await world.votes("tx", "8".repeat(33) + "7".repeat(67), 5_000);
+    const counts = world.history.map((s) => s.changes.filter((c) => c.kind === "violation").length);
+    expect(Math.max(...counts) * 2 * 67).toBeLessThanOrEqual(LIMITS.evidenceVotesPerCommitMax);
+    expect([world.changes("violation").length, world.shared.bans.size]).toEqual([33, 33]);
+    expectIdle(node);
   });
 
   test("however many values a trustee signs for a transaction, two of them wait", async () => {
@@ -133,258 +119,214 @@ describe("races", () => {
     node.failCommits();
     for (let value = 1; value <= 500; value++) node.hear("tx", [0], value);
     expect(node.pipeline.pendingVotes).toBe(2);
-    await world.clock.advance(1);
+    await world.pass(1);
     expect(node.refusals.filter((r) => r.code === "EQUIVOCATION")).toHaveLength(498);
     node.fault = () => null;
-    await world.clock.advance(5_000);
-    expect((await world.snapshot("tx")).status).toBe("ABORTED_BYZANTINE");
-    expect(node.pipeline.pendingVotes).toBe(0);
+    await world.pass(5_000);
+    expect(await world.status("tx")).toBe("ABORTED_BYZANTINE");
+    expectIdle(node);
   });
 
   test("a commit that lost the race is decided again on what won", async () => {
     await openRace(2);
-    const first = world.node.record("tx", 0);
-    const second = world.at(1).pipeline.record(vote(world.cluster, 0, "tx", 8));
-    await world.clock.advance(1_000);
-    expect([await first, await second]).toEqual([{ kind: "RECORDED" }, { kind: "EQUIVOCATION" }]);
-    const { votes: recorded, status, violations } = await world.snapshot("tx");
-    expect([...recorded.values()].map((v) => v.vote.value)).toEqual([7n]);
-    expect(status).toBe("ABORTED_BYZANTINE");
-    expect([...violations.values()].map((types) => [...types])).toEqual([["DOUBLE_VOTING"]]);
+    const outcomes = world.nodes.map((node, i) => node.record("tx", 0, 7 + i));
+    expect(await within(1_000, ...outcomes)).toEqual(["RECORDED", "EQUIVOCATION"]);
+    const { votes, status, violations } = await world.snapshot("tx");
+    expect([status, ...votes.values()]).toMatchObject([
+      "ABORTED_BYZANTINE",
+      { vote: { value: 7n } },
+    ]);
+    expect([...violations.values()]).toEqual([new Set(["DOUBLE_VOTING"])]);
     // The ban is enforced by the node whose commit holds it.
     expect(world.nodes.map((n) => n.bans.length)).toEqual([0, 1]);
   });
 
   test("a ban that comes first keeps the vote out, and counts once the watch has brought it", async () => {
-    const node = await open();
-    node.fault = (operation) => (operation === "watch" ? { delayMs: 10_000 } : null);
-    node.faults.push({ operation: "commit", fault: { delayMs: 50 } });
-    const outcome = peek(node.record("tx", 2));
-    await world.clock.advance(20);
-    await world.store.recordViolation(doubleOffence(world.cluster, 2, "other"));
-    await world.clock.advance(100);
+    const node = await open({ running: 1 }, { delayMs: 50 });
+    node.fault = faultAt("watch", { delayMs: 10_000 });
+    const outcome = node.record("tx", 2);
+    await world.pass(20);
+    await world.store.recordViolation(doubleOffence(CLUSTER, 2, "other"));
     // The ban may be forged; nobody here has looked at its evidence yet.
-    expect(outcome.value()).toBeNull();
-    await world.clock.advance(12_000);
-    expect(outcome.value()).toEqual({ kind: "BANNED" });
-    expect((await world.snapshot("tx")).votes.size).toBe(0);
+    expect(await within(100, outcome)).toEqual(["waiting"]);
+    expect([await within(12_000, outcome), recorded()]).toEqual([["BANNED"], 0]);
   });
 
   test("votes that arrive while a commit is under way are recorded by the next one", async () => {
-    const node = await open();
-    node.faults.push({ operation: "commit", fault: { delayMs: 50 } });
+    const node = await open({ running: 1 }, { delayMs: 50 });
     const early = node.record("tx", 0);
-    await world.clock.advance(20);
+    await world.pass(20);
     const late = node.record("tx", 1);
-    await world.clock.advance(20);
+    expect(await within(20, early, late)).toEqual(["waiting", "waiting"]);
     expect(node.pipeline.pendingVotes).toBe(2);
-    await world.clock.advance(100);
-    expect([await early, await late]).toEqual([{ kind: "RECORDED" }, { kind: "RECORDED" }]);
-    expect((await world.snapshot("tx")).votes.size).toBe(2);
+    expect([await within(100, early, late), recorded()]).toEqual([["RECORDED", "RECORDED"], 2]);
   });
 
-  test("the owner writes alone while the others only watch", async () => {
+  test.each([
+    ["the owner writes alone, while the others only watch", 0, 4],
+    ["when the owner keeps silent, the next in rank writes one stagger later, and only it", 1, 154],
+  ])("%s", async (_, rank, atMs) => {
     await open({});
-    await world.hear("tx", [0], 2_000);
-    const writers = world.nodes.filter((n) => n.operations.includes("commit"));
-    expect(writers).toEqual(world.byRank("tx").slice(0, 1));
-    expect(world.nodes.map((n) => n.pipeline.pendingVotes)).toEqual([0, 0, 0, 0, 0]);
-  });
-
-  test("when the owner keeps silent, the next in rank writes one stagger later, and only it", async () => {
-    await open({});
-    const [owner, next, ...rest] = world.byRank("tx");
-    for (const node of world.nodes) if (node !== owner) node.hear("tx", [0]);
-    await world.clock.advance(153);
-    expect((await world.snapshot("tx")).votes.size).toBe(0);
-    await world.clock.advance(2);
-    expect((await world.snapshot("tx")).votes.size).toBe(1);
-    await world.clock.advance(2_000);
-    expect(commitsOf(next)).toBe(1);
-    expect(rest.flatMap((n) => n.operations)).not.toContain("commit");
+    const hearing = world.byRank("tx").slice(rank);
+    for (const node of hearing) node.hear("tx", [0]);
+    await world.pass(atMs - 1);
+    expect(recorded()).toBe(0);
+    await world.pass(2);
+    expect(recorded()).toBe(1);
+    await world.pass(2_000);
+    expect(hearing.map(commitsOf)).toEqual(hearing.map((_, i) => (i === 0 ? 1 : 0)));
+    hearing.forEach(expectIdle);
   });
 
   /** An id of which the node is so far from being the owner. */
-  const idOfRank = (node: WorldNode, rank: number): string => {
-    for (let i = 0; ; i++) if (world.byRank(`tx-${i}`)[rank] === node) return `tx-${i}`;
-  };
+  const idOfRank = (node: WorldNode, rank: number): string =>
+    names(100).find((id) => world.byRank(id)[rank] === node)!;
 
   test("what a backup has put off does not hold up what the node owns", async () => {
-    const node = await open({ pipeline: { staggerMs: 2_000 } });
-    const others = idOfRank(node, 2);
-    node.hear(others, [0]);
-    node.faults.push({ operation: "commit", fault: { failBefore: true } });
-    await world.clock.advance(4_010);
+    const node = await open({ pipeline: { staggerMs: 2_000 } }, { failBefore: true });
+    await world.votes(idOfRank(node, 2), "7", 3_990);
     // Its turn came and failed; the retry waits, and another vote puts the transaction off again.
-    node.hear(others, [1]);
-    await world.clock.advance(60);
-    const own = peek(node.record(idOfRank(node, 0), 0));
-    await world.clock.advance(10);
-    expect(own.value()).toEqual({ kind: "RECORDED" });
-    await world.clock.advance(10_000);
-    expect((await world.snapshot(others)).votes.size).toBe(2);
+    await world.votes(idOfRank(node, 2), ".7", 40);
+    expect(await within(10, node.record(idOfRank(node, 0), 0))).toEqual(["RECORDED"]);
+    await world.pass(10_000);
+    expect(recorded()).toBe(3);
   });
 
   test("an equivocator can't put a backup off again and again", async () => {
-    const node = await open({});
-    const id = idOfRank(node, 1);
-    for (let i = 0; i < 20; i++) {
-      node.pipeline.offer(vote(world.cluster, 3, id, i));
-      await world.clock.advance(20);
-    }
-    expect((await world.snapshot(id)).status).toBe("ABORTED_BYZANTINE");
+    const id = idOfRank(await open({}), 1);
+    for (let i = 0; i < 20; i++) await world.votes(id, `...${i % 10}`);
+    expect(await world.status(id)).toBe("ABORTED_BYZANTINE");
   });
 });
 
 describe("failures of the store", () => {
   test("after a commit of unknown result the store is read before anything else is decided", async () => {
-    const node = await open();
-    node.fault = (operation) => (operation === "watch" ? { delayMs: 60_000 } : null);
-    node.faults.push({ operation: "commit", fault: { loseReply: true } });
-    const outcome = node.record("tx", 0);
-    await world.clock.advance(1_000);
-    expect(await outcome).toEqual({ kind: "RECORDED" });
-    expect(node.operations.filter((o) => o === "commit" || o === "read")).toEqual([
-      "commit",
-      "read",
-    ]);
-    expect(world.changes("vote")).toHaveLength(1);
+    const node = await open({ running: 1 }, { loseReply: true });
+    node.fault = faultAt("watch", { delayMs: 60_000 });
+    expect([await within(1_000, node.record("tx", 0)), recorded()]).toEqual([["RECORDED"], 1]);
+    const calls = node.operations.filter((o) => o === "commit" || o === "read");
+    expect(calls).toEqual(["commit", "read"]);
   });
 
-  test("while the store is away votes wait, and are recorded when it is back", async () => {
-    const node = await open();
-    node.failCommits();
-    const outcome = peek(node.record("tx", 0));
-    await world.clock.advance(30_000);
-    expect(outcome.value()).toBeNull();
-    expect(node.pipeline.failingSinceMs).not.toBeNull();
-    node.fault = () => null;
-    await world.clock.advance(3_000);
-    expect(outcome.value()).toEqual({ kind: "RECORDED" });
-    expect(node.pipeline.failingSinceMs).toBeNull();
-  });
-
-  test("a node whose votes others wrote after an outage does not count as failing any more", async () => {
+  test.each([
+    ["the store is back", 3_000, () => (world.node.fault = () => null)],
+    ["another node writes them", 1_000, () => world.at(1).hear("tx", [0])],
+  ])("while commits fail votes wait, and the node says so, until %s", async (_, ms, recover) => {
     const node = await open({ running: 2, pipeline: { staggerMs: 0 } });
     node.failCommits();
-    node.hear("tx", [0]);
-    await world.clock.advance(5_000);
+    const outcome = node.record("tx", 0);
+    expect(await within(30_000, outcome)).toEqual(["waiting"]);
     expect(node.pipeline.failingSinceMs).not.toBeNull();
-    world.at(1).hear("tx", [0]);
-    await world.clock.advance(1_000);
-    expect(node.pipeline.pendingVotes).toBe(0);
-    expect(node.pipeline.failingSinceMs).toBeNull();
+    recover();
+    expect(await within(ms, outcome)).toEqual(["RECORDED"]);
+    expectIdle(node);
   });
 
   test("a transaction that can't be decided holds up no other in its batch", async () => {
     const node = await open();
     // In view stands a vote that no node can have written: evidence about it can't even be worded.
-    const odd = vote(world.cluster, 0, "bad", 9);
-    const { nodeId } = odd.vote;
-    const votes = new Map([[nodeId, { ...odd, vote: { ...odd.vote, issuedAtMs: Number.NaN } }]]);
+    const odd = vote(CLUSTER, 0, "bad", 9);
+    const votes = new Map([[node.name, { ...odd, vote: { ...odd.vote, issuedAtMs: Number.NaN } }]]);
     const snapshot = { ...emptySnapshot(tx("bad")), status: "COLLECTING", votes } as const;
     node.view.adopt({ snapshot, version: 5n, revision: 5n });
     node.hear("bad", [0]);
-    const good = peek(node.record("good", 0));
-    await world.clock.advance(10);
-    expect(node.logger.records.map((r) => r.message)).toContain("transaction can't be decided");
-    expect(good.value()).toEqual({ kind: "RECORDED" });
+    expect(await within(10, node.record("good", 0))).toEqual(["RECORDED"]);
+    expect(logged(node.logger)).toContain("transaction can't be decided");
     expect(node.pipeline.failingSinceMs).toBeNull();
   });
 });
 
 describe("bounds and the end", () => {
   test("a full queue refuses new votes and says so", async () => {
-    const node = await open();
-    const { pipeline } = node;
+    const { pipeline } = await open();
     // The pipeline takes verified votes on trust, so one signature serves for all of them.
-    const one = vote(world.cluster, 0, "t", 1);
-    const named = (i: number): VerifiedVote => ({
-      ...one,
-      vote: { ...one.vote, txId: tx(`t${i}`) },
-    });
-    for (let i = 0; i < LIMITS.pendingVotesMax; i++)
-      if (!pipeline.offer(named(i))) throw new Error(`refused after ${i}`);
-    expect(pipeline.offer(named(LIMITS.pendingVotesMax))).toBe(false);
-    const refused = await pipeline.record(vote(world.cluster, 1, "more", 1));
-    expect(refused).toEqual({ kind: "QUEUE_FULL" });
+    const one = vote(CLUSTER, 0, "t", 1);
+    const offer = (id: string) => pipeline.offer({ ...one, vote: { ...one.vote, txId: tx(id) } });
+    expect(names(LIMITS.pendingVotesMax).every(offer)).toBe(true);
+    expect(await world.node.record("more", 1)).toEqual({ kind: "QUEUE_FULL" });
     // What it holds already it still answers for.
-    expect(pipeline.offer(named(0))).toBe(true);
+    expect([offer("more"), offer("tx-0")]).toEqual([false, true]);
   });
 
   test("stop settles everybody who waits, and refuses who comes later", async () => {
-    const node = await open();
-    node.faults.push({ operation: "commit", fault: { delayMs: 1_000 } });
+    const node = await open({ running: 1 }, { delayMs: 1_000 });
     const underWay = node.record("a", 0);
-    await world.clock.advance(10);
+    await world.pass(10);
     const waiting = node.record("b", 0);
     node.pipeline.stop();
-    const later = node.record("c", 0);
-    const stopped = { kind: "STOPPED" };
-    expect(await Promise.all([underWay, waiting, later])).toEqual([stopped, stopped, stopped]);
-    await world.clock.advance(5_000);
-    expect(node.pipeline.pendingVotes).toBe(0);
-    expect(world.changes("vote")).toHaveLength(0);
+    expect(await within(0, underWay, waiting, node.record("c", 0))).toEqual(
+      Array(3).fill("STOPPED"),
+    );
+    await world.pass(5_000);
+    expect([node.pipeline.pendingVotes, recorded()]).toEqual([0, 0]);
   });
 
   test("drain waits for the votes under way and no longer", async () => {
-    const node = await open();
-    node.faults.push({ operation: "commit", fault: { delayMs: 500 } });
+    const node = await open({ running: 1 }, { delayMs: 500 });
     node.hear("a", [0]);
-    const drained = peek(node.pipeline.drain().then(() => "drained"));
-    await world.clock.advance(400);
-    expect(drained.value()).toBeNull();
-    await world.clock.advance(200);
-    expect(drained.value()).toBe("drained");
-    expect(world.changes("vote")).toHaveLength(1);
+    const drained = node.pipeline.drain().then(() => ({ kind: "drained" }));
+    expect(await within(400, drained)).toEqual(["waiting"]);
+    expect([await within(200, drained), recorded()]).toEqual([["drained"], 1]);
   });
 });
 
 describe("deadlines", () => {
   test("a deadline that passes while a commit is under way is judged by the next one", async () => {
-    const node = await open();
-    await world.hear("tx", [0], 50);
-    node.faults.push({ operation: "commit", fault: { delayMs: 100 } });
-    await world.hear("tx", [1], 50);
+    const node = await open({ running: 1 }, {}, { delayMs: 100 });
+    for (const voter of [0, 1]) await world.hear("tx", [voter], 50);
     expect(commitsOf(node)).toBe(2);
     node.pipeline.judgeDeadline(tx("tx"), 0);
-    await world.clock.advance(1_000);
-    const { status, record, votes: recorded } = await world.snapshot("tx");
-    expect(recorded.size).toBe(2);
-    expect(status).toBe("ABORTED_BYZANTINE");
-    expect(record?.reason).toBe("SILENT_FAILURE");
-    expect(record?.absent).toHaveLength(3);
+    await world.pass(1_000);
+    const { status, record, votes } = await world.snapshot("tx");
+    expect([status, record?.reason]).toEqual(["ABORTED_BYZANTINE", "SILENT_FAILURE"]);
+    expect([votes.size, record?.absent?.length]).toEqual([2, 3]);
   });
 
   test("a deadline that several nodes judge at once is recorded once", async () => {
-    const node = await open({ pipeline: { staggerMs: 0 } });
-    node.hear("tx", [0, 1]);
-    await world.clock.advance(50);
+    await openRace();
+    await world.hear("tx", [0, 1], 50);
     for (const node of world.nodes) {
-      node.faults.push({ operation: "commit", fault: { delayMs: 5 } });
+      node.commitFaults.push({ delayMs: 5 });
       node.pipeline.judgeDeadline(tx("tx"), 0);
     }
-    await world.clock.advance(1_000);
-    const judged = world.changes("record").filter((c) => c.record.absent !== null);
-    expect(judged).toHaveLength(1);
+    await world.pass(1_000);
+    expect(world.changes("record").filter((c) => c.record.absent !== null)).toHaveLength(1);
     expect(world.sum("transactions_aborted_byzantine_total", { reason: "SILENT_FAILURE" })).toBe(1);
   });
 });
 
-describe("epochs", () => {
-  test("a transaction of an earlier epoch refuses votes of the new one and disturbs nobody", async () => {
-    const node = await open();
-    await world.hear("old", [0], 50);
-    const next = testCluster({ trustees: 5, threshold: 4, epoch: 2 });
-    world.shared.setConfig(next.set);
-    node.pipeline.setConfig(await world.config());
-    const old = peek(node.pipeline.record(vote(next, 1, "old", 7)));
-    const fresh = peek(node.pipeline.record(vote(next, 1, "new", 7)));
-    node.pipeline.judgeDeadline(tx("old"), 0);
-    await world.clock.advance(1_000);
-    expect(fresh.value()).toEqual({ kind: "RECORDED" });
-    expect(old.value()).toEqual({ kind: "WRONG_EPOCH" });
-    expect(node.pipeline.failingSinceMs).toBeNull();
-    expect(node.pipeline.pendingVotes).toBe(0);
-  });
+test("a transaction of an earlier epoch refuses votes of the new one and disturbs nobody", async () => {
+  const node = await open();
+  await world.hear("old", [0], 50);
+  const next = await world.advance();
+  const outcomes = ["old", "new"].map((id) => node.record(id, 1, 7, next));
+  node.pipeline.judgeDeadline(tx("old"), 0);
+  expect(await within(1_000, ...outcomes)).toEqual(["WRONG_EPOCH", "RECORDED"]);
+  expectIdle(node);
+});
+
+// A view of two forgets the transaction before it is purged.
+test.each([
+  ["votes", 2],
+  ["votes", 100],
+  ["all", 2],
+  ["all", 100],
+] as const)("an archived id refuses votes (%s gone, view of %i)", async (level, viewEntriesMax) => {
+  await open({ running: 2, viewEntriesMax });
+  // Split over four values, and so aborted with nobody to blame.
+  for (const id of ["tx", "x", "y", "z"]) await world.votes(id, "6789", 1_000);
+  await world.purge("tx", level);
+  await world.pass(100);
+  for (const node of world.nodes) {
+    expect(await within(2_000, node.record("tx", 4))).toEqual(["ARCHIVED"]);
+    expectIdle(node);
+    expect(node.refusals.at(-1)?.code).toBe("ARCHIVED");
+  }
+  // Two different votes on it are a proof all the same.
+  await world.votes("tx", "....8", 2_000);
+  const bans = world.nodes.flatMap((node) => node.bans);
+  expect(bans).toMatchObject([{ nodeId: "node-005", grade: "PROOF" }]);
+  const snapshot = await world.snapshot("tx");
+  expect(isArchived(snapshot)).toBe(true);
+  expect(snapshot.status).toBe(level === "votes" ? "ABORTED_BYZANTINE" : null);
 });
