@@ -82,6 +82,8 @@ export class SubmitterService {
   readonly #deps: SubmitterDependencies;
   readonly #metrics: SubmitterMetrics;
   readonly #running = new AbortController();
+  /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
+  readonly #untilStopped = { signal: this.#running.signal };
   readonly #tasks: Promise<unknown>[] = [];
   readonly #projector: Projector;
   readonly #probe: StoreProbe;
@@ -136,19 +138,19 @@ export class SubmitterService {
     await this.#loadOpen(options);
     this.#run(
       "watch",
-      store.watch(revision, (set) => this.#onChanges(set), this.#stopSignal()),
+      store.watch(revision, (set) => this.#onChanges(set), this.#untilStopped),
     );
     const adopt = (config: ClusterConfig): void => {
       this.#config = config;
     };
-    this.#run("charters", charters.run(adopt, this.#running));
-    this.#run("probe", this.#probe.run(this.#stopSignal()));
+    this.#run("charters", charters.run(adopt, this.#untilStopped));
+    this.#run("probe", this.#probe.run(this.#untilStopped));
     this.#campaign("submitter", `submitter/${chain.chainId}/${signer.address}`, (signal) =>
       this.#lead(signal),
     );
     this.#campaign("projector", "projector", (signal) => this.#project(signal));
     const { collector } = this.#deps;
-    if (collector !== undefined) this.#run("collector", collector.run(this.#stopSignal()));
+    if (collector !== undefined) this.#run("collector", collector.run(this.#untilStopped));
     logger.info("submitter started", { address: signer.address, chainId: chain.chainId });
   }
 
@@ -196,10 +198,6 @@ export class SubmitterService {
     ];
   }
 
-  #stopSignal(): { readonly signal: AbortSignal } {
-    return { signal: this.#running.signal };
-  }
-
   async #loadOpen(options: AbortOptions): Promise<void> {
     const { bans } = await this.#deps.store.readBans(options);
     const unpaid: TxId[] = [];
@@ -216,7 +214,7 @@ export class SubmitterService {
     const touched = this.view.apply(set);
     for (const change of set.changes)
       if (change.kind === "config")
-        this.#config = await readChangedConfig(this.#deps, this.#running);
+        this.#config = await readChangedConfig(this.#deps, this.#untilStopped);
     this.#muted.onChanges(set);
     this.#seen.onView(touched);
     this.#parts?.claims.onView(touched);
@@ -232,7 +230,7 @@ export class SubmitterService {
       await work(AbortSignal.any([lost, this.#running.signal]));
       if (lost.aborted) throw new Error(`the ${role}'s lease was lost`);
     };
-    this.#run(role, election.campaign(name, candidate, leaseTtlSeconds, lead, this.#stopSignal()));
+    this.#run(role, election.campaign(name, candidate, leaseTtlSeconds, lead, this.#untilStopped));
   }
 
   async #lead(signal: AbortSignal): Promise<void> {

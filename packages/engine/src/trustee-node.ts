@@ -104,6 +104,8 @@ export class TrusteeNode {
   readonly #board: TrusteeBoard;
   readonly #verify: Verify;
   readonly #running = new AbortController();
+  /** Not the controller itself: a spread would drop its `signal`, which is a getter. */
+  readonly #untilStopped = { signal: this.#running.signal };
   readonly #probe: StoreProbe;
   readonly #background: Promise<unknown>[] = [];
   /** Each revision, once it is in the view. */
@@ -234,18 +236,18 @@ export class TrusteeNode {
     this.#run("watch", this.#watch(revision));
     this.#run(
       "charters",
-      charters.run((config) => this.#reconfigure(config), this.#running),
+      charters.run((config) => this.#reconfigure(config), this.#untilStopped),
     );
-    this.#run("absences", this.absences.restore(this.#running));
-    this.#run("bans", this.#response.run(this.#running));
-    this.#run("cosigner", this.#cosigner.run(this.#running));
-    this.#run("confirmations", this.#confirmations.run(this.#running));
-    this.#run("receipts", this.receipts.run(this.#running));
+    this.#run("absences", this.absences.restore(this.#untilStopped));
+    this.#run("bans", this.#response.run(this.#untilStopped));
+    this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
+    this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
+    this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());
-    this.#run("probe", this.#probe.run(this.#running));
+    this.#run("probe", this.#probe.run(this.#untilStopped));
     await gossip.start(options);
-    this.#run("deadlines", parts.deadlines.run(this.#running));
-    this.#run("presence", this.#announcer.run(gossip.status().listening, this.#running));
+    this.#run("deadlines", parts.deadlines.run(this.#untilStopped));
+    this.#run("presence", this.#announcer.run(gossip.status().listening, this.#untilStopped));
     parts.publisher.onView(this.view.withStatus("COLLECTING"));
     const { epoch, threshold, trustees } = this.#config.set;
     const peerId = gossip.localPeerId;
@@ -337,7 +339,7 @@ export class TrusteeNode {
   async #watch(after: bigint): Promise<void> {
     this.#streaming = true;
     try {
-      await this.#deps.store.watch(after, (set) => this.#onChanges(set), this.#running);
+      await this.#deps.store.watch(after, (set) => this.#onChanges(set), this.#untilStopped);
     } finally {
       this.#streaming = false;
     }
@@ -372,7 +374,7 @@ export class TrusteeNode {
   async #onChange(change: Change): Promise<void> {
     const { gossip, logger } = this.#deps;
     if (change.kind === "config")
-      this.#reconfigure(await readChangedConfig(this.#deps, this.#running));
+      this.#reconfigure(await readChangedConfig(this.#deps, this.#untilStopped));
     else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
     else if (change.kind === "vote") this.#parts?.accusations.recorded(change.vote, change.peerId);

@@ -195,7 +195,7 @@ export async function composeSubmitter(
       // An account without money is to be known before the first vote comes.
       await gauges.look(options);
       startUp.done();
-      watched = gauges.run(watching);
+      watched = gauges.run({ signal: watching.signal });
     },
     stop: async (options = {}) => {
       watching.abort(new Error("the submitter stops"));
