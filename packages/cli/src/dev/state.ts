@@ -31,7 +31,7 @@ const stateFileOf = (directory: string): string => join(directory, "state.json")
 export async function readState(directory: string): Promise<DevState | null> {
   const file = stateFileOf(directory);
   if (!existsSync(file)) return null;
-  const json: unknown = await readFile(file, "utf8")
+  const json: unknown = await Promise.resolve(await readFile(file, "utf8"))
     .then(JSON.parse)
     .catch(() => null);
   if (isState(json)) return json;
