@@ -157,6 +157,27 @@ test("a frozen sender signs nothing and says so, until an operator unfreezes it"
   await world.expectPaid(15);
 });
 
+test("a frozen sender pays for no gap, and a new leader of it skips no nonce", async () => {
+  await world.start({}, 3n);
+  await world.submissions.freeze(world.sender, "endpoints lie");
+  await world.heads(60);
+  world.chain.nonceFloor = async () => 9n;
+  await lead();
+  await world.heads(60);
+  expect([await nextNonce(), world.chain.sent]).toEqual([3n, []]);
+  await world.submissions.unfreeze(world.sender, "ada");
+  await world.heads(60);
+  expect(await world.count()).toBe(3n);
+});
+
+test("a frozen sender fills the gaps that hold up what it has signed", async () => {
+  await world.start({}, 3n);
+  await world.queue("a");
+  await world.expectStates(0, "ASSIGNED");
+  await world.submissions.freeze(world.sender, "key rotation");
+  await world.expectPaid(60);
+});
+
 test("another account delivers what is stuck under the nonce of the first, once", async () => {
   await lead();
   await world.queueUnsent("a");

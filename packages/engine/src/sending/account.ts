@@ -26,7 +26,7 @@ export interface AccountDependencies {
 
 type Options = { readonly signal: AbortSignal };
 
-/** Becomes the leader, above every nonce that the chain or an endpoint's pool knows. */
+/** Becomes the leader. Unless frozen, it skips every nonce that the chain or an endpoint's pool knows. */
 export async function leadAccount(
   sender: Sender,
   deps: AccountDependencies,
@@ -35,7 +35,8 @@ export async function leadAccount(
   const floor = await deps.chain.nonceFloor(sender.address, options);
   const state = await readState(sender, deps, options);
   if (state !== null && floor > state.nextNonce) reportBehind(floor, state.nextNonce, deps);
-  return deps.submissions.becomeLeader(sender, floor, options);
+  // Skipped nonces are filled if the endpoints lied, which costs gas. A freeze ends that.
+  return deps.submissions.becomeLeader(sender, state?.frozen ? state.nextNonce : floor, options);
 }
 
 /** Reports whether the sender is frozen, and skips nonces that were used without this database. */
@@ -46,7 +47,6 @@ export async function refreshAccount(
 ): Promise<void> {
   const { chain, submissions } = deps;
   const before = await readState(lease, deps, options);
-  // Skipped nonces are filled if the endpoints lied, which costs gas. A freeze ends that.
   if (before === null || before.frozen !== null) return;
   if ((await chain.transactionCount(lease.address, "latest", options)) <= before.nextNonce) return;
   const used = await chain.transactionCount(lease.address, "latest", { ...options, agreed: true });

@@ -54,7 +54,7 @@ export interface RepricerDependencies {
   readonly signing: SlotSigning;
   readonly charters: Pick<TrustedCharters, "counting">;
   readonly recover: Recover;
-  readonly submissions: Pick<SubmissionStore, "addAttempt" | "liveSlots" | "gaps">;
+  readonly submissions: Pick<SubmissionStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
   readonly broadcaster: Broadcaster;
   readonly problems: Problems;
   readonly clock: Clock;
@@ -140,10 +140,16 @@ export class Repricer {
     for (const nonce of this.#gapSinceMs.keys())
       if (!gaps.includes(nonce)) this.#gapSinceMs.delete(nonce);
     for (const nonce of gaps) if (!this.#gapSinceMs.has(nonce)) this.#gapSinceMs.set(nonce, nowMs);
-    const due = gaps
+    let due = gaps
       .filter((n) => nowMs - (this.#gapSinceMs.get(n) ?? nowMs) >= this.#options.bumpAfterMs)
       .slice(0, GAPS_FILLED_AT_ONCE);
     if (due.length === 0) return;
+    // While frozen, only for what is signed already and waits behind a gap.
+    const state = await submissions.senderState(this.#lease, options);
+    if (state?.frozen) {
+      const live = await submissions.liveSlots(this.#lease, options);
+      due = due.filter((gap) => live.some(({ nonce }) => nonce > gap));
+    }
     // One endpoint that lags would make gaps of what was used long ago.
     const agreed = await chain.transactionCount(address, "latest", { ...options, agreed: true });
     const market = await chain.suggestFees(options);

@@ -151,7 +151,7 @@ export function submitterMetrics(factory: MetricsFactory) {
     leader: factory.gauge({ name: "submitter_leader", help: "1 while this process leads." }),
     frozen: factory.gauge({
       name: "submitter_frozen",
-      help: "1 while the sender is frozen: nothing new is signed until an operator unfreezes it.",
+      help: "1 while the sender is frozen: no new batch is signed until an operator unfreezes it.",
     }),
     headOfLineAge: factory.gauge({
       name: "submitter_head_of_line_seconds",
