@@ -1,12 +1,12 @@
 import { assert, type Charter, type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
-import { type AbortOptions, ChainError, type Hex } from "@quorate/ports";
+import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, encodeDeployData, getContractAddress } from "viem";
-
-import { codeAt } from "./client/chain-reads.ts";
-import { addressHex, toEvmAddress } from "./rpc/hex.ts";
-import { createPayer, type PayerDependencies, type PayerOptions } from "./payer.ts";
-import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";
+import { codeAt, lasting } from "./client/chain-reads.ts";
+import type { PoolDependencies } from "./client/endpoint-pool.ts";
+import { createPayer, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
+import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";
+import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";
 
 /**
@@ -25,11 +25,8 @@ const SALT: Hex = `0x${"0".repeat(64)}`;
 
 function creationCodeOf(first: Charter): Hex {
   assert(first.epoch === 1, "a contract begins with the charter of epoch 1");
-  return encodeDeployData({
-    abi: recorderAbi,
-    bytecode: recorderBytecode,
-    args: [charterStruct(first)],
-  });
+  const args = [charterStruct(first)] as const;
+  return encodeDeployData({ abi: recorderAbi, bytecode: recorderBytecode, args });
 }
 
 /**
@@ -41,14 +38,8 @@ export function recorderAddressOf(
   first: Charter,
   factory: EvmAddress = WELL_KNOWN_FACTORY,
 ): EvmAddress {
-  return toEvmAddress(
-    getContractAddress({
-      opcode: "CREATE2",
-      from: addressHex(factory),
-      salt: SALT,
-      bytecode: creationCodeOf(first),
-    }),
-  );
+  const [from, bytecode] = [addressHex(factory), creationCodeOf(first)];
+  return toEvmAddress(getContractAddress({ opcode: "CREATE2", from, salt: SALT, bytecode }));
 }
 
 export interface DeployedRecorder {
@@ -68,7 +59,7 @@ export interface DeployedRecorder {
 export async function deployRecorder(
   payerOptions: PayerOptions,
   { first, factory: given }: { readonly first: Charter; readonly factory?: EvmAddress | undefined },
-  dependencies: PayerDependencies,
+  dependencies: PoolDependencies,
   options: AbortOptions = {},
 ): Promise<DeployedRecorder> {
   const payer = createPayer(payerOptions, dependencies);
@@ -78,9 +69,7 @@ export async function deployRecorder(
   let factory = given ?? WELL_KNOWN_FACTORY;
   if (!(await hasCode(factory))) {
     if (given !== undefined)
-      throw new ChainError("NO_CONTRACT", `there is no code at the factory's address ${factory}`, {
-        retryable: false,
-      });
+      throw lasting("NO_CONTRACT", `there is no code at the factory's address ${factory}`);
     const { created } = await payer.send({ to: null, data: FACTORY_CREATION_CODE }, options);
     assert(created !== null, "a call to nobody makes a contract");
     factory = created;
@@ -92,10 +81,9 @@ export async function deployRecorder(
   const { receipt } = await payer.send(call, options);
   // At that block: of several endpoints behind one name another may answer, which is not there yet.
   if (!(await hasCode(address, quantity(receipt.blockNumber))))
-    throw new ChainError(
+    throw lasting(
       "NO_CONTRACT",
       `transaction ${receipt.hash} made no contract at ${address}: ${factory} is no CREATE2 factory that takes a salt and creation code`,
-      { retryable: false },
     );
   const { hash, blockNumber } = receipt;
   return { address, factory, made: { hash, blockNumber } };

@@ -1,16 +1,13 @@
 import type { EvmAddress } from "@quorate/core";
-import {
-  type AbortOptions,
-  ChainError,
-  type ChainReceipt,
-  type Clock,
-  type Hex,
-  type Logger,
-} from "@quorate/ports";
+import { type AbortOptions, ChainError, type ChainReceipt, type Hex } from "@quorate/ports";
 import { getContractAddress, keccak256 } from "viem";
-
-import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
-import { createEndpointPool } from "./client/endpoint-pool.ts";
+import {
+  canonicalReceipt,
+  estimateGas,
+  lasting,
+  transactionCountAt,
+} from "./client/chain-reads.ts";
+import { createEndpointPool, type PoolDependencies, type Work } from "./client/endpoint-pool.ts";
 import { feesFor, readMarket } from "./client/fees.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { toAccount } from "./signer/local-signer.ts";
@@ -21,11 +18,6 @@ export interface PayerOptions {
   readonly chainId: number;
   /** In hexadecimal, as `loadKeyFile` gives it. */
   readonly privateKey: string;
-}
-
-export interface PayerDependencies {
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 export interface OneCall {
@@ -50,14 +42,14 @@ const GAS_HEADROOM_PERCENT = 120n;
 export async function sendCall(
   payer: PayerOptions,
   call: OneCall,
-  dependencies: PayerDependencies,
+  dependencies: PoolDependencies,
   options: AbortOptions = {},
 ): Promise<ChainReceipt> {
   return (await createPayer(payer, dependencies).send(call, options)).receipt;
 }
 
 /** An account that sends transactions one by one, for a person who waits. The submitter's own way is another: it must not lose one. */
-export function createPayer(options: PayerOptions, dependencies: PayerDependencies) {
+export function createPayer(options: PayerOptions, dependencies: PoolDependencies) {
   const account = toAccount(options.privateKey);
   const from = addressHex(toEvmAddress(account.address));
   const { rpcUrls, chainId } = options;
@@ -67,14 +59,12 @@ export function createPayer(options: PayerOptions, dependencies: PayerDependenci
   /** @returns the receipt with the events of `to`, and the contract that it made, if any */
   const send = async ({ to, data }: OneCall, { signal }: AbortOptions = {}) => {
     const target = to === null ? {} : { to: addressHex(to) };
-    const { nonce, gas } = await pool.read(
-      async (call) => {
-        const estimate = await estimateGas(call, { from, data, ...target });
-        const count = await transactionCountAt(call, from, "pending");
-        return { nonce: count, gas: (estimate * GAS_HEADROOM_PERCENT) / 100n };
-      },
-      { signal },
-    );
+    const prepare: Work<{ nonce: bigint; gas: bigint }> = async (call) => {
+      const estimate = await estimateGas(call, { from, data, ...target });
+      const nonce = await transactionCountAt(call, from, "pending");
+      return { nonce, gas: (estimate * GAS_HEADROOM_PERCENT) / 100n };
+    };
+    const { nonce, gas } = await pool.read(prepare, { signal });
     const offer = async () => {
       const fees = feesFor(await pool.read(readMarket, { signal }), pool.tips.leastWei);
       const raw = await account.signTransaction({
@@ -100,19 +90,14 @@ export function createPayer(options: PayerOptions, dependencies: PayerDependenci
     const created = to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
     const receipt = await receiptOf(hash, to ?? created, { signal });
     if (receipt.status === "reverted")
-      throw new ChainError(
+      throw lasting(
         "REVERTED",
         `transaction ${hash} reverted in block ${receipt.blockNumber}: the contract's state has changed since it was simulated`,
-        { retryable: false },
       );
     return { receipt, created };
   };
 
-  const receiptOf = async (
-    hash: Hex,
-    contract: EvmAddress | null,
-    { signal }: AbortOptions,
-  ): Promise<ChainReceipt> => {
+  const receiptOf = async (hash: Hex, contract: EvmAddress | null, { signal }: AbortOptions) => {
     const { clock } = dependencies;
     const to = contract === null ? null : addressHex(contract);
     const deadlineMs = clock.monotonicMs() + WAIT_MS;
@@ -127,10 +112,9 @@ export function createPayer(options: PayerOptions, dependencies: PayerDependenci
         problem = ` (${error.message})`;
       }
       if (clock.monotonicMs() >= deadlineMs)
-        throw new ChainError(
+        throw lasting(
           "RPC_ERROR",
           `transaction ${hash} is in no block after ${WAIT_MS} ms; it may still come${problem}`,
-          { retryable: false },
         );
       await clock.sleep(POLL_MS, { signal });
     }

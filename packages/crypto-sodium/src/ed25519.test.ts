@@ -165,17 +165,7 @@ describe("vote signer", () => {
     expect(signer.sign(Uint8Array.of(1))).toEqual(before);
   });
 
-  it("takes a seed's bytes from the random source it is given, else from the system", () => {
-    const asked: number[] = [];
-    const random = {
-      next: () => 0,
-      bytes: (length: number) => {
-        asked.push(length);
-        return new Uint8Array(length).fill(5);
-      },
-    };
-    expect(generateSeed(random)).toEqual(new Uint8Array(32).fill(5));
-    expect(asked).toEqual([32]);
+  it("makes another seed each time", () => {
     expect(generateSeed()).not.toEqual(generateSeed());
   });
 });

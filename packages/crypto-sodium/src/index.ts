@@ -1,2 +1,2 @@
-export { createEd25519, PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from "./ed25519.ts";
-export { createVoteSigner, generateSeed, SEED_BYTES } from "./vote-signer.ts";
+export { createEd25519 } from "./ed25519.ts";
+export { createVoteSigner, generateSeed } from "./vote-signer.ts";

@@ -1,12 +1,8 @@
 /** The part of sodium-native that is used here; the package ships no types. */
 declare module "sodium-native" {
   interface Sodium {
-    readonly crypto_sign_PUBLICKEYBYTES: number;
     readonly crypto_sign_SECRETKEYBYTES: number;
-    readonly crypto_sign_SEEDBYTES: number;
-    readonly crypto_sign_BYTES: number;
     sodium_malloc(size: number): Buffer;
-    sodium_memzero(buffer: Uint8Array): void;
     randombytes_buf(buffer: Uint8Array): void;
     crypto_sign_seed_keypair(publicKey: Uint8Array, secretKey: Uint8Array, seed: Uint8Array): void;
     crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;

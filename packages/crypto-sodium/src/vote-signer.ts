@@ -1,10 +1,10 @@
 import { assert } from "@quorate/core";
-import type { Random, VoteSigner } from "@quorate/ports";
-import sodium from "sodium-native";
+import type { VoteSigner } from "@quorate/ports";
 import { PUBLIC_KEY_BYTES, SIGNATURE_BYTES } from "./ed25519.ts";
+import sodium from "sodium-native";
 
 /** Length of an Ed25519 seed (RFC 8032 calls it the private key), in bytes. */
-export const SEED_BYTES = 32;
+const SEED_BYTES = 32;
 
 /**
  * A signer for one trustee key. The expanded key is kept in memory that libsodium guards
@@ -29,16 +29,8 @@ export function createVoteSigner(seed: Uint8Array): VoteSigner {
   };
 }
 
-/**
- * A new 32-byte seed.
- * @param random where the bytes come from; libsodium's generator (the operating system's) when absent.
- */
-export function generateSeed(random?: Random): Uint8Array {
-  if (random !== undefined) {
-    const seed = random.bytes(SEED_BYTES);
-    assert(seed.length === SEED_BYTES, "the random source gave another number of bytes than asked");
-    return seed;
-  }
+/** A new 32-byte seed from libsodium's generator, which is the operating system's. */
+export function generateSeed(): Uint8Array {
   const seed = new Uint8Array(SEED_BYTES);
   sodium.randombytes_buf(seed);
   return seed;

@@ -4,9 +4,8 @@ import { concatBytes, hash, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type { GossipEnvelope } from "@quorate/ports";
 import { memoryMetrics } from "@quorate/testkit";
 import { afterEach, describe, expect, it } from "vitest";
-import { GossipError } from "./errors.ts";
 import { peerIdFromSeed } from "./identity.ts";
-import { voteTopic } from "./options.ts";
+import { GossipError, voteTopic } from "./options.ts";
 import { messageId, sequenceNumberBytes } from "./router/envelope.ts";
 import {
   addressOf,

@@ -1,3 +1,4 @@
+import { EventEmitter, once } from "node:events";
 import { type GossipsubMessage, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import type { Connection, PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
@@ -14,24 +15,23 @@ import type {
   Logger,
   MetricsFactory,
 } from "@quorate/ports";
-import { Changes } from "./changes.ts";
-import { dialPeer, findAddresses, parseAddresses } from "./peers/dial.ts";
-import { messageOf } from "./router/envelope.ts";
-import { GossipError } from "./errors.ts";
-import { FrontDoor } from "./peers/front-door.ts";
 import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node } from "./libp2p-node.ts";
 import {
-  COST_MS,
   checkAddresses,
+  COST_MS,
   dhtProtocol,
   GOSSIP_LIMITS,
+  GossipError,
   type GossipOptions,
   SHARES,
   voteTopic,
 } from "./options.ts";
+import { dialPeer, findAddresses, parseAddresses } from "./peers/dial.ts";
+import { FrontDoor } from "./peers/front-door.ts";
 import { Redialer } from "./peers/redialer.ts";
+import { messageOf } from "./router/envelope.ts";
 import { BY_FORM, type GuardRules } from "./router/router-guard.ts";
 import { RpcReader } from "./router/rpc-reader.ts";
 import { WorkBudget } from "./work-budget.ts";
@@ -71,7 +71,7 @@ export class Libp2pGossip implements Gossip {
   readonly #door: FrontDoor;
   readonly #reader: RpcReader;
   readonly #forwarded: WorkBudget;
-  readonly #changes = new Changes();
+  readonly #changes = new EventEmitter().setMaxListeners(0);
   readonly #banned = new Set<PeerId>();
   readonly #addresses = new Map<PeerId, readonly string[]>();
   #authors: ReadonlySet<PeerId> = new Set();
@@ -100,8 +100,7 @@ export class Libp2pGossip implements Gossip {
       });
     this.#redialer = new Redialer({
       ...GOSSIP_LIMITS.redial,
-      clock: deps.clock,
-      logger: deps.logger,
+      ...deps,
       random: Math.random,
       isConnected: (peer) => this.#connectionsOf(peer).some(({ status }) => status === "open"),
       dial: (peer, failures) => this.#dial(peer, failures),
@@ -147,10 +146,7 @@ export class Libp2pGossip implements Gossip {
    * @throws GossipError NOT_RUNNING, FRAME_TOO_LARGE, FRAME_EMPTY
    * @see Gossip.publish
    */
-  async publish(
-    data: Uint8Array,
-    options?: AbortOptions,
-  ): Promise<{ readonly recipients: number }> {
+  async publish(data: Uint8Array, options?: AbortOptions) {
     options?.signal?.throwIfAborted();
     const node = this.#node;
     if (node === null || this.#stopping !== null)
@@ -195,11 +191,14 @@ export class Libp2pGossip implements Gossip {
   }
 
   /** @throws GossipError STOPPED when stopped meanwhile. @see Gossip.waitForPeers */
-  waitForPeers(count: number, options?: AbortOptions): Promise<void> {
-    return this.#changes.until(() => {
+  async waitForPeers(count: number, { signal }: AbortOptions = {}): Promise<void> {
+    for (;;) {
+      signal?.throwIfAborted();
       if (this.#stopping !== null) throw new GossipError("STOPPED", "gossip was stopped");
-      return this.#node !== null && this.#subscribers().length >= count;
-    }, options);
+      if (this.#node !== null && this.#subscribers().length >= count) return;
+      // An abort ends the wait early, and then the loop.
+      await once(this.#changes, "change", { signal }).catch(() => {});
+    }
   }
 
   async #start(options?: AbortOptions): Promise<void> {
@@ -218,10 +217,8 @@ export class Libp2pGossip implements Gossip {
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#redialer.start();
-    this.#logger.info("gossip started", {
-      peerId: this.localPeerId,
-      listening: node.getMultiaddrs().map(String),
-    });
+    const listening = node.getMultiaddrs().map(String);
+    this.#logger.info("gossip started", { peerId: this.localPeerId, listening });
     if (options?.signal?.aborted === true) {
       await this.stop();
       options.signal.throwIfAborted();
@@ -246,24 +243,18 @@ export class Libp2pGossip implements Gossip {
     // A start under way must finish first, or it would open a port after the stop.
     await this.#starting?.catch(() => {});
     this.#redialer.stop();
-    this.#changes.notify();
+    this.#changes.emit("change");
     const node = this.#node;
     if (node === null) return;
-    const late = new AbortController();
-    const closed = Promise.resolve(node.stop()).then(() => true);
-    const timeout = this.#clock
-      .sleep(GOSSIP_LIMITS.stopTimeoutMs, { signal: late.signal })
-      .then(() => false);
-    // Whichever loses must not be an unhandled rejection.
-    timeout.catch(() => {});
-    closed.catch(() => {});
+    const late = Promise.withResolvers<"late">();
+    const cancel = this.#clock.schedule(GOSSIP_LIMITS.stopTimeoutMs, () => late.resolve("late"));
     try {
-      if (!(await Promise.race([closed, timeout]))) {
+      if ((await Promise.race([node.stop(), late.promise])) === "late") {
         this.#logger.warn("gossip did not close in time, connections are cut");
         for (const connection of node.getConnections()) connection.abort(new Error("stopped"));
       }
     } finally {
-      late.abort();
+      cancel();
       this.#node = null;
     }
     this.#logger.info("gossip stopped", { peerId: this.localPeerId });
@@ -277,9 +268,9 @@ export class Libp2pGossip implements Gossip {
     node.addEventListener("connection:open", ({ detail }) =>
       queueMicrotask(() => this.#onConnection(node, detail)),
     );
-    router.addEventListener("subscription-change", () => this.#changes.notify());
+    router.addEventListener("subscription-change", () => this.#changes.emit("change"));
     router.addEventListener("gossipsub:heartbeat", () => {
-      this.#changes.notify();
+      this.#changes.emit("change");
       // GossipSub opens its stream once. When a slow reader overflows it, that peer would hear no more.
       for (const connection of node.getConnections().toReversed())
         if (!router.streamsOutbound.has(connection.remotePeer.toString()))
@@ -293,9 +284,7 @@ export class Libp2pGossip implements Gossip {
     if (peer === null) return;
     if (event === "connect") this.#redialer.onConnect(peer);
     else this.#redialer.onDisconnect(peer);
-    this.#logger.debug(event === "connect" ? "peer connected" : "peer disconnected", {
-      peerId: peer,
-    });
+    this.#logger.debug(`peer ${event}ed`, { peerId: peer });
   }
 
   #onRefused(refusal: GossipRefusal): void {
@@ -308,11 +297,8 @@ export class Libp2pGossip implements Gossip {
     const report = (verdict: GossipVerdict): void => {
       this.#metrics?.received(verdict);
       if (this.#stopping !== null) return;
-      node.services.router.reportMessageValidationResult(
-        received.msgId,
-        received.propagationSource.toString(),
-        RESULTS[verdict],
-      );
+      const from = received.propagationSource.toString();
+      node.services.router.reportMessageValidationResult(received.msgId, from, RESULTS[verdict]);
     };
     const message = messageOf(received);
     const { author, forwarder, data } = message;
@@ -365,7 +351,7 @@ export class Libp2pGossip implements Gossip {
       // Aborted, not closed: an orderly close would wait for the peer's part in it.
       for (const one of this.#connectionsOf(peer)) one.abort(new Error("the peer is not admitted"));
     }
-    this.#changes.notify();
+    this.#changes.emit("change");
   }
 
   async #dial(peer: PeerId, failures: number): Promise<void> {

@@ -3,9 +3,11 @@ import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { type Identify, identify } from "@libp2p/identify";
 import {
+  type ComponentLogger,
   type ConnectionGater,
   FaultTolerance,
   type Libp2p,
+  type Logger,
   type PrivateKey,
   type ServiceMap,
   type StreamMiddleware,
@@ -17,7 +19,6 @@ import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
 import { COST_MS, GOSSIP_LIMITS } from "./options.ts";
-import { quietLogger } from "./quiet-logger.ts";
 import { type GuardRules, hardenRouter, type Router } from "./router/router-guard.ts";
 import { routerOptions } from "./router/router-options.ts";
 import { meter } from "./streams.ts";
@@ -50,11 +51,18 @@ const WINDOW_BYTES = 1_024 * 1_024;
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
 
+const nothing = (): void => {};
+const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };
+const silent: Logger = Object.assign((): void => {}, members);
+
+// libp2p logs through `debug` to stderr whenever DEBUG is set, network bytes included,
+// and formats several lines per message. What an operator needs comes from our own log.
+export const quietLogger: ComponentLogger = { forComponent: () => silent };
+
 /** A libp2p node, not started: no port is open and nothing is dialled. */
 export async function createNode(init: NodeInit): Promise<Node> {
   const node = await createLibp2p<NodeServices>({
     ...networkOptions(init),
-    ...connectionOptions(),
     connectionGater: init.gater,
     services: services(init),
     logger: quietLogger,
@@ -110,11 +118,6 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
         },
       }),
     ],
-  };
-}
-
-function connectionOptions(): Libp2pOptions<NodeServices> {
-  return {
     connectionManager: {
       maxConnections: GOSSIP_LIMITS.connectionsMax,
       // `FrontDoor` shares handshakes out. To libp2p trustees and outsiders are alike.
@@ -194,18 +197,8 @@ function services(init: NodeInit): ServiceFactories {
         maxOutboundStreams: 8,
         incomingMessageTimeout: 10 * SECOND_MS,
         onPeerConnectTimeout: 10 * SECOND_MS,
-      })({
-        peerId: components.peerId,
-        privateKey: components.privateKey,
-        registrar: components.registrar,
-        addressManager: components.addressManager,
-        peerStore: components.peerStore,
-        connectionManager: components.connectionManager,
-        events: components.events,
-        logger: components.logger,
-        ping: components.ping,
-        datastore: forgetfulDatastore(),
-      }),
+        // Not by a spread: the components are a proxy that lists none of them.
+      })(Object.create(components, { datastore: { value: forgetfulDatastore() } })),
     router: (components) =>
       hardenRouter(gossipsub(routerOptions(init.rules.topic))(components), init.rules),
   };

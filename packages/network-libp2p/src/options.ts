@@ -1,6 +1,5 @@
 import { multiaddr } from "@multiformats/multiaddr";
 import { type ClusterId, LIMITS } from "@quorate/core";
-import { GossipError } from "./errors.ts";
 
 /** What an operator may set; everything else is fixed with its reason where it is used. */
 export interface GossipOptions {
@@ -77,6 +76,18 @@ export function voteTopic(clusterId: ClusterId): string {
 /** The cluster's own DHT protocol, so that it never joins another cluster's DHT or the public one. */
 export function dhtProtocol(clusterId: ClusterId): string {
   return `/quorate/${clusterId}/kad/1.0.0`;
+}
+
+/** Why the gossip adapter refused a call. None of them is worth retrying unchanged. */
+export class GossipError extends Error {
+  override readonly name = "GossipError";
+  readonly code: "CONFIG_INVALID" | "NOT_RUNNING" | "STOPPED" | "FRAME_TOO_LARGE" | "FRAME_EMPTY";
+  readonly retryable = false;
+
+  constructor(code: GossipError["code"], message: string, options?: ErrorOptions) {
+    super(message, options);
+    this.code = code;
+  }
 }
 
 /** @throws GossipError CONFIG_INVALID for an address that is not a multiaddr. */

@@ -12,8 +12,12 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import { maintenanceOf } from "./admin/maintenance.ts";
-import { type CallOptions, EtcdHosts, type HostsOptions } from "./client/etcd-hosts.ts";
-import { etcdMetrics } from "./client/etcd-metrics.ts";
+import {
+  type CallOptions,
+  EtcdHosts,
+  etcdMetrics,
+  type HostsOptions,
+} from "./client/etcd-hosts.ts";
 import { keyBytes } from "./client/ops.ts";
 import { refused, storeErrorOf } from "./client/store-error.ts";
 import { type LineagePin, watchRevisions } from "./client/watch.ts";
@@ -25,7 +29,7 @@ import { chartersIn } from "./tally/cluster-config.ts";
 import { commitsIn } from "./tally/commit.ts";
 import { listsIn } from "./tally/listing.ts";
 import { purgesIn } from "./tally/purge.ts";
-import { ReceiptShelf } from "./tally/receipts.ts";
+import { receiptsIn } from "./tally/receipts.ts";
 import { batchesIn, proposalsIn } from "./tally/signing.ts";
 import { violationsIn } from "./tally/violations.ts";
 
@@ -62,11 +66,10 @@ export function createEtcdTallyStore(
   { clock, logger, metrics }: Dependencies,
 ): EtcdTallyStore {
   const { clusterId } = settings;
-  const durations = metrics === undefined ? null : etcdMetrics(metrics).durations;
+  const durations = metrics === undefined ? null : etcdMetrics(metrics);
   const hosts = new EtcdHosts(settings, { clock, logger, durations });
   const keys = keysOf(clusterId);
   const etcd: Etcd = { hosts, clusterId, keys, clock, logger };
-  const receipts = new ReceiptShelf(hosts, etcd, clock);
   const lineage: LineagePin = { id: null };
   const stopping = new AbortController();
   /** Watches, announcements and campaigns that `stop` has to see end. */
@@ -87,8 +90,7 @@ export function createEtcdTallyStore(
     ...batchesIn(etcd),
     ...purgesIn(etcd),
     ...maintenanceOf(etcd, settings.quotaBytes ?? null),
-    recordReceipts: (written, options = {}) => receipts.record(written, options),
-    readReceipts: (limit, options = {}) => receipts.newest(limit, options),
+    ...receiptsIn(etcd),
     start: (options = {}) => dial(etcd, settings.dialTimeoutMs, options),
     revision: async (options) => (await readLineage(etcd, options)).revision,
     lineage: (options) => readLineage(etcd, options),

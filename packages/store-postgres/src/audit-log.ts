@@ -1,13 +1,45 @@
-import type { AuditBatch, AuditLog, AuditRow } from "@quorate/ports";
+import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/ports";
 import type { Pool } from "pg";
-
 import { noteContradictions } from "./audit/contradictions.ts";
-import { movePosition, readPosition, setLineage } from "./audit/position.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
 import { insertReceipts, insertViolations, insertVotes, upsertBans } from "./audit/rows.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
-import { type Queries, withSession } from "./session.ts";
+import { bigintOf, bigintOrNull, numberOf, textOrNull } from "./row.ts";
+import { Database, type Queries, withSession } from "./session.ts";
 import { refused } from "./store-error.ts";
+
+const READ = `SELECT revision, revision_offset, restarts, lineage_id FROM projector_position`;
+const MOVE = `UPDATE projector_position SET revision = $1, updated_at = now()`;
+const ADOPT = `UPDATE projector_position SET lineage_id = $1`;
+// History begins again where it had come to: what the other etcd brings is later than all of it.
+const RESTART = `
+  UPDATE projector_position SET
+    lineage_id = $1, restarts = restarts + 1, revision_offset = COALESCE(revision, 0),
+    updated_at = now()`;
+const NOTE_RESTART = `
+  INSERT INTO history_restart (from_lineage, to_lineage, revision_offset, reason)
+  SELECT lineage_id, $1, COALESCE(revision, 0), $2 FROM projector_position`;
+
+/** Where history stands. */
+interface Position {
+  /** In etcd's own revisions; null before the first batch of this lineage. */
+  readonly revision: bigint | null;
+  /** What is added to etcd's revisions in the tables. */
+  readonly offset: bigint;
+  readonly lineage: HistoryLineage;
+}
+
+/** @param lock "FOR UPDATE" keeps every other projector from moving it until the transaction ends. */
+async function readPosition(queries: Queries, lock: "" | "FOR UPDATE" = ""): Promise<Position> {
+  const [row = {}] = await queries.query("reading the position", `${READ} ${lock}`);
+  const stored = bigintOrNull(row, "revision");
+  const offset = bigintOf(row, "revision_offset");
+  const restarts = numberOf(row, "restarts");
+  const id = textOrNull(row, "lineage_id");
+  // Right after a restart the stored revision is the last one of the etcd before.
+  const fresh = stored === null || (restarts > 0 && stored === offset);
+  return { revision: fresh ? null : stored - offset, offset, lineage: { id, restarts } };
+}
 
 /**
  * The history in PostgreSQL, in the schema that the pool was opened with. Reputation
@@ -18,23 +50,23 @@ import { refused } from "./store-error.ts";
  * @see spec §3.3, §7.3
  */
 export function createAuditLog(pool: Pool): AuditLog {
+  const db = new Database(pool);
   return {
     position: async (options = {}) => (await withSession(pool, options, readPosition)).revision,
     lineage: async (options = {}) => (await withSession(pool, options, readPosition)).lineage,
-    beginLineage: (expected, next, options = {}) =>
-      withSession(pool, options, (session) =>
-        session.transaction(async (tx) => {
-          const at = await readPosition(tx, "FOR UPDATE");
-          if (at.revision !== expected.position || at.lineage.restarts !== expected.restarts)
-            return "stale";
-          await setLineage(tx, next);
-          return "begun";
-        }),
-      ),
-    append: (expected, batch, options = {}) =>
-      withSession(pool, options, (session) =>
-        session.transaction((tx) => appendIn(tx, expected, batch)),
-      ),
+    beginLineage: (expected, next, options) =>
+      db.transaction(options, async (tx) => {
+        const at = await readPosition(tx, "FOR UPDATE");
+        if (at.revision !== expected.position || at.lineage.restarts !== expected.restarts)
+          return "stale";
+        const { id, reason } = next;
+        if (reason !== null)
+          await tx.query("noting the restart of history", NOTE_RESTART, [id, reason]);
+        await tx.query("beginning a lineage", reason === null ? ADOPT : RESTART, [id]);
+        return "begun";
+      }),
+    append: (expected, batch, options) =>
+      db.transaction(options, (tx) => appendIn(tx, expected, batch)),
     reputations: (options = {}) => withSession(pool, options, readReputations),
   };
 }
@@ -65,6 +97,7 @@ async function appendIn(
   // After all of them: it is a fold of what was new in them.
   await foldReputations(tx, added, decided);
   await insertReceipts(tx, receipts);
-  if (batch.partial !== true) await movePosition(tx, batch.revision + offset);
+  if (batch.partial !== true)
+    await tx.query("moving the position", MOVE, [batch.revision + offset]);
   return "appended";
 }

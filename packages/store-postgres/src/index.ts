@@ -1,11 +1,10 @@
 export { createAuditLog } from "./audit-log.ts";
-export { type BackupMade, lastBackupSeconds, recordBackup } from "./backup/backup-log.ts";
-export { type DumpedSender, type DumpFacts, dumpPostgres } from "./backup/dump.ts";
-export { type LoadParameters, loadPostgres } from "./backup/load.ts";
-export { type MigrateParameters, migrate } from "./migrate.ts";
+export { lastBackupSeconds, recordBackup } from "./backup/backup-log.ts";
+export { type DumpFacts, dumpPostgres } from "./backup/dump.ts";
+export { loadPostgres } from "./backup/load.ts";
+export { migrate, type SchemaState, schemaState } from "./migrate.ts";
 export { createPool, type PoolOptions } from "./pool.ts";
 export { postgresMetrics } from "./postgres-metrics.ts";
 export { createRetentionStore } from "./retention-store.ts";
-export { DEFAULT_SCHEMA, schemaOf } from "./schema-name.ts";
-export { type SchemaState, schemaState } from "./schema-state.ts";
+export { schemaOf } from "./schema-name.ts";
 export { createSubmissionStore } from "./submission-store.ts";

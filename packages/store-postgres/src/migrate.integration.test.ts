@@ -1,8 +1,6 @@
 import { type PostgresServer, startPostgres } from "@quorate/devkit";
 import { afterAll, beforeAll, expect, test } from "vitest";
-
-import { migrate } from "./migrate.ts";
-import { SCHEMA_VERSION, schemaState } from "./schema-state.ts";
+import { migrate, SCHEMA_VERSION, schemaState } from "./migrate.ts";
 import { createSubmissionStore } from "./submission-store.ts";
 import { silentLogger, startTestServer, type TestServer } from "./testing/database.ts";
 

@@ -1,8 +1,6 @@
 import { type Logger, StoreError } from "@quorate/ports";
 import { Client, type ClientBase, Pool, type PoolClient, TypeOverrides, types } from "pg";
-
-import { checkServer } from "./connect/check-server.ts";
-import { refuseSharedSessions } from "./connect/pooler-check.ts";
+import { checkServer, refuseSharedSessions } from "./connect/check-server.ts";
 import { connectionPlan, type Host, type PostgresServer } from "./connect/server.ts";
 import { settingsStatement } from "./connect/session-settings.ts";
 import { checkSchemaName, DEFAULT_SCHEMA } from "./schema-name.ts";
@@ -115,11 +113,8 @@ export async function connect(pool: Pool): Promise<PoolClient> {
 function failureAt({ host, port }: Host, error: unknown): StoreError {
   const where = `PostgreSQL at ${host ?? "PGHOST or this machine"}${port === undefined ? "" : `:${port}`}`;
   const { code, message, retryable } = toStoreError(error, where);
-  return new StoreError(code, error instanceof StoreError ? `${where}: ${message}` : message, {
-    retryable,
-    server: "postgres",
-    cause: error,
-  });
+  const text = error instanceof StoreError ? `${where}: ${message}` : message;
+  return new StoreError(code, text, { retryable, server: "postgres", cause: error });
 }
 
 /** Whole numbers as bigint, for this pool only: the defaults of pg are shared by the whole process. */

@@ -1,8 +1,7 @@
-import type { AbortOptions, PurgeLevel, RetentionStore } from "@quorate/ports";
+import type { PurgeLevel, RetentionStore } from "@quorate/ports";
 import type { Pool } from "pg";
-
 import { numberOf, textOf, txIdOf } from "./row.ts";
-import { withSession } from "./session.ts";
+import { Database } from "./session.ts";
 import { refused } from "./store-error.ts";
 
 // Only what can't be submitted any more: an abort that has no submission under way, and
@@ -48,7 +47,7 @@ const SUBMISSION_COLUMNS = `
   tries, queued_at, finalized_at, finalized_block, finalized_tx, confirmed_at, reason`;
 
 // One statement, and so one transaction: a row is in one of the two tables, always.
-const ARCHIVE_SUBMISSIONS = `
+const ARCHIVE = `
   WITH old AS (
     SELECT tx_id FROM submission
     WHERE confirmed_at IS NOT NULL AND confirmed_at < now() - make_interval(secs => $1) AND state = 'FINALIZED'
@@ -92,16 +91,11 @@ const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission
  * @see spec §9
  */
 export function createRetentionStore(pool: Pool): RetentionStore {
-  const run = (
-    doing: string,
-    text: string,
-    values: readonly unknown[],
-    options: AbortOptions = {},
-  ) => withSession(pool, options, (session) => session.query(doing, text, values));
+  const db = new Database(pool);
   return {
     purgeable: async ({ level, settledForMs, after, limit }, options) => {
       const values = [settledForMs / 1_000, ...placeOf(after), limit + 1];
-      const rows = await run("listing what may be purged", PURGEABLE[level], values, options);
+      const rows = await db.rows(options, "listing what may be purged", PURGEABLE[level], values);
       const last = rows.length > limit ? rows[limit - 1] : undefined;
       return {
         txIds: rows.slice(0, limit).map((row) => txIdOf(row, "tx_id")),
@@ -110,29 +104,31 @@ export function createRetentionStore(pool: Pool): RetentionStore {
     },
     notePurged: async (txIds, level, options) => {
       // In the order of ids: the projector locks them in that order too.
-      await run("noting what is purged", NOTE_PURGED, [txIds.toSorted(), level === "all"], options);
+      const values = [txIds.toSorted(), level === "all"];
+      await db.rows(options, "noting what is purged", NOTE_PURGED, values);
     },
     overdue: async ({ waitingForMs, beforeEpoch, after, limit }, options) => {
       const values = [waitingForMs / 1_000, beforeEpoch, after ?? "", limit];
-      const rows = await run("listing what waits for votes", OVERDUE, values, options);
+      const rows = await db.rows(options, "listing what waits for votes", OVERDUE, values);
       return rows.map((row) => txIdOf(row, "tx_id"));
     },
     noteDropped: async (txIds, { waitingForMs, beforeEpoch }, options) => {
       const values = [waitingForMs / 1_000, beforeEpoch, txIds];
-      await run("noting what is dropped", NOTE_DROPPED, values, options);
+      await db.rows(options, "noting what is dropped", NOTE_DROPPED, values);
     },
     archiveSubmissions: async ({ confirmedForMs, limit }, options) => {
       const values = [confirmedForMs / 1_000, limit];
-      const [row = {}] = await run("archiving submissions", ARCHIVE_SUBMISSIONS, values, options);
+      const [row = {}] = await db.rows(options, "archiving submissions", ARCHIVE, values);
       return numberOf(row, "count");
     },
     retireVotes: async ({ recordedForMs, limit, to }, options) => {
       const text = to === "archive" ? ARCHIVE_VOTES : DELETE_VOTES;
-      const [row = {}] = await run("retiring votes", text, [recordedForMs / 1_000, limit], options);
+      const values = [recordedForMs / 1_000, limit];
+      const [row = {}] = await db.rows(options, "retiring votes", text, values);
       return numberOf(row, "count");
     },
     submissionCounts: async (options) => {
-      const [row = {}] = await run("counting submissions", COUNTS, [], options);
+      const [row = {}] = await db.rows(options, "counting submissions", COUNTS, []);
       return { active: numberOf(row, "active"), archived: numberOf(row, "archived") };
     },
   };

@@ -1,10 +1,6 @@
 import {
-  type Bytes32,
   bytesToHex,
-  type Epoch,
   hexToBytes,
-  type NodeId,
-  type PeerId,
   parseBytes32,
   parseEpoch,
   parseNodeId,
@@ -12,115 +8,67 @@ import {
   parseTxId,
   parseValue,
   type Result,
-  type TxId,
-  type Value,
 } from "@quorate/core";
-import { type Hex, StoreError } from "@quorate/ports";
+import type { Hex } from "@quorate/ports";
+import { lasting } from "./store-error.ts";
 
 /** A row as pg gives it. Nothing in it is believed before one of the readers below has looked. */
 export type Row = Readonly<Record<string, unknown>>;
 
-function corrupt(column: string, expected: string, got: unknown): StoreError {
-  return new StoreError(
-    "CORRUPT",
-    `column ${column} should hold ${expected} but holds ${got === null ? "null" : typeof got}`,
-    { retryable: false },
-  );
+/** @throws StoreError CORRUPT when the column holds something else */
+type Reader<T> = (row: Row, column: string) => T;
+
+/** @param read gives undefined for a value that is not as expected */
+function reader<T>(expected: string, read: (value: unknown) => T | undefined): Reader<T> {
+  return (row, column) => {
+    const got = row[column];
+    const value = read(got);
+    if (value !== undefined) return value;
+    const held = got === null ? "null" : typeof got;
+    throw lasting("CORRUPT", `column ${column} should hold ${expected} but holds ${held}`);
+  };
 }
 
-export function textOf(row: Row, column: string): string {
-  const value = row[column];
-  if (typeof value !== "string") throw corrupt(column, "text", value);
-  return value;
+export function orNull<T>(read: Reader<T>): Reader<T | null> {
+  return (row, column) => (row[column] === null ? null : read(row, column));
 }
 
-export function bigintOf(row: Row, column: string): bigint {
-  const value = row[column];
-  if (typeof value !== "bigint") throw corrupt(column, "a whole number", value);
-  return value;
-}
+const parsed = <T>(result: Result<T, unknown>) => (result.ok ? result.value : undefined);
+const asHex = (value: unknown): Hex | undefined =>
+  value instanceof Uint8Array ? `0x${bytesToHex(value)}` : undefined;
 
-export function bigintOrNull(row: Row, column: string): bigint | null {
-  return row[column] === null ? null : bigintOf(row, column);
-}
-
-export function numberOf(row: Row, column: string): number {
-  const value = row[column];
+function asNumber(value: unknown): number | undefined {
   if (typeof value === "bigint" && Number.isSafeInteger(Number(value))) return Number(value);
-  if (typeof value !== "number") throw corrupt(column, "a number", value);
-  return value;
+  return typeof value === "number" ? value : undefined;
 }
 
-export function booleanOf(row: Row, column: string): boolean {
-  const value = row[column];
-  if (typeof value !== "boolean") throw corrupt(column, "a boolean", value);
-  return value;
-}
-
+export const textOf = reader("text", (v) => (typeof v === "string" ? v : undefined));
+export const bigintOf = reader("a whole number", (v) => (typeof v === "bigint" ? v : undefined));
+export const numberOf = reader("a number", asNumber);
+export const booleanOf = reader("a boolean", (v) => (typeof v === "boolean" ? v : undefined));
 /** A copy of its own: pg's buffers are views into a whole network packet. */
-export function bytesOf(row: Row, column: string): Uint8Array {
-  const value = row[column];
-  if (!(value instanceof Uint8Array)) throw corrupt(column, "bytes", value);
-  return Uint8Array.from(value);
-}
-
-export function hexOf(row: Row, column: string): Hex {
-  return `0x${bytesToHex(bytesOf(row, column))}`;
-}
-
-export function hexOrNull(row: Row, column: string): Hex | null {
-  return row[column] === null ? null : hexOf(row, column);
-}
-
-export function bytes32Of(row: Row, column: string): Bytes32 {
-  return parsed(parseBytes32(hexOf(row, column)), column, "32 bytes");
-}
-
-export function bytes32OrNull(row: Row, column: string): Bytes32 | null {
-  return row[column] === null ? null : bytes32Of(row, column);
-}
-
+export const bytesOf = reader("bytes", (v) =>
+  v instanceof Uint8Array ? Uint8Array.from(v) : undefined,
+);
+export const hexOf = reader("bytes", asHex);
+export const bytes32Of = reader("32 bytes", (v) => parsed(parseBytes32(asHex(v))));
 /** In ms since the Unix epoch. */
-export function timeMsOf(row: Row, column: string): number {
-  const value = row[column];
-  if (!(value instanceof Date)) throw corrupt(column, "a time", value);
-  return value.getTime();
-}
+export const timeMsOf = reader("a time", (v) => (v instanceof Date ? v.getTime() : undefined));
+export const txIdOf = reader("a transaction id", (v) => parsed(parseTxId(v)));
+export const peerIdOf = reader("a peer id", (v) => parsed(parsePeerId(v)));
+export const nodeIdOrNull = orNull(reader("a node id", (v) => parsed(parseNodeId(v))));
+export const valueOf = reader("a u64", (v) => parsed(parseValue(v)));
+export const epochOf = reader("an epoch", (v) => parsed(parseEpoch(asNumber(v))));
+export const textOrNull = orNull(textOf);
+export const bigintOrNull = orNull(bigintOf);
+export const hexOrNull = orNull(hexOf);
 
-export function timeMsOrNull(row: Row, column: string): number | null {
-  return row[column] === null ? null : timeMsOf(row, column);
-}
+export const oneOf = <const T extends string>(words: readonly T[]): Reader<T> =>
+  reader(words.join(" or "), (v) => words.find((word) => word === v));
 
-export function txIdOf(row: Row, column: string): TxId {
-  return parsed(parseTxId(row[column]), column, "a transaction id");
-}
-
-export function peerIdOf(row: Row, column: string): PeerId {
-  return parsed(parsePeerId(row[column]), column, "a peer id");
-}
-
-export function nodeIdOrNull(row: Row, column: string): NodeId | null {
-  return row[column] === null ? null : parsed(parseNodeId(row[column]), column, "a node id");
-}
-
-export function oneOf<const T extends string>(row: Row, column: string, words: readonly T[]): T {
-  const text = textOf(row, column);
-  const found = words.find((word) => word === text);
-  if (found === undefined) throw corrupt(column, words.join(" or "), text);
-  return found;
-}
-
-export function valueOf(row: Row, column: string): Value {
-  return parsed(parseValue(row[column]), column, "a u64");
-}
-
-export function epochOf(row: Row, column: string): Epoch {
-  return parsed(parseEpoch(numberOf(row, column)), column, "an epoch");
-}
-
-function parsed<T>(result: Result<T, unknown>, column: string, expected: string): T {
-  if (result.ok) return result.value;
-  throw corrupt(column, expected, "");
+/** One array parameter for each of these fields, for `unnest`. */
+export function columnsOf<T>(rows: readonly T[], ...fields: readonly (keyof T)[]): unknown[][] {
+  return fields.map((field) => rows.map((row) => row[field]));
 }
 
 /** The bytes of a 0x text, as a bytea parameter. */

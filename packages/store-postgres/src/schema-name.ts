@@ -1,5 +1,5 @@
 import { bytesToHex, type ClusterId, hash, utf8 } from "@quorate/core";
-import { StoreError } from "@quorate/ports";
+import { lasting } from "./store-error.ts";
 
 /** The schema of a program that serves one cluster and names none. */
 export const DEFAULT_SCHEMA = "quorate";
@@ -26,9 +26,8 @@ export function schemaOf(clusterId: ClusterId): string {
  */
 export function checkSchemaName(schema: string): string {
   if (SCHEMA.test(schema) && !schema.startsWith("pg_")) return schema;
-  throw new StoreError(
+  throw lasting(
     "SCHEMA",
     `schema name must be a-z 0-9 _ and not begin with a digit or pg_, but got ${JSON.stringify(schema)}`,
-    { retryable: false },
   );
 }

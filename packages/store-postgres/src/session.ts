@@ -21,6 +21,24 @@ export interface Session extends Queries {
   transaction<T>(body: (tx: Queries) => Promise<T>): Promise<T>;
 }
 
+/** Runs each call on a connection of its own. */
+export class Database {
+  readonly #pool: Pool;
+
+  constructor(pool: Pool) {
+    this.#pool = pool;
+  }
+
+  /** One statement. */
+  rows(options: AbortOptions | undefined, ...statement: Parameters<Queries["query"]>) {
+    return withSession(this.#pool, options ?? {}, (session) => session.query(...statement));
+  }
+
+  transaction<T>(options: AbortOptions | undefined, body: (tx: Queries) => Promise<T>): Promise<T> {
+    return withSession(this.#pool, options ?? {}, (session) => session.transaction(body));
+  }
+}
+
 // Under READ COMMITTED each statement sees what others committed before it; all
 // decisions are taken under row locks, which is what makes that enough. Both
 // settings are the servers' usual defaults and are not left to them.
@@ -77,10 +95,7 @@ async function connectUnlessAborted(
   try {
     return await Promise.race([connecting, aborted.promise]);
   } catch (error) {
-    connecting.then(
-      (client) => client.release(),
-      () => undefined,
-    );
+    connecting.then((client) => client.release()).catch(() => undefined);
     throw error;
   } finally {
     signal?.removeEventListener("abort", onAbort);
@@ -107,12 +122,8 @@ function sessionOn(client: PoolClient, signal: AbortSignal | undefined): Session
       await query("beginning a transaction", BEGIN).catch((error: unknown) => {
         // A server that has become a standby begins nothing that writes: this connection is of no use any more.
         if (!(error instanceof StoreError)) throw error;
-        const { message } = error;
-        throw new StoreError("UNAVAILABLE", message, {
-          retryable: true,
-          server: "postgres",
-          cause: error,
-        });
+        const how = { retryable: true, server: "postgres", cause: error } as const;
+        throw new StoreError("UNAVAILABLE", error.message, how);
       });
       try {
         const result = await body({ query });
@@ -129,12 +140,9 @@ function sessionOn(client: PoolClient, signal: AbortSignal | undefined): Session
 }
 
 async function commit(client: PoolClient): Promise<void> {
-  let tag: string;
-  try {
-    tag = (await client.query("COMMIT")).command;
-  } catch (error) {
+  const { command: tag } = await client.query("COMMIT").catch((error: unknown) => {
     throw toStoreError(error, "committing, outcome unknown");
-  }
+  });
   // PostgreSQL answers COMMIT of a failed transaction with ROLLBACK, not with an error.
   if (tag !== "COMMIT") throw refused(`commit was answered with ${tag}`);
 }

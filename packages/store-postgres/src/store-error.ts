@@ -1,15 +1,12 @@
 import { StoreError, tlsProblemOf } from "@quorate/ports";
 
-interface Meaning {
-  readonly code: StoreError["code"];
-  readonly retryable: boolean;
-}
+type Meaning = Pick<StoreError, "code" | "retryable">;
 
 const UNAVAILABLE: Meaning = { code: "UNAVAILABLE", retryable: true };
 const TIMEOUT: Meaning = { code: "TIMEOUT", retryable: true };
 const REFUSED: Meaning = { code: "REFUSED", retryable: false };
-const SCHEMA: Meaning = { code: "SCHEMA", retryable: false };
-const CORRUPT: Meaning = { code: "CORRUPT", retryable: false };
+const mean = (meaning: Meaning, ...keys: readonly string[]) =>
+  keys.map((key) => [key, meaning] as const);
 
 /**
  * The one table of what went wrong: SQLSTATEs (five characters), their classes
@@ -17,49 +14,22 @@ const CORRUPT: Meaning = { code: "CORRUPT", retryable: false };
  */
 const MEANINGS: ReadonlyMap<string, Meaning> = new Map([
   // The connection broke or the server is going, coming or a standby: the next attempt may do.
-  ["08", UNAVAILABLE],
-  ["25006", UNAVAILABLE],
-  ["40", UNAVAILABLE],
-  ["53", UNAVAILABLE],
-  ["57P01", UNAVAILABLE],
-  ["57P02", UNAVAILABLE],
-  ["57P03", UNAVAILABLE],
-  ["57P05", UNAVAILABLE],
-  ["58", UNAVAILABLE],
-  ["25P03", TIMEOUT],
-  ["25P04", TIMEOUT],
-  ["55P03", TIMEOUT],
-  ["57014", TIMEOUT],
+  ...mean(UNAVAILABLE, "08", "25006", "40", "53", "57P01", "57P02", "57P03", "57P05", "58"),
+  ...mean(TIMEOUT, "25P03", "25P04", "55P03", "57014"),
   // The schema was not created, or is of another version.
-  ["3D", SCHEMA],
-  ["3F", SCHEMA],
-  ["42", SCHEMA],
-  ["42501", REFUSED],
-  ["22", REFUSED],
-  ["23", REFUSED],
-  ["28", REFUSED],
-  // The guards in sql/: an illegal move, a change to what is written once.
-  ["QU", REFUSED],
-  ["XX001", CORRUPT],
-  ["XX002", CORRUPT],
-  ["EAI_AGAIN", UNAVAILABLE],
-  ["ECONNABORTED", UNAVAILABLE],
-  ["ECONNREFUSED", UNAVAILABLE],
-  ["ECONNRESET", UNAVAILABLE],
-  ["EHOSTUNREACH", UNAVAILABLE],
-  ["ENETUNREACH", UNAVAILABLE],
-  ["ENOTFOUND", UNAVAILABLE],
-  ["EPIPE", UNAVAILABLE],
+  ...mean({ code: "SCHEMA", retryable: false }, "3D", "3F", "42"),
+  // QU are the guards in sql/: an illegal move, a change to what is written once.
+  ...mean(REFUSED, "42501", "22", "23", "28", "QU"),
+  ...mean({ code: "CORRUPT", retryable: false }, "XX001", "XX002"),
+  ...mean(UNAVAILABLE, "ECONNABORTED", "ECONNREFUSED", "ECONNRESET", "EPIPE"),
+  ...mean(UNAVAILABLE, "EAI_AGAIN", "ENOTFOUND", "EHOSTUNREACH", "ENETUNREACH"),
   ["ETIMEDOUT", TIMEOUT],
-  ["Connection terminated", UNAVAILABLE],
-  ["Connection terminated unexpectedly", UNAVAILABLE],
+  ...mean(UNAVAILABLE, "Connection terminated", "Connection terminated unexpectedly"),
   ["Client has encountered a connection error and is not queryable", UNAVAILABLE],
   ["Client was closed and is not queryable", UNAVAILABLE],
   ["Cannot use a pool after calling end on the pool", { code: "UNAVAILABLE", retryable: false }],
-  ["Connection terminated due to connection timeout", TIMEOUT],
-  ["Query read timeout", TIMEOUT],
-  ["timeout exceeded when trying to connect", TIMEOUT],
-  ["timeout expired", TIMEOUT],
+  ...mean(TIMEOUT, "Connection terminated due to connection timeout", "Query read timeout"),
+  ...mean(TIMEOUT, "timeout exceeded when trying to connect", "timeout expired"),
 ]);
 
 /** Refusals of a connection that a person must end, by the server's own words, with what to do. */
@@ -95,10 +65,12 @@ export function toStoreError(error: unknown, doing: string): StoreError {
   });
 }
 
+/** An error that no retry ends. */
+export const lasting = (code: StoreError["code"], message: string): StoreError =>
+  new StoreError(code, message, { retryable: false });
+
 /** A request or a setting that no retry makes right. */
-export function refused(message: string): StoreError {
-  return new StoreError("REFUSED", message, { retryable: false });
-}
+export const refused = (message: string): StoreError => lasting("REFUSED", message);
 
 /** With what to do, where only a person can end it. */
 function refusalOf(words: string): string | null {

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
-
-import { assert } from "@quorate/core";
+import { assert, LIMITS } from "@quorate/core";
 import { type AbortOptions, type BlockRef, ChainError } from "@quorate/ports";
-
-import { blockByNumber } from "./chain-reads.ts";
+import { ascending, max, min } from "../rpc/figures.ts";
+import { gather } from "../rpc/gather.ts";
+import { blockByNumber, passing } from "./chain-reads.ts";
 import {
   answersOf,
   type EndpointPool,
@@ -12,13 +12,9 @@ import {
   summarize,
   type Work,
 } from "./endpoint-pool.ts";
-import { ascending } from "../rpc/figures.ts";
-import { gather } from "../rpc/gather.ts";
 
 // One endpoint may lie, lag or stand on a branch of its own. What decides for good (a nonce is
 // final, a record is absent) is therefore taken only from two that say the same.
-
-type Answer<T> = Extract<Reply<T>, { readonly kind: "answer" }>;
 
 // How long a third endpoint is waited for once two have named their final block, in ms: the pair
 // may hold one that is stuck, and the third a later block; yet a dead one must not cost its timeout.
@@ -65,7 +61,7 @@ function gatherTwo<T>({ clock }: EndpointPool, asked: readonly Promise<Reply<T>>
 }
 
 /** An answer that is there twice. Earlier ones are preferred, so that it stays the same as more come in. */
-function agreedAnswer<T>(replies: readonly Reply<T>[]): Answer<T> | null {
+function agreedAnswer<T>(replies: readonly Reply<T>[]) {
   const answers = answersOf(replies);
   for (const [index, answer] of answers.entries())
     for (const before of answers.slice(0, index))
@@ -94,10 +90,10 @@ function disagreement<T>(what: string, replies: readonly Reply<T>[]): ChainError
       ? `${reply.label} has an answer of its own`
       : `${reply.label} failed: ${reply.error.message}`,
   );
-  return new ChainError(
+  return passing(
     "RPC_DISAGREE",
     `no two chain endpoints say the same of the ${what}: ${words.join("; ")}`,
-    { retryable: true, cause: failures[0]?.error },
+    failures[0]?.error,
   );
 }
 
@@ -149,6 +145,24 @@ export function middleOf(figures: readonly bigint[], ofTwo: "lower" | "higher" =
   const middle = sorted[Math.floor((sorted.length - (ofTwo === "lower" ? 1 : 0)) / 2)];
   assert(middle !== undefined, "there is at least one figure");
   return middle;
+}
+
+/** One endpoint's counts for an account. */
+export interface AccountCounts {
+  readonly latest: bigint;
+  readonly pending: bigint;
+}
+
+/**
+ * The highest count that any endpoint names, but never more than a pool holds above what two of them support. A
+ * nonce is never given back, so one endpoint that lies must not be able to push it out of reach: what it can make
+ * are gaps, and gaps are filled.
+ * @param counts of every endpoint that answered; with one it is that one's word
+ */
+export function nonceFloorOf(counts: readonly AccountCounts[]): bigint {
+  const mined = ascending(counts.map(({ latest }) => latest));
+  const limit = (mined.at(-2) ?? mined.at(-1) ?? 0n) + BigInt(LIMITS.pooledNoncesMax);
+  return min(counts.flatMap(({ latest, pending }) => [latest, pending]).reduce(max, 0n), limit);
 }
 
 async function commonBlock(

@@ -6,10 +6,8 @@ import {
   type FinalityMode,
   type Hex,
 } from "@quorate/ports";
-
-import type { Work } from "./endpoint-pool.ts";
-import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { decodeRecordEvent, decodeRevert, IN_FORCE } from "../recorder/recorder-codec.ts";
+import { isRefusal, malformed, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import {
   isBlockMissing,
   isGasCapped,
@@ -18,6 +16,15 @@ import {
   isRevert,
 } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc/rpc-shapes.ts";
+import type { Work } from "./endpoint-pool.ts";
+
+/** An error that no retry ends. */
+export const lasting = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
+  new ChainError(code, message, { retryable: false, cause });
+
+/** An error that a retry may end. */
+export const passing = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
+  new ChainError(code, message, { retryable: true, cause });
 
 // Reads against ONE endpoint; the pool decides against which.
 
@@ -25,10 +32,9 @@ import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc
 export async function newestBlock(call: RpcCall): Promise<BlockRef> {
   const answer = await call("eth_getBlockByNumber", ["latest", false]);
   if (isRecord(answer) && (answer["baseFeePerGas"] ?? null) === null) {
-    throw new ChainError(
+    throw lasting(
       "WRONG_CHAIN",
       "the chain's newest block has no baseFeePerGas: it lacks EIP-1559, which the submitter's transactions need",
-      { retryable: false },
     );
   }
   const block = readBlock(answer);
@@ -52,17 +58,14 @@ async function blockByTag(call: RpcCall, tag: "finalized" | "safe"): Promise<Blo
 
 /** The canonical block at a height; null when there is none. */
 export async function blockByNumber(call: RpcCall, number: bigint): Promise<BlockRef | null> {
-  let block: BlockRef | null;
-  try {
-    block = readBlock(await call("eth_getBlockByNumber", [quantity(number), false]));
-  } catch (error) {
+  const answer = await call("eth_getBlockByNumber", [quantity(number), false]).catch((error) => {
     // Some endpoints answer with an error instead of null.
     if (isRefusal(error) && isBlockMissing(error.words)) return null;
     throw error;
-  }
-  if (block !== null && block.number !== number) {
-    throw new RpcFailure("malformed", "the answer is another block than the one asked for");
-  }
+  });
+  const block = readBlock(answer);
+  if (block !== null && block.number !== number)
+    throw malformed("is another block than the one asked for");
   return block;
 }
 
@@ -90,10 +93,10 @@ export function keptBy<T>(work: Work<T>, at: "latest" | "pending" | bigint): Wor
       return await work(call, label);
     } catch (error) {
       if (!isRefusal(error) || !isPruned(error.words)) throw error;
-      throw new ChainError(
+      throw lasting(
         "STATE_PRUNED",
-        `endpoint ${label} no longer has what is asked of block ${at}, only an archive node has: ${error.text}`,
-        { retryable: false, cause: error },
+        `endpoint ${label} no longer has what is asked of block ${at}, only an archive node has: ${error.message}`,
+        error,
       );
     }
   };
@@ -113,7 +116,7 @@ export async function transactionCountAt(
   const count = readQuantity(answer, "transaction count");
   // No account gets there; an endpoint that says so would burn every nonce below.
   if (count > BigInt(Number.MAX_SAFE_INTEGER))
-    throw new RpcFailure("malformed", "the answer has an impossible transaction count");
+    throw malformed("has an impossible transaction count");
   return count;
 }
 
@@ -133,9 +136,8 @@ export async function canonicalReceipt(
   // for ever that a nonce is unused, behind a block that nobody will ever reach.
   const { number } = await newestBlock(call);
   if (receipt.blockNumber > number)
-    throw new RpcFailure(
-      "malformed",
-      `the answer has a receipt of block ${receipt.blockNumber}, but the endpoint's own head is block ${number}`,
+    throw malformed(
+      `has a receipt of block ${receipt.blockNumber}, but the endpoint's own head is block ${number}`,
     );
   const { logs, ...rest } = receipt;
   return { ...rest, events: logs.flatMap((log) => decodeRecordEvent(log) ?? []) };
@@ -161,27 +163,22 @@ export async function checkContract(call: RpcCall, label: string, contract: stri
   try {
     // One of an earlier build has no charter.
     const answer = await callContract(call, contract, IN_FORCE.data, "latest");
-    if (answer !== "0x") {
-      IN_FORCE.decode(answer);
-      return;
-    }
+    if (answer !== "0x") return void IN_FORCE.decode(answer);
   } catch (error) {
     if (!(error instanceof RpcFailure) || error.kind === "unreachable") throw error;
     if (error.kind === "error" && !isRevert(error.rpcCode, error.words)) throw error;
   }
-  throw new ChainError(
+  throw lasting(
     "NO_CONTRACT",
     `endpoint ${label} has code at ${contract}, but it is no QuorateRecorder of this version: inForce() names no charter`,
-    { retryable: false },
   );
 }
 
 /** The error for an address without the contract. An endpoint whose node is behind the deployment has none yet. */
 export function noContract(label: string, contract: string): ChainError {
-  return new ChainError(
+  return passing(
     "NO_CONTRACT",
     `endpoint ${label} has no code at ${contract}: expected the QuorateRecorder contract there; unless it was deployed a moment ago, correct chain.contractAddress`,
-    { retryable: true },
   );
 }
 
@@ -198,13 +195,15 @@ export async function estimateGas(
     return readQuantity(await call("eth_estimateGas", [transaction]), "gas");
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    const failed = (code: ChainError["code"], message: string): ChainError =>
-      new ChainError(code, message, { retryable: false, cause: error });
     if (isGasCapped(error.words))
-      throw failed("BATCH_TOO_LARGE", `it needs more gas than is allowed: ${error.text}`);
+      throw lasting(
+        "BATCH_TOO_LARGE",
+        `it needs more gas than is allowed: ${error.message}`,
+        error,
+      );
     if (!isRevert(error.rpcCode, error.words)) throw error;
-    const reason = decodeRevert(error.data) ?? error.text;
-    throw failed("REVERTED", `the contract refuses it: ${reason}`);
+    const reason = decodeRevert(error.data) ?? error.message;
+    throw lasting("REVERTED", `the contract refuses it: ${reason}`, error);
   }
 }
 

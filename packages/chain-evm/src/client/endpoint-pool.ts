@@ -7,18 +7,13 @@ import {
   type Logger,
   type SendOutcome,
 } from "@quorate/ports";
-import { TipMemory } from "./tip-memory.ts";
+import { gather } from "../rpc/gather.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
-import {
-  firstGood,
-  leastTipOf,
-  mergeOutcomes,
-  offeredTip,
-  type Said,
-  sendOnce,
-} from "../rpc/send-raw.ts";
+import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
+import { lasting, passing } from "./chain-reads.ts";
+import { TipMemory } from "./tip-memory.ts";
 
 /** What is wrong with one endpoint only: the next one may be on the right chain, or keep the state of old blocks. */
 const ELSEWHERE_BETTER: readonly ChainError["code"][] = [
@@ -32,12 +27,8 @@ const USELESS: readonly ChainError["code"][] = ["WRONG_CHAIN", "NO_CONTRACT"];
 /** Which endpoint, for those who judge several answers. */
 export type EndpointIndex = number;
 
-/** What one endpoint made of a read. */
-export type Reply<T> = {
-  readonly from: EndpointIndex;
-  /** Host and port; safe to show. */
-  readonly label: string;
-} & (
+/** What one endpoint made of a read. Its label is host and port, and safe to show. */
+export type Reply<T> = { readonly from: EndpointIndex; readonly label: string } & (
   | { readonly kind: "answer"; readonly value: T }
   | { readonly kind: "failure"; readonly error: ChainError | RpcFailure }
 );
@@ -54,14 +45,17 @@ interface Member extends RpcEndpoint {
   /** Its chain id was seen to be right since it last failed. */
   verified: boolean;
   /** Tried last until then, in monotonic ms. What disagreed is not cleared by an answer that nobody held against another. */
-  aside: {
-    readonly untilMs: number;
-    readonly trouble: EndpointTrouble;
-    readonly text: string;
-  } | null;
+  aside: Readonly<{ untilMs: number; trouble: EndpointTrouble; text: string }> | null;
   /** Why it is behind the others, for as long as it is. */
   lag: string | null;
   readonly troubles: Record<EndpointTrouble, number>;
+}
+
+export interface PoolDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  /** Called each time an endpoint fails or is outvoted, with its host and port. For a counter. */
+  readonly onEndpointTrouble?: ((label: string, trouble: EndpointTrouble) => void) | undefined;
 }
 
 /** The endpoints of one chain: reads go to the first healthy one, raw transactions to all. */
@@ -73,12 +67,7 @@ export function createEndpointPool(
     readonly unhealthyMs: number;
     readonly stopSignal?: AbortSignal;
   },
-  dependencies: {
-    readonly clock: Clock;
-    readonly logger: Logger;
-    /** Called each time, with the endpoint's label. */
-    readonly onEndpointTrouble?: ((label: string, trouble: EndpointTrouble) => void) | undefined;
-  },
+  dependencies: PoolDependencies,
 ) {
   const { clock, logger } = dependencies;
   const tips = new TipMemory({ clock });
@@ -135,10 +124,9 @@ export function createEndpointPool(
     if (member.verified) return;
     const actual = readQuantity(await member.call("eth_chainId", [], { signal }), "chain id");
     if (actual !== BigInt(options.chainId)) {
-      throw new ChainError(
+      throw lasting(
         "WRONG_CHAIN",
         `endpoint ${member.label} is on chain ${actual}, but chain ${options.chainId} was expected`,
-        { retryable: false },
       );
     }
     member.verified = true;
@@ -166,7 +154,7 @@ export function createEndpointPool(
         // An error answer says nothing about the endpoint's health; silence and nonsense do.
         // Nor does what our own stop broke off.
         if (error.kind !== "error" && options.stopSignal?.aborted !== true)
-          setAside(member, error.text);
+          setAside(member, error.message);
       } else {
         throw error;
       }
@@ -202,7 +190,10 @@ export function createEndpointPool(
     signal?.throwIfAborted();
     const sends = members.map((member) => sendTo(member, raw, { signal }));
     for (const send of sends) void track(send).catch(() => null);
-    const said = await firstGood(sends);
+    // One endpoint that holds the bytes is enough: a dead one must not cost every send its timeout.
+    const enough = (there: readonly Said[]): boolean =>
+      there.some(({ kind }) => kind === "accepted" || kind === "already-known");
+    const said = await gather(sends, { enough, graceMs: 0 }, clock);
     learnTip(raw, said);
     // What the slow ones say comes too late for this outcome, but not for the next offer.
     if (said.length < sends.length)
@@ -224,15 +215,13 @@ export function createEndpointPool(
   const verifyAll = async ({ signal }: AbortOptions = {}): Promise<void> => {
     const outcomes = await Promise.allSettled(members.map((member) => verify(member, { signal })));
     signal?.throwIfAborted();
-    const failures: Failure[] = [];
-    for (const [index, outcome] of outcomes.entries()) {
-      const member = members[index];
-      if (member === undefined || outcome.status === "fulfilled") continue;
+    const failures = outcomes.flatMap((outcome, index): Failure[] => {
+      if (outcome.status === "fulfilled") return [];
       const error: unknown = outcome.reason;
       if (!(error instanceof RpcFailure) && !(error instanceof ChainError)) throw error;
-      setAside(member, error.message);
-      failures.push({ label: member.label, error });
-    }
+      setAside(memberAt(index), error.message);
+      return [{ label: memberAt(index).label, error }];
+    });
     if (failures.length === members.length) throw summarize(failures);
   };
 
@@ -272,10 +261,7 @@ export function createEndpointPool(
   };
 }
 
-export interface Failure {
-  readonly label: string;
-  readonly error: ChainError | RpcFailure;
-}
+type Failure = Pick<Extract<Reply<never>, { readonly kind: "failure" }>, "label" | "error">;
 
 /** One error for the failures of all endpoints. */
 export function summarize(failures: readonly Failure[]): ChainError {
@@ -289,15 +275,13 @@ export function summarize(failures: readonly Failure[]): ChainError {
   const hopeful = useless.find((error) => error.retryable) ?? useless[0];
   if (hopeful !== undefined && useless.length === failures.length)
     return new ChainError(hopeful.code, words, { retryable: hopeful.retryable, cause: hopeful });
-  if (failures.some(({ error }) => error instanceof ChainError && error.code === "STATE_PRUNED")) {
-    return new ChainError("STATE_PRUNED", words, { retryable: false, cause: first });
-  }
+  if (failures.some(({ error }) => error instanceof ChainError && error.code === "STATE_PRUNED"))
+    return lasting("STATE_PRUNED", words, first);
   const answered = failures.some(
     ({ error }) => error instanceof RpcFailure && error.kind !== "unreachable",
   );
-  const message = `no chain endpoint can be used: ${words}`;
   const code = answered ? "RPC_ERROR" : "RPC_UNREACHABLE";
-  return new ChainError(code, message, { retryable: true, cause: first });
+  return passing(code, `no chain endpoint can be used: ${words}`, first);
 }
 
 export const answersOf = <T>(replies: readonly Reply<T>[]) =>

@@ -6,37 +6,27 @@ import {
   LogPace,
   recordKeyOf,
 } from "@quorate/core";
-import {
-  type BlockRef,
-  type Chain,
-  ChainError,
-  type Clock,
-  type Hex,
-  type Logger,
-  type ReadOptions,
-} from "@quorate/ports";
+import { type BlockRef, type Chain, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
 import { bytesToHex } from "viem";
-
-import * as codec from "../recorder/recorder-codec.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
 import { isIndexing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
-import { readAgreed, readAgreedFinal } from "./agreement.ts";
-import * as reads from "./chain-reads.ts";
+import { type AccountCounts, nonceFloorOf, readAgreed, readAgreedFinal } from "./agreement.ts";
 import {
   answersOf,
   createEndpointPool,
-  type EndpointTrouble,
   failuresOf,
+  type PoolDependencies,
   summarize,
   type Work,
 } from "./endpoint-pool.ts";
 import { reportEndpoints } from "./endpoint-reports.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
-import * as gas from "./gas.ts";
 import { createHeadWatch } from "./head-watch.ts";
-import { type AccountCounts, nonceFloorOf } from "./nonce-floor.ts";
+import * as codec from "../recorder/recorder-codec.ts";
+import * as reads from "./chain-reads.ts";
+import * as gas from "./gas.ts";
 
 export interface EvmChainOptions {
   /** JSON-RPC endpoints over http(s), preferred first. They may hold secrets: only host and port are ever logged. */
@@ -53,13 +43,6 @@ export interface EvmChainOptions {
   readonly feePolicy?: FeePolicy | undefined;
 }
 
-export interface EvmChainDependencies {
-  readonly clock: Clock;
-  readonly logger: Logger;
-  /** Called each time an endpoint fails or is outvoted, with its host and port. For a counter. */
-  readonly onEndpointTrouble?: ((endpoint: string, trouble: EndpointTrouble) => void) | undefined;
-}
-
 const HEAD_POLL_INTERVAL_MS_DEFAULT = 1_000;
 const UNHEALTHY_MS_DEFAULT = 10_000;
 /** A node that is behind has a new contract within so long, in ms; where there is none for longer, the address is wrong. */
@@ -72,10 +55,7 @@ const DEPLOYMENT_LAG_MS = 10_000;
  * @throws TypeError when an RPC URL is none; AssertionError when there is no URL.
  * @see spec §8
  */
-export function createEvmChain(
-  options: EvmChainOptions,
-  dependencies: EvmChainDependencies,
-): Chain {
+export function createEvmChain(options: EvmChainOptions, dependencies: PoolDependencies): Chain {
   assert(options.rpcUrls.length > 0, "a chain needs at least one RPC URL");
   assert(
     Number.isSafeInteger(options.chainId) && options.chainId > 0,
@@ -85,14 +65,9 @@ export function createEvmChain(
   const logger = dependencies.logger.child({ chainId: options.chainId });
   const contract = addressHex(options.contractAddress);
   const stopped = new AbortController();
-  const pool = createEndpointPool(
-    {
-      ...options,
-      unhealthyMs: options.unhealthyMs ?? UNHEALTHY_MS_DEFAULT,
-      stopSignal: stopped.signal,
-    },
-    { ...dependencies, logger },
-  );
+  const { unhealthyMs = UNHEALTHY_MS_DEFAULT } = options;
+  const settings = { ...options, unhealthyMs, stopSignal: stopped.signal };
+  const pool = createEndpointPool(settings, { ...dependencies, logger });
   const readMarket = createMarketReader(pool);
   let started = false;
   /** Since when a start has found no contract, by the monotonic clock. */
@@ -155,13 +130,10 @@ export function createEvmChain(
         }
         missingSinceMs ??= nowMs;
         if (nowMs - missingSinceMs < DEPLOYMENT_LAG_MS) throw error;
-        throw new ChainError(error.code, error.message, { retryable: false, cause: error.cause });
+        throw reads.lasting(error.code, error.message, error.cause);
       }
       started = true;
-      logger.info("chain connected", {
-        endpoints: pool.labels,
-        contractAddress: options.contractAddress,
-      });
+      logger.info("chain connected", { endpoints: pool.labels, contractAddress: contract });
     },
 
     stop: async () => {
@@ -191,10 +163,9 @@ export function createEvmChain(
       if (counts.length === 0) throw summarize(failures);
       // A nonce is never given back: what one says while the others are busy must not count.
       if (counts.length < Math.min(2, pool.labels.length))
-        throw new ChainError(
+        throw reads.passing(
           "RPC_DISAGREE",
           `only one chain endpoint says which nonces the account has used, and two must: ${summarize(failures).message}`,
-          { retryable: true },
         );
       return nonceFloorOf(counts);
     },

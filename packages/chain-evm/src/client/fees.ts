@@ -1,12 +1,11 @@
 import { isRecord } from "@quorate/core";
-import { type AbortOptions, ChainError, type Fees } from "@quorate/ports";
-
-import { middleOf, readSeveral } from "./agreement.ts";
-import { newestBlock } from "./chain-reads.ts";
-import type { EndpointPool } from "./endpoint-pool.ts";
-import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import type { AbortOptions, Fees } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
-import { readQuantity } from "../rpc/rpc-shapes.ts";
+import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { quantityOrNull } from "../rpc/rpc-shapes.ts";
+import { middleOf, readSeveral } from "./agreement.ts";
+import { newestBlock, passing } from "./chain-reads.ts";
+import type { EndpointPool } from "./endpoint-pool.ts";
 
 /** How fees are chosen. */
 export interface FeePolicy {
@@ -51,6 +50,10 @@ export function feesFor(market: Market, leastTipWei: bigint, policy: FeePolicy =
   return { maxFeePerGasWei: BASE_FEE_MULTIPLIER * baseFeeWei + tip, maxPriorityFeePerGasWei: tip };
 }
 
+function marketOf(of: (figure: keyof Market) => bigint): Market {
+  return { baseFeeWei: of("baseFeeWei"), tipWei: of("tipWei"), lowestTipWei: of("lowestTipWei") };
+}
+
 /**
  * Reads the market as several endpoints see it: of each figure the middle one. One that answers alone, where two or more are
  * configured, is believed up to twice what two supported last: the others may be busy because it wants them to be.
@@ -60,27 +63,18 @@ export function createMarketReader(pool: EndpointPool) {
   let verified: Market | null = null;
   return async (options?: AbortOptions): Promise<Market> => {
     const markets = await readSeveral(pool, readMarket, options);
-    const figure = (name: keyof Market): bigint => middleOf(markets.map((one) => one[name]));
-    const market: Market = {
-      baseFeeWei: figure("baseFeeWei"),
-      tipWei: figure("tipWei"),
-      lowestTipWei: figure("lowestTipWei"),
-    };
+    const market = marketOf((figure) => middleOf(markets.map((one) => one[figure])));
     if (markets.length >= Math.min(2, pool.labels.length)) {
       verified = market;
       return market;
     }
     if (verified === null)
-      throw new ChainError(
+      throw passing(
         "RPC_DISAGREE",
         "only one chain endpoint says what gas costs, and two must: the others do not answer",
-        { retryable: true },
       );
-    return {
-      baseFeeWei: min(market.baseFeeWei, 2n * verified.baseFeeWei),
-      tipWei: min(market.tipWei, 2n * verified.tipWei),
-      lowestTipWei: min(market.lowestTipWei, 2n * verified.lowestTipWei),
-    };
+    const last = verified;
+    return marketOf((figure) => min(market[figure], 2n * last[figure]));
   };
 }
 
@@ -125,23 +119,7 @@ async function suggestedTip(call: RpcCall, baseFeeWei: bigint): Promise<bigint> 
     : baseFeeWei / TIP_SHARE_OF_BASE_FEE;
 }
 
-async function unlessFailed(answer: Promise<unknown>): Promise<unknown> {
-  try {
-    return await answer;
-  } catch (error) {
-    if (error instanceof RpcFailure) return null;
-    throw error;
-  }
-}
+const unlessFailed = (answer: Promise<unknown>): Promise<unknown> =>
+  answer.catch((error: unknown) => (error instanceof RpcFailure ? null : Promise.reject(error)));
 
-function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
-}
-
-function quantityOrNull(value: unknown): bigint | null {
-  try {
-    return readQuantity(value, "fee");
-  } catch {
-    return null;
-  }
-}
+const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);

@@ -1,13 +1,12 @@
 import { assert } from "@quorate/core";
 import { type AbortOptions, ChainError, type Delivery } from "@quorate/ports";
-
-import { middleOf, readSeveral } from "./agreement.ts";
-import { blockGasLimit } from "./chain-reads.ts";
-import { answersOf, type EndpointPool, type Work } from "./endpoint-pool.ts";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
+import { middleOf, readSeveral } from "./agreement.ts";
+import { blockGasLimit, lasting } from "./chain-reads.ts";
+import { answersOf, type EndpointPool, type Reply, type Work } from "./endpoint-pool.ts";
 
 // Gas. An estimate holds for one state only: when it was made against keys that a reorg
 // then clears, the same bytes need far more. The floor is what a batch costs at worst
@@ -99,14 +98,10 @@ export async function estimateAmong(
   const first = await pool.read(simulate, { signal });
   if (first.kind === "estimate" && believable(first)) return first.gas;
   const others = [...pool.labels.keys()].filter((from) => pool.labels[from] !== first.label);
-  const replies = await gather(
-    others.map((from) => pool.ask(from, simulate, { signal })),
-    {
-      enough: (there) => there.some((reply) => reply.kind === "answer" && believable(reply.value)),
-      graceMs: GAS_GRACE_MS,
-    },
-    pool.clock,
-  );
+  const asked = others.map((from) => pool.ask(from, simulate, { signal }));
+  const enough = (there: readonly Reply<Simulated>[]): boolean =>
+    answersOf(there).some(({ value }) => believable(value));
+  const replies = await gather(asked, { enough, graceMs: GAS_GRACE_MS }, pool.clock);
   const said = [first, ...answersOf(replies).map(({ value }) => value)];
   const estimates = ascending(said.flatMap((one) => (one.kind === "estimate" ? [one.gas] : [])));
   const taken = estimates.find((gas) => gas >= needed.least) ?? estimates.at(-1);
@@ -126,10 +121,9 @@ export async function checkFitsBlock(
 ): Promise<void> {
   const limit = await blockGas(pool, options);
   if (limit === null || gasLimit <= (limit * BLOCK_SHARE_PERCENT) / 100n) return;
-  throw new ChainError(
+  throw lasting(
     "BATCH_TOO_LARGE",
     `the batch needs ${gasLimit} gas, and a block has ${limit}, of which a batch may take ${BLOCK_SHARE_PERCENT} %`,
-    { retryable: false },
   );
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { nonceFloorOf } from "./nonce-floor.ts";
+import { nonceFloorOf } from "./agreement.ts";
 
 const at = (latest: bigint, pending: bigint = latest) => ({ latest, pending });
 

@@ -31,6 +31,6 @@ export async function readRecordedEvents(
   return readLogs(await call("eth_getLogs", [filter], options)).flatMap((log) => {
     const event = decodeRecordEvent(log);
     if (event?.kind !== "recorded") return [];
-    return [{ key: event.key, value: event.value, txHash: log.transactionHash }];
+    return [{ key: event.key, value: event.value, txHash: log.txHash }];
   });
 }

@@ -1,9 +1,9 @@
 import {
-  isRecord,
   assert,
   type Bytes32,
   type Charter,
   type Epoch,
+  isRecord,
   LIMITS,
   parseBytes32,
   parseEpoch,
@@ -22,11 +22,10 @@ import {
   encodeEventTopics,
   encodeFunctionData,
 } from "viem";
-
 import { addressHex, parseHex } from "../rpc/hex.ts";
-import { RpcFailure } from "../rpc/json-rpc.ts";
-import { recorderAbi as abi } from "./recorder.generated.ts";
+import { malformed } from "../rpc/json-rpc.ts";
 import type { EventShape } from "../rpc/rpc-shapes.ts";
+import { recorderAbi as abi } from "./recorder.generated.ts";
 
 const [RECORDED_TOPIC] = encodeEventTopics({ abi, eventName: "Recorded" });
 const [DUPLICATE_TOPIC] = encodeEventTopics({ abi, eventName: "Duplicate" });
@@ -98,8 +97,7 @@ export const IN_FORCE: View<CharterInForce> = {
       decodeFunctionResult({ abi, functionName: "inForce", data }),
     );
     const parsed = parseEpoch(Number(epoch));
-    if (!parsed.ok || hash === NO_CHARTER)
-      throw new RpcFailure("malformed", "the answer has no charter in force");
+    if (!parsed.ok || hash === NO_CHARTER) throw malformed("has no charter in force");
     const fingerprint = unwrap(parseBytes32(hash));
     return { epoch: parsed.value, fingerprint, sinceSeconds: Number(since) };
   },
@@ -124,7 +122,7 @@ export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | 
       decodeFunctionResult({ abi, functionName: "recordsOf", data }),
     );
     if (records.length !== keys.length)
-      throw new RpcFailure("malformed", "the answer has another number of records than was asked");
+      throw malformed("has another number of records than was asked");
     return records.map(({ set, value, blockNumber }) =>
       set ? { value: toValue(value), blockNumber } : null,
     );
@@ -135,20 +133,16 @@ export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | 
 export function decodeRecordEvent(log: EventShape): RecordEvent | null {
   const [topic, key] = log.topics;
   if (topic !== RECORDED_TOPIC && topic !== DUPLICATE_TOPIC) return null;
-  if (key === undefined || log.topics.length !== 2) {
-    throw new RpcFailure("malformed", "the answer has a bad event of the contract");
-  }
+  if (key === undefined || log.topics.length !== 2)
+    throw malformed("has a bad event of the contract");
   const event = decoding("event of the contract", () =>
     decodeEventLog({ abi, topics: [topic, key], data: log.data, strict: true }),
   );
-  if (event.eventName === "Recorded") {
+  if (event.eventName === "Recorded")
     return { kind: "recorded", key, value: toValue(event.args.value) };
-  }
-  if (event.eventName === "Duplicate") {
-    const { standing, refused } = event.args;
-    return { kind: "duplicate", key, value: toValue(standing), same: standing === refused };
-  }
-  return null;
+  if (event.eventName !== "Duplicate") return null;
+  const { standing, refused } = event.args;
+  return { kind: "duplicate", key, value: toValue(standing), same: standing === refused };
 }
 
 /**
@@ -182,12 +176,12 @@ function decoding<T>(what: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {
-    throw new RpcFailure("malformed", `the answer has a bad ${what}`, { cause: error });
+    throw malformed(`has a bad ${what}`, error);
   }
 }
 
 function toValue(input: bigint): Value {
   const value = parseValue(input);
-  if (!value.ok) throw new RpcFailure("malformed", "the answer has a value beyond 64 bits");
+  if (!value.ok) throw malformed("has a value beyond 64 bits");
   return value.value;
 }

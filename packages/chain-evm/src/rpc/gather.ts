@@ -2,7 +2,8 @@ import type { Clock } from "@quorate/ports";
 
 /**
  * All results, in the order they came in; or those that are there `graceMs` after they were enough, so that
- * a slow or dead endpoint costs no more than that. Rejects as soon as one rejects.
+ * a slow or dead endpoint costs no more than that. With no grace it does not wait at all.
+ * Rejects as soon as one rejects.
  */
 export function gather<T>(
   asked: readonly Promise<T>[],
@@ -24,7 +25,8 @@ export function gather<T>(
           endGrace?.();
           resolve(there);
         } else if (endGrace === null && rule.enough(there)) {
-          endGrace = clock.schedule(rule.graceMs, () => resolve([...there]));
+          if (rule.graceMs === 0) resolve([...there]);
+          else endGrace = clock.schedule(rule.graceMs, () => resolve([...there]));
         }
       }, fail);
     }

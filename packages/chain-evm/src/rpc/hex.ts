@@ -1,11 +1,7 @@
-import { type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
+import { assert, type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 
-const HEX = /^0x[0-9a-f]*$/;
-
-function isHex(text: string): text is Hex {
-  return HEX.test(text);
-}
+const isHex = (text: string): text is Hex => /^0x[0-9a-f]*$/.test(text);
 
 /** Lower-cases 0x-prefixed hexadecimal text; null when it is not that. */
 export function parseHex(input: unknown): Hex | null {
@@ -17,8 +13,7 @@ export function parseHex(input: unknown): Hex | null {
 /** The address as viem's types want it. An EvmAddress is 0x and 40 lower-case digits already. */
 export function addressHex(address: EvmAddress): Hex {
   const hex = parseHex(address);
-  if (hex === null)
-    throw new Error("an EvmAddress is not hexadecimal: it did not come from parseEvmAddress");
+  assert(hex !== null, "an EvmAddress comes from parseEvmAddress");
   return hex;
 }
 

@@ -29,7 +29,7 @@ describe("a JSON-RPC call", () => {
     const server = await serve(() => ({ error: { code: 3, message: "reverted", data: "0x12" } }));
     expect(await failure(endpoint(server.url).call("eth_call", []))).toMatchObject({
       kind: "error",
-      text: "reverted",
+      message: "reverted",
       rpcCode: 3,
       data: "0x12",
     });
@@ -93,7 +93,7 @@ describe("a JSON-RPC call", () => {
   ])("follows no redirect to %s, and says where it leads", async (location, text) => {
     const server = await serve(() => ({ status: 301, text: "", location }));
     const error = await failure(endpoint(server.url).call("eth_chainId", []));
-    expect([error.kind, error.text]).toEqual(["unreachable", text]);
+    expect([error.kind, error.message]).toEqual(["unreachable", text]);
   });
 
   test.each([
@@ -106,7 +106,7 @@ describe("a JSON-RPC call", () => {
   ])("that is refused with 401 and %s names the key", async (_name, text, said) => {
     const server = await serve(() => ({ status: 401, text }));
     const error = await failure(endpoint(server.url).call("eth_chainId", []));
-    expect([error.kind, error.text]).toEqual(["unreachable", said]);
+    expect([error.kind, error.message]).toEqual(["unreachable", said]);
   });
 
   test("reads a result with its id as a text, or in a batch of one", async () => {
@@ -120,19 +120,21 @@ describe("a JSON-RPC call", () => {
     const server = await serve(() => ({ status: 200, text: " ".repeat(17 * 1_024 * 1_024) }));
     const error = await failure(endpoint(server.url).call("eth_getLogs", []));
     expect(error.kind).toBe("malformed");
-    expect(error.text).toContain("longer than");
+    expect(error.message).toContain("longer than");
   });
 
   test("fails when no answer comes in time", async () => {
     const server = await serve(() => ({ hang: true }));
     const error = await failure(endpoint(server.url, 50).call("eth_chainId", []));
-    expect(error).toMatchObject({ kind: "unreachable", text: "no answer within 50 ms" });
+    expect(error).toMatchObject({ kind: "unreachable", message: "no answer within 50 ms" });
   });
 
   test("says why an endpoint cannot be reached", async () => {
     const server = await serve(() => ({ result: null }));
     await server.close();
-    expect((await failure(endpoint(server.url).call("eth_chainId", []))).text).toBe("ECONNREFUSED");
+    expect((await failure(endpoint(server.url).call("eth_chainId", []))).message).toBe(
+      "ECONNREFUSED",
+    );
   });
 
   test("rejects with the signal's own reason, before and during", async () => {
@@ -167,7 +169,7 @@ describe("the secrets in an endpoint's URL", () => {
       `Basic ${Buffer.from("alice7:p@ssword").toString("base64")}`,
     );
     expect(label).toBe(new URL(server.url).host);
-    for (const shown of [label, error.message, error.text, String(error.stack)]) {
+    for (const shown of [label, error.message, error.message, String(error.stack)]) {
       expect(shown).not.toMatch(/alice7|ssword|s3cr3t|t0ken/);
     }
   });
@@ -223,7 +225,7 @@ describe("an endpoint that means harm", () => {
         method,
       );
       expect(error).toMatchObject({ kind: "malformed" });
-      expect(error.text).toContain(`longer than ${most} bytes`);
+      expect(error.message).toContain(`longer than ${most} bytes`);
     },
   );
 
@@ -231,7 +233,7 @@ describe("an endpoint that means harm", () => {
     const parts = `${"{},".repeat(1_000_000)}"late"`;
     const body = `{"jsonrpc":"2.0","id":1,"error":{"data":[${parts}],"message":"no"}}`;
     const error = await failureBy((response) => response.end(body), "/", "eth_getLogs");
-    expect(error).toMatchObject({ kind: "error", text: "no", words: "no" });
+    expect(error).toMatchObject({ kind: "error", message: "no", words: "no" });
   });
 
   test("quotes a secret decoded, in part, in other case or with invisible letters between: it is not shown", async () => {
@@ -247,19 +249,19 @@ describe("an endpoint that means harm", () => {
         (response, url) => response.end(saying(`invalid key ${way(url.slice(4))}`)),
         `/v3/${key}`,
       );
-      expect(error.text).toMatch(/^invalid key \[redacted\](\.\.\.)?$/);
+      expect(error.message).toMatch(/^invalid key \[redacted\](\.\.\.)?$/);
       expect(error.words).not.toMatch(/abcdef|secretkey/);
     }
     const login = await failureBy((response, _url, authorization) => {
       const said = Buffer.from(authorization.slice(6), "base64").toString("utf8");
       response.end(saying(`login of ${said} failed`));
     });
-    expect(login.text).toBe("login of ada:[redacted] failed");
+    expect(login.message).toBe("login of ada:[redacted] failed");
   });
 
   test("sends codes for a terminal: none of them is left", async () => {
     const codes = "\u001b[2J\u001b]0;owned\u0007all is well\n\u202eok";
-    const { text, words } = await failureBy((response) => response.end(saying(codes)));
+    const { message: text, words } = await failureBy((response) => response.end(saying(codes)));
     expect(text).toBe("[2J ]0;owned all is well ok");
     expect(words).not.toMatch(/\p{C}/u);
   });
@@ -269,7 +271,7 @@ describe("an endpoint that means harm", () => {
       response.writeHead(308, { location: "https://new.example.org/v2/s3cr3t-key" }).end(),
     );
     expect(error).toMatchObject({ kind: "unreachable", httpStatus: 308 });
-    expect(error.text).toContain("redirects to https://new.example.org");
-    expect(error.text).not.toContain("s3cr3t");
+    expect(error.message).toContain("redirects to https://new.example.org");
+    expect(error.message).not.toContain("s3cr3t");
   });
 });

@@ -1,4 +1,4 @@
-import { isRecord } from "@quorate/core";
+import { isRecord, ok, parseJson } from "@quorate/core";
 import { type AbortOptions, type Clock, tlsProblemOf } from "@quorate/ports";
 
 import { DeadlineError, withDeadline } from "./deadline.ts";
@@ -32,8 +32,6 @@ export class RpcFailure extends Error {
   override readonly name = "RpcFailure";
   /** "unreachable": no usable HTTP answer; "malformed": not what JSON-RPC or the method promises; "error": the endpoint said no. */
   readonly kind: "unreachable" | "malformed" | "error";
-  /** The endpoint's own words (or what went wrong on the way), without secrets. */
-  readonly text: string;
   /**
    * All texts of the answer in lower case, a line each: some endpoints have the reason only in `data`, in an error within the
    * error, or in the body of an HTTP error. For rpc-errors.ts.
@@ -43,26 +41,20 @@ export class RpcFailure extends Error {
   /** Of an answer that was refused for its HTTP status. */
   readonly httpStatus: number | null;
   readonly data: unknown;
-  constructor(
-    kind: RpcFailure["kind"],
-    text: string,
-    details: {
-      readonly words?: string;
-      readonly rpcCode?: number | null;
-      readonly httpStatus?: number | null;
-      readonly data?: unknown;
-      readonly cause?: unknown;
-    } = {},
-  ) {
+  /** @param text the endpoint's own words, or what went wrong on the way; without secrets */
+  constructor(kind: RpcFailure["kind"], text: string, details: Partial<RpcFailure> = {}) {
     super(text, { cause: details.cause });
     this.kind = kind;
-    this.text = text;
     this.words = details.words ?? text.toLowerCase();
     this.rpcCode = details.rpcCode ?? null;
     this.httpStatus = details.httpStatus ?? null;
     this.data = details.data ?? null;
   }
 }
+
+/** An answer that is not what JSON-RPC or the method promises. @param how completes "the answer …" */
+export const malformed = (how: string, cause?: unknown): RpcFailure =>
+  new RpcFailure("malformed", `the answer ${how}`, { cause });
 
 /** Whether the endpoint understood a call and said no. */
 export const isRefusal = (error: unknown): error is RpcFailure & { readonly kind: "error" } =>
@@ -148,16 +140,12 @@ function secretsOf(authorization: string): readonly string[] {
 function refuseRedirect({ status, headers }: Response, from: string): void {
   const location = headers.get("location");
   if (status < 300 || status > 399 || location === null) return;
-  throw new RpcFailure("unreachable", redirection(from, location), { httpStatus: status });
-}
-
-/** Where a redirect leads, without the part of the URL that may hold a key. */
-function redirection(from: string, to: string): string {
-  const target = URL.canParse(to, from) ? new URL(to, from) : null;
-  if (target === null) return "it redirects to what is no URL";
-  return target.origin === new URL(from).origin
-    ? "it redirects to another path: see the provider's URL"
-    : `it redirects to ${target.origin}: use that URL`;
+  // Without the part of the URL that may hold a key.
+  const origin = URL.parse(location, from)?.origin;
+  const own = new URL(from).origin;
+  const where = origin === own ? "another path: see the provider's URL" : `${origin}: use that URL`;
+  const text = `it redirects to ${origin === undefined ? "what is no URL" : where}`;
+  throw new RpcFailure("unreachable", text, { httpStatus: status });
 }
 
 async function readBounded(response: Response, bytesMax: number): Promise<string> {
@@ -167,9 +155,7 @@ async function readBounded(response: Response, bytesMax: number): Promise<string
   let size = 0;
   for await (const chunk of response.body) {
     size += chunk.byteLength;
-    if (size > bytesMax) {
-      throw new RpcFailure("malformed", `the answer is longer than ${bytesMax} bytes`);
-    }
+    if (size > bytesMax) throw malformed(`is longer than ${bytesMax} bytes`);
     text += decoder.decode(chunk, { stream: true });
   }
   return text + decoder.decode();
@@ -187,7 +173,8 @@ function readAnswer(
   id: number,
   clean: (text: string) => string,
 ): unknown {
-  const parsed = parseJson(text);
+  const json = parseJson(text, "the answer", ok);
+  const parsed = json.ok ? json.value : null;
   // Some gateways answer as to a batch of one.
   const body: unknown = Array.isArray(parsed) && parsed.length === 1 ? parsed[0] : parsed;
   const { status } = response;
@@ -213,9 +200,8 @@ function readAnswer(
     const reason = [how, ...(error === null ? [] : said.slice(0, 1))].join(": ");
     throw new RpcFailure(refused ? "error" : "unreachable", shorten(reason), details);
   }
-  if (!isRecord(body) || String(body["id"]) !== String(id) || !("result" in body)) {
-    throw new RpcFailure("malformed", "the answer is not JSON-RPC");
-  }
+  if (!isRecord(body) || String(body["id"]) !== String(id) || !("result" in body))
+    throw malformed("is not JSON-RPC");
   return body["result"];
 }
 
@@ -254,14 +240,6 @@ function printable(text: string): string {
     .replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, " ")
     .replaceAll(/\p{C}/gu, "")
     .trim();
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 function reasonOf(error: unknown): string {

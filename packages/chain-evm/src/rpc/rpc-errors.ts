@@ -13,120 +13,90 @@ import type { SendOutcome } from "@quorate/ports";
 /** The classes that an endpoint's refusal of a raw transaction can fall into. */
 export type SendErrorClass = Exclude<SendOutcome["kind"], "accepted">;
 
-type Rule = readonly [kind: Exclude<SendErrorClass, "unknown">, pattern: RegExp, saidBy: string];
+type Rule = readonly [kind: Exclude<SendErrorClass, "unknown">, ...patterns: RegExp[]];
 
-// Tried from the top. The narrower text stands before the wider one:
+// Each pattern names who says it. Tried from the top. The narrower text stands before the wider one:
 // "replacement transaction underpriced" also contains "transaction underpriced".
 const SEND_RULES: readonly Rule[] = [
-  ["already-known", /\balready ?known\b/, "geth, reth, erigon, nethermind, gnosis"],
-  ["already-known", /\balready ?imported\b/, "anvil, openethereum, frontier"],
-  ["already-known", /\bknown transaction\b/, "besu, old geth, klaytn, zksync"],
-  ["already-known", /existing txn? with same hash/, "erigon"],
-  ["already-known", /already (?:exists )?in (?:the )?(?:cache|mempool|system)/, "cosmos chains"],
+  [
+    "already-known",
+    /\balready ?known\b/, // geth, reth, erigon, nethermind, gnosis
+    /\balready ?imported\b/, // anvil, openethereum, frontier
+    /\bknown transaction\b/, // besu, old geth, klaytn, zksync
+    /existing txn? with same hash/, // erigon
+    /already (?:exists )?in (?:the )?(?:cache|mempool|system)/, // cosmos chains
+  ],
   // EIP-7702: somebody else's nonce, not the sender's.
+  ["rejected", /authority nonce|(?:address|authority) already reserved|delegat(?:ed|ion)/], // geth, reth, erigon, nethermind
   [
-    "rejected",
-    /authority nonce|(?:address|authority) already reserved|delegat(?:ed|ion)/,
-    "geth, reth, erigon, nethermind",
+    "nonce-too-low",
+    /\bnonce(?: is)? too low\b/, // geth, reth, erigon, besu, nethermind, anvil
+    /^oldnonce\b/m, // old nethermind
+    /pool\(stale\)/, // frontier
+    /transaction already finalized|nonce has already been used/, // harmony
   ],
-  ["nonce-too-low", /\bnonce(?: is)? too low\b/, "geth, reth, erigon, besu, nethermind, anvil"],
-  ["nonce-too-low", /^oldnonce\b/m, "old nethermind"],
-  ["nonce-too-low", /pool\(stale\)/, "frontier"],
-  ["nonce-too-low", /transaction already finalized|nonce has already been used/, "harmony"],
   [
     "underpriced",
-    /replacement (?:transaction|fee) (?:underpriced|too low)/,
-    "geth, reth, erigon, besu, nethermind, anvil",
-  ],
-  ["underpriced", /insufficient gas price to replace/, "anvil, old reth"],
-  [
-    "underpriced",
-    /could not replace existing tx|replaced by transaction with higher tip/,
-    "erigon",
-  ],
-  ["underpriced", /^replacementnotallowed\b|^ownnoncealreadyused\b/m, "old nethermind"],
-  ["underpriced", /another (?:transaction|tx) (?:with|which has the) same nonce/, "parity, klaytn"],
-  [
-    "fee-too-low",
-    /max ?fee ?per ?gas (?:too low|less than block base fee|below)/,
-    "geth, reth, erigon, anvil, nitro, zksync, nethermind",
+    /replacement (?:transaction|fee) (?:underpriced|too low)/, // geth, reth, erigon, besu, nethermind, anvil
+    /insufficient gas price to replace/, // anvil, old reth
+    /could not replace existing tx|replaced by transaction with higher tip/, // erigon
+    /^replacementnotallowed\b|^ownnoncealreadyused\b/m, // old nethermind
+    /another (?:transaction|tx) (?:with|which has the) same nonce/, // parity, klaytn
   ],
   [
     "fee-too-low",
-    /(?<!blob )gas ?price (?:below current base fee|(?:is )?less than (?:block base fee|gas price minimum))/,
-    "besu, frontier, celo",
+    /max ?fee ?per ?gas (?:too low|less than block base fee|below)/, // geth, reth, erigon, anvil, nitro, zksync, nethermind
+    /(?<!blob )gas ?price (?:below current base fee|(?:is )?less than (?:block base fee|gas price minimum))/, // besu, frontier, celo
   ],
   [
     "tip-too-low",
-    /(?<!blob )gas price(?: '?\d+'?)?(?: is)? below (?:configured )?minimum/,
-    "geth, besu, hedera",
-  ],
-  ["tip-too-low", /priority ?fee(?: ?per ?gas)? (?:is )?(?:below|too low|less than)/, "reth"],
-  ["tip-too-low", /\btransaction underpriced\b|^underpriced\b|: underpriced\b/m, "geth, erigon"],
-  ["tip-too-low", /\bfee too low\b|^feetoolow/m, "erigon, old nethermind"],
-  ["tip-too-low", /gas price(?: is)? too low|unacceptable gas price/, "parity, metis, zksync"],
-  ["tip-too-low", /insufficient fees?\b|gas tip .*too low/, "cosmos chains"],
-  ["insufficient-funds", /insufficient ?(?:funds|balance)|not enough funds/, "all but besu"],
-  ["insufficient-funds", /upfront cost exceeds account balance/, "besu"],
-  ["insufficient-funds", /insufficient_payer_balance|would cause overdraft/, "hedera, old geth"],
-  ["cost-capped", /exceeds (?:the )?configured cap/, "geth, reth, erigon"],
-  ["cost-capped", /fee cap exceeded/, "besu"],
-  ["gas-too-high", /intrinsic gas too high/, "reth, anvil"],
-  ["gas-too-low", /intrinsic ?gas\b/, "geth, reth, erigon, anvil, besu, nitro, hedera"],
-  [
-    "gas-too-high",
-    /(?:exceeds|exceeded|greater than|beyond|above) (?:the )?(?:current |max(?:imum)? )?(?:block |transaction |tx )?gas limit/,
-    "geth, reth, besu, anvil, hedera, parity, cosmos chains",
+    /(?<!blob )gas price(?: '?\d+'?)?(?: is)? below (?:configured )?minimum/, // geth, besu, hedera
+    /priority ?fee(?: ?per ?gas)? (?:is )?(?:below|too low|less than)/, // reth
+    /\btransaction underpriced\b|^underpriced\b|: underpriced\b/m, // geth, erigon
+    /\bfee too low\b|^feetoolow/m, // erigon, old nethermind
+    /gas price(?: is)? too low|unacceptable gas price/, // parity, metis, zksync
+    /insufficient fees?\b|gas tip .*too low/, // cosmos chains
   ],
   [
+    "insufficient-funds",
+    /insufficient ?(?:funds|balance)|not enough funds/, // all but besu
+    /upfront cost exceeds account balance/, // besu
+    /insufficient_payer_balance|would cause overdraft/, // hedera, old geth
+  ],
+  [
+    "cost-capped",
+    /exceeds (?:the )?configured cap/, // geth, reth, erigon
+    /fee cap exceeded/, // besu
+  ],
+  ["gas-too-high", /intrinsic gas too high/], // reth, anvil
+  ["gas-too-low", /intrinsic ?gas\b/], // geth, reth, erigon, anvil, besu, nitro, hedera
+  [
     "gas-too-high",
-    /^gaslimitexceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/m,
-    "nethermind, erigon, geth, besu, parity",
+    /(?:exceeds|exceeded|greater than|beyond|above) (?:the )?(?:current |max(?:imum)? )?(?:block |transaction |tx )?gas limit/, // geth, reth, besu, anvil, hedera, parity, cosmos chains
+    /^gaslimitexceeded\b|gas limit (?:is )?too high|gas limit (?:reached|cap exceeded)|gas is beyond limit/m, // nethermind, erigon, geth, besu, parity
   ],
   [
     "gas-too-low",
-    /gas limit (?:is )?too low|transaction gas is too low|not enough gas for transaction|failed to pay the fee to the operator/,
-    "monad, parity, zksync",
-  ],
-  ["rejected", /not authorized to send/, "besu"],
-  [
-    "rejected",
-    /priority fee per gas (?:higher than|exceeds) max fee/,
-    "geth, reth, anvil, besu, zksync",
+    /gas limit (?:is )?too low|transaction gas is too low|not enough gas for transaction|failed to pay the fee to the operator/, // monad, parity, zksync
   ],
   [
     "rejected",
-    /nonce too high|^noncegap\b|nonce (?:is )?too (?:distant|far)|nonce has max value/m,
-    "geth, reth, nethermind, besu",
+    /not authorized to send/, // besu
+    /priority fee per gas (?:higher than|exceeds) max fee/, // geth, reth, anvil, besu, zksync
+    /nonce too high|^noncegap\b|nonce (?:is )?too (?:distant|far)|nonce has max value/m, // geth, reth, nethermind, besu
+    /lower nonce exists|future transaction tries to replace pending/, // besu, geth
+    /invalid (?:sender|chain ?id|signature|transaction signature)|failed to recover sender|transaction invalid/, // geth, reth, erigon, besu, nethermind
+    /(?:wrong|incorrect) chain ?id|chain ?id (?:does(?: not|n't) match|not supported)|signed for another chain/, // besu, anvil
+    /pool (?:is )?full|queue full|pool not enabled|account limit exceeded|\bspammer\b|too many transactions in the queue/, // geth, reth, besu, erigon, nitro, parity, cosmos chains
+    /node is syncing|sync is still in progress/, // nethermind, besu
+    /(?:transaction type|type) (?:is )?not (?:supported|activated)|invalid transaction type|unsupported transaction type|type conflict|oversized data|transaction too large|cost overflow/, // geth, reth, erigon, besu, nethermind
+    /sender (?:is )?not an eoa/, // geth, reth, nethermind, anvil
   ],
-  ["rejected", /lower nonce exists|future transaction tries to replace pending/, "besu, geth"],
-  [
-    "rejected",
-    /invalid (?:sender|chain ?id|signature|transaction signature)|failed to recover sender|transaction invalid/,
-    "geth, reth, erigon, besu, nethermind",
-  ],
-  [
-    "rejected",
-    /(?:wrong|incorrect) chain ?id|chain ?id (?:does(?: not|n't) match|not supported)|signed for another chain/,
-    "besu, anvil",
-  ],
-  [
-    "rejected",
-    /pool (?:is )?full|queue full|pool not enabled|account limit exceeded|\bspammer\b|too many transactions in the queue/,
-    "geth, reth, besu, erigon, nitro, parity, cosmos chains",
-  ],
-  ["rejected", /node is syncing|sync is still in progress/, "nethermind, besu"],
-  [
-    "rejected",
-    /(?:transaction type|type) (?:is )?not (?:supported|activated)|invalid transaction type|unsupported transaction type|type conflict|oversized data|transaction too large|cost overflow/,
-    "geth, reth, erigon, besu, nethermind",
-  ],
-  ["rejected", /sender (?:is )?not an eoa/, "geth, reth, nethermind, anvil"],
 ];
 
 /** Which class an endpoint's refusal of a raw transaction falls into; text never seen before is "unknown". */
 export function classifySendError(words: string): SendErrorClass {
-  const kind = SEND_RULES.find(([, pattern]) => pattern.test(words))?.[0];
+  const kind = SEND_RULES.find(([, ...patterns]) => patterns.some((p) => p.test(words)))?.[0];
   return kind ?? (isRateLimited(words) ? "unreachable" : "unknown");
 }
 

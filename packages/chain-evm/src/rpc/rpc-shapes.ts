@@ -1,8 +1,7 @@
 import { isRecord } from "@quorate/core";
 import type { BlockRef, Hex } from "@quorate/ports";
-
 import { parseHex } from "./hex.ts";
-import { RpcFailure } from "./json-rpc.ts";
+import { malformed, RpcFailure } from "./json-rpc.ts";
 
 // What an endpoint answers is checked field by field: a wrong shape is a failure
 // of the endpoint ("malformed"), never a value that goes on into the program. Chains add fields, leave some out, and write
@@ -15,48 +14,46 @@ export interface EventShape {
   readonly data: Hex;
 }
 
-/** An event, and where it is. */
-export interface LogShape extends EventShape {
-  readonly transactionHash: Hex;
-}
-
 const QUANTITY = /^0x0*[0-9a-f]{1,64}$/;
 // Logs in one block or one range; a defence against an endpoint that floods us.
-export const LOGS_MAX = 200_000;
+const LOGS_MAX = 200_000;
 
-function malformed(what: string): RpcFailure {
-  return new RpcFailure("malformed", `the answer has a bad ${what}`);
-}
+const bad = (what: string): RpcFailure => malformed(`has a bad ${what}`);
 
 /**
  * A JSON-RPC quantity of at most 256 bits: 0x and digits, leading zeros or not, or a whole JSON number. Text without 0x is
  * refused: it may be decimal or hexadecimal.
  */
-export function readQuantity(value: unknown, what: string): bigint {
+export function quantityOrNull(value: unknown): bigint | null {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) return BigInt(value);
   const hex = parseHex(value);
-  if (hex === null || !QUANTITY.test(hex)) throw malformed(what);
-  return BigInt(hex);
+  return hex !== null && QUANTITY.test(hex) ? BigInt(hex) : null;
+}
+
+export function readQuantity(value: unknown, what: string): bigint {
+  const read = quantityOrNull(value);
+  if (read === null) throw bad(what);
+  return read;
 }
 
 /** Bytes of exactly this length. */
-export function readBytes(value: unknown, sizeBytes: number, what: string): Hex {
+function readBytes(value: unknown, sizeBytes: number, what: string): Hex {
   const hex = parseHex(value);
-  if (hex === null || hex.length !== 2 + 2 * sizeBytes) throw malformed(what);
+  if (hex === null || hex.length !== 2 + 2 * sizeBytes) throw bad(what);
   return hex;
 }
 
 /** Bytes of any length. */
 export function readData(value: unknown, what: string): Hex {
   const hex = parseHex(value);
-  if (hex === null || hex.length % 2 !== 0) throw malformed(what);
+  if (hex === null || hex.length % 2 !== 0) throw bad(what);
   return hex;
 }
 
 /** A block, or null when the endpoint has none. */
 export function readBlock(value: unknown): BlockRef | null {
   if (value === null) return null;
-  if (!isRecord(value)) throw malformed("block");
+  if (!isRecord(value)) throw bad("block");
   return {
     number: readQuantity(value["number"], "block number"),
     hash: readBytes(value["hash"], 32, "block hash"),
@@ -68,7 +65,7 @@ export function readBlock(value: unknown): BlockRef | null {
 
 function readEvent(value: Readonly<Record<string, unknown>>): EventShape {
   const { topics } = value;
-  if (!Array.isArray(topics) || topics.length > 4) throw malformed("log topics");
+  if (!Array.isArray(topics) || topics.length > 4) throw bad("log topics");
   return {
     address: readBytes(value["address"], 20, "log address"),
     topics: topics.map((topic: unknown) => readBytes(topic, 32, "log topic")),
@@ -76,42 +73,37 @@ function readEvent(value: Readonly<Record<string, unknown>>): EventShape {
   };
 }
 
-function readLog(value: unknown): LogShape {
-  if (!isRecord(value)) throw malformed("log");
-  return {
-    ...readEvent(value),
-    transactionHash: readBytes(value["transactionHash"], 32, "log transactionHash"),
-  };
-}
-
 function listOfLogs(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw malformed("list of logs");
-  if (value.length > LOGS_MAX) {
-    const text = `the answer has more than ${LOGS_MAX} logs`;
-    throw new RpcFailure("malformed", text);
-  }
+  if (!Array.isArray(value)) throw bad("list of logs");
+  if (value.length > LOGS_MAX) throw malformed(`has more than ${LOGS_MAX} logs`);
   return value;
 }
 
-export function readLogs(value: unknown): readonly LogShape[] {
-  return listOfLogs(value).map(readLog);
+/** Events, each with its transaction. */
+export function readLogs(value: unknown) {
+  return listOfLogs(value).map((log) => {
+    if (!isRecord(log)) throw bad("log");
+    return {
+      ...readEvent(log),
+      txHash: readBytes(log["transactionHash"], 32, "log transactionHash"),
+    };
+  });
 }
 
 /** The receipt of `hash` with the events of `contract`, or null when the endpoint has none. */
 export function readReceipt(value: unknown, hash: Hex, contract: Hex | null) {
   if (value === null) return null;
-  if (!isRecord(value)) throw malformed("receipt");
+  if (!isRecord(value)) throw bad("receipt");
   // A pending transaction's "receipt" on some endpoints: not in a block, hence none.
   if (value["blockHash"] === null || value["blockNumber"] === null) return null;
   const transactionHash = readBytes(value["transactionHash"], 32, "receipt transactionHash");
-  if (transactionHash !== hash) throw malformed("receipt (it belongs to another transaction)");
+  if (transactionHash !== hash) throw bad("receipt (it belongs to another transaction)");
   // Some chains write null for an empty list, and some add logs of their own to every transaction.
   const logs = listOfLogs(value["logs"] === null ? [] : value["logs"])
     .filter(isRecord)
     .filter(({ address }) => contract !== null && parseHex(address) === contract);
-  if (logs.some((log) => (parseHex(log["transactionHash"]) ?? hash) !== hash)) {
-    throw malformed("receipt (it holds another transaction's log)");
-  }
+  if (logs.some((log) => (parseHex(log["transactionHash"]) ?? hash) !== hash))
+    throw bad("receipt (it holds another transaction's log)");
   return {
     hash,
     status: readStatus(value["status"], logs.length),
@@ -126,7 +118,7 @@ function readStatus(value: unknown, logCount: number): "success" | "reverted" {
   // What is reverted has no events: one of ours tells, where there is no status.
   if ((value ?? null) === null && logCount > 0) return "success";
   const status = readQuantity(value, "receipt status");
-  if (status !== 0n && status !== 1n) throw malformed("receipt status");
+  if (status !== 0n && status !== 1n) throw bad("receipt status");
   return status === 1n ? "success" : "reverted";
 }
 

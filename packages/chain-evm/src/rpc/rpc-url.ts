@@ -1,28 +1,16 @@
 import { percentDecoded, splitCredentials } from "@quorate/ports";
 
-/** An endpoint's address, taken apart so that nothing secret is left in what is logged. */
-export interface RpcUrl {
-  /** What to fetch: the URL without credentials. */
-  readonly url: string;
-  /** Basic authentication, when the URL held a user or a password. */
-  readonly authorization: string | null;
-  /** Host and port only: the one part that may be logged (paths and queries hold API keys). */
-  readonly label: string;
-  /** Takes every secret part of the URL out of a text that came from elsewhere. @see createRedactor */
-  readonly redact: (text: string) => string;
-}
-
 const SECRET_CHARS_MIN = 6;
 /** A part of a secret that is shown must be shorter. */
 const PIECE_CHARS = 8;
 
 /**
- * Reads an endpoint's URL.
+ * Takes an endpoint's URL apart: what to fetch, without credentials; the header for those; host and
+ * port as a label, which alone may be logged; and a redactor of all its secret parts.
  * @throws TypeError when it is no http(s) URL; the message does not hold the URL.
  */
-export function parseRpcUrl(input: string): RpcUrl {
-  const parsed = URL.canParse(input) ? new URL(input) : null;
-  if (parsed === null || (parsed.protocol !== "http:" && parsed.protocol !== "https:")) {
+export function parseRpcUrl(input: string) {
+  if (!/^https?:$/.test(URL.parse(input)?.protocol ?? "")) {
     throw new TypeError(
       "an RPC endpoint must be an http:// or https:// URL (it is not shown: it may hold a key)",
     );
@@ -32,13 +20,9 @@ export function parseRpcUrl(input: string): RpcUrl {
   const { name = "", password = "" } = credentials ?? {};
   const authorization =
     credentials && `Basic ${Buffer.from(`${name}:${password}`).toString("base64")}`;
-  const secrets = [
-    name,
-    password,
-    ...url.pathname.split("/"),
-    ...url.search.slice(1).split(/[&=]/),
-  ];
-  return { url: url.href, authorization, label: url.host, redact: createRedactor(secrets) };
+  const parts = [...url.pathname.split("/"), ...url.search.slice(1).split(/[&=]/)];
+  const redact = createRedactor([name, password, ...parts]);
+  return { url: url.href, authorization, label: url.host, redact };
 }
 
 /**

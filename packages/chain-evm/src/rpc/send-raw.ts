@@ -33,8 +33,8 @@ export async function sendOnce(
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     if (error.kind === "error")
-      return told(classifySendError(error.words), error.text, error.words);
-    return told(error.kind === "malformed" ? "unknown" : "unreachable", error.text);
+      return told(classifySendError(error.words), error.message, error.words);
+    return told(error.kind === "malformed" ? "unknown" : "unreachable", error.message);
   }
 }
 
@@ -76,21 +76,4 @@ export function mergeOutcomes(outcomes: readonly SendOutcome[]): SendOutcome {
     (a, b) => MOST_TELLING.indexOf(a.kind) - MOST_TELLING.indexOf(b.kind),
   );
   return best ?? { kind: "unreachable", detail: "there is no endpoint" };
-}
-
-/**
- * What was said until one endpoint holds the bytes, which is enough to go on; the slow ones finish on their own, so that a
- * dead endpoint does not cost every send its whole timeout.
- */
-export function firstGood(sends: readonly Promise<Said>[]): Promise<readonly Said[]> {
-  return new Promise((resolve, reject) => {
-    const outcomes: Said[] = [];
-    for (const send of sends) {
-      send.then((outcome) => {
-        outcomes.push(outcome);
-        const good = outcome.kind === "accepted" || outcome.kind === "already-known";
-        if (good || outcomes.length === sends.length) resolve([...outcomes]);
-      }, reject);
-    }
-  });
 }

@@ -1,19 +1,17 @@
 import {
+  bytesToHex as plainHex,
   hexToBytes,
   parseSignature,
-  bytesToHex as plainHex,
   type Signature,
   unwrap,
 } from "@quorate/core";
-import fc from "fast-check";
 import { bytesToHex } from "viem";
 import { sign } from "viem/accounts";
 import { expect, test } from "vitest";
-
-import { createCertificateSigner, recoverSigner } from "./certificate-signer.ts";
 import { parseHex } from "../rpc/hex.ts";
-import { KeyError } from "./key-error.ts";
-import { createLocalSigner } from "./local-signer.ts";
+import { createCertificateSigner, recoverSigner } from "./certificate-signer.ts";
+import { createLocalSigner, KeyError } from "./local-signer.ts";
+import fc from "fast-check";
 
 // Anvil's first account: public knowledge.
 const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";

@@ -1,11 +1,8 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-
 import { isExposed } from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
-
-import { KeyError } from "./key-error.ts";
-import { parsePrivateKey } from "./local-signer.ts";
+import { KeyError, parsePrivateKey } from "./local-signer.ts";
 
 // 0x, 64 digits and a line end fit; a whole other file does not.
 const KEY_FILE_BYTES_MAX = 128;
@@ -32,17 +29,14 @@ export async function readSecretFile(
 ): Promise<string> {
   signal?.throwIfAborted();
   const file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
-    throw new KeyError(
-      "KEY_FILE_UNREADABLE",
-      `${what} ${path} cannot be opened: ${errorCode(error)}`,
-    );
+    const code = error instanceof Error && "code" in error ? String(error.code) : "unknown error";
+    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} cannot be opened: ${code}`);
   });
   try {
     // Asked of the open file, not of the path: nobody can swap it in between.
     const status = await file.stat();
-    if (!status.isFile()) {
+    if (!status.isFile())
       throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} is not a regular file`);
-    }
     const mode = status.mode & 0o777;
     if (isExposed({ mode, uid: status.uid }, process.getuid?.())) {
       throw new KeyError(
@@ -50,15 +44,10 @@ export async function readSecretFile(
         `${what} ${path} has mode ${mode.toString(8).padStart(4, "0")}: others than its owner have access. Run: chmod 600 ${path}`,
       );
     }
-    if (status.size > bytesMax) {
+    if (status.size > bytesMax)
       throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
-    }
     return await file.readFile({ encoding: "utf8", signal });
   } finally {
     await file.close();
   }
-}
-
-function errorCode(error: unknown): string {
-  return error instanceof Error && "code" in error ? String(error.code) : "unknown error";
 }

@@ -1,9 +1,8 @@
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-
-import { KeyError } from "./key-error.ts";
-import { decryptKeystore, loadKeystore } from "./keystore.ts";
 import { failureAs, secretFile as write } from "../testing/test-world.ts";
+import { decryptKeystore, loadKeystore } from "./keystore.ts";
+import { KeyError } from "./local-signer.ts";
 
 const { key: KEY, password: PASSWORD } = TEST_KEYSTORE;
 const ADDRESS = TEST_KEYSTORE.file.address;

@@ -1,11 +1,10 @@
-import { isRecord } from "@quorate/core";
+import { isRecord, ok, parseJson } from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
-import * as Keystore from "ox/Keystore";
 import { pad } from "viem";
 import { z } from "zod";
-import { KeyError } from "./key-error.ts";
 import { readSecretFile } from "./key-file.ts";
-import { toAccount } from "./local-signer.ts";
+import { KeyError, toAccount } from "./local-signer.ts";
+import * as Keystore from "ox/Keystore";
 
 // The encrypted JSON keystore that geth, besu and foundry write ("Web3 Secret Storage", version 3).
 // ox opens it. ox checks neither the file's shape nor its cost, so this file does.
@@ -101,7 +100,11 @@ export async function loadKeystore(
 }
 
 function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
-  const file = parseJson(text);
+  // Not by JSON.parse alone: its error would quote the text.
+  const json = parseJson(text, "it", ok);
+  if (!json.ok)
+    throw new KeyError("KEYSTORE_INVALID", `the file is no keystore of version 3: ${json.error}`);
+  const file = json.value;
   // Old files of geth write Crypto.
   const parsed = keystoreSchema.safeParse(isRecord(file) && { crypto: file["Crypto"], ...file });
   if (parsed.success) return parsed.data;
@@ -112,13 +115,4 @@ function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
   if (issue?.message === TOO_EXPENSIVE)
     throw new KeyError(TOO_EXPENSIVE, `the keystore's ${field} asks for too much work`);
   throw new KeyError("KEYSTORE_INVALID", `the file is no keystore of version 3: bad ${field}`);
-}
-
-// The parser's own error would quote the text.
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new KeyError("KEYSTORE_INVALID", "the file is no keystore of version 3: it is not JSON");
-  }
 }

@@ -1,13 +1,10 @@
 import { tmpdir } from "node:os";
-
 import { AssertionError } from "@quorate/core";
 import { bytesToHex, keccak256, parseTransaction, recoverTransactionAddress } from "viem";
 import { describe, expect, test } from "vitest";
-
-import { KeyError } from "./key-error.ts";
-import { loadKeyFile } from "./key-file.ts";
-import { createLocalSigner } from "./local-signer.ts";
 import { ADDRESS, failureAs, KEY, secretFile as file, transaction } from "../testing/test-world.ts";
+import { loadKeyFile } from "./key-file.ts";
+import { createLocalSigner, KeyError } from "./local-signer.ts";
 
 const failure = failureAs(KeyError);
 

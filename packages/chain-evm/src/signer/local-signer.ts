@@ -1,12 +1,43 @@
 import { secp256k1 } from "@noble/curves/secp256k1.js";
 import { assert } from "@quorate/core";
-import type { ChainSigner, Hex } from "@quorate/ports";
-import { hexToBytes, keccak256 } from "viem";
+import type { ChainSigner, Hex, SignedTerms, UnsignedTransaction } from "@quorate/ports";
+import {
+  bytesToHex,
+  hexToBytes,
+  keccak256,
+  parseTransaction,
+  recoverTransactionAddress,
+  type TransactionSerializedEIP1559,
+} from "viem";
 import { type PrivateKeyAccount, privateKeyToAccount } from "viem/accounts";
-
 import { addressHex, parseHex, toEvmAddress } from "../rpc/hex.ts";
-import { KeyError } from "./key-error.ts";
-import { signedTermsOf } from "./signed-terms.ts";
+
+/**
+ * A key could not be used: its file can't be read, is open to others, holds no key, or the keystore does
+ * not open. Neither message nor cause ever holds the key, the password, or a part of them.
+ */
+export class KeyError extends Error {
+  override readonly name = "KeyError";
+  readonly code:
+    | "KEY_INVALID"
+    | "KEY_FILE_UNREADABLE"
+    | "KEY_FILE_EXPOSED"
+    /** Not a version 3 keystore, or a broken one. */
+    | "KEYSTORE_INVALID"
+    /** A cipher or key derivation that is not known here. */
+    | "KEYSTORE_UNSUPPORTED"
+    /** Opening it would take more memory or time than any honest keystore does. */
+    | "KEYSTORE_TOO_EXPENSIVE"
+    | "KEYSTORE_PASSWORD_WRONG"
+    /** The key inside is another account's than the file says. */
+    | "KEYSTORE_ADDRESS_MISMATCH";
+  /** The same file fails the same way. */
+  readonly retryable = false;
+  constructor(code: KeyError["code"], message: string) {
+    super(message);
+    this.code = code;
+  }
+}
 
 /** A private key in hexadecimal, with or without 0x. @throws KeyError KEY_INVALID. */
 export function parsePrivateKey(text: string): Hex {
@@ -35,14 +66,10 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
     kind: "local",
     sign: async (transaction, { signal } = {}) => {
       signal?.throwIfAborted();
-      assert(
-        transaction.nonce >= 0n && transaction.nonce <= BigInt(Number.MAX_SAFE_INTEGER),
-        "a nonce must fit a safe integer",
-      );
       const serialized = await account.signTransaction({
         type: "eip1559",
         chainId: transaction.chainId,
-        nonce: Number(transaction.nonce),
+        nonce: safeNonceOf(transaction),
         to: addressHex(transaction.to),
         data: transaction.data,
         value: transaction.valueWei,
@@ -55,4 +82,32 @@ export function createLocalSigner(options: { readonly privateKey: string }): Cha
     },
     termsOf: (raw) => signedTermsOf(raw, addressHex(address)),
   };
+}
+
+export function safeNonceOf({ nonce }: UnsignedTransaction): number {
+  assert(nonce >= 0n && Number.isSafeInteger(Number(nonce)), "a nonce must fit a safe integer");
+  return Number(nonce);
+}
+
+export function isEip1559(raw: Hex): raw is TransactionSerializedEIP1559 {
+  return raw.startsWith("0x02") && raw.length % 2 === 0;
+}
+
+/** A transaction with the account that has signed it. Rejects when it can't be decoded. */
+export async function decodeSigned(raw: TransactionSerializedEIP1559) {
+  const signed = parseTransaction(raw);
+  const sender = parseHex(await recoverTransactionAddress({ serializedTransaction: raw }));
+  return { signed, sender };
+}
+
+/** What `from` has signed in these bytes; null when it has not signed them. */
+export async function signedTermsOf(bytes: Uint8Array, from: Hex): Promise<SignedTerms | null> {
+  const raw = bytesToHex(bytes);
+  if (!isEip1559(raw)) return null;
+  const decoded = await decodeSigned(raw).catch(() => null);
+  if (decoded === null || decoded.sender !== from) return null;
+  const { chainId, nonce = 0, gas = 0n, maxFeePerGas = 0n } = decoded.signed;
+  const { maxPriorityFeePerGas = 0n } = decoded.signed;
+  const fees = { maxFeePerGasWei: maxFeePerGas, maxPriorityFeePerGasWei: maxPriorityFeePerGas };
+  return { chainId, nonce: BigInt(nonce), gasLimit: gas, fees };
 }

@@ -2,10 +2,9 @@ import { inspect } from "node:util";
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { bytesToHex } from "viem";
 import { expect, test } from "vitest";
-import * as world from "../testing/test-world.ts";
-import { KeyError } from "./key-error.ts";
-import { createLocalSigner } from "./local-signer.ts";
+import { createLocalSigner, KeyError } from "./local-signer.ts";
 import { openSigner, type SignerSource } from "./open-signer.ts";
+import * as world from "../testing/test-world.ts";
 
 const { ADDRESS, KEY, secretFile, transaction } = world;
 const KEYSTORE = JSON.stringify(TEST_KEYSTORE.file);

@@ -1,4 +1,4 @@
-import { assert, isRecord, type EvmAddress } from "@quorate/core";
+import { type EvmAddress, isRecord } from "@quorate/core";
 import {
   type AbortOptions,
   type ChainSigner,
@@ -14,14 +14,12 @@ import {
   serializeTransaction,
   type TransactionSerializedEIP1559,
 } from "viem";
-
 import { DeadlineError } from "../rpc/deadline.ts";
 import { addressHex, parseHex } from "../rpc/hex.ts";
 import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
-import { KeyError } from "./key-error.ts";
 import { isMethodMissing } from "../rpc/rpc-errors.ts";
 import { quantity } from "../rpc/rpc-shapes.ts";
-import { decodeSigned, isEip1559, signedTermsOf } from "./signed-terms.ts";
+import { decodeSigned, isEip1559, KeyError, safeNonceOf, signedTermsOf } from "./local-signer.ts";
 
 export interface RemoteSignerOptions {
   /**
@@ -73,18 +71,14 @@ export function createRemoteSigner(
   const endpoint = { ...options, responseBytesMax: ANSWER_BYTES_MAX };
   const { call, label } = createRpcEndpoint(endpoint, dependencies);
   const from = addressHex(options.address);
+  const logger = dependencies.logger.child({ signer: label });
 
   return {
     address: options.address,
     kind: "remote",
     sign: async (transaction, { signal } = {}) => {
-      assert(
-        transaction.nonce >= 0n && transaction.nonce <= BigInt(Number.MAX_SAFE_INTEGER),
-        "a nonce must fit a safe integer",
-      );
-      const answer = await call("eth_signTransaction", [requestOf(from, transaction)], {
-        signal,
-      }).catch((error: unknown) => {
+      const params = [requestOf(from, transaction)];
+      const answer = await call("eth_signTransaction", params, { signal }).catch((error) => {
         throw signerErrorOf(error, label);
       });
       // Web3Signer answers the raw transaction, geth and clef an object with it.
@@ -97,24 +91,15 @@ export function createRemoteSigner(
     termsOf: (raw) => signedTermsOf(raw, from),
 
     check: async ({ signal } = {}) => {
-      const { logger } = dependencies;
       let answer: unknown;
       try {
         answer = await call("eth_accounts", [], { signal });
       } catch (error) {
-        if (error instanceof RpcFailure && isMethodMissing(error.rpcCode, error.words)) {
-          logger.warn("the remote signer does not tell which accounts it serves", {
-            signer: label,
-          });
-          return;
-        }
+        if (error instanceof RpcFailure && isMethodMissing(error.rpcCode, error.words))
+          return logger.warn("the remote signer does not tell which accounts it serves");
         const failure = signerErrorOf(error, label);
         if (!(failure instanceof SignerError) || !failure.retryable) throw failure;
-        logger.warn("the remote signer can't be reached yet", {
-          signer: label,
-          code: failure.code,
-        });
-        return;
+        return logger.warn("the remote signer can't be reached yet", { code: failure.code });
       }
       if (!Array.isArray(answer)) throw mismatch(label, "its list of accounts is none");
       if (!answer.some((account: unknown) => parseHex(account) === from)) {
@@ -123,7 +108,7 @@ export function createRemoteSigner(
           `signer ${label} does not serve ${from}: it has ${answer.length} other accounts`,
         );
       }
-      logger.info("remote signer connected", { signer: label, address: from });
+      logger.info("remote signer connected", { address: from });
     },
   };
 }
@@ -134,7 +119,7 @@ function requestOf(from: Hex, transaction: UnsignedTransaction): Readonly<Record
     from,
     to: addressHex(transaction.to),
     chainId: quantity(BigInt(transaction.chainId)),
-    nonce: quantity(transaction.nonce),
+    nonce: quantity(BigInt(safeNonceOf(transaction))),
     gas: quantity(transaction.gasLimit),
     maxFeePerGas: quantity(transaction.fees.maxFeePerGasWei),
     maxPriorityFeePerGas: quantity(transaction.fees.maxPriorityFeePerGasWei),
@@ -180,16 +165,14 @@ function mismatch(label: string, why: string): SignerError {
   return new SignerError("MISMATCH", `signer ${label} is not to be trusted: ${why}`);
 }
 
-const FORBIDDEN = [401, 403];
-
 /** What a failed call means to who wanted a signature. Anything but an RpcFailure (an abort, a bug) stays as it is. */
 function signerErrorOf(error: unknown, label: string): unknown {
   if (!(error instanceof RpcFailure)) return error;
   const failed = (code: SignerError["code"]): SignerError =>
-    new SignerError(code, `signer ${label}: ${error.text}`, { cause: error });
+    new SignerError(code, `signer ${label}: ${error.message}`, { cause: error });
   if (error.kind === "malformed") return failed("MISMATCH");
   if (error.kind === "error") return failed("REFUSED");
   if (error.cause instanceof DeadlineError) return failed("TIMEOUT");
-  if (error.httpStatus !== null && FORBIDDEN.includes(error.httpStatus)) return failed("REFUSED");
+  if (error.httpStatus === 401 || error.httpStatus === 403) return failed("REFUSED");
   return failed("UNREACHABLE");
 }

@@ -2,12 +2,7 @@ import { parseEvmAddress, type ResultItem, unwrap } from "@quorate/core";
 import { type Chain, ChainError, type ChainRecord, type Delivery, type Hex } from "@quorate/ports";
 import { deliveryOf, testCluster } from "@quorate/testkit";
 import { encodeFunctionResult, keccak256 } from "viem";
-
-import {
-  createEvmChain,
-  type EvmChainDependencies,
-  type EvmChainOptions,
-} from "../client/evm-chain.ts";
+import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import {
   createListLogger,
@@ -103,7 +98,7 @@ export async function serve(
 export function chainOf(
   servers: readonly ScriptedRpc[],
   options: Partial<EvmChainOptions> = {},
-  dependencies: Partial<EvmChainDependencies> = {},
+  dependencies: Partial<PoolDependencies> = {},
 ): Chain {
   return createEvmChain(
     {

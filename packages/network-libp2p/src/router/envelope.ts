@@ -1,4 +1,4 @@
-import type { GossipsubMessage, Message, SignedMessage } from "@chainsafe/libp2p-gossipsub";
+import type { GossipsubMessage, Message } from "@chainsafe/libp2p-gossipsub";
 import { assert, hash } from "@quorate/core";
 import type { GossipEnvelope, GossipMessage } from "@quorate/ports";
 import { peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
@@ -20,25 +20,18 @@ export function messageId(message: Message): Uint8Array {
   return hash(message.data, sequenceNumberBytes(message.sequenceNumber));
 }
 
-/**
- * The outer-signed fields, copied out of the network buffers: what is kept as evidence
- * must neither change nor keep a whole read buffer alive.
- */
-export function envelopeOf(message: SignedMessage): GossipEnvelope {
-  return {
-    from: Uint8Array.from(message.from.toMultihash().bytes),
-    data: Uint8Array.from(message.data),
-    sequenceNumber: sequenceNumberBytes(message.sequenceNumber),
-    topic: message.topic,
-    signature: Uint8Array.from(message.signature),
-  };
-}
-
 /** A message as the validator gets it: StrictSign and the router's guard let no other through. */
 export function messageOf({ msg, propagationSource }: GossipsubMessage): GossipMessage {
   const forwarder = toPeerId(propagationSource);
   assert(msg.type === "signed" && forwarder !== null, "a message without a signature");
-  const envelope = envelopeOf(msg);
+  // Copied out of the network buffers: evidence must neither change nor keep a whole buffer alive.
+  const envelope: GossipEnvelope = {
+    from: Uint8Array.from(msg.from.toMultihash().bytes),
+    data: Uint8Array.from(msg.data),
+    sequenceNumber: sequenceNumberBytes(msg.sequenceNumber),
+    topic: msg.topic,
+    signature: Uint8Array.from(msg.signature),
+  };
   const author = peerIdFromCanonicalMultihash(envelope.from);
   assert(author !== null, "an author that is not an Ed25519 peer");
   return { topic: envelope.topic, data: envelope.data, author, forwarder, envelope };

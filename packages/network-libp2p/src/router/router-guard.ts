@@ -18,11 +18,7 @@ export interface Router extends GossipSub {
   onPeerConnected(peer: Libp2pPeerId, connection: Connection): void;
   pipePeerReadStream(from: Libp2pPeerId, rpcs: AsyncIterable<Uint8Array>): Promise<void>;
   handleReceivedRpc(from: Libp2pPeerId, rpc: RPC): Promise<void>;
-  reportMessageValidationResult(
-    messageId: string,
-    forwarder: string,
-    acceptance: TopicValidatorResult,
-  ): void;
+  reportMessageValidationResult(id: string, from: string, result: TopicValidatorResult): void;
 }
 
 interface Internals {
@@ -168,24 +164,16 @@ function trimIhave(rpc: RPC, isSeen: (id: string) => boolean): void {
 }
 
 function isRouter(router: GossipSub): router is Router & Internals {
+  const has = (owner: object, type: "object" | "function", ...keys: readonly string[]) =>
+    keys.every(
+      (key) => Reflect.get(owner, key) !== null && typeof Reflect.get(owner, key) === type,
+    );
   return (
-    has(Object(Reflect.get(router, "score")), "rejectInvalidMessage", "function") &&
-    has(router, "mesh", "object") &&
-    has(router, "streamsOutbound", "object") &&
-    has(router, "peers", "object") &&
-    has(router, "onPeerConnected", "function") &&
-    has(router, "createInboundStream", "function") &&
-    has(router, "createOutboundStream", "function") &&
-    has(router, "pipePeerReadStream", "function") &&
-    has(router, "handleReceivedRpc", "function") &&
-    has(router, "reportMessageValidationResult", "function") &&
-    has(router, "seenCache", "object") &&
-    has(router, "fastMsgIdCache", "object") &&
-    has(router, "publishedMessageIds", "object")
+    has(Object(Reflect.get(router, "score")), "function", "rejectInvalidMessage") &&
+    has(router, "object", "mesh", "streamsOutbound", "peers") &&
+    has(router, "object", "seenCache", "fastMsgIdCache", "publishedMessageIds") &&
+    has(router, "function", "onPeerConnected", "createInboundStream", "createOutboundStream") &&
+    has(router, "function", "pipePeerReadStream", "handleReceivedRpc") &&
+    has(router, "function", "reportMessageValidationResult")
   );
-}
-
-function has(owner: object, key: string, type: "object" | "function"): boolean {
-  const value: unknown = Reflect.get(owner, key);
-  return value !== null && typeof value === type;
 }

@@ -1,9 +1,9 @@
 import { gossipsub } from "@chainsafe/libp2p-gossipsub";
 import { assert, type PeerId } from "@quorate/core";
 import type { GossipMessage } from "@quorate/ports";
-import { messageOf } from "../router/envelope.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "../identity.ts";
-import { quietLogger } from "../quiet-logger.ts";
+import { quietLogger } from "../libp2p-node.ts";
+import { messageOf } from "../router/envelope.ts";
 import { type GuardRules, hardenRouter } from "../router/router-guard.ts";
 import { routerOptions } from "../router/router-options.ts";
 

@@ -8,8 +8,8 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { concatBytes, envelopeSigningBytes, type PeerId } from "@quorate/core";
 import { createLibp2p } from "libp2p";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "../identity.ts";
+import { quietLogger } from "../libp2p-node.ts";
 import { voteTopic } from "../options.ts";
-import { quietLogger } from "../quiet-logger.ts";
 import { CLUSTER, deadline } from "./test-kit.ts";
 
 /** For tests: a peer on real libp2p that keeps to no rule of ours. It writes GossipSub's bytes by hand. */

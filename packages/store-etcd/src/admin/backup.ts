@@ -1,4 +1,4 @@
-import { Readable } from "node:stream";
+import { addAbortSignal, Readable } from "node:stream";
 import { assert } from "@quorate/core";
 import {
   type AbortOptions,
@@ -70,8 +70,7 @@ async function* chunks(
   const silent = new StoreError("TIMEOUT", `etcd sent nothing for ${timeoutMs} ms`, {
     retryable: true,
   });
-  const onAbort = (): void => void stream.destroy(new Error("aborted"));
-  signal?.addEventListener("abort", onAbort, { once: true });
+  if (signal !== undefined) addAbortSignal(signal, stream);
   let cancelTimer = clock.schedule(timeoutMs, () => stream.destroy(silent));
   try {
     for await (const item of stream) {
@@ -85,7 +84,6 @@ async function* chunks(
     throw storeErrorOf(error, "snapshot");
   } finally {
     cancelTimer();
-    signal?.removeEventListener("abort", onAbort);
     if ("cancel" in stream && typeof stream.cancel === "function") stream.cancel();
     stream.destroy();
   }

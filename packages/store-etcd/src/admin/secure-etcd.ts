@@ -6,11 +6,11 @@ import {
   type ServerSecurity,
   StoreError,
 } from "@quorate/ports";
-import { type Etcd3, EtcdPermissionDeniedError, type IPermission } from "etcd3";
-import { EtcdHosts } from "../client/etcd-hosts.ts";
-import { type Keys, keysOf } from "../layout/keys.ts";
+import { EtcdPermissionDeniedError, type IPermission } from "etcd3";
+import { type Attempt, EtcdHosts } from "../client/etcd-hosts.ts";
 import { keyBytes, nested, present, put, rangeEnd } from "../client/ops.ts";
 import { isWithoutUsers } from "../client/store-error.ts";
+import { type Keys, keysOf } from "../layout/keys.ts";
 
 /** What a process may do. All read everything of the cluster. */
 export type EtcdRole =
@@ -39,8 +39,6 @@ export interface SecureEtcdParameters extends AbortOptions {
   readonly revoke?: readonly string[];
   /** Certificates; a user in it is not used. */
   readonly security?: ServerSecurity | undefined;
-  /** Of one call. Default: 5,000. */
-  readonly requestTimeoutMs?: number;
 }
 
 export interface SecuredEtcd {
@@ -56,6 +54,8 @@ export interface SecuredEtcd {
 }
 
 const ROOT = "root";
+/** Of one call. */
+const TIMEOUT_MS = 5_000;
 
 /**
  * Gives each process its user and its role, and turns etcd's authentication on. Idempotent: what is there already gets the
@@ -65,16 +65,12 @@ export async function secureEtcd(
   parameters: SecureEtcdParameters,
   dependencies: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<SecuredEtcd> {
-  const { clusterId, rootPassword, users, signal } = parameters;
+  const { hosts, clusterId, rootPassword, users, signal } = parameters;
   const keys = keysOf(clusterId);
-  const withUser = <T>(
-    user: ServerSecurity["user"],
-    task: (ask: Ask) => Promise<T>,
-  ): Promise<T> => {
-    const { hosts, requestTimeoutMs = 5_000 } = parameters;
+  const withUser = <T>(user: ServerSecurity["user"], task: (ask: Ask) => Promise<T>) => {
     const { user: _, ...certificates } = parameters.security ?? {};
     const security = user === undefined ? certificates : { ...certificates, user };
-    const etcd = new EtcdHosts({ hosts, requestTimeoutMs, security }, dependencies);
+    const etcd = new EtcdHosts({ hosts, requestTimeoutMs: TIMEOUT_MS, security }, dependencies);
     const ask: Ask = (call) => etcd.idempotent("maintenance", call, { signal });
     return task(ask).finally(() => etcd.close());
   };
@@ -105,21 +101,19 @@ export async function secureEtcd(
 /** An empty role keeps each revoked name: only root can delete it, and every copy of the cluster's directory sees it. */
 async function revokeUsers(ask: Ask, { clusterId, users, revoke = [] }: SecureEtcdParameters) {
   const mark = `quorate-${clusterId}-revoked:`;
-  const { users: present } = await ask((client, options) => client.auth.userList(options));
+  const { users: present } = await ask(({ auth }, call) => auth.userList(call));
   const named = users.map(({ name }) => name);
   for (const name of revoke)
     if ([...present, ...named].includes(name)) await giveRole(ask, `${mark}${name}`, []);
-  const { roles } = await ask((client, options) => client.auth.roleList(options));
+  const { roles } = await ask(({ auth }, call) => auth.roleList(call));
   const revoked = roles.flatMap((role) => (role.startsWith(mark) ? role.slice(mark.length) : []));
   for (const name of revoked.filter((one) => present.includes(one)))
-    await ask((client, options) => client.auth.userDelete({ name }, options));
+    await ask(({ auth }, call) => auth.userDelete({ name }, call));
   const handled = new Set([ROOT, ...named, ...revoked]);
   return { revoked, others: present.filter((name) => !handled.has(name)) };
 }
 
-type Ask = <T>(
-  call: (client: Etcd3, options: { readonly deadline: number }) => Promise<T>,
-) => Promise<T>;
+type Ask = <T>(attempt: Attempt<T>) => Promise<T>;
 
 const roleName = (clusterId: ClusterId, role: "node" | "operator"): string =>
   `quorate-${clusterId}-${role}`;
@@ -128,11 +122,8 @@ const roleName = (clusterId: ClusterId, role: "node" | "operator"): string =>
 function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermission[] {
   const end = rangeEnd(keys.root);
   const read: IPermission = { permType: "Read", key: keyBytes(keys.root), range_end: end };
-  const write = (from: Buffer, to: Buffer): IPermission => ({
-    permType: "Write",
-    key: from,
-    range_end: to,
-  });
+  const write = (key: Buffer, range_end: Buffer) =>
+    ({ permType: "Write", key, range_end }) as const;
   if (role === "operator") return [read, write(keyBytes(keys.config), rangeEnd(keys.config))];
   // In the order of the keys.
   const withheld: readonly (readonly [Buffer, Buffer])[] = [
@@ -147,44 +138,32 @@ function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermiss
 }
 
 /** The role has these permissions afterwards, and no other that an earlier release gave it. */
-async function giveRole(
-  ask: Ask,
-  name: string,
-  permissions: readonly IPermission[],
-): Promise<void> {
-  const { roles } = await ask((client, options) => client.auth.roleList(options));
-  if (!roles.includes(name)) await ask((client, options) => client.auth.roleAdd({ name }, options));
+async function giveRole(ask: Ask, name: string, permissions: readonly IPermission[]) {
+  const { roles } = await ask(({ auth }, call) => auth.roleList(call));
+  if (!roles.includes(name)) await ask(({ auth }, call) => auth.roleAdd({ name }, call));
   for (const perm of permissions)
-    await ask((client, options) => client.auth.roleGrantPermission({ name, perm }, options));
+    await ask(({ auth }, call) => auth.roleGrantPermission({ name, perm }, call));
   const isSame = (a: IPermission, b: IPermission): boolean =>
     a.key.equals(b.key) && a.range_end.equals(b.range_end);
-  const { perm: held } = await ask((client, options) =>
-    client.auth.roleGet({ role: name }, options),
-  );
+  const { perm: held } = await ask(({ auth }, call) => auth.roleGet({ role: name }, call));
   for (const { key, range_end } of held.filter((one) => !permissions.some((p) => isSame(p, one))))
-    await ask((client, options) =>
-      client.auth.roleRevokePermission({ role: name, key, range_end }, options),
-    );
+    await ask(({ auth }, call) => auth.roleRevokePermission({ role: name, key, range_end }, call));
 }
 
 /** The user has this password and this one role afterwards. */
-async function giveUser(
-  ask: Ask,
-  { name, password }: { readonly name: string; readonly password: string },
-  role: string,
-): Promise<void> {
-  const { users } = await ask((client, options) => client.auth.userList(options));
+async function giveUser(ask: Ask, { name, password }: Omit<EtcdUser, "role">, role: string) {
+  const { users } = await ask(({ auth }, call) => auth.userList(call));
   const isThere = users.includes(name);
   await ask((client, options) =>
     isThere
       ? client.auth.userChangePassword({ name, password }, options)
       : client.auth.userAdd({ name, password }, options),
   );
-  const { roles } = await ask((client, options) => client.auth.userGet({ name }, options));
+  const { roles } = await ask(({ auth }, call) => auth.userGet({ name }, call));
   for (const other of roles.filter((one) => one !== role))
-    await ask((client, options) => client.auth.userRevokeRole({ name, role: other }, options));
+    await ask(({ auth }, call) => auth.userRevokeRole({ name, role: other }, call));
   if (!roles.includes(role))
-    await ask((client, options) => client.auth.userGrantRole({ user: name, role }, options));
+    await ask(({ auth }, call) => auth.userGrantRole({ user: name, role }, call));
 }
 
 /** Whether a claim in a nested Txn is refused to somebody who may write none. It would be written only if it were there. */

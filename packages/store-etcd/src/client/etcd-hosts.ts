@@ -1,10 +1,18 @@
 import { rootCertificates } from "node:tls";
 import { assert } from "@quorate/core";
-import type { Clock, Histogram, Logger, ServerSecurity, StoreError } from "@quorate/ports";
+import {
+  type Clock,
+  type Histogram,
+  type Logger,
+  type MetricsFactory,
+  parseHttpUrl,
+  type ServerSecurity,
+  splitCredentials,
+  type StoreError,
+} from "@quorate/ports";
 import { noop } from "cockatiel";
 import { Etcd3, type IOptions, type IRangeRequest, type ITxnRequest } from "etcd3";
-import { memberAddress } from "./member-address.ts";
-import { isHostFailure, isOldLogin, storeErrorOf } from "./store-error.ts";
+import { isHostFailure, isOldLogin, refused, storeErrorOf } from "./store-error.ts";
 
 export type EtcdOperation = (typeof ETCD_OPERATIONS)[number];
 
@@ -26,6 +34,22 @@ export const ETCD_OPERATIONS = [
   "status",
 ] as const;
 
+// etcd answers in about a millisecond on one machine; an election takes one to four seconds.
+const DURATION_BUCKETS_SECONDS = [
+  0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
+];
+
+/** What the adapter measures. @see spec §13.1 */
+export function etcdMetrics(factory: MetricsFactory): Histogram<"operation"> {
+  return factory.histogram({
+    name: "etcd_operation_duration_seconds",
+    help: "How long calls to etcd took, failed ones included.",
+    labels: ["operation"],
+    initial: ETCD_OPERATIONS.map((operation) => ({ operation })),
+    buckets: DURATION_BUCKETS_SECONDS,
+  });
+}
+
 export interface HostsOptions {
   /** The members' client URLs, in any usual spelling; a user in them is used. */
   readonly hosts: readonly string[];
@@ -40,7 +64,7 @@ export interface CallOptions {
 }
 
 type Host = { readonly url: string; client: Etcd3 };
-type Attempt<T> = (client: Etcd3, call: { readonly deadline: number }) => Promise<T>;
+export type Attempt<T> = (client: Etcd3, call: { readonly deadline: number }) => Promise<T>;
 
 // Larger than any reply to honest trustees' data; grpc-js would stop at 4 MiB.
 export const REPLY_BYTES_MAX = 64 * 1024 * 1024;
@@ -242,12 +266,27 @@ export class EtcdHosts {
   }
 }
 
+const PORTS: Readonly<Record<string, string>> = { "http:": "80", "https:": "443" };
+
+/**
+ * Reads a member's address in any usual spelling. Where certificates are set TLS is spoken, whatever the address says.
+ * @returns a URL that holds no secret, always with its port: gRPC has defaults of its own
+ * @throws StoreError REFUSED, without the address
+ */
+function memberAddress(text: string, security: ServerSecurity) {
+  const parsed = parseHttpUrl(text);
+  if (!parsed.ok) throw refused(`an address in etcd.hosts ${parsed.error}`);
+  const { url, credentials } = splitCredentials(parsed.value);
+  const port = url.port === "" ? PORTS[url.protocol] : url.port;
+  const hasCertificates =
+    security.rootCertificate !== undefined || security.certificateChain !== undefined;
+  const protocol = hasCertificates ? "https:" : url.protocol;
+  return { url: `${protocol}//${url.hostname}:${port}`, user: credentials };
+}
+
 /** Without an authority of its own gRPC takes the public ones. */
-function tlsOptions({
-  rootCertificate,
-  privateKey,
-  certificateChain,
-}: ServerSecurity): Pick<IOptions, "credentials"> {
+function tlsOptions(security: ServerSecurity): Pick<IOptions, "credentials"> {
+  const { rootCertificate, privateKey, certificateChain } = security;
   if (rootCertificate === undefined && certificateChain === undefined) return {};
   const authorities = rootCertificate ?? Buffer.from(rootCertificates.join("\n"));
   return {

@@ -1,7 +1,7 @@
 import { assert } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import type { ILeaseKeepAliveResponse } from "etcd3";
-import { type CallOptions, type EtcdHosts, untilAborted } from "./etcd-hosts.ts";
+import { type Attempt, type CallOptions, type EtcdHosts, untilAborted } from "./etcd-hosts.ts";
 
 export interface Lease {
   /** Decimal, as etcd's protocol carries it. */
@@ -32,13 +32,10 @@ export async function grantLease(
 
 /** Ends a lease and deletes its keys. Best effort: the lease ends by itself otherwise. */
 export async function revokeLease(hosts: EtcdHosts, lease: Lease): Promise<void> {
-  try {
-    await hosts.idempotent("lease", (client, call) =>
-      client.leaseClient.leaseRevoke({ ID: lease.id }, call),
-    );
-  } catch {
+  await hosts
+    .idempotent("lease", (client, call) => client.leaseClient.leaseRevoke({ ID: lease.id }, call))
     // Gone already, or not reachable: either way its time runs out.
-  }
+    .catch(() => {});
 }
 
 /**
@@ -56,17 +53,14 @@ export async function keepLease(
   const intervalMs = (lease.ttlSeconds * 1_000) / 3;
   let waitMs = intervalMs;
   for (;;) {
-    await clock.sleep(Math.min(waitMs, Math.max(0, aliveUntilMs - clock.monotonicMs())), {
-      signal,
-    });
+    const aliveMs = Math.max(0, aliveUntilMs - clock.monotonicMs());
+    await clock.sleep(Math.min(waitMs, aliveMs), { signal });
     const askedMs = clock.monotonicMs();
     const leftMs = aliveUntilMs - askedMs;
     if (leftMs <= 0) return;
     try {
-      const ttlSeconds = await renew(hosts, lease, {
-        signal,
-        timeoutMs: Math.min(leftMs, intervalMs),
-      });
+      const timeoutMs = Math.min(leftMs, intervalMs);
+      const ttlSeconds = await renew(hosts, lease, { signal, timeoutMs });
       if (ttlSeconds <= 0) return;
       aliveUntilMs = askedMs + ttlSeconds * 1_000;
       waitMs = intervalMs;
@@ -79,20 +73,17 @@ export async function keepLease(
 
 /** One renewal. @returns the seconds it lives now; 0 or less when it is gone. */
 function renew(hosts: EtcdHosts, lease: Lease, options: CallOptions): Promise<number> {
-  return hosts.once(
-    "lease",
-    async (client, call) => {
-      const stream = await client.leaseClient.leaseKeepAlive(call);
-      const reply = new Promise<ILeaseKeepAliveResponse>((resolve, reject) => {
-        stream.on("data", resolve);
-        stream.on("error", reject);
-        stream.on("end", () => reject(new Error("etcd ended the stream without a reply")));
-      });
-      stream.write({ ID: lease.id });
-      // No more requests: the server answers this one and ends.
-      stream.end();
-      return Number((await untilAborted(reply, options.signal)).TTL);
-    },
-    options,
-  );
+  const attempt: Attempt<number> = async (client, call) => {
+    const stream = await client.leaseClient.leaseKeepAlive(call);
+    const reply = new Promise<ILeaseKeepAliveResponse>((resolve, reject) => {
+      stream.on("data", resolve);
+      stream.on("error", reject);
+      stream.on("end", () => reject(new Error("etcd ended the stream without a reply")));
+    });
+    stream.write({ ID: lease.id });
+    // No more requests: the server answers this one and ends.
+    stream.end();
+    return Number((await untilAborted(reply, options.signal)).TTL);
+  };
+  return hosts.once("lease", attempt, options);
 }

@@ -66,8 +66,11 @@ const TABLE: readonly Row[] = [
   [is(GRPCResourceExhastedError), "REFUSED", false],
 ];
 
-export const refused = (message: string): StoreError =>
-  new StoreError("REFUSED", message, { retryable: false });
+/** An error that no retry ends. */
+export const lasting = (code: StoreError["code"], message: string): StoreError =>
+  new StoreError(code, message, { retryable: false });
+
+export const refused = (message: string): StoreError => lasting("REFUSED", message);
 
 /** @param what the operation, to complete the sentence "etcd … failed". */
 export function storeErrorOf(error: unknown, what: string): StoreError {

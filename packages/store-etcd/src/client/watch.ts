@@ -4,7 +4,7 @@ import { StoreError } from "@quorate/ports";
 import type { Etcd3, IEvent, IWatchCreateRequest, IWatchResponse } from "etcd3";
 import type { Etcd } from "../layout/changes.ts";
 import { keyBytes, rangeEnd } from "./ops.ts";
-import { storeErrorOf } from "./store-error.ts";
+import { lasting, storeErrorOf } from "./store-error.ts";
 
 /** All events of one revision; none when the server only says how far it has come. */
 export interface Revision {
@@ -164,9 +164,7 @@ async function checkLineage(
   if (revision < after) throw restored(`etcd's history ends at ${revision}, before ${after}`);
 }
 
-function restored(what: string): StoreError {
-  return new StoreError("CORRUPT", `${what}: a snapshot was restored`, { retryable: false });
-}
+const restored = (what: string) => lasting("CORRUPT", `${what}: a snapshot was restored`);
 
 function createRequest(target: string, after: bigint): IWatchCreateRequest {
   const common = {
@@ -181,10 +179,9 @@ function createRequest(target: string, after: bigint): IWatchCreateRequest {
 function cancellation(response: IWatchResponse, after: bigint): StoreError {
   const compacted = BigInt(response.compact_revision);
   if (compacted > 0n)
-    return new StoreError(
+    return lasting(
       "CORRUPT",
       `etcd has compacted away revisions after ${after}: its history begins at ${compacted}`,
-      { retryable: false },
     );
   return new StoreError("UNAVAILABLE", `etcd ended the watch: ${response.cancel_reason}`, {
     retryable: true,

@@ -22,7 +22,8 @@ export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
   const text = textOf(kv.value);
   const change = <T>(read: values.Read<T>, make: (value: T) => Change): Change =>
     read.ok ? make(read.value) : { kind: "unreadable", key: path, problem: read.error };
-  switch (key.kind) {
+  const { kind } = key;
+  switch (kind) {
     case "status": {
       const created = kv.version === "1";
       return change(values.readStatus(text), (status) => ({ ...key, status, created }));
@@ -42,17 +43,11 @@ export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
     case "vote-count":
       return change(values.readCount(text), (count) => ({ ...key, kind: "count", count }));
     case "violation":
-      return change(values.readViolation(text, key), (violation) => ({
-        kind: key.kind,
-        violation,
-      }));
+      return change(values.readViolation(text, key), (violation) => ({ kind, violation }));
     case "ban":
       return change(values.readBan(text, key.peerId), (ban) => ({ ...key, ban }));
     case "receipts":
-      return change(values.readReceiptsValue(text, key), (receipts) => ({
-        kind: "receipts",
-        receipts,
-      }));
+      return change(values.readReceiptsValue(text, key), (receipts) => ({ kind, receipts }));
     case "presence":
       return change(values.readPresence(text, key.peerId), (presence) => ({ ...key, presence }));
     case "config":

@@ -31,34 +31,28 @@ import {
   type TxStatus,
   type Value,
   voteFromJson,
+  fieldsOf,
+  listOf,
+  nullable,
+  parsedBy,
+  parseJson,
+  type Reader,
+  textLike,
+  timeMs,
+  wordOf,
 } from "@quorate/core";
 import type { Presence, StandaloneViolation } from "@quorate/ports";
 
 /** A value that etcd holds, read back; or what is wrong with it. Reading never throws: anybody may have written it. */
 export type Read<T> = Result<T, string>;
 
-type Fields = Readonly<Record<string, unknown>>;
+const isoTimeMs: Reader<number> = (input, at) =>
+  timeMs(typeof input === "string" ? Date.parse(input) : null, at);
+const anyText = textLike(/^/, "text");
+const grade = wordOf(["PROOF", "OPINION"]);
+const accused = { node_id: nullable(parsedBy(parseNodeId)), grade };
 
-export function parseObject(text: string): Read<Fields> {
-  try {
-    const json: unknown = JSON.parse(text);
-    return isRecord(json) ? ok(json) : err("value is not a JSON object");
-  } catch {
-    return err("value is not JSON");
-  }
-}
-
-/** Beyond the bound there are no dates, and to print one would throw. */
-const isTime = (value: unknown): value is number =>
-  typeof value === "number" &&
-  Number.isSafeInteger(value) &&
-  value >= 0 &&
-  value <= LIMITS.issuedAtMsMax;
-
-export function readStatus(text: string): Read<TxStatus> {
-  const status = TX_STATUSES.find((word) => word === text);
-  return status === undefined ? err("unknown status word") : ok(status);
-}
+export const readStatus = (text: string): Read<TxStatus> => wordOf(TX_STATUSES)(text, "status");
 
 export function readCount(text: string): Read<number> {
   return /^(?:0|[1-9][0-9]{0,8})$/.test(text) ? ok(Number(text)) : err("not a whole number");
@@ -82,8 +76,7 @@ export function writeBatch(batch: Batch): string {
 
 /** Its id is not derived anew: whoever signs does that. */
 export function readBatch(text: string): Read<Batch> {
-  const object = parseObject(text);
-  const read = object.ok ? readCertificate(object.value, "batch") : object;
+  const read = parseJson(text, "batch", readCertificate);
   return read.ok ? ok(read.value.batch) : read;
 }
 
@@ -109,10 +102,7 @@ export function writeRecord(record: TxRecord): string {
   return JSON.stringify(recordToJson(record));
 }
 
-export function readRecord(text: string): Read<TxRecord> {
-  const object = parseObject(text);
-  return object.ok ? recordFromJson(object.value, "record") : object;
-}
+export const readRecord = (text: string) => parseJson(text, "record", recordFromJson);
 
 /**
  * The text of core's `voteToJson`, which states the format. Put together by hand, with
@@ -154,7 +144,7 @@ export function readVote(
   text: string,
   place: { readonly txId: TxId; readonly nodeId: NodeId },
 ): Read<{ readonly vote: SignedVote; readonly peerId: PeerId }> {
-  const object = parseObject(text);
+  const object = parseJson(text, "vote", (json) => (isRecord(json) ? ok(json) : err("no vote")));
   if (!object.ok) return object;
   const signed = voteFromJson(object.value);
   if (!signed.ok) return err(signed.error.message);
@@ -178,19 +168,16 @@ export function writeViolation(violation: OpenViolation): string {
   });
 }
 
+const storedViolation = fieldsOf({ ...accused, detected_at: isoTimeMs, evidence: evidenceOf });
+
 export function readViolation(
   text: string,
   key: Pick<OpenViolation, "txId" | "peerId" | "type">,
 ): Read<OpenViolation> {
-  const object = parseObject(text);
-  if (!object.ok) return object;
-  const common = readAccusation(object.value, object.value["detected_at"]);
-  if (!common.ok) return common;
-  const evidence = evidenceOf(object.value["evidence"], "evidence");
-  if (!evidence.ok) return evidence;
-  const { nodeId, grade, atMs } = common.value;
-  const { txId, peerId, type } = key;
-  return ok({ txId, peerId, type, nodeId, grade, evidence: evidence.value, detectedAtMs: atMs });
+  const read = parseJson(text, "violation", storedViolation);
+  if (!read.ok) return read;
+  const { node_id: nodeId, detected_at: detectedAtMs, ...rest } = read.value;
+  return ok({ txId: key.txId, peerId: key.peerId, type: key.type, nodeId, ...rest, detectedAtMs });
 }
 
 /** The specification's three fields, and what is needed to upgrade the ban. [spec §7.1] */
@@ -205,41 +192,27 @@ export function writeBan(ban: OpenBan, txId: TxId): string {
   });
 }
 
+const storedBan = fieldsOf({
+  ...accused,
+  reason: wordOf(BAN_REASONS),
+  banned_at: isoTimeMs,
+  evidence: (input: unknown, at: string) =>
+    typeof input === "string"
+      ? parseJson(Buffer.from(input, "base64").toString("utf8"), at, evidenceOf)
+      : err(`${at} is not text`),
+});
+
 export function readBan(text: string, peerId: PeerId): Read<OpenBan> {
-  const object = parseObject(text);
-  if (!object.ok) return object;
-  const common = readAccusation(object.value, object.value["banned_at"]);
-  if (!common.ok) return common;
-  const reason = BAN_REASONS.find((word) => word === object.value["reason"]);
-  if (reason === undefined) return err("ban has an unknown reason");
-  const encoded = object.value["evidence"];
-  if (typeof encoded !== "string") return err("ban has no evidence");
-  const inner = parseObject(Buffer.from(encoded, "base64").toString("utf8"));
-  if (!inner.ok) return inner;
-  const evidence = evidenceOf(inner.value, "evidence");
-  if (!evidence.ok) return evidence;
-  const { nodeId, grade, atMs } = common.value;
-  return ok({ peerId, nodeId, reason, grade, bannedAtMs: atMs, evidence: evidence.value });
+  const read = parseJson(text, "ban", storedBan);
+  if (!read.ok) return read;
+  const { node_id: nodeId, banned_at: bannedAtMs, ...rest } = read.value;
+  return ok({ peerId, nodeId, bannedAtMs, ...rest });
 }
 
 /** Only how sure a ban is. */
 export function readBanGrade(text: string): EvidenceGrade | null {
-  const object = parseObject(text);
-  const grade = object.ok ? object.value["grade"] : null;
-  return grade === "PROOF" || grade === "OPINION" ? grade : null;
-}
-
-function readAccusation(
-  fields: Fields,
-  isoText: unknown,
-): Read<{ readonly nodeId: NodeId | null; readonly grade: EvidenceGrade; readonly atMs: number }> {
-  const node = fields["node_id"] === null ? ok(null) : parseNodeId(fields["node_id"]);
-  const { grade } = fields;
-  const atMs = typeof isoText === "string" ? Date.parse(isoText) : Number.NaN;
-  if (!node.ok) return err(node.error.message);
-  if (grade !== "PROOF" && grade !== "OPINION") return err("unknown grade of evidence");
-  if (!isTime(atMs)) return err("not an ISO 8601 time");
-  return ok({ nodeId: node.value, grade, atMs });
+  const read = parseJson(text, "ban", fieldsOf({ grade }));
+  return read.ok ? read.value.grade : null;
 }
 
 export function writePresence(presence: Presence): string {
@@ -254,52 +227,36 @@ export function writePresence(presence: Presence): string {
   });
 }
 
+const storedPresence = fieldsOf({
+  node_id: parsedBy(parseNodeId),
+  // The size of a value bounds it.
+  addresses: listOf(anyText, Number.POSITIVE_INFINITY),
+  api_url: nullable(anyText),
+  version: anyText,
+  started_at: isoTimeMs,
+  answers: (input: unknown) => ok(typeof input === "number" ? input : undefined),
+  signature: (input: unknown) => ok(typeof input === "string" ? input : undefined),
+});
+
 export function readPresence(text: string, peerId: PeerId): Read<Presence> {
-  const object = parseObject(text);
-  if (!object.ok) return object;
-  const f = object.value;
-  const nodeId = parseNodeId(f["node_id"]);
-  const addresses = f["addresses"];
-  const apiUrl = f["api_url"];
-  const version = f["version"];
-  const startedAt = f["started_at"];
-  const startedAtMs = typeof startedAt === "string" ? Date.parse(startedAt) : Number.NaN;
-  if (!nodeId.ok) return err(nodeId.error.message);
-  if (!Array.isArray(addresses) || !addresses.every((a): a is string => typeof a === "string"))
-    return err("presence has no addresses");
-  if (apiUrl !== null && typeof apiUrl !== "string") return err("presence has an unreadable URL");
-  if (typeof version !== "string" || !isTime(startedAtMs))
-    return err("presence has no version or start time");
-  const signed = {
-    answers: typeof f["answers"] === "number" ? f["answers"] : undefined,
-    signature: typeof f["signature"] === "string" ? f["signature"] : undefined,
-  };
-  return ok({ peerId, nodeId: nodeId.value, addresses, apiUrl, version, startedAtMs, ...signed });
+  const read = parseJson(text, "presence", storedPresence);
+  if (!read.ok) return read;
+  const { node_id: nodeId, api_url: apiUrl, started_at: startedAtMs, ...rest } = read.value;
+  return ok({ peerId, nodeId, apiUrl, startedAtMs, ...rest });
 }
 
 type ReceiptsKey = Pick<Receipt, "nodeId" | "runStartedAtMs" | "sequence">;
 
 /** What a value under `/receipts/` says; all of it is by the node and the run that its key names. */
 export function readReceiptsValue(text: string, key: ReceiptsKey): Read<readonly Receipt[]> {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return err("value is not JSON");
-  }
-  if (!Array.isArray(json) || json.length === 0 || json.length > LIMITS.receiptsPerWriteMax)
-    return err("value is no list of receipts");
-  const receipts: Receipt[] = [];
-  for (const item of json) {
-    const receipt = receiptFromJson(item);
-    if (!receipt.ok) return receipt;
-    const { nodeId, runStartedAtMs, sequence } = receipt.value;
+  const read = parseJson(text, "receipts", listOf(receiptFromJson, LIMITS.receiptsPerWriteMax));
+  if (!read.ok) return read;
+  for (const [at, { nodeId, runStartedAtMs, sequence }] of read.value.entries()) {
     if (nodeId !== key.nodeId || runStartedAtMs !== key.runStartedAtMs)
       return err("receipt is by another node or of another run than its key says");
-    const before = receipts.at(-1)?.sequence;
+    const before = read.value[at - 1]?.sequence;
     if (before === undefined ? sequence !== key.sequence : sequence <= before)
       return err("receipts are not in the order of their numbers");
-    receipts.push(receipt.value);
   }
-  return ok(receipts);
+  return read.value.length > 0 ? read : err("value is no list of receipts");
 }

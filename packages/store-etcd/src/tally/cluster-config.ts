@@ -1,14 +1,14 @@
 import {
   assert,
-  type ClusterId,
   charterToJson,
+  type ClusterId,
   isNextOf,
   LIMITS,
   parseCharterFile,
   parseEpoch,
   type SignedCharter,
-  type Trustee,
   toBase64,
+  type Trustee,
 } from "@quorate/core";
 import {
   type ClusterConfig,
@@ -17,12 +17,12 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import type { IKeyValue, IRequestOp } from "etcd3";
-import * as op from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
-import { refused } from "../client/store-error.ts";
+import { lasting, refused } from "../client/store-error.ts";
 import { type Etcd, ignore } from "../layout/changes.ts";
 import { epochOf, type Keys } from "../layout/keys.ts";
 import { readCount } from "../layout/values.ts";
+import * as op from "../client/ops.ts";
 
 /** What this release writes and understands. A release that older ones would read wrongly writes the next number. */
 const DATA_VERSION = 2;
@@ -185,9 +185,7 @@ const lossOf = (clusterId: ClusterId, named: string | null): StoreError =>
     : corrupt(clusterId, "there is no charter that can be read: restore it from a backup");
 
 const corrupt = (clusterId: ClusterId, problem: string): StoreError =>
-  new StoreError("CORRUPT", `configuration of cluster ${clusterId} in etcd: ${problem}`, {
-    retryable: false,
-  });
+  lasting("CORRUPT", `configuration of cluster ${clusterId} in etcd: ${problem}`);
 
 /** Why this release does not understand what is in etcd; null when it does. A missing version stops no process. */
 function versionProblem(clusterId: ClusterId, kv: IKeyValue | undefined): StoreError | null {
@@ -196,9 +194,8 @@ function versionProblem(clusterId: ClusterId, kv: IKeyValue | undefined): StoreE
   if (!version.ok) return corrupt(clusterId, "data_version is not a whole number");
   if (version.value === DATA_VERSION) return null;
   const release = version.value > DATA_VERSION ? "a newer" : "an older";
-  return new StoreError(
+  return lasting(
     "SCHEMA",
     `cluster ${clusterId} is kept in etcd as version ${version.value}, and this release understands version ${DATA_VERSION}; it was written by ${release} release: run that one`,
-    { retryable: false },
   );
 }

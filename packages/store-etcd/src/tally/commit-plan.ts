@@ -44,11 +44,6 @@ const UNGROUPED_PUTS_MAX = 64;
 // The outer Txn has one operation for a commit.
 const OUTER_OPS = 1;
 
-interface Put {
-  readonly key: string;
-  readonly value: string;
-}
-
 /** @param index the commit's place in the caller's list. */
 export function planCommit(keys: Keys, commit: TxCommit, index: number): PlannedCommit {
   const { writes, removes = false } = commit;
@@ -107,9 +102,9 @@ function guards(
   return compare;
 }
 
-function putsOf(keys: Keys, writes: TxCommit["writes"]): readonly Put[] {
+function putsOf(keys: Keys, writes: TxCommit["writes"]) {
   const { txId } = writes;
-  const puts: Put[] = [];
+  const puts: { readonly key: string; readonly value: string }[] = [];
   const add = (key: string, value: string): void => void puts.push({ key, value });
   for (const vote of writes.newVotes)
     add(keys.vote(txId, vote.vote.nodeId), writeVote(vote, vote.peerId));

@@ -59,11 +59,8 @@ export function violationsIn(etcd: Etcd): Pick<TallyStore, Calls> {
         if (key.kind === "ban") versions.set(key.peerId, BigInt(kv.mod_revision));
       }
       const bans = readKeys(etcd, "ban", kvs).flatMap(({ ban }) => ban ?? []);
-      return {
-        revision: BigInt(revision),
-        bans: new Map(bans.map((b) => [b.peerId, b])),
-        versions,
-      };
+      const byPeer = new Map(bans.map((ban) => [ban.peerId, ban]));
+      return { revision: BigInt(revision), bans: byPeer, versions };
     },
 
     readViolations: async (txId, options) => {

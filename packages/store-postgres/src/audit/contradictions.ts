@@ -1,6 +1,5 @@
 import type { TransactionRow, VoteRow } from "@quorate/ports";
-
-import { jsonParameter } from "../row.ts";
+import { columnsOf, jsonParameter } from "../row.ts";
 import type { Queries } from "../session.ts";
 
 /** SQL that says whether a row `n` of this etcd may follow the row `t` of an earlier one: what was decided stays so. */
@@ -44,18 +43,14 @@ export async function noteContradictions(
 ): Promise<void> {
   if (transactions.length > 0)
     await tx.query("noting contradictions", NOTE_TRANSACTIONS, [
-      transactions.map(({ txId }) => txId),
-      transactions.map(({ status }) => status),
-      transactions.map(({ value }) => value),
+      ...columnsOf(transactions, "txId", "status", "value"),
       transactions.map(({ recordJson }) => jsonParameter(recordJson)),
       transactions.map(({ revision }) => revision),
       offset,
     ]);
   if (votes.length > 0)
     await tx.query("noting contradicting votes", NOTE_VOTES, [
-      votes.map(({ txId }) => txId),
-      votes.map(({ nodeId }) => nodeId),
-      votes.map(({ value }) => value),
+      ...columnsOf(votes, "txId", "nodeId", "value"),
       votes.map(({ proofJson }) => jsonParameter(proofJson)),
       votes.map(({ revision }) => revision),
       offset,

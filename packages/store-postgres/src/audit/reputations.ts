@@ -1,27 +1,18 @@
 import {
   LIMITS,
   type PeerId,
+  reputationAfter,
   type ReputationEvent,
   type ReputationState,
-  reputationAfter,
-  SPOTLESS,
   scoreAt,
+  SPOTLESS,
 } from "@quorate/core";
 import type { ReputationRow } from "@quorate/ports";
-
-import {
-  bigintOf,
-  booleanOf,
-  nodeIdOrNull,
-  numberOf,
-  peerIdOf,
-  type Row,
-  timeMsOf,
-  timeParameter,
-} from "../row.ts";
+import type { Row } from "../row.ts";
 import type { Queries } from "../session.ts";
-import type { Decided } from "./transactions.ts";
 import type { NewViolation } from "./rows.ts";
+import type { Decided } from "./transactions.ts";
+import * as col from "../row.ts";
 
 const PENALISED = `SELECT peer_id FROM node_reputation WHERE penalty > 0`;
 
@@ -85,7 +76,7 @@ export async function foldReputations(
   const peerIds = [...new Set([...accused.keys(), ...steps.map(({ peerId }) => peerId)])].sort();
   if (peerIds.length === 0) return;
   const stored = await tx.query("locking reputations", LOCK_STATES, [peerIds]);
-  const states = new Map(stored.map((row) => [peerIdOf(row, "peer_id"), stateOf(row)]));
+  const states = new Map(stored.map((row) => [col.peerIdOf(row, "peer_id"), stateOf(row)]));
   for (const { peerId, event } of steps)
     states.set(peerId, reputationAfter(states.get(peerId) ?? SPOTLESS, event));
   const folded = peerIds.map((peerId) => states.get(peerId) ?? SPOTLESS);
@@ -95,11 +86,13 @@ export async function foldReputations(
     charges.map((rows) => rows.find(({ nodeId }) => nodeId !== null)?.nodeId ?? null),
     folded.map((state) => scoreAt(state, state.penaltyAtMs)),
     folded.map(({ penalty }) => penalty),
-    folded.map(({ penaltyAtMs }) => timeParameter(penaltyAtMs)),
+    folded.map(({ penaltyAtMs }) => col.timeParameter(penaltyAtMs)),
     folded.map(({ proven }) => proven),
     charges.map((rows) => rows.filter(({ verified }) => verified).length),
     // A peer without a new violation has votes, and they say when it was last seen.
-    charges.map((rows) => timeParameter(Math.min(...rows.map(({ detectedAtMs }) => detectedAtMs)))),
+    charges.map((rows) =>
+      col.timeParameter(Math.min(...rows.map(({ detectedAtMs }) => detectedAtMs))),
+    ),
   ]);
 }
 
@@ -111,18 +104,16 @@ async function goodConduct(
 ): Promise<readonly Step[]> {
   if (decided.length === 0) return [];
   const penalised = await tx.query("looking for penalties", PENALISED);
-  const peerIds = new Set(penalised.map((row) => peerIdOf(row, "peer_id")));
+  const peerIds = new Set(penalised.map((row) => col.peerIdOf(row, "peer_id")));
   for (const { peerId } of penalties) peerIds.add(peerId);
   if (peerIds.size === 0) return [];
   const votes = await tx.query("looking up good conduct", GOOD_VOTES, [
-    decided.map(({ txId }) => txId),
-    decided.map(({ value }) => value),
-    decided.map(({ revision }) => revision),
+    ...col.columnsOf(decided, "txId", "value", "revision"),
     [...peerIds],
   ]);
   return votes.map((row) => ({
-    peerId: peerIdOf(row, "peer_id"),
-    revision: bigintOf(row, "revision"),
+    peerId: col.peerIdOf(row, "peer_id"),
+    revision: col.bigintOf(row, "revision"),
     event: { kind: "good-conduct" },
   }));
 }
@@ -132,20 +123,20 @@ export async function readReputations(queries: Queries): Promise<readonly Reputa
   const rows = await queries.query("reading reputations", READ, [LIMITS.reputationsMax]);
   return rows
     .map((row) => ({
-      peerId: peerIdOf(row, "peer_id"),
-      nodeId: nodeIdOrNull(row, "node_id"),
+      peerId: col.peerIdOf(row, "peer_id"),
+      nodeId: col.nodeIdOrNull(row, "node_id"),
       state: stateOf(row),
-      totalVotes: numberOf(row, "total_votes"),
-      violationsCount: numberOf(row, "violations_count"),
-      lastSeenMs: timeMsOf(row, "last_seen"),
+      totalVotes: col.numberOf(row, "total_votes"),
+      violationsCount: col.numberOf(row, "violations_count"),
+      lastSeenMs: col.timeMsOf(row, "last_seen"),
     }))
     .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
 }
 
 function stateOf(row: Row): ReputationState {
   return {
-    penalty: numberOf(row, "penalty"),
-    penaltyAtMs: timeMsOf(row, "penalty_at"),
-    proven: booleanOf(row, "proven"),
+    penalty: col.numberOf(row, "penalty"),
+    penaltyAtMs: col.timeMsOf(row, "penalty_at"),
+    proven: col.booleanOf(row, "proven"),
   };
 }

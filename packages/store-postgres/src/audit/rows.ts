@@ -1,17 +1,7 @@
 import { VIOLATION_TYPES } from "@quorate/core";
 import type { BanRow, ReceiptRow, ViolationRow, VoteRow } from "@quorate/ports";
 
-import {
-  bigintOf,
-  booleanOf,
-  jsonParameter,
-  nodeIdOrNull,
-  oneOf,
-  peerIdOf,
-  textParameter,
-  timeMsOf,
-  timeParameter,
-} from "../row.ts";
+import * as col from "../row.ts";
 import type { Queries } from "../session.ts";
 
 // Only votes that were not there before count for reputation: a batch that is
@@ -41,14 +31,9 @@ const INSERT_VOTES = `
 export async function insertVotes(tx: Queries, rows: readonly VoteRow[]): Promise<void> {
   if (rows.length === 0) return;
   await tx.query("recording votes", INSERT_VOTES, [
-    rows.map(({ txId }) => txId),
-    rows.map(({ nodeId }) => nodeId),
-    rows.map(({ peerId }) => peerId),
-    rows.map(({ epoch }) => epoch),
-    rows.map(({ value }) => value),
-    rows.map(({ signature }) => signature),
-    rows.map(({ proofJson }) => jsonParameter(proofJson)),
-    rows.map(({ issuedAtMs }) => timeParameter(issuedAtMs)),
+    ...col.columnsOf(rows, "txId", "nodeId", "peerId", "epoch", "value", "signature"),
+    rows.map(({ proofJson }) => col.jsonParameter(proofJson)),
+    rows.map(({ issuedAtMs }) => col.timeParameter(issuedAtMs)),
     rows.map(({ revision }) => revision),
   ]);
 }
@@ -78,23 +63,18 @@ export async function insertViolations(
 ): Promise<readonly NewViolation[]> {
   if (rows.length === 0) return [];
   const recorded = await tx.query("recording violations", INSERT_VIOLATIONS, [
-    rows.map(({ txId }) => txId),
-    rows.map(({ peerId }) => peerId),
-    rows.map(({ nodeId }) => nodeId),
-    rows.map(({ type }) => type),
-    rows.map(({ grade }) => grade),
-    rows.map(({ evidenceJson }) => jsonParameter(evidenceJson)),
-    rows.map(({ detectedAtMs }) => timeParameter(detectedAtMs)),
-    rows.map(({ verified }) => verified),
-    rows.map(({ revision }) => revision),
+    ...col.columnsOf(rows, "txId", "peerId", "nodeId", "type", "grade"),
+    rows.map(({ evidenceJson }) => col.jsonParameter(evidenceJson)),
+    rows.map(({ detectedAtMs }) => col.timeParameter(detectedAtMs)),
+    ...col.columnsOf(rows, "verified", "revision"),
   ]);
   return recorded.map((row) => ({
-    peerId: peerIdOf(row, "peer_id"),
-    nodeId: nodeIdOrNull(row, "node_id"),
-    detectedAtMs: timeMsOf(row, "detected_at"),
-    type: oneOf(row, "violation_type", VIOLATION_TYPES),
-    verified: booleanOf(row, "verified"),
-    revision: bigintOf(row, "revision"),
+    peerId: col.peerIdOf(row, "peer_id"),
+    nodeId: col.nodeIdOrNull(row, "node_id"),
+    detectedAtMs: col.timeMsOf(row, "detected_at"),
+    type: col.oneOf(VIOLATION_TYPES)(row, "violation_type"),
+    verified: col.booleanOf(row, "verified"),
+    revision: col.bigintOf(row, "revision"),
   }));
 }
 
@@ -116,14 +96,12 @@ const UPSERT_BANS = `
 export async function upsertBans(tx: Queries, rows: readonly BanRow[]): Promise<void> {
   if (rows.length === 0) return;
   await tx.query("recording bans", UPSERT_BANS, [
-    rows.map(({ peerId }) => peerId),
-    rows.map(({ nodeId }) => nodeId),
-    rows.map(({ reason }) => textParameter(reason)),
+    ...col.columnsOf(rows, "peerId", "nodeId"),
+    rows.map(({ reason }) => col.textParameter(reason)),
     rows.map(({ grade }) => grade),
-    rows.map(({ bannedAtMs }) => timeParameter(bannedAtMs)),
-    rows.map(({ evidenceJson }) => jsonParameter(evidenceJson)),
-    rows.map(({ revision }) => revision),
-    rows.map(({ epoch }) => epoch),
+    rows.map(({ bannedAtMs }) => col.timeParameter(bannedAtMs)),
+    rows.map(({ evidenceJson }) => col.jsonParameter(evidenceJson)),
+    ...col.columnsOf(rows, "revision", "epoch"),
   ]);
 }
 

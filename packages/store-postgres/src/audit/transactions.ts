@@ -1,7 +1,14 @@
 import type { TxId, Value } from "@quorate/core";
 import type { TransactionRow } from "@quorate/ports";
-
-import { bigintOf, bigintOrNull, booleanOf, jsonParameter, textOf, timeParameter } from "../row.ts";
+import {
+  bigintOf,
+  bigintOrNull,
+  booleanOf,
+  columnsOf,
+  jsonParameter,
+  textOf,
+  timeParameter,
+} from "../row.ts";
 import type { Queries } from "../session.ts";
 import { MAY_FOLLOW } from "./contradictions.ts";
 
@@ -49,11 +56,7 @@ export async function upsertTransactions(
   if (rows.length === 0) return [];
   const decided = await newlyDecided(tx, rows, offset);
   await tx.query("recording transactions", UPSERT_TRANSACTIONS, [
-    rows.map(({ txId }) => txId),
-    rows.map(({ status }) => status),
-    rows.map(({ reason }) => reason),
-    rows.map(({ value }) => value),
-    rows.map(({ epoch }) => epoch),
+    ...columnsOf(rows, "txId", "status", "reason", "value", "epoch"),
     rows.map(({ openedAtMs }) => timeParameter(openedAtMs)),
     rows.map(({ recordJson }) => jsonParameter(recordJson)),
     rows.map(({ revision }) => revision),

@@ -1,8 +1,9 @@
-import { type AbortOptions, StoreError } from "@quorate/ports";
+import type { AbortOptions } from "@quorate/ports";
 import type { Pool } from "pg";
 import { type TaskParameters, withConnection } from "../connect/one-connection.ts";
 import { numberOf } from "../row.ts";
-import { withSession } from "../session.ts";
+import { Database } from "../session.ts";
+import { lasting } from "../store-error.ts";
 
 export interface BackupMade {
   /** How long ago its PostgreSQL part was taken, in ms: the server's clock tells when that was. */
@@ -29,14 +30,8 @@ export async function recordBackup(
   where: TaskParameters,
   { takenAgoMs, tool, directory, bytes }: BackupMade,
 ): Promise<void> {
-  await withConnection(where, async (connection) => {
-    await connection.query("recording the backup", RECORD, [
-      takenAgoMs / 1_000,
-      tool,
-      directory.slice(0, DIRECTORY_LENGTH_MAX),
-      bytes,
-    ]);
-  });
+  const values = [takenAgoMs / 1_000, tool, directory.slice(0, DIRECTORY_LENGTH_MAX), bytes];
+  await withConnection(where, (session) => session.query("recording the backup", RECORD, values));
 }
 
 /**
@@ -44,10 +39,8 @@ export async function recordBackup(
  * @throws StoreError
  */
 export async function lastBackupSeconds(pool: Pool, options: AbortOptions = {}): Promise<number> {
-  const [row = {}] = await withSession(pool, options, (session) =>
-    session.query("reading when the last backup was made", LAST),
-  );
+  const [row = {}] = await new Database(pool).rows(options, "reading the last backup", LAST);
   const seconds = numberOf(row, "at");
   if (Number.isFinite(seconds)) return seconds;
-  throw new StoreError("CORRUPT", "a backup's time is not readable", { retryable: false });
+  throw lasting("CORRUPT", "a backup's time is not readable");
 }

@@ -1,24 +1,14 @@
-import { StoreError } from "@quorate/ports";
 import { withConnection } from "../connect/one-connection.ts";
-import { readSchemaFile } from "../migrate.ts";
-import { booleanOf, numberOf, textOf } from "../row.ts";
-import { readSchemaState, SCHEMA_VERSION } from "../schema-state.ts";
+import { readSchemaFile, readSchemaState, SCHEMA_VERSION } from "../migrate.ts";
+import { booleanOf, numberOf, textOf, textOrNull } from "../row.ts";
 import type { Queries } from "../session.ts";
+import { lasting } from "../store-error.ts";
 import {
   outputOf,
   type ProgramParameters,
   requireProgram,
   withLibpqEnvironment,
 } from "./client-programs.ts";
-
-/** An account as the backup holds it. */
-export interface DumpedSender {
-  readonly chainId: string;
-  readonly address: string;
-  readonly nextNonce: string;
-  readonly epoch: string;
-  readonly frozen: boolean;
-}
 
 /** What a dump holds, read in the dump's own snapshot. */
 export interface DumpFacts {
@@ -28,7 +18,7 @@ export interface DumpFacts {
   /** An older pg_restore can't read the dump. */
   readonly pgDumpMajor: number;
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
-  readonly senders: readonly DumpedSender[];
+  readonly senders: Awaited<ReturnType<typeof readSenders>>;
   /** How far the projector had come, as the tables count; null before its first batch. */
   readonly projectorPosition: string | null;
 }
@@ -62,7 +52,7 @@ export async function dumpPostgres<T>(
     const state = await readSchemaState(connection);
     if (state.kind !== "current") {
       const problem = state.kind === "other" ? state.problem : `there is no schema ${schema}`;
-      throw new StoreError("SCHEMA", problem, { retryable: false });
+      throw lasting("SCHEMA", problem);
     }
     const [row = {}] = await connection.query("exporting the snapshot", SNAPSHOT);
     return await withLibpqEnvironment(connection, parameters, async (env) => {
@@ -73,7 +63,7 @@ export async function dumpPostgres<T>(
         pgDumpMajor: await requireProgram("pg_dump", numberOf(row, "major"), { env, signal }),
         tables: await countRows(connection),
         senders: await readSenders(connection),
-        projectorPosition: row["position"] === null ? null : textOf(row, "position"),
+        projectorPosition: textOrNull(row, "position"),
       };
       const args = [
         "--format=custom",
@@ -99,7 +89,8 @@ async function countRows(queries: Queries): Promise<DumpFacts["tables"]> {
   return tables;
 }
 
-async function readSenders(queries: Queries): Promise<readonly DumpedSender[]> {
+/** The accounts as the backup holds them. */
+async function readSenders(queries: Queries) {
   const rows = await queries.query("reading the senders", SENDERS);
   return rows.map((row) => ({
     chainId: textOf(row, "chain_id"),

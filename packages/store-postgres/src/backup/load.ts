@@ -1,15 +1,12 @@
 import { text } from "node:stream/consumers";
-
-import { StoreError } from "@quorate/ports";
 import { escapeLiteral } from "pg";
 import { withConnection } from "../connect/one-connection.ts";
 import { settingsStatement } from "../connect/session-settings.ts";
-import { readSchemaFile, schemaLockKey } from "../migrate.ts";
+import { readSchemaFile, schemaLockKey, versionProblem } from "../migrate.ts";
 import { numberOf } from "../row.ts";
 import { checkSchemaName } from "../schema-name.ts";
-import { versionProblem } from "../schema-state.ts";
 import type { Queries } from "../session.ts";
-import { refused } from "../store-error.ts";
+import { lasting, refused } from "../store-error.ts";
 import {
   outputOf,
   type ProgramParameters,
@@ -53,7 +50,7 @@ const PARKED = "quorate_parked_by_restore";
 export async function loadPostgres(parameters: LoadParameters): Promise<string | null> {
   const { schema, facts, signal } = parameters;
   const problem = versionProblem("the backup", facts.schemaVersion);
-  if (problem !== null) throw new StoreError("SCHEMA", problem, { retryable: false });
+  if (problem !== null) throw lasting("SCHEMA", problem);
   return await withConnection(parameters, (connection) =>
     withLibpqEnvironment(connection, parameters, async (env) => {
       for (const program of ["pg_restore", "psql"] as const)

@@ -1,5 +1,6 @@
 import { StoreError } from "@quorate/ports";
-import type { ClientBase } from "pg";
+import { Client, type ClientBase } from "pg";
+import { lasting, refused } from "../store-error.ts";
 
 interface ServerFacts {
   /** The server process behind the connection. */
@@ -20,6 +21,8 @@ const FACTS = `
 
 /** The oldest that sql/schema.sql runs on. */
 const MAJOR_MIN = 12;
+const STANDBY =
+  "it is a standby, which can't be written to: name the primary in postgres.url, or all servers";
 
 /**
  * Refuses a server that can't do the work, before anything is changed or set there.
@@ -31,22 +34,14 @@ export async function checkServer(client: ClientBase): Promise<number> {
   const [facts] = rows;
   if (facts === undefined) throw new StoreError("UNAVAILABLE", "no answer", { retryable: true });
   const problem = problemOf(facts);
-  if (problem !== null) throw new StoreError("SCHEMA", problem, { retryable: false });
-  if (facts.standby)
-    throw new StoreError(
-      "UNAVAILABLE",
-      "it is a standby, which can't be written to: name the primary in postgres.url, or all servers",
-      { retryable: true },
-    );
+  if (problem !== null) throw lasting("SCHEMA", problem);
+  if (facts.standby) throw new StoreError("UNAVAILABLE", STANDBY, { retryable: true });
   return facts.pid;
 }
 
 /** What a person must change, in one sentence; null when nothing. */
-export function problemOf({
-  version,
-  encoding,
-  triggers,
-}: Omit<ServerFacts, "pid">): string | null {
+export function problemOf(facts: Omit<ServerFacts, "pid">): string | null {
+  const { version, encoding, triggers } = facts;
   const major = Math.floor(version / 10_000);
   if (major < MAJOR_MIN)
     return `PostgreSQL ${major} is too old: version ${MAJOR_MIN} or later is needed`;
@@ -55,4 +50,42 @@ export function problemOf({
   if (triggers !== "origin")
     return `session_replication_role is ${triggers}, which turns the schema's guards off: reset it for this role and database`;
   return null;
+}
+
+/** On a busy pooler two connections may miss each other for a while. */
+const ROUNDS = 5;
+
+/**
+ * Recognises a pooler that lends a server process for one transaction or statement only: settings, locks and guards of a
+ * session would end up with strangers. One in session mode passes.
+ * @param pid of the server process behind `client`
+ * @param open another connection to the same address
+ * @throws StoreError REFUSED
+ */
+export async function refuseSharedSessions(
+  client: ClientBase,
+  pid: number,
+  open: () => Promise<Client>,
+): Promise<void> {
+  // A pooler makes up the process id that clients are told.
+  if ("processID" in client && client.processID === pid) return;
+  let isShared = false;
+  let other: Client | null = null;
+  try {
+    other = await open();
+    for (let round = 0; round < ROUNDS && !isShared; round++)
+      isShared = (await backendOf(client)) !== pid || (await backendOf(other)) === pid;
+  } catch {
+    // No room for a second connection: one that lends by the transaction would have had it.
+  }
+  await other?.end().catch(() => undefined);
+  if (isShared)
+    throw refused(
+      "a connection pooler in transaction or statement mode stands before PostgreSQL: use one in session mode (pool_mode=session), or connect to PostgreSQL itself",
+    );
+}
+
+async function backendOf(client: ClientBase): Promise<number | null> {
+  const { rows } = await client.query<{ pid: number }>("SELECT pg_catalog.pg_backend_pid() AS pid");
+  return rows[0]?.pid ?? null;
 }

@@ -16,34 +16,26 @@ export interface Host {
   readonly port: number | undefined;
 }
 
-/** What pg needs to connect, but for which of the hosts. */
-export interface ConnectionPlan {
-  /** In the order in which they are tried. */
-  readonly hosts: readonly [Host, ...Host[]];
-  readonly config: ClientConfig;
-}
-
-/** @throws StoreError REFUSED in one sentence without secrets */
-export function connectionPlan({ url, security = {} }: PostgresServer): ConnectionPlan {
+/**
+ * What pg needs to connect, and the hosts in the order in which they are tried.
+ * @throws StoreError REFUSED in one sentence without secrets
+ */
+export function connectionPlan({ url, security = {} }: PostgresServer) {
   const parsed = parsePostgresUrl(url);
   if (!parsed.ok) throw refused(`the PostgreSQL URL ${parsed.error}`);
   const address = parsed.value;
-  const [first = { host: undefined, port: undefined }, ...others] = address.hosts.map(
-    ({ host, port }) => ({ host, port: port ?? undefined }),
-  );
-  return {
-    hosts: [first, ...others],
-    config: {
-      user: security.user?.name ?? address.user ?? undefined,
-      // Without one pg looks into PGPASSWORD and PGPASSFILE.
-      password: security.user?.password ?? address.password ?? undefined,
-      database: address.database ?? undefined,
-      options: address.options ?? undefined,
-      ssl: tlsOptions(address, security),
-      ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
-      ...(address.directTls ? { sslnegotiation: "direct" } : {}),
-    },
+  const named = address.hosts.map(({ host, port }): Host => ({ host, port: port ?? undefined }));
+  const config: ClientConfig = {
+    user: security.user?.name ?? address.user ?? undefined,
+    // Without one pg looks into PGPASSWORD and PGPASSFILE.
+    password: security.user?.password ?? address.password ?? undefined,
+    database: address.database ?? undefined,
+    options: address.options ?? undefined,
+    ssl: tlsOptions(address, security),
+    ...(address.applicationName === null ? {} : { application_name: address.applicationName }),
+    ...(address.directTls ? { sslnegotiation: "direct" } : {}),
   };
+  return { hosts: named.length > 0 ? named : [{ host: undefined, port: undefined }], config };
 }
 
 /** Undefined leaves it to PGSSLMODE, which is mostly unset: no TLS. */

@@ -10,11 +10,12 @@ export interface SessionLimits {
 }
 
 /**
- * Whatever changes what our statements mean or what their results look like, and so must not be left to the server, the
+ * Sets a new connection up, before its first use. Not by start-up parameters: poolers refuse those.
+ * Sets whatever changes what our statements mean or what their results look like, and so must not be left to the server, the
  * database, the role or the URL, each of which can set it.
  */
-function settingsOf(schema: string, limits: SessionLimits): Readonly<Record<string, string>> {
-  return {
+export function settingsStatement(schema: string, limits: SessionLimits): string {
+  const settings = {
     search_path: schema,
     client_encoding: "UTF8",
     standard_conforming_strings: "on",
@@ -35,11 +36,7 @@ function settingsOf(schema: string, limits: SessionLimits): Readonly<Record<stri
     idle_session_timeout: "0",
     transaction_timeout: "0",
   };
-}
-
-/** Sets a new connection up, before its first use. Not by start-up parameters: poolers refuse those. */
-export function settingsStatement(schema: string, limits: SessionLimits): string {
-  const needed = Object.entries(settingsOf(schema, limits))
+  const needed = Object.entries(settings)
     .map(([name, value]) => `(${escapeLiteral(name)}, ${escapeLiteral(value)})`)
     .join(", ");
   return `SELECT pg_catalog.count(pg_catalog.set_config(name, value, false))

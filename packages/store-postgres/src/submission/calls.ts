@@ -1,8 +1,6 @@
 import type { AbortOptions, FencedOutcome, Sender, SenderLease } from "@quorate/ports";
-import type { Pool } from "pg";
-
-import { bigintOf, booleanOf, bytesOfHex, type Row } from "../row.ts";
-import { type Queries, withSession } from "../session.ts";
+import { bigintOf, booleanOf, bytesOfHex } from "../row.ts";
+import { Database, type Queries } from "../session.ts";
 
 type Options = AbortOptions | undefined;
 
@@ -17,23 +15,8 @@ const LOCK_SENDER = `
   WHERE chain_id = $1 AND address = $2 AND epoch = $3
   FOR UPDATE`;
 
-/** The ways in which a call of the store reaches the database. */
-export class Calls {
-  readonly #pool: Pool;
-
-  constructor(pool: Pool) {
-    this.#pool = pool;
-  }
-
-  /** One statement. */
-  rows(options: Options, ...statement: Parameters<Queries["query"]>): Promise<readonly Row[]> {
-    return withSession(this.#pool, options ?? {}, (session) => session.query(...statement));
-  }
-
-  transaction<T>(options: Options, body: (tx: Queries) => Promise<T>): Promise<T> {
-    return withSession(this.#pool, options ?? {}, (session) => session.transaction(body));
-  }
-
+/** The ways in which a call of the submission store reaches the database. */
+export class Calls extends Database {
   /**
    * One transaction under the sender's lock. Every write that moves a nonce begins here.
    * For a deposed leader `body` does not run.

@@ -5,9 +5,9 @@ import {
   type TxId,
   txIdsOf,
 } from "@quorate/core";
-import { StoreError, type SubmissionStore } from "@quorate/ports";
-
+import type { SubmissionStore } from "@quorate/ports";
 import { bytesOfHex, type Row, txIdOf } from "../row.ts";
+import { lasting } from "../store-error.ts";
 import type { Calls } from "./calls.ts";
 import { certifiedIn } from "./rows.ts";
 
@@ -113,7 +113,7 @@ export function certificateCalls(db: Calls) {
       if (row === undefined) return null;
       const certificate = readCertificate(row["body"], "a stored certificate");
       if (certificate.ok) return certificate.value;
-      throw new StoreError("CORRUPT", certificate.error, { retryable: false });
+      throw lasting("CORRUPT", certificate.error);
     },
 
     abort: (lease, txIds, reason, options) =>

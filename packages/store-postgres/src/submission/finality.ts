@@ -80,7 +80,7 @@ const QUARANTINE = `
   UPDATE submission SET state = 'QUARANTINED', reason = $2
   WHERE tx_id = ANY ($1::text[])`;
 
-const LOCK_SUBMISSION = `SELECT state FROM submission WHERE tx_id = $1 FOR UPDATE`;
+export const LOCK_SUBMISSION = `SELECT state FROM submission WHERE tx_id = $1 FOR UPDATE`;
 
 /** What the chain has made of a nonce or a result. */
 export function finalityCalls(db: Calls) {

@@ -1,20 +1,18 @@
-import { type AttemptKind, assert, equalBytes, isLiveSlot } from "@quorate/core";
-import {
-  type AbortOptions,
-  type NewAttempt,
-  type SenderLease,
-  type Slot,
-  StoreError,
-  type SubmissionStore,
-  type TakeRefusal,
-  type TakeRequest,
+import { assert, type AttemptKind, equalBytes, isLiveSlot } from "@quorate/core";
+import type {
+  AbortOptions,
+  NewAttempt,
+  SenderLease,
+  Slot,
+  SubmissionStore,
+  TakeRefusal,
+  TakeRequest,
 } from "@quorate/ports";
-
 import { bigintOf, booleanOf, bytesOf, bytesOfHex, numberOf } from "../row.ts";
 import type { Queries } from "../session.ts";
-import { refused } from "../store-error.ts";
+import { lasting, refused } from "../store-error.ts";
 import { accountOf, type Calls, type LockedSender, slotKey } from "./calls.ts";
-import { SLOT_WITH_ATTEMPTS, slotStateOf, slotsOf } from "./rows.ts";
+import { SLOT_WITH_ATTEMPTS, slotsOf, slotStateOf } from "./rows.ts";
 
 /** Gas of a plain transfer, which is what fills a gap. */
 const GAPFILL_GAS_LIMIT = 21_000n;
@@ -141,7 +139,7 @@ async function take(
   const isSame = raw === undefined || (stored !== undefined && equalBytes(stored, raw));
   if (slot !== undefined && isSame) return slot;
   const text = `slot ${nonce} reads back other than committed`;
-  throw new StoreError("CORRUPT", text, { retryable: false });
+  throw lasting("CORRUPT", text);
 }
 
 /** Whether this very attempt is there already: then the call is a repetition. */

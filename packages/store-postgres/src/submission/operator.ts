@@ -1,8 +1,8 @@
 import type { Sender, SubmissionStore } from "@quorate/ports";
-
 import { bigintOf, booleanOf, type Row, textOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { accountOf, type Calls } from "./calls.ts";
+import { LOCK_SUBMISSION } from "./finality.ts";
 
 // Under the sender's lock: what a leader committed before has its nonce, and none comes after.
 const LOCK_FROZEN = `
@@ -24,8 +24,6 @@ const LOWER_NONCE = `
   WHERE chain_id = $1 AND address = $2 AND frozen
   RETURNING next_nonce`;
 
-const LOCK_FOR_RELEASE = `SELECT state FROM submission WHERE tx_id = $1 FOR UPDATE`;
-
 const IS_ARCHIVED = `SELECT 1 FROM submission_archive WHERE tx_id = $1`;
 
 const RELEASE = `
@@ -33,6 +31,7 @@ const RELEASE = `
   SET state = 'QUEUED', reason = NULL, certificate = NULL, sender = NULL, nonce = NULL
   WHERE tx_id = $1`;
 
+const LOGGING = "writing the operator's log";
 const LOG = `INSERT INTO operator_log (action, subject, by, reason) VALUES ($1, $2, $3, $4)`;
 
 /** What an operator decides. Each decision is logged in the same transaction. */
@@ -43,7 +42,7 @@ export function operatorCalls(db: Calls) {
         const row = await lockFrozen(tx, sender);
         if (row === undefined || booleanOf(row, "frozen")) return row !== undefined;
         await tx.query("freezing the sender", FREEZE, [...accountOf(sender), reason]);
-        await log(tx, "FREEZE", subjectOf(sender), null, reason);
+        await tx.query(LOGGING, LOG, ["FREEZE", subjectOf(sender), null, reason]);
         return true;
       }),
 
@@ -52,7 +51,12 @@ export function operatorCalls(db: Calls) {
         const row = await lockFrozen(tx, sender);
         if (row === undefined || !booleanOf(row, "frozen")) return row !== undefined;
         await tx.query("unfreezing the sender", UNFREEZE, accountOf(sender));
-        await log(tx, "UNFREEZE", subjectOf(sender), by, textOf(row, "frozen_reason"));
+        await tx.query(LOGGING, LOG, [
+          "UNFREEZE",
+          subjectOf(sender),
+          by,
+          textOf(row, "frozen_reason"),
+        ]);
         return true;
       }),
 
@@ -64,20 +68,20 @@ export function operatorCalls(db: Calls) {
         const [row] = await tx.query("lowering the nonce", LOWER_NONCE, parameters);
         if (row === undefined) return null;
         const next = bigintOf(row, "next_nonce");
-        await log(tx, "LOWER", subjectOf(sender), by, `the next nonce is ${next}`);
+        await tx.query(LOGGING, LOG, ["LOWER", subjectOf(sender), by, `the next nonce is ${next}`]);
         return next;
       }),
 
     release: (txId, by, reason, options) =>
       db.transaction(options, async (tx) => {
-        const [row] = await tx.query("locking a submission", LOCK_FOR_RELEASE, [txId]);
+        const [row] = await tx.query("locking a submission", LOCK_SUBMISSION, [txId]);
         if (row === undefined) {
           const archived = await tx.query("looking into the archive", IS_ARCHIVED, [txId]);
           return archived.length > 0 ? "not-quarantined" : "unknown";
         }
         if (textOf(row, "state") !== "QUARANTINED") return "not-quarantined";
         await tx.query("releasing a submission", RELEASE, [txId]);
-        await log(tx, "RELEASE", txId, by, reason);
+        await tx.query(LOGGING, LOG, ["RELEASE", txId, by, reason]);
         return "released";
       }),
   } satisfies Partial<SubmissionStore>;
@@ -85,16 +89,6 @@ export function operatorCalls(db: Calls) {
 
 async function lockFrozen(tx: Queries, sender: Sender): Promise<Row | undefined> {
   return (await tx.query("locking the sender", LOCK_FROZEN, accountOf(sender)))[0];
-}
-
-async function log(
-  tx: Queries,
-  action: "RELEASE" | "UNFREEZE" | "FREEZE" | "LOWER",
-  subject: string,
-  by: string | null,
-  reason: string,
-): Promise<void> {
-  await tx.query("writing the operator's log", LOG, [action, subject, by, reason]);
 }
 
 function subjectOf({ chainId, address }: Sender): string {

@@ -1,7 +1,6 @@
 import type { SubmissionState, TxId } from "@quorate/core";
 import type { EnqueueOutcome, NewSubmission, Sender, SubmissionStore } from "@quorate/ports";
-
-import { bytesOfHex, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
+import { bytesOfHex, columnsOf, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { refused } from "../store-error.ts";
 import type { Calls } from "./calls.ts";
@@ -116,17 +115,14 @@ async function enqueueIn(
   const firsts = new Map<TxId, NewSubmission>();
   for (const item of submissions) if (!firsts.has(item.txId)) firsts.set(item.txId, item);
   const candidates = [...firsts.values()];
-  const inserted = await tx.query("writing tombstones", INSERT_TOMBSTONES, [
-    candidates.map(({ txId }) => txId),
-    candidates.map(({ value }) => value),
-  ]);
+  const tombstones = columnsOf(candidates, "txId", "value");
+  const inserted = await tx.query("writing tombstones", INSERT_TOMBSTONES, tombstones);
   const isNew = new Set(inserted.map((row) => txIdOf(row, "tx_id")));
   const fresh = candidates.filter(({ txId }) => isNew.has(txId));
   await insertSubmissions(tx, fresh, sender);
 
-  const stored = new Map<TxId, Row>();
   const rows = await tx.query("reading tombstones", READ_TOMBSTONES, [[...firsts.keys()]]);
-  for (const row of rows) stored.set(txIdOf(row, "tx_id"), row);
+  const stored = new Map(rows.map((row) => [txIdOf(row, "tx_id"), row]));
 
   // By the first of the call's inputs that says another value; those after it are told so.
   const conflicts = new Map<TxId, NewSubmission>();
@@ -139,11 +135,8 @@ async function enqueueIn(
     return outcome;
   });
   if (conflicts.size > 0) {
-    const first = [...conflicts.values()];
-    await tx.query("quarantining a conflict", QUARANTINE_CONFLICTS, [
-      first.map(({ txId }) => txId),
-      first.map(({ value }) => value),
-    ]);
+    const first = columnsOf([...conflicts.values()], "txId", "value");
+    await tx.query("quarantining a conflict", QUARANTINE_CONFLICTS, first);
   }
   return outcomes;
 }
@@ -173,9 +166,7 @@ async function insertSubmissions(
   await tx.query("enqueueing", INSERT_SUBMISSIONS, [
     fresh.map(({ txId }) => txId),
     keys,
-    fresh.map(({ value }) => value),
-    fresh.map(({ epoch }) => epoch),
-    fresh.map(({ decisionRevision }) => decisionRevision),
+    ...columnsOf(fresh, "value", "epoch", "decisionRevision"),
     sender.chainId,
   ]);
   const [other] = await tx.query("looking into the archive", ARCHIVED_KEYS, [keys]);

@@ -1,14 +1,12 @@
 import {
   ATTEMPT_KINDS,
-  type AttemptKind,
+  isRecord,
   parseTxId,
   parseValue,
-  type ResultItem,
   readCertificate,
+  type ResultItem,
   SLOT_STATES,
-  type SlotState,
   SUBMISSION_STATES,
-  type SubmissionState,
 } from "@quorate/core";
 import type {
   Attempt,
@@ -18,25 +16,8 @@ import type {
   Submission,
   UnreadableBatch,
 } from "@quorate/ports";
-
-import {
-  bigintOf,
-  bigintOrNull,
-  bytes32Of,
-  bytes32OrNull,
-  bytesOf,
-  epochOf,
-  hexOf,
-  hexOrNull,
-  numberOf,
-  oneOf,
-  type Row,
-  textOf,
-  timeMsOf,
-  timeMsOrNull,
-  txIdOf,
-  valueOf,
-} from "../row.ts";
+import type { Row } from "../row.ts";
+import * as col from "../row.ts";
 
 /**
  * What is read of a submission `s` and its slot `l`. The hash and block are those that hold
@@ -61,44 +42,45 @@ export const SLOT_WITH_ATTEMPTS = `
   LEFT JOIN attempt a
     ON a.chain_id = l.chain_id AND a.sender = l.sender AND a.nonce = l.nonce`;
 
-export const submissionStateOf = (row: Row, column: string): SubmissionState =>
-  oneOf(row, column, SUBMISSION_STATES);
-export const slotStateOf = (row: Row, column: string): SlotState => oneOf(row, column, SLOT_STATES);
-export const attemptKindOf = (row: Row, column: string): AttemptKind =>
-  oneOf(row, column, ATTEMPT_KINDS);
+export const submissionStateOf = col.oneOf(SUBMISSION_STATES);
+export const slotStateOf = col.oneOf(SLOT_STATES);
+export const attemptKindOf = col.oneOf(ATTEMPT_KINDS);
 
 export function submissionOf(row: Row): Submission {
   return {
-    txId: txIdOf(row, "tx_id"),
-    key: hexOf(row, "key"),
-    value: valueOf(row, "value"),
-    epoch: epochOf(row, "trustee_epoch"),
-    decisionRevision: bigintOf(row, "decision_revision"),
+    txId: col.txIdOf(row, "tx_id"),
+    key: col.hexOf(row, "key"),
+    value: col.valueOf(row, "value"),
+    epoch: col.epochOf(row, "trustee_epoch"),
+    decisionRevision: col.bigintOf(row, "decision_revision"),
     state: submissionStateOf(row, "state"),
-    certificate: bytes32OrNull(row, "certificate"),
-    nonce: bigintOrNull(row, "nonce"),
-    txHash: hexOrNull(row, "tx_hash"),
-    blockNumber: bigintOrNull(row, "block_number"),
-    tries: numberOf(row, "tries"),
-    queuedAtMs: timeMsOf(row, "queued_at"),
-    finalizedAtMs: timeMsOrNull(row, "finalized_at"),
-    confirmedAtMs: timeMsOrNull(row, "confirmed_at"),
-    reason: row["reason"] === null ? null : textOf(row, "reason"),
-    archivedAtMs: timeMsOrNull(row, "archived_at"),
+    certificate: col.orNull(col.bytes32Of)(row, "certificate"),
+    nonce: col.bigintOrNull(row, "nonce"),
+    txHash: col.hexOrNull(row, "tx_hash"),
+    blockNumber: col.bigintOrNull(row, "block_number"),
+    tries: col.numberOf(row, "tries"),
+    queuedAtMs: col.timeMsOf(row, "queued_at"),
+    finalizedAtMs: col.orNull(col.timeMsOf)(row, "finalized_at"),
+    confirmedAtMs: col.orNull(col.timeMsOf)(row, "confirmed_at"),
+    reason: col.textOrNull(row, "reason"),
+    archivedAtMs: col.orNull(col.timeMsOf)(row, "archived_at"),
   };
 }
 
 /** Folds rows of (slot, attempt), ordered by slot, into slots. */
 export function slotsOf(rows: readonly Row[]): readonly Slot[] {
-  const groups = Map.groupBy(rows, (row) => `${hexOf(row, "sender")}/${bigintOf(row, "nonce")}`);
+  const groups = Map.groupBy(
+    rows,
+    (row) => `${col.hexOf(row, "sender")}/${col.bigintOf(row, "nonce")}`,
+  );
   return [...groups.values()].map((group) => {
     const [first = {}] = group;
     const state = slotStateOf(first, "state");
     const certified = first["certificate"] === null ? null : certifiedIn(first, "certificate");
     return {
-      nonce: bigintOf(first, "nonce"),
+      nonce: col.bigintOf(first, "nonce"),
       state,
-      gasLimit: bigintOf(first, "gas_limit"),
+      gasLimit: col.bigintOf(first, "gas_limit"),
       certified,
       items: certified?.certificate?.batch.items ?? itemsIn(first),
       attempts: group.filter((row) => row["hash"] !== null).map(attemptOf),
@@ -109,39 +91,39 @@ export function slotsOf(rows: readonly Row[]): readonly Slot[] {
 
 function attemptOf(row: Row): Attempt {
   return {
-    hash: hexOf(row, "hash"),
-    raw: bytesOf(row, "raw"),
+    hash: col.hexOf(row, "hash"),
+    raw: col.bytesOf(row, "raw"),
     kind: attemptKindOf(row, "kind"),
-    maxFeePerGasWei: bigintOf(row, "max_fee"),
-    maxPriorityFeePerGasWei: bigintOf(row, "tip"),
-    createdAtMs: timeMsOf(row, "created_at"),
-    sentCount: numberOf(row, "sent_count"),
+    maxFeePerGasWei: col.bigintOf(row, "max_fee"),
+    maxPriorityFeePerGasWei: col.bigintOf(row, "tip"),
+    createdAtMs: col.timeMsOf(row, "created_at"),
+    sentCount: col.numberOf(row, "sent_count"),
   };
 }
 
 function inclusionOf(row: Row): Slot["included"] {
   return {
-    hash: hexOf(row, "receipt_hash"),
-    blockNumber: bigintOf(row, "block_number"),
-    blockHash: hexOf(row, "block_hash"),
+    hash: col.hexOf(row, "receipt_hash"),
+    blockNumber: col.bigintOf(row, "block_number"),
+    blockHash: col.hexOf(row, "block_hash"),
   };
 }
 
 export function transitionOf(row: Row): SlotTransition {
   return {
-    nonce: bigintOf(row, "nonce"),
-    from: row["from_state"] === null ? null : slotStateOf(row, "from_state"),
+    nonce: col.bigintOf(row, "nonce"),
+    from: col.orNull(slotStateOf)(row, "from_state"),
     to: slotStateOf(row, "to_state"),
-    leaderEpoch: bigintOf(row, "epoch"),
-    blockNumber: bigintOrNull(row, "block_number"),
-    reason: row["reason"] === null ? null : textOf(row, "reason"),
-    atMs: timeMsOf(row, "at"),
+    leaderEpoch: col.bigintOf(row, "epoch"),
+    blockNumber: col.bigintOrNull(row, "block_number"),
+    reason: col.textOrNull(row, "reason"),
+    atMs: col.timeMsOf(row, "at"),
   };
 }
 
 /** The certificate of results in `body`. @param column has its id */
 export function certifiedIn(row: Row, column: string): CertifiedBatch | UnreadableBatch {
-  const id = bytes32Of(row, column);
+  const id = col.bytes32Of(row, column);
   const read = readCertificate(row["body"], "a stored certificate");
   if (!read.ok || read.value.batch.kind !== "results") return { id, certificate: null };
   const { batch, signatures } = read.value;
@@ -153,8 +135,8 @@ export function certifiedIn(row: Row, column: string): CertifiedBatch | Unreadab
  * is among them, and must go again.
  */
 function itemsIn({ body }: Row): readonly ResultItem[] {
-  const isBatch = typeof body === "object" && body !== null && "items" in body;
-  const items: readonly unknown[] = isBatch && Array.isArray(body.items) ? body.items : [];
+  const listed = isRecord(body) ? body["items"] : null;
+  const items: readonly unknown[] = Array.isArray(listed) ? listed : [];
   return items.flatMap((item) => {
     const [id, digits]: readonly unknown[] = Array.isArray(item) ? item : [];
     const [txId, value] = [parseTxId(id), parseValue(digits)];
