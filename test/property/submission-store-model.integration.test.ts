@@ -1,4 +1,3 @@
-import { startPostgres } from "@quorate/devkit";
 import fc from "fast-check";
 import { onTestFinished, test } from "vitest";
 import {
@@ -13,7 +12,7 @@ import { runSubmissions } from "./submission-run.ts";
 test("PostgreSQL answers and holds what the store in memory does, after each random command", {
   timeout: patience(),
 }, async () => {
-  const server = await startTestServer(startPostgres);
+  const server = await startTestServer();
   onTestFinished(() => server.stop());
   const { pool } = await server.world();
   const property = fc.asyncProperty(submissionCommands, async (commands) => {

@@ -2,31 +2,24 @@ import { connect } from "node:net";
 import { LIMITS, utf8 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 import { realClock } from "@quorate/testkit";
-import { afterEach, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
-import { RawPeer, stopRawPeers } from "./testing/raw-peer.ts";
+import { voteTopic } from "./options.ts";
+import { rawPeer } from "./testing/raw-peer.ts";
 import {
   addressOf,
+  CLUSTER,
   deadline,
   eventually,
   pair,
   seedOf,
-  stopAll,
   type TestNode,
   testNode,
 } from "./testing/test-kit.ts";
 
-afterEach(async () => {
-  await stopRawPeers();
-  await stopAll();
-});
-
 // The attacker is a trustee too.
 const ATTACKER = 9;
 const attackerId = peerIdFromSeed(seedOf(ATTACKER));
-
-const peersOf = ({ gossip }: TestNode): string[] =>
-  gossip.status().connections.map(({ peerId }) => peerId);
 
 async function stillTalk(a: TestNode, b: TestNode, text: string): Promise<void> {
   await a.gossip.publish(utf8(`${text} of a`));
@@ -35,8 +28,8 @@ async function stillTalk(a: TestNode, b: TestNode, text: string): Promise<void> 
   await a.received.hears(`${text} of b`);
 }
 
-async function attackerOf({ gossip }: TestNode): Promise<RawPeer> {
-  const peer = await RawPeer.start(seedOf(ATTACKER));
+async function attackerOf({ gossip }: TestNode) {
+  const peer = await rawPeer(seedOf(ATTACKER));
   await peer.join(addressOf(gossip));
   return peer;
 }
@@ -51,9 +44,9 @@ describe("a trustee", () => {
     for (let i = 0; i < 200; i++)
       peer.send({ control, messages: [await peer.message(utf8(`${i}`))] });
     await a.received.hears("120");
-    expect(peer.backlogBytes).toBeGreaterThan(1_000_000);
+    expect(peer.backlogBytes()).toBeGreaterThan(1_000_000);
     await a.received.hears("199");
-    expect([a.received.heard.length, peer.connections]).toEqual([200, 1]);
+    expect([a.received.heard.length, peer.connections()]).toEqual([200, 1]);
     await stillTalk(a, b, "after");
   });
 
@@ -65,22 +58,20 @@ describe("a trustee", () => {
     for (let i = 0; i < 450; i++) peer.send({ messages: [await peer.message(utf8(`${i}`))] });
     await a.received.hears("449");
     await stillTalk(a, b, "after");
-    expect([b.received.texts.includes("390"), b.received.texts.includes("410")]).toEqual([
-      true,
-      false,
-    ]);
+    expect(b.received.texts).toContain("390");
+    expect(b.received.texts).not.toContain("410");
   });
 
   it("that reads too slowly gets a new stream on the same connection", async () => {
     const [a] = await pair();
     const peer = await attackerOf(a);
-    peer.send({ subscriptions: [{ topic: RawPeer.topic, subscribe: true }] });
+    peer.send({ subscriptions: [{ topic: voteTopic(CLUSTER), subscribe: true }] });
     await a.gossip.waitForPeers(2, { signal: deadline() });
     peer.inbound[0]?.pause();
     for (let i = 0; i < 100; i++) await a.gossip.publish(new Uint8Array(LIMITS.voteFrameBytesMax));
     await eventually("a second stream", () => peer.inbound.length === 2);
     await a.gossip.waitForPeers(2, { signal: deadline() });
-    expect(peer.connections).toBe(1);
+    expect(peer.connections()).toBe(1);
   });
 
   it("that floods with pings loses that stream", async () => {
@@ -102,11 +93,9 @@ describe("outsiders", () => {
     const [a] = await pair();
     const port = Number(addressOf(a.gossip).split("/")[4]);
     const sockets = Array.from({ length: 400 }, (_, i) =>
-      connect({ port, host: "127.0.0.1", localAddress: `127.0.1.${1 + (i % 200)}` }).on(
-        "error",
-        () => {},
-      ),
+      connect({ port, host: "127.0.0.1", localAddress: `127.0.1.${1 + (i % 200)}` }),
     );
+    for (const socket of sockets) socket.on("error", () => {});
     await eventually("some are refused", () => sockets.some(({ closed }) => closed));
     await attackerOf(a);
     const c = testNode(3);
@@ -119,9 +108,9 @@ describe("outsiders", () => {
 
   it("are refused before they have a connection", async () => {
     const [a] = await pair();
-    const outsider = await RawPeer.start(seedOf(200));
+    const outsider = await rawPeer(seedOf(200));
     await outsider.dial(addressOf(a.gossip)).catch(() => {});
-    await eventually("it is out", () => outsider.connections === 0);
+    await eventually("it is out", () => outsider.connections() === 0);
     expect(a.lines.filter(({ message }) => message === "peer connected")).toHaveLength(1);
   });
 });
@@ -135,9 +124,7 @@ describe("limits of one peer", () => {
     const large = new Uint8Array(LIMITS.voteFrameBytesMax + 1);
     peer.send({ messages: [await peer.message(large), await peer.message(utf8("good"))] });
     await a.received.hears("good");
-    expect(refusals.map(({ reason, claimedAuthor }) => [reason, claimedAuthor])).toEqual([
-      ["oversized", attackerId],
-    ]);
+    expect(refusals).toMatchObject([{ reason: "oversized", claimedAuthor: attackerId }]);
   });
 
   it("an RPC longer than any honest one ends its stream, and others are heard on", async () => {
@@ -152,15 +139,11 @@ describe("limits of one peer", () => {
 describe("connections", () => {
   it("one peer holds only a few, the newest, though it be a trustee", async () => {
     const [a] = await pair();
-    const sockets = await Promise.all(
-      Array.from({ length: 8 }, () => RawPeer.start(seedOf(ATTACKER))),
-    );
+    const sockets = await Promise.all(Array.from({ length: 8 }, () => rawPeer(seedOf(ATTACKER))));
     for (const socket of sockets) await socket.dial(addressOf(a.gossip));
-    const open = () => sockets.map(({ connections }) => connections);
-    await eventually(
-      "only the newest are left",
-      () => open().join() === [0, 0, 0, 0, 0, 1, 1, 1].join(),
-    );
-    expect(peersOf(a).filter((peer) => peer === attackerId)).toHaveLength(3);
+    const open = () => sockets.map(({ connections }) => connections());
+    await expect.poll(open).toEqual([0, 0, 0, 0, 0, 1, 1, 1]);
+    const { connections } = a.gossip.status();
+    expect(connections.filter(({ peerId }) => peerId === attackerId)).toHaveLength(3);
   });
 });

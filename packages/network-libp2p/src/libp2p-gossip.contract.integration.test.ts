@@ -1,5 +1,5 @@
 import { gossipContract } from "@quorate/testkit";
-import { deadline, eventually, stopAll, testNode } from "./testing/test-kit.ts";
+import { deadline, eventually, testNode } from "./testing/test-kit.ts";
 
 gossipContract("libp2p over TCP", async () => {
   const made: ReturnType<typeof testNode>["gossip"][] = [];
@@ -21,6 +21,6 @@ gossipContract("libp2p over TCP", async () => {
       await eventually("b's mesh holds both", () => b.status().mesh.length === 2);
       return [a, b, c];
     },
-    close: stopAll,
+    close: async () => void (await Promise.all(made.map((gossip) => gossip.stop()))),
   };
 });

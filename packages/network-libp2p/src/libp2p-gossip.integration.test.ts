@@ -1,7 +1,5 @@
-import { afterEach, expect, it } from "vitest";
-import { addressOf, deadline, eventually, startedNode, stopAll } from "./testing/test-kit.ts";
-
-afterEach(stopAll);
+import { expect, it } from "vitest";
+import { addressOf, deadline, eventually, startedNode } from "./testing/test-kit.ts";
 
 const started = async (...given: Parameters<typeof startedNode>) =>
   (await startedNode(...given)).gossip;
@@ -25,12 +23,8 @@ it("trustees without each other's address find it in the DHT", async () => {
 
 it("an address that is dead, broken or another trustee's is passed over", async () => {
   const [a, b, c] = await Promise.all([started(1), started(2), started(3)]);
-  a.setAddresses(b.localPeerId, [
-    "/ip4/127.0.0.1/tcp/1",
-    "/ip4/::1/tcp/99999",
-    addressOf(c),
-    addressOf(b),
-  ]);
+  const useless = ["/ip4/127.0.0.1/tcp/1", "/ip4/::1/tcp/99999", addressOf(c)];
+  a.setAddresses(b.localPeerId, [...useless, addressOf(b)]);
   await a.waitForPeers(1, { signal: deadline() });
   expect(a.status().subscribers).toEqual([b.localPeerId]);
 });

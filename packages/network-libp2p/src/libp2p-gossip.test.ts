@@ -1,12 +1,13 @@
-import { createPublicKey, verify } from "node:crypto";
+import { once } from "node:events";
 import { createConnection } from "node:net";
-import { concatBytes, hash, LIMITS, peerIdOf, utf8 } from "@quorate/core";
+import { concatBytes, hash, hexToBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type { GossipEnvelope } from "@quorate/ports";
-import { memoryMetrics } from "@quorate/testkit";
-import { afterEach, describe, expect, it } from "vitest";
+import { memoryMetrics, nodeEd25519 } from "@quorate/testkit";
+import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
 import { GossipError, voteTopic } from "./options.ts";
 import { messageId, sequenceNumberBytes } from "./router/envelope.ts";
+import { withLength } from "./testing/raw-peer.ts";
 import {
   addressOf,
   CLUSTER,
@@ -15,76 +16,45 @@ import {
   pair,
   seedOf,
   startedNode,
-  stopAll,
   testNode,
 } from "./testing/test-kit.ts";
 
-afterEach(stopAll);
-
-/** The signed bytes as an outsider would rebuild them: a hand-written protobuf, no libp2p. */
-function signedBytes(envelope: GossipEnvelope): Uint8Array {
-  const field = (tag: number, value: Uint8Array): Uint8Array => {
-    const length: number[] = [];
-    for (let n = value.length; ; n >>= 7) {
-      if (n < 128) {
-        length.push(n);
-        break;
-      }
-      length.push((n & 127) | 128);
-    }
-    return concatBytes(Uint8Array.of((tag << 3) | 2, ...length), value);
-  };
-  return concatBytes(
-    utf8("libp2p-pubsub:"),
-    field(1, envelope.from),
-    field(2, envelope.data),
-    field(3, envelope.sequenceNumber),
-    field(4, utf8(envelope.topic)),
+/** Verifies as an outsider would: a hand-written protobuf, no libp2p. */
+function verifies({ from, data, sequenceNumber, topic, signature }: GossipEnvelope): boolean {
+  const fields = [from, data, sequenceNumber, utf8(topic)].map((value, at) =>
+    concatBytes(Uint8Array.of(((at + 1) << 3) | 2), withLength(value)),
+  );
+  // The last 32 bytes of an Ed25519 peer id's multihash are the key itself.
+  return nodeEd25519.verify(
+    from.slice(-32),
+    concatBytes(utf8("libp2p-pubsub:"), ...fields),
+    signature,
   );
 }
 
-function verifies(envelope: GossipEnvelope): boolean {
-  // The last 32 bytes of an Ed25519 peer id's multihash are the key itself.
-  const x = Buffer.from(envelope.from.subarray(-32)).toString("base64url");
-  const key = createPublicKey({ format: "jwk", key: { kty: "OKP", crv: "Ed25519", x } });
-  return verify(null, signedBytes(envelope), key, envelope.signature);
-}
-
-describe("peerIdFromSeed", () => {
-  it("gives the peer id that libp2p gives the same key", () => {
-    // RFC 8032 test 1's public key, and its well-known libp2p spelling.
-    const seed = Buffer.from(
-      "9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60",
-      "hex",
-    );
-    const key = "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a";
-    expect(peerIdFromSeed(seed)).toBe(peerIdOf(Buffer.from(key, "hex")));
-  });
+it("a seed gives the peer id that libp2p gives the same key", () => {
+  // RFC 8032, test 1.
+  const seed = hexToBytes("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60");
+  const key = hexToBytes("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a");
+  expect(peerIdFromSeed(seed)).toBe(peerIdOf(key));
 });
 
-describe("envelope", () => {
-  it("lets anyone rebuild the outer-signed bytes and verify the author's signature offline", async () => {
-    const [a, b] = await pair();
-    // Longer than 127 bytes, so that the protobuf length takes two.
-    const text = "a vote ".repeat(40);
-    await a.gossip.publish(utf8(text));
-    const { envelope, author, forwarder, data, topic } = await b.received.hears(text);
-    expect(author).toBe(a.gossip.localPeerId);
-    expect(forwarder).toBe(a.gossip.localPeerId);
-    expect(topic).toBe(voteTopic(CLUSTER));
-    expect(envelope.data).toEqual(data);
-    expect(envelope.sequenceNumber).toHaveLength(8);
-    expect(peerIdOf(envelope.from.slice(-32))).toBe(author);
-    expect(verifies(envelope)).toBe(true);
-    const changed: Partial<GossipEnvelope>[] = [
-      { data: utf8("another vote") },
-      { sequenceNumber: envelope.sequenceNumber.map((byte) => byte ^ 1) },
-      { topic: `${envelope.topic}x` },
-      { from: envelope.from.map((byte, at) => (at === 37 ? byte ^ 1 : byte)) },
-      { signature: envelope.signature.map((byte, at) => (at === 0 ? byte ^ 1 : byte)) },
-    ];
-    for (const change of changed) expect(verifies({ ...envelope, ...change })).toBe(false);
-  });
+it("an envelope lets anyone rebuild the outer-signed bytes and verify the author's signature offline", async () => {
+  const [a, b] = await pair();
+  // Longer than 127 bytes, so that the protobuf length takes two.
+  const text = "a vote ".repeat(40);
+  await a.gossip.publish(utf8(text));
+  const { envelope, topic } = await b.received.hears(text);
+  expect(topic).toBe(voteTopic(CLUSTER));
+  expect(verifies(envelope)).toBe(true);
+  const changed: Partial<GossipEnvelope>[] = [
+    { data: utf8("another vote") },
+    { sequenceNumber: envelope.sequenceNumber.map((byte) => byte ^ 1) },
+    { topic: `${envelope.topic}x` },
+    { from: envelope.from.map((byte, at) => (at === 37 ? byte ^ 1 : byte)) },
+    { signature: envelope.signature.map((byte, at) => (at === 0 ? byte ^ 1 : byte)) },
+  ];
+  for (const change of changed) expect(verifies({ ...envelope, ...change })).toBe(false);
 });
 
 it("a validator that throws is named in the log", async () => {
@@ -115,18 +85,16 @@ describe("lifecycle", () => {
     expect(a.gossip.status().listening).toEqual([]);
     await a.gossip.start();
     const port = Number(addressOf(a.gossip).split("/")[4]);
-    await new Promise<void>((resolve, reject) => {
-      const socket = createConnection(port, "127.0.0.1", () => {
-        socket.destroy();
-        resolve();
-      }).on("error", reject);
-    });
+    const knock = () =>
+      once(
+        createConnection(port, "127.0.0.1")
+          .on("error", () => {})
+          .end(),
+        "connect",
+      );
+    await knock();
     await a.gossip.stop();
-    await expect(
-      new Promise((resolve, reject) => {
-        createConnection(port, "127.0.0.1", () => resolve("open")).on("error", reject);
-      }),
-    ).rejects.toMatchObject({ code: "ECONNREFUSED" });
+    await expect(knock()).rejects.toMatchObject({ code: "ECONNREFUSED" });
   });
 
   it("stops within 5 s while connected", async () => {

@@ -1,39 +1,22 @@
-import { type PostgresServer, startPostgres, waitUntil } from "@quorate/devkit";
-import type { SenderLease, SubmissionStore } from "@quorate/ports";
 import { auditRows, submissionRows } from "@quorate/testkit";
-import type { Pool } from "pg";
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-
+import { beforeEach, describe, expect, test } from "vitest";
 import { createAuditLog } from "./audit-log.ts";
 import type { PoolOptions } from "./pool.ts";
 import { createSubmissionStore } from "./submission-store.ts";
-import { type CutProxy, startCutProxy } from "./testing/cut-proxy.ts";
-import { startTestServer, type TestServer } from "./testing/database.ts";
+import { emptyTables, usePostgres } from "./testing/database.ts";
 
 const { certifiedBatch, GAS_LIMIT, itemOf, SENDER, sign, submission, submissionSteps } =
   submissionRows;
 const BATCH = certifiedBatch([itemOf(submission("tx-a"))]);
 const REQUEST = { batch: BATCH.id, windowMax: 8, gasLimit: GAS_LIMIT, sign };
 
-let server: TestServer<PostgresServer>;
-let proxy: CutProxy;
-let schema: string;
-let pool: Pool;
-let store: SubmissionStore;
-
-beforeAll(async () => {
-  server = await startTestServer(startPostgres);
-  proxy = await startCutProxy(server.url);
-});
-afterAll(async () => {
-  await server.stop();
-  await proxy.close();
-});
-beforeEach(async () => {
-  ({ schema, pool } = await server.world());
-  store = createSubmissionStore(pool);
-  return () => pool.end();
-});
+const server = await usePostgres();
+const { proxy } = server;
+const { schema, pool } = await server.world();
+const store = createSubmissionStore(pool);
+const UNAVAILABLE = { code: "UNAVAILABLE", retryable: true };
+const TIMEOUT = { code: "TIMEOUT", retryable: true };
+beforeEach(() => emptyTables(pool));
 
 /** A leader, and a certified submission for it. */
 async function leaderWithWork() {
@@ -58,40 +41,30 @@ async function whileSenderIsLocked<T>(body: () => Promise<T>): Promise<T> {
 }
 
 describe("a commit whose outcome is unknown", () => {
-  let throughProxy: SubmissionStore;
-  let lease: SenderLease;
-
-  beforeEach(async () => {
-    throughProxy = storeWith({ url: proxy.url });
-    lease = await leaderWithWork();
-  });
-
-  test("rejects as retryable when the reply is lost; the slot is there and is not taken twice", async () => {
-    proxy.cutNext("reply");
-    const call = throughProxy.assign(lease, REQUEST);
-    await expect(call).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
-    expect(await store.liveSlots(SENDER)).toMatchObject([{ nonce: 0n, state: "SIGNED" }]);
-    expect(await throughProxy.assign(lease, REQUEST)).toEqual({ kind: "nothing-certified" });
-  });
-
-  test("rejects as retryable when the request is lost; nothing is there and the same nonce is taken", async () => {
-    proxy.cutNext("request");
-    const call = throughProxy.assign(lease, REQUEST);
-    await expect(call).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
-    expect(await store.liveSlots(SENDER)).toEqual([]);
-    expect(await throughProxy.assign(lease, REQUEST)).toMatchObject({ slot: { nonce: 0n } });
+  test.each([
+    [
+      "reply",
+      "the slot is there and is not taken twice",
+      [{ nonce: 0n, state: "SIGNED" }],
+      { kind: "nothing-certified" },
+    ],
+    ["request", "nothing is there and the same nonce is taken", [], { slot: { nonce: 0n } }],
+  ] as const)("rejects as retryable when the %s is lost; %s", async (lost, _law, slots, again) => {
+    const [lossy, lease] = [storeWith({ url: proxy.url }), await leaderWithWork()];
+    proxy.cutNext(lost);
+    await expect(lossy.assign(lease, REQUEST)).rejects.toMatchObject(UNAVAILABLE);
+    expect(await store.liveSlots(SENDER)).toMatchObject(slots);
+    expect(await lossy.assign(lease, REQUEST)).toMatchObject(again);
   });
 
   test("of an audit batch: the projector reads its position and records each change once", async () => {
     const log = createAuditLog(server.pool(schema, { url: proxy.url }));
     const { vote, violation } = auditRows;
-    const batch = {
-      revision: 5n,
-      rows: [vote(5n, "tx", "A"), violation(5n, "tx", "B", "SILENT_FAILURE")],
-    };
+    const changes = [vote(5n, "tx", "A"), violation(5n, "tx", "B", "SILENT_FAILURE")];
+    const batch = { revision: 5n, rows: changes };
     proxy.cutNext("reply");
     const call = log.append(null, batch);
-    await expect(call).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
+    await expect(call).rejects.toMatchObject(UNAVAILABLE);
     expect(await log.append(null, batch)).toBe("stale");
     expect(await log.position()).toBe(5n);
     const { rows } = await pool.query(
@@ -104,12 +77,6 @@ describe("a commit whose outcome is unknown", () => {
   });
 });
 
-/** Connections that wait for a lock, of any schema of this server. */
-async function lockWaiters(): Promise<number> {
-  const text = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
-  return (await pool.query(text)).rows.length;
-}
-
 describe("bounds", () => {
   test("an abort ends a call that waits for a lock, at once and with the signal's reason", async () => {
     await store.becomeLeader(SENDER, 0n);
@@ -119,10 +86,8 @@ describe("bounds", () => {
       const waiting = storeWith({ statementTimeoutMs: 600_000 });
       const call = waiting.becomeLeader(SENDER, 0n, { signal: controller.signal });
       const rejected = expect(call).rejects.toBe(reason);
-      await waitUntil(async () => (await lockWaiters()) === 1, {
-        what: "the call to wait for the lock",
-        timeoutMs: 10_000,
-      });
+      const waiters = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
+      await expect.poll(async () => (await pool.query(waiters)).rowCount).toBe(1);
       controller.abort(reason);
       await rejected;
     });
@@ -146,7 +111,7 @@ describe("bounds", () => {
     const impatient = storeWith({ statementTimeoutMs: 100 });
     await whileSenderIsLocked(async () => {
       const call = impatient.becomeLeader(SENDER, 0n);
-      await expect(call).rejects.toMatchObject({ code: "TIMEOUT", retryable: true });
+      await expect(call).rejects.toMatchObject(TIMEOUT);
     });
   });
 
@@ -170,19 +135,15 @@ describe("the server", () => {
   test("that does not answer is a TIMEOUT", async () => {
     const impatient = storeWith({ connectTimeoutMs: 200 });
     await server.postgres.pause();
-    try {
-      const call = impatient.counts();
-      await expect(call).rejects.toMatchObject({ code: "TIMEOUT", retryable: true });
-    } finally {
-      await server.postgres.resume();
-    }
+    const call = impatient.counts().finally(() => server.postgres.resume());
+    await expect(call).rejects.toMatchObject(TIMEOUT);
   });
 
   test("that crashes and comes back has all that was committed, and the pool works on", async () => {
     const lease = await leaderWithWork();
     const assigned = await store.assign(lease, REQUEST);
     await server.postgres.kill();
-    await expect(store.counts()).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
+    await expect(store.counts()).rejects.toMatchObject(UNAVAILABLE);
     await server.postgres.restart();
     expect(assigned).toMatchObject({ slot: (await store.liveSlots(SENDER))[0] });
     expect(await store.isLeader(lease)).toBe(true);
@@ -196,5 +157,51 @@ describe("the server", () => {
     expect((await pool.query(text)).rows).toEqual([
       { commit: "on", name: "quorate", path: schema, statement: "10s", idle: "15s" },
     ]);
+  });
+});
+
+describe("a certificate that can't be read", () => {
+  const [FIRST, SECOND] = [submission("first"), submission("second")];
+  /** As somebody could write it who has the submitter's password. */
+  const JUNK = `{"kind":"results","items":[["first","7"],["second"],7]}`;
+
+  async function leaderWithJunk() {
+    await store.enqueue([FIRST, SECOND], SENDER);
+    await pool.query(`INSERT INTO certificate (id, body) VALUES (sha256('${JUNK}'), '${JUNK}');
+      UPDATE submission SET state = 'CERTIFIED', certificate = sha256('${JUNK}') WHERE tx_id = 'first'`);
+    return await store.becomeLeader(SENDER, 0n);
+  }
+
+  test("is set aside alone, and its result is queued again", async () => {
+    const [lease, good] = [await leaderWithJunk(), certifiedBatch([itemOf(SECOND)])];
+    await store.certify(lease, good.certificate);
+    const [spoilt = expect.fail("there are two"), ...others] = await store.peekCertified(
+      SENDER,
+      10,
+    );
+    expect([spoilt.certificate, others]).toEqual([null, [good]]);
+    await store.uncertify(lease, spoilt.id);
+    expect((await store.peekQueued(lease, 10)).map(({ txId }) => txId)).toEqual(["first"]);
+    expect(await store.peekCertified(SENDER, 10)).toEqual([good]);
+  });
+
+  test("has its nonce followed to the end, and its result goes again", async () => {
+    const lease = await leaderWithJunk();
+    await pool.query(`INSERT INTO slot (chain_id, sender, nonce, state, certificate, gas_limit, epoch)
+        VALUES (${SENDER.chainId}, decode(repeat('a1', 20), 'hex'), 0, 'SIGNED', sha256('${JUNK}'), 21000, 1);
+      UPDATE submission SET state = 'ASSIGNED', sender = decode(repeat('a1', 20), 'hex'), nonce = 0
+        WHERE tx_id = 'first'`);
+    const [slot] = await store.liveSlots(SENDER);
+    expect(slot).toMatchObject({ certified: { certificate: null } });
+    expect(slot?.items).toEqual([itemOf(FIRST)]);
+    const items = [{ txId: FIRST.txId, outcome: "again", txHash: null }] as const;
+    const final = {
+      state: "FINALIZED_FOREIGN",
+      blockNumber: 9n,
+      items,
+      requeuesMax: null,
+    } as const;
+    await store.markFinalized(lease, 0n, final);
+    expect(await store.get(FIRST.txId)).toMatchObject({ state: "CERTIFIED", nonce: null });
   });
 });

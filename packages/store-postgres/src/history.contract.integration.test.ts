@@ -1,35 +1,26 @@
 import type { TxId } from "@quorate/core";
-import { type PostgresServer, startPostgres } from "@quorate/devkit";
 import type { AuditRow } from "@quorate/ports";
 import {
-  type AuditRecords,
   auditLogContract,
+  type AuditRecords,
   auditRows,
   retentionContract,
   submissionRows,
   txIdOf,
 } from "@quorate/testkit";
-import type { Pool } from "pg";
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
-
+import { beforeEach, expect, test } from "vitest";
 import { createAuditLog } from "./audit-log.ts";
 import { createRetentionStore } from "./retention-store.ts";
 import { createSubmissionStore } from "./submission-store.ts";
-import { emptyTables, startTestServer, type TestServer } from "./testing/database.ts";
+import { emptyTables, usePostgres } from "./testing/database.ts";
 
 const { transaction, violation, vote } = auditRows;
 const { SENDER, submission } = submissionRows;
 
-let server: TestServer<PostgresServer>;
-let pool: Pool;
-let otherPool: Pool;
-beforeAll(async () => {
-  server = await startTestServer(startPostgres);
-  const world = await server.world();
-  [pool, otherPool] = [world.pool, server.pool(world.schema)];
-});
+const server = await usePostgres();
+const { schema, pool } = await server.world();
+const otherPool = server.pool(schema);
 beforeEach(() => emptyTables(pool));
-afterAll(() => server.stop());
 
 const select = async (text: string) => (await pool.query(`SELECT ${text}`)).rows;
 const ids = async (table: string) => (await select(`tx_id FROM ${table}`)).map((row) => row.tx_id);

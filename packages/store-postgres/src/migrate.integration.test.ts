@@ -1,16 +1,12 @@
-import { type PostgresServer, startPostgres } from "@quorate/devkit";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
+import { SILENT } from "./connect/one-connection.ts";
 import { migrate, SCHEMA_VERSION, schemaState } from "./migrate.ts";
 import { createSubmissionStore } from "./submission-store.ts";
-import { silentLogger, startTestServer, type TestServer } from "./testing/database.ts";
+import { usePostgres } from "./testing/database.ts";
 
-let server: TestServer<PostgresServer>;
-beforeAll(async () => {
-  server = await startTestServer(startPostgres);
-});
-afterAll(() => server.stop());
+const server = await usePostgres();
 
-const run = (schema: string) => migrate({ url: server.url, schema, logger: silentLogger });
+const run = (schema: string) => migrate({ url: server.url, schema, logger: SILENT });
 
 test("the first run creates the schema, and the second changes nothing", async () => {
   const pool = server.pool("steps");
@@ -62,7 +58,7 @@ test("a schema of another version is refused with what to do", async () => {
 });
 
 test("a server that is not there is UNAVAILABLE, and may be tried again", async () => {
-  const call = migrate({ url: "postgres://q:q@127.0.0.1:1/q", logger: silentLogger });
+  const call = migrate({ url: "postgres://q:q@127.0.0.1:1/q", logger: SILENT });
   await expect(call).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: true });
 });
 

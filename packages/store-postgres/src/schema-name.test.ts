@@ -12,13 +12,7 @@ test("a cluster's schema is named after it", () => {
 
 test("two clusters never share a schema, however long their names", () => {
   const long = "a".repeat(62);
-  const names = [
-    nameOf(`${long}b`),
-    nameOf(`${long}c`),
-    nameOf("a-b"),
-    nameOf("a--b"),
-    nameOf("ab"),
-  ];
+  const names = [`${long}b`, `${long}c`, "a-b", "a--b", "ab"].map(nameOf);
   expect(new Set(names).size).toBe(names.length);
   for (const name of names) {
     expect(name.length).toBeLessThanOrEqual(63);

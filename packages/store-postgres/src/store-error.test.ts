@@ -8,29 +8,15 @@ function withCode(code: string): Error {
 }
 
 test.each([
-  ["08006", "UNAVAILABLE", true],
-  ["57P01", "UNAVAILABLE", true],
-  ["40P01", "UNAVAILABLE", true],
-  ["53300", "UNAVAILABLE", true],
-  ["25006", "UNAVAILABLE", true],
-  ["57014", "TIMEOUT", true],
-  ["55P03", "TIMEOUT", true],
-  ["42P01", "SCHEMA", false],
-  ["42501", "REFUSED", false],
-  ["3F000", "SCHEMA", false],
-  ["23505", "REFUSED", false],
-  ["28P01", "REFUSED", false],
-  ["QU001", "REFUSED", false],
-  ["QU002", "REFUSED", false],
-  ["XX001", "CORRUPT", false],
-  ["ECONNREFUSED", "UNAVAILABLE", true],
-  ["ETIMEDOUT", "TIMEOUT", true],
-  ["99999", "REFUSED", false],
-] as const)("code %s means %s, retryable %s", (code, meaning, retryable) => {
-  const cause = withCode(code);
-  const error = toStoreError(cause, "enqueueing");
-  expect(error).toMatchObject({ code: meaning, retryable, cause });
-  expect(error.message).toBe("enqueueing: as the server says");
+  ["UNAVAILABLE", true, ["08006", "57P01", "40P01", "53300", "25006", "ECONNREFUSED"]],
+  ["TIMEOUT", true, ["57014", "55P03", "ETIMEDOUT"]],
+  ["SCHEMA", false, ["42P01", "3F000"]],
+  ["REFUSED", false, ["42501", "23505", "28P01", "QU001", "QU002", "99999"]],
+  ["CORRUPT", false, ["XX001"]],
+])("%s, retryable %s, is the meaning of %j", (code, retryable, said) => {
+  const message = "enqueueing: as the server says";
+  for (const cause of said.map(withCode))
+    expect(toStoreError(cause, "enqueueing")).toMatchObject({ code, retryable, cause, message });
 });
 
 test.each([

@@ -64,6 +64,7 @@ export {
   type MemorySubmissionStore,
 } from "./database/memory-submission-store.ts";
 export { assertDocumented } from "./documented-answer.ts";
+export { tcpStandIn } from "./tcp-stand-in.ts";
 export { TEST_KEYSTORE } from "./keystore.ts";
 export {
   type GossipDelivery,

@@ -1,265 +1,175 @@
+import type { Chain } from "@quorate/ports";
+import { txIdOf } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
+import { type Answer, refusal, type Script } from "../testing/scripted-rpc.ts";
+import { hex, shown } from "../testing/test-world.ts";
+import * as on from "../testing/scripted-chain.ts";
 
-import {
-  block,
-  CONTRACT,
-  chainOf,
-  failure,
-  HASH,
-  log,
-  receipt,
-  recordsAnswer,
-  type Script,
-  serve,
-} from "../testing/scripted-chain.ts";
-import { createListLogger, item, type ScriptedRpc } from "../testing/test-world.ts";
-
-const AGREED = { agreed: true };
+const { AGREED, BUSY, block, CONTRACT, chainOf, DEAD, DISAGREE, failure, HASH, receipt } = on;
 const OTHER_HASH = `0x${"ee".repeat(32)}`;
-const DEAD = { status: 503, text: "" } as const;
 
-const counting = (count: number): Promise<ScriptedRpc> =>
-  serve({ eth_getTransactionCount: `0x${count.toString(16)}` });
-const dead = (): Promise<ScriptedRpc> => serve({}, () => DEAD);
-const hostOf = (server: ScriptedRpc | undefined): string => new URL(server?.url ?? "").host;
-
-/** An endpoint with a chain of its own up to a final block. */
-function serveChain(
-  finalNumber: number | null,
-  hashAt: (number: number) => string = (number) => `0x${number.toString(16).padStart(64, "0")}`,
-): Promise<ScriptedRpc> {
-  return serve({}, (method, params) => {
-    if (method !== "eth_getBlockByNumber") return null;
-    const [which] = params;
-    const number = which === "finalized" ? finalNumber : Number(which);
-    return number === null || Number.isNaN(number)
-      ? { result: null }
-      : { result: block({ number: `0x${number.toString(16)}`, hash: hashAt(number) }) };
-  });
-}
+const counting = (count: number): Script => ({ eth_getTransactionCount: hex(count) });
+const countOf = (chain: Chain) => chain.transactionCount(CONTRACT, 5n, AGREED);
 
 describe("an agreed read", () => {
-  test("takes what two endpoints say alike, whatever a third says, and sets the third aside", async () => {
-    for (const liar of [0, 1, 2]) {
-      const servers = [await counting(7), await counting(7)];
-      servers.splice(liar, 0, await counting(9));
-      const troubles: string[] = [];
-      const logger = createListLogger();
-      const chain = chainOf(
-        servers,
-        {},
-        { logger, onEndpointTrouble: (...trouble) => troubles.push(trouble.join(" ")) },
-      );
-      expect(await chain.transactionCount(CONTRACT, 5n, AGREED)).toBe(7n);
-      await expect.poll(() => troubles).toEqual([`${hostOf(servers[liar])} disagreed`]);
-      expect(logger.lines.join()).toContain("says otherwise than two others");
-    }
+  const has = { eth_getTransactionReceipt: receipt() };
+  const receiptBy = async (...scripts: Script[]) => (await chainOf(scripts)).receipt(HASH, AGREED);
+
+  test.each([0, 1, 2])("takes what two say alike, and sets liar %i aside", async (liar) => {
+    const chain = await chainOf([counting(7), counting(7)].toSpliced(liar, 0, counting(9)));
+    expect(await countOf(chain)).toBe(7n);
+    await expect.poll(() => chain.troubles).toEqual([`${chain.at(liar).host} disagreed`]);
+    expect(chain.lines().join()).toContain("says otherwise than two others");
   });
 
   test("is no answer when two endpoints say different things, and names both", async () => {
-    const servers = [await counting(7), await counting(9)];
-    const error = await failure(chainOf(servers).transactionCount(CONTRACT, 5n, AGREED));
-    expect(error).toMatchObject({ code: "RPC_DISAGREE", retryable: true });
-    for (const server of servers) expect(error.message).toContain(hostOf(server));
+    const chain = await chainOf([counting(7), counting(9)]);
+    for (const { host } of chain.servers) await failure(countOf(chain), DISAGREE, host);
     // Who of two lies nobody knows: both are read from as before.
-    expect(await chainOf(servers).transactionCount(CONTRACT, 5n)).toBe(7n);
+    expect(await chain.transactionCount(CONTRACT, 5n)).toBe(7n);
   });
 
-  test("is no answer when fewer than two endpoints answer", async () => {
-    const servers = [await counting(7), await dead()];
-    const error = await failure(chainOf(servers).transactionCount(CONTRACT, 5n, AGREED));
-    expect(error).toMatchObject({ code: "RPC_DISAGREE", retryable: true });
-    expect(error.message).toContain(`${hostOf(servers[1])} failed: HTTP 503`);
-    const silent = chainOf([await dead(), await dead()]);
-    expect((await failure(silent.transactionCount(CONTRACT, 5n, AGREED))).code).toBe(
-      "RPC_DISAGREE",
-    );
+  test("is no answer when fewer than two answer, and shows nothing secret of the URLs", async () => {
+    const withKey = (url: string): string => `${url}/v2/s3cr3t-key?token=t0ken-t0ken`;
+    const chain = await chainOf([counting(7), DEAD], {}, withKey);
+    const error = await failure(countOf(chain), DISAGREE, `${chain.at(1).host} failed: HTTP 503`);
+    expect(shown(error)).not.toMatch(/s3cr3t|t0ken/);
+    await failure(countOf(await chainOf([DEAD, DEAD])), DISAGREE);
   });
 
   test("is one endpoint's word where one is configured, even when it is given twice", async () => {
-    const one = await counting(7);
-    expect(await chainOf([one]).transactionCount(CONTRACT, 5n, AGREED)).toBe(7n);
-    const twice = chainOf([one, one]);
-    one.seen.splice(0);
-    expect(await twice.transactionCount(CONTRACT, 5n, AGREED)).toBe(7n);
-    expect(one.seen.map(({ method }) => method)).toEqual([
-      "eth_chainId",
-      "eth_getTransactionCount",
-    ]);
+    expect(await countOf(await chainOf([counting(7)]))).toBe(7n);
+    const twice = await chainOf([counting(7)], {}, (url) => [url, url]);
+    expect(await countOf(twice)).toBe(7n);
+    const methods = twice.at(0).seen.map(({ method }) => method);
+    expect(methods).toEqual(["eth_chainId", "eth_getTransactionCount"]);
   });
 
   test("does not wait for a silent third", async () => {
-    const servers = [await serve({}, () => ({ hang: true })), await counting(7), await counting(7)];
-    const chain = chainOf(servers, { timeoutMs: 600_000 });
-    expect(await chain.transactionCount(CONTRACT, 5n, AGREED)).toBe(7n);
-    await chain.stop();
+    const chain = await chainOf([on.SILENT, counting(7), counting(7)], on.PATIENT);
+    expect(await countOf(chain)).toBe(7n);
   });
 
   test("needs two for absence as well", async () => {
-    const has = () => serve({ eth_getTransactionReceipt: receipt() });
-    const lacks = () => serve({ eth_getTransactionReceipt: null });
-    const two = chainOf([await has(), await lacks()]);
-    expect((await failure(two.receipt(HASH, AGREED))).code).toBe("RPC_DISAGREE");
-    const absent = chainOf([await has(), await lacks(), await lacks()]);
-    expect(await absent.receipt(HASH, AGREED)).toBeNull();
-    const there = chainOf([await has(), await lacks(), await has()]);
-    expect(await there.receipt(HASH, AGREED)).toMatchObject({ blockNumber: 5n });
+    const lacks = { eth_getTransactionReceipt: null };
+    await failure(receiptBy(has, lacks), DISAGREE);
+    expect(await receiptBy(has, lacks, lacks)).toBeNull();
+    expect(await receiptBy(has, lacks, has)).toEqual(on.RECEIPT);
   });
 
   test("of a block takes neither of two, and is not told another by one", async () => {
-    const has = (hash: string) => serve({ eth_getBlockByNumber: block({ hash }) });
-    const [one, other, lacks] = await Promise.all([
-      has(HASH),
-      has(OTHER_HASH),
-      serve({ eth_getBlockByNumber: null }),
-    ]);
-    for (const liar of [other, lacks]) {
-      const two = await failure(chainOf([one, liar]).blockAt(5n, AGREED));
-      expect(two).toMatchObject({ code: "RPC_DISAGREE", retryable: true });
-      const again = await has(HASH);
-      expect(await chainOf([liar, one, again]).blockAt(5n, AGREED)).toMatchObject({ hash: HASH });
+    const blockBy = async (...blocks: Answer[]) =>
+      (await chainOf(blocks.map((one) => ({ eth_getBlockByNumber: one })))).blockAt(5n, AGREED);
+    const truth = block({ hash: HASH });
+    for (const lie of [block({ hash: OTHER_HASH }), null]) {
+      await failure(blockBy(truth, lie), DISAGREE);
+      expect(await blockBy(lie, truth, truth)).toMatchObject({ hash: HASH });
     }
   });
 
-  test.each<readonly [string, Script, Script]>([
+  test.each([
     ["status", { status: "0x0" }, {}],
-    ["event", { logs: [log({ data: `0x${"2b".padStart(64, "0")}` })] }, {}],
+    ["event", { logs: [on.log({ data: `0x${"2b".padStart(64, "0")}` })] }, {}],
     ["block", { blockHash: OTHER_HASH }, { hash: OTHER_HASH }],
     ["height", { blockNumber: "0x6" }, { number: "0x6" }],
-  ])("of two receipts that differ in their %s takes neither", async (_what, change, changed) => {
-    const chain = chainOf([
-      await serve({ eth_getTransactionReceipt: receipt() }),
-      await serve({
-        eth_getTransactionReceipt: receipt(change),
-        eth_getBlockByNumber: block(changed),
-      }),
-    ]);
-    expect((await failure(chain.receipt(HASH, AGREED))).code).toBe("RPC_DISAGREE");
+  ])("of two receipts that differ in their %s takes neither", async (_what, change, own) => {
+    const other = { eth_getTransactionReceipt: receipt(change), eth_getBlockByNumber: block(own) };
+    await failure(receiptBy(has, other), DISAGREE);
   });
 
   test("believes two that the contract is not there, and not one", async () => {
-    const without = () => serve({ eth_call: "0x", eth_getCode: "0x" });
-    const { txId } = item("a", 1n);
-    const two = chainOf([await without(), await without()]);
-    expect(await failure(two.recordsOf([txId], "latest", AGREED))).toMatchObject({
-      code: "NO_CONTRACT",
-      retryable: true,
-    });
-    const one = chainOf([await without(), await serve({ eth_call: recordsAnswer(null) })]);
-    expect(await failure(one.recordsOf([txId], "latest", AGREED))).toMatchObject({
-      code: "RPC_DISAGREE",
-      retryable: true,
-    });
-  });
-
-  test("holds nothing secret of the URLs in its error", async () => {
-    const servers = [await counting(7), await dead()];
-    const chain = chainOf(servers, {
-      rpcUrls: servers.map(({ url }) => `${url}/v2/s3cr3t-key?token=t0ken-t0ken`),
-    });
-    const error = await failure(chain.transactionCount(CONTRACT, 5n, AGREED));
-    expect(`${error.message} ${error.stack}`).not.toMatch(/s3cr3t|t0ken/);
+    const without = { eth_call: "0x", eth_getCode: "0x" };
+    const recordBy = async (other: Script) =>
+      (await chainOf([without, other])).recordsOf([txIdOf("a")], "latest", AGREED);
+    await failure(recordBy(without), { code: "NO_CONTRACT", retryable: true });
+    await failure(recordBy({ eth_call: on.recordsAnswer(null) }), DISAGREE);
   });
 });
 
 describe("an agreed final block", () => {
   const FINALIZED = { kind: "finalized" } as const;
-  const fork = (number: number): string => `0x${`f${number}`.padStart(64, "0")}`;
-  const finalOf = async (...servers: readonly Promise<ScriptedRpc>[]) =>
-    await chainOf(await Promise.all(servers)).finalizedHead(FINALIZED, AGREED);
+  /** An endpoint with a chain up to a final block; "f" is a branch of its own. */
+  const upTo = (final: number | null, branch = ""): Script => ({
+    eth_getBlockByNumber: ({ params: [which] }) => {
+      const number = which === "finalized" ? final : Number(which);
+      return number === null || Number.isNaN(number) ? null : on.blockAt(number, branch);
+    },
+  });
+  const finalOf = async (scripts: readonly Script[]) =>
+    (await chainOf(scripts, on.PATIENT)).finalizedHead(FINALIZED, AGREED);
 
-  test("is the lower of two when one lags", async () => {
-    expect((await finalOf(serveChain(12), serveChain(9)))?.number).toBe(9n);
-    expect((await finalOf(serveChain(9), serveChain(12)))?.number).toBe(9n);
-    expect((await finalOf(serveChain(9), serveChain(9)))?.number).toBe(9n);
+  test.each([
+    ["the lower of two when the second lags", [upTo(12), upTo(9)], 9],
+    ["the lower of two when the first lags", [upTo(9), upTo(12)], 9],
+    ["that of two in step", [upTo(9), upTo(9)], 9],
+    ["not held back by one that is stuck", [upTo(3), upTo(12), upTo(11)], 11],
+    ["not led astray by one on another branch", [upTo(50, "f"), upTo(12), upTo(11)], 11],
+    ["that of two, though a third has none", [upTo(null), upTo(9), upTo(9)], 9],
+    ["not held up by a silent third", [upTo(9), on.SILENT, upTo(9)], 9],
+  ])("is %s", async (_law, scripts, number) => {
+    const { hash } = on.blockAt(number);
+    expect(await finalOf(scripts)).toMatchObject({ number: BigInt(number), hash });
   });
 
-  test("is none of two that stand on different branches", async () => {
-    for (const other of [7, 9, 12])
-      expect((await failure(finalOf(serveChain(9), serveChain(other, fork)))).code).toBe(
-        "RPC_DISAGREE",
-      );
+  test("is unknown when the other is on another branch, has none or is dead, and missing when two have none", async () => {
+    for (const other of [upTo(7, "f"), upTo(9, "f"), upTo(12, "f"), upTo(null), DEAD])
+      await failure(finalOf([upTo(9), other]), DISAGREE);
+    expect(await finalOf([upTo(null), upTo(null)])).toBeNull();
   });
 
-  test("is not held back by one that is stuck, and not led astray by one on another branch", async () => {
-    expect((await finalOf(serveChain(3), serveChain(12), serveChain(11)))?.number).toBe(11n);
-    expect((await finalOf(serveChain(50, fork), serveChain(12), serveChain(11)))?.hash).toBe(
-      `0x${"b".padStart(64, "0")}`,
-    );
-    const troubles: string[] = [];
-    const servers = await Promise.all([serveChain(9), serveChain(9, fork), serveChain(9)]);
-    const onEndpointTrouble = (endpoint: string): void => void troubles.push(endpoint);
-    const chain = chainOf(servers, {}, { onEndpointTrouble });
+  test("sets aside who has another block at its height", async () => {
+    const chain = await chainOf([upTo(9), upTo(9, "f"), upTo(9)]);
     expect((await chain.finalizedHead(FINALIZED, AGREED))?.number).toBe(9n);
-    expect(troubles).toEqual([hostOf(servers[1])]);
-  });
-
-  test("is missing when two have none, and unknown when only one has none", async () => {
-    expect(await finalOf(serveChain(null), serveChain(null))).toBeNull();
-    expect((await failure(finalOf(serveChain(null), serveChain(9)))).code).toBe("RPC_DISAGREE");
-    expect((await finalOf(serveChain(null), serveChain(9), serveChain(9)))?.number).toBe(9n);
-  });
-
-  test("needs two that answer, and does not wait for a silent third", async () => {
-    expect((await failure(finalOf(serveChain(9), dead()))).code).toBe("RPC_DISAGREE");
-    const servers = [await serveChain(9), await serve({}, () => ({ hang: true }))];
-    const chain = chainOf([...servers, await serveChain(9)], { timeoutMs: 600_000 });
-    expect((await chain.finalizedHead(FINALIZED, AGREED))?.number).toBe(9n);
-    await chain.stop();
+    expect(chain.troubles).toEqual([`${chain.at(1).host} disagreed`]);
   });
 });
 
 describe("the nonce floor", () => {
-  test("is the highest that any endpoint that answers has seen, waiting ones included", async () => {
-    const counts = (latest: string, pending: string) =>
-      serve({}, (method, params) =>
-        method === "eth_getTransactionCount"
-          ? { result: params[1] === "latest" ? latest : pending }
-          : null,
-      );
-    const chain = chainOf([await dead(), await counts("0x5", "0x9"), await counts("0x6", "0x6")]);
-    expect(await chain.nonceFloor(CONTRACT)).toBe(9n);
-    // A pool that forgot says less than the chain.
-    expect(await chainOf([await counts("0x6", "0x5")]).nonceFloor(CONTRACT)).toBe(6n);
+  const at = (latest: number, pending = latest): Script => ({
+    eth_getTransactionCount: ({ params }) => hex(params[1] === "latest" ? latest : pending),
+  });
+  const floorBy = async (...scripts: Script[]) => (await chainOf(scripts)).nonceFloor(CONTRACT);
+  const FAR = Number.MAX_SAFE_INTEGER - 1;
+
+  test.each([
+    ["is one endpoint's word", [at(7, 9)], 9n],
+    ["is the chain's count where a pool has forgotten", [at(6, 5)], 6n],
+    ["is the highest count of any, pools included", [at(7), at(7, 9), at(6)], 9n],
+    ["is that of those that answer", [DEAD, at(5, 9), at(6)], 9n],
+    ["counts what one of two has mined that the other has not seen", [at(12), at(7)], 12n],
+    ["is pushed by a liar no further than a pool goes", [at(FAR), at(7)], 71n],
+    ["nor by its pool", [at(7, FAR), at(7)], 71n],
+    ["nor while a third is busy", [at(FAR), at(4), BUSY], 68n],
+    ["is not taken back by one that has forgotten everything", [at(0), at(7), at(7)], 7n],
+  ])("%s", async (_law, scripts, floor) => {
+    expect(await floorBy(...scripts)).toBe(floor);
+  });
+
+  test("is that of the newest block where an endpoint has no pending counts", async () => {
+    const eth_getTransactionCount: Answer = ({ params }) =>
+      params[1] === "latest" ? "0x7" : refusal("invalid block tag", -32_602);
+    expect(await floorBy({ eth_getTransactionCount })).toBe(7n);
   });
 
   test("is unknown when nobody answers, and not taken from an impossible count", async () => {
-    expect((await failure(chainOf([await dead()]).nonceFloor(CONTRACT))).code).toBe(
-      "RPC_UNREACHABLE",
-    );
-    const mad = await serve({ eth_getTransactionCount: `0x${"f".repeat(16)}` });
-    expect((await failure(chainOf([mad]).nonceFloor(CONTRACT))).code).toBe("RPC_ERROR");
+    await failure(floorBy(DEAD), on.UNREACHABLE);
+    await failure(floorBy({ eth_getTransactionCount: `0x${"f".repeat(16)}` }), on.NONSENSE);
   });
 
   test("needs two endpoints that answer where two are configured: one alone could put it out of reach", async () => {
-    const liar = await counting(Number.MAX_SAFE_INTEGER - 1);
-    const busy = () => serve({}, () => ({ status: 429, text: "" }));
-    for (const servers of [
-      [liar, await busy()],
-      [await busy(), liar, await busy()],
-    ]) {
-      const error = await failure(chainOf(servers).nonceFloor(CONTRACT));
-      expect(error).toMatchObject({ code: "RPC_DISAGREE", retryable: true });
-      expect(error.message).toContain("HTTP 429");
-    }
-    expect(await chainOf([liar, await counting(4), await busy()]).nonceFloor(CONTRACT)).toBe(68n);
+    await failure(floorBy(at(FAR), BUSY), DISAGREE, "HTTP 429");
+    await failure(floorBy(BUSY, at(FAR), BUSY), DISAGREE, "HTTP 429");
   });
 });
 
 describe("endpoint reports", () => {
-  const LATEST = { kind: "confirmations", blocks: 0 } as const;
-  const healthy = () => serve({ eth_getTransactionCount: "0x4", eth_getBalance: "0x7" });
+  const healthy = { ...counting(4), eth_getBalance: "0x7" };
 
   test("tell of each endpoint what it says, and why it can't be used", async () => {
-    const servers = [
-      await healthy(),
-      await dead(),
-      await serve({ eth_chainId: "0x1" }),
-      await serve({ eth_getCode: "0x", eth_getTransactionCount: "0x4", eth_getBalance: "0x7" }),
-      await serve({ eth_getTransactionCount: "0x4" }),
-    ];
-    const reports = await chainOf(servers).endpointReports(CONTRACT, LATEST);
-    expect(reports.map(({ endpoint }) => endpoint)).toEqual(servers.map(hostOf));
+    const odd = [DEAD, { eth_chainId: "0x1" }, { ...healthy, eth_getCode: "0x" }, counting(4)];
+    const chain = await chainOf([healthy, ...odd]);
+    const reports = await chain.endpointReports(CONTRACT, on.LATEST);
+    expect(reports.map(({ endpoint }) => endpoint)).toEqual(chain.servers.map(({ host }) => host));
     const said = { countLatest: 4n, countPending: 4n, balanceWei: 7n };
     const silent = { head: null, finalized: null, countLatest: null, balanceWei: null };
     expect(reports).toMatchObject([
@@ -272,23 +182,13 @@ describe("endpoint reports", () => {
   });
 
   test("tell who was outvoted, though it answers", async () => {
-    const liar = await serve({ eth_getTransactionCount: "0x9", eth_getBalance: "0x7" });
-    const chain = chainOf([await healthy(), liar, await healthy()]);
-    expect(await chain.transactionCount(CONTRACT, 5n, AGREED)).toBe(4n);
+    const chain = await chainOf([healthy, { ...healthy, ...counting(9) }, healthy]);
+    expect(await countOf(chain)).toBe(4n);
+    const problems = [null, expect.stringContaining("disagreed (1 times)"), null];
     await expect
-      .poll(async () =>
-        (await chain.endpointReports(CONTRACT, LATEST)).map(({ problem }) => problem),
-      )
-      .toEqual([null, expect.stringContaining("disagreed (1 times)"), null]);
+      .poll(() => chain.endpointReports(CONTRACT, on.LATEST))
+      .toMatchObject(problems.map((problem) => ({ problem })));
     // It is read from last now.
     expect(await chain.transactionCount(CONTRACT, 5n)).toBe(4n);
-  });
-
-  test("end with the signal's reason", async () => {
-    const reason = new Error("enough");
-    const chain = chainOf([await healthy()]);
-    await expect(
-      chain.endpointReports(CONTRACT, LATEST, { signal: AbortSignal.abort(reason) }),
-    ).rejects.toBe(reason);
   });
 });

@@ -1,12 +1,13 @@
 import type { Chain } from "@quorate/ports";
 import { chainContract } from "@quorate/testkit";
-
 import { useAnvilWorld } from "../testing/anvil-world.ts";
+import { hex } from "../testing/test-world.ts";
 
 const BLOCK_GAS_LIMIT = "0x1c9c380";
 
 const world = await useAnvilWorld();
 await world.rpc("evm_setAutomine", false);
+const tell = async (...call: Parameters<typeof world.rpc>) => void (await world.rpc(...call));
 
 chainContract("Anvil", async () => {
   const { rpcUrl } = world.anvil;
@@ -19,28 +20,17 @@ chainContract("Anvil", async () => {
   const chain: Chain = {
     ...reader,
     send: (raw, options) => sender.send(raw, options),
-    stop: async () => {
-      await reader.stop();
-      await sender.stop();
-    },
+    stop: async () => void (await Promise.all([reader.stop(), sender.stop()])),
   };
   await chain.start();
   return {
     chain,
     cluster: world.cluster,
     signer: world.submitter,
-    mine: async (count) => {
-      await world.rpc("anvil_mine", `0x${count.toString(16)}`);
-    },
-    setBlockGasLimit: async (gas) => {
-      await world.rpc("evm_setBlockGasLimit", `0x${gas.toString(16)}`);
-    },
-    reorg: async (depth) => {
-      await world.rpc("anvil_reorg", depth, []);
-    },
-    pass: async (seconds) => {
-      await world.rpc("evm_increaseTime", seconds);
-    },
+    mine: (count) => tell("anvil_mine", hex(count)),
+    setBlockGasLimit: (gas) => tell("evm_setBlockGasLimit", hex(gas)),
+    reorg: (depth) => tell("anvil_reorg", depth, []),
+    pass: (seconds) => tell("evm_increaseTime", seconds),
     close: async () => {
       await chain.stop();
       await world.rpc("anvil_dropAllTransactions");

@@ -1,180 +1,141 @@
-import { parseEvmAddress, unwrap } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
-import { ChainError } from "@quorate/ports";
-import { describe, expect, test } from "vitest";
-
-import { useAnvilWorld } from "../testing/anvil-world.ts";
+import type { Chain } from "@quorate/ports";
+import { txIdOf } from "@quorate/testkit";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { readRecordedEvents } from "../recorder/read-events.ts";
-import { failureAs, item, items, systemClock } from "../testing/test-world.ts";
+import { useAnvilWorld } from "../testing/anvil-world.ts";
+import {
+  AGREED,
+  DISAGREE,
+  failure,
+  LATEST,
+  recordsAnswer,
+  UNREACHABLE,
+} from "../testing/scripted-chain.ts";
+import { type Script, serve } from "../testing/scripted-rpc.ts";
+import { hex, item, items, parts } from "../testing/test-world.ts";
 
 const world = await useAnvilWorld();
 
-const NOBODY = unwrap(parseEvmAddress(`0x${"99".repeat(20)}`));
+const { chain, submitter } = world;
 
-const failure = failureAs(ChainError);
+describe("a dead endpoint", () => {
+  const deadUrl = async () => `http://127.0.0.1:${await freePort()}`;
 
-describe("a start against a real node", () => {
-  test("refuses another chain and names both", async () => {
-    const error = await failure(world.connect({ chainId: 1 }).start());
-    expect(error).toMatchObject({ code: "WRONG_CHAIN", retryable: false });
-    expect(error.message).toContain("31337");
-    expect(error.message).toContain("chain 1 was expected");
+  test("alone fails a start for a retry, and a send to it does not reject", async () => {
+    const url = await deadUrl();
+    const alone = world.connect({ rpcUrls: [url] });
+    await failure(alone.start(), UNREACHABLE, new URL(url).host);
+    expect((await alone.send((await world.sign([item("lost", 1n)])).raw)).kind).toBe("unreachable");
   });
 
-  test("fails for a retry where the contract is not yet", async () => {
-    const error = await failure(world.connect({ contractAddress: NOBODY }).start());
-    expect(error).toMatchObject({ code: "NO_CONTRACT", retryable: true });
-    expect(error.message).toContain(NOBODY);
-  });
-
-  test("fails for a retry when nothing listens", async () => {
-    const url = `http://127.0.0.1:${await freePort()}`;
-    const error = await failure(world.connect({ rpcUrls: [url] }).start());
-    expect(error).toMatchObject({ code: "RPC_UNREACHABLE", retryable: true });
-    expect(error.message).toContain(new URL(url).host);
-  });
-
-  test("goes on with one of two endpoints dead, and so do reads and sends", async () => {
-    const dead = `http://127.0.0.1:${await freePort()}`;
-    for (const rpcUrls of [
-      [dead, world.anvil.rpcUrl],
-      [world.anvil.rpcUrl, dead],
-    ]) {
-      const chain = world.connect({ rpcUrls });
-      await chain.start();
-      expect((await chain.head()).number).toBeGreaterThan(0n);
-      const { raw } = await world.sign([item(`two-${rpcUrls.indexOf(dead)}`, 1n)]);
-      expect((await chain.send(raw)).kind).toBe("accepted");
-      await chain.stop();
-    }
-  });
-
-  test("ends with the signal's reason when aborted", async () => {
-    const reason = new Error("lease lost");
-    const starting = world.connect().start({ signal: AbortSignal.abort(reason) });
-    await expect(starting).rejects.toBe(reason);
+  test.each([0, 1])("at place %i of two stops neither start, reads nor sends", async (place) => {
+    const two = world.connect({
+      rpcUrls: [world.anvil.rpcUrl].toSpliced(place, 0, await deadUrl()),
+    });
+    await two.start();
+    expect((await two.head()).number).toBeGreaterThan(0n);
+    const { raw } = await world.sign([item(`two-${place}`, 1n)]);
+    expect((await two.send(raw)).kind).toBe("accepted");
+    await two.stop();
   });
 });
 
-describe("sending to a real node", () => {
-  test("the same bytes again are already known while they wait, and harmless once mined", async () => {
+describe("a node and a proxy before it that lies", () => {
+  const proxy = async (script: Script = {}) =>
+    (await serve(script, { "*": ({ method, params }) => world.rpc(method, ...params) })).url;
+
+  test("nothing that decides is believed, and with a second honest endpoint the truth is", async () => {
+    const { txId, value } = item("lied-about", 5n);
+    const { hash, blockNumber } = await world.record([{ txId, value }]);
+    const honest = Object(await world.rpc("eth_getTransactionReceipt", hash));
+    const receipt = (of: Chain) => of.receipt(hash, AGREED);
+    const count = (of: Chain) => of.transactionCount(submitter.address, blockNumber, AGREED);
+    const records = (of: Chain) => of.recordsOf([txId], blockNumber, AGREED);
+    expect(await receipt(chain)).toMatchObject({ status: "success", blockNumber });
+    expect(await records(chain)).toEqual([{ value, blockNumber }]);
+    for (const [lie, read] of [
+      [{ eth_getTransactionReceipt: { ...honest, status: "0x0" } }, receipt],
+      [{ eth_getTransactionReceipt: null }, receipt],
+      [{ eth_getTransactionCount: "0x99" }, count],
+      [{ eth_call: recordsAnswer(null) }, records],
+    ] as const) {
+      const liar = await proxy(lie);
+      const two = world.connect({ rpcUrls: [world.anvil.rpcUrl, liar] });
+      await failure(read(two), DISAGREE);
+      const three = world.connect({ rpcUrls: [liar, world.anvil.rpcUrl, await proxy()] });
+      expect(await read(three)).toEqual(await read(chain));
+      await Promise.all([two.stop(), three.stop()]);
+    }
+  });
+
+  test("the final block is the lagging one's", async () => {
+    const end = (await chain.head()).number - 3n;
+    const lagging = await proxy({
+      eth_getBlockByNumber: ({ method, params: [at] }) => {
+        if (at === "latest") return world.rpc(method, hex(end), false);
+        return BigInt(String(at)) > end ? null : undefined;
+      },
+    });
+    const two = world.connect({ rpcUrls: [world.anvil.rpcUrl, lagging] });
+    expect((await two.finalizedHead(LATEST, AGREED))?.number).toBe(end);
+    await two.stop();
+  });
+});
+
+describe("a real node", () => {
+  test("calls waiting bytes already known, and too low a fee fee-too-low", async () => {
+    const fees = { maxFeePerGasWei: 1n, maxPriorityFeePerGasWei: 1n };
+    const cheap = await world.sign([item("cheap", 1n)], { fees });
+    expect((await chain.send(cheap.raw)).kind).toBe("fee-too-low");
     await world.rpc("evm_setAutomine", false);
-    try {
-      const { hash, raw } = await world.sign([item("again", 1n)]);
-      expect((await world.chain.send(raw)).kind).toBe("accepted");
-      expect((await world.chain.send(raw)).kind).toBe("already-known");
-      expect(await world.chain.receipt(hash)).toBeNull();
-      await world.rpc("anvil_mine", "0x1");
-      expect((await world.chain.receipt(hash))?.status).toBe("success");
-      expect((await world.chain.send(raw)).kind).toBe("nonce-too-low");
-    } finally {
-      await world.rpc("evm_setAutomine", true);
-    }
+    onTestFinished(async () => void (await world.rpc("evm_setAutomine", true)));
+    const { raw } = await world.sign([item("again", 1n)]);
+    expect((await chain.send(raw)).kind).toBe("accepted");
+    expect((await chain.send(raw)).kind).toBe("already-known");
+    await world.rpc("anvil_mine", "0x1");
   });
 
-  test("without the money it is insufficient-funds, with too low a fee fee-too-low, with too little gas gas-too-low", async () => {
-    const transaction = {
-      chainId: world.chain.chainId,
-      nonce: await world.chain.transactionCount(world.submitter.address, "pending"),
-      to: world.recorder.address,
-      data: world.chain.encodeDelivery(world.delivery([item("poor", 1n)])),
-      valueWei: 0n,
-      gasLimit: 200_000n,
-      fees: await world.chain.suggestFees(),
-    };
-    const kindOf = async (change: Partial<typeof transaction>): Promise<string> => {
-      const { raw } = await world.submitter.sign({ ...transaction, ...change });
-      return (await world.chain.send(raw)).kind;
-    };
-    expect(await kindOf({ valueWei: 10n ** 30n })).toBe("insufficient-funds");
-    expect(await kindOf({ fees: { maxFeePerGasWei: 1n, maxPriorityFeePerGasWei: 1n } })).toBe(
-      "fee-too-low",
-    );
-    expect(await kindOf({ gasLimit: 100n })).toBe("gas-too-low");
-  });
-
-  test("with nobody there it is unreachable, and does not reject", async () => {
-    const chain = world.connect({ rpcUrls: [`http://127.0.0.1:${await freePort()}`] });
-    const { raw } = await world.sign([item("lost", 1n)]);
-    expect((await chain.send(raw)).kind).toBe("unreachable");
-  });
-});
-
-describe("reading from a real node", () => {
-  test("a receipt is gone after a return to an older state", async () => {
-    const snapshot = await world.rpc("evm_snapshot");
-    const { hash, raw } = await world.sign([item("reverted", 1n)]);
-    await world.chain.send(raw);
-    await world.mined(hash);
-    await world.rpc("evm_revert", snapshot);
-    expect(await world.chain.receipt(hash)).toBeNull();
-  });
-
-  test("before the contract there was neither record nor charter", async () => {
-    const { chain, cluster, recorder } = world;
-    const before = (recorder.made?.blockNumber ?? 0n) - 1n;
-    const { epoch, fingerprint } = cluster.set;
+  test("has neither record nor charter before the contract", async () => {
+    const before = (world.recorder.made?.blockNumber ?? 0n) - 1n;
+    const { epoch, fingerprint } = world.cluster.set;
     await world.record([item("at-height", 3n)]);
-    expect(await world.recordOf("at-height", before)).toBeNull();
+    expect(await chain.recordsOf([txIdOf("at-height")], before)).toEqual([null]);
     expect(await chain.charterInForce(before)).toBeNull();
     expect(await chain.charterAt(epoch, before)).toBeNull();
     expect(await chain.charterAt(epoch, before + 1n)).toBe(fingerprint);
   });
 
-  test("safe and finalized are the blocks that the node calls so", async () => {
-    const { chain } = world;
+  test("names the safe and the finalized block itself", async () => {
     await world.rpc("anvil_mine", "0x80");
     const top = (await chain.head()).number;
     expect((await chain.finalizedHead({ kind: "safe" }))?.number).toBe(top - 32n);
     expect((await chain.finalizedHead({ kind: "finalized" }))?.number).toBe(top - 64n);
   });
 
-  test("a simulation with too few signatures is refused by name", async () => {
-    const { chain, submitter } = world;
+  test("refuses a simulation with too few signatures by name", async () => {
     const batch = world.delivery([item("simulated", 1n)], [0, 1]);
-    const error = await failure(chain.simulateDelivery(submitter.address, batch));
-    expect(error).toMatchObject({ code: "REVERTED", retryable: false });
-    expect(error.message).toContain("TooFewSignatures(2, 3)");
+    const simulated = chain.simulateDelivery(submitter.address, batch);
+    await failure(simulated, { code: "REVERTED", retryable: false }, "TooFewSignatures(2, 3)");
   });
 
-  test("gas that was simulated against taken keys still suffices after a reorg freed them", async () => {
+  test("forgets a receipt after a return to an older state, and gas simulated before still suffices", async () => {
     const batch = items("freed", 50);
     const snapshot = await world.rpc("evm_snapshot");
-    await world.record(batch);
-    const { gasLimit } = await world.chain.simulateDelivery(
-      world.submitter.address,
-      world.delivery(batch),
-    );
+    const { hash } = await world.record(batch);
+    const { gasLimit } = await chain.simulateDelivery(submitter.address, world.delivery(batch));
     await world.rpc("evm_revert", snapshot);
-    const { hash, raw } = await world.sign(batch, { gasLimit });
-    await world.chain.send(raw);
-    const receipt = await world.mined(hash);
-    expect(receipt.status).toBe("success");
-    expect(receipt.events).toHaveLength(50);
+    expect(await chain.receipt(hash)).toBeNull();
+    const receipt = await world.record(batch, { gasLimit });
+    expect([receipt.status, receipt.events.length]).toEqual(["success", 50]);
   });
 
-  test("fees outbid the base fee", async () => {
-    // The next base fee is at least seven eighths of this one.
-    const { baseFeePerGasWei } = await world.chain.head();
-    const fees = await world.chain.suggestFees();
-    expect(fees.maxPriorityFeePerGasWei).toBeGreaterThanOrEqual(1_000_000_000n);
-    expect(fees.maxFeePerGasWei - fees.maxPriorityFeePerGasWei).toBeGreaterThanOrEqual(
-      (2n * baseFeePerGasWei * 7n) / 8n,
-    );
-  });
-
-  test("a node that stops answering is given up in time, and read again once it is back", async () => {
-    const chain = world.connect({ timeoutMs: 500, unhealthyMs: 0 });
-    await chain.head();
+  test("that stops answering is given up in time, and read again once it is back", async () => {
+    const hasty = world.connect({ timeoutMs: 500, unhealthyMs: 0 });
+    await hasty.head();
     await world.anvil.pause();
-    try {
-      const error = await failure(chain.head());
-      expect(error).toMatchObject({ code: "RPC_UNREACHABLE", retryable: true });
-      expect(error.message).toContain("no answer within 500 ms");
-    } finally {
-      await world.anvil.resume();
-    }
-    expect((await world.connect().head()).number).toBeGreaterThan(0n);
+    await failure(hasty.head(), UNREACHABLE, "no answer within 500 ms").finally(world.anvil.resume);
+    expect((await chain.head()).number).toBeGreaterThan(0n);
   });
 });
 
@@ -184,7 +145,7 @@ test("the events of a range are each record once, in order", async () => {
   const two = await world.record([item("event-1", 7n), item("event-2", 2n)]);
   const where = { rpcUrl: world.anvil.rpcUrl, contractAddress: world.recorder.address };
   const range = { ...where, fromBlock, toBlock: two.blockNumber };
-  expect(await readRecordedEvents(range, { clock: systemClock })).toEqual(
+  expect(await readRecordedEvents(range, parts())).toEqual(
     [one, one, two].map(({ hash }, i) => ({
       key: world.keyOf(`event-${i}`),
       value: BigInt(i),

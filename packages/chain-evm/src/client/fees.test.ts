@@ -1,174 +1,130 @@
-import fc from "fast-check";
+import type { Chain } from "@quorate/ports";
+import { realClock, SimClock } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-
+import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { createLocalSigner } from "../signer/local-signer.ts";
+import { type Answer, http, refusal, type Script } from "../testing/scripted-rpc.ts";
+import { hex, KEY, transaction } from "../testing/test-world.ts";
 import { feesFor, readMarket } from "./fees.ts";
 import { TipMemory } from "./tip-memory.ts";
-import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
-import { block, chainOf, failure, type Script, serve } from "../testing/scripted-chain.ts";
-import { rawTransaction, systemClock } from "../testing/test-world.ts";
+import fc from "fast-check";
+import * as on from "../testing/scripted-chain.ts";
 
+const { BUSY, block, chainOf, failure } = on;
 const GWEI = 1_000_000_000n;
-const hex = (wei: bigint): string => `0x${wei.toString(16)}`;
 const market = (baseFeeWei: bigint, tipWei: bigint, lowestTipWei = tipWei) => ({
   baseFeeWei,
   tipWei,
   lowestTipWei,
 });
+const fees = (maxFeePerGasWei: bigint, maxPriorityFeePerGasWei: bigint) => ({
+  maxFeePerGasWei,
+  maxPriorityFeePerGasWei,
+});
+const history = (tips: readonly bigint[], nextBase = 7n * GWEI, used = tips.map(() => 0.5)) => ({
+  oldestBlock: "0x1",
+  baseFeePerGas: [...tips.map(() => hex(GWEI)), hex(nextBase)],
+  gasUsedRatio: used,
+  reward: tips.map((tip) => [hex(tip)]),
+});
+const withBase = (wei: bigint) => ({ eth_getBlockByNumber: block({ baseFeePerGas: hex(wei) }) });
+const suggesting = (tip: bigint) => ({ eth_maxPriorityFeePerGas: hex(tip) });
+const feesBy = async (...scripts: Script[]) => (await chainOf(scripts)).suggestFees();
+const tipOf = async (chain: Chain) => (await chain.suggestFees()).maxPriorityFeePerGasWei;
 
-describe("fees", () => {
-  test("offer twice the base fee plus the tip that others pay", () => {
-    expect(feesFor(market(10n * GWEI, 3n * GWEI), 0n)).toEqual({
-      maxFeePerGasWei: 23n * GWEI,
-      maxPriorityFeePerGasWei: 3n * GWEI,
-    });
-  });
-
-  test("offer no higher tip than the base fee while blocks take less", () => {
-    const tipOf = (lowest: bigint) =>
-      feesFor(market(2n * GWEI, 90n * GWEI, lowest), 0n).maxPriorityFeePerGasWei;
-    expect(tipOf(GWEI)).toBe(2n * GWEI);
-    expect(tipOf(30n * GWEI)).toBe(30n * GWEI);
-  });
-
-  test("offer what endpoints ask for, and what the operator set, where that is more", () => {
-    const low = market(GWEI, 1n);
-    expect(feesFor(low, 25n * GWEI).maxPriorityFeePerGasWei).toBe(25n * GWEI);
-    expect(feesFor(low, 0n, { minPriorityFeeWei: 5n }).maxPriorityFeePerGasWei).toBe(5n);
-  });
-
-  test("are zero where gas is free", () => {
-    expect(feesFor(market(0n, 0n), 0n)).toEqual({
-      maxFeePerGasWei: 0n,
-      maxPriorityFeePerGasWei: 0n,
-    });
-  });
+test.each([
+  ["what others pay", market(10n * GWEI, 3n * GWEI), 0n, 3n * GWEI],
+  [
+    "at most the base fee while blocks take less",
+    market(2n * GWEI, 90n * GWEI, GWEI),
+    0n,
+    2n * GWEI,
+  ],
+  ["the least that blocks take", market(2n * GWEI, 90n * GWEI, 30n * GWEI), 0n, 30n * GWEI],
+  ["what endpoints ask for, where that is more", market(GWEI, 1n), 25n * GWEI, 25n * GWEI],
+  ["what they ask for up to 50 gwei", market(GWEI, GWEI), 900n * GWEI, 50n * GWEI],
+  ["what they ask for up to ten prices", market(50n * GWEI, GWEI), 900n * GWEI, 510n * GWEI],
+  ["zero where gas is free", market(0n, 0n), 0n, 0n],
+])("fees are twice the base fee and a tip, which is %s", (_law, seen, asked, tip) => {
+  expect(feesFor(seen, asked)).toEqual(fees(2n * seen.baseFeeWei + tip, tip));
 });
 
-describe("a refused tip", () => {
+test("the tip is what the operator set, where that is more or the endpoint suggests none", async () => {
+  expect(feesFor(market(GWEI, 1n), 0n, { minPriorityFeeWei: 5n }).maxPriorityFeePerGasWei).toBe(5n);
+  const chain = await chainOf([{}], { feePolicy: { minPriorityFeeWei: 9n } });
+  expect(await chain.suggestFees()).toEqual(fees(23n, 9n));
+});
+
+describe("a refused tip", async () => {
+  const signer = createLocalSigner({ privateKey: KEY });
+  const { raw, hash } = await signer.sign({ ...transaction, fees: fees(2n * GWEI, GWEI) });
+  const says = (answer: Answer) => ({ ...suggesting(GWEI), eth_sendRawTransaction: answer });
+  const wants = (gwei: bigint) =>
+    says(refusal(`transaction underpriced: gas tip cap 1, minimum needed ${gwei * GWEI}`));
+  const busy = says(http(429));
+
   test("is answered with what the refusal names, and else with twice as much", () => {
-    const tips = new TipMemory({ clock: systemClock });
+    const tips = new TipMemory({ clock: realClock });
+    const after = (offered: bigint, named: bigint | null): bigint => {
+      tips.refused(offered, named);
+      return tips.leastWei;
+    };
     expect(tips.leastWei).toBe(0n);
-    tips.refused(GWEI, 25n * GWEI);
-    expect(tips.leastWei).toBe(25n * GWEI);
-    tips.refused(25n * GWEI, null);
-    expect(tips.leastWei).toBe(50n * GWEI);
+    // To name no more than was offered is of no use.
+    expect(after(GWEI / 2n, 5n)).toBe(GWEI);
+    expect(after(GWEI, 25n * GWEI)).toBe(25n * GWEI);
+    expect(after(25n * GWEI, null)).toBe(50n * GWEI);
     // An older one: it was refused before this was known.
-    tips.refused(GWEI, null);
-    expect(tips.leastWei).toBe(50n * GWEI);
+    expect(after(GWEI, null)).toBe(50n * GWEI);
   });
 
-  test("names nothing of use when it names no more than was offered", () => {
-    const tips = new TipMemory({ clock: systemClock });
-    tips.refused(GWEI, 5n);
-    expect(tips.leastWei).toBe(2n * GWEI);
-  });
-
-  test("is forgotten after an hour", () => {
-    let now = 0;
-    const tips = new TipMemory({ clock: { ...systemClock, monotonicMs: () => now } });
+  test("is forgotten after an hour, and once less is taken", async () => {
+    const clock = new SimClock();
+    const tips = new TipMemory({ clock });
     tips.refused(GWEI, null);
-    now = 3_599_999;
+    await clock.advance(3_599_999);
     expect(tips.leastWei).toBe(2n * GWEI);
-    now = 3_600_000;
+    await clock.advance(1);
+    expect(tips.leastWei).toBe(0n);
+    tips.refused(GWEI, 900n * GWEI);
+    tips.accepted(900n * GWEI);
+    expect(tips.leastWei).toBe(900n * GWEI);
+    tips.accepted(2n * GWEI);
     expect(tips.leastWei).toBe(0n);
   });
 
-  const refusing = (least: bigint | null) =>
-    serve({ eth_maxPriorityFeePerGas: hex(GWEI) }, (method) => {
-      if (method !== "eth_sendRawTransaction") return null;
-      const named = least === null ? "" : `: gas tip cap 1, minimum needed ${least}`;
-      return { error: { code: -32_000, message: `transaction underpriced${named}` } };
-    });
-
-  test("raises what is suggested from then on", async () => {
-    const chain = chainOf([await refusing(25n * GWEI)]);
-    const { raw } = await rawTransaction(GWEI);
-    expect((await chain.send(raw)).kind).toBe("tip-too-low");
-    expect((await chain.suggestFees()).maxPriorityFeePerGasWei).toBe(25n * GWEI);
-  });
-
-  test("of several endpoints raises it to the least that one of them takes, and not when one took it", async () => {
-    const { raw, hash } = await rawTransaction(GWEI);
-    const both = chainOf([await refusing(30n * GWEI), await refusing(25n * GWEI)]);
-    await both.send(raw);
-    expect((await both.suggestFees()).maxPriorityFeePerGasWei).toBe(25n * GWEI);
-    const taking = await serve({
-      eth_sendRawTransaction: hash,
-      eth_maxPriorityFeePerGas: hex(GWEI),
-    });
-    const one = chainOf([await refusing(30n * GWEI), taking]);
-    expect((await one.send(raw)).kind).toBe("accepted");
-    expect((await one.suggestFees()).maxPriorityFeePerGasWei).toBe(GWEI);
+  test.each([
+    ["raises what is suggested from then on", [wants(25n)], "tip-too-low", 25n],
+    ["raises it to the least that one of two takes", [wants(30n), wants(25n)], "tip-too-low", 25n],
+    ["teaches nothing when another took it", [wants(30n), says(hash)], "accepted", 1n],
+    ["teaches nothing when two took it", [says(hash), wants(900n), says(hash)], "accepted", 1n],
+    ["teaches nothing while the others are busy", [busy, wants(900n), busy], "tip-too-low", 1n],
+  ])("%s", async (_law, scripts, kind, gwei) => {
+    const chain = await chainOf(scripts);
+    expect((await chain.send(raw)).kind).toBe(kind);
+    expect(await tipOf(chain)).toBe(gwei * GWEI);
   });
 });
 
 describe("one endpoint of three", () => {
-  const priced = (price: bigint) =>
-    serve({
-      eth_feeHistory: { baseFeePerGas: [hex(price)], reward: [[hex(price)]], gasUsedRatio: [1] },
-    });
-  const busy = () => serve({}, () => ({ status: 429, text: "" }));
+  const priced = (price: bigint) => ({ eth_feeHistory: history([price], price) });
 
-  test("does not set the price, wherever it stands and whatever it says", async () => {
-    for (const liar of [0, 1, 2])
-      for (const lie of [1n, 1_000n * GWEI]) {
-        const servers = [await priced(GWEI), await priced(GWEI)];
-        servers.splice(liar, 0, await priced(lie));
-        expect((await chainOf(servers).suggestFees()).maxFeePerGasWei).toBe(3n * GWEI);
-      }
+  test.each([0, 1, 2])("does not set the price from place %i, whatever it says", async (liar) => {
+    for (const lie of [priced(1n), priced(1_000n * GWEI)]) {
+      const scripts = [priced(GWEI), priced(GWEI)].toSpliced(liar, 0, lie);
+      expect(await feesBy(...scripts)).toEqual(fees(3n * GWEI, GWEI));
+    }
   });
 
   test("that answers alone sets it to no more than twice what two said last, and to nothing before", async () => {
-    const start = chainOf([await busy(), await priced(1_000n * GWEI), await busy()]);
-    expect(await failure(start.suggestFees())).toMatchObject({
-      code: "RPC_DISAGREE",
-      retryable: true,
-    });
-    let isBusy = false;
-    let price = GWEI;
-    const serving = (isLiar: boolean) =>
-      serve({}, (method) => {
-        if (!isLiar && isBusy) return { status: 429, text: "" };
-        const said = hex(isLiar ? price : GWEI);
-        return method === "eth_feeHistory"
-          ? { result: { baseFeePerGas: [said], reward: [[said]], gasUsedRatio: [1] } }
-          : null;
-      });
-    const chain = chainOf([await serving(false), await serving(true), await serving(false)]);
+    const liar = priced(1_000n * GWEI);
+    await failure(feesBy(BUSY, liar, BUSY), on.DISAGREE);
+    const honest = priced(GWEI);
+    const chain = await chainOf([honest, liar, honest]);
     await chain.suggestFees();
-    isBusy = true;
-    price = 1_000n * GWEI;
+    Object.assign(honest, BUSY);
     expect((await chain.suggestFees()).maxFeePerGasWei).toBe(6n * GWEI);
   });
-
-  test("that refuses a tip teaches nothing while the others are busy", async () => {
-    const { raw, hash } = await rawTransaction(GWEI);
-    let isBusy = true;
-    const honest = () =>
-      serve({ eth_maxPriorityFeePerGas: hex(GWEI), eth_sendRawTransaction: hash }, (method) =>
-        isBusy && method === "eth_sendRawTransaction" ? { status: 429, text: "" } : null,
-      );
-    const message = `transaction underpriced: minimum needed ${900n * GWEI}`;
-    const liar = serve({ eth_maxPriorityFeePerGas: hex(GWEI) }, (method) =>
-      method === "eth_sendRawTransaction" ? { error: { code: -32_000, message } } : null,
-    );
-    const chain = chainOf([await honest(), await liar, await honest()]);
-    expect((await chain.send(raw)).kind).toBe("tip-too-low");
-    expect((await chain.suggestFees()).maxPriorityFeePerGasWei).toBe(GWEI);
-    isBusy = false;
-    expect((await chain.send(raw)).kind).toBe("accepted");
-  });
-});
-
-test("a learnt tip is believed within the market's reach, and forgotten once less is taken", () => {
-  expect(feesFor(market(GWEI, GWEI), 900n * GWEI).maxPriorityFeePerGasWei).toBe(50n * GWEI);
-  expect(feesFor(market(50n * GWEI, GWEI), 900n * GWEI).maxPriorityFeePerGasWei).toBe(510n * GWEI);
-  const tips = new TipMemory({ clock: systemClock });
-  tips.refused(GWEI, 900n * GWEI);
-  tips.accepted(900n * GWEI);
-  expect(tips.leastWei).toBe(900n * GWEI);
-  tips.accepted(2n * GWEI);
-  expect(tips.leastWei).toBe(0n);
 });
 
 /** One endpoint's answers about fees; a method that is not there is refused. */
@@ -178,16 +134,11 @@ const answering =
     if (method in script) return script[method];
     throw new RpcFailure("error", "method not found");
   };
-const withBase = (baseFeeWei: bigint): Readonly<Record<string, unknown>> => ({
-  eth_getBlockByNumber: {
-    number: "0x1",
-    hash: `0x${"11".repeat(32)}`,
-    timestamp: "0x1",
-    baseFeePerGas: hex(baseFeeWei),
-  },
-});
 
 describe("a fee history", () => {
+  const marketBy = (eth_feeHistory: unknown, more = {}) =>
+    readMarket(answering({ eth_feeHistory, ...suggesting(2n * GWEI), ...more }));
+
   test.each([
     ["null", null],
     ["a text", "soon"],
@@ -197,12 +148,7 @@ describe("a fee history", () => {
     ["with a text for a base fee", { baseFeePerGas: ["7000000000"] }],
     ["with no base fee at all", { baseFeePerGas: [] }],
   ])("that is %s is passed over for the newest block and the endpoint's tip", async (_, answer) => {
-    const call = answering({
-      ...withBase(7n * GWEI),
-      eth_feeHistory: answer,
-      eth_maxPriorityFeePerGas: hex(2n * GWEI),
-    });
-    expect(await readMarket(call)).toEqual(market(7n * GWEI, 2n * GWEI));
+    expect(await marketBy(answer, withBase(7n * GWEI))).toEqual(market(7n * GWEI, 2n * GWEI));
   });
 
   test.each([
@@ -213,18 +159,13 @@ describe("a fee history", () => {
     ["of empty blocks", [["0x0"], ["0x0"]], [0, 0]],
     ["of zeros only", [["0x0"], ["0x0"]]],
   ])("with rewards %s has its base fee only", async (_, reward, gasUsedRatio = [0.5, 0.5]) => {
-    const call = answering({
-      eth_feeHistory: { baseFeePerGas: ["0x1", hex(7n * GWEI)], reward, gasUsedRatio },
-      eth_maxPriorityFeePerGas: hex(2n * GWEI),
-    });
-    expect(await readMarket(call)).toMatchObject({ baseFeeWei: 7n * GWEI, tipWei: 2n * GWEI });
+    const read = await marketBy({ baseFeePerGas: ["0x1", hex(7n * GWEI)], reward, gasUsedRatio });
+    expect(read).toMatchObject({ baseFeeWei: 7n * GWEI, tipWei: 2n * GWEI });
   });
 
   test("with plain numbers is read", async () => {
-    const call = answering({
-      eth_feeHistory: { baseFeePerGas: [1, 7_000], reward: [[30]], gasUsedRatio: ["0.5"] },
-    });
-    expect(await readMarket(call)).toEqual(market(7_000n, 30n));
+    const answer = { baseFeePerGas: [1, 7_000], reward: [[30]], gasUsedRatio: ["0.5"] };
+    expect(await marketBy(answer)).toEqual(market(7_000n, 30n));
   });
 
   test("that fails is passed over, and so is every other source but the newest block", async () => {
@@ -234,54 +175,22 @@ describe("a fee history", () => {
     expect((await readMarket(priced)).tipWei).toBe(GWEI);
     await expect(readMarket(answering({}))).rejects.toBeInstanceOf(RpcFailure);
   });
-});
 
-describe("fees by history", () => {
-  const history = (tips: readonly bigint[], nextBase = 7n * GWEI, used = tips.map(() => 0.5)) => ({
-    oldestBlock: "0x1",
-    baseFeePerGas: [...tips.map(() => hex(GWEI)), hex(nextBase)],
-    gasUsedRatio: used,
-    reward: tips.map((tip) => [hex(tip)]),
-  });
-  const feesOf = async (script: Script) => await chainOf([await serve(script)]).suggestFees();
-
-  test("are the next base fee twice and the middle tip of what was paid", async () => {
-    const tips = [2n * GWEI, 90n * GWEI, 3n * GWEI];
-    expect(await feesOf({ eth_feeHistory: history(tips) })).toEqual({
-      maxFeePerGasWei: 17n * GWEI,
-      maxPriorityFeePerGasWei: 3n * GWEI,
-    });
+  test.each([
+    ["the middle tip of what was paid", history([2n * GWEI, 90n * GWEI, 3n * GWEI]), 17n, 3n],
+    ["no tip of an empty block", history([0n, 0n, 5n * GWEI], 7n * GWEI, [0, 0, 0.1]), 19n, 5n],
+    ["the endpoint's own tip when all were empty", history([0n, 0n], 7n * GWEI, [0, 0]), 18n, 4n],
+    ["the tip alone where the base fee is zero", history([GWEI], 0n), 1n, 1n],
+    ["nothing where gas is free", history([0n], 0n), 0n, 0n],
+  ])("gives the next base fee twice, and %s", async (_law, eth_feeHistory, most, tip) => {
+    const script = { eth_feeHistory, ...withBase(0n), ...suggesting(4n * GWEI) };
+    expect(await feesBy(script)).toEqual(fees(most * GWEI, tip * GWEI));
   });
 
-  test("heed no empty block, and fall back to the endpoint's own tip when all were empty", async () => {
-    const tips = [0n, 0n, 5n * GWEI];
-    const some = history(tips, 7n * GWEI, [0, 0, 0.1]);
-    expect((await feesOf({ eth_feeHistory: some })).maxPriorityFeePerGasWei).toBe(5n * GWEI);
-    const none = history([0n, 0n], 7n * GWEI, [0, 0]);
-    expect(
-      await feesOf({ eth_feeHistory: none, eth_maxPriorityFeePerGas: hex(4n * GWEI) }),
-    ).toEqual({ maxFeePerGasWei: 18n * GWEI, maxPriorityFeePerGasWei: 4n * GWEI });
-  });
-
-  test("of a chain without EIP-1559 are refused though its history answers", async () => {
-    const zeros = history([0n], 0n);
-    const error = await failure(
-      feesOf({ eth_feeHistory: zeros, eth_getBlockByNumber: block({ baseFeePerGas: null }) }),
-    );
-    expect(error).toMatchObject({ code: "WRONG_CHAIN", retryable: false });
-  });
-
-  test("of a chain whose base fee is zero are the tip alone, and nothing where gas is free", async () => {
-    const script = {
-      eth_feeHistory: history([0n], 0n),
-      eth_getBlockByNumber: block({ baseFeePerGas: "0x0" }),
-      eth_maxPriorityFeePerGas: hex(GWEI),
-    };
-    expect(await feesOf(script)).toEqual({ maxFeePerGasWei: 0n, maxPriorityFeePerGasWei: 0n });
-    expect(await feesOf({ ...script, eth_feeHistory: history([GWEI], 0n) })).toEqual({
-      maxFeePerGasWei: GWEI,
-      maxPriorityFeePerGasWei: GWEI,
-    });
+  test("of a chain without EIP-1559 is refused though it answers", async () => {
+    const old = { eth_getBlockByNumber: block({ baseFeePerGas: null }) };
+    const read = feesBy({ ...old, eth_feeHistory: history([0n], 0n) });
+    await failure(read, { code: "WRONG_CHAIN", retryable: false });
   });
 });
 
@@ -306,14 +215,10 @@ describe("the price that is paid", () => {
         );
         const call = answering({
           ...withBase(baseFeeWei),
-          eth_feeHistory: {
-            baseFeePerGas: [hex(baseFeeWei)],
-            reward: tips.map((tip) => [hex(tip)]),
-            gasUsedRatio: tips.map(() => 0.5),
-          },
+          eth_feeHistory: history(tips, baseFeeWei),
           eth_maxPriorityFeePerGas: hex(leastTipWei),
         });
-        const memory = new TipMemory({ clock: systemClock });
+        const memory = new TipMemory({ clock: realClock });
         const read = await readMarket(call);
         let fees = feesFor(read, memory.leastWei);
         let refusals = 0;

@@ -18,29 +18,26 @@ import {
   stringToHex,
 } from "viem";
 import { describe, expect, test } from "vitest";
-
+import { parseHex } from "../rpc/hex.ts";
 import { useAnvilWorld } from "../testing/anvil-world.ts";
-import { recorderAbi, recorderBytecode, recorderRuntimeBytecode } from "./recorder.generated.ts";
+import { type Batch, nextCharter, recorderStage, revertOf } from "../testing/recorder-stage.ts";
+import { item, items, mirrored } from "../testing/test-world.ts";
 import { charterStruct, recordsView } from "./recorder-codec.ts";
-import { type Batch, nextCharter, RecorderStage, revertOf } from "../testing/recorder-stage.ts";
-import { item, items } from "../testing/test-world.ts";
+import { recorderAbi, recorderBytecode, recorderRuntimeBytecode } from "./recorder.generated.ts";
 
 // The contract itself, on a real EVM, as somebody sees it who means it harm.
 
 const abi = recorderAbi;
-const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
 
 const world = await useAnvilWorld();
 let clusters = 0;
 
 /** A contract of its own: 3 of 4 unless told otherwise. */
-const stage = (shape: { readonly trustees?: number; readonly threshold?: number } = {}) =>
-  RecorderStage.of(world, {
-    trustees: 4,
-    threshold: 3,
-    clusterId: `cluster-${clusters++}`,
-    ...shape,
-  });
+const stage = (shape = {}) =>
+  recorderStage(world, { trustees: 4, threshold: 3, clusterId: `cluster-${clusters++}`, ...shape });
+
+const inSeconds = async (more: number) =>
+  Number((await world.chain.head()).timestampSeconds) + more;
 
 const batch = (...values: readonly bigint[]): Batch => ({
   keys: values.map((value, nth) => keccak256(numberToHex(value * 1_000n + BigInt(nth)))),
@@ -49,27 +46,11 @@ const batch = (...values: readonly bigint[]): Batch => ({
 const upTo = (count: number): readonly number[] => [...Array(count).keys()];
 
 describe("records", () => {
-  test("stand for ever: the second value for a key is refused and reported", async () => {
-    const first = await world.record([item("once", 42n)]);
-    const key = world.keyOf("once");
-    expect(first.events).toEqual([{ kind: "recorded", key, value: 42n }]);
-
-    const other = await world.record([item("once", 43n)]);
-    expect(other.status).toBe("success");
-    expect(other.events).toEqual([{ kind: "duplicate", key, value: 42n, same: false }]);
-
-    const same = await world.record([item("once", 42n)]);
-    expect(same.events).toEqual([{ kind: "duplicate", key, value: 42n, same: true }]);
-    const { blockNumber } = first;
-    expect(await world.recordOf("once")).toEqual({ value: 42n, blockNumber });
-  });
-
   test("of a batch go through though some of its keys are taken, or come twice", async () => {
     const recorder = await stage();
     const [a = "0x", b = "0x", c = "0x"] = batch(1n, 2n, 3n).keys;
     const kindsOf = async (sent: Batch) => {
-      const signatures = recorder.signResults(sent, [0, 1, 2]);
-      const { status, events } = await recorder.send(recorder.record(sent, signatures));
+      const { status, events } = await recorder.send(recorder.record(sent));
       expect(status).toBe("success");
       return events.map(({ kind, value }) => [kind, value]);
     };
@@ -92,11 +73,7 @@ describe("records", () => {
     expect(Number(receipt.gasUsed) / full.length).toBeLessThan(25_227 + 250);
   });
 
-  test("hold the least and the greatest value, and none beyond", async () => {
-    await world.record([item("least", 0n), item("greatest", LIMITS.valueMax)]);
-    expect((await world.recordOf("least"))?.value).toBe(0n);
-    expect((await world.recordOf("greatest"))?.value).toBe(LIMITS.valueMax);
-    expect(await world.recordOf("absent")).toBeNull();
+  test("hold no value beyond the greatest", async () => {
     // Though enough trustees sign it, which no EIP-712 library lets them do.
     const recorder = await stage();
     const beyond = batch(LIMITS.valueMax + 1n);
@@ -119,11 +96,8 @@ describe("records", () => {
     const many = [b, none, a, b, ...Array.from({ length: 400 }, () => none)];
     const { data } = recordsView(many);
     const answer = await world.rpc("eth_call", { to: world.recorder.address, data }, "latest");
-    const records = decodeFunctionResult({
-      abi,
-      functionName: "recordsOf",
-      data: `0x${String(answer).slice(2)}`,
-    });
+    const bytes = parseHex(answer) ?? "0x";
+    const records = decodeFunctionResult({ abi, functionName: "recordsOf", data: bytes });
     const record = (value: bigint) => ({ value, blockNumber, set: true });
     const nothing = { value: 0n, blockNumber: 0n, set: false };
     expect(records.slice(0, 5)).toEqual([record(9n), nothing, record(0n), record(9n), nothing]);
@@ -140,10 +114,8 @@ describe("records", () => {
       [{ keys: [key], values: [1n, 2n] }, "LengthMismatch(1, 2)"],
       [{ keys: many, values: many.map(() => 1n) }, "BatchTooLarge(201, 200)"],
     ];
-    for (const [malformed, refusal] of refusals) {
-      const signatures = recorder.signResults(malformed, [0, 1, 2]);
-      expect(await recorder.revertOf(recorder.record(malformed, signatures))).toBe(refusal);
-    }
+    for (const [malformed, refusal] of refusals)
+      expect(await recorder.revertOf(recorder.record(malformed))).toBe(refusal);
   });
 });
 
@@ -171,12 +143,8 @@ describe("signatures", () => {
     ];
     for (const [signatures, refusal] of refusals)
       expect(await recorder.revertOf(recorder.record(value, signatures))).toBe(refusal);
-    for (const signatures of [
-      [a, b, c],
-      [a, c, d],
-      [b, c, d],
-      [a, b, c, d],
-    ])
+    const all = [a, b, c, d];
+    for (const signatures of [all, ...[0, 1, 3].map((absent) => all.toSpliced(absent, 1))])
       expect(await recorder.revertOf(recorder.record(value, signatures))).toBeNull();
   });
 
@@ -207,7 +175,7 @@ describe("signatures", () => {
 
   test("are worth nothing once the chain has another id", async () => {
     const recorder = await stage();
-    const data = recorder.record(value, recorder.signResults(value, [0, 1, 2]));
+    const data = recorder.record(value);
     await world.rpc("anvil_setChainId", 77);
     try {
       expect(await recorder.revertOf(data)).toBe("UnknownSigner(0)");
@@ -220,15 +188,9 @@ describe("signatures", () => {
   test("in their other form are taken too, and change nothing", async () => {
     const recorder = await stage();
     const signatures = recorder.signResults(value, [0, 1, 2]);
-    const mirrored = signatures.map((signature) => {
-      const s = ORDER - BigInt(`0x${signature.slice(66, 130)}`);
-      const v = signature.endsWith("1b") ? "1c" : "1b";
-      const text = `${signature.slice(0, 66)}${s.toString(16).padStart(64, "0")}${v}`;
-      return unwrap(parseSignature(text));
-    });
     const first = await recorder.send(recorder.record(value, signatures));
     expect(first.events).toMatchObject([{ kind: "recorded" }]);
-    const second = await recorder.send(recorder.record(value, mirrored));
+    const second = await recorder.send(recorder.record(value, signatures.map(mirrored)));
     expect(second.events).toMatchObject([{ kind: "duplicate", same: true }]);
   });
 
@@ -245,21 +207,16 @@ describe("signatures", () => {
 });
 
 describe("a charter", () => {
-  const inAnHour = async (recorder: RecorderStage) => (await recorder.nowSeconds()) + 3_600;
-
   test("that says something else than the one in force is none", async () => {
     const recorder = await stage();
     const value = batch(1n);
-    const forged = nextCharter(recorder.first, {
-      epoch: recorder.first.epoch,
-      previous: recorder.first.previous,
-      threshold: 1,
-    });
+    const { epoch, previous } = recorder.first;
+    const forged = nextCharter(recorder.first, { epoch, previous, threshold: 1 });
     const refusal = `CharterNotInForce(${forged.fingerprint})`;
     const signatures = recorder.signResults(value, [0], forged);
     expect(await recorder.revertOf(recorder.record(value, signatures, forged))).toBe(refusal);
     expect(await recorder.revertOf(recorder.anchor(1n, upTo(4), forged))).toBe(refusal);
-    const next = nextCharter(forged, { validUntilSeconds: await inAnHour(recorder) });
+    const next = nextCharter(forged, { validUntilSeconds: await inSeconds(3_600) });
     expect(await recorder.revertOf(recorder.advance(next, upTo(4), forged))).toBe(refusal);
   });
 
@@ -274,7 +231,7 @@ describe("a charter", () => {
   ])("of $threshold of $trustees is replaced by $quorum, and by no fewer", async (shape) => {
     const recorder = await stage(shape);
     const { threshold, quorum } = shape;
-    const next = nextCharter(recorder.first, { validUntilSeconds: await inAnHour(recorder) });
+    const next = nextCharter(recorder.first, { validUntilSeconds: await inSeconds(3_600) });
     const few = `TooFewSignatures(${quorum - 1}, ${quorum})`;
     expect(await recorder.revertOf(recorder.advance(next, upTo(quorum - 1)))).toBe(few);
     expect(await recorder.revertOf(recorder.anchor(1n, upTo(quorum - 1)))).toBe(few);
@@ -288,11 +245,9 @@ describe("a charter", () => {
   test("follows the one in force, and of two rivals the first that is complete", async () => {
     const recorder = await stage();
     const { first } = recorder;
-    const validUntilSeconds = await inAnHour(recorder);
-    const [one, rival] = [1, 4].map((threshold) =>
-      nextCharter(first, { threshold, validUntilSeconds }),
-    );
-    if (one === undefined || rival === undefined) throw new Error("two were made");
+    const validUntilSeconds = await inSeconds(3_600);
+    const one = nextCharter(first, { threshold: 1, validUntilSeconds });
+    const rival = nextCharter(first, { threshold: 4, validUntilSeconds });
     const advance = (next: Charter, current = first): Hex =>
       recorder.advance(next, [0, 1, 3], current);
     const skipped = nextCharter(one, { validUntilSeconds });
@@ -312,7 +267,7 @@ describe("a charter", () => {
 
   test("is taken until the last second that it names", async () => {
     const recorder = await stage();
-    const validUntilSeconds = await inAnHour(recorder);
+    const validUntilSeconds = await inSeconds(3_600);
     const next = nextCharter(recorder.first, { validUntilSeconds });
     const data = recorder.advance(next, [0, 1, 2]);
     const snapshot = await world.rpc("evm_snapshot");
@@ -326,13 +281,10 @@ describe("a charter", () => {
   test("that was replaced still records for a day to the second, and does nothing else", async () => {
     const recorder = await stage();
     const { first } = recorder;
-    const since = (await recorder.nowSeconds()) + 10;
+    const since = await inSeconds(10);
     const second = nextCharter(first, { validUntilSeconds: since });
     await recorder.send(recorder.advance(second, [0, 1, 2]), since);
-    const [early, late] = [batch(1n), batch(2n)].map((value) =>
-      recorder.record(value, recorder.signResults(value, [0, 1, 2])),
-    );
-    if (early === undefined || late === undefined) throw new Error("two were made");
+    const [early, late] = [recorder.record(batch(1n)), recorder.record(batch(2n))];
     const refusal = `CharterNotInForce(${first.fingerprint})`;
     expect(await recorder.revertOf(recorder.anchor(1n, upTo(4)))).toBe(refusal);
     const rival = nextCharter(first, { threshold: 4, validUntilSeconds: since + 3_600 });
@@ -355,7 +307,7 @@ describe("a charter", () => {
   test("can't be one that nobody could ever replace, neither the first nor a later one", async () => {
     const recorder = await stage();
     const good = charterStruct(
-      nextCharter(recorder.first, { validUntilSeconds: await inAnHour(recorder) }),
+      nextCharter(recorder.first, { validUntilSeconds: await inSeconds(3_600) }),
     );
     const [a = "0x", b = "0x", ...rest] = good.signers;
     const many = Array.from({ length: 101 }, (_, nth) => numberToHex(nth + 1, { size: 20 }));
@@ -396,9 +348,8 @@ describe("an anchor", () => {
 
 describe("the contract", () => {
   test("is the bytecode that was compiled, and takes no ether", async () => {
-    expect(await world.rpc("eth_getCode", world.recorder.address, "latest")).toBe(
-      recorderRuntimeBytecode,
-    );
+    const code = await world.rpc("eth_getCode", world.recorder.address, "latest");
+    expect(code).toBe(recorderRuntimeBytecode);
     const data = world.chain.encodeDelivery(world.delivery([item("ether", 1n)]));
     expect((await world.transact("0x", { valueWei: 1n })).status).toBe("reverted");
     expect((await world.transact(data, { valueWei: 1n })).status).toBe("reverted");

@@ -1,31 +1,15 @@
-import {
-  bytesToHex as plainHex,
-  hexToBytes,
-  parseSignature,
-  type Signature,
-  unwrap,
-} from "@quorate/core";
+import { bytesToHex as plainHex, hexToBytes, type Signature } from "@quorate/core";
 import { bytesToHex } from "viem";
 import { sign } from "viem/accounts";
 import { expect, test } from "vitest";
 import { parseHex } from "../rpc/hex.ts";
+import { KEY, mirrored, ORDER } from "../testing/test-world.ts";
 import { createCertificateSigner, recoverSigner } from "./certificate-signer.ts";
 import { createLocalSigner, KeyError } from "./local-signer.ts";
 import fc from "fast-check";
 
-// Anvil's first account: public knowledge.
-const KEY = "0xac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
-const ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n;
-
 const words = fc.uint8Array({ minLength: 32, maxLength: 32 });
 const keys = fc.bigInt({ min: 1n, max: ORDER - 1n }).map((n) => n.toString(16).padStart(64, "0"));
-
-/** The same signature in its other form: s mirrored, v the other one. */
-function mirrored(signature: Signature): Signature {
-  const s = ORDER - BigInt(`0x${signature.slice(66, 130)}`);
-  const v = signature.endsWith("1b") ? "1c" : "1b";
-  return unwrap(parseSignature(`${signature.slice(0, 66)}${s.toString(16).padStart(64, "0")}${v}`));
-}
 
 test("any key signs any digest as viem does, and is recovered from it", async () => {
   await fc.assert(

@@ -1,6 +1,6 @@
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
-import { failureAs, secretFile as write } from "../testing/test-world.ts";
+import { failureAs, secretFile as write, shown } from "../testing/test-world.ts";
 import { decryptKeystore, loadKeystore } from "./keystore.ts";
 import { KeyError } from "./local-signer.ts";
 
@@ -71,16 +71,16 @@ const GETH = {
 };
 
 const failure = failureAs(KeyError);
+const WRONG = { code: "KEYSTORE_PASSWORD_WRONG" } as const;
+const { crypto } = TEST_KEYSTORE.file;
 
-type Tree = { [key: string]: unknown };
-
-/** A cheap keystore with one thing changed. */
-function changed(change: (file: Tree, crypto: Tree, kdfparams: Tree) => void): string {
-  const file = JSON.parse(TEXT) as Tree;
-  const crypto = file["crypto"] as Tree;
-  change(file, crypto, crypto["kdfparams"] as Tree);
-  return JSON.stringify(file);
-}
+// Changes of a cheap keystore, from the outside in. Undefined removes a field.
+const inCrypto = (changes: object) => ({ crypto: { ...crypto, ...changes } });
+const scrypt = (changes: object) => inCrypto({ kdfparams: { ...crypto.kdfparams, ...changes } });
+const pbkdf2 = (c: number, prf: string) =>
+  inCrypto({ kdf: "pbkdf2", kdfparams: { c, dklen: 32, prf, salt: "00" } });
+const open = async (changes: object, password: string = PASSWORD) =>
+  decryptKeystore(JSON.stringify({ ...TEST_KEYSTORE.file, ...changes }), password);
 
 describe("a keystore", () => {
   test.each(["pbkdf2", "scrypt"] as const)("that others made with %s opens", (kdf) => {
@@ -88,132 +88,79 @@ describe("a keystore", () => {
     expect(decryptKeystore(JSON.stringify(file), password)).toBe(key);
   });
 
-  test("with geth's parameters opens", () => {
-    const file = changed((_file, crypto) => Object.assign(crypto, GETH));
-    expect(decryptKeystore(file, PASSWORD)).toBe(KEY);
-  }, 60_000);
-
-  test("of old geth, and one without an address, open too", () => {
-    const old = changed((file, crypto) => {
-      delete file["crypto"];
-      file["Crypto"] = crypto;
-      file["address"] = `0x${ADDRESS.toUpperCase()}`;
-    });
-    expect(decryptKeystore(old, PASSWORD)).toBe(KEY);
-    const nameless = changed((file) => delete file["address"]);
-    expect(decryptKeystore(nameless, PASSWORD)).toBe(KEY);
+  test.each([
+    ["with geth's parameters", inCrypto(GETH)],
+    ["of old geth", { crypto: undefined, Crypto: crypto, address: `0x${ADDRESS.toUpperCase()}` }],
+    ["without an address", { address: undefined }],
+  ])("%s opens", async (_what, changes) => {
+    expect(await open(changes)).toBe(KEY);
   });
 
   test("does not open with another password, nor when it was changed", async () => {
     for (const wrong of ["", "correct horse", `${PASSWORD} `])
-      expect((await failure(() => decryptKeystore(TEXT, wrong))).code).toBe(
-        "KEYSTORE_PASSWORD_WRONG",
-      );
-    const damaged = changed((_file, crypto) => {
-      crypto["ciphertext"] = "00".repeat(32);
-    });
-    expect((await failure(() => decryptKeystore(damaged, PASSWORD))).code).toBe(
-      "KEYSTORE_PASSWORD_WRONG",
-    );
+      await failure(open({}, wrong), WRONG);
+    await failure(open(inCrypto({ ciphertext: "00".repeat(32) })), WRONG);
   });
 
   test("whose address is another account's is refused, and both are named", async () => {
-    const other = "00".repeat(20);
-    const file = changed((tree) => {
-      tree["address"] = other;
-    });
-    const error = await failure(() => decryptKeystore(file, PASSWORD));
-    expect(error.code).toBe("KEYSTORE_ADDRESS_MISMATCH");
-    expect(error.message).toContain(other);
-    expect(error.message).toContain(ADDRESS);
+    const address = "00".repeat(20);
+    for (const named of [address, ADDRESS])
+      await failure(open({ address }), { code: "KEYSTORE_ADDRESS_MISMATCH" }, named);
   });
 
-  test.each<readonly [string, KeyError["code"], (file: Tree, crypto: Tree, kdf: Tree) => unknown]>([
-    ["another version", "KEYSTORE_UNSUPPORTED", (file) => (file["version"] = 1)],
-    ["another cipher", "KEYSTORE_UNSUPPORTED", (_, crypto) => (crypto["cipher"] = "aes-256-cbc")],
-    ["another kdf", "KEYSTORE_UNSUPPORTED", (_, crypto) => (crypto["kdf"] = "argon2id")],
-    [
-      "another prf",
-      "KEYSTORE_UNSUPPORTED",
-      (_, crypto) => {
-        crypto["kdf"] = "pbkdf2";
-        crypto["kdfparams"] = { c: 1, dklen: 32, prf: "hmac-sha1", salt: "00" };
-      },
-    ],
-    ["an n × r beyond the bound", "KEYSTORE_TOO_EXPENSIVE", (_, __, kdf) => (kdf["n"] = 2 ** 20)],
-    ["a vast r", "KEYSTORE_TOO_EXPENSIVE", (_, __, kdf) => (kdf["r"] = 2 ** 40)],
-    ["a vast p", "KEYSTORE_TOO_EXPENSIVE", (_, __, kdf) => (kdf["p"] = 2 ** 40)],
-    [
-      "too many rounds",
-      "KEYSTORE_TOO_EXPENSIVE",
-      (_, crypto) => {
-        crypto["kdf"] = "pbkdf2";
-        crypto["kdfparams"] = { c: 10_000_001, dklen: 32, prf: "hmac-sha256", salt: "00" };
-      },
-    ],
-    [
-      "scrypt outside of its RFC",
-      "KEYSTORE_UNSUPPORTED",
-      (_, __, kdf) => Object.assign(kdf, { n: 2 ** 18, r: 1 }),
-    ],
-    ["an n that is no power of two", "KEYSTORE_INVALID", (_, __, kdf) => (kdf["n"] = 3)],
-    ["an n of one", "KEYSTORE_INVALID", (_, __, kdf) => (kdf["n"] = 1)],
-    ["a negative p", "KEYSTORE_INVALID", (_, __, kdf) => (kdf["p"] = -1)],
-    ["a short dklen", "KEYSTORE_INVALID", (_, __, kdf) => (kdf["dklen"] = 16)],
-    ["a salt that is no hexadecimal", "KEYSTORE_INVALID", (_, __, kdf) => (kdf["salt"] = "zz")],
-    ["a cut-off key", "KEYSTORE_INVALID", (_, crypto) => (crypto["ciphertext"] = "00".repeat(27))],
-    ["a cut-off mac", "KEYSTORE_INVALID", (_, crypto) => (crypto["mac"] = "00")],
-    ["no iv", "KEYSTORE_INVALID", (_, crypto) => delete crypto["cipherparams"]],
-    ["no crypto", "KEYSTORE_INVALID", (file) => delete file["crypto"]],
-    ["an address that is none", "KEYSTORE_INVALID", (file) => (file["address"] = 7)],
-  ])("with %s is refused as %s", async (_what, code, change) => {
-    const file = changed((...parts) => void change(...parts));
-    const error = await failure(() => decryptKeystore(file, PASSWORD));
-    expect(error).toMatchObject({ code, retryable: false });
+  test.each<readonly [string, KeyError["code"], object]>([
+    ["another version", "KEYSTORE_UNSUPPORTED", { version: 1 }],
+    ["another cipher", "KEYSTORE_UNSUPPORTED", inCrypto({ cipher: "aes-256-cbc" })],
+    ["another kdf", "KEYSTORE_UNSUPPORTED", inCrypto({ kdf: "argon2id" })],
+    ["another prf", "KEYSTORE_UNSUPPORTED", pbkdf2(1, "hmac-sha1")],
+    ["scrypt outside of its RFC", "KEYSTORE_UNSUPPORTED", scrypt({ n: 2 ** 18, r: 1 })],
+    ["an n × r beyond the bound", "KEYSTORE_TOO_EXPENSIVE", scrypt({ n: 2 ** 20 })],
+    ["a vast r", "KEYSTORE_TOO_EXPENSIVE", scrypt({ r: 2 ** 40 })],
+    ["a vast p", "KEYSTORE_TOO_EXPENSIVE", scrypt({ p: 2 ** 40 })],
+    ["too many rounds", "KEYSTORE_TOO_EXPENSIVE", pbkdf2(10_000_001, "hmac-sha256")],
+    ["an n that is no power of two", "KEYSTORE_INVALID", scrypt({ n: 3 })],
+    ["an n of one", "KEYSTORE_INVALID", scrypt({ n: 1 })],
+    ["a negative p", "KEYSTORE_INVALID", scrypt({ p: -1 })],
+    ["a short dklen", "KEYSTORE_INVALID", scrypt({ dklen: 16 })],
+    ["a salt that is no hexadecimal", "KEYSTORE_INVALID", scrypt({ salt: "zz" })],
+    ["a cut-off key", "KEYSTORE_INVALID", inCrypto({ ciphertext: "00".repeat(27) })],
+    ["a cut-off mac", "KEYSTORE_INVALID", inCrypto({ mac: "00" })],
+    ["no iv", "KEYSTORE_INVALID", inCrypto({ cipherparams: undefined })],
+    ["no crypto", "KEYSTORE_INVALID", { crypto: undefined }],
+    ["an address that is none", "KEYSTORE_INVALID", { address: 7 }],
+  ])("with %s is refused as %s", async (_what, code, changes) => {
+    await failure(open(changes), { code, retryable: false });
   });
 
   test("that is no JSON is refused without showing it", async () => {
-    const error = await failure(() => decryptKeystore(KEY, PASSWORD));
-    expect(error.code).toBe("KEYSTORE_INVALID");
-    expect(`${error.message} ${error.stack} ${String(error.cause)}`).not.toContain(
-      KEY.slice(2, 20),
-    );
+    const error = await failure(() => decryptKeystore(KEY, PASSWORD), { code: "KEYSTORE_INVALID" });
+    expect(shown(error)).not.toContain(KEY.slice(2, 20));
   });
 });
 
 describe("keystore files", () => {
+  const load = async (file: Promise<string> | string, passwordFile: Promise<string>) =>
+    loadKeystore({ file: await file, passwordFile: await passwordFile });
+
   test("open with the password of a file, whose line end is not part of it", async () => {
-    const file = await write(TEXT);
     for (const end of ["", "\n", "\r\n"])
-      expect(await loadKeystore({ file, passwordFile: await write(PASSWORD + end) })).toBe(KEY);
-    const passwordFile = await write(`${PASSWORD}\n\n`);
-    const error = await failure(loadKeystore({ file, passwordFile }));
-    expect(error.code).toBe("KEYSTORE_PASSWORD_WRONG");
+      expect(await load(write(TEXT), write(PASSWORD + end))).toBe(KEY);
+    await failure(load(write(TEXT), write(`${PASSWORD}\n\n`)), WRONG);
   });
 
   test("must both be closed to others, and of a sensible size", async () => {
-    const [file, passwordFile] = [await write(TEXT), await write(PASSWORD)];
-    const codeOf = async (paths: Parameters<typeof loadKeystore>[0]) =>
-      (await failure(async () => loadKeystore(paths))).code;
-    expect(await codeOf({ file: await write(TEXT, 0o640), passwordFile })).toBe("KEY_FILE_EXPOSED");
-    expect(await codeOf({ file, passwordFile: await write(PASSWORD, 0o604) })).toBe(
-      "KEY_FILE_EXPOSED",
-    );
-    expect(await codeOf({ file: `${file}.none`, passwordFile })).toBe("KEY_FILE_UNREADABLE");
-    expect(await codeOf({ file: await write(" ".repeat(20_000)), passwordFile })).toBe(
-      "KEY_INVALID",
-    );
-    expect(await codeOf({ file, passwordFile: await write("x".repeat(2_000)) })).toBe(
-      "KEY_INVALID",
-    );
+    await failure(load(write(TEXT, 0o640), write(PASSWORD)), { code: "KEY_FILE_EXPOSED" });
+    await failure(load(write(TEXT), write(PASSWORD, 0o604)), { code: "KEY_FILE_EXPOSED" });
+    await failure(load(`${await write(TEXT)}.none`, write(PASSWORD)), {
+      code: "KEY_FILE_UNREADABLE",
+    });
+    await failure(load(write(" ".repeat(20_000)), write(PASSWORD)), { code: "KEY_INVALID" });
+    await failure(load(write(TEXT), write("x".repeat(2_000))), { code: "KEY_INVALID" });
   });
 
   test("that fail show neither key nor password", async () => {
-    const file = await write(TEXT);
-    const passwordFile = await write("another horse");
-    const error = await failure(async () => loadKeystore({ file, passwordFile }));
-    const shown = `${error.message} ${error.stack} ${String(error.cause)} ${JSON.stringify(error)}`;
+    const error = await failure(load(write(TEXT), write("another horse")));
     for (const secret of [KEY.slice(2, 20), PASSWORD, "another horse"])
-      expect(shown).not.toContain(secret);
+      expect(shown(error)).not.toContain(secret);
   });
 });

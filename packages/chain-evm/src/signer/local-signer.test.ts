@@ -2,20 +2,24 @@ import { tmpdir } from "node:os";
 import { AssertionError } from "@quorate/core";
 import { bytesToHex, keccak256, parseTransaction, recoverTransactionAddress } from "viem";
 import { describe, expect, test } from "vitest";
-import { ADDRESS, failureAs, KEY, secretFile as file, transaction } from "../testing/test-world.ts";
+import {
+  ADDRESS,
+  failureAs,
+  KEY,
+  secretFile as file,
+  shown,
+  transaction,
+} from "../testing/test-world.ts";
 import { loadKeyFile } from "./key-file.ts";
 import { createLocalSigner, KeyError } from "./local-signer.ts";
 
 const failure = failureAs(KeyError);
+const INVALID = { code: "KEY_INVALID" } as const;
 
 describe("a local signer", () => {
   const signer = createLocalSigner({ privateKey: KEY });
 
-  test("has the key's address", () => {
-    expect(signer.address).toBe(ADDRESS);
-  });
-
-  test("signs exactly the transaction it was given", async () => {
+  test("signs exactly the transaction it was given, the same each time", async () => {
     const { hash, raw } = await signer.sign(transaction);
     const serialized = bytesToHex(raw);
     expect(hash).toBe(keccak256(serialized));
@@ -29,11 +33,11 @@ describe("a local signer", () => {
       maxFeePerGas: 30n,
       maxPriorityFeePerGas: 2n,
     });
-    if (!serialized.startsWith("0x02")) throw new Error("not an EIP-1559 transaction");
-    const recovered = await recoverTransactionAddress({
+    const sender = await recoverTransactionAddress({
       serializedTransaction: `0x02${serialized.slice(4)}`,
     });
-    expect(recovered.toLowerCase()).toBe(ADDRESS);
+    expect([sender.toLowerCase(), signer.address]).toEqual([ADDRESS, ADDRESS]);
+    expect(await createLocalSigner({ privateKey: KEY }).sign(transaction)).toEqual({ hash, raw });
   });
 
   test("reads what it has signed, and nothing else", async () => {
@@ -45,12 +49,6 @@ describe("a local signer", () => {
     const changed = raw.with(20, (raw[20] ?? 0) ^ 1);
     for (const bytes of [changed, raw.subarray(1), raw.subarray(0, 60), new Uint8Array(0)])
       expect(await signer.termsOf(bytes)).toBeNull();
-  });
-
-  test("gives the same bytes for the same transaction", async () => {
-    const first = await signer.sign(transaction);
-    const second = await createLocalSigner({ privateKey: KEY }).sign(transaction);
-    expect(second).toEqual(first);
   });
 
   test("refuses a nonce that a number cannot hold", async () => {
@@ -76,9 +74,8 @@ describe("a local signer", () => {
     ["zero", `0x${"00".repeat(32)}`],
     ["beyond the curve's order", `0x${"ff".repeat(32)}`],
   ])("refuses a key that is %s, without showing it", async (_why, bad) => {
-    const error = await failure(() => createLocalSigner({ privateKey: bad }));
-    expect(error.code).toBe("KEY_INVALID");
-    expect(`${error.message} ${error.stack} ${String(error.cause)}`).not.toContain(bad.slice(2));
+    const error = await failure(() => createLocalSigner({ privateKey: bad }), INVALID);
+    expect(shown(error)).not.toContain(bad.slice(2));
   });
 });
 
@@ -89,25 +86,19 @@ describe("a key file", () => {
   });
 
   test.each([0o640, 0o604, 0o620, 0o610])("with mode %o is refused", async (mode) => {
-    const error = await failure(loadKeyFile(await file(KEY, mode)));
-    expect(error.code).toBe("KEY_FILE_EXPOSED");
-    expect(error.message).toContain("chmod 600");
+    const loading = loadKeyFile(await file(KEY, mode));
+    const error = await failure(loading, { code: "KEY_FILE_EXPOSED" }, "chmod 600");
     expect(error.message).not.toContain(KEY.slice(2, 12));
   });
 
   test("that holds no key is refused, without showing what it holds", async () => {
-    const error = await failure(loadKeyFile(await file("correct horse battery", 0o600)));
-    expect(error.code).toBe("KEY_INVALID");
+    const error = await failure(loadKeyFile(await file("correct horse battery")), INVALID);
     expect(error.message).not.toContain("horse");
-    expect((await failure(loadKeyFile(await file("ab".repeat(200), 0o600)))).code).toBe(
-      "KEY_INVALID",
-    );
+    await failure(loadKeyFile(await file("ab".repeat(200))), INVALID);
   });
 
   test("that is not there, or is a directory, is named with the reason", async () => {
-    const missing = await failure(loadKeyFile(`${await file("")}.none`));
-    expect(missing.code).toBe("KEY_FILE_UNREADABLE");
-    expect(missing.message).toContain("ENOENT");
-    expect((await failure(loadKeyFile(tmpdir()))).code).toBe("KEY_FILE_UNREADABLE");
+    await failure(loadKeyFile(`${await file("")}.none`), { code: "KEY_FILE_UNREADABLE" }, "ENOENT");
+    await failure(loadKeyFile(tmpdir()), { code: "KEY_FILE_UNREADABLE" });
   });
 });

@@ -1,7 +1,7 @@
-import { inspect } from "node:util";
 import { TEST_KEYSTORE } from "@quorate/testkit";
 import { bytesToHex } from "viem";
 import { expect, test } from "vitest";
+import { serve } from "../testing/scripted-rpc.ts";
 import { createLocalSigner, KeyError } from "./local-signer.ts";
 import { openSigner, type SignerSource } from "./open-signer.ts";
 import * as world from "../testing/test-world.ts";
@@ -9,7 +9,7 @@ import * as world from "../testing/test-world.ts";
 const { ADDRESS, KEY, secretFile, transaction } = world;
 const KEYSTORE = JSON.stringify(TEST_KEYSTORE.file);
 const TOKEN = "Bearer t0ken\n";
-const dependencies = { clock: world.systemClock, logger: world.createListLogger() };
+const dependencies = world.parts();
 const signed = await createLocalSigner({ privateKey: KEY }).sign(transaction);
 
 /** A key file; with a password a keystore. */
@@ -35,15 +35,19 @@ test.each([
 });
 
 test("a key in another process is asked with the authorization of its file, and checked at start", async () => {
-  const { url, seen } = await world.startScriptedRpc((method) => ({
-    result: method === "eth_accounts" ? [ADDRESS] : bytesToHex(signed.raw),
-  }));
+  const { url, seen } = await serve({
+    eth_accounts: [ADDRESS],
+    eth_signTransaction: bytesToHex(signed.raw),
+  });
   const { signer, check } = await openSigner(await remote(url), dependencies);
   expect(seen).toEqual([]);
   await check();
   expect([signer.kind, signer.address]).toEqual(["remote", ADDRESS]);
   expect(await signer.sign(transaction)).toEqual(signed);
-  expect(seen.map(({ authorization }) => authorization)).toEqual(["Bearer t0ken", "Bearer t0ken"]);
+  expect(seen.map(({ headers }) => headers.authorization)).toEqual([
+    "Bearer t0ken",
+    "Bearer t0ken",
+  ]);
 });
 
 test("an authorization file that others may read is refused", async () => {
@@ -59,5 +63,5 @@ test.each([
   const source = await local(file, password);
   const error = await world.failureAs(KeyError)(openSigner(source, dependencies));
   for (const secret of [KEY.slice(2, 14), TEST_KEYSTORE.password, "t0ken"])
-    expect(inspect(error, { depth: 10 })).not.toContain(secret);
+    expect(world.shown(error)).not.toContain(secret);
 });

@@ -1,34 +1,29 @@
-import { parseTxId, type ResultItem, recordKeyOf, unwrap } from "@quorate/core";
-import { startAnvil, waitUntil } from "@quorate/devkit";
-import type { ChainReceipt, Hex } from "@quorate/ports";
+import { bytesToHex, recordKeyOf, type ResultItem } from "@quorate/core";
+import { askRpc, startAnvil, waitUntil } from "@quorate/devkit";
+import type { ChainReceipt, Hex, UnsignedTransaction } from "@quorate/ports";
 import {
   CHAIN_CLUSTER,
   deliveryOf,
   type TestCluster,
-  type TestClusterOptions,
   testCluster,
+  type TestClusterOptions,
+  txIdOf,
 } from "@quorate/testkit";
 import { afterAll, expect } from "vitest";
-
-import { createCertificateSigner, recoverSigner } from "../signer/certificate-signer.ts";
-import { deployRecorder } from "../deploy.ts";
 import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
-import { addressHex, parseHex } from "../rpc/hex.ts";
+import { deployRecorder } from "../deploy.ts";
+import { parseHex } from "../rpc/hex.ts";
+import { createCertificateSigner, recoverSigner } from "../signer/certificate-signer.ts";
 import { createLocalSigner } from "../signer/local-signer.ts";
-import { createListLogger, rpc, systemClock } from "./test-world.ts";
+import { hex, parts } from "./test-world.ts";
 
 export type AnvilWorld = Awaited<ReturnType<typeof useAnvilWorld>>;
 
 /** A cluster whose trustees have real EVM keys. */
 export function evmCluster(options: TestClusterOptions): TestCluster {
-  return testCluster({
-    ...options,
-    evm: {
-      certifierOf: (seed) =>
-        createCertificateSigner({ privateKey: Buffer.from(seed).toString("hex") }),
-      recover: recoverSigner,
-    },
-  });
+  const certifierOf = (seed: Uint8Array) =>
+    createCertificateSigner({ privateKey: bytesToHex(seed) });
+  return testCluster({ ...options, evm: { certifierOf, recover: recoverSigner } });
 }
 
 // A reorg must not reach the deployment, or it would take the contract away.
@@ -38,16 +33,23 @@ const BLOCKS_AFTER_DEPLOYMENT = "0x10";
 export async function useAnvilWorld() {
   const anvil = await startAnvil({ chainId: 31_337 });
   afterAll(() => anvil.stop());
-  const [deployer, sender] = anvil.accounts;
-  if (deployer === undefined || sender === undefined) throw new Error("anvil has no accounts");
-  const submitter = createLocalSigner({ privateKey: sender.privateKey });
+  const account = (index: number) =>
+    anvil.accounts[index] ?? expect.fail("anvil has no such account");
+  /** One of Anvil's rich accounts, which every Anvil has. */
+  const payer = (index: number) => ({
+    rpcUrls: [anvil.rpcUrl],
+    chainId: anvil.chainId,
+    ...account(index),
+  });
+  const submitter = createLocalSigner(account(1));
   const cluster = evmCluster(CHAIN_CLUSTER);
-  const recorder = await deployRecorder(
-    { rpcUrls: [anvil.rpcUrl], chainId: anvil.chainId, privateKey: deployer.privateKey },
-    { first: cluster.set },
-    { clock: systemClock, logger: createListLogger() },
-  );
-  const call = (method: string, ...params: unknown[]) => rpc(anvil.rpcUrl, method, ...params);
+  const recorder = await deployRecorder(payer(0), { first: cluster.set }, parts());
+  /** Sends one JSON-RPC request, past all code under test. */
+  const call = async (method: string, ...params: unknown[]): Promise<unknown> => {
+    const answer = await askRpc(anvil.rpcUrl, method, params);
+    if (answer === null || "error" in answer) expect.fail(`${method}: ${JSON.stringify(answer)}`);
+    return answer.result;
+  };
   await call("anvil_mine", BLOCKS_AFTER_DEPLOYMENT);
 
   /** A client of the same contract, with other options. */
@@ -62,7 +64,7 @@ export async function useAnvilWorld() {
         headPollIntervalMs: 20,
         ...options,
       },
-      { clock: systemClock, logger: createListLogger() },
+      parts(),
     );
   const chain = connect();
   await chain.start();
@@ -72,7 +74,7 @@ export async function useAnvilWorld() {
     deliveryOf(cluster, items, chain.domain, by);
 
   /** Signs the submitter's transaction with a batch, without sending it. */
-  const sign = async (items: readonly ResultItem[], { gasLimit }: { gasLimit?: bigint } = {}) => {
+  const sign = async (items: readonly ResultItem[], changes: Partial<UnsignedTransaction> = {}) => {
     const batch = delivery(items);
     return await submitter.sign({
       chainId: anvil.chainId,
@@ -80,8 +82,9 @@ export async function useAnvilWorld() {
       to: recorder.address,
       data: chain.encodeDelivery(batch),
       valueWei: 0n,
-      gasLimit: gasLimit ?? (await chain.simulateDelivery(submitter.address, batch)).gasLimit,
+      gasLimit: (await chain.simulateDelivery(submitter.address, batch)).gasLimit,
       fees: await chain.suggestFees(),
+      ...changes,
     });
   };
 
@@ -94,6 +97,7 @@ export async function useAnvilWorld() {
 
   return {
     anvil,
+    payer,
     recorder,
     chain,
     cluster,
@@ -101,31 +105,18 @@ export async function useAnvilWorld() {
     connect,
     delivery,
     sign,
-    mined,
     rpc: call,
-    record: async (items: readonly ResultItem[]) => {
-      const { hash, raw } = await sign(items);
-      const outcome = await chain.send(raw);
-      if (outcome.kind !== "accepted") throw new Error(`not accepted: ${outcome.detail}`);
+    record: async (items: readonly ResultItem[], changes?: Partial<UnsignedTransaction>) => {
+      const { hash, raw } = await sign(items, changes);
+      expect(await chain.send(raw)).toMatchObject({ kind: "accepted" });
       return await mined(hash);
     },
     /** Sends a call of the contract as it is, or of another one. */
     transact: async (data: Hex, { to = recorder.address, valueWei = 0n } = {}) => {
-      const hash = await call("eth_sendTransaction", {
-        from: addressHex(submitter.address),
-        to: addressHex(to),
-        data,
-        gas: "0x1000000",
-        value: `0x${valueWei.toString(16)}`,
-      });
-      const parsed = parseHex(hash);
-      if (parsed === null) throw new Error("anvil answered no hash");
-      return await mined(parsed, connect({ contractAddress: to }));
+      const sent = { from: submitter.address, to, data, gas: "0x1000000", value: hex(valueWei) };
+      const hash = parseHex(await call("eth_sendTransaction", sent)) ?? expect.fail("no hash");
+      return await mined(hash, connect({ contractAddress: to }));
     },
-    keyOf: (txId: string) => recordKeyOf(cluster.set.clusterId, unwrap(parseTxId(txId))),
-    recordOf: async (txId: string, at: "latest" | bigint = "latest") => {
-      const [record = null] = await chain.recordsOf([unwrap(parseTxId(txId))], at);
-      return record;
-    },
+    keyOf: (txId: string) => recordKeyOf(cluster.set.clusterId, txIdOf(txId)),
   };
 }

@@ -1,19 +1,12 @@
 import { parseEvmAddress, type ResultItem, unwrap } from "@quorate/core";
-import { type Chain, ChainError, type ChainRecord, type Delivery, type Hex } from "@quorate/ports";
-import { deliveryOf, testCluster } from "@quorate/testkit";
+import { ChainError, type ChainRecord, type Clock, type Delivery, type Hex } from "@quorate/ports";
+import { deliveryOf, memoryLogger, realClock, testCluster } from "@quorate/testkit";
 import { encodeFunctionResult, keccak256 } from "viem";
+import { expect, onTestFinished } from "vitest";
 import { createEvmChain, type EvmChainOptions } from "../client/evm-chain.ts";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
-import {
-  createListLogger,
-  failureAs,
-  type Scripted,
-  type ScriptedRpc,
-  startScriptedRpc,
-  systemClock,
-} from "./test-world.ts";
-
-// Endpoints that lie, lag or break off: what no real node does on demand.
+import { HANG, http, type Script, serve } from "./scripted-rpc.ts";
+import { failureAs, hex } from "./test-world.ts";
 
 const CHAIN_ID = 1_337;
 export const CLUSTER = testCluster({ trustees: 4, threshold: 3 });
@@ -22,9 +15,9 @@ export const OTHER = `0x${"0d".repeat(20)}`;
 export const HASH: Hex = `0x${"11".repeat(32)}`;
 export const BLOCK_HASH = `0x${"bb".repeat(32)}`;
 
-export type Script = Readonly<Record<string, unknown>>;
+type Fields = Readonly<Record<string, unknown>>;
 
-export const block = (overrides: Script = {}): Script => ({
+export const block = (overrides: Fields = {}): Fields => ({
   number: "0x5",
   hash: BLOCK_HASH,
   timestamp: "0x10",
@@ -32,7 +25,11 @@ export const block = (overrides: Script = {}): Script => ({
   ...overrides,
 });
 
-export const log = (overrides: Script = {}): Script => ({
+/** A block whose hash follows from its number and its branch. */
+export const blockAt = (number: number, branch = ""): Fields =>
+  block({ number: hex(number), hash: `0x${`${branch}${number.toString(16)}`.padStart(64, "0")}` });
+
+export const log = (overrides: Fields = {}): Fields => ({
   address: CONTRACT,
   // keccak256("Recorded(bytes32,uint64)")
   topics: [keccak256(new TextEncoder().encode("Recorded(bytes32,uint64)")), HASH],
@@ -43,7 +40,7 @@ export const log = (overrides: Script = {}): Script => ({
   ...overrides,
 });
 
-export const receipt = (overrides: Script = {}): Script => ({
+export const receipt = (overrides: Fields = {}): Fields => ({
   transactionHash: HASH,
   status: "0x1",
   blockNumber: "0x5",
@@ -52,6 +49,16 @@ export const receipt = (overrides: Script = {}): Script => ({
   logs: [log()],
   ...overrides,
 });
+
+/** What the client makes of `receipt()`. */
+export const RECEIPT = {
+  hash: HASH,
+  status: "success",
+  blockNumber: 5n,
+  blockHash: BLOCK_HASH,
+  gasUsed: 21_000n,
+  events: [{ kind: "recorded", key: HASH, value: 42n }],
+};
 
 /** A batch with as many signatures as it needs; no endpoint here checks them. */
 export function delivery(items: readonly ResultItem[]): Delivery {
@@ -68,49 +75,48 @@ export function recordsAnswer(...records: readonly (ChainRecord | null)[]): Hex 
   return encodeFunctionResult({ abi: recorderAbi, functionName: "recordsOf", result });
 }
 
-const IN_FORCE = encodeFunctionResult({
-  abi: recorderAbi,
-  functionName: "inForce",
-  result: [1n, CLUSTER.set.fingerprint, 1_700_000_000n],
-});
+const HONEST: Script = {
+  eth_chainId: hex(CHAIN_ID),
+  eth_getBlockByNumber: block(),
+  eth_getCode: "0x6000",
+  eth_call: encodeFunctionResult({
+    abi: recorderAbi,
+    functionName: "inForce",
+    result: [1n, CLUSTER.set.fingerprint, 1_700_000_000n],
+  }),
+};
 
-/** An honest endpoint, but for the methods given. A function may answer with a whole Scripted. */
-export async function serve(
-  script: Readonly<Record<string, unknown>>,
-  respond: (method: string, params: readonly unknown[]) => Scripted | null = () => null,
-): Promise<ScriptedRpc> {
-  const honest: Script = {
-    eth_chainId: "0x539",
-    eth_getBlockByNumber: block(),
-    eth_getCode: "0x6000",
-    eth_call: IN_FORCE,
-  };
-  return await startScriptedRpc((method, params) => {
-    const scripted = respond(method, params);
-    if (scripted !== null) return scripted;
-    const known = method in script ? script[method] : honest[method];
-    return known === undefined
-      ? { error: { code: -32_601, message: "Method not found" } }
-      : { result: known };
-  });
-}
+export const DEAD: Script = { "*": http(503) };
+export const BUSY: Script = { "*": http(429) };
+export const SILENT: Script = { "*": HANG };
+/** Longer than a test may take: waiting for a silent endpoint would fail it. */
+export const PATIENT = { timeoutMs: 600_000 };
+export const AGREED = { agreed: true };
+export const LATEST = { kind: "confirmations", blocks: 0 } as const;
 
-export function chainOf(
-  servers: readonly ScriptedRpc[],
-  options: Partial<EvmChainOptions> = {},
-  dependencies: Partial<PoolDependencies> = {},
-): Chain {
-  return createEvmChain(
-    {
-      rpcUrls: servers.map((server) => server.url),
-      chainId: CHAIN_ID,
-      contractAddress: CONTRACT,
-      clusterId: CLUSTER.set.clusterId,
-      timeoutMs: 5_000,
-      ...options,
-    },
-    { clock: systemClock, logger: createListLogger(), ...dependencies },
+/**
+ * A client of endpoints that are honest but for their scripts. It stops when the test ends.
+ * @param spell makes the client's URLs of the endpoints' own
+ */
+export async function chainOf(
+  scripts: readonly Script[],
+  { clock = realClock, ...options }: Partial<EvmChainOptions> & { readonly clock?: Clock } = {},
+  spell = (url: string): string | readonly string[] => url,
+) {
+  const servers = await Promise.all(scripts.map((script) => serve(script, HONEST)));
+  const [logger, troubles] = [memoryLogger(), new Array<string>()];
+  const place = { chainId: CHAIN_ID, contractAddress: CONTRACT, clusterId: CLUSTER.set.clusterId };
+  const chain = createEvmChain(
+    { ...place, rpcUrls: servers.flatMap(({ url }) => spell(url)), timeoutMs: 5_000, ...options },
+    { clock, logger, onEndpointTrouble: (...trouble) => troubles.push(trouble.join(" ")) },
   );
+  onTestFinished(() => chain.stop());
+  const at = (index: number) => servers[index] ?? expect.fail("there is no such endpoint");
+  const lines = () => logger.records.map((record) => JSON.stringify(record));
+  return { ...chain, servers, at, troubles, lines };
 }
 
 export const failure = failureAs(ChainError);
+export const DISAGREE = { code: "RPC_DISAGREE", retryable: true } as const;
+export const NONSENSE = { code: "RPC_ERROR", retryable: true } as const;
+export const UNREACHABLE = { code: "RPC_UNREACHABLE", retryable: true } as const;

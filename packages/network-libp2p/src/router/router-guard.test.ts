@@ -28,84 +28,64 @@ const good: RPC.Message = {
   signature: new Uint8Array(64),
 };
 
-interface Rules {
-  readonly banned?: PeerId[];
-  readonly authors?: PeerId[];
-  readonly gone?: PeerId[];
-}
+type Rules = Partial<Record<"banned" | "authors" | "gone", readonly string[]>>;
 
 /** Stands where GossipSub's class does: records what the guard lets through to it. */
-function guarded(rules: Rules = {}) {
-  const passed: RPC[] = [];
-  const refused: GossipRefusal[] = [];
-  const charged: number[] = [];
-  const punished: string[] = [];
-  const inner = {
+function guarded({ banned = [], authors, gone = [] }: Rules = {}) {
+  const [rpcs, refused] = [new Array<RPC>(), new Array<GossipRefusal>()];
+  const [charged, punished] = [new Array<number>(), new Array<string>()];
+  const fake = Object.assign(Object.create(null), {
     mesh: new Map(),
-    peers: { has: (peer: string) => !(rules.gone ?? []).some((one) => one === peer) },
+    peers: { has: (peer: string) => !gone.includes(peer) },
     streamsOutbound: new Map(),
-    score: {
-      rejectInvalidMessage: (peer: string) => punished.push(peer),
-    },
-    handleReceivedRpc: async (_from: unknown, rpc: RPC) => {
-      passed.push(rpc);
-    },
+    score: { rejectInvalidMessage: (peer: string) => punished.push(peer) },
+    handleReceivedRpc: async (_from: unknown, rpc: RPC) => rpcs.push(rpc),
     reportMessageValidationResult: () => {},
     onPeerConnected: () => {},
     createInboundStream: () => {},
     createOutboundStream: () => {},
     pipePeerReadStream: () => {},
     seenCache: {},
-    fastMsgIdCache: { put: (_id: string, _value: string) => false },
+    fastMsgIdCache: {},
     publishedMessageIds: {},
-  };
-  const fake = Object.assign(Object.create(null), inner);
+  });
   const router = hardenRouter(fake, {
     topic: TOPIC,
     self,
-    isBanned: (peer) => rules.banned?.includes(peer) ?? false,
-    isShut: (peer) => rules.banned?.includes(peer) ?? false,
-    isAuthor: (peer) => rules.authors?.includes(peer) ?? true,
+    isBanned: (peer) => banned.includes(peer),
+    isShut: (peer) => banned.includes(peer),
+    isAuthor: (peer) => authors?.includes(peer) ?? true,
     async *read() {},
     charge: (_peer, workMs) => charged.push(workMs),
     onRefused: (refusal) => refused.push(refusal),
     onDuplicate: () => {},
   });
-  const receive = async (message: RPC.Message, from = forwarder) => {
-    await router.handleReceivedRpc(toLibp2pPeerId(from), {
+  const receive = async (messages: RPC.Message[], lists: Partial<RPC.ControlMessage> = {}) => {
+    const control = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [], ...lists };
+    await router.handleReceivedRpc(toLibp2pPeerId(forwarder), {
       subscriptions: [],
-      messages: [message],
+      messages,
+      control,
     });
-    return {
-      passed: passed.flatMap((rpc) => rpc.messages),
-      refused,
-      reasons: refused.map(({ reason }) => reason),
-      punished,
-      rpcs: passed.length,
-    };
+    return { passed: rpcs.flatMap((rpc) => rpc.messages), refused, punished };
   };
   /** As GossipSub does with a message whose signature it verified. */
-  const verified = (message: RPC.Message) =>
-    fake.fastMsgIdCache.put(fastMessageId(message), "its id");
-  return { receive, verified, router, charged };
+  const verified = (message: RPC.Message) => fake.fastMsgIdCache.put(fastMessageId(message), "id");
+  return { receive, verified, charged, rpcs };
 }
 
 describe("the guard before the signature check", () => {
-  it("lets a well-formed message through", async () => {
-    const { passed, reasons } = await guarded().receive(good);
-    expect(passed).toEqual([good]);
-    expect(reasons).toEqual([]);
+  it("lets a well-formed message through, without its key field: nobody has signed that, and no size bounds it", async () => {
+    for (const message of [good, { ...good, key: new Uint8Array(4_000_000) }])
+      expect(await guarded().receive([message])).toEqual({
+        passed: [good],
+        refused: [],
+        punished: [],
+      });
   });
 
-  it("passes a message on without what its key field holds: nobody has signed that, and no size bounds it", async () => {
-    const { passed, reasons } = await guarded().receive({
-      ...good,
-      key: new Uint8Array(4_000_000),
-    });
-    expect(passed).toEqual([good]);
-    expect(reasons).toEqual([]);
-  });
-
+  // A length as a varint of two bytes.
+  const respelt = Uint8Array.of(0, 0xa4, 0, ...fromOf(author).subarray(2));
   it.each([
     ["no data", { data: undefined }],
     ["empty data, which signs differently from none", { data: new Uint8Array() }],
@@ -114,35 +94,22 @@ describe("the guard before the signature check", () => {
     ["a long signature", { signature: new Uint8Array(65) }],
     ["another topic", { topic: "another" }],
     ["no author", { from: undefined }],
+    ["an author of one byte", { from: Uint8Array.of(1) }],
     ["a truncated author", { from: fromOf(author).subarray(0, 37) }],
-    [
-      "an author in another spelling (a two-byte length varint)",
-      { from: Uint8Array.of(0, 0xa4, 0, ...fromOf(author).subarray(2)) },
-    ],
+    ["an author in another spelling", { from: respelt }],
   ])("rejects %s and lowers the forwarder's score", async (_name, change) => {
-    const message: RPC.Message = { ...good };
-    for (const [key, value] of Object.entries(change))
-      if (value === undefined) Reflect.deleteProperty(message, key);
-      else Reflect.set(message, key, value);
-    const { passed, reasons, punished } = await guarded().receive(message);
-    expect(passed).toEqual([]);
-    expect(reasons).toEqual(["malformed_envelope"]);
-    expect(punished).toEqual([forwarder]);
+    const refused = [
+      { reason: "malformed_envelope", claimedAuthor: "from" in change ? null : author },
+    ];
+    const outcome = await guarded().receive([Object.assign({}, good, change)]);
+    expect(outcome).toMatchObject({ passed: [], refused, punished: [forwarder] });
   });
 
   it("rejects a byte too many as oversized, with who claims to have written it, and lowers the forwarder's score", async () => {
     const data = new Uint8Array(LIMITS.voteFrameBytesMax + 1);
-    const { passed, refused, punished } = await guarded().receive({ ...good, data });
-    expect(passed).toEqual([]);
-    expect(refused).toHaveLength(1);
-    const { reason, claimedAuthor, forwarder: by, data: dropped } = refused[0] ?? {};
-    expect([reason, claimedAuthor, by, dropped]).toEqual(["oversized", author, forwarder, data]);
-    expect(punished).toEqual([forwarder]);
-  });
-
-  it("names no author where there is none to be read", async () => {
-    const { refused } = await guarded().receive({ ...good, from: Uint8Array.of(1) });
-    expect(refused.map(({ claimedAuthor }) => claimedAuthor)).toEqual([null]);
+    const refused = [{ reason: "oversized", claimedAuthor: author, forwarder, data }];
+    const outcome = await guarded().receive([{ ...good, data }]);
+    expect(outcome).toEqual({ passed: [], refused, punished: [forwarder] });
   });
 
   it.each<[string, Rules, RPC.Message, string[]]>([
@@ -150,63 +117,41 @@ describe("the guard before the signature check", () => {
     ["an unknown author's", { authors: [self] }, good, ["unknown_author"]],
     ["our own come back", {}, { ...good, from: fromOf(self) }, []],
     ["our own though we are no author", { authors: [author] }, { ...good, from: fromOf(self) }, []],
-  ])("drops %s and lowers nobody's score", async (_name, rules, message, expected) => {
-    const { passed, refused, reasons, punished } = await guarded(rules).receive(message);
-    expect(passed).toEqual([]);
-    expect(reasons).toEqual(expected);
-    expect(punished).toEqual([]);
-    for (const refusal of refused)
-      expect([refusal.claimedAuthor, refusal.forwarder]).toEqual([author, forwarder]);
+  ])("drops %s and lowers nobody's score", async (_name, rules, message, reasons) => {
+    const refused = reasons.map((reason) => ({ reason, claimedAuthor: author, forwarder }));
+    const outcome = await guarded(rules).receive([message]);
+    expect(outcome).toMatchObject({ passed: [], refused, punished: [] });
   });
 
   it("charges for a new message and not for its copy, and for each id of a control message", async () => {
-    const { receive, verified, router, charged } = guarded();
-    await receive(good);
+    const { receive, verified, charged } = guarded();
+    await receive([good]);
     verified(good);
-    await receive(good);
+    await receive([good]);
     const ids = () => [{ messageIDs: Array.from({ length: 500 }, () => Uint8Array.of(1)) }];
-    const control = { ihave: ids(), iwant: ids(), graft: [], prune: [], idontwant: ids() };
-    await router.handleReceivedRpc(toLibp2pPeerId(forwarder), {
-      subscriptions: [],
-      messages: [],
-      control,
-    });
-    expect(charged).toEqual(
-      [COST_MS.message, 0, 1_500 * COST_MS.controlId].map((ms) => expect.closeTo(ms)),
-    );
+    await receive([], { ihave: ids(), iwant: ids(), idontwant: ids() });
+    const costsMs = [COST_MS.message, 0, 1_500 * COST_MS.controlId];
+    expect(charged).toEqual(costsMs.map((ms) => expect.closeTo(ms)));
   });
 
-  it("hears nothing from a forwarder whose connection is gone", async () => {
-    expect((await guarded({ gone: [forwarder] }).receive(good)).rpcs).toBe(0);
+  it.each(["gone", "banned"])("hears nothing at all from a forwarder that is %s", async (how) => {
+    const { receive, rpcs } = guarded({ [how]: [forwarder] });
+    await receive([good]);
+    expect(rpcs).toEqual([]);
   });
 
-  it("lets no peer have itself remembered as pruned for longer than ten minutes", async () => {
-    const { router } = guarded();
+  it("lets no peer stay pruned beyond ten minutes, nor offer more than one answer can carry", async () => {
+    const { receive, rpcs } = guarded();
     const prune = [{ topicID: TOPIC, peers: [], backoff: Number.MAX_SAFE_INTEGER }];
-    const control = { ihave: [], iwant: [], graft: [], prune, idontwant: [] };
-    const rpc: RPC = { subscriptions: [], messages: [], control };
-    await router.handleReceivedRpc(toLibp2pPeerId(forwarder), rpc);
-    expect(rpc.control?.prune[0]?.backoff).toBe(600);
-  });
-
-  it("hears nothing at all from a banned forwarder, control messages included", async () => {
-    expect((await guarded({ banned: [forwarder] }).receive(good)).rpcs).toBe(0);
-  });
-
-  it("asks for no more offered messages than one answer can carry", async () => {
-    const { router } = guarded();
     const messageIDs = Array.from({ length: 200 }, (_, i) => Uint8Array.of(i));
-    const ihave = [{ topicID: TOPIC, messageIDs }];
-    const control = { ihave, iwant: [], graft: [], prune: [], idontwant: [] };
-    const rpc: RPC = { subscriptions: [], messages: [], control };
-    await router.handleReceivedRpc(toLibp2pPeerId(forwarder), rpc);
-    expect(rpc.control?.ihave[0]?.messageIDs).toHaveLength(48);
+    await receive([], { prune, ihave: [{ topicID: TOPIC, messageIDs }] });
+    expect(rpcs[0]?.control?.prune[0]?.backoff).toBe(600);
+    expect(rpcs[0]?.control?.ihave[0]?.messageIDs).toHaveLength(48);
   });
 
   it("refuses to run on a gossipsub that is built otherwise", () => {
-    expect(() => hardenRouter(Object.create(null), Object.create(null))).toThrow(
-      "not the one known",
-    );
+    const harden = () => hardenRouter(Object.create(null), Object.create(null));
+    expect(harden).toThrow("not the one known");
   });
 });
 

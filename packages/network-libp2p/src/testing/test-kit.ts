@@ -1,12 +1,13 @@
-import { type ClusterId, type PeerId, parseClusterId, unwrap } from "@quorate/core";
+import type { PeerId } from "@quorate/core";
 import type { Clock, MetricsFactory } from "@quorate/ports";
-import { GossipListener, memoryLogger, realClock } from "@quorate/testkit";
+import { GossipListener, memoryLogger, realClock, testClusterId } from "@quorate/testkit";
+import { expect, onTestFinished } from "vitest";
 import { peerIdFromSeed } from "../identity.ts";
 import { createGossip, type Libp2pGossip } from "../libp2p-gossip.ts";
 
 /** Helpers for this package's tests, on real sockets and the real clock. */
 
-export const CLUSTER: ClusterId = unwrap(parseClusterId("test-cluster"));
+export const CLUSTER = testClusterId("test-cluster");
 
 /** A signal that fails the test when what it waits for does not come. */
 export const deadline = (ms = 20_000): AbortSignal => AbortSignal.timeout(ms);
@@ -18,11 +19,8 @@ export const TRUSTEES: readonly PeerId[] = Array.from({ length: 12 }, (_, i) =>
   peerIdFromSeed(seedOf(i + 1)),
 );
 
-export function addressOf(gossip: Libp2pGossip): string {
-  const [address] = gossip.status().listening;
-  if (address === undefined) throw new Error("the node listens nowhere");
-  return address;
-}
+export const addressOf = (gossip: Libp2pGossip): string =>
+  gossip.status().listening[0] ?? expect.fail("the node listens nowhere");
 
 export type TestNode = ReturnType<typeof testNode>;
 
@@ -33,9 +31,7 @@ interface TestNodeOptions {
   readonly metrics?: MetricsFactory;
 }
 
-const running = new Set<Libp2pGossip>();
-
-/** A node on a free port of the loopback, which accepts all messages; stopped by `stopAll`. */
+/** A node on a free port of the loopback, which accepts all messages. It stops when the test ends. */
 export function testNode(number: number, options: TestNodeOptions = {}) {
   const { dials = [], clock = realClock, metrics, listen = ["/ip4/127.0.0.1/tcp/0"] } = options;
   const logger = memoryLogger();
@@ -43,7 +39,7 @@ export function testNode(number: number, options: TestNodeOptions = {}) {
   const gossip = createGossip(own, { logger, clock, metrics });
   gossip.setAuthors(TRUSTEES);
   for (const other of dials) gossip.setAddresses(other.localPeerId, other.status().listening);
-  running.add(gossip);
+  onTestFinished(() => gossip.stop());
   return { gossip, received: new GossipListener(gossip), lines: logger.records };
 }
 
@@ -61,20 +57,6 @@ export async function pair(options?: TestNodeOptions): Promise<readonly [TestNod
   return [a, b];
 }
 
-export async function stopAll(): Promise<void> {
-  const all = [...running];
-  running.clear();
-  await Promise.all(all.map((gossip) => gossip.stop()));
-}
-
-/** Waits for a condition that has no event of its own, looking often; fails loudly. */
-export async function eventually(
-  what: string,
-  condition: () => boolean,
-  signal = deadline(),
-): Promise<void> {
-  while (!condition()) {
-    if (signal.aborted) throw new Error(`never came true: ${what}`);
-    await realClock.sleep(20);
-  }
-}
+/** Waits for a condition that has no event of its own. */
+export const eventually = (message: string, condition: () => boolean): Promise<void> =>
+  expect.poll(condition, { message, interval: 20 }).toBe(true);

@@ -1,14 +1,14 @@
 import { claimOf } from "@quorate/core";
 import type { TxCommit } from "@quorate/ports";
-import * as contract from "@quorate/testkit";
-import { Etcd3, type IPermission, type IRequestOp } from "etcd3";
-import { beforeAll, describe, expect, test } from "vitest";
+import { Etcd3, type IRequestOp } from "etcd3";
+import { describe, expect, test } from "vitest";
+import { keyBytes, nested, put } from "../client/ops.ts";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
-import { nested, put } from "../client/ops.ts";
-import { type EtcdUser, type SecuredEtcd, secureEtcd } from "./secure-etcd.ts";
 import { etcdWorld } from "../testing/etcd-world.ts";
 import { storeAt, useEtcd } from "../testing/use-etcd.ts";
+import { type EtcdUser, secureEtcd } from "./secure-etcd.ts";
+import * as contract from "@quorate/testkit";
 
 const CLUSTER = contract.testClusterId("secured");
 const KEYS = keysOf(CLUSTER);
@@ -20,15 +20,9 @@ const PARTS = { clock: contract.realClock, logger: contract.memoryLogger() };
 
 const cluster = await useEtcd();
 
-const secure = (users: readonly EtcdUser[] = [NODE, SUBMITTER, OPERATOR]): Promise<SecuredEtcd> =>
-  secureEtcd(
-    { hosts: cluster.endpoints, clusterId: CLUSTER, rootPassword: ROOT.password, users },
-    PARTS,
-  );
-
-beforeAll(async () => {
-  await secure();
-});
+const place = { hosts: cluster.endpoints, clusterId: CLUSTER, rootPassword: ROOT.password };
+const secure = (users = [NODE, SUBMITTER, OPERATOR]) => secureEtcd({ ...place, users }, PARTS);
+await secure();
 
 const openAs = (user: EtcdUser, url: string = cluster.endpoints[0] ?? ""): EtcdTallyStore =>
   storeAt([url], CLUSTER, { security: { user } });
@@ -53,63 +47,40 @@ async function mayDo(user: EtcdUser, operation: IRequestOp): Promise<boolean> {
 const TX = contract.txIdOf("tx-1");
 const { charter } = new contract.TallyFixture(CLUSTER, 3);
 
-test.each<[EtcdUser["role"], EtcdUser, readonly string[], readonly string[]]>([
+const [CLAIM, BATCH] = [KEYS.claim(TX), KEYS.batch(charter.fingerprint)];
+const [STATUS, DECISION] = [KEYS.status(TX), KEYS.decision(TX)];
+const TALLY = [STATUS, KEYS.record(TX), DECISION, KEYS.counted, `${KEYS.root}signatures/x`];
+const FOREIGN = ["/quorate/other/votes/x", "/else"];
+
+test.each([
   [
-    "node",
     NODE,
-    [
-      KEYS.status(TX),
-      KEYS.record(TX),
-      KEYS.decision(TX),
-      KEYS.epoch,
-      KEYS.totalNodes,
-      KEYS.counted,
-      `${KEYS.root}signatures/x`,
-    ],
-    [
-      KEYS.claim(TX),
-      KEYS.batch(charter.fingerprint),
-      KEYS.dataVersion,
-      KEYS.candidate("submitter/1/0xaa", "7"),
-      "/quorate/other/votes/x",
-      "/else",
-    ],
+    [...TALLY, KEYS.epoch, KEYS.totalNodes],
+    [CLAIM, BATCH, KEYS.dataVersion, KEYS.candidate("submitter/1/0xaa", "7"), ...FOREIGN],
   ],
   [
-    "operator",
     OPERATOR,
     [KEYS.proposal(charter.fingerprint), KEYS.epoch],
-    [
-      `${KEYS.bans}x`,
-      KEYS.claim(TX),
-      KEYS.batch(charter.fingerprint),
-      KEYS.status(TX),
-      KEYS.decision(TX),
-    ],
+    [`${KEYS.bans}x`, CLAIM, BATCH, ...TALLY],
   ],
-  ["submitter", SUBMITTER, [KEYS.claim(TX), KEYS.batch(charter.fingerprint), KEYS.status(TX)], []],
-])("a user with the role %s writes what it must and nothing else", async (_, user, may, mayNot) => {
-  const allowed = async (keys: readonly string[]): Promise<readonly string[]> => {
-    const written: string[] = [];
-    for (const key of keys) if (await mayDo(user, put(key, "x"))) written.push(key);
-    return written;
-  };
-  expect(await allowed(may)).toEqual(may);
-  expect(await allowed(mayNot)).toEqual([]);
+  [SUBMITTER, [CLAIM, BATCH, STATUS], []],
+])("a user with the role $role writes what it must and nothing else", async (user, may, mayNot) => {
+  for (const key of may) expect(await mayDo(user, put(key, "x")), key).toBe(true);
+  for (const key of mayNot) expect(await mayDo(user, put(key, "x")), key).toBe(false);
 });
 
 test("it says whether this etcd holds users to their roles in nested Txns too", async () => {
-  const claim = nested({ success: [put(KEYS.claim(TX), "7")] });
+  const claim = nested({ success: [put(CLAIM, "7")] });
   expect((await secure()).rolesHold).toBe(!(await mayDo(NODE, claim)));
 });
 
 test("made again it gives new passwords and other roles", async () => {
   const late: EtcdUser = { name: "late", role: "submitter", password: "first" };
   await secure([late]);
-  expect(await mayDo(late, put(KEYS.claim(TX), "7"))).toBe(true);
+  expect(await mayDo(late, put(CLAIM, "7"))).toBe(true);
   const changed: EtcdUser = { ...late, role: "node", password: "second" };
   await secure([changed]);
-  expect(await mayDo(changed, put(KEYS.claim(TX), "7"))).toBe(false);
+  expect(await mayDo(changed, put(CLAIM, "7"))).toBe(false);
   const stale = openAs(late);
   await expect(stale.start()).rejects.toMatchObject({ code: "UNAVAILABLE", retryable: false });
   await stale.stop();
@@ -117,16 +88,12 @@ test("made again it gives new passwords and other roles", async () => {
 
 test("made again it takes back what an earlier release allowed", async () => {
   const raw = rawAs(ROOT);
-  const perm: IPermission = {
-    permType: "Write",
-    key: Buffer.from(KEYS.claims),
-    range_end: Buffer.from("0"),
-  };
+  const perm = { permType: "Write", key: keyBytes(KEYS.claims), range_end: keyBytes("0") } as const;
   await raw.auth.roleGrantPermission({ name: `quorate-${CLUSTER}-node`, perm });
   raw.close();
-  expect(await mayDo(NODE, put(KEYS.claim(TX), "7"))).toBe(true);
+  expect(await mayDo(NODE, put(CLAIM, "7"))).toBe(true);
   await secure();
-  expect(await mayDo(NODE, put(KEYS.claim(TX), "7"))).toBe(false);
+  expect(await mayDo(NODE, put(CLAIM, "7"))).toBe(false);
   expect(await mayDo(NODE, put(KEYS.status(TX), "x"))).toBe(true);
 });
 

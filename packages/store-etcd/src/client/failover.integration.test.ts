@@ -1,5 +1,5 @@
 import { freePort } from "@quorate/devkit";
-import { castVotes, realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
+import { realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 
@@ -7,19 +7,14 @@ const cluster = await useEtcd(3);
 
 async function open() {
   const world = await newCluster(cluster.endpoints, { requestTimeoutMs: 2_000 });
-  const { store, fixture, epochVersion } = world;
-  const cast = (name: string): Promise<unknown> => {
-    const votes = [fixture.vote(0, txIdOf(name), valueOf(7))];
-    return castVotes(store, fixture.charter, epochVersion, { txId: txIdOf(name), votes });
-  };
   /** Casts again after each failure that says it may be repeated, as the pipeline does. */
   const castUntilDone = (name: string, failures = 0): Promise<unknown> =>
-    cast(name).catch((error: unknown) => {
+    world.cast(name).catch((error: unknown) => {
       expect(error).toMatchObject({ name: "StoreError", retryable: true });
       expect(failures).toBeLessThan(20);
       return castUntilDone(name, failures + 1);
     });
-  return { ...world, cast, castUntilDone };
+  return { ...world, castUntilDone };
 }
 
 test("every member is defragmented and disarmed, and one that is down keeps nobody from it", async () => {
@@ -61,15 +56,13 @@ describe("with three members", () => {
   test("a leader whose member is killed keeps its lease through the others", async () => {
     const { store } = await open();
     const [first] = cluster.members;
-    const result = await store.campaign("submitter", "a", 6, async (lost) => {
+    const isLost = await store.campaign("submitter", "a", 6, async (lost) => {
       await first?.kill();
-      const lostFirst = new Promise((resolve) =>
-        lost.addEventListener("abort", () => resolve("lost"), { once: true }),
-      );
-      const outlived = realClock.sleep(8_000).then(() => "outlived the first lease time");
-      return await Promise.race([lostFirst, outlived]);
+      // Longer than the first lease time.
+      await realClock.sleep(8_000);
+      return lost.aborted;
     });
-    expect(result).toBe("outlived the first lease time");
+    expect(isLost).toBe(false);
     await first?.restart();
   });
 });
@@ -122,19 +115,21 @@ describe("what was forged in etcd", () => {
     const { store, raw, keys, lines, cast } = await open();
     const [txId, other] = [txIdOf("tx-forged"), txIdOf("tx-other")];
     for (const id of [txId, other]) await cast(id);
-    const root = keys.root;
-    const genuine = await raw.get(`${root}votes/${other}/node-000`).string();
-    await raw.put(`${root}votes/${txId}/node-001`).value("{not json");
-    // Genuine, but of another transaction, and under another trustee's name.
-    await raw.put(`${root}votes/${txId}/node-002`).value(genuine ?? "");
-    await raw.put(`${root}votes/${txId}/NOT A NODE`).value(genuine ?? "");
-    await raw.put(`${root}votes/${txId}/node-003/extra`).value(genuine ?? "");
-    await raw.put(`${root}violations/${txId}/nobody/NOTHING`).value("{}");
-    await raw.put(`${root}transactions/${txId}`).value("[]");
-    await raw.put(`${root}transaction_status/${txId}`).value("SURELY_DONE");
-    await raw.put(`${root}banned/nobody`).value("{}");
-    await raw.put(`${root}silence/node-001`).value("-4");
-    await raw.put(`${root}nodes/nobody`).value("null");
+    const genuine = (await raw.get(`${keys.root}votes/${other}/node-000`).string()) ?? "";
+    for (const [key, text] of Object.entries({
+      [`votes/${txId}/node-001`]: "{not json",
+      // Genuine, but of another transaction, and under another trustee's name.
+      [`votes/${txId}/node-002`]: genuine,
+      [`votes/${txId}/NOT A NODE`]: genuine,
+      [`votes/${txId}/node-003/extra`]: genuine,
+      [`violations/${txId}/nobody/NOTHING`]: "{}",
+      [`transactions/${txId}`]: "[]",
+      [`transaction_status/${txId}`]: "SURELY_DONE",
+      "banned/nobody": "{}",
+      "silence/node-001": "-4",
+      "nodes/nobody": "null",
+    }))
+      await raw.put(`${keys.root}${key}`).value(text);
     const { snapshot } = await store.read(txId);
     expect([...snapshot.votes.keys()]).toEqual(["node-000"]);
     expect(snapshot).toMatchObject({ status: null, record: null });
@@ -142,9 +137,8 @@ describe("what was forged in etcd", () => {
     expect((await store.readBans()).bans.size).toBe(0);
     expect(await store.readPresence()).toEqual([]);
     expect(await store.readViolations(txId)).toEqual([]);
-    expect((await store.listTransactions({ after: null, limit: 10 })).map((t) => t.txId)).toEqual([
-      other,
-    ]);
+    const listed = await store.listTransactions({ after: null, limit: 10 });
+    expect(listed).toMatchObject([{ txId: other }]);
     expect(lines.filter(({ level }) => level === "warn").length).toBeGreaterThanOrEqual(10);
   });
 });

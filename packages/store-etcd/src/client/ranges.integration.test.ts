@@ -1,10 +1,10 @@
-import * as contract from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
-import { afterAll, beforeAll, expect, test } from "vitest";
-import { keysOf } from "../layout/keys.ts";
-import { put } from "./ops.ts";
+import { afterAll, expect, test } from "vitest";
 import { type EtcdUser, secureEtcd } from "../admin/secure-etcd.ts";
-import { storeAt, useEtcd } from "../testing/use-etcd.ts";
+import { keysOf } from "../layout/keys.ts";
+import { castFirstVote, storeAt, useEtcd } from "../testing/use-etcd.ts";
+import { put } from "./ops.ts";
+import * as contract from "@quorate/testkit";
 
 const CLUSTER = contract.testClusterId("flooded");
 const KEYS = keysOf(CLUSTER);
@@ -25,10 +25,8 @@ const auth = { username: TRUSTEE.name, password: TRUSTEE.password };
 const intruder = new Etcd3({ hosts: [...hosts], auth });
 const store = storeAt(hosts, CLUSTER, { requestTimeoutMs: 20_000, security: { user: SUBMITTER } });
 
-beforeAll(async () => {
-  await store.start();
-  await store.initCluster(charter);
-});
+await store.start();
+await store.initCluster(charter);
 
 afterAll(async () => {
   await store.stop();
@@ -54,22 +52,16 @@ async function flooded<T>(prefix: string, task: () => Promise<T>): Promise<T> {
   return done;
 }
 
-test.each(RANGES)(
-  "what one trustee writes too large hides no %s",
-  async (_name, prefix, read) => {
-    const before = await read();
-    expect(await flooded(prefix, read)).toEqual(before);
-  },
-  60_000,
-);
+test.each(RANGES)("what one trustee writes too large hides no %s", async (_name, prefix, read) => {
+  const before = await read();
+  expect(await flooded(prefix, read)).toEqual(before);
+});
 
 test("a commit that conflicts below too large votes brings what stands there", async () => {
-  const { set, epochVersion } = await store.readConfig();
-  const votes = [fixture.vote(0, TX, contract.valueOf(7n))];
-  const writes = await contract.castVotes(store, set, epochVersion, { txId: TX, votes });
-  if (writes === null) expect.fail("the vote is new");
+  const { epochVersion } = await store.readConfig();
+  const writes = (await castFirstVote(store, fixture, TX)) ?? expect.fail("the vote is new");
   const again = [{ version: 0n, writes }];
   const [outcome] = await flooded(KEYS.votesOf(TX), () => store.commit(again, epochVersion));
   expect(outcome).toMatchObject({ kind: "conflict" });
   expect(outcome?.kind === "conflict" && outcome.fresh.snapshot.votes.size).toBe(1);
-}, 60_000);
+});

@@ -21,61 +21,38 @@ const SIGNER = unwrap(parseEvmAddress(`0x${"cd".repeat(20)}`));
 const VALUE = unwrap(parseValue(LIMITS.valueMax));
 
 test("keys are the specification's [spec §7.1]", () => {
-  expect([
-    KEYS.voteCount(TX, VALUE),
-    KEYS.vote(TX, NODE),
-    KEYS.status(TX),
-    KEYS.banned(PEER),
-    KEYS.threshold,
-    KEYS.totalNodes,
-  ]).toEqual([
-    "/quorate/c1/vote_counts/tx:1.a_b-c/18446744073709551615",
-    "/quorate/c1/votes/tx:1.a_b-c/node-1",
-    "/quorate/c1/transaction_status/tx:1.a_b-c",
-    `/quorate/c1/banned/${PEER}`,
-    "/quorate/c1/config/threshold",
-    "/quorate/c1/config/total_nodes",
-  ]);
+  expect(KEYS.voteCount(TX, VALUE)).toBe("/quorate/c1/vote_counts/tx:1.a_b-c/18446744073709551615");
+  expect(KEYS.vote(TX, NODE)).toBe("/quorate/c1/votes/tx:1.a_b-c/node-1");
+  expect(KEYS.status(TX)).toBe("/quorate/c1/transaction_status/tx:1.a_b-c");
+  expect(KEYS.banned(PEER)).toBe(`/quorate/c1/banned/${PEER}`);
+  expect(KEYS.threshold).toBe("/quorate/c1/config/threshold");
+  expect(KEYS.totalNodes).toBe("/quorate/c1/config/total_nodes");
 });
 
-test("every key that is written is read back as what it is", () => {
-  expect(parseKey(KEYS, KEYS.voteCount(TX, VALUE))).toEqual({
-    kind: "vote-count",
-    txId: TX,
-    value: VALUE,
-  });
-  expect(parseKey(KEYS, KEYS.vote(TX, NODE))).toEqual({ kind: "vote", txId: TX, nodeId: NODE });
-  expect(parseKey(KEYS, KEYS.status(TX))).toEqual({ kind: "status", txId: TX });
-  expect(parseKey(KEYS, KEYS.record(TX))).toEqual({ kind: "record", txId: TX });
-  expect(parseKey(KEYS, KEYS.decision(TX))).toEqual({ kind: "decision", txId: TX });
-  expect(parseKey(KEYS, KEYS.violation(TX, PEER, "DOUBLE_VOTING"))).toEqual({
-    kind: "violation",
-    txId: TX,
-    peerId: PEER,
-    type: "DOUBLE_VOTING",
-  });
-  expect(parseKey(KEYS, KEYS.banned(PEER))).toEqual({ kind: "ban", peerId: PEER });
-  expect(parseKey(KEYS, KEYS.presence(PEER))).toEqual({ kind: "presence", peerId: PEER });
-  expect(parseKey(KEYS, KEYS.receipts(NODE, 7, Number.MAX_SAFE_INTEGER))).toEqual({
-    kind: "receipts",
-    nodeId: NODE,
-    runStartedAtMs: 7,
-    sequence: Number.MAX_SAFE_INTEGER,
-  });
-  expect(parseKey(KEYS, KEYS.epoch).kind).toBe("config");
-  const epoch = unwrap(parseEpoch(12));
-  expect(parseKey(KEYS, KEYS.charter(epoch)).kind).toBe("config");
-  expect(epochOf(KEYS, KEYS.charter(epoch))).toBe(epoch);
-  expect(parseKey(KEYS, KEYS.proposal(HASH)).kind).toBe("config");
-  expect(parseKey(KEYS, KEYS.approval(HASH, SIGNER)).kind).toBe("config");
-  expect(parseKey(KEYS, KEYS.claim(TX))).toEqual({ kind: "claim", txId: TX });
-  expect(parseKey(KEYS, KEYS.batch(HASH))).toEqual({ kind: "batch", id: HASH });
-  expect(parseKey(KEYS, KEYS.signature(HASH, SIGNER))).toEqual({
-    kind: "signature",
-    batchId: HASH,
-    signer: SIGNER,
-  });
-  expect(parseKey(KEYS, KEYS.candidate("a/b", "7")).kind).toBe("lock");
+const EPOCH = unwrap(parseEpoch(12));
+const [txId, nodeId, peerId, sequence] = [TX, NODE, PEER, Number.MAX_SAFE_INTEGER];
+const type = "DOUBLE_VOTING";
+
+test.each([
+  [KEYS.voteCount(TX, VALUE), { kind: "vote-count", txId, value: VALUE }],
+  [KEYS.vote(TX, NODE), { kind: "vote", txId, nodeId }],
+  [KEYS.status(TX), { kind: "status", txId }],
+  [KEYS.record(TX), { kind: "record", txId }],
+  [KEYS.decision(TX), { kind: "decision", txId }],
+  [KEYS.claim(TX), { kind: "claim", txId }],
+  [KEYS.violation(TX, PEER, type), { kind: "violation", txId, peerId, type }],
+  [KEYS.banned(PEER), { kind: "ban", peerId }],
+  [KEYS.presence(PEER), { kind: "presence", peerId }],
+  [KEYS.receipts(NODE, 7, sequence), { kind: "receipts", nodeId, runStartedAtMs: 7, sequence }],
+  [KEYS.epoch, { kind: "config" }],
+  [KEYS.charter(EPOCH), { kind: "config" }],
+  [KEYS.proposal(HASH), { kind: "config" }],
+  [KEYS.approval(HASH, SIGNER), { kind: "config" }],
+  [KEYS.batch(HASH), { kind: "batch", id: HASH }],
+  [KEYS.signature(HASH, SIGNER), { kind: "signature", batchId: HASH, signer: SIGNER }],
+  [KEYS.candidate("a/b", "7"), { kind: "lock" }],
+])("%s is read back as what it is", (key, parsed) => {
+  expect(parseKey(KEYS, key)).toEqual(parsed);
 });
 
 test.each([
@@ -110,6 +87,8 @@ test("receipts of one run lie in the order of their numbers", () => {
   expect([...written].sort()).toEqual(written);
 });
 
-test.each(["0", "01", "x", "1/2", "1.0"])("an epoch is not named by %j", (name) => {
-  expect(epochOf(KEYS, `${KEYS.charters}${name}`)).toBeNull();
+test("an epoch is named by its number, in one spelling", () => {
+  expect(epochOf(KEYS, KEYS.charter(EPOCH))).toBe(EPOCH);
+  for (const name of ["0", "01", "x", "1/2", "1.0"])
+    expect(epochOf(KEYS, `${KEYS.charters}${name}`)).toBeNull();
 });

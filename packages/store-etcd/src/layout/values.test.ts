@@ -1,7 +1,8 @@
 import { doubleVotingEvidence, onlySet, verifyEvidence } from "@quorate/core";
 import { testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { readViolation, writeViolation } from "./values.ts";
+import { storedRecord } from "../testing/stored-record.ts";
+import { readRecord, readViolation, writeViolation } from "./values.ts";
 
 const cluster = testCluster({ trustees: 5, threshold: 4 });
 const [first, second] = [vote(cluster, 1, "tx", 7), vote(cluster, 1, "tx", 8)];
@@ -20,4 +21,14 @@ test("whatever stands in a field of stored evidence, what is read of it is small
       const judge = () => verifyEvidence(read.value.evidence, onlySet(cluster.set), cluster.verify);
       expect(judge).not.toThrow();
     }
+});
+
+test("a record names a chain transaction by its hash, or none; with other text it is unreadable", () => {
+  const [txHash, blockNumber] = [`0x${"ab".repeat(32)}`, "12"];
+  for (const chain of [txHash, ""].map((hash) => ({ txHash: hash, blockNumber })))
+    expect(readRecord(storedRecord(chain))).toMatchObject({ value: { chain } });
+  for (const hash of ["\u001b[2K", `${txHash}\n`])
+    expect(readRecord(storedRecord({ txHash: hash, blockNumber })).ok).toBe(false);
+  for (const number of ["12\u001b[2K", "", undefined])
+    expect(readRecord(storedRecord({ txHash, blockNumber: number })).ok).toBe(false);
 });

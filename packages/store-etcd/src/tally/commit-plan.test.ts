@@ -1,18 +1,10 @@
-import {
-  decide,
-  emptySnapshot,
-  LIMITS,
-  parseValue,
-  type TxWrites,
-  unwrap,
-  voteToJson,
-} from "@quorate/core";
-import { TallyFixture, testClusterId, txIdOf } from "@quorate/testkit";
+import { decide, emptySnapshot, LIMITS, type TxWrites, voteToJson } from "@quorate/core";
+import { TallyFixture, testClusterId, txIdOf, valueOf } from "@quorate/testkit";
 import type { ITxnRequest } from "etcd3";
 import { expect, test } from "vitest";
-import { planCommit, splitCommits } from "./commit-plan.ts";
 import { keysOf } from "../layout/keys.ts";
 import { writeVote } from "../layout/values.ts";
+import { planCommit, splitCommits } from "./commit-plan.ts";
 
 const CLUSTER = testClusterId("plan");
 const KEYS = keysOf(CLUSTER);
@@ -22,9 +14,7 @@ const NOW_MS = Date.UTC(2026, 0, 1);
 function writesOf(name: string, size: number, distinct: boolean): TxWrites {
   const fixture = new TallyFixture(CLUSTER, size);
   const txId = txIdOf(name);
-  const votes = fixture.members.map((_, i) =>
-    fixture.vote(i, txId, unwrap(parseValue(distinct ? BigInt(i) : 7n))),
-  );
+  const votes = fixture.members.map((_, i) => fixture.vote(i, txId, valueOf(distinct ? i : 7)));
   return fixture.commitOn({ snapshot: emptySnapshot(txId), version: 0n }, votes).writes;
 }
 
@@ -45,25 +35,18 @@ test.each([
   [60, true],
   [100, false],
   [100, true],
-])(
-  "a commit of %i votes (distinct values: %s) counts what etcd counts, and fits",
-  (size, distinct) => {
-    const commit = planCommit(KEYS, { version: 0n, writes: writesOf("tx", size, distinct) }, 0);
-    expect(commit.ops).toBe(etcdOps(commit.request));
-    expect(1 + commit.ops).toBeLessThanOrEqual(LIMITS.etcdTxnOpsMax);
-  },
-);
+])("a commit of %i votes (distinct: %s) counts what etcd counts, and fits", (size, distinct) => {
+  const commit = planCommit(KEYS, { version: 0n, writes: writesOf("tx", size, distinct) }, 0);
+  expect(commit.ops).toBe(etcdOps(commit.request));
+  expect(1 + commit.ops).toBeLessThanOrEqual(LIMITS.etcdTxnOpsMax);
+});
 
 test("batches fill etcd's limit and never pass it, whatever the mix of sizes", () => {
   const writes = [1, 5, 30, 100, 2, 3].map((size) => writesOf("tx", size, false));
   const planned = Array.from({ length: 400 }, (_, index) => {
-    const one = writes[index % 7 === 0 ? index % writes.length : 1];
-    if (one === undefined) throw new Error("the index is of the list");
-    return planCommit(
-      KEYS,
-      { version: 0n, writes: { ...one, txId: txIdOf(`tx-${index}`) } },
-      index,
-    );
+    const one = writes[index % 7 === 0 ? index % writes.length : 1] ?? expect.fail("no writes");
+    const own = { ...one, txId: txIdOf(`tx-${index}`) };
+    return planCommit(KEYS, { version: 0n, writes: own }, index);
   });
   const batches = splitCommits(planned);
   expect(batches.flat().map(({ index }) => index)).toEqual(planned.map(({ index }) => index));
@@ -103,7 +86,7 @@ test("a commit that convicts dissenters of a hundred trustees fits a request, wi
   const txId = txIdOf("t".repeat(LIMITS.txIdCharsMax));
   const path = Array.from({ length: 8 }, () => new Uint8Array(32));
   const votes = fixture.members.map((_, i) => {
-    const vote = fixture.vote(i, txId, unwrap(parseValue(i < 33 ? 8n : 2n ** 64n - 1n)));
+    const vote = fixture.vote(i, txId, valueOf(i < 33 ? 8n : LIMITS.valueMax));
     return { ...vote, proof: { ...vote.proof, path } };
   });
   const { writes, more } = decide(

@@ -1,6 +1,6 @@
 import { decide, emptySnapshot, type TxId, type VerifiedVote } from "@quorate/core";
 import type { TallyStore, TxCommit } from "@quorate/ports";
-import { prng, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
+import { prng, type TallyFixture, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 
@@ -43,30 +43,6 @@ async function settle(
   return conflicts;
 }
 
-/** Watches from a revision up to the present one. */
-async function watchUpTo(
-  store: TallyStore,
-  after: bigint,
-): Promise<{ readonly votes: readonly string[]; readonly inOrder: boolean }> {
-  const end = await store.revision();
-  const votes: string[] = [];
-  let last = after;
-  let inOrder = true;
-  const abort = new AbortController();
-  await store.watch(
-    after,
-    ({ revision, changes }) => {
-      inOrder &&= revision > last;
-      last = revision;
-      for (const change of changes)
-        if (change.kind === "vote") votes.push(`${change.txId}/${change.vote.vote.nodeId}`);
-      if (revision >= end) abort.abort();
-    },
-    { signal: AbortSignal.any([abort.signal, AbortSignal.timeout(60_000)]) },
-  );
-  return { votes, inOrder };
-}
-
 test("five writers racing over 10,000 transactions lose no vote, count none twice, and agree on every status", async () => {
   const seed = 20_260_101;
   const dice = prng(seed);
@@ -100,27 +76,28 @@ test("five writers racing over 10,000 transactions lose no vote, count none twic
     }),
   );
   // The whole history at once, 1,000 revisions a response and in fragments: whole, in order, once.
-  const watched = await watchUpTo(world.store, startRevision);
+  const [end, watched] = [await world.store.revision(), new Watched(world.store, startRevision)];
+  await expect.poll(() => watched.sets.at(-1)?.revision, { timeout: 60_000 }).toBe(end);
+  await watched.stop();
+  const revisions = [startRevision, ...watched.sets.map(({ revision }) => revision)];
+  expect(revisions.every((revision, at) => revision > (revisions[at - 1] ?? -1n))).toBe(true);
+  const seen = watched.changes.flatMap((c) =>
+    c.kind === "vote" ? [`${c.txId}/${c.vote.vote.nodeId}`] : [],
+  );
   const expectedVotes = [...voters.values()].reduce((sum, count) => sum + count, 0);
-  expect(watched.inOrder).toBe(true);
-  expect(watched.votes).toHaveLength(expectedVotes);
-  expect(new Set(watched.votes).size).toBe(expectedVotes);
+  expect([seen.length, new Set(seen).size]).toEqual([expectedVotes, expectedVotes]);
   // Judged from the raw keys, with nothing of the store.
   const [counts, votes, statuses] = await Promise.all([
     raw.getAll().prefix(`${keys.root}vote_counts/`).strings(),
     raw.getAll().prefix(`${keys.root}votes/`).keys(),
     raw.getAll().prefix(`${keys.root}transaction_status/`).strings(),
   ]);
-  const perTx = new Map<string, number>();
-  for (const key of votes) {
-    const txId = key.slice(keys.root.length).split("/")[1] ?? "";
-    perTx.set(txId, (perTx.get(txId) ?? 0) + 1);
-  }
+  const perTx = Map.groupBy(votes, (key) => key.slice(keys.root.length).split("/")[1]);
   const wrong = ids.filter((txId) => {
     const expected = voters.get(txId) ?? 0;
     const status = expected >= 3 ? "THRESHOLD_REACHED" : "COLLECTING";
     return (
-      perTx.get(txId) !== expected ||
+      perTx.get(txId)?.length !== expected ||
       counts[`${keys.root}vote_counts/${txId}/7`] !== String(expected) ||
       statuses[`${keys.root}transaction_status/${txId}`] !== status
     );
@@ -137,15 +114,13 @@ test("one vote delivered to five writers in the same instant counts once, 300 of
   const { stores, fixture, keys, raw } = world;
   const ids = Array.from({ length: 300 }, (_, i) => txIdOf(`tx-${i}`));
   const signed = fixture.votesOn(ids, SEVEN);
-  let right = 0;
   for (const txId of ids) {
     const vote = new Map([[txId, (signed.get(txId) ?? []).slice(0, 1)]]);
     await Promise.all(stores.map((store) => settle(store, vote, world)));
     const read = await world.store.read(txId);
-    if (read.snapshot.votes.size === 1 && read.snapshot.status === "COLLECTING") right++;
+    expect([read.snapshot.votes.size, read.snapshot.status]).toEqual([1, "COLLECTING"]);
   }
   const prefix = `${keys.root}vote_counts/`;
   const counts = Object.values(await raw.getAll().prefix(prefix).strings());
-  expect(right).toBe(300);
   expect(counts).toEqual(ids.map(() => "1"));
 });

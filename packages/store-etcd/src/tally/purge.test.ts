@@ -1,26 +1,12 @@
-import { parseClusterId, unwrap } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
-import { txIdOf } from "@quorate/testkit";
+import { testClusterId, txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { keysOf } from "../layout/keys.ts";
 import type { Etcd } from "../layout/changes.ts";
+import { keysOf } from "../layout/keys.ts";
+import { storedRecord } from "../testing/stored-record.ts";
 import { purgesIn } from "./purge.ts";
 
-const clusterId = unwrap(parseClusterId("full"));
-const keys = keysOf(clusterId);
-const RECORD = {
-  epoch: 1,
-  excluded: [],
-  openedAtMs: 1,
-  deadlineAtMs: 2,
-  value: "7",
-  unanimous: true,
-  thresholdAtMs: 1,
-  reason: null,
-  offenders: [],
-  absent: [],
-  chain: null,
-};
+const keys = keysOf(testClusterId("full"));
 
 /** An etcd that takes no Txn at all, as versions do that count one of nested Txns as a write. */
 function fullEtcd(entries: Readonly<Record<string, string>>) {
@@ -57,7 +43,7 @@ function fullEtcd(entries: Readonly<Record<string, string>>) {
 
 test("an etcd that is too full for a guarded purge loses the votes of what is settled and decided, and nothing else", async () => {
   const [settled, undecided, open] = [txIdOf("tx-a"), txIdOf("tx-b"), txIdOf("tx-c")];
-  const record = JSON.stringify(RECORD);
+  const record = storedRecord();
   const { stored, etcd } = fullEtcd({
     [keys.status(settled)]: "CONFIRMED",
     [keys.record(settled)]: record,
@@ -73,11 +59,8 @@ test("an etcd that is too full for a guarded purge loses the votes of what is se
     [`${keys.votesOf(open)}node-1`]: "{}",
   });
   const before = [...stored.keys()];
-  const requests = [settled, undecided, open].map((txId) => ({
-    txId,
-    level: "all" as const,
-    throughRevision: 9n,
-  }));
+  const how = { level: "all", throughRevision: 9n } as const;
+  const requests = [settled, undecided, open].map((txId) => ({ txId, ...how }));
   expect(await purgesIn(etcd).purge(requests)).toEqual(["freed", "kept", "kept"]);
   expect(before.filter((key) => !stored.has(key)).sort()).toEqual(
     [`${keys.votesOf(settled)}node-1`, `${keys.voteCountsOf(settled)}7`].sort(),

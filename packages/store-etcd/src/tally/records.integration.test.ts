@@ -1,15 +1,13 @@
 import { batchIdOf, type Charter, charterToJson, LIMITS, type PeerId } from "@quorate/core";
-import type { Change } from "@quorate/ports";
-import { castVotes, type LogRecord, type TallyFixture, txIdOf, valueOf } from "@quorate/testkit";
+import { type LogRecord, type TallyFixture, txIdOf } from "@quorate/testkit";
 import type { Etcd3 } from "etcd3";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import type { Keys } from "../layout/keys.ts";
-import { newCluster, useEtcd } from "../testing/use-etcd.ts";
+import { castFirstVote, changesAfter, newCluster, useEtcd } from "../testing/use-etcd.ts";
 
 /** What only the real store can get into: keys that are not ours, are missing, or that etcd itself removes. */
 
-const SEVEN = valueOf(7);
 const NOW_MS = Date.UTC(2026, 0, 1);
 
 const { endpoints } = await useEtcd();
@@ -27,25 +25,28 @@ const peerOf = (index: number): PeerId =>
   fixture.members[index]?.trustee.peerId ?? expect.fail("there are five");
 const warnedOf = (key: string): boolean => lines.some(({ fields }) => fields["etcdPath"] === key);
 
+const next = (): Charter => fixture.next(fixture.charter, [0, 1, 2], 2);
+
+function aborts() {
+  const { fingerprint: charter, clusterId } = fixture.charter;
+  const batch = { kind: "aborts", charter, txIds: [txIdOf("tx-1")] } as const;
+  return { id: batchIdOf(batch, clusterId), batch, signatures: new Map() };
+}
+
 describe("the charter in force", () => {
-  const next = (): Charter => fixture.next(fixture.charter, [0, 1, 2], 2);
   const advance = async (charter: Charter): Promise<unknown> =>
     store.advanceCharter({ charter, signatures: [] }, (await store.readConfig()).epochVersion);
 
-  test.each(["many", "9", "4294967297", ""])(
-    "is not changed by an epoch of %j, which commits are guarded by all the same",
-    async (text) => {
-      const before = await store.readConfig();
-      await raw.put(keys.epoch).value(text);
-      const { epochVersion, ...rest } = await store.readConfig();
-      expect({ ...before, ...rest }).toEqual(before);
-      expect(epochVersion).toBe(await store.revision());
-      const txId = txIdOf("tx-guarded");
-      const votes = [fixture.vote(0, txId, SEVEN)];
-      expect(await castVotes(store, rest.set, epochVersion, { txId, votes })).not.toBeNull();
-      expect(await advance(next())).toBe("changed");
-    },
-  );
+  test.each(["many", "9", "4294967297", ""])("is not changed by an epoch of %j", async (text) => {
+    const before = await store.readConfig();
+    await raw.put(keys.epoch).value(text);
+    const { epochVersion, ...rest } = await store.readConfig();
+    expect({ ...before, ...rest }).toEqual(before);
+    // Commits are guarded by it all the same.
+    expect(epochVersion).toBe(await store.revision());
+    expect(await castFirstVote(store, fixture, "tx-guarded", epochVersion)).not.toBeNull();
+    expect(await advance(next())).toBe("changed");
+  });
 
   test("is the one before when nobody can read its document", async () => {
     const before = await store.readConfig();
@@ -61,13 +62,8 @@ describe("the charter in force", () => {
     const text = (key: string): Promise<string | null> => raw.get(key).string();
     expect([await text(keys.threshold), await text(keys.totalNodes)]).toEqual(["2", "3"]);
     const names = fixture.members.map(({ trustee }) => keys.trustee(trustee.nodeId));
-    expect((await Promise.all(names.map(text))).map((one) => one !== null)).toEqual([
-      true,
-      true,
-      true,
-      false,
-      false,
-    ]);
+    const there = (await Promise.all(names.map(text))).map((one) => one !== null);
+    expect(there).toEqual([true, true, true, false, false]);
     const before = await store.readConfig();
     for (const key of [keys.threshold, keys.totalNodes, ...names]) await raw.put(key).value("1");
     expect(await store.readConfig()).toEqual(before);
@@ -105,23 +101,8 @@ describe("what nobody can read", () => {
   test("a proposal leaves when another one needs its place", async () => {
     const junk = Array.from({ length: LIMITS.proposalsMax }, (_, i) => `${keys.proposals}${i}`);
     for (const key of junk) await raw.put(key).value("{not json");
-    const next = fixture.next(fixture.charter, [0, 1, 2], 2);
-    await store.propose(next);
-    expect((await store.readProposals()).map(({ charter }) => charter)).toEqual([next]);
-  });
-
-  test("a proposal or a batch takes its own place, whatever somebody has put there", async () => {
-    const { charter } = fixture;
-    const next = fixture.next(charter, [0, 1, 2], 2);
-    const txIds = [txIdOf("tx-1")];
-    const batch = { kind: "aborts", charter: charter.fingerprint, txIds } as const;
-    const id = batchIdOf(batch, charter.clusterId);
-    for (const key of [keys.proposal(next.fingerprint), keys.batch(id)])
-      await raw.put(key).value("{not json");
-    await store.propose(next);
-    await store.ask(batch);
-    expect((await store.readProposals()).map((one) => one.charter)).toEqual([next]);
-    expect(await store.asked()).toEqual([{ id, batch, signatures: new Map() }]);
+    await store.propose(next());
+    expect((await store.readProposals()).map(({ charter }) => charter)).toEqual([next()]);
   });
 
   test("a ban is listed by its version", async () => {
@@ -131,51 +112,36 @@ describe("what nobody can read", () => {
     expect(versions.get(peerOf(0))).toBe(await store.revision());
   });
 
-  test("proposals, batches and signatures are left out", async () => {
-    const { charter } = fixture;
-    const next = fixture.next(charter, [0, 1, 2], 2);
-    const batch = {
-      kind: "aborts",
-      charter: charter.fingerprint,
-      txIds: [txIdOf("tx-1")],
-    } as const;
-    await store.propose(next);
-    await store.ask(batch);
-    const id = batchIdOf(batch, charter.clusterId);
-    const other = charter.fingerprint;
-    const stored = (await raw.get(keys.proposal(next.fingerprint)).string()) ?? "";
+  test("a proposal or a batch takes its own place, and junk around them is left out", async () => {
+    const [charter, asked, other] = [next(), aborts(), fixture.charter.fingerprint];
+    for (const key of [keys.proposal(charter.fingerprint), keys.batch(asked.id)])
+      await raw.put(key).value("{not json");
+    await store.propose(charter);
+    await store.ask(asked.batch);
     const junk = [
-      [keys.proposal(other), stored],
+      [keys.proposal(other), (await raw.get(keys.proposal(charter.fingerprint)).string()) ?? ""],
       [`${keys.proposals}x`, "{}"],
-      [`${keys.approvalsOf(next.fingerprint)}x`, "0x"],
+      [`${keys.approvalsOf(charter.fingerprint)}x`, "0x"],
       [keys.batch(other), "{}"],
       [`${keys.batches}x`, "{}"],
-      [`${keys.signaturesOf(id)}${"0".repeat(42)}`, "0x"],
+      [`${keys.signaturesOf(asked.id)}${"0".repeat(42)}`, "0x"],
     ] as const;
     for (const [key, text] of junk) await raw.put(key).value(text);
-    expect(await store.readProposals()).toEqual([{ charter: next, signatures: new Map() }]);
-    expect(await store.asked()).toEqual([{ id, batch, signatures: new Map() }]);
+    expect(await store.readProposals()).toEqual([{ charter, signatures: new Map() }]);
+    expect(await store.asked()).toEqual([asked]);
     expect(junk.filter(([key]) => !warnedOf(key))).toEqual([]);
   });
 
   test("statuses are passed over, also more than one reply holds", async () => {
     const junk = Array.from({ length: 300 }, (_, i) => `${keys.statuses}x/${i}`);
     await Promise.all(junk.map((key) => raw.put(key).value("").exec()));
-    const txId = txIdOf("tx");
-    const { epochVersion } = await store.readConfig();
-    const votes = [fixture.vote(0, txId, SEVEN)];
-    await castVotes(store, fixture.charter, epochVersion, { txId, votes });
-    expect(await store.listTransactions({ after: null, limit: 1 })).toMatchObject([{ txId }]);
+    await castFirstVote(store, fixture, "tx");
+    expect(await store.listTransactions({ after: null, limit: 1 })).toMatchObject([{ txId: "tx" }]);
   });
 
   test("violations are passed over, also at the end of a page", async () => {
-    const evidence = {
-      type: "SILENT_FAILURE",
-      nodeId: "node-000",
-      openedAtMs: 0,
-      deadlineAtMs: 1,
-      voted: [],
-    } as const;
+    const times = { openedAtMs: 0, deadlineAtMs: 1 };
+    const evidence = { type: "SILENT_FAILURE", nodeId: "node-000", ...times, voted: [] } as const;
     const common = { peerId: peerOf(0), nodeId: null, grade: "OPINION", evidence } as const;
     for (const tx of ["tx-a", "tx-c"])
       await store.recordViolation({
@@ -219,21 +185,8 @@ describe("what nobody can read", () => {
     expect(junk.every(([key]) => warnedOf(key))).toBe(true);
     await store.recordReceipts([mine]);
     expect(await store.readReceipts(100)).toEqual([mine, good]);
-    const shown: Change[] = [];
-    const abort = new AbortController();
-    await store.watch(
-      after,
-      ({ changes }) => {
-        shown.push(...changes);
-        if (shown.length === junk.length + 2) abort.abort();
-      },
-      { signal: abort.signal },
-    );
-    expect(shown.map(({ kind }) => kind)).toEqual([
-      ...junk.map(() => "unreadable"),
-      "receipts",
-      "receipts",
-    ]);
+    const kinds = (await changesAfter(store, after, junk.length + 2)).map(({ kind }) => kind);
+    expect(kinds).toEqual([...junk.map(() => "unreadable"), "receipts", "receipts"]);
   });
 });
 
@@ -241,13 +194,8 @@ test("well-formed receipts that somebody put in a node's place hide none of the 
   const own = [1, 2, 3].map((sequence) => fixture.receipt(0, sequence));
   const { nodeId, runStartedAtMs } = fixture.receipt(0, 1);
   // Another's signatures, and a last number that would cover all to come.
-  const forged = [
-    { ...fixture.receipt(0, 1), signature: fixture.receipt(1, 1).signature },
-    {
-      ...fixture.receipt(0, Number.MAX_SAFE_INTEGER),
-      signature: fixture.receipt(1, 2).signature,
-    },
-  ];
+  const { signature } = fixture.receipt(1, 1);
+  const forged = [1, Number.MAX_SAFE_INTEGER].map((n) => ({ ...fixture.receipt(0, n), signature }));
   await raw.put(keys.receipts(nodeId, runStartedAtMs, 1)).value(JSON.stringify(forged));
   await store.recordReceipts(own);
   expect((await store.readReceipts(100)).map((r) => r.signature).sort()).toEqual(
@@ -258,9 +206,8 @@ test("well-formed receipts that somebody put in a node's place hide none of the 
 describe("a receipt's lease", () => {
   const leaseIdOf = async (sequence: number): Promise<string> => {
     const { nodeId, runStartedAtMs } = fixture.receipt(0, sequence);
-    const { kvs } = await raw.kv.range({
-      key: Buffer.from(keys.receipts(nodeId, runStartedAtMs, sequence)),
-    });
+    const key = Buffer.from(keys.receipts(nodeId, runStartedAtMs, sequence));
+    const { kvs } = await raw.kv.range({ key });
     return kvs[0]?.lease ?? expect.fail("the receipt is there");
   };
 
@@ -282,43 +229,26 @@ describe("a receipt's lease", () => {
     await store.recordReceipts([fixture.receipt(0, 2)]);
     expect(await leaseIdOf(2)).not.toBe(id);
     expect(await store.readReceipts(100)).toEqual([fixture.receipt(0, 2)]);
-    const shown: Change[] = [];
-    const abort = new AbortController();
-    await store.watch(
-      after,
-      ({ changes }) => {
-        shown.push(...changes);
-        if (shown.length > 0) abort.abort();
-      },
-      { signal: abort.signal },
-    );
+    const shown = await changesAfter(store, after, 1);
     expect(shown).toEqual([{ kind: "receipts", receipts: [fixture.receipt(0, 2)] }]);
   });
 });
 
-describe("an election", () => {
-  test("is not held up by a key that ends with no process", async () => {
-    const lead = (): Promise<string | null> =>
-      store.campaign("submitter", "me", 5, () => store.leader("submitter"), {
-        signal: AbortSignal.timeout(8_000),
-      });
-    await raw.put(keys.candidate("submitter", "1")).value("nobody");
-    // Nor by one whose lease is another candidate's, or is kept for as long as somebody likes.
-    const lease = raw.lease(60);
-    await lease.put(keys.candidate("submitter", "2")).value("nobody");
-    expect(await lead()).toBe("me");
-    await lease.revoke();
-  });
+test("an election is not held up by a key that ends with no process", async () => {
+  await raw.put(keys.candidate("submitter", "1")).value("nobody");
+  // Nor by one whose lease is another candidate's, or is kept for as long as somebody likes.
+  const lease = raw.lease(60);
+  await lease.put(keys.candidate("submitter", "2")).value("nobody");
+  const [lead, signal] = [() => store.leader("submitter"), AbortSignal.timeout(8_000)];
+  expect(await store.campaign("submitter", "me", 5, lead, { signal })).toBe("me");
+  await lease.revoke();
 });
 
 describe("the version of what is in etcd", () => {
   test("of a newer release refuses an older one that knows no charter, and is told to one that does", async () => {
     const { signed: known, set } = await store.readConfig();
-    const newer = {
-      code: "SCHEMA",
-      retryable: false,
-      message: expect.stringContaining("version 3"),
-    };
+    const message = expect.stringContaining("version 3");
+    const newer = { code: "SCHEMA", retryable: false, message };
     await raw.put(keys.dataVersion).value("3");
     await expect(store.readConfig()).rejects.toMatchObject(newer);
     expect(await store.readConfig({ known })).toMatchObject({ set, problem: newer });

@@ -1,13 +1,34 @@
 import type { ClusterId } from "@quorate/core";
 import type { EtcdCluster } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
-import type { TallyWorld } from "@quorate/testkit";
+import { type TallyWorld, tcpStandIn } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
+import { expect } from "vitest";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
-import { type CuttingProxy, startCuttingProxy } from "./cutting-proxy.ts";
 
-export interface EtcdWorldParameters {
+// Long enough that what the request asked for has happened.
+const SWALLOW_MS = 300;
+
+/** A TCP proxy before one member that can lose replies and go dark. */
+async function startCuttingProxy(url: string) {
+  const state = { dark: false, losing: false };
+  const proxy = await tcpStandIn(url, (client, dial) => {
+    if (state.dark) return void client.destroy();
+    let cut: NodeJS.Timeout | undefined;
+    client.pipe(dial()).on("data", (bytes) => {
+      if (!state.losing) return void client.write(bytes);
+      // Nothing the server says gets through; soon after its first word the connections break.
+      cut ??= setTimeout(() => {
+        state.losing = false;
+        proxy.breakAll();
+      }, SWALLOW_MS);
+    });
+  });
+  return Object.assign(state, proxy);
+}
+
+interface EtcdWorldParameters {
   readonly cluster: EtcdCluster;
   readonly clusterId: ClusterId;
   /** A client that speaks to this address. */
@@ -25,12 +46,8 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
   const raw = new Etcd3({ hosts: endpoint, ...auth });
   const keys = keysOf(clusterId);
   await raw.delete().prefix(keys.root);
-  const proxies = new Map<EtcdTallyStore, CuttingProxy>();
-  const proxyOf = (client: EtcdTallyStore): CuttingProxy => {
-    const proxy = proxies.get(client);
-    if (proxy === undefined) throw new Error("the client is of this world");
-    return proxy;
-  };
+  const proxies = new Map<EtcdTallyStore, Awaited<ReturnType<typeof startCuttingProxy>>>();
+  const proxyOf = (client: EtcdTallyStore) => proxies.get(client) ?? expect.fail("no such client");
   return {
     clusterId,
     client: async () => {
@@ -40,10 +57,10 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
       proxies.set(store, proxy);
       return store;
     },
-    crash: async (client) => proxyOf(client).goDark(),
+    crash: async (client) => Object.assign(proxyOf(client), { dark: true }).breakAll(),
     // Real leases run out by themselves.
     pass: async () => {},
-    loseNextReply: async (client) => proxyOf(client).loseNextReply(),
+    loseNextReply: async (client) => void Object.assign(proxyOf(client), { losing: true }),
     restart: async () => {
       await member?.kill();
       await member?.restart();
@@ -52,9 +69,8 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
       if (epoch !== null) await raw.delete().key(keys.charter(epoch));
       else await Promise.all([raw.delete().prefix(keys.charters), raw.delete().key(keys.epoch)]);
     },
-    writeUnreadable: async () => {
-      await raw.put(`${keys.root}votes/tx-1/node-000`).value("{not json");
-    },
+    writeUnreadable: async () =>
+      void (await raw.put(`${keys.root}votes/tx-1/node-000`).value("{not json")),
     close: async () => {
       raw.close();
       await Promise.all([...proxies.keys()].map((client) => client.stop()));

@@ -3,16 +3,26 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { ClusterId } from "@quorate/core";
 import { startEtcd } from "@quorate/devkit";
-import { memoryLogger, realClock, TallyFixture, testClusterId } from "@quorate/testkit";
+import type { TallyStore } from "@quorate/ports";
+import {
+  castVotes,
+  memoryLogger,
+  realClock,
+  TallyFixture,
+  testClusterId,
+  txIdOf,
+  valueOf,
+  Watched,
+} from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, onTestFinished } from "vitest";
 import { createEtcdTallyStore, type EtcdTallyStoreOptions } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 
 /** Starts an etcd for all tests of a file. */
-export async function useEtcd(members: 1 | 3 = 1) {
+export async function useEtcd(members: 1 | 3 = 1, options = {}) {
   const dataDir = await mkdtemp(join(tmpdir(), "quorate-etcd-"));
-  const cluster = await startEtcd({ dataDir, members });
+  const cluster = await startEtcd({ dataDir, members, ...options });
   afterAll(async () => {
     await cluster.stop();
     await rm(dataDir, { recursive: true, force: true });
@@ -50,5 +60,34 @@ export async function newCluster(
   await store.start();
   await store.initCluster(fixture.charter);
   const { epochVersion } = await store.readConfig();
-  return { store, raw, fixture, epochVersion, keys: keysOf(clusterId), lines: logger.records };
+  const cast = (txId: string) => castFirstVote(store, fixture, txId, epochVersion);
+  return {
+    store,
+    raw,
+    fixture,
+    epochVersion,
+    cast,
+    keys: keysOf(clusterId),
+    lines: logger.records,
+  };
+}
+
+/** Records the first trustee's vote for 7. @param epochVersion by default the present one */
+export async function castFirstVote(
+  store: TallyStore,
+  fixture: TallyFixture,
+  name: string,
+  epochVersion?: bigint,
+) {
+  const input = { txId: txIdOf(name), votes: [fixture.vote(0, txIdOf(name), valueOf(7))] };
+  const version = epochVersion ?? (await store.readConfig()).epochVersion;
+  return await castVotes(store, fixture.charter, version, input);
+}
+
+/** The first changes after a revision, once there are so many. */
+export async function changesAfter(store: TallyStore, after: bigint, count: number) {
+  const watched = new Watched(store, after);
+  await watched.until(({ changes }) => changes.length >= count, `${count} changes`);
+  await watched.stop();
+  return watched.changes;
 }

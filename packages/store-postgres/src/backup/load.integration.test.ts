@@ -4,22 +4,14 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-
-import {
-  type PostgresServer,
-  postgresClientEnvironment,
-  startPostgres,
-  waitUntil,
-} from "@quorate/devkit";
-import type { Pool } from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
-
+import { postgresClientEnvironment } from "@quorate/devkit";
+import { afterAll, expect, test } from "vitest";
 import { createAuditLog } from "../audit-log.ts";
+import { SILENT } from "../connect/one-connection.ts";
 import { migrate } from "../migrate.ts";
 import type { Row } from "../row.ts";
 import { corePath } from "../testing/core-path.ts";
-import { startCutProxy } from "../testing/cut-proxy.ts";
-import { silentLogger, startTestServer, type TestServer } from "../testing/database.ts";
+import { usePostgres } from "../testing/database.ts";
 import { recordBackup } from "./backup-log.ts";
 import { dumpPostgres } from "./dump.ts";
 import { type LoadParameters, loadPostgres } from "./load.ts";
@@ -28,19 +20,14 @@ const REASON = "restored from the backup of a test";
 const BEFORE = { epoch: 3n, frozen: false, lineage: "before" };
 const RESTORED = { epoch: 1_000_003n, frozen: false, lineage: REASON };
 const env = await postgresClientEnvironment();
-let directory: string;
-let server: TestServer<PostgresServer>;
-let admin: Pool;
-beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "quorate-load-"));
-  server = await startTestServer(startPostgres);
-  admin = server.pool("public");
-});
-afterAll(async () => {
-  await admin.end();
-  await server.stop();
-  await rm(directory, { recursive: true });
-});
+const server = await usePostgres();
+const { admin, proxy } = server;
+const directory = await mkdtemp(join(tmpdir(), "quorate-load-"));
+afterAll(() => rm(directory, { recursive: true }));
+
+const count = async (from: string) => (await admin.query(`SELECT FROM ${from}`)).rowCount;
+const into = (file: string) => (content: AsyncIterable<Uint8Array>) =>
+  writeFile(file, content).then(() => ({}));
 
 /** Dumps a new schema with a sender of epoch 3 and a position. @returns what restores it in its own place */
 async function backedUp(meanwhile?: (schema: string) => Promise<unknown>): Promise<LoadParameters> {
@@ -55,8 +42,7 @@ async function backedUp(meanwhile?: (schema: string) => Promise<unknown>): Promi
   const where = { url: server.url, schema, env };
   const facts = await dumpPostgres(where, async (content) => {
     await meanwhile?.(schema);
-    await writeFile(archive, content);
-    return {};
+    return await into(archive)(content);
   });
   return { ...where, archive, facts, reason: REASON, keepAs: `${schema}_old` };
 }
@@ -68,9 +54,7 @@ async function senderOf(schema: string): Promise<Row | undefined> {
 
 async function expectUntouched({ schema, keepAs }: LoadParameters): Promise<void> {
   expect(await senderOf(schema)).toEqual(BEFORE);
-  expect(
-    (await admin.query("SELECT FROM pg_namespace WHERE nspname = $1", [keepAs])).rowCount,
-  ).toBe(0);
+  expect(await count(`pg_namespace WHERE nspname = '${keepAs}'`)).toBe(0);
 }
 
 /** An environment in which a shell script stands in front of a program. It finds the real one as "$REAL". */
@@ -81,7 +65,9 @@ async function envWith(program: string, script: string): Promise<NodeJS.ProcessE
   return { ...env, PATH: `${bin}${delimiter}${env["PATH"]}` };
 }
 
-const REAL_VERSION = '[ "$1" = --version ] && exec $REAL --version';
+/** The same for a pg_restore whose real output is followed by this script. */
+const restoreThen = (script: string) =>
+  envWith("pg_restore", `[ "$1" = --version ] && exec $REAL --version\n$REAL "$@" ${script}`);
 
 test("the dump is of the moment at which its facts were read", async () => {
   const parameters = await backedUp((schema) =>
@@ -95,39 +81,28 @@ test("the dump is of the moment at which its facts were read", async () => {
 test("a restore that is stopped with all rows loaded has shown nothing, and leaves nothing", async () => {
   const parameters = await backedUp();
   // The restore waits here, between the rows and the commit.
-  const waiting = await envWith(
-    "pg_restore",
-    `${REAL_VERSION}\n$REAL "$@"\necho 'SELECT pg_advisory_xact_lock(7);'`,
-  );
+  const waiting = await restoreThen("; echo 'SELECT pg_advisory_xact_lock(7);'");
   const holder = await admin.connect();
   await holder.query("SELECT pg_advisory_lock(7)");
   const stop = new AbortController();
   const loading = loadPostgres({ ...parameters, env: waiting, signal: stop.signal });
   const stopped = expect(loading).rejects.toThrow("stopped");
-  const locks = async (granted: boolean) =>
-    (
-      await admin.query("SELECT FROM pg_locks WHERE locktype = 'advisory' AND granted = $1", [
-        granted,
-      ])
-    ).rowCount;
-  await waitUntil(async () => (await locks(false)) === 1, {
-    timeoutMs: 30_000,
-    what: "the restore to wait",
-  });
+  const locks = (which: string) =>
+    expect.poll(() => count(`pg_locks WHERE locktype = 'advisory' AND ${which}`), {
+      timeout: 30_000,
+    });
+  await locks("NOT granted").toBe(1);
   await expectUntouched(parameters);
   stop.abort(new Error("stopped"));
   await stopped;
   holder.release(true);
-  await waitUntil(async () => (await locks(true)) === 0, {
-    timeoutMs: 30_000,
-    what: "the restore to end",
-  });
+  await locks("granted").toBe(0);
   await expectUntouched(parameters);
 });
 
 test("a pg_restore that fails changes nothing, however far it came", async () => {
   const parameters = await backedUp();
-  const failing = await envWith("pg_restore", `${REAL_VERSION}\n$REAL "$@"\nexit 1`);
+  const failing = await restoreThen("; exit 1");
   await expect(loadPostgres({ ...parameters, env: failing })).rejects.toThrow("pg_restore failed");
   await expectUntouched(parameters);
   await truncate(parameters.archive, (await stat(parameters.archive)).size - 100);
@@ -137,13 +112,11 @@ test("a pg_restore that fails changes nothing, however far it came", async () =>
 
 test("a restore whose COMMIT is lost is undone, and one whose reply is lost is whole", async () => {
   const parameters = await backedUp();
-  const proxy = await startCutProxy(server.url);
   proxy.cutNext("request", "COMMIT;");
   await expect(loadPostgres({ ...parameters, url: proxy.url })).rejects.toThrow("psql failed");
   await expectUntouched(parameters);
   proxy.cutNext("reply", "COMMIT;");
   await expect(loadPostgres({ ...parameters, url: proxy.url })).rejects.toThrow("psql failed");
-  await proxy.close();
   expect(await senderOf(parameters.schema)).toEqual(RESTORED);
 });
 
@@ -153,12 +126,10 @@ test("a schema restored under another name works by itself, beside the original"
   expect(await loadPostgres({ ...parameters, schema: "renamed" })).toBeNull();
   await expectUntouched(parameters);
   expect(await senderOf("renamed")).toEqual(RESTORED);
-  const pool = server.pool("renamed");
-  expect(await corePath(pool, 1)).toMatchObject({ assigned: "assigned" });
-  await pool.end();
+  expect(await corePath(server.pool("renamed"), 1)).toMatchObject({ assigned: "assigned" });
   // A trigger writes this table.
-  expect((await admin.query("SELECT FROM renamed.slot_history")).rowCount).toBeGreaterThan(0);
-  expect((await admin.query(`SELECT FROM ${parameters.schema}.slot_history`)).rowCount).toBe(0);
+  expect(await count("renamed.slot_history")).toBeGreaterThan(0);
+  expect(await count(`${parameters.schema}.slot_history`)).toBe(0);
 });
 
 test("a role that owns only an empty schema restores into it, whatever is set for the role", async () => {
@@ -173,9 +144,8 @@ test("a role that owns only an empty schema restores into it, whatever is set fo
 
 test("the script of pg_restore 17 runs on a server that has no transaction_timeout", async () => {
   const parameters = await backedUp();
-  const newer = await envWith(
-    "pg_restore",
-    `${REAL_VERSION}\n$REAL "$@" | sed '/^SET transaction_timeout/d; /^SET lock_timeout/{p;s/lock/transaction/;}'`,
+  const newer = await restoreThen(
+    "| sed '/^SET transaction_timeout/d; /^SET lock_timeout/{p;s/lock/transaction/;}'",
   );
   await loadPostgres({ ...parameters, env: newer });
   expect(await senderOf(parameters.schema)).toEqual(RESTORED);
@@ -204,18 +174,14 @@ test("the submitter's role of grants.sql starts and makes backups, and its passw
   const { schema, url } = await backedUp();
   await admin.query("CREATE ROLE submitter LOGIN PASSWORD 'se:cr\\et'; CREATE ROLE other");
   const grants = fileURLToPath(new URL("../../../../sql/grants.sql", import.meta.url));
-  const roles = ["submitter=submitter", "projector=other", "reader=other"];
-  const variables = ["ON_ERROR_STOP=1", `schema=${schema}`, ...roles].map(
-    (each) => `--set=${each}`,
-  );
+  const roles = ["--set=submitter=submitter", "--set=projector=other", "--set=reader=other"];
+  const variables = ["--set=ON_ERROR_STOP=1", `--set=schema=${schema}`, ...roles];
   await promisify(execFile)("psql", ["--no-psqlrc", ...variables, "-f", grants, url], { env });
   const where = { url, schema, security: { user: { name: "submitter", password: "se:cr\\et" } } };
-  expect(await migrate({ ...where, logger: silentLogger })).toBe(false);
+  expect(await migrate({ ...where, logger: SILENT })).toBe(false);
   const seen = join(directory, "arguments");
   const spying = await envWith("pg_dump", `printf '%s ' "$@" >> '${seen}'\nexec $REAL "$@"`);
-  await dumpPostgres({ ...where, env: spying }, (content) =>
-    writeFile(join(directory, "granted"), content),
-  );
+  await dumpPostgres({ ...where, env: spying }, into(join(directory, "granted")));
   await recordBackup(where, { takenAgoMs: 0, tool: "test", directory, bytes: 1 });
   const words = await readFile(seen, "utf8");
   expect(words).toContain("--snapshot=");
@@ -233,10 +199,7 @@ test("a restore runs no code and makes no table that a writer of the database ha
     CREATE TABLE ${schema}."ん" (x int CHECK (set_config('client_encoding', 'SJIS', false) <> ''));
     INSERT INTO ${schema}."ん" VALUES (1);
     SET client_encoding = 'UTF8'`);
-  const facts = await dumpPostgres(parameters, async (content) => {
-    await writeFile(archive, content);
-    return {};
-  });
+  const facts = await dumpPostgres(parameters, into(archive));
   await loadPostgres({ ...parameters, facts });
   await expect(stat(mark)).rejects.toThrow("ENOENT");
   expect(await senderOf(schema)).toEqual(RESTORED);
@@ -247,7 +210,7 @@ test("a restore runs no code and makes no table that a writer of the database ha
 
 test("a pg_restore whose script does not restrict psql is refused", async () => {
   const parameters = await backedUp();
-  const old = await envWith("pg_restore", `${REAL_VERSION}\n$REAL "$@" | grep -v 'restrict '`);
+  const old = await restoreThen("| grep -v 'restrict '");
   await expect(loadPostgres({ ...parameters, env: old })).rejects.toThrow("CVE-2025-8714");
   await expectUntouched(parameters);
 });

@@ -2,76 +2,44 @@ import { chown, copyFile, mkdtemp, readFile, rm, stat, writeFile } from "node:fs
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
-
-import {
-  type Certificate,
-  openAuthority,
-  type PostgresServer,
-  postgresClientEnvironment,
-  startPostgres,
-  type Authority,
-} from "@quorate/devkit";
+import { type Certificate, openAuthority, postgresClientEnvironment } from "@quorate/devkit";
 import type { ServerSecurity } from "@quorate/ports";
-import { Client, type Pool } from "pg";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
-
+import { Client } from "pg";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";
 import { dumpPostgres } from "../backup/dump.ts";
 import { migrate } from "../migrate.ts";
 import { corePath } from "../testing/core-path.ts";
-import { silentLogger, startTestServer, type TestServer } from "../testing/database.ts";
+import { startTestServer, usePostgres } from "../testing/database.ts";
 import { startLendingPooler } from "../testing/pooler.ts";
 import { problemOf } from "./check-server.ts";
-import { withConnection } from "./one-connection.ts";
+import { SILENT, withConnection } from "./one-connection.ts";
 
-const logger = silentLogger;
+const logger = SILENT;
 const env = await postgresClientEnvironment();
 
-let server: TestServer<PostgresServer>;
-let admin: Pool;
-let schema: string;
+const server = await usePostgres();
+const { admin } = server;
+const { schema } = await server.world();
 let runs = 0;
 
-beforeAll(async () => {
-  server = await startTestServer(startPostgres);
-  let pool: Pool;
-  ({ schema, pool } = await server.world());
-  await pool.end();
-  admin = server.pool("public");
-});
-afterAll(async () => {
-  await admin.end();
-  await server.stop();
-});
-
 /** The server's URL with something else in it. */
-function urlWith(change: (url: URL) => void): string {
-  const url = new URL(server.url);
-  change(url);
-  return url.href;
-}
+const urlWith = (changes: Partial<URL>): string => Object.assign(new URL(server.url), changes).href;
 
 /** The stores work, and pg_dump reaches the same server. */
 async function works(url: string, security: ServerSecurity = {}): Promise<void> {
   const pool = server.pool(schema, { url, security });
-  try {
-    expect(await corePath(pool, ++runs)).toMatchObject({ assigned: "assigned" });
-  } finally {
-    await pool.end();
-  }
-  await dumpPostgres({ url, security, schema, env }, async (dump) => ({
-    dump: await buffer(dump),
-  }));
+  const result = await corePath(pool, ++runs).finally(() => pool.end());
+  expect(result).toMatchObject({ assigned: "assigned" });
+  await dumpPostgres({ url, security, schema, env }, async (dump) => [await buffer(dump)]);
 }
 
-/** How it is refused; the sentence must not hold the password. */
-async function refusal(url: string, security: ServerSecurity = {}) {
-  const error = await migrate({ url, security, schema: "refused", logger }).then(
-    () => expect.fail("it was not refused"),
-    (thrown: unknown) => thrown as Error & { readonly retryable: boolean },
-  );
-  expect(error.message).not.toContain(new URL(server.url).password);
-  return error;
+/** It is refused with this sentence, and without the password. */
+async function refused(url: string, sentence: string, security = {}, retryable = false) {
+  const migrating = migrate({ url, security, schema: "refused", logger });
+  await expect(migrating).rejects.toMatchObject({ retryable });
+  await expect(migrating).rejects.toThrow(sentence);
+  await expect(migrating).rejects.not.toThrow(new URL(server.url).password);
 }
 
 describe("a URL", () => {
@@ -83,11 +51,7 @@ describe("a URL", () => {
 
   test("may leave user and password to the settings, and names the session", async () => {
     const { username: name, password } = new URL(server.url);
-    const bare = urlWith((url) => {
-      url.username = "nobody";
-      url.password = "";
-      url.search = "application_name=ours";
-    });
+    const bare = urlWith({ username: "nobody", password: "", search: "application_name=ours" });
     await works(bare, { user: { name, password } });
     const pool = server.pool(schema, { url: bare, security: { user: { name, password } } });
     const { rows } = await pool.query("SELECT current_setting('application_name') AS name");
@@ -96,17 +60,15 @@ describe("a URL", () => {
   });
 
   test("that can't work is refused with what to change", async () => {
-    const wrong = `${server.url}?sslrootcert=/ca.pem`;
-    expect((await refusal(wrong)).message).toContain("set postgres.caFile instead");
+    await refused(`${server.url}?sslrootcert=/ca.pem`, "set postgres.caFile instead");
   });
 });
 
 describe("a server that can't do the work is refused in one sentence", () => {
   test("a database that is not in UTF-8", async () => {
     await admin.query("CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0");
-    const error = await refusal(urlWith((url) => (url.pathname = "/latin")));
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain("encoding is LATIN1: create one with ENCODING 'UTF8'");
+    const url = urlWith({ pathname: "/latin" });
+    await refused(url, "encoding is LATIN1: create one with ENCODING 'UTF8'");
   });
 
   test("a release that is too old", () => {
@@ -119,40 +81,28 @@ describe("a server that can't do the work is refused in one sentence", () => {
 
   test("a role whose triggers are off, for they guard the schema", async () => {
     await admin.query("ALTER ROLE CURRENT_USER SET session_replication_role = replica");
-    const error = await refusal(server.url).finally(() =>
-      admin.query("ALTER ROLE CURRENT_USER RESET ALL"),
-    );
-    expect(error.message).toContain("session_replication_role is replica");
+    onTestFinished(async () => void (await admin.query("ALTER ROLE CURRENT_USER RESET ALL")));
+    await refused(server.url, "session_replication_role is replica");
   });
 
   test("a role that may not create the schema; one that is there already will do", async () => {
     await admin.query("CREATE ROLE guest LOGIN PASSWORD 'guest'");
-    const guest = urlWith((url) => {
-      url.username = "guest";
-      url.password = "guest";
-    });
-    const error = await refusal(guest);
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain("CREATE SCHEMA refused AUTHORIZATION guest");
+    const guest = urlWith({ username: "guest", password: "guest" });
+    await refused(guest, "CREATE SCHEMA refused AUTHORIZATION guest");
     await admin.query("CREATE SCHEMA given AUTHORIZATION guest");
     expect(await migrate({ url: guest, schema: "given", logger })).toBe(true);
   });
 
   test("a pooler that lends connections by the transaction", async () => {
-    const pooler = await startLendingPooler(server.url);
-    const error = await refusal(pooler.url);
-    await pooler.close();
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain("use one in session mode (pool_mode=session)");
+    const url = await startLendingPooler(server.url);
+    await refused(url, "use one in session mode (pool_mode=session)");
   });
 
   test("a standby, until it is promoted", async () => {
-    const standby = await startTestServer(startPostgres);
+    const standby = await startTestServer();
     await writeFile(join(standby.postgres.databaseDir, "standby.signal"), "");
     await standby.postgres.restart();
-    const error = await refusal(standby.url);
-    expect(error).toMatchObject({ retryable: true });
-    expect(error.message).toContain("it is a standby");
+    await refused(standby.url, "it is a standby", {}, true);
     const { host } = new URL(server.url);
     // Beside a primary it does no harm.
     await works(server.url.replace(host, `${new URL(standby.url).host},${host}`));
@@ -165,27 +115,18 @@ describe("a server that can't do the work is refused in one sentence", () => {
   });
 });
 
-describe("TLS", () => {
-  let directory: string;
-  let authority: Authority;
-  let ca: ServerSecurity;
-
-  beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), "quorate-postgres-tls-"));
-    authority = await openAuthority(directory);
-    ca = { rootCertificate: await readFile(authority.caFile) };
-    return () => rm(directory, { recursive: true });
-  });
+describe("TLS", async () => {
+  const directory = await mkdtemp(join(tmpdir(), "quorate-postgres-tls-"));
+  afterAll(() => rm(directory, { recursive: true }));
+  const authority = await openAuthority(directory);
+  const ca = { rootCertificate: await readFile(authority.caFile) };
 
   /** Has the server show this certificate to whoever comes next. */
   async function show({ certFile, keyFile }: Certificate): Promise<void> {
     const { databaseDir } = server.postgres;
     const { uid, gid } = await stat(databaseDir);
-    for (const [from, name] of [
-      [certFile, "server.crt"],
-      [keyFile, "server.key"],
-      [authority.caFile, "root.crt"],
-    ] as const) {
+    const files = { "server.crt": certFile, "server.key": keyFile, "root.crt": authority.caFile };
+    for (const [name, from] of Object.entries(files)) {
       await copyFile(from, join(databaseDir, name));
       await chown(join(databaseDir, name), uid, gid);
     }
@@ -198,18 +139,14 @@ describe("TLS", () => {
     authority.issue(name, { hosts: names, days: expired ? -1 : 1 });
 
   test("a server without it says so", async () => {
-    const error = await refusal(`${server.url}?sslmode=verify-full`);
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain("it speaks plain text and no TLS");
+    await refused(`${server.url}?sslmode=verify-full`, "it speaks plain text and no TLS");
   });
 
   test("by an own authority works; without it the error says what to set", async () => {
     await show(await issue("good", ["127.0.0.1"]));
     await works(server.url, ca);
     await works(`${server.url}?sslmode=require`);
-    const error = await refusal(`${server.url}?sslmode=verify-full`);
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain("set postgres.caFile");
+    await refused(`${server.url}?sslmode=verify-full`, "set postgres.caFile");
   });
 
   test("PostgreSQL's own programs verify as much of the server as the pool does", async () => {
@@ -243,14 +180,10 @@ describe("TLS", () => {
     const own = await issue("client", []);
     const certificateChain = await readFile(own.certFile);
     const privateKey = await readFile(own.keyFile);
-    try {
-      await works(server.url, { ...ca, certificateChain, privateKey });
-      expect((await refusal(server.url, ca)).message).toContain("set postgres.certFile");
-      expect((await refusal(server.url)).message).toContain("add sslmode=require");
-    } finally {
-      await writeFile(hba, before);
-      await server.postgres.restart();
-    }
+    onTestFinished(() => writeFile(hba, before).then(() => server.postgres.restart()));
+    await works(server.url, { ...ca, certificateChain, privateKey });
+    await refused(server.url, "set postgres.certFile", ca);
+    await refused(server.url, "add sslmode=require");
   });
 
   test.each([
@@ -258,8 +191,6 @@ describe("TLS", () => {
     ["that has expired", ["127.0.0.1"], true, "its certificate has expired"],
   ] as const)("a certificate %s is named as such", async (_what, names, expired, sentence) => {
     await show(await issue("wrong", names, expired));
-    const error = await refusal(server.url, ca);
-    expect(error).toMatchObject({ retryable: false });
-    expect(error.message).toContain(sentence);
+    await refused(server.url, sentence, ca);
   });
 });

@@ -1,11 +1,10 @@
-import { type PostgresServer, startPostgres } from "@quorate/devkit";
 import type { Pool } from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
-
+import { expect, onTestFinished, test } from "vitest";
 import { migrate } from "../migrate.ts";
 import { corePath } from "../testing/core-path.ts";
-import { silentLogger, startTestServer, type TestServer } from "../testing/database.ts";
+import { usePostgres } from "../testing/database.ts";
 import { startSessionPooler } from "../testing/pooler.ts";
+import { SILENT } from "./one-connection.ts";
 
 /** What people have set for their databases and roles, for reasons of their own. */
 const SETTINGS = {
@@ -28,24 +27,11 @@ const SETTINGS = {
   idle_session_timeout: "2s",
 } as const;
 
-let server: TestServer<PostgresServer>;
-let admin: Pool;
-let schema: string;
-let clean: { readonly result: unknown; readonly session: unknown };
+const server = await usePostgres();
+const { admin } = server;
+const { schema, pool: first } = await server.world();
 let runs = 0;
-
-beforeAll(async () => {
-  server = await startTestServer(startPostgres);
-  let pool: Pool;
-  ({ schema, pool } = await server.world());
-  admin = server.pool("public");
-  clean = { result: await corePath(pool, ++runs), session: await sessionOf(pool) };
-  await pool.end();
-});
-afterAll(async () => {
-  await admin.end();
-  await server.stop();
-});
+const clean = { result: await corePath(first, ++runs), session: await sessionOf(first) };
 
 /** Every setting that anybody could have changed, as a session of ours has it. */
 async function sessionOf(pool: Pool): Promise<unknown> {
@@ -56,18 +42,14 @@ async function sessionOf(pool: Pool): Promise<unknown> {
 
 async function worksAt(url: string): Promise<void> {
   const pool = server.pool(schema, { url });
-  try {
-    const result = await corePath(pool, ++runs);
-    expect({ result, session: await sessionOf(pool) }).toEqual(clean);
-  } finally {
-    await pool.end();
-  }
+  onTestFinished(() => pool.end());
+  expect({ result: await corePath(pool, ++runs), session: await sessionOf(pool) }).toEqual(clean);
 }
 
 test.each(Object.entries(SETTINGS))(
   "works the same in a database with %s = %s",
-  async (name, value) => {
-    await admin.query(`ALTER DATABASE postgres SET ${name} = '${value}'`);
+  async (name, to) => {
+    await admin.query(`ALTER DATABASE postgres SET ${name} = '${to}'`);
     await worksAt(server.url).finally(() => admin.query("ALTER DATABASE postgres RESET ALL"));
   },
 );
@@ -75,15 +57,10 @@ test.each(Object.entries(SETTINGS))(
 test("works the same with all of them set for the role, and a schema is migrated the same", async () => {
   for (const [name, value] of Object.entries(SETTINGS))
     await admin.query(`ALTER ROLE CURRENT_USER SET ${name} = '${value}'`);
-  try {
-    await worksAt(server.url);
-    await migrate({ url: server.url, schema: "beset", logger: silentLogger });
-    const pool = server.pool("beset");
-    expect(await corePath(pool, 1)).toEqual(clean.result);
-    await pool.end();
-  } finally {
-    await admin.query("ALTER ROLE CURRENT_USER RESET ALL");
-  }
+  onTestFinished(async () => void (await admin.query("ALTER ROLE CURRENT_USER RESET ALL")));
+  await worksAt(server.url);
+  await migrate({ url: server.url, schema: "beset", logger: SILENT });
+  expect(await corePath(server.pool("beset"), 1)).toEqual(clean.result);
 });
 
 test("works the same with all of them in the URL", async () => {
@@ -94,15 +71,11 @@ test("works the same with all of them in the URL", async () => {
 });
 
 test("works the same behind a pooler in session mode, which refuses settings in the URL", async () => {
-  const pooler = await startSessionPooler(server.url);
-  try {
-    await worksAt(pooler.url);
-    await migrate({ url: pooler.url, schema: "pooled", logger: silentLogger });
-    await expect(worksAt(`${pooler.url}?options=-c%20search_path=pooled`)).rejects.toMatchObject({
-      retryable: false,
-      message: expect.stringContaining("leave this parameter out of postgres.url"),
-    });
-  } finally {
-    await pooler.close();
-  }
+  const url = await startSessionPooler(server.url);
+  await worksAt(url);
+  await migrate({ url, schema: "pooled", logger: SILENT });
+  await expect(worksAt(`${url}?options=-c%20search_path=pooled`)).rejects.toMatchObject({
+    retryable: false,
+    message: expect.stringContaining("leave this parameter out of postgres.url"),
+  });
 });

@@ -1,73 +1,25 @@
-import { connect, createServer, type Socket } from "node:net";
+import { tcpStandIn } from "@quorate/testkit";
 
 /** The whole message, with its length before it; BEGIN speaks of READ COMMITTED too. */
 const COMMIT_MESSAGE = "Q\0\0\0\x0bCOMMIT\0";
 
 /** A TCP proxy in front of PostgreSQL that can lose a message on its way there or back. */
-export interface CutProxy {
-  readonly url: string;
-  /**
-   * The next message that holds the text, a COMMIT by default: "request" never reaches the server, "reply" never comes
-   * back. The connection breaks.
-   */
-  cutNext(lose: "request" | "reply", text?: string): void;
-  close(): Promise<void>;
-}
-
-/** @param url of the server behind; the proxy's own is the same with another port. */
-export async function startCutProxy(url: string): Promise<CutProxy> {
-  const target = new URL(url);
-  const sockets = new Set<Socket>();
+export async function startCutProxy(url: string) {
   let armed: { readonly lose: "request" | "reply"; readonly text: string } | null = null;
-
-  const proxy = createServer((client) => {
-    const upstream = connect(Number(target.port), target.hostname);
-    let deaf = false;
-    for (const socket of [client, upstream]) {
-      sockets.add(socket);
-      socket.on("error", () => undefined);
-      socket.on("close", () => {
-        sockets.delete(socket);
-        client.destroy();
-        upstream.destroy();
-      });
-    }
+  const proxy = await tcpStandIn(url, (client, dial) => {
+    const server = dial();
+    let lost: "request" | "reply" | null = null;
     client.on("data", (chunk) => {
-      if (armed !== null && chunk.includes(armed.text)) {
-        const { lose } = armed;
-        armed = null;
-        if (lose === "request") {
-          client.destroy();
-          return;
-        }
-        deaf = true;
-      }
-      upstream.write(chunk);
+      if (armed !== null && chunk.includes(armed.text)) [lost, armed] = [armed.lose, null];
+      if (lost === "request") client.destroy();
+      else server.write(chunk);
     });
-    upstream.on("data", (chunk) => {
-      // The server has answered, so it has committed.
-      if (deaf) client.destroy();
-      else client.write(chunk);
-    });
+    // The server has answered, so it has committed.
+    server.on("data", (chunk) => (lost === "reply" ? client.destroy() : client.write(chunk)));
   });
-
-  const { promise, resolve } = Promise.withResolvers<void>();
-  proxy.listen(0, "127.0.0.1", resolve);
-  await promise;
-  const address = proxy.address();
-  if (address === null || typeof address === "string") throw new Error("the proxy has no port");
-  const own = new URL(url);
-  own.port = String(address.port);
-  return {
-    url: own.href,
-    cutNext: (lose, text = COMMIT_MESSAGE) => {
-      armed = { lose, text };
-    },
-    close: async () => {
-      for (const socket of sockets) socket.destroy();
-      const closed = Promise.withResolvers<void>();
-      proxy.close(() => closed.resolve());
-      await closed.promise;
-    },
+  /** Breaks the connection at the next message that holds the text, or at the reply to it. */
+  const cutNext = (lose: "request" | "reply", text = COMMIT_MESSAGE): void => {
+    armed = { lose, text };
   };
+  return { ...proxy, cutNext };
 }

@@ -1,44 +1,24 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-
+import { startPostgres } from "@quorate/devkit";
 import type { Pool } from "pg";
-
+import { afterAll } from "vitest";
 import { SILENT } from "../connect/one-connection.ts";
 import { migrate, readSchemaFile } from "../migrate.ts";
 import { createPool, type PoolOptions } from "../pool.ts";
 import { createSubmissionStore } from "../submission-store.ts";
+import { startCutProxy } from "./cut-proxy.ts";
 
-export const silentLogger = SILENT;
-
-/** What of a started server the tests need. */
-interface Server {
-  readonly url: string;
-  stop(): Promise<void>;
-}
-
-/** A real server for one test file. */
-export interface TestServer<S extends Server> {
-  readonly postgres: S;
-  readonly url: string;
-  /** A migrated schema of its own, and a pool that works in it. */
-  world(): Promise<{ readonly schema: string; readonly pool: Pool }>;
-  pool(schema: string, options?: Partial<PoolOptions>): Pool;
-  /** Ends the pools that are still open, and then the server. */
-  stop(): Promise<void>;
-}
-
-/** @param start the devkit's `startPostgres`: only test files may import that package. */
-export async function startTestServer<S extends Server>(
-  start: (parameters: { readonly dataDir: string }) => Promise<S>,
-): Promise<TestServer<S>> {
+/** Starts a real server. */
+export async function startTestServer() {
   const dataDir = await mkdtemp(join(tmpdir(), "quorate-store-postgres-"));
-  const postgres = await start({ dataDir });
+  const postgres = await startPostgres({ dataDir });
   const { url } = postgres;
   let schemas = 0;
   const pools: Pool[] = [];
   const pool = (schema: string, options: Partial<PoolOptions> = {}): Pool => {
-    const opened = createPool({ url, schema, logger: silentLogger, ...options });
+    const opened = createPool({ url, schema, logger: SILENT, ...options });
     pools.push(opened);
     return opened;
   };
@@ -46,18 +26,27 @@ export async function startTestServer<S extends Server>(
     postgres,
     url,
     pool,
+    /** A migrated schema of its own, and a pool that works in it. */
     world: async () => {
-      schemas += 1;
-      const schema = `quorate_world_${schemas}`;
-      await migrate({ url, schema, logger: silentLogger });
+      const schema = `quorate_world_${++schemas}`;
+      await migrate({ url, schema, logger: SILENT });
       return { schema, pool: pool(schema) };
     },
+    /** Ends the pools that are still open, and then the server. */
     stop: async () => {
       await Promise.all(pools.filter(({ ending }) => !ending).map((each) => each.end()));
       await postgres.stop();
       await rm(dataDir, { recursive: true, force: true });
     },
   };
+}
+
+/** Starts a server for all tests of a file, with a proxy before it and a superuser's pool. */
+export async function usePostgres() {
+  const server = await startTestServer();
+  const proxy = await startCutProxy(server.url);
+  afterAll(() => server.stop().then(proxy.close));
+  return { ...server, proxy, admin: server.pool("public") };
 }
 
 /**

@@ -1,7 +1,8 @@
-import { createServer, type Socket } from "node:net";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
-
+import { tcpStandIn } from "@quorate/testkit";
 import { Client } from "pg";
+import { onTestFinished } from "vitest";
 
 const TYPE_AND_LENGTH_BYTES = 5;
 const LENGTH_AND_VERSION_BYTES = 8;
@@ -22,30 +23,19 @@ const START_UP_PARAMETERS = [
   "standard_conforming_strings",
 ];
 
-/** Answers a client that was let in. */
-type Serve = (client: Socket) => void;
-
-interface Pooler {
-  readonly url: string;
-  close(): Promise<void>;
-}
-
 /** A pooler that gives each client a connection of its own, as pgbouncer does with pool_mode=session. */
-export async function startSessionPooler(url: string): Promise<Pooler> {
-  const servers = new Set<Duplex>();
-  const serve = async (client: Socket): Promise<void> => {
+export function startSessionPooler(url: string): Promise<string> {
+  return listen(url, async (client) => {
     const server = await connectionTo(url);
-    servers.add(server);
-    client.on("close", () => server.destroy());
-    client.write(WELCOME);
+    client.on("close", () => server.destroy()).write(WELCOME);
     client.pipe(server).pipe(client);
-  };
-  return await listen(url, (client) => void serve(client), servers);
+  });
 }
 
 /** A pooler that lends its one connection for the time of a transaction, as pgbouncer does with pool_mode=transaction. */
-export async function startLendingPooler(url: string): Promise<Pooler> {
+export async function startLendingPooler(url: string): Promise<string> {
   const server = await connectionTo(url);
+  onTestFinished(() => void server.destroy());
   const waiting: { readonly from: Socket; readonly request: Buffer }[] = [];
   let borrower: Socket | null = null;
   const lend = (): void => {
@@ -61,7 +51,7 @@ export async function startLendingPooler(url: string): Promise<Pooler> {
     borrower = null;
     lend();
   });
-  const serve: Serve = (client) => {
+  return await listen(url, (client) => {
     client.write(WELCOME);
     client.on("data", (request: Buffer) => {
       // Its goodbye is not the server's.
@@ -70,8 +60,7 @@ export async function startLendingPooler(url: string): Promise<Pooler> {
       waiting.push({ from: client, request });
       if (borrower === null || borrower === client) lend();
     });
-  };
-  return await listen(url, serve, new Set([server]));
+  });
 }
 
 /** A connection that is logged in, as bytes. */
@@ -84,32 +73,17 @@ async function connectionTo(url: string): Promise<Duplex> {
   return stream;
 }
 
-async function listen(url: string, serve: Serve, servers: ReadonlySet<Duplex>): Promise<Pooler> {
-  const clients = new Set<Socket>();
-  const proxy = createServer((client) => {
-    clients.add(client);
-    client.on("error", () => undefined);
+/** Serves the clients that are let in, until the test ends. @returns its URL */
+async function listen(url: string, serve: (client: Socket) => unknown): Promise<string> {
+  const pooler = await tcpStandIn(url, (client) =>
     client.once("data", (startUp: Buffer) => {
       const refused = refusedOf(startUp);
       if (refused === undefined) serve(client);
       else client.end(refusal(`unsupported startup parameter: ${refused}`));
-    });
-  });
-  const { promise, resolve } = Promise.withResolvers<void>();
-  proxy.listen(0, "127.0.0.1", resolve);
-  await promise;
-  const address = proxy.address();
-  const own = new URL(url);
-  own.port = String(address !== null && typeof address === "object" ? address.port : 0);
-  return {
-    url: own.href,
-    close: async () => {
-      for (const socket of [...clients, ...servers]) socket.destroy();
-      const closed = Promise.withResolvers<void>();
-      proxy.close(() => closed.resolve());
-      await closed.promise;
-    },
-  };
+    }),
+  );
+  onTestFinished(pooler.close);
+  return pooler.url;
 }
 
 /** The first setting of a start-up packet that is not let through. */
