@@ -1,8 +1,8 @@
 import { assert, type Charter, type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, encodeDeployData, getContractAddress } from "viem";
-import { codeAt, lasting } from "./client/chain-reads.ts";
-import type { PoolDependencies } from "./client/endpoint-pool.ts";
+import { codeAt } from "./client/chain-reads.ts";
+import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { createPayer, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
 import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";

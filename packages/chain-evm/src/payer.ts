@@ -1,13 +1,13 @@
 import type { EvmAddress } from "@quorate/core";
 import { type AbortOptions, ChainError, type ChainReceipt, type Hex } from "@quorate/ports";
 import { getContractAddress, keccak256 } from "viem";
+import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
 import {
-  canonicalReceipt,
-  estimateGas,
+  createEndpointPool,
   lasting,
-  transactionCountAt,
-} from "./client/chain-reads.ts";
-import { createEndpointPool, type PoolDependencies, type Work } from "./client/endpoint-pool.ts";
+  type PoolDependencies,
+  type Work,
+} from "./client/endpoint-pool.ts";
 import { feesFor, readMarket } from "./client/fees.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { toAccount } from "./signer/local-signer.ts";

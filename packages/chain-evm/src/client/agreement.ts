@@ -3,11 +3,12 @@ import { assert, LIMITS } from "@quorate/core";
 import { type AbortOptions, type BlockRef, ChainError } from "@quorate/ports";
 import { ascending, max, min } from "../rpc/figures.ts";
 import { gather } from "../rpc/gather.ts";
-import { blockByNumber, passing } from "./chain-reads.ts";
+import { blockByNumber } from "./chain-reads.ts";
 import {
   answersOf,
   type EndpointPool,
   failuresOf,
+  passing,
   type Reply,
   summarize,
   type Work,

@@ -90,8 +90,8 @@ describe("a block", () => {
   test("without a base fee is read at its height, but as the head the chain lacks EIP-1559", async () => {
     const chain = await chainWith(block({ baseFeePerGas: undefined }));
     expect(await chain.blockAt(5n)).toMatchObject({ number: 5n, baseFeePerGasWei: 0n });
-    for (const call of [chain.head, chain.suggestFees, chain.start])
-      await failure(call(), { code: "WRONG_CHAIN", retryable: false }, "lacks EIP-1559");
+    for (const call of ["head", "suggestFees", "start"] as const)
+      await failure(chain[call](), { code: "WRONG_CHAIN", retryable: false }, "lacks EIP-1559");
   });
 
   test.each([

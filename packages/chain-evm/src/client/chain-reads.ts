@@ -16,15 +16,7 @@ import {
   isRevert,
 } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc/rpc-shapes.ts";
-import type { Work } from "./endpoint-pool.ts";
-
-/** An error that no retry ends. */
-export const lasting = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
-  new ChainError(code, message, { retryable: false, cause });
-
-/** An error that a retry may end. */
-export const passing = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
-  new ChainError(code, message, { retryable: true, cause });
+import { lasting, passing, type Work } from "./endpoint-pool.ts";
 
 // Reads against ONE endpoint; the pool decides against which.
 

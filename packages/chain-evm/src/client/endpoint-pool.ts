@@ -12,7 +12,6 @@ import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from ".
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
 import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
-import { lasting, passing } from "./chain-reads.ts";
 import { TipMemory } from "./tip-memory.ts";
 
 /** What is wrong with one endpoint only: the next one may be on the right chain, or keep the state of old blocks. */
@@ -262,6 +261,14 @@ export function createEndpointPool(
 }
 
 type Failure = Pick<Extract<Reply<never>, { readonly kind: "failure" }>, "label" | "error">;
+
+/** An error that no retry ends. */
+export const lasting = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
+  new ChainError(code, message, { retryable: false, cause });
+
+/** An error that a retry may end. */
+export const passing = (code: ChainError["code"], message: string, cause?: unknown): ChainError =>
+  new ChainError(code, message, { retryable: true, cause });
 
 /** One error for the failures of all endpoints. */
 export function summarize(failures: readonly Failure[]): ChainError {

@@ -17,6 +17,8 @@ import {
   answersOf,
   createEndpointPool,
   failuresOf,
+  lasting,
+  passing,
   type PoolDependencies,
   summarize,
   type Work,
@@ -130,7 +132,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
         }
         missingSinceMs ??= nowMs;
         if (nowMs - missingSinceMs < DEPLOYMENT_LAG_MS) throw error;
-        throw reads.lasting(error.code, error.message, error.cause);
+        throw lasting(error.code, error.message, error.cause);
       }
       started = true;
       logger.info("chain connected", { endpoints: pool.labels, contractAddress: contract });
@@ -163,7 +165,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
       if (counts.length === 0) throw summarize(failures);
       // A nonce is never given back: what one says while the others are busy must not count.
       if (counts.length < Math.min(2, pool.labels.length))
-        throw reads.passing(
+        throw passing(
           "RPC_DISAGREE",
           `only one chain endpoint says which nonces the account has used, and two must: ${summarize(failures).message}`,
         );

@@ -4,8 +4,8 @@ import { ascending, max, min } from "../rpc/figures.ts";
 import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { quantityOrNull } from "../rpc/rpc-shapes.ts";
 import { middleOf, readSeveral } from "./agreement.ts";
-import { newestBlock, passing } from "./chain-reads.ts";
-import type { EndpointPool } from "./endpoint-pool.ts";
+import { newestBlock } from "./chain-reads.ts";
+import { type EndpointPool, passing } from "./endpoint-pool.ts";
 
 /** How fees are chosen. */
 export interface FeePolicy {

@@ -5,8 +5,8 @@ import { gather } from "../rpc/gather.ts";
 import { isRefusal } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { middleOf, readSeveral } from "./agreement.ts";
-import { blockGasLimit, lasting } from "./chain-reads.ts";
-import { answersOf, type EndpointPool, type Reply, type Work } from "./endpoint-pool.ts";
+import { blockGasLimit } from "./chain-reads.ts";
+import { answersOf, type EndpointPool, lasting, type Reply, type Work } from "./endpoint-pool.ts";
 
 // Gas. An estimate holds for one state only: when it was made against keys that a reorg
 // then clears, the same bytes need far more. The floor is what a batch costs at worst

@@ -109,7 +109,7 @@ describe("a remote signer", () => {
     await failure(signBy(script), MISMATCH, `another ${field} than`);
   });
 
-  const fields = [...fromRlp(`0x${RAW.slice(4)}`, "hex")] as Hex[];
+  const fields = fromRlp(`0x${RAW.slice(4)}`, "hex") as Hex[];
   const twin = { r, s: numberToHex(ORDER - BigInt(s), { size: 32 }), yParity: 1 - yParity };
   test.each<[string, Answer]>([
     ["nothing", null],
