@@ -1,7 +1,7 @@
 packages:
   - packages/*
 # Install scripts run only for the packages named here: each of them places a
-# binary (Node 24, PostgreSQL, Anvil) that a newcomer's machine does not have.
+# binary (Node 24, Anvil) that a newcomer's machine does not have.
 onlyBuiltDependencies:
   - node
   - "@foundry-rs/anvil"

@@ -14,7 +14,7 @@ COPY package.json pnpm-lock.yaml pnpm-workspace.yaml tsconfig.base.json ./
 COPY packages packages
 COPY sql sql
 COPY deploy/npm-secrets.sh deploy/
-# No install scripts: they fetch Node, PostgreSQL and Anvil for development. Of those only Anvil's program is used, by
+# No install scripts: they fetch Node and Anvil for development. Of those only Anvil's program is used, by
 # its own image, and that lies ready in its package.
 RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,target=/pnpm-store \
     . deploy/npm-secrets.sh \

@@ -37,14 +37,11 @@ test.each(APPS)("%s reaches no app and no testkit, and only cli starts local ser
   expect(forbidden.filter((name) => reached.has(name))).toEqual([]);
 });
 
-test("names are in kebab-case, an index.ts is at a package's root, and only two export by star", () => {
+test("names are in kebab-case, an index.ts is at a package's root, and no export is a star", () => {
   const name = /\/[a-z0-9]+(-[a-z0-9]+)*(\.contract|\.d)?(\.integration)?(\.test)?\.ts$/;
   expect(FILES.filter((file) => !name.test(file))).toEqual([]);
   expect(FILES.filter((file) => /(?<!^packages\/[^/]+\/src)\/index\.ts$/.test(file))).toEqual([]);
-  expect(FILES.filter((file) => /^\s*export\s+(type\s+)?\*/m.test(read(file))).sort()).toEqual([
-    "packages/core/src/index.ts",
-    "packages/ports/src/index.ts",
-  ]);
+  expect(FILES.filter((file) => /^\s*export\s+(type\s+)?\*/m.test(read(file)))).toEqual([]);
 });
 
 test("no package names a type by an import call, for oxlint does not see it", () => {

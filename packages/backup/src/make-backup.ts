@@ -61,11 +61,16 @@ export async function makeBackup(
 ): Promise<Manifest> {
   const directory = resolve(parameters.directory);
   const partial = `${directory}.partial`;
-  const refuse = (path: string, why: string): void => {
-    if (existsSync(path)) throw new BackupError("EXISTS", `${path} is there${why}`);
-  };
-  refuse(directory, " already; a backup never overwrites anything");
-  refuse(partial, ": another backup is being made, or one was killed; remove it in that case");
+  if (existsSync(directory))
+    throw new BackupError(
+      "EXISTS",
+      `${directory} is there already; a backup never overwrites anything`,
+    );
+  if (existsSync(partial))
+    throw new BackupError(
+      "EXISTS",
+      `${partial} is there: another backup is being made, or one was killed; remove it in that case`,
+    );
   await checkCluster(parameters, dependencies);
   await mkdir(dirname(directory), { recursive: true });
   await mkdir(partial, { mode: 0o700 });

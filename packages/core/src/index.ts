@@ -1,37 +1,244 @@
-export * from "./backoff.ts";
-export * from "./bytes.ts";
-export * from "./chain/certificate.ts";
-export * from "./chain/fees.ts";
-export * from "./chain/submission-fsm.ts";
-export * from "./charter/charter-file.ts";
-export * from "./charter/charter.ts";
-export * from "./charter/rules.ts";
-export * from "./evidence-file/evidence-file-shape.ts";
-export * from "./evidence-file/evidence-file.ts";
-export * from "./evidence/evidence.ts";
-export * from "./evidence/receipt.ts";
-export * from "./evidence/reputation.ts";
-export * from "./evidence/violation.ts";
-export * from "./governance/card.ts";
-export * from "./governance/charter-change.ts";
-export * from "./governance/proposal.ts";
-export * from "./host-of.ts";
-export * from "./ids.ts";
-export * from "./is-exposed.ts";
-export * from "./limits.ts";
-export * from "./log-pace.ts";
-export * from "./result.ts";
-export * from "./signature.ts";
-export * from "./strict-json.ts";
-export * from "./tally/claim.ts";
-export * from "./tally/clock.ts";
-export * from "./tally/decide.ts";
-export * from "./tally/record-json.ts";
-export * from "./tally/retention.ts";
-export * from "./tally/tally.ts";
-export * from "./tally/vote-fsm.ts";
-export * from "./typed-data.ts";
-export * from "./vote/merkle.ts";
-export * from "./vote/stored-votes.ts";
-export * from "./vote/vote-json.ts";
-export * from "./vote/vote.ts";
+export { backoffMs } from "./backoff.ts";
+export {
+  bytesToHex,
+  concatBytes,
+  equalBytes,
+  fromBase64,
+  hash,
+  hexToBytes,
+  keccak256,
+  toBase64,
+  utf8,
+} from "./bytes.ts";
+export {
+  type Batch,
+  batchIdOf,
+  type Certificate,
+  certificateIdOf,
+  certificateText,
+  certificateToJson,
+  checkCertificate,
+  checkSuccessor,
+  isNextOf,
+  parseCertificateFile,
+  readCertificate,
+  recordKeyOf,
+  type ResultBatch,
+  type ResultCertificate,
+  type ResultItem,
+  signaturesNeeded,
+  txIdsOf,
+} from "./chain/certificate.ts";
+export {
+  bumpFees,
+  capFees,
+  type FeeOffer,
+  highestOffer,
+  mayRaise,
+  ordinaryCap,
+} from "./chain/fees.ts";
+export {
+  ATTEMPT_KINDS,
+  type AttemptKind,
+  carriesBatch,
+  isLiveSlot,
+  isOpenSubmission,
+  PENDING_STATES,
+  SLOT_MOVES,
+  SLOT_STATES,
+  slotMayMove,
+  type SlotState,
+  SUBMISSION_MOVES,
+  SUBMISSION_STATES,
+  submissionMayMove,
+  type SubmissionState,
+  WAITING_STATES,
+} from "./chain/submission-fsm.ts";
+export {
+  charterToJson,
+  parseCharterFile,
+  readCharter,
+  type SignedCharter,
+} from "./charter/charter-file.ts";
+export {
+  type Charter,
+  type Charters,
+  type CharterTerms,
+  faultBounds,
+  makeCharter,
+  peerIdBytesOf,
+  peerIdOf,
+  publicKeyOf,
+  quorumOf,
+  thresholdProblems,
+  type Trustee,
+} from "./charter/charter.ts";
+export { DEFAULT_RULES, type DissentPolicy, type Rules } from "./charter/rules.ts";
+export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
+export {
+  type EvidenceFileInput,
+  evidenceIdText,
+  evidenceTxId,
+  type EvidenceVerdict,
+  makeEvidenceFile,
+  parseEvidenceId,
+  verifyEvidenceFile,
+} from "./evidence-file/evidence-file.ts";
+export {
+  doubleVotingEvidence,
+  type EnvelopeJson,
+  envelopeSigningBytes,
+  type Evidence,
+  onlySet,
+  verifyEvidence,
+} from "./evidence/evidence.ts";
+export {
+  isAuthorVerified,
+  type Receipt,
+  receiptFromJson,
+  receiptSigningBytes,
+  REFUSAL_REASONS,
+  type RefusalReason,
+  refusedMessageHash,
+  signReceipt,
+  verifyReceipt,
+} from "./evidence/receipt.ts";
+export {
+  REPUTATION,
+  reputationAfter,
+  type ReputationEvent,
+  type ReputationState,
+  scoreAt,
+  SPOTLESS,
+} from "./evidence/reputation.ts";
+export {
+  BAN_REASONS,
+  type BanReason,
+  type EvidenceGrade,
+  gradeOf,
+  outweighs,
+  VIOLATION_TYPES,
+  type ViolationType,
+} from "./evidence/violation.ts";
+export { type Card, makeCard, parseCardFile } from "./governance/card.ts";
+export {
+  addTrustee,
+  changeRules,
+  type ChangeTerms,
+  changeThreshold,
+  type CharterChange,
+  removeTrustee,
+  renewCharter,
+} from "./governance/charter-change.ts";
+export {
+  checkProposal,
+  progressOf,
+  type ProposalProgress,
+  proposalsToDrop,
+} from "./governance/proposal.ts";
+export { hostOf } from "./host-of.ts";
+export {
+  type Bytes32,
+  type ClusterId,
+  type Epoch,
+  type EvmAddress,
+  type NodeId,
+  parseBytes32,
+  parseClusterId,
+  parseEpoch,
+  type ParseError,
+  parseEvmAddress,
+  parseNodeId,
+  parsePeerId,
+  parseTxId,
+  parseValue,
+  type PeerId,
+  type TxId,
+  type Value,
+} from "./ids.ts";
+export { isExposed } from "./is-exposed.ts";
+export { LIMITS } from "./limits.ts";
+export { LogPace } from "./log-pace.ts";
+export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";
+export { orderSignatures, parseSignature, type Recover, type Signature } from "./signature.ts";
+export {
+  fieldsOf,
+  isRecord,
+  listOf,
+  nullable,
+  parsedBy,
+  parseJson,
+  type Reader,
+  textLike,
+  timeMs,
+  wordOf,
+} from "./strict-json.ts";
+export {
+  type Backing,
+  backing,
+  type ClaimDecision,
+  decideClaim,
+  decideConfirm,
+  type HeardVote,
+  validVotes,
+  votedUnder,
+} from "./tally/claim.ts";
+export { clockVoters, hasClock, votersForClock } from "./tally/clock.ts";
+export {
+  decide,
+  type DecideContext,
+  type DecideInput,
+  type DecideStep,
+  type Decision,
+  type RefusedByRules,
+} from "./tally/decide.ts";
+export { recordFromJson, recordToJson } from "./tally/record-json.ts";
+export {
+  compactionTarget,
+  decisionOf,
+  DEFAULT_RETENTION,
+  isArchived,
+  type RetentionOptions,
+} from "./tally/retention.ts";
+export {
+  ABORT_REASONS,
+  type AbortReason,
+  addViolation,
+  type Ban,
+  claimOf,
+  countVotes,
+  emptySnapshot,
+  type FinalDecision,
+  guardedPeers,
+  needsNoClaim,
+  statusWrites,
+  type TxRecord,
+  type TxSnapshot,
+  type TxWrites,
+  type Violation,
+  withClaim,
+} from "./tally/tally.ts";
+export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
+export { signingDigest, type SigningDomain } from "./typed-data.ts";
+export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
+export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
+export {
+  decodeFrame,
+  decodeVote,
+  encodeFrame,
+  encodeVote,
+  FRAME_OVERHEAD_BYTES,
+  frameBytesOf,
+  type OpenedFrame,
+  openFrame,
+  readFrame,
+  type SignedVote,
+  signFrame,
+  type VerifiedVote,
+  type Verify,
+  verifyFrame,
+  verifyOpenedFrame,
+  verifyVote,
+  type Vote,
+  type VoteFrame,
+} from "./vote/vote.ts";

@@ -77,8 +77,13 @@ export function composeNode(
   const metrics = createMetrics();
   const shared = { clock, logger, metrics };
   const self = { clusterId, nodeId, version };
-  const service = { serviceName: "quorate-node", instanceId: nodeId };
-  const tracing = createTracing({ ...settings.tracing, ...service, ...self, ...shared });
+  const tracing = createTracing({
+    ...settings.tracing,
+    ...self,
+    ...shared,
+    serviceName: "quorate-node",
+    instanceId: nodeId,
+  });
   const seed = readSeed(settings.keyFile);
   const keys = { signer: createVoteSigner(seed), ed25519: createEd25519() };
   const certifier = createCertificateSigner({

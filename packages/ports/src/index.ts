@@ -1,22 +1,124 @@
-export * from "./audit-log.ts";
-export * from "./chain.ts";
-export * from "./clock.ts";
-export * from "./errors.ts";
-export * from "./gossip.ts";
-export * from "./journals/accusation-journal.ts";
-export * from "./journals/charter-file.ts";
-export * from "./journals/outcome-journal.ts";
-export * from "./journals/vote-journal.ts";
-export * from "./lifecycle.ts";
-export * from "./logger.ts";
-export * from "./metrics.ts";
-export * from "./random.ts";
-export * from "./retention.ts";
-export * from "./servers/http-url.ts";
-export * from "./servers/postgres-url.ts";
-export * from "./servers/security.ts";
-export * from "./servers/tls-problem.ts";
-export * from "./signer.ts";
-export * from "./submission-store.ts";
-export * from "./tally-store.ts";
-export * from "./tracer.ts";
+export type {
+  AuditBatch,
+  AuditLog,
+  AuditRow,
+  BanRow,
+  HistoryLineage,
+  ReceiptRow,
+  ReputationRow,
+  TransactionRow,
+  ViolationRow,
+  VoteRow,
+} from "./audit-log.ts";
+export {
+  type BlockRef,
+  type Chain,
+  ChainError,
+  type ChainReceipt,
+  type ChainRecord,
+  type ChainSigner,
+  type CharterInForce,
+  type Delivery,
+  type EndpointReport,
+  type Fees,
+  type FinalityMode,
+  type Hex,
+  type ReadOptions,
+  type RecordEvent,
+  SEND_OUTCOMES,
+  type SendOutcome,
+  type SignedTerms,
+  type SignedTransaction,
+  SignerError,
+  type UnsignedTransaction,
+} from "./chain.ts";
+export type { Clock } from "./clock.ts";
+export { StoreError } from "./errors.ts";
+export type {
+  Gossip,
+  GossipEnvelope,
+  GossipMessage,
+  GossipRefusal,
+  GossipRefusalListener,
+  GossipRefusalReason,
+  GossipStatus,
+  GossipValidator,
+  GossipVerdict,
+} from "./gossip.ts";
+export type { Accusation, AccusationJournal } from "./journals/accusation-journal.ts";
+export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
+export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
+export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
+export type { AbortOptions, Lifecycle } from "./lifecycle.ts";
+export type { LogFields, Logger } from "./logger.ts";
+export {
+  type Histogram,
+  type Labels,
+  type MetricOptions,
+  type MetricsFactory,
+  oneLabel,
+} from "./metrics.ts";
+export type { Random } from "./random.ts";
+export type { Overdue, RetentionStore } from "./retention.ts";
+export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
+export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
+export type { ServerSecurity } from "./servers/security.ts";
+export { tlsProblemOf } from "./servers/tls-problem.ts";
+export type { CertificateSigner, Ed25519, VoteSigner } from "./signer.ts";
+export type {
+  Attempt,
+  CertifiedBatch,
+  EnqueueOutcome,
+  FencedOutcome,
+  FinalizedItem,
+  NewAttempt,
+  NewSubmission,
+  Sender,
+  SenderLease,
+  SenderState,
+  Slot,
+  SlotTransition,
+  Submission,
+  SubmissionDetail,
+  SubmissionStore,
+  TakeRefusal,
+  TakeRequest,
+  UnreadableBatch,
+} from "./submission-store.ts";
+export type {
+  AskedBatch,
+  BanEntry,
+  Change,
+  ChangeSet,
+  CharterProposal,
+  CharterProposals,
+  ClusterConfig,
+  CommitOutcome,
+  Election,
+  OpenTransaction,
+  Presence,
+  PurgeLevel,
+  PurgeOutcome,
+  PurgeRequest,
+  ReadConfigOptions,
+  SignatureExchange,
+  StandaloneViolation,
+  TallyFeed,
+  TallyMaintenance,
+  TallyRecorder,
+  TallyStorage,
+  TallyStore,
+  TxCommit,
+  VersionedSnapshot,
+  ViolationsPage,
+} from "./tally-store.ts";
+export {
+  type KnownSpan,
+  noTracer,
+  type Span,
+  SPAN_NAMES,
+  type SpanAttributes,
+  type SpanName,
+  type StartSpanOptions,
+  type Tracer,
+} from "./tracer.ts";

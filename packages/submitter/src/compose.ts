@@ -86,8 +86,13 @@ export async function composeSubmitter(
   const shared = { clock, logger, metrics };
   const self = { clusterId, version };
   const candidate = `${hostname()}/${process.pid}/${randomUUID()}`;
-  const traced = { serviceName: "quorate-submitter", instanceId: candidate };
-  const tracing = createTracing({ ...settings.tracing, ...traced, ...self, ...shared });
+  const tracing = createTracing({
+    ...settings.tracing,
+    ...self,
+    ...shared,
+    serviceName: "quorate-submitter",
+    instanceId: candidate,
+  });
   const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
   const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
   const store = createEtcdTallyStore(etcd, shared);

@@ -91,7 +91,13 @@ test("spans reach the collector with who made them, where they belong and when t
   vi.stubEnv("OTEL_EXPORTER_OTLP_ENDPOINT", sink.url);
   vi.stubEnv("OTEL_TRACES_SAMPLER", "always_off");
   let nowMs = 1_700_000_000_000.25;
-  const clock = { nowMs: () => nowMs, monotonicMs: () => 500.25 };
+  let [monotonicMs, pauseMs] = [500.25, 0];
+  const readWallClock = (): number => {
+    const readMs = nowMs;
+    [nowMs, monotonicMs] = [nowMs + pauseMs, monotonicMs + pauseMs];
+    return readMs;
+  };
+  const clock = { nowMs: readWallClock, monotonicMs: () => monotonicMs };
   const tracing = createTracing({ ...NODE, otlpUrl: sink.url, clock });
   const { tracer } = tracing;
   begin(tracing).end(500);
@@ -102,6 +108,8 @@ test("spans reach the collector with who made them, where they belong and when t
     startMs: 400.125,
     attributes: { "quorate.tx_id": tx("a"), "quorate.source": "gossip" },
   });
+  // The process is paused between the readings of its two clocks: no span moves.
+  pauseMs = 18;
   const inner = tracer.start("vote.store", {
     parent: outer,
     startMs: 401,

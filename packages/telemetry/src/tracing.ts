@@ -109,8 +109,11 @@ function createTracer(options: TracingOptions, next: NextIds): Tracer {
     enabled: true,
     samples: (txId) => sampleRatio >= 1 || traceShareOf(txId) < sampleRatio,
     start: (name, { parent, knownAs, startMs, attributes }) => {
-      const presentMs = clock.nowMs() - clock.monotonicMs();
-      if (Math.abs(presentMs - offsetMs) > CLOCK_STEP_MS) offsetMs = presentMs;
+      // A pause between two readings is no step: the wall clock was read somewhere in it.
+      const [beforeMs, wallMs, afterMs] = [clock.monotonicMs(), clock.nowMs(), clock.monotonicMs()];
+      const isSteady = afterMs - beforeMs < CLOCK_STEP_MS / 2;
+      if (isSteady && Math.abs(wallMs - afterMs - offsetMs) > CLOCK_STEP_MS)
+        offsetMs = wallMs - afterMs;
       const timeOf = hrTimeFrom(offsetMs);
       const traceId = traceIdOf(clusterId, attributes["quorate.tx_id"]);
       const id = spanIdOf(traceId, knownAs);

@@ -39,15 +39,20 @@ export async function drainTrustee(
     if (record.deadlineAtMs === null && clock.monotonicMs() >= loneUntilMs) return false;
     return status === "COLLECTING" || !votes.has(nodeId);
   };
-  for (let told = -1; ; told = open.length) {
-    const unread = open;
-    open = [];
-    while (unread.length > 0) {
-      const reads = unread.splice(0, READS_AT_ONCE).map((txId) => store.read(txId, options));
+  const stillOpen = async (txIds: readonly TxId[]): Promise<TxId[]> => {
+    const left: TxId[] = [];
+    for (let at = 0; at < txIds.length; at += READS_AT_ONCE) {
+      const reads = txIds.slice(at, at + READS_AT_ONCE).map((txId) => store.read(txId, options));
       for (const { snapshot } of await Promise.all(reads))
-        if (needsIt(snapshot)) open.push(snapshot.txId);
+        if (needsIt(snapshot)) left.push(snapshot.txId);
     }
-    if (open.length !== told) onProgress?.(open.length);
+    return left;
+  };
+  let reported: number | null = null;
+  for (;;) {
+    open = await stillOpen(open);
+    if (open.length !== reported) onProgress?.(open.length);
+    reported = open.length;
     if (open.length === 0) return;
     await clock.sleep(DRAIN_POLL_MS, options);
   }

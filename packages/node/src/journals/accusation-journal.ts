@@ -54,6 +54,7 @@ function parseAccusation(line: string): Accusation | null {
   const read = parseJson(line, "the line", ok);
   if (!read.ok || !isRecord(read.value)) return null;
   const { kind, entry, first, second } = read.value;
-  const parts = kind === "violation" ? [entry] : kind === "conflict" ? [first, second] : [null];
-  return parts.every(isRecord) ? (read.value as Accusation) : null;
+  const isViolation = kind === "violation" && isRecord(entry);
+  const isConflict = kind === "conflict" && isRecord(first) && isRecord(second);
+  return isViolation || isConflict ? (read.value as Accusation) : null;
 }
