@@ -233,9 +233,6 @@ importers:
       '@quorate/localcluster':
         specifier: workspace:*
         version: link:../localcluster
-      '@quorate/network-libp2p':
-        specifier: workspace:*
-        version: link:../network-libp2p
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
@@ -282,10 +279,6 @@ importers:
       sodium-native:
         specifier: 5.1.0
         version: 5.1.0(bare-events@2.9.2)
-    devDependencies:
-      '@quorate/testkit':
-        specifier: workspace:*
-        version: link:../testkit
 
   packages/dashboard:
     devDependencies:
@@ -307,12 +300,6 @@ importers:
       '@peculiar/x509':
         specifier: 3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.1(asn1js@4.1.0))(asn1js@4.1.0)
-      '@quorate/core':
-        specifier: workspace:*
-        version: link:../core
-      '@quorate/ports':
-        specifier: workspace:*
-        version: link:../ports
       reflect-metadata:
         specifier: 0.2.2
         version: 0.2.2
@@ -362,9 +349,6 @@ importers:
       '@quorate/store-etcd':
         specifier: workspace:*
         version: link:../store-etcd
-      '@quorate/store-postgres':
-        specifier: workspace:*
-        version: link:../store-postgres
       '@quorate/submitter':
         specifier: workspace:*
         version: link:../submitter

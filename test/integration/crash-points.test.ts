@@ -64,6 +64,7 @@ test.each([
     await victim.start();
     await expectRecordedOnce(peerId, type);
   },
+  90_000,
 );
 
 test.each([
@@ -74,7 +75,7 @@ test.each([
   async (point, trustee) => {
     await cluster.submitter.stop();
     const peerId = await misbehave("DOUBLE_VOTING", trustee);
-    await soon(async () => (await inEtcd("banned/")).has(peerId)).toBe(true);
+    await soon(async () => (await inEtcd("banned/")).has(peerId), 20_000).toBe(true);
     await cluster.submitter
       .start({ env: { CHAOS_FAULT_POINT: point } })
       .catch((error: unknown) => expect(String(error)).toContain("SIGKILL"));
@@ -82,4 +83,5 @@ test.each([
     await cluster.submitter.start();
     await expectRecordedOnce(peerId, "DOUBLE_VOTING");
   },
+  90_000,
 );

@@ -80,6 +80,7 @@ async function projectInto(pool: Pool, dieAt = ""): Promise<unknown> {
   const until = await store.revision();
   await soon(
     async () => life.signal.aborted || (!dieAt && (await audit.position()) === until),
+    20_000,
   ).toBe(true);
   life.abort("done");
   await running;

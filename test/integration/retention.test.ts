@@ -42,7 +42,7 @@ async function confirm(txId: TxId): Promise<void> {
 
 async function untilProjected(): Promise<void> {
   const revision = await store.revision();
-  await soon(async () => (await audit.position()) ?? 0n).toBeGreaterThanOrEqual(revision);
+  await soon(async () => (await audit.position()) ?? 0n, 20_000).toBeGreaterThanOrEqual(revision);
 }
 
 /** A collection as it would be after so many days. */

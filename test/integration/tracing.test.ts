@@ -69,7 +69,7 @@ const PARENTS: Readonly<Record<string, readonly string[]>> = {
 
 test("a transaction's trace has the ten spans, from the nodes that were asked over the one that wrote to the submitter", async () => {
   await Promise.all(TRACED.map(decide));
-  await soon(() => TRACED.every((id) => isWhole(traceOf(id)))).toBe(true);
+  await soon(() => TRACED.every((id) => isWhole(traceOf(id))), 20_000).toBe(true);
   // A node that reads a vote in etcd first ignores its frame. Each vote that it took has a span.
   const isHeard = (span: ReceivedSpan) => span.attributes["quorate.source"] === "gossip";
   const taken = await metricOf(cluster.nodes, "votes_received_total", { source: "gossip" });

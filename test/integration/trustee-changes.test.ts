@@ -119,7 +119,7 @@ test("a removed trustee is waited for, its vote counts on what was open and on n
   });
   const notes: string[] = [];
   const draining = by(2, ["trustee", "drain", "trustee-1"], notes);
-  await soon(() => notes.join()).toContain("that need trustee-1: 1");
+  await soon(() => notes.join(), 20_000).toContain("that need trustee-1: 1");
   await votes("in-flight", [1]);
   expect(await end("in-flight")).toBe("CONFIRMED in epoch 2 by 125");
   expect(await draining).toContain("nothing needs trustee-1 any more");

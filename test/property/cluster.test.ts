@@ -76,7 +76,9 @@ async function play({ honest, faulty, casts = [], said = [], ...terms }: Play) {
     casts: casts.map(castOf),
     faults: [
       faultOf("gossip-duplicate", 0, deadlineMs),
-      ...(faulty ? [faultOf("etcd-reply-lost", START_MS, 1_500, { extent: 1 / 6 })] : []),
+      ...(faulty
+        ? [faultOf("etcd-reply-lost", START_MS, deadlineMs + 1_000, { extent: 1 / 6 })]
+        : []),
     ],
   });
   const heard: GossipMessage[] = [];
@@ -138,6 +140,7 @@ const hearers = (minLength: number, nodes: number) =>
   /** The reason of an abort may depend on the order of arrival, and nothing else does. */
   const outcomeOf = async (said: readonly Word[], seed: number) => {
     const played = await play({ trustees: 5, honest: 5, threshold: 4, said, seed });
+    expect(played.findings).toEqual([]);
     const { status, record, votes, violations } = played.snapshot;
     const changes = played.revisions.flat();
     return {
@@ -270,6 +273,7 @@ const hearers = (minLength: number, nodes: number) =>
     const { world, findings } = await play({ ...plan, trustees: 5, honest: 5, faulty: true });
     expect(findings).toEqual([]);
     expect(world.clients.map(({ outcome }) => outcome)).toEqual(plan.casts.map(() => "RECORDED"));
+    expect(world.clients.filter(({ setbacks }) => setbacks > 0)).toEqual([]);
   });
 }
 

@@ -1,9 +1,16 @@
+import assert from "node:assert/strict";
 import { type Api, documentedRefusals, type ErrorBody } from "@quorate/api";
 
 interface HttpAnswer {
   readonly statusCode: number;
   readonly body: string;
 }
+
+/** A schema drops the fields that it does not name. */
+const namesIn = (json: unknown): string[] =>
+  Object.entries(typeof json === "object" ? (json ?? {}) : {})
+    .flatMap(([name, value]) => [name, ...namesIn(value)])
+    .sort();
 
 /** @throws Error when a real answer is not one that the API's contract names for this request */
 export function assertDocumented(
@@ -18,7 +25,7 @@ export function assertDocumented(
   if (route === undefined) throw new Error(`${method} ${url} is not in the contract`);
   const json: unknown = JSON.parse(body);
   const schema = statusCode === 200 ? route.answer : route.otherAnswers?.[statusCode];
-  if (schema !== undefined) return void schema.parse(json);
+  if (schema !== undefined) return assert.deepEqual(namesIn(json), namesIn(schema.parse(json)));
   const { code } = (json as ErrorBody).error;
   if (!documentedRefusals(route).some((row) => row.code === code && row.status === statusCode))
     throw new Error(`the contract of ${method} ${route.path} does not name ${statusCode} ${code}`);

@@ -61,7 +61,7 @@ export const scenarios = [
             stage.harms.push(`${app.name} answers ${status} to ${path} by ${who}`);
         }
       };
-      const vote = { value: "1000000" };
+      const vote = { txId: TARGET, value: "1000000" };
       for (const node of stage.honest)
         await attack(node, "/v1/votes", vote, { "the submitter's operator": submitter.token });
       if (stage.harms.length > 0) await stage.reached(TARGET, "confirmed");

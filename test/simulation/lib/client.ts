@@ -14,6 +14,8 @@ export interface Client {
   readonly text: string;
   /** The last word, null while there is none. */
   outcome: string | null;
+  /** How often it was refused for the moment, or its request failed. */
+  setbacks: number;
 }
 
 /**
@@ -23,7 +25,7 @@ export interface Client {
 export function startClient(world: World, seat: NodeSeat, cast: CastPlan): Client {
   const { clock, witness } = world;
   const { txId, atMs, mistake } = cast;
-  const client: Client = { text: `${seat.name}'s vote on ${txId}`, outcome: null };
+  const client: Client = { text: `${seat.name}'s vote on ${txId}`, outcome: null, setbacks: 0 };
   function ask(value: bigint): void {
     const { service: node, process } = seat;
     if (seat.isRetired) return;
@@ -33,16 +35,18 @@ export function startClient(world: World, seat: NodeSeat, cast: CastPlan): Clien
       if (open) clock.schedule(afterMs, () => ask(value));
       open = false;
     };
+    const failed = (): void => {
+      client.setbacks++;
+      again(1_000);
+    };
     const told = ({ kind }: CastOutcome): void => {
       // Who was told nothing in time has asked again, and yet was told: the promise counts.
       witness.answered(seat.name, txId, value, kind);
-      if (PASSING.has(kind)) return again(1_000);
+      if (PASSING.has(kind)) return failed();
       if (open && value === cast.value) client.outcome = kind;
       open = false;
     };
-    process.enter(
-      () => void node.cast(txIdOf(txId), valueOf(value)).then(told, () => again(1_000)),
-    );
+    process.enter(() => void node.cast(txIdOf(txId), valueOf(value)).then(told, failed));
     // A dead process never answers.
     clock.schedule(PATIENCE_MS, () => again(0));
   }

@@ -161,6 +161,7 @@ test.each(["before", "after"])("a violation written %s the threshold aborts", as
   await world.store.recordViolation(offence(world.cluster, 4));
   await pass(50);
   await world.hear("tx", [0, 1, 2, 3], 100);
+  if (when === "after") expect(await status()).toBe("THRESHOLD_REACHED");
   if (when === "after") await world.store.recordViolation(doubleOffence(world.cluster, 4));
   await pass(5_000);
   await expectAborted("DOUBLE_VOTING");

@@ -194,7 +194,9 @@ describe("races", () => {
 
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
-    for (let i = 0; i < 20; i++) await world.votes(id, `...${i % 10}`);
+    await world.votes(id, "...7", 80);
+    // At 160 ms. Its turn is at 154 ms, or at 254 ms if the second vote puts it off.
+    await world.votes(id, "...8", 40);
     expect(await world.status(id)).toBe("ABORTED_BYZANTINE");
   });
 });

@@ -14,6 +14,7 @@ import {
   C,
   certifiedBatch,
   certify,
+  slotIn,
   D,
   depose,
   enqueue,
@@ -143,7 +144,8 @@ function assignLaws(): void {
 
   test("concurrent calls by one leader get distinct nonces without a gap", async () => {
     await lead(10n);
-    const slots = await Promise.all(range(6).map((index) => assigned(`tx-${index}`)));
+    const batches = await Promise.all(range(6).map((index) => certify(`tx-${index}`)));
+    const slots = (await Promise.all(batches.map((items) => assign(items)))).map(slotIn);
     const nonces = [10n, 11n, 12n, 13n, 14n, 15n];
     expect(new Set(slots.map(({ nonce }) => nonce))).toEqual(new Set(nonces));
     expect((await liveSlots()).map(({ nonce }) => nonce)).toEqual(nonces);
