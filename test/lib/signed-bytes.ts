@@ -33,7 +33,7 @@ const TX = /^[A-Za-z0-9][A-Za-z0-9._:-]{0,127}$/;
 const TIME_MAX = 8_640_000_000_000_000n;
 
 const u16 = (n: number): Buffer => Buffer.from([n >> 8, n & 255]);
-const field = (bytes: Uint8Array): Buffer => Buffer.concat([u16(bytes.length), bytes]);
+export const field = (bytes: Uint8Array): Buffer => Buffer.concat([u16(bytes.length), bytes]);
 
 export function u64(n: bigint): Buffer {
   const bytes = Buffer.alloc(8);
