@@ -14,7 +14,6 @@ import {
   C,
   certifiedBatch,
   certify,
-  slotIn,
   D,
   depose,
   enqueue,
