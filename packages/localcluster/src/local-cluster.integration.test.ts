@@ -69,7 +69,7 @@ describe("a cluster of processes", () => {
     await killed.start();
     expect(killed.pid).not.toBe(before);
     process.kill(killed.pid ?? -1, "SIGKILL");
-    await expect.poll(() => deaths).toEqual(["trustee-3"]);
+    await expect.poll(() => deaths, { timeout: 10_000 }).toEqual(["trustee-3"]);
     await killed.start();
   });
 

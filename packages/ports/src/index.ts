@@ -52,6 +52,8 @@ export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
 export type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 export type { LogFields, Logger } from "./logger.ts";
 export {
+  type Counter,
+  type Gauge,
   type Histogram,
   type Labels,
   type MetricOptions,

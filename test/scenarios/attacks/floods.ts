@@ -169,9 +169,9 @@ export const scenarios = [
       const before = await Promise.all(stage.honest.map(heldMiB));
       // Long names, so that keeping them shows: the 20,000 are 20 MB, and their entries some 10 more.
       const topics = Array.from({ length: 20_000 }, (_, i) => `planted/${i}/${"x".repeat(1_000)}`);
-      let sent = 0;
+      let sent = Infinity;
       for (let i = 0; i < topics.length; i += PER_RPC)
-        sent = Math.max(sent, evil.peer.write(subscribing(topics.slice(i, i + PER_RPC))));
+        sent = Math.min(sent, evil.peer.write(subscribing(topics.slice(i, i + PER_RPC))));
       stage.expect(sent === 4, `the subscriptions reached ${sent} nodes only`);
       await stage.allJudged(evil);
       const after = await Promise.all(stage.honest.map(heldMiB));

@@ -214,8 +214,8 @@ export const scenarios = [
         evil = await stage.join();
         const sent = evil.peer.write(bytes);
         stage.expect(sent === 4, `the junk reached ${sent} nodes only`);
+        await stage.round();
       }
-      await stage.round();
       const alive = stage.honest.length;
       stage.expect(alive === 4, `only ${alive} of 4 honest nodes still run`);
     },

@@ -84,6 +84,14 @@ describe("a node and a proxy before it that lies", () => {
 });
 
 describe("a real node", () => {
+  test("suggests fees that outbid the base fee", async () => {
+    // The next base fee is at least seven eighths of this one.
+    const { baseFeePerGasWei: base } = await chain.head();
+    const { maxFeePerGasWei: most, maxPriorityFeePerGasWei: tip } = await chain.suggestFees();
+    expect(tip).toBeGreaterThanOrEqual(1_000_000_000n);
+    expect(most - tip).toBeGreaterThanOrEqual((2n * base * 7n) / 8n);
+  });
+
   test("calls waiting bytes already known, and too low a fee fee-too-low", async () => {
     const fees = { maxFeePerGasWei: 1n, maxPriorityFeePerGasWei: 1n };
     const cheap = await world.sign([item("cheap", 1n)], { fees });

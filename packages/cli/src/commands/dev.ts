@@ -161,7 +161,8 @@ const approve = command({
       }
       await approval.offerProposal(proposal, {}, out, cluster);
       approval.showProposal(charter, out, cluster);
-      await approval.signProposal(proposal, {}, out, cluster);
+      if (!(await approval.signProposal(proposal, {}, out, cluster)))
+        throw new CliError(`the keys in ${home} are too few for charter ${hash}, or can't pay`);
     });
   },
 });

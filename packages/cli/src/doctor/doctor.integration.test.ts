@@ -13,7 +13,7 @@ import { diagnose } from "./diagnose.ts";
 
 const { scratch, servers, cluster, node } = await startWorld(() => ({ trustees: 2, threshold: 2 }));
 const { submitter } = cluster;
-const SLOWLY = { timeout: 60_000, interval: 200 };
+const within = (timeout: number) => ({ timeout, interval: 200 });
 
 async function doctor(file: string, set: readonly string[], clock = systemClock()) {
   const lines = (await diagnose({ file, set, env: {} }, clock)).map(lineOf);
@@ -32,7 +32,7 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   expect(healthy).toMatchObject({ failed: [], warned: [] });
   expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
   // A leader just elected, and the history of the start, take a moment.
-  await expect.poll(() => ofSubmitter(), SLOWLY).toMatchObject({ failed: [], warned: [] });
+  await expect.poll(() => ofSubmitter(), within(30_000)).toMatchObject({ failed: [], warned: [] });
   const printed = await quorate("doctor", "--config", submitter.configFile, "--json");
   expect(printed).toMatchObject({ code: 0, stderr: "" });
   expect(JSON.parse(printed.stdout).ok).toBe(true);
@@ -110,7 +110,7 @@ it("names a node that runs another release", async () => {
     const presence = { peerId, nodeId, addresses, apiUrl: null, version: "0.0.9", startedAtMs: 1 };
     store.announce(presence, 10, {}).catch(() => {});
     const warned = only(/^warn versions: .*node-001 runs 0\.0\.9 → bring all to one release/);
-    await expect.poll(() => ofNode(), SLOWLY).toMatchObject({ failed: [], warned });
+    await expect.poll(() => ofNode(), within(10_000)).toMatchObject({ failed: [], warned });
   });
 });
 
@@ -119,7 +119,7 @@ it("freeze holds a queued value back and the doctor says so; unfreeze lets it th
   await done("submissions", "freeze", "--reason", "a rehearsal", ...by);
   for (const one of cluster.nodes) await createNodeClient(one).vote("tx-0", "7");
   const certified = async () => (await submissions("list", "--state", "CERTIFIED")).stdout;
-  await expect.poll(certified, SLOWLY).toMatch(/^tx-0 +7 +CERTIFIED/m);
+  await expect.poll(certified, within(30_000)).toMatch(/^tx-0 +7 +CERTIFIED/m);
   expect((await ofSubmitter()).failed).toEqual(only(/^fail frozen/));
   expect((await submissions("show", "tx-0")).stdout).toContain("nothing is signed for it");
   expect(await submissions("retry", "tx-0", "-r", "haste")).toEqual(failure(1, "NOT_QUARANTINED"));
@@ -129,14 +129,16 @@ it("freeze holds a queued value back and the doctor says so; unfreeze lets it th
   const shown = async () => JSON.parse((await submissions("show", "tx-0", "--json")).stdout);
   const slots = [{ state: "FINALIZED_OK", attempts: [{ kind: "ORIGINAL" }] }];
   const confirmedAt = expect.any(String);
-  await expect.poll(shown, SLOWLY).toMatchObject({ state: "FINALIZED", slots, confirmedAt });
+  await expect
+    .poll(shown, within(30_000))
+    .toMatchObject({ state: "FINALIZED", slots, confirmedAt });
 });
 
 it("names a node that is dead, at once and when etcd has dropped it", async () => {
   await node(1).kill();
   expect((await ofNode()).failed).toEqual(only(/^fail process/));
   await expect
-    .poll(() => ofNode(), SLOWLY)
+    .poll(() => ofNode(), within(60_000))
     .toMatchObject({ failed: only(/process: .*does not run/) });
 });
 
@@ -155,7 +157,7 @@ it("needs no running submitter, and names a projector that stands still", async 
   await submitter.stop();
   await node(1).start();
   await expect
-    .poll(() => ofSubmitter(), SLOWLY)
+    .poll(() => ofSubmitter(), within(20_000))
     .toMatchObject({ failed: [], warned: only(/ leader:/) });
   await createNodeClient(node(1)).vote("tx-1", "7");
   const { failed } = await ofSubmitter();

@@ -116,14 +116,14 @@ export async function offerProposal(
 
 /**
  * Signs with the key of the cluster's configuration, brings the charter to the contract when enough have signed, and says
- * what is next.
+ * what is next. @returns whether it is in force now
  */
 export async function signProposal(
   { charter, signatures }: CharterProposal,
   options: ApproveOptions,
   terminal: Output,
   cluster: ClusterAccess,
-): Promise<void> {
+): Promise<boolean> {
   const { payWith, out } = options;
   const { chain, config, evmKeyFile } = cluster;
   const all = new Map(signatures);
@@ -148,7 +148,7 @@ export async function signProposal(
   const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
   const text = describeProgress(charter, progress);
   terminal.answer({ proposed: true, inForce: block !== null, ...summary }, text);
-  if (terminal.json) return;
+  if (terminal.json) return block !== null;
   const approve = `${COMMAND} approve ${out ?? charter.fingerprint}`;
   if (block !== null)
     terminal.data(
@@ -160,6 +160,7 @@ export async function signProposal(
     terminal.note(
       `\nEnough have signed. To put it in force, name a key with money:\n  ${approve} --pay-with FILE`,
     );
+  return block !== null;
 }
 
 export const signerOf = async (keyFile: string) =>
