@@ -87,8 +87,8 @@ describe("bounds", () => {
       const call = waiting.becomeLeader(SENDER, 0n, { signal: controller.signal });
       const rejected = expect(call).rejects.toBe(reason);
       const waiters = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
-      const waiting = async () => (await pool.query(waiters)).rowCount;
-      await expect.poll(waiting, { timeout: 10_000 }).toBe(1);
+      const blocked = async () => (await pool.query(waiters)).rowCount;
+      await expect.poll(blocked, { timeout: 10_000 }).toBe(1);
       controller.abort(reason);
       await rejected;
     });
