@@ -1,6 +1,6 @@
 import type { Scenario } from "../lib/scenario.ts";
 import { FaultMatrix, SHORT_POINTS } from "../lib/submitter/fault-matrix.ts";
-import { type SeedReport, StormGround } from "../lib/submitter/storm.ts";
+import { openStormGround, type SeedReport } from "../lib/submitter/storm.ts";
 
 const FULL = { stormMsMin: 30_000, stormMsMax: 90_000, stillMsMax: 90_000 } as const;
 /** Seeds that are added to meet what was not met. */
@@ -17,7 +17,7 @@ export const scenario: Scenario = {
   play: async (context) => {
     const { short } = context;
     const { seeds = 1, seed: first = 1, txs = 1 } = context.settings;
-    const ground = await StormGround.open(context, first);
+    const ground = await openStormGround(context, first);
     const matrix = short ? new FaultMatrix(SHORT_POINTS) : new FaultMatrix();
     const reports: SeedReport[] = [];
     if (short) reports.push(await ground.play(first, { ...SHORT, txs: 60, mutant: null }, matrix));

@@ -35,19 +35,14 @@ export const MUTANTS: readonly Mutant[] = [
     wrap: (ports) =>
       changing(ports, {
         submissions: {
-          assign: (lease, request, options) =>
-            ports.submissions.assign(
-              lease,
-              {
-                ...request,
-                sign: async (nonce) => {
-                  const signed = await request.sign(nonce);
-                  await ports.chain.send(signed.raw, options);
-                  return signed;
-                },
-              },
-              options,
-            ),
+          assign: (lease, request, options) => {
+            const sign: typeof request.sign = async (nonce) => {
+              const signed = await request.sign(nonce);
+              await ports.chain.send(signed.raw, options);
+              return signed;
+            };
+            return ports.submissions.assign(lease, { ...request, sign }, options);
+          },
         },
       }),
     aim: "chain.send.after=kill@1",
@@ -103,14 +98,14 @@ export const MUTANTS: readonly Mutant[] = [
     wrap: (ports) =>
       changing(ports, {
         signer: {
-          sign: async (transaction, options) =>
-            await ports.signer.sign(
-              {
-                ...transaction,
-                nonce: await ports.chain.transactionCount(ports.signer.address, "pending", options),
-              },
+          sign: async (transaction, options) => {
+            const nonce = await ports.chain.transactionCount(
+              ports.signer.address,
+              "pending",
               options,
-            ),
+            );
+            return await ports.signer.sign({ ...transaction, nonce }, options);
+          },
         },
       }),
     aim: "chain.send.before=kill@3",

@@ -1,20 +1,8 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { ServerResponse } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SeededRandom } from "@quorate/testkit";
-import { type Hex, isRecord, jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
-
-/** What a proxy did to the traffic, counted. */
-export interface ProxyCounts {
-  requests: number;
-  delayed: number;
-  requestsLost: number;
-  responsesLost: number;
-  httpErrors: number;
-  rpcErrors: number;
-  laggedAnswers: number;
-  staleAnswers: number;
-  refusedSends: number;
-}
+import { type Hex, isRecord, quantity, readQuantity } from "../json-rpc.ts";
+import { reply, startRpcServer } from "./rpc-server.ts";
 
 /** How an endpoint lies at present. `lag`: it is so many blocks behind. `stale`: it answers as before. `refuses`: it takes no transaction. */
 export type Lie =
@@ -50,7 +38,6 @@ const TAG_AT_1 = new Set([
 ]);
 
 interface Call {
-  readonly id: unknown;
   readonly method: string;
   readonly params: readonly unknown[];
 }
@@ -61,8 +48,12 @@ type Answer = { readonly result: unknown } | { readonly error: object };
  * An EVM endpoint that is as bad as real ones: slow, losing requests and answers, speaking other clients' error texts, and
  * at times behind the chain or out of date. It stands before Anvil; `onSend` sees raw transactions first.
  */
-export class RpcProxy {
-  readonly counts: ProxyCounts = {
+export async function startRpcProxy(
+  target: string,
+  random: SeededRandom,
+  onSend: (raw: Hex) => Promise<void>,
+) {
+  const counts = {
     requests: 0,
     delayed: 0,
     requestsLost: 0,
@@ -73,103 +64,60 @@ export class RpcProxy {
     staleAnswers: 0,
     refusedSends: 0,
   };
-  lie: Lie = { kind: "none" };
-  /** Share of requests that meet an accident, 0 to 1. */
-  noise = 0;
-  readonly #server: Server;
-  readonly #target: string;
-  readonly #random: SeededRandom;
-  readonly #onSend: (raw: Hex) => Promise<void>;
-  readonly #cache = new Map<string, Answer>();
+  /** `noise`: the share of requests that meet an accident, 0 to 1. */
+  const proxy = { counts, lie: { kind: "none" } as Lie, noise: 0 };
+  const cache = new Map<string, Answer>();
 
-  private constructor(target: string, random: SeededRandom, onSend: (raw: Hex) => Promise<void>) {
-    this.#target = target;
-    this.#random = random;
-    this.#onSend = onSend;
-    this.#server = createServer((request, response) => {
-      this.#serve(request, response).catch(() => response.destroy());
-    });
-  }
-
-  static async start(
-    target: string,
-    random: SeededRandom,
-    onSend: (raw: Hex) => Promise<void>,
-  ): Promise<RpcProxy> {
-    const proxy = new RpcProxy(target, random, onSend);
-    await new Promise<void>((resolve) => proxy.#server.listen(0, "127.0.0.1", resolve));
-    return proxy;
-  }
-
-  get url(): string {
-    const address = this.#server.address();
-    if (address === null || typeof address === "string") throw new Error("the proxy is closed");
-    return `http://127.0.0.1:${address.port}`;
-  }
-
-  async stop(): Promise<void> {
-    this.#server.closeAllConnections();
-    await new Promise<void>((resolve) => this.#server.close(() => resolve()));
-  }
-
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const chunks: Buffer[] = [];
-    for await (const chunk of request) chunks.push(chunk as Buffer);
-    const call = callOf(JSON.parse(Buffer.concat(chunks).toString("utf8")));
-    this.counts.requests++;
-    const accident = this.#random.next() < this.noise ? this.#random.below(6) : -1;
+  async function serve(body: unknown, response: ServerResponse): Promise<unknown> {
+    if (!isRecord(body) || !Array.isArray(body["params"])) throw new Error("no JSON-RPC request");
+    const call: Call = { method: String(body["method"]), params: body["params"] };
+    counts.requests++;
+    const accident = random.next() < proxy.noise ? random.below(6) : -1;
     if (accident === 0) {
-      this.counts.delayed++;
-      await sleep(this.#random.below(400));
+      counts.delayed++;
+      await sleep(random.below(400));
     }
     if (accident === 1) {
-      this.counts.requestsLost++;
-      response.destroy();
-      return;
+      counts.requestsLost++;
+      return response.destroy();
     }
     if (accident === 2) {
-      this.counts.httpErrors++;
-      response.writeHead(this.#pick([429, 500, 502, 503])).end("Bad Gateway");
-      return;
+      counts.httpErrors++;
+      return response.writeHead(pick([429, 500, 502, 503])).end("Bad Gateway");
     }
     const isSend = call.method === "eth_sendRawTransaction";
-    if (isSend) await this.#onSend(String(call.params[0]) as Hex);
+    if (isSend) await onSend(String(call.params[0]) as Hex);
     // An error in place of a read's answer; a send may have been carried out all the same.
-    const answer =
-      accident === 3 && !isSend ? this.#error(READ_ERRORS) : await this.#answer(call, isSend);
+    const answer = accident === 3 && !isSend ? error(READ_ERRORS) : await answerTo(call, isSend);
     if (accident === 4) {
-      this.counts.responsesLost++;
-      response.destroy();
-      return;
+      counts.responsesLost++;
+      return response.destroy();
     }
-    const said = isSend && accident >= 3 ? this.#error(SEND_ERRORS) : answer;
-    response
-      .writeHead(200, { "content-type": "application/json" })
-      .end(JSON.stringify({ jsonrpc: "2.0", id: call.id, ...said }));
+    return reply(response, body["id"], isSend && accident >= 3 ? error(SEND_ERRORS) : answer);
   }
 
-  async #answer(call: Call, isSend: boolean): Promise<Answer> {
-    if (isSend && this.lie.kind === "refuses") {
-      this.counts.refusedSends++;
-      return this.#error(["txpool is full", "Transaction pool not accepting transactions"]);
+  async function answerTo(call: Call, isSend: boolean): Promise<Answer> {
+    if (isSend && proxy.lie.kind === "refuses") {
+      counts.refusedSends++;
+      return error(["txpool is full", "Transaction pool not accepting transactions"]);
     }
-    if (isSend) return await this.#forward(call);
+    if (isSend) return await forward(call);
     const key = `${call.method} ${JSON.stringify(call.params)}`;
-    const remembered = this.#cache.get(key);
-    if (this.lie.kind === "stale" && remembered !== undefined) {
-      this.counts.staleAnswers++;
+    const remembered = cache.get(key);
+    if (proxy.lie.kind === "stale" && remembered !== undefined) {
+      counts.staleAnswers++;
       return remembered;
     }
-    if (this.lie.kind === "lag") return await this.#behind(call, this.lie.blocks);
-    const answer = await this.#forward(call);
-    if ("result" in answer) this.#remember(key, answer);
+    if (proxy.lie.kind === "lag") return await behind(call, proxy.lie.blocks);
+    const answer = await forward(call);
+    if ("result" in answer) remember(key, answer);
     return answer;
   }
 
   /** What an endpoint says that is `blocks` behind. */
-  async #behind({ id, method, params }: Call, blocks: bigint): Promise<Answer> {
-    this.counts.laggedAnswers++;
-    const newest = await readQuantity(this.#target, "eth_blockNumber", []);
+  async function behind({ method, params }: Call, blocks: bigint): Promise<Answer> {
+    counts.laggedAnswers++;
+    const newest = await readQuantity(target, "eth_blockNumber", []);
     const head = newest > blocks ? newest - blocks : 0n;
     const isAhead = (tag: unknown): boolean =>
       typeof tag === "string" && tag.startsWith("0x") && BigInt(tag) > head;
@@ -178,24 +126,20 @@ export class RpcProxy {
     if (method === "eth_blockNumber") return { result: quantity(head) };
     if (method === "eth_getBlockByNumber") {
       if (isAhead(params[0])) return { result: null };
-      return await this.#forward({ id, method, params: [own(params[0]), ...params.slice(1)] });
+      return await forward({ method, params: [own(params[0]), ...params.slice(1)] });
     }
     if (TAG_AT_1.has(method)) {
       if (isAhead(params[1])) return { error: { code: -32_000, message: "header not found" } };
-      return await this.#forward({
-        id,
-        method,
-        params: [params[0], own(params[1]), ...params.slice(2)],
-      });
+      return await forward({ method, params: [params[0], own(params[1]), ...params.slice(2)] });
     }
-    const answer = await this.#forward({ id, method, params });
+    const answer = await forward({ method, params });
     if (method !== "eth_getTransactionReceipt" || !("result" in answer)) return answer;
     const { result } = answer;
     return isRecord(result) && isAhead(result["blockNumber"]) ? { result: null } : answer;
   }
 
-  async #forward({ method, params }: Call): Promise<Answer> {
-    const response = await fetch(this.#target, {
+  async function forward({ method, params }: Call): Promise<Answer> {
+    const response = await fetch(target, {
       method: "POST",
       headers: { "content-type": "application/json" },
       body: JSON.stringify({ jsonrpc: "2.0", id: 1, method, params }),
@@ -206,32 +150,25 @@ export class RpcProxy {
     return isRecord(body["error"]) ? { error: body["error"] } : { result: body["result"] ?? null };
   }
 
-  #remember(key: string, answer: Answer): void {
-    const oldest = this.#cache.keys().next().value;
-    if (this.#cache.size >= CACHE_MAX && oldest !== undefined) this.#cache.delete(oldest);
-    this.#cache.delete(key);
-    this.#cache.set(key, answer);
+  function remember(key: string, answer: Answer): void {
+    const oldest = cache.keys().next().value;
+    if (cache.size >= CACHE_MAX && oldest !== undefined) cache.delete(oldest);
+    cache.delete(key);
+    cache.set(key, answer);
   }
 
-  #error(texts: readonly string[]): Answer {
-    this.counts.rpcErrors++;
-    return { error: { code: -32_000, message: this.#pick(texts) } };
+  function error(texts: readonly string[]): Answer {
+    counts.rpcErrors++;
+    return { error: { code: -32_000, message: pick(texts) } };
   }
 
-  #pick<T>(items: readonly T[]): T {
-    const item = items[this.#random.below(items.length)];
+  function pick<T>(items: readonly T[]): T {
+    const item = items[random.below(items.length)];
     if (item === undefined) throw new Error("nothing to pick from");
     return item;
   }
+
+  return Object.assign(proxy, await startRpcServer(serve));
 }
 
-function callOf(body: unknown): Call {
-  if (!isRecord(body) || !Array.isArray(body["params"])) throw new Error("no JSON-RPC request");
-  return { id: body["id"], method: String(body["method"]), params: body["params"] };
-}
-
-/** Waits until the chain is at least so high. */
-export async function reachBlock(url: string, height: bigint): Promise<void> {
-  const missing = height - (await readQuantity(url, "eth_blockNumber", []));
-  if (missing > 0n) await jsonRpc(url, "anvil_mine", [quantity(missing)]);
-}
+export type RpcProxy = Awaited<ReturnType<typeof startRpcProxy>>;

@@ -7,19 +7,19 @@ import { hookedProgram, programAt } from "../../../hooks/program.ts";
 import { readPrefix } from "../check/etcd-gateway.ts";
 import { isQuiet } from "../check/find.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import type { Decided, Trustees } from "../cluster/trustees.ts";
+import type { Decided } from "../cluster/trustees.ts";
 import { type Hex, jsonRpc } from "../json-rpc.ts";
 import type { ScenarioContext } from "../scenario.ts";
-import { SubmitterCrew } from "./crew.ts";
+import { submitterCrew } from "./crew.ts";
 import type { FaultMatrix } from "./fault-matrix.ts";
 import type { Mutant } from "./mutants.ts";
 import { startSigningService } from "./remote-signer.ts";
-import { RpcProxy } from "./rpc-proxy.ts";
-import { SendWitness } from "./send-witness.ts";
-import { CONFIRMATIONS, WEATHER, Weather } from "./weather.ts";
+import { type RpcProxy, startRpcProxy } from "./rpc-proxy.ts";
+import { sendWitness } from "./send-witness.ts";
+import { CONFIRMATIONS, runWeather, WEATHER } from "./weather.ts";
 
 /** How long a seed's storm lasts, and how much it does. */
-export interface Storm {
+interface Storm {
   readonly txs: number;
   readonly stormMsMin: number;
   readonly stormMsMax: number;
@@ -54,50 +54,30 @@ const PROBLEMS_SHOWN = 3;
 const FINAL_MS_PER_TX = 1_000;
 
 /** The servers, with bad endpoints before the chain, on which seeds are played one after another. */
-export class StormGround {
-  readonly proxies: readonly RpcProxy[];
-  readonly witness: SendWitness;
-  readonly #context: ScenarioContext;
-  readonly #pool: Pool;
-
-  private constructor(
-    context: ScenarioContext,
-    pool: Pool,
-    witness: SendWitness,
-    proxies: readonly RpcProxy[],
-  ) {
-    this.#context = context;
-    this.#pool = pool;
-    this.witness = witness;
-    this.proxies = proxies;
-  }
-
-  static async open(context: ScenarioContext, seed: number): Promise<StormGround> {
-    const { postgres, anvil } = await context.servers({ etcdMembers: 1 });
-    const pool = new Pool({ connectionString: postgres.url, max: 6 });
-    // A connection that breaks while idle is replaced.
-    pool.on("error", () => {});
-    context.atEnd(() => pool.end());
-    const witness = new SendWitness(pool);
-    const proxies: RpcProxy[] = [];
-    for (let index = 0; index < PROXIES; index++) {
-      const random = prng(seed * 1_000 + index);
-      const proxy = await RpcProxy.start(anvil.rpcUrl, random, (raw) => witness.see(raw));
-      context.atEnd(() => proxy.stop());
-      proxies.push(proxy);
-    }
-    return new StormGround(context, pool, witness, proxies);
+export async function openStormGround(context: ScenarioContext, firstSeed: number) {
+  const { postgres, anvil } = await context.servers({ etcdMembers: 1 });
+  const pool = new Pool({ connectionString: postgres.url, max: 6 });
+  // A connection that breaks while idle is replaced.
+  pool.on("error", () => {});
+  context.atEnd(() => pool.end());
+  const witness = sendWitness(pool);
+  const proxies: RpcProxy[] = [];
+  for (let index = 0; index < PROXIES; index++) {
+    const random = prng(firstSeed * 1_000 + index);
+    const proxy = await startRpcProxy(anvil.rpcUrl, random, (raw) => witness.see(raw));
+    context.atEnd(() => proxy.stop());
+    proxies.push(proxy);
   }
 
   /** One seed from its trustees' first decision to the checker's word. */
-  async play(seed: number, storm: Storm, matrix: FaultMatrix): Promise<SeedReport> {
-    const { say, signal } = this.#context;
+  async function play(seed: number, storm: Storm, matrix: FaultMatrix): Promise<SeedReport> {
+    const { say, signal } = context;
     const { mutant } = storm;
     const random = prng(seed);
-    const cluster = await this.#cluster(seed, random, storm);
-    const trustees = await this.#context.trustees(cluster);
+    const cluster = await startCluster(seed, random, storm);
+    const trustees = await context.trustees(cluster);
     const leaderEpoch = async (): Promise<bigint> => {
-      const { rows } = await this.#pool
+      const { rows } = await pool
         .query<{ epoch: string }>(
           `SELECT epoch::text AS epoch FROM "${cluster.places.schema}".sender`,
         )
@@ -109,7 +89,7 @@ export class StormGround {
       mutant === null
         ? hookedProgram("@quorate/submitter", cluster.stepsDirectory)
         : programAt(MUTANT_PROGRAM, cluster.stepsDirectory);
-    const crew = new SubmitterCrew(
+    const crew = submitterCrew(
       {
         program: [...program, "--config", configFile],
         directory: cluster.directory,
@@ -118,56 +98,89 @@ export class StormGround {
         env: mutant === null ? {} : { CHAOS_MUTANT: mutant.name },
         aim: mutant?.aim ?? null,
         leaderEpoch,
-        say,
       },
       matrix,
       prng(seed + 7_919),
     );
     const { anvil } = cluster.servers;
-    const weather = new Weather(
-      {
-        rpcUrl: anvil.rpcUrl,
-        chainId: anvil.chainId,
-        senderKey: await senderKeyOf(cluster),
-        proxies: this.proxies,
-        killLeader: () => crew.killLeader(),
-        leaderEpoch,
-        say,
-      },
-      prng(seed + 104_729),
-    );
-    const sentBefore = this.witness.violations.length;
+    const around = {
+      rpcUrl: anvil.rpcUrl,
+      chainId: anvil.chainId,
+      senderKey: await senderKeyOf(cluster),
+      proxies,
+      killLeader: crew.killLeader,
+      leaderEpoch,
+      say,
+    };
+    const sentBefore = witness.violations.size;
     const failed = new AbortController();
     const either = AbortSignal.any([signal, failed.signal]);
+
+    /** Decisions come all along; faults and weather until enough was met. */
+    async function rage() {
+      const { stormMsMin, stormMsMax, newHits } = storm;
+      for (const proxy of proxies) proxy.noise = NOISE;
+      const over = new AbortController();
+      const raining = runWeather(
+        around,
+        mutant?.weather ?? WEATHER,
+        prng(seed + 104_729),
+        AbortSignal.any([over.signal, either]),
+      );
+      const startedMs = performance.now();
+      const missingBefore = matrix.missing.length;
+      const waiting = Array.from({ length: storm.txs }, (_, i): Decided => {
+        const value = (BigInt(random.below(2 ** 32)) << 32n) | BigInt(random.below(2 ** 32));
+        return { txId: `s${seed}-${i}`, value };
+      });
+      const perRound = Math.ceil(waiting.length / Math.max(1, Math.floor(stormMsMin / ARRIVAL_MS)));
+      try {
+        for (;;) {
+          const passedMs = performance.now() - startedMs;
+          await trustees.decide(waiting.splice(0, random.below(2 * perRound + 1)));
+          const met = missingBefore - matrix.missing.length;
+          const enough = met >= newHits && passedMs >= stormMsMin;
+          if ((waiting.length === 0 && enough) || passedMs >= stormMsMax) break;
+          if (isSeen(mutant)) break;
+          await sleep(ARRIVAL_MS, undefined, { signal: either });
+        }
+        await trustees.decide(waiting);
+      } finally {
+        over.abort();
+        await raining;
+        for (const proxy of proxies) proxy.noise = 0;
+      }
+      return await raining;
+    }
+
     try {
       // What is awaited below may outlast a crew that has failed; its failure ends the seed.
       crew.start().catch((error: unknown) => failed.abort(error));
-      await this.#storm({ seed, storm, matrix, weather, trustees, random, signal: either });
+      const weather = await rage();
       await crew.disarm();
-      const secondsToFinal = await this.#becomeFinal(cluster, storm, either);
-      const sentOtherwise = this.witness.violations.length - sentBefore;
-      if (this.#isSeen(mutant)) return { problems: problemsOf([], sentOtherwise), figures: {} };
-      const report = await this.#context.check(cluster, {
+      const secondsToFinal = await becomeFinal(cluster, storm, either);
+      const sentOtherwise = witness.violations.size - sentBefore;
+      if (isSeen(mutant)) return { problems: problemsOf([], sentOtherwise), figures: {} };
+      const report = await context.check(cluster, {
         values: new Map(trustees.decided.map(({ txId, value }) => [txId, value.toString()])),
         foreignHashes: weather.foreignHashes,
       });
       const problems = problemsOf(report.violations, sentOtherwise);
       if (problems.length > 0) say(`seed ${seed}: ${problems.join("; ")}\n${await crew.tails()}`);
-      const named = Object.entries(weather.counts).map(([kind, n]) => [`weather ${kind}`, n]);
+      const named = [...weather.counts].map(([kind, n]) => [`weather ${kind}`, n]);
       const { bans: _, ...counted } = report.figures;
-      const figures = {
-        ...counted,
-        secondsToFinal,
-        ...crew.counts,
-        ...Object.fromEntries(named),
-      };
+      const figures = { ...counted, secondsToFinal, ...crew.counts, ...Object.fromEntries(named) };
       return { problems, figures };
     } finally {
       await crew.stop();
     }
   }
 
-  async #cluster(seed: number, random: SeededRandom, { mutant }: Storm): Promise<Cluster> {
+  async function startCluster(
+    seed: number,
+    random: SeededRandom,
+    { mutant }: Storm,
+  ): Promise<Cluster> {
     const sender = {
       batchMax: BATCHES[random.below(BATCHES.length)],
       windowMax: 6,
@@ -178,17 +191,17 @@ export class StormGround {
       feeCapGwei: 500,
       requeuesMax: 1_000,
     };
-    const cluster = await this.#context.cluster({
+    const cluster = await context.cluster({
       threshold: 4,
       absent: "all",
       submitters: 0,
       // A mutant's steps are not the model's, and that is for its scenario to see.
-      ...(mutant && { stepsDirectory: join(this.#context.directory, "mutant-steps") }),
+      ...(mutant && { stepsDirectory: join(context.directory, "mutant-steps") }),
       submitterSettings: {
         api: { port: 0 },
         etcd: { requestTimeoutMs: 2_000 },
         chain: {
-          rpcUrls: this.proxies.map(({ url }) => url),
+          rpcUrls: proxies.map(({ url }) => url),
           finality: CONFIRMATIONS,
           pollMs: 200,
           timeoutMs: 1_500,
@@ -199,15 +212,15 @@ export class StormGround {
       },
     });
     await jsonRpc(cluster.servers.anvil.rpcUrl, "anvil_mine", [BLOCKS_AFTER_DEPLOYMENT]);
-    if (mutant === null && seed % REMOTE_EVERY === 0) await this.#signElsewhere(cluster, seed);
-    this.witness.watch(cluster.submitterAddress, cluster.places.schema);
+    if (mutant === null && seed % REMOTE_EVERY === 0) await signElsewhere(cluster, seed);
+    witness.watch(cluster.submitterAddress, cluster.places.schema);
     return cluster;
   }
 
   /** Has the key held by a signing service, and not by a file. */
-  async #signElsewhere(cluster: Cluster, seed: number): Promise<void> {
+  async function signElsewhere(cluster: Cluster, seed: number): Promise<void> {
     const service = await startSigningService(await senderKeyOf(cluster), prng(seed + 15_485_863));
-    this.#context.atEnd(() => service.stop());
+    context.atEnd(() => service.stop());
     const { configFile } = cluster.submitter;
     const { keyFile: _, ...config } = JSON.parse(await readFile(configFile, "utf8"));
     const { url } = service;
@@ -216,59 +229,19 @@ export class StormGround {
     await writeFile(configFile, JSON.stringify({ ...config, signer }));
   }
 
-  /** Decisions come all along; faults and weather until enough was met. */
-  async #storm(play: {
-    readonly seed: number;
-    readonly storm: Storm;
-    readonly matrix: FaultMatrix;
-    readonly weather: Weather;
-    readonly trustees: Trustees;
-    readonly random: SeededRandom;
-    readonly signal: AbortSignal;
-  }): Promise<void> {
-    const { seed, storm, matrix, weather, trustees, random, signal } = play;
-    const { mutant, stormMsMin, stormMsMax, newHits } = storm;
-    for (const proxy of this.proxies) proxy.noise = NOISE;
-    const over = new AbortController();
-    const raining = weather.run(mutant?.weather ?? WEATHER, AbortSignal.any([over.signal, signal]));
-    const startedMs = performance.now();
-    const missingBefore = matrix.missing.length;
-    const waiting = Array.from({ length: storm.txs }, (_, i): Decided => {
-      const value = (BigInt(random.below(2 ** 32)) << 32n) | BigInt(random.below(2 ** 32));
-      return { txId: `s${seed}-${i}`, value };
-    });
-    const perRound = Math.ceil(waiting.length / Math.max(1, Math.floor(stormMsMin / ARRIVAL_MS)));
-    try {
-      for (;;) {
-        const passedMs = performance.now() - startedMs;
-        await trustees.decide(waiting.splice(0, random.below(2 * perRound + 1)));
-        const met = missingBefore - matrix.missing.length;
-        const enough = met >= newHits && passedMs >= stormMsMin;
-        if ((waiting.length === 0 && enough) || passedMs >= stormMsMax) break;
-        if (this.#isSeen(mutant)) break;
-        await sleep(ARRIVAL_MS, undefined, { signal });
-      }
-      await trustees.decide(waiting);
-    } finally {
-      over.abort();
-      await raining;
-      for (const proxy of this.proxies) proxy.noise = 0;
-    }
-  }
-
   /** A mutant that was seen to send what is not stored need not be looked at any longer. */
-  #isSeen(mutant: Mutant | null): boolean {
-    return mutant !== null && this.witness.violations.length > 0;
+  function isSeen(mutant: Mutant | null): boolean {
+    return mutant !== null && witness.violations.size > 0;
   }
 
   /** Where nothing moves any more, or far too slowly, what is not final is stuck, and the check will say so. @returns seconds */
-  async #becomeFinal(cluster: Cluster, storm: Storm, signal: AbortSignal): Promise<number> {
+  async function becomeFinal(cluster: Cluster, storm: Storm, signal: AbortSignal): Promise<number> {
     const { etcd, clusterId } = cluster.places;
     const startedMs = performance.now();
     const endMs = startedMs + storm.stillMsMax + storm.txs * FINAL_MS_PER_TX;
     let confirmed = -1;
     let stillUntilMs = endMs;
-    while (performance.now() < Math.min(stillUntilMs, endMs) && !this.#isSeen(storm.mutant)) {
+    while (performance.now() < Math.min(stillUntilMs, endMs) && !isSeen(storm.mutant)) {
       const statuses = await readPrefix(etcd, `/quorate/${clusterId}/transaction_status/`);
       const count = [...statuses.values()].filter((status) => status === "CONFIRMED").length;
       if (count > confirmed) {
@@ -280,6 +253,8 @@ export class StormGround {
     }
     return Math.round((performance.now() - startedMs) / 1_000);
   }
+
+  return { proxies, play };
 }
 
 const senderKeyOf = async ({ directory }: Cluster): Promise<Hex> =>

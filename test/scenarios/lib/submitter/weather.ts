@@ -32,7 +32,7 @@ export const WEATHER = [
 ] as const;
 export type WeatherKind = (typeof WEATHER)[number];
 
-export interface WeatherOptions {
+interface WeatherOptions {
   /** Anvil itself. */
   readonly rpcUrl: string;
   readonly chainId: number;
@@ -43,134 +43,102 @@ export interface WeatherOptions {
   readonly say: (text: string) => void;
 }
 
-/** The chain's and the endpoints' bad days, one event after another, from a shuffled deck so that each kind comes. */
-export class Weather {
-  readonly counts: Record<WeatherKind, number>;
-  /** How many reorgs of each depth. */
-  readonly reorgDepths = new Map<number, number>();
+/**
+ * The chain's and the endpoints' bad days, one event after another until aborted, from a shuffled deck so that each kind
+ * comes. What it breaks it mends again, also then.
+ */
+export async function runWeather(
+  options: WeatherOptions,
+  kinds: readonly WeatherKind[],
+  random: SeededRandom,
+  signal: AbortSignal,
+) {
+  const { rpcUrl, chainId, proxies, killLeader, leaderEpoch, say } = options;
+  const account = privateKeyToAccount(options.senderKey);
+  const { address } = account;
+  const counts = new Map(WEATHER.map((kind) => [kind, 0]));
   /** Our own transactions under the sender's key that a node took. */
-  readonly foreignHashes: Hex[] = [];
-  readonly #options: WeatherOptions;
-  readonly #random: SeededRandom;
-  readonly #account: ReturnType<typeof privateKeyToAccount>;
-  #deck: WeatherKind[] = [];
-  #depths: number[] = [];
+  const foreignHashes: Hex[] = [];
+  let deck: WeatherKind[] = [];
+  let depths: number[] = [];
 
-  constructor(options: WeatherOptions, random: SeededRandom) {
-    this.#options = options;
-    this.#random = random;
-    this.#account = privateKeyToAccount(options.senderKey);
-    this.counts = Object.fromEntries(WEATHER.map((kind) => [kind, 0])) as typeof this.counts;
-  }
+  const rpc = (method: string, params: unknown) => jsonRpc(rpcUrl, method, params);
+  const setBalance = (wei: bigint) => rpc("anvil_setBalance", [address, quantity(wei)]);
+  const sentAt = (at: string) => readQuantity(rpcUrl, "eth_getTransactionCount", [address, at]);
+  const pause = (ms: number, until = signal) =>
+    sleep(ms, undefined, { signal: until }).catch(() => {});
 
-  /** One event after another until aborted. What it breaks it mends again, also then. */
-  async run(kinds: readonly WeatherKind[], signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      if (this.#deck.length === 0) this.#deck = this.#random.shuffled(kinds);
-      const kind = this.#deck.pop();
-      if (kind === undefined) return;
-      try {
-        if (await this.#happen(kind, signal)) this.counts[kind]++;
-      } catch (error) {
-        this.#options.say(
-          `weather ${kind}: ${error instanceof Error ? error.message : String(error)}`,
-        );
-      }
-      await this.#pause(300 + this.#random.below(1_200), signal);
-    }
-    await this.mend();
-  }
-
-  /** Money back, base fee down, room in the blocks, endpoints honest. */
-  async mend(): Promise<void> {
-    for (const proxy of this.#options.proxies) proxy.lie = { kind: "none" };
-    await this.#setBalance(FUNDS_WEI);
-    await this.#rpc("anvil_setNextBlockBaseFeePerGas", [quantity(GWEI)]);
-    await this.#rpc("evm_setBlockGasLimit", [ROOM_GAS]);
-  }
-
-  async #happen(kind: WeatherKind, signal: AbortSignal): Promise<boolean> {
+  async function happen(kind: WeatherKind): Promise<boolean> {
     switch (kind) {
       case "reorg":
-        return await this.#reorg(signal);
+        return await reorg();
       case "drop-all":
-        await this.#rpc("anvil_dropAllTransactions", []);
+        await rpc("anvil_dropAllTransactions", []);
         return true;
       case "drop-one":
-        return (await this.#somethingWaits(signal)) && (await this.#dropOne());
+        return (await somethingWaits()) && (await dropOne());
       case "foreign-nonce":
-        return (await this.#foreign("latest", 1)) || (await this.#foreign("pending", 1));
+        return (await foreign("latest", 1)) || (await foreign("pending", 1));
       case "foreign-then-reorg":
-        return await this.#foreignThenReorg(signal);
+        return await foreignThenReorg();
       case "phantom-nonce":
-        return await this.#phantom(signal);
+        return await phantom();
       case "fee-spike": {
         // What is signed under a spike offers enough; only what waits already is caught by it.
-        const waits = await this.#somethingWaits(signal);
-        await this.#holdBaseFee(4_500, signal);
+        const waits = await somethingWaits();
+        await holdBaseFee(4_500);
         return waits;
       }
       case "full-blocks":
-        return await this.#fullBlocks(signal);
+        return await fullBlocks();
       case "broke":
-        await this.#setBalance(BROKE_WEI);
-        await this.#pause(3_000, signal);
-        await this.#setBalance(FUNDS_WEI);
+        await setBalance(BROKE_WEI);
+        await pause(3_000);
+        await setBalance(FUNDS_WEI);
         return true;
       case "lag":
-        return await this.#oneLies(
-          { kind: "lag", blocks: BigInt(1 + this.#random.below(5)) },
-          4_000,
-          signal,
-        );
+        return await oneLies({ kind: "lag", blocks: BigInt(1 + random.below(5)) }, 4_000);
       case "stale":
-        return await this.#oneLies({ kind: "stale" }, 3_000, signal);
+        return await oneLies({ kind: "stale" }, 3_000);
       case "refusal":
-        return await this.#allRefuse(2_500, signal);
+        return await allRefuse(2_500);
     }
   }
 
-  async #reorg(signal: AbortSignal): Promise<boolean> {
-    if (this.#depths.length === 0)
-      this.#depths = this.#random.shuffled(
-        Array.from({ length: REORG_DEPTH_MAX }, (_, index) => index + 1),
-      );
-    const depth = this.#depths.pop() ?? 1;
-    await this.#somethingIncluded(depth, signal);
-    await this.#rpc("anvil_reorg", [depth, []]);
-    this.reorgDepths.set(depth, (this.reorgDepths.get(depth) ?? 0) + 1);
+  async function reorg(): Promise<boolean> {
+    if (depths.length === 0)
+      depths = random.shuffled(Array.from({ length: REORG_DEPTH_MAX }, (_, index) => index + 1));
+    const depth = depths.pop() ?? 1;
+    await somethingIncluded(depth);
+    await rpc("anvil_reorg", [depth, []]);
     // The state went back with the blocks, and an empty purse with it.
-    await this.#setBalance(FUNDS_WEI);
+    await setBalance(FUNDS_WEI);
     return true;
   }
 
-  async #dropOne(): Promise<boolean> {
-    const pool = await this.#rpc("txpool_content", []);
+  async function dropOne(): Promise<boolean> {
+    const pool = await rpc("txpool_content", []);
     const pending: unknown = Reflect.get(Object(pool), "pending");
     const own = Object.entries(Object(pending)).find(
-      ([address]) => address.toLowerCase() === this.#account.address.toLowerCase(),
+      ([sender]) => sender.toLowerCase() === address.toLowerCase(),
     )?.[1];
     const hashes = Object.values(Object(own)).map((one) =>
       String(Reflect.get(Object(one), "hash")),
     );
-    const hash = hashes[this.#random.below(Math.max(1, hashes.length))];
+    const hash = hashes[random.below(Math.max(1, hashes.length))];
     if (hash === undefined) return false;
-    await this.#rpc("anvil_dropTransaction", [hash]);
+    await rpc("anvil_dropTransaction", [hash]);
     return true;
   }
 
   /** Uses the sender's own key behind the submitter's back. @returns whether the node took one. */
-  async #foreign(at: "latest" | "pending", count: number): Promise<boolean> {
-    const { address } = this.#account;
-    const first = await readQuantity(this.#options.rpcUrl, "eth_getTransactionCount", [
-      address,
-      at,
-    ]);
+  async function foreign(at: "latest" | "pending", count: number): Promise<boolean> {
+    const first = await sentAt(at);
     let taken = false;
     for (let offset = 0n; offset < BigInt(count); offset++) {
-      const raw = await this.#account.signTransaction({
+      const raw = await account.signTransaction({
         type: "eip1559",
-        chainId: this.#options.chainId,
+        chainId,
         nonce: Number(first + offset),
         to: address,
         value: 0n,
@@ -179,7 +147,7 @@ export class Weather {
         maxPriorityFeePerGas: 100n * GWEI,
       });
       try {
-        this.foreignHashes.push(String(await this.#rpc("eth_sendRawTransaction", [raw])) as Hex);
+        foreignHashes.push(String(await rpc("eth_sendRawTransaction", [raw])) as Hex);
         taken = true;
       } catch {
         // The place is taken by a better offer.
@@ -189,29 +157,28 @@ export class Weather {
   }
 
   /** Somebody takes the nonce in a block, and that block then goes away. */
-  async #foreignThenReorg(signal: AbortSignal): Promise<boolean> {
-    if (!(await this.#foreign("latest", 1))) return false;
-    await this.#pause(2_500, signal);
-    await this.#rpc("anvil_reorg", [4, []]);
-    this.reorgDepths.set(4, (this.reorgDepths.get(4) ?? 0) + 1);
-    await this.#setBalance(FUNDS_WEI);
+  async function foreignThenReorg(): Promise<boolean> {
+    if (!(await foreign("latest", 1))) return false;
+    await pause(2_500);
+    await rpc("anvil_reorg", [4, []]);
+    await setBalance(FUNDS_WEI);
     return true;
   }
 
   /** A new leader sees foreign transactions waiting and counts past them; then they vanish, and leave a gap. */
-  async #phantom(signal: AbortSignal): Promise<boolean> {
-    const before = await this.#options.leaderEpoch();
+  async function phantom(): Promise<boolean> {
+    const before = await leaderEpoch();
     // First: a node takes nothing that offers less than the next block's base fee.
-    if (!(await this.#foreign("pending", 2))) return false;
+    if (!(await foreign("pending", 2))) return false;
     const holding = new AbortController();
-    const held = this.#holdBaseFee(9_000, AbortSignal.any([signal, holding.signal]), 450n * GWEI);
+    const held = holdBaseFee(9_000, AbortSignal.any([signal, holding.signal]), 450n * GWEI);
     try {
-      if (!(await this.#options.killLeader())) return false;
+      if (!(await killLeader())) return false;
       for (let tries = 0; tries < 30 && !signal.aborted; tries++) {
-        if ((await this.#options.leaderEpoch()) > before) break;
-        await this.#pause(200, signal);
+        if ((await leaderEpoch()) > before) break;
+        await pause(200);
       }
-      await this.#rpc("anvil_dropAllTransactions", []);
+      await rpc("anvil_dropAllTransactions", []);
       return true;
     } finally {
       holding.abort();
@@ -223,84 +190,82 @@ export class Weather {
    * No batch fits a block, and no endpoint takes another transaction, so a dearer one is stored and not heard of; then there
    * is room again, and the one that waited all along is mined.
    */
-  async #fullBlocks(signal: AbortSignal): Promise<boolean> {
-    if (!(await this.#somethingWaits(signal))) return false;
-    await this.#rpc("evm_setBlockGasLimit", [NO_ROOM_GAS]);
-    const refused = this.#allRefuse(7_500, signal);
-    await this.#pause(4_500, signal);
-    await this.#rpc("evm_setBlockGasLimit", [ROOM_GAS]);
+  async function fullBlocks(): Promise<boolean> {
+    if (!(await somethingWaits())) return false;
+    await rpc("evm_setBlockGasLimit", [NO_ROOM_GAS]);
+    const refused = allRefuse(7_500);
+    await pause(4_500);
+    await rpc("evm_setBlockGasLimit", [ROOM_GAS]);
     await refused;
     return true;
   }
 
   /** Waits until a transaction of the sender is in the pool. @returns whether one is. */
-  async #somethingWaits(signal: AbortSignal): Promise<boolean> {
-    const count = async (at: "latest" | "pending"): Promise<bigint> =>
-      await readQuantity(this.#options.rpcUrl, "eth_getTransactionCount", [
-        this.#account.address,
-        at,
-      ]);
+  async function somethingWaits(): Promise<boolean> {
     const untilMs = performance.now() + WAITING_MS_MAX;
     while (performance.now() < untilMs && !signal.aborted) {
-      if ((await count("pending")) > (await count("latest"))) return true;
-      await this.#pause(40, signal);
+      if ((await sentAt("pending")) > (await sentAt("latest"))) return true;
+      await pause(40);
     }
     return false;
   }
 
   /** Waits until a transaction of the sender is in one of the newest blocks, and a moment more for a leader to note it. */
-  async #somethingIncluded(depth: number, signal: AbortSignal): Promise<void> {
-    const { rpcUrl } = this.#options;
-    const { address } = this.#account;
+  async function somethingIncluded(depth: number): Promise<void> {
     const untilMs = performance.now() + WAITING_MS_MAX;
     while (performance.now() < untilMs && !signal.aborted) {
       const head = await readQuantity(rpcUrl, "eth_blockNumber", []);
-      const [before, now] = await Promise.all(
-        [head - BigInt(depth), head].map((number) =>
-          readQuantity(rpcUrl, "eth_getTransactionCount", [address, quantity(number)]),
-        ),
-      );
-      if (before !== undefined && now !== undefined && now > before) break;
-      await this.#pause(100, signal);
+      const [before, now] = await Promise.all([
+        sentAt(quantity(head - BigInt(depth))),
+        sentAt(quantity(head)),
+      ]);
+      if (now > before) break;
+      await pause(100);
     }
-    await this.#pause(500, signal);
+    await pause(500);
   }
 
-  async #holdBaseFee(forMs: number, signal: AbortSignal, wei = SPIKE_WEI): Promise<void> {
+  async function holdBaseFee(forMs: number, until = signal, wei = SPIKE_WEI): Promise<void> {
     const untilMs = performance.now() + forMs;
-    while (performance.now() < untilMs && !signal.aborted) {
-      await this.#rpc("anvil_setNextBlockBaseFeePerGas", [quantity(wei)]);
-      await this.#pause(400, signal);
+    while (performance.now() < untilMs && !until.aborted) {
+      await rpc("anvil_setNextBlockBaseFeePerGas", [quantity(wei)]);
+      await pause(400, until);
     }
-    await this.#rpc("anvil_setNextBlockBaseFeePerGas", [quantity(GWEI)]);
+    await rpc("anvil_setNextBlockBaseFeePerGas", [quantity(GWEI)]);
   }
 
   /** One endpoint of them, never all: nobody can tell the truth from nothing but lies. */
-  async #oneLies(lie: Lie, forMs: number, signal: AbortSignal): Promise<boolean> {
-    const proxy = this.#options.proxies[this.#random.below(this.#options.proxies.length)];
+  async function oneLies(lie: Lie, forMs: number): Promise<boolean> {
+    const proxy = proxies[random.below(proxies.length)];
     if (proxy === undefined) return false;
     proxy.lie = lie;
-    await this.#pause(forMs, signal);
+    await pause(forMs);
     proxy.lie = { kind: "none" };
     return true;
   }
 
-  async #allRefuse(forMs: number, signal: AbortSignal): Promise<boolean> {
-    for (const proxy of this.#options.proxies) proxy.lie = { kind: "refuses" };
-    await this.#pause(forMs, signal);
-    for (const proxy of this.#options.proxies) proxy.lie = { kind: "none" };
+  async function allRefuse(forMs: number): Promise<boolean> {
+    for (const proxy of proxies) proxy.lie = { kind: "refuses" };
+    await pause(forMs);
+    for (const proxy of proxies) proxy.lie = { kind: "none" };
     return true;
   }
 
-  async #setBalance(wei: bigint): Promise<void> {
-    await this.#rpc("anvil_setBalance", [this.#account.address, quantity(wei)]);
+  while (!signal.aborted) {
+    if (deck.length === 0) deck = random.shuffled(kinds);
+    const kind = deck.pop();
+    if (kind === undefined) return { counts, foreignHashes };
+    try {
+      if (await happen(kind)) counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    } catch (error) {
+      say(`weather ${kind}: ${error instanceof Error ? error.message : String(error)}`);
+    }
+    await pause(300 + random.below(1_200));
   }
-
-  async #rpc(method: string, params: unknown): Promise<unknown> {
-    return await jsonRpc(this.#options.rpcUrl, method, params);
-  }
-
-  async #pause(ms: number, signal: AbortSignal): Promise<void> {
-    await sleep(ms, undefined, { signal }).catch(() => {});
-  }
+  // Endpoints honest, money back, base fee down, room in the blocks.
+  for (const proxy of proxies) proxy.lie = { kind: "none" };
+  await setBalance(FUNDS_WEI);
+  await rpc("anvil_setNextBlockBaseFeePerGas", [quantity(GWEI)]);
+  await rpc("evm_setBlockGasLimit", [ROOM_GAS]);
+  return { counts, foreignHashes };
 }

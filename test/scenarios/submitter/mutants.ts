@@ -1,9 +1,9 @@
 import { join } from "node:path";
-import type { Scenario } from "../scenario.ts";
-import { checkTrace } from "../trace-check.ts";
-import { FaultMatrix } from "./fault-matrix.ts";
-import { findMutant } from "./mutants.ts";
-import { StormGround } from "./storm.ts";
+import type { Scenario } from "../lib/scenario.ts";
+import { checkTrace } from "../lib/trace-check.ts";
+import { FaultMatrix } from "../lib/submitter/fault-matrix.ts";
+import { findMutant } from "../lib/submitter/mutants.ts";
+import { openStormGround } from "../lib/submitter/storm.ts";
 
 const STORM = {
   txs: 60,
@@ -15,7 +15,7 @@ const STORM = {
 const SEEDS_MAX = 20;
 
 /** A submitter with a mistake, which the drill must catch: the scenario is ok when something is wrong. */
-export function mutantScenario(
+function mutantScenario(
   name: string,
   { short = false, refusedAs }: { readonly short?: boolean; readonly refusedAs?: RegExp } = {},
 ): Scenario {
@@ -26,7 +26,7 @@ export function mutantScenario(
     short,
     minutesMax: 40,
     play: async (context) => {
-      const ground = await StormGround.open(context, 1);
+      const ground = await openStormGround(context, 1);
       for (let seed = 1; seed <= SEEDS_MAX; seed++) {
         const { problems } = await ground.play(seed, { ...STORM, mutant }, new FaultMatrix());
         if (problems.length === 0) continue;
@@ -41,3 +41,14 @@ export function mutantScenario(
     },
   };
 }
+
+export const scenarios: readonly Scenario[] = [
+  mutantScenario("bump-sent-before-stored"),
+  mutantScenario("delete-old-attempt"),
+  mutantScenario("nonce-from-rpc"),
+  mutantScenario("requeue-at-latest"),
+  mutantScenario("send-before-commit", {
+    short: true,
+    refusedAs: /only (stored bytes|bytes that are known to be committed) are sent/,
+  }),
+];
