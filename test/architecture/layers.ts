@@ -57,7 +57,8 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   api: "none",
 };
 
-const SHARED = ["util", "telemetry", "tally", "contract"];
+const BELOW = ["util", "telemetry", "tally", "contract"];
+const SHARED = [...BELOW, "dependencies"];
 
 /** Which other folders each folder of the engine may import. */
 export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
@@ -67,6 +68,7 @@ export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   tally: ["util"],
   contract: ["util", "tally"],
   health: ["util", "tally"],
+  dependencies: BELOW,
   byzantine: [...SHARED, "receipts"],
   // A vote's way to etcd.
   voting: [...SHARED, "receipts", "byzantine"],

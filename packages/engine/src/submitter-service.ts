@@ -1,23 +1,17 @@
-import type { ClusterId, Recover, TxId } from "@quorate/core";
+import type { ClusterId, TxId } from "@quorate/core";
 import type {
   AbortOptions,
-  AuditLog,
-  Chain,
-  ChainSigner,
   ChangeSet,
-  Clock,
   ClusterConfig,
-  Ed25519,
   Election,
   FinalityMode,
-  Logger,
   MetricsFactory,
   Sender,
   SignatureExchange,
-  SubmissionStore,
   TallyStore,
   Tracer,
 } from "@quorate/ports";
+import type { Options, SubmitterUses } from "./dependencies/uses.ts";
 import { BatchSize } from "./certificates/batch-size.ts";
 import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts";
 import { readChangedConfig } from "./contract/changed-config.ts";
@@ -49,18 +43,13 @@ export interface SubmitterOptions extends WiringOptions {
   readonly finality: FinalityMode;
 }
 
-export interface SubmitterDependencies {
+export interface SubmitterDependencies
+  extends SubmitterUses<
+    "clock" | "logger" | "recover" | "ed25519" | "chain" | "signer" | "submissions" | "audit"
+  > {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
-  readonly recover: Recover;
   readonly election: Election;
-  readonly submissions: SubmissionStore;
-  readonly audit: AuditLog;
-  readonly chain: Chain;
-  readonly signer: ChainSigner;
-  readonly ed25519: Ed25519;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly metrics: MetricsFactory;
   /** Leadership or the place in the change stream is lost: the process must end, a new one starts clean. */
   readonly onFatal: (error: unknown) => void;
@@ -72,8 +61,6 @@ export interface SubmitterDependencies {
 
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
-
-type Options = { readonly signal: AbortSignal };
 
 /** The submitter: one leader at a time writes decided values to the chain, and one projects history. Others stand by. */
 export class SubmitterService {

@@ -1,25 +1,11 @@
-import type {
-  Charter,
-  ClusterId,
-  NodeId,
-  Recover,
-  TxId,
-  TxSnapshot,
-  Value,
-  Verify,
-} from "@quorate/core";
+import type { Charter, ClusterId, NodeId, TxId, TxSnapshot, Value, Verify } from "@quorate/core";
 import type {
   AbortOptions,
   AccusationJournal,
   CertificateSigner,
-  Chain,
   Change,
   ChangeSet,
-  Clock,
   ClusterConfig,
-  Ed25519,
-  Gossip,
-  Logger,
   MetricsFactory,
   OutcomeJournal,
   SignatureExchange,
@@ -28,6 +14,7 @@ import type {
   VoteJournal,
   VoteSigner,
 } from "@quorate/ports";
+import type { NodeUses } from "./dependencies/uses.ts";
 import { Absences } from "./byzantine/absences.ts";
 import { Announcer } from "./voting/announcer.ts";
 import { Authors } from "./voting/authors.ts";
@@ -66,23 +53,18 @@ export interface TrusteeNodeOptions extends WiringOptions {
   readonly version: string;
 }
 
-export interface TrusteeNodeDependencies {
+export interface TrusteeNodeDependencies
+  extends NodeUses<"clock" | "logger" | "recover" | "ed25519" | "chain" | "gossip"> {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
-  readonly chain: Chain;
-  readonly gossip: Gossip;
   /** Signs votes. */
   readonly signer: VoteSigner;
   /** Signs what the contract checks. */
   readonly certifier: CertificateSigner;
-  readonly recover: Recover;
-  readonly ed25519: Ed25519;
   readonly journal: VoteJournal;
   readonly outcomes: OutcomeJournal;
   readonly accusations: AccusationJournal;
   readonly bans: AccusationJournal;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;

@@ -1,21 +1,11 @@
-import {
-  type Charters,
-  LIMITS,
-  type NodeId,
-  type TxId,
-  type TxSnapshot,
-  type Verify,
-  validVotes,
-} from "@quorate/core";
-import type { AbortOptions, ChangeSet, Clock, OpenTransaction, TallyFeed } from "@quorate/ports";
+import { LIMITS, type NodeId, type TxId, type TxSnapshot, validVotes } from "@quorate/core";
+import type { AbortOptions, ChangeSet, OpenTransaction, TallyFeed } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
-interface Dependencies {
+interface Dependencies extends NodeUses<"clock" | "verify" | "sets"> {
   readonly store: Pick<TallyFeed, "read">;
   readonly view: Pick<TallyView, "votes">;
-  readonly sets: () => Charters;
-  readonly verify: Verify;
-  readonly clock: Clock;
 }
 
 /**

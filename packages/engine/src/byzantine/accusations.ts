@@ -1,12 +1,10 @@
 import {
   backoffMs,
-  type Charters,
   doubleVotingEvidence,
   LIMITS,
   type PeerId,
   type SignedVote,
   type VerifiedVote,
-  type Verify,
   verifyVote,
   voteFromJson,
   voteToJson,
@@ -14,27 +12,19 @@ import {
 import {
   type AccusationJournal,
   type BanEntry,
-  type Clock,
-  type Logger,
   type StandaloneViolation,
   StoreError,
   type TallyRecorder,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
-import type { TallyView } from "../tally/tally-view.ts";
+import type { NodeUses } from "../dependencies/uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 import { provenOffence } from "./verify-violation.ts";
 
-export interface AccusationDependencies {
+export interface AccusationDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "sets"> {
   readonly store: Pick<TallyRecorder, "recordViolation">;
   readonly journal: AccusationJournal;
-  readonly view: TallyView;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: NodeMetrics;
-  readonly sets: () => Charters;
-  readonly verify: Verify;
   /** Has a vote decided on in its transaction. */
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
   /** Called for a ban that was recorded here outside any transaction's commit. */

@@ -1,18 +1,16 @@
-import { outweighs, type PeerId, type TxId, type Verify } from "@quorate/core";
+import { outweighs, type PeerId, type TxId } from "@quorate/core";
 import type {
   AbortOptions,
   AccusationJournal,
   BanEntry,
   Change,
   ChangeSet,
-  Clock,
-  ClusterConfig,
   Gossip,
-  Logger,
   StandaloneViolation,
   TallyStore,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { NodeUses } from "../dependencies/uses.ts";
 import {
   bansInForce,
   countsIn,
@@ -20,25 +18,18 @@ import {
   hasEnded,
   violationBehind,
 } from "./verify-violation.ts";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
 import type { CommittedFeed } from "../tally/committed-feed.ts";
 import { Job } from "../util/job.ts";
 import { Problems } from "../util/problems.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 
-export interface ResponseDependencies {
+export interface ResponseDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "config" | "view" | "metrics"> {
   /** From `withVerifiedViolations`. */
   readonly store: Pick<TallyStore, "readBans" | "readViolations" | "restoreBan">;
   /** Every ban that this node has verified. Never cleared. */
   readonly bans: AccusationJournal;
   readonly gossip: Pick<Gossip, "ban" | "unban" | "localPeerId">;
-  readonly view: TallyView;
   readonly committed: CommittedFeed;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: NodeMetrics;
-  readonly config: () => ClusterConfig;
-  readonly verify: Verify;
 }
 
 /** How often etcd's bans are compared with this node's, in ms: the watch does not tell of a deleted violation. */

@@ -8,18 +8,16 @@ import {
   type SignedVote,
   type TxId,
   type TxSnapshot,
-  type Verify,
   validVotes,
 } from "@quorate/core";
-import type { BanEntry, ChangeSet, ClusterConfig } from "@quorate/ports";
+import type { BanEntry, ChangeSet } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { Uses } from "../dependencies/uses.ts";
 import { everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
-interface MutedDependencies {
+interface MutedDependencies extends Uses<"verify" | "config"> {
   readonly view: Pick<TallyView, "recent" | "size">;
-  readonly config: () => ClusterConfig;
-  readonly verify: Verify;
 }
 
 /**

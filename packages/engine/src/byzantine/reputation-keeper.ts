@@ -1,14 +1,11 @@
 import { SPOTLESS, scoreAt, type Trustee } from "@quorate/core";
-import type { AbortOptions, AuditLog, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
-import type { Problems } from "../util/problems.ts";
+import type { AbortOptions, AuditLog, ClusterConfig, TallyFeed } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 
-export interface ReputationKeeperDependencies {
+export interface ReputationKeeperDependencies
+  extends SubmitterUses<"clock" | "metrics" | "problems"> {
   readonly store: Pick<TallyFeed, "readConfig">;
   readonly audit: Pick<AuditLog, "reputations">;
-  readonly clock: Clock;
-  readonly problems: Problems;
-  readonly metrics: SubmitterMetrics;
 }
 
 /** Scores move over days, or with transactions that have just been decided; a gauge is scraped about as often. */

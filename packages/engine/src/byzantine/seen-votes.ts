@@ -10,11 +10,11 @@ import {
   type SignedVote,
   type TxId,
   type TxSnapshot,
-  type Verify,
   votersForClock,
 } from "@quorate/core";
-import type { Clock, ClusterConfig } from "@quorate/ports";
+import type { ClusterConfig } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { Uses } from "../dependencies/uses.ts";
 import type { Muted } from "./muted.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
@@ -29,12 +29,10 @@ interface Seen {
   whileOpen: number;
 }
 
-interface SeenVotesDependencies {
+interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
   readonly view: Pick<TallyView, "status" | "votes">;
   readonly muted?: Muted | undefined;
-  readonly clock: Clock;
   readonly config: () => Pick<ClusterConfig, "sets">;
-  readonly verify: Verify;
 }
 
 /**

@@ -10,21 +10,18 @@ import {
   type NodeId,
   type TxRecord,
   type TxSnapshot,
-  type Verify,
   type ViolationType,
   votersForClock,
 } from "@quorate/core";
-import type { AbortOptions, Clock, ClusterConfig, TallyFeed } from "@quorate/ports";
+import type { AbortOptions, TallyFeed } from "@quorate/ports";
+import type { Uses } from "../dependencies/uses.ts";
 import { countsIn } from "./verify-violation.ts";
 import type { Muted } from "./muted.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
-export interface VotesSayDependencies {
+export interface VotesSayDependencies extends Uses<"clock" | "verify" | "config"> {
   readonly store: Pick<TallyFeed, "readViolations">;
-  readonly config: () => ClusterConfig;
   readonly charters: Pick<TrustedCharters, "closedAt">;
-  readonly verify: Verify;
-  readonly clock: Clock;
   /** Not for a cosigner: it must be able to sign every abort that a submitter has kept, whenever that one started. */
   readonly muted?: Muted | undefined;
 }

@@ -7,7 +7,6 @@ import {
   LIMITS,
   orderSignatures,
   type PeerId,
-  type Recover,
   type ResultItem,
   type Signature,
   signaturesNeeded,
@@ -18,30 +17,25 @@ import {
 import type {
   Chain,
   ChangeSet,
-  Clock,
-  Logger,
   SenderLease,
   SignatureExchange,
   SubmissionStore,
 } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "./batch-size.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import { Job, type Running, runTogether } from "../util/job.ts";
-import type { Problems } from "../util/problems.ts";
 import { newestRecords } from "../contract/recent-records.ts";
-import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface CertifierOptions {
   /** How long queued results gather before trustees are asked, in ms. */
   readonly batchWindowMs: number;
 }
 
-export interface CertifierDependencies {
+export interface CertifierDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters"> {
   readonly exchange: SignatureExchange;
-  readonly charters: Pick<TrustedCharters, "counting">;
   readonly chain: Pick<Chain, "domain" | "recordsOf">;
-  readonly recover: Recover;
   readonly submissions: Pick<
     SubmissionStore,
     "peekQueued" | "peekCertified" | "peekAborted" | "certify"
@@ -49,10 +43,6 @@ export interface CertifierDependencies {
   readonly batchSize: BatchSize;
   /** Whether this node runs, as etcd says. */
   readonly isPresent: (peerId: PeerId) => boolean;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
   /** Results may have a nonce now. */
   readonly onCertified: () => void;
   /** The contract holds queued results already. */
@@ -73,8 +63,6 @@ interface Asked {
   /** Its certificate is stored. It stays before the trustees for a while, so that those who come later sign it too. */
   isStored: boolean;
 }
-
-type Options = { readonly signal: AbortSignal };
 
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;

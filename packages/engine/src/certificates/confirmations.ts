@@ -6,17 +6,15 @@ import {
   type TxSnapshot,
   type TxStatus,
   type Value,
-  type Verify,
   votedUnder,
   withClaim,
 } from "@quorate/core";
-import type { BlockRef, Chain, Clock, FinalityMode, Logger, TallyFeed } from "@quorate/ports";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
 import { Problems } from "../util/problems.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 
 export interface ConfirmationOptions {
   readonly finality: FinalityMode;
@@ -24,15 +22,11 @@ export interface ConfirmationOptions {
   readonly endpoints: number;
 }
 
-export interface ConfirmationDependencies {
+export interface ConfirmationDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics"> {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly store: Pick<TallyFeed, "read">;
-  readonly view: TallyView;
   readonly charters: () => Charters;
-  readonly verify: Verify;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: NodeMetrics;
   /** Whether t trustees have signed that the transaction is aborted. */
   readonly isAborted: (txId: TxId) => boolean;
   /** Called with transactions that the contract holds at a final block. */

@@ -5,11 +5,9 @@ import {
   type Charter,
   type EvmAddress,
   err,
-  type HeardVote,
   LIMITS,
   ok,
   parseEpoch,
-  type Recover,
   type Result,
   type ResultItem,
   type Signature,
@@ -19,7 +17,6 @@ import {
   type TxSnapshot,
   txIdsOf,
   unwrap,
-  type Verify,
   votedUnder,
   withClaim,
 } from "@quorate/core";
@@ -29,10 +26,7 @@ import type {
   Chain,
   ChainRecord,
   ChangeSet,
-  Clock,
-  ClusterConfig,
   FinalityMode,
-  Logger,
   Outcome,
   OutcomeEntry,
   OutcomeJournal,
@@ -40,13 +34,12 @@ import type {
   TallyFeed,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
 import { Problems } from "../util/problems.ts";
 import { recentBlock } from "../contract/recent-records.ts";
 import { SeenVotes } from "../byzantine/seen-votes.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 import { isVotedOn, votesSay } from "../byzantine/votes-say.ts";
 
@@ -56,21 +49,15 @@ export interface CosignerOptions {
   readonly endpoints: number;
 }
 
-export interface CosignerDependencies {
+export interface CosignerDependencies
+  extends NodeUses<
+    "clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics" | "heard"
+  > {
   readonly store: SignatureExchange & Pick<TallyFeed, "read" | "readViolations">;
-  readonly view: TallyView;
-  readonly config: () => ClusterConfig;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: CertificateSigner;
   readonly journal: OutcomeJournal;
-  readonly verify: Verify;
-  /** Votes that this node has verified before. */
-  readonly heard?: HeardVote | undefined;
-  readonly recover: Recover;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: NodeMetrics;
 }
 
 /** A batch that the submitter wants signed. */

@@ -1,10 +1,9 @@
-import { type Charter, checkCertificate, type Recover } from "@quorate/core";
-import type { CertifiedBatch, Chain, Delivery, Logger, UnreadableBatch } from "@quorate/ports";
+import { type Charter, checkCertificate } from "@quorate/core";
+import type { CertifiedBatch, Chain, Delivery, UnreadableBatch } from "@quorate/ports";
+import type { Uses } from "../dependencies/uses.ts";
 
-export interface DeliveryDependencies {
+export interface DeliveryDependencies extends Uses<"logger" | "recover"> {
   readonly chain: Pick<Chain, "domain">;
-  readonly recover: Recover;
-  readonly logger: Logger;
 }
 
 /**

@@ -1,33 +1,26 @@
 import { type TxId, type TxStatus, withClaim } from "@quorate/core";
 import type {
-  Logger,
   OpenTransaction,
-  SenderLease,
   SubmissionStore,
   TallyStore,
   VersionedSnapshot,
 } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { FencedError } from "../util/fenced-error.ts";
 import { eachAlone, Job, type Running } from "../util/job.ts";
-import type { Problems } from "../util/problems.ts";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import { isVotedOn, type VotesSay } from "../byzantine/votes-say.ts";
 
-export interface AbortReviewDependencies extends RepairDependencies {
+export interface AbortReviewDependencies
+  extends RepairDependencies,
+    SubmitterUses<"logger" | "metrics" | "problems" | "lease"> {
   readonly store: Pick<TallyStore, "read" | "readViolations" | "commit">;
   readonly view: Pick<TallyView, "status" | "adopt">;
   readonly submissions: Pick<SubmissionStore, "abort" | "abortedAmong">;
-  readonly lease: SenderLease;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
   /** Trustees may be asked to sign them. */
   readonly onAborted: () => void;
 }
-
-type Options = { readonly signal: AbortSignal };
 
 /** So many are looked at in one go. */
 const AT_ONCE = 100;

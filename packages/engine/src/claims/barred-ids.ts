@@ -1,11 +1,9 @@
 import type { TxId } from "@quorate/core";
-import type { Logger, SubmissionStore } from "@quorate/ports";
-import type { Problems } from "../util/problems.ts";
+import type { SubmissionStore } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 
-export interface BarredIdsDependencies {
+export interface BarredIdsDependencies extends SubmitterUses<"logger" | "problems"> {
   readonly submissions: Pick<SubmissionStore, "abortedAmong">;
-  readonly problems: Problems;
-  readonly logger: Logger;
 }
 
 /**

@@ -1,22 +1,12 @@
 import { decideConfirm, type TxId, type TxWrites } from "@quorate/core";
-import type {
-  ClusterConfig,
-  Logger,
-  Submission,
-  SubmissionStore,
-  TallyStore,
-  VersionedSnapshot,
-} from "@quorate/ports";
+import type { Submission, SubmissionStore, TallyStore, VersionedSnapshot } from "@quorate/ports";
+import type { Uses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 import type { ClaimStates } from "./claim-states.ts";
 
-export interface ConfirmDependencies {
+export interface ConfirmDependencies extends Uses<"logger" | "config" | "view"> {
   readonly submissions: Pick<SubmissionStore, "markConfirmed">;
   readonly store: Pick<TallyStore, "read" | "commit">;
-  readonly view: TallyView;
-  readonly config: () => ClusterConfig;
-  readonly logger: Logger;
 }
 
 /**

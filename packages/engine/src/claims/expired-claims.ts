@@ -1,21 +1,17 @@
 import { type TxId, votedUnder, withClaim } from "@quorate/core";
-import type { Logger, Submission, SubmissionStore, TallyStore } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { Submission, SubmissionStore, TallyStore } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { eachAlone, Job, type Running } from "../util/job.ts";
-import type { Problems } from "../util/problems.ts";
 import { type RepairDependencies, TallyRepair } from "./tally-repair.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
-export interface ExpiredClaimsDependencies extends RepairDependencies {
+export interface ExpiredClaimsDependencies
+  extends RepairDependencies,
+    SubmitterUses<"logger" | "metrics" | "problems"> {
   readonly store: Pick<TallyStore, "read" | "readViolations" | "commit">;
   readonly submissions: Pick<SubmissionStore, "get">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
 }
-
-type Options = { readonly signal: AbortSignal };
 
 /** Trustees who signed a result before sign it again under the next charter: they have so long, in ms. */
 const PATIENCE_MS = 3_600_000;

@@ -1,12 +1,9 @@
 import { LIMITS, LogPace, type TxId } from "@quorate/core";
-import type { Chain, Clock, Logger, Submission } from "@quorate/ports";
-import type { Problems } from "../util/problems.ts";
+import type { Chain, Submission } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 
-export interface PaidRowsDependencies {
+export interface PaidRowsDependencies extends SubmitterUses<"clock" | "logger" | "problems"> {
   readonly chain: Pick<Chain, "recordsOf">;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 /**

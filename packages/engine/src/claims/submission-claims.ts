@@ -12,37 +12,29 @@ import {
   type TxStatus,
   type TxWrites,
   type Value,
-  type Verify,
   votedUnder,
 } from "@quorate/core";
 import type {
   Chain,
-  Clock,
-  ClusterConfig,
-  Logger,
   NewSubmission,
   OpenTransaction,
-  SenderLease,
   Submission,
   SubmissionStore,
-  TallyStore,
   TxCommit,
   VersionedSnapshot,
 } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { BarredIds } from "./barred-ids.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { ClaimStates, firstOf } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { PaidRows } from "./paid-rows.ts";
-import type { Problems } from "../util/problems.ts";
 import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
 import type { SeenVotes } from "../byzantine/seen-votes.ts";
 import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 import { isTaken, TallyRepair } from "./tally-repair.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface ClaimsOptions {
@@ -51,28 +43,21 @@ export interface ClaimsOptions {
   readonly batchMax: number;
 }
 
-export interface ClaimsDependencies {
+export interface ClaimsDependencies
+  extends SubmitterUses<
+    "clock" | "logger" | "verify" | "config" | "view" | "store" | "metrics" | "problems" | "lease"
+  > {
   readonly clusterId: ClusterId;
-  readonly config: () => ClusterConfig;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
-  readonly verify: Verify;
-  readonly store: TallyStore;
   readonly chain: Pick<Chain, "recordsOf">;
-  readonly view: TallyView;
   readonly muted: Muted;
   readonly seen: SeenVotes;
   readonly submissions: SubmissionStore;
-  readonly lease: SenderLease;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
   /** New rows are in the queue. */
   readonly onQueued: (txIds: readonly TxId[]) => void;
   readonly spans?: SubmissionSpans | undefined;
 }
 
-type Options = { readonly signal: AbortSignal };
 type Decided = { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal };
 
 /** What is to be queued. */

@@ -2,13 +2,12 @@ import { compactionTarget, type RetentionOptions } from "@quorate/core";
 import type {
   AbortOptions,
   AuditLog,
-  Clock,
-  Logger,
   PurgeLevel,
   TallyFeed,
   TallyMaintenance,
   TallyStorage,
 } from "@quorate/ports";
+import type { Uses } from "../dependencies/uses.ts";
 import type { DropDependencies } from "./drop-lone.ts";
 
 export interface CollectionOptions {
@@ -17,11 +16,9 @@ export interface CollectionOptions {
   readonly pageMax?: number;
 }
 
-export interface CollectionDependencies extends DropDependencies {
+export interface CollectionDependencies extends DropDependencies, Uses<"clock" | "logger"> {
   readonly store: TallyMaintenance & Pick<TallyFeed, "read" | "revision" | "lineage">;
   readonly audit: Pick<AuditLog, "position" | "lineage">;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 const PAGE_MAX = 300;

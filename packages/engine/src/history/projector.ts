@@ -2,28 +2,20 @@ import { backoffMs, type Charters, LIMITS, type PeerId, type Verify } from "@quo
 import {
   type AbortOptions,
   type AuditBatch,
-  type AuditLog,
   type Change,
   type ChangeSet,
-  type Clock,
-  type Logger,
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 import { everyCharter, verifyViolation, violationBehind } from "../byzantine/verify-violation.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
-import type { Problems } from "../util/problems.ts";
 
-export interface ProjectorDependencies {
+export interface ProjectorDependencies
+  extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "audit"> {
   readonly store: TallyFeed;
-  readonly audit: AuditLog;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly problems: Problems;
-  readonly metrics: SubmitterMetrics;
   /** Checks the signatures behind violations, which anybody with access to etcd could have written. */
   readonly verify: Verify;
 }

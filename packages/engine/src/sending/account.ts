@@ -1,14 +1,6 @@
-import type {
-  Chain,
-  Logger,
-  Sender,
-  SenderLease,
-  SenderState,
-  SubmissionStore,
-} from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { Chain, Sender, SenderLease, SenderState, SubmissionStore } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
-import type { Problems } from "../util/problems.ts";
 
 /**
  * Keeps the account's next nonce above those that the chain knows. The database is behind after a
@@ -16,15 +8,10 @@ import type { Problems } from "../util/problems.ts";
  * key only once, and the submitter reads the contract before it sends.
  */
 
-export interface AccountDependencies {
+export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" | "problems"> {
   readonly chain: Pick<Chain, "nonceFloor" | "transactionCount">;
   readonly submissions: Pick<SubmissionStore, "senderState" | "becomeLeader" | "raiseFloor">;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
 }
-
-type Options = { readonly signal: AbortSignal };
 
 /** Becomes the leader. Unless frozen, it skips every nonce that the chain or an endpoint's pool knows. */
 export async function leadAccount(

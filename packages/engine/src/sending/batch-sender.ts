@@ -1,20 +1,17 @@
-import { type Bytes32, capFees, LIMITS, ordinaryCap, type Recover, type TxId } from "@quorate/core";
+import { type Bytes32, capFees, LIMITS, ordinaryCap, type TxId } from "@quorate/core";
 import {
   type CertifiedBatch,
   type Chain,
   ChainError,
   type ChainSigner,
-  type Clock,
   type Delivery,
-  type Logger,
   type SenderLease,
   type Slot,
-  type SubmissionStore,
   type UnreadableBatch,
 } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import type { Broadcaster } from "./broadcaster.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
 import { FencedError, throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
@@ -22,7 +19,6 @@ import type { Finality } from "./finality.ts";
 import { newestRecords, recentBlock } from "../contract/recent-records.ts";
 import type { SlotSigning } from "./slot-signing.ts";
 import type { StageClock } from "./stage-clock.ts";
-import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface BatchSenderOptions {
   /** Unconfirmed nonces at once. */
@@ -31,7 +27,8 @@ export interface BatchSenderOptions {
   readonly feeCapWei: bigint;
 }
 
-export interface BatchSenderDependencies {
+export interface BatchSenderDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "submissions" | "charters"> {
   readonly chain: Pick<
     Chain,
     | "domain"
@@ -45,16 +42,10 @@ export interface BatchSenderDependencies {
   >;
   readonly signer: Pick<ChainSigner, "address" | "kind">;
   readonly signing: SlotSigning;
-  readonly submissions: SubmissionStore;
-  readonly charters: Pick<TrustedCharters, "counting">;
-  readonly recover: Recover;
   readonly broadcaster: Broadcaster;
   readonly batchSize: BatchSize;
   readonly stages: StageClock;
   readonly finality: Finality;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
   /** The contract holds these already. */
   readonly onRecorded: (txIds: readonly TxId[]) => void;
   /** Results are to be signed anew. */
@@ -63,8 +54,6 @@ export interface BatchSenderDependencies {
 
 /** A reorg may take a record back: the contract is asked again after so long, in ms. */
 const RECORDED_MS = 60_000;
-
-type Options = { readonly signal: AbortSignal };
 
 /** A batch that can go to the contract now, and the gas for it. */
 interface Sendable {

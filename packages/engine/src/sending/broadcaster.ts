@@ -2,29 +2,21 @@ import { carriesBatch } from "@quorate/core";
 import type {
   Attempt,
   Chain,
-  Clock,
   Hex,
-  Logger,
   SenderLease,
   SendOutcome,
   Slot,
   SubmissionStore,
 } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { FencedError } from "../util/fenced-error.ts";
-import type { Problems } from "../util/problems.ts";
-import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 
-export interface BroadcasterDependencies {
+export interface BroadcasterDependencies
+  extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "spans"> {
   readonly chain: Pick<Chain, "send">;
   readonly submissions: Pick<SubmissionStore, "isLeader" | "liveSlots" | "noteSent">;
   readonly batchSize: BatchSize;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly spans?: SubmissionSpans | undefined;
 }
 
 /** What an answer calls for, beside sending the same bytes again. Endpoints' words schedule work and decide nothing. */

@@ -1,8 +1,7 @@
 import type { EvmAddress, TxId } from "@quorate/core";
 import type { BlockRef, Chain, ChainRecord, FinalityMode } from "@quorate/ports";
+import type { Options } from "../dependencies/uses.ts";
 import { RecentRecords, recentBlock } from "../contract/recent-records.ts";
-
-type Options = { readonly signal: AbortSignal };
 
 /** Looks in a row that must see another block before it counts: one endpoint may be on a fork for a moment. */
 const LOOKS_TO_BELIEVE = 3;

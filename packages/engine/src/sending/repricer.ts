@@ -6,29 +6,24 @@ import {
   LIMITS,
   mayRaise,
   ordinaryCap,
-  type Recover,
 } from "@quorate/core";
 import {
   type Chain,
   ChainError,
   type ChainSigner,
-  type Clock,
   type Delivery,
   type Fees,
-  type Logger,
   type SenderLease,
   type Slot,
   type SubmissionStore,
 } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { type Broadcaster, REACTIONS, type Reaction } from "./broadcaster.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import { deliveryOf } from "../certificates/deliveries.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import { checkFunds } from "../util/funds.ts";
-import type { Problems } from "../util/problems.ts";
 import { newestRecords } from "../contract/recent-records.ts";
 import type { SignedOffer, SlotSigning } from "./slot-signing.ts";
-import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface RepricerOptions {
   /** A transaction that is unmined for so long is replaced, in ms. */
@@ -39,7 +34,8 @@ export interface RepricerOptions {
   readonly feeCapWei: bigint;
 }
 
-export interface RepricerDependencies {
+export interface RepricerDependencies
+  extends SubmitterUses<"clock" | "logger" | "recover" | "metrics" | "problems" | "charters"> {
   readonly chain: Pick<
     Chain,
     | "domain"
@@ -52,17 +48,9 @@ export interface RepricerDependencies {
   >;
   readonly signer: Pick<ChainSigner, "address">;
   readonly signing: SlotSigning;
-  readonly charters: Pick<TrustedCharters, "counting">;
-  readonly recover: Recover;
   readonly submissions: Pick<SubmissionStore, "addAttempt" | "liveSlots" | "gaps" | "senderState">;
   readonly broadcaster: Broadcaster;
-  readonly problems: Problems;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
 }
-
-type Options = { readonly signal: AbortSignal };
 
 const GAPS_FILLED_AT_ONCE = 16;
 

@@ -1,17 +1,14 @@
 import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
-import type { Clock, Logger, SenderLease, Submission, SubmissionStore } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { SenderLease, Submission, SubmissionStore } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
 
-export interface SettlementDependencies {
+export interface SettlementDependencies extends SubmitterUses<"clock" | "logger" | "metrics"> {
   readonly submissions: Pick<SubmissionStore, "list" | "markAlreadyRecorded" | "quarantine">;
   readonly finality: Finality;
   readonly stages: StageClock;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
   /** Results are final. */
   readonly onProgress: () => void;
   /** The contract holds none of these at this final block. */

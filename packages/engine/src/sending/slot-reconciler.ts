@@ -1,5 +1,4 @@
 import {
-  type ClusterId,
   carriesBatch,
   type ResultItem,
   recordKeyOf,
@@ -12,12 +11,11 @@ import type {
   ChainReceipt,
   ChainSigner,
   FinalizedItem,
-  Logger,
   SenderLease,
   Slot,
   SubmissionStore,
 } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import { eachAlone } from "../util/job.ts";
@@ -28,9 +26,8 @@ export interface ReconcilerOptions {
   readonly requeuesMax: number;
 }
 
-export interface ReconcilerDependencies {
+export interface ReconcilerDependencies extends SubmitterUses<"logger" | "metrics" | "clusterId"> {
   readonly chain: Pick<Chain, "receipt" | "blockAt" | "transactionCount">;
-  readonly clusterId: ClusterId;
   readonly signer: Pick<ChainSigner, "address">;
   readonly submissions: Pick<
     SubmissionStore,
@@ -38,15 +35,12 @@ export interface ReconcilerDependencies {
   >;
   readonly finality: Finality;
   readonly stages: StageClock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
   /** A nonce is in a block, or final: there is room for another, or something to confirm or to send again. */
   readonly onProgress: () => void;
   /** The block of this nonce's transaction left the chain. */
   readonly onReorged: (nonce: bigint) => void;
 }
 
-type Options = { readonly signal: AbortSignal };
 type Inclusion = Pick<ChainReceipt, "hash" | "blockNumber" | "blockHash">;
 
 /** What one look at the chain tells of many nonces. */

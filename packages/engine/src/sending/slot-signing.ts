@@ -7,8 +7,7 @@ import type {
   Slot,
   UnsignedTransaction,
 } from "@quorate/ports";
-
-type Options = { readonly signal: AbortSignal };
+import type { Options } from "../dependencies/uses.ts";
 
 /** What is signed for a nonce, with what it offers. */
 export type SignedOffer = SignedTransaction & FeeOffer;

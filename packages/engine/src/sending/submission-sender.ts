@@ -1,21 +1,11 @@
-import type { ClusterId, Recover, TxId } from "@quorate/core";
-import type {
-  BlockRef,
-  Chain,
-  ChainSigner,
-  Clock,
-  Logger,
-  SenderLease,
-  Submission,
-  SubmissionStore,
-} from "@quorate/ports";
+import type { TxId } from "@quorate/core";
+import type { BlockRef, SenderLease, Submission, SubmissionStore } from "@quorate/ports";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import { Broadcaster } from "./broadcaster.ts";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
 import type { Finality } from "./finality.ts";
 import { Job, type Running, runTogether } from "../util/job.ts";
-import type { Problems } from "../util/problems.ts";
 import { Repricer, type RepricerOptions } from "./repricer.ts";
 import { Settlement } from "./settlement.ts";
 import { type ReconcilerOptions, SlotReconciler } from "./slot-reconciler.ts";
@@ -24,25 +14,18 @@ import { StageClock } from "./stage-clock.ts";
 import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
-type Options = { readonly signal: AbortSignal };
-
 export interface SenderOptions extends BatchSenderOptions, RepricerOptions, ReconcilerOptions {
   /** A transaction that is in no block is sent again after so long, in ms. */
   readonly resendMs: number;
 }
 
-export interface SenderDependencies {
-  readonly chain: Chain;
-  readonly signer: ChainSigner;
+export interface SenderDependencies
+  extends SubmitterUses<
+    "clock" | "logger" | "recover" | "chain" | "metrics" | "problems" | "clusterId" | "signer"
+  > {
   readonly submissions: SubmissionStore;
   readonly finality: Finality;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-  readonly problems: Problems;
-  readonly clusterId: ClusterId;
   readonly charters: Pick<TrustedCharters, "counting">;
-  readonly recover: Recover;
   readonly batchSize: BatchSize;
   readonly spans?: SubmissionSpans | undefined;
   /** Results may be final. */

@@ -21,33 +21,26 @@ import {
   verifyOpenedFrame,
 } from "@quorate/core";
 import type {
-  Clock,
-  Ed25519,
   GossipEnvelope,
   GossipMessage,
   GossipVerdict,
   StandaloneViolation,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { NodeUses } from "../dependencies/uses.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { RefusalSink } from "../receipts/refusal.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 import { TokenBucket } from "../util/token-bucket.ts";
-import type { VoteSpans } from "../telemetry/vote-spans.ts";
 import { provenOffence } from "../byzantine/verify-violation.ts";
 
 /** Why a message was not let in; closed, for it is a metric label. A duplicate is no refusal: its vote has been taken. */
 export type AdmissionReason = RefusalReason | "duplicate";
 
-export interface AdmissionDependencies {
+export interface AdmissionDependencies
+  extends NodeUses<"clock" | "ed25519" | "view" | "metrics" | "spans"> {
   /** Who may publish: the trustees in force, and those of transactions that are still open. */
   readonly isAuthor: (peer: PeerId) => boolean;
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
-  readonly view: TallyView;
-  readonly ed25519: Ed25519;
-  readonly clock: Clock;
-  readonly metrics: NodeMetrics;
   readonly receipts: RefusalSink;
   /** Takes verified votes; false when its queue is full. */
   readonly offer: (vote: VerifiedVote) => boolean;
@@ -58,7 +51,6 @@ export interface AdmissionDependencies {
   /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
   readonly onHeard?: ((vote: SignedVote) => void) | undefined;
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
-  readonly spans?: VoteSpans | undefined;
 }
 
 type Refuse = (verdict: "IGNORE" | "REJECT", reason: AdmissionReason) => GossipVerdict;

@@ -1,5 +1,6 @@
-import { type ClusterId, fromBase64, toBase64, utf8, type Verify } from "@quorate/core";
-import type { AbortOptions, Clock, Presence, TallyStore, VoteSigner } from "@quorate/ports";
+import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
+import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 
 export interface AnnouncerOptions extends Omit<Presence, "addresses" | "answers" | "signature"> {
   readonly clusterId: ClusterId;
@@ -7,11 +8,8 @@ export interface AnnouncerOptions extends Omit<Presence, "addresses" | "answers"
   readonly presenceTtlSeconds: number;
 }
 
-export interface AnnouncerDependencies {
+export interface AnnouncerDependencies extends NodeUses<"clock" | "verify" | "signer"> {
   readonly store: Pick<TallyStore, "announce" | "readPresence">;
-  readonly signer: VoteSigner;
-  readonly verify: Verify;
-  readonly clock: Clock;
 }
 
 /** How often a presence is put back at most, and an answer looked for, in ms. */

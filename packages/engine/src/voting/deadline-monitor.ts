@@ -1,18 +1,16 @@
 import {
   type Charter,
   type Epoch,
-  type HeardVote,
   hasClock,
   type NodeId,
   type TxId,
   type TxRecord,
-  type Verify,
 } from "@quorate/core";
-import type { Clock, Logger, TallyFeed } from "@quorate/ports";
+import type { TallyFeed } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 import { eachAlone } from "../util/job.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
-import type { TallyView } from "../tally/tally-view.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
 
 export interface DeadlineOptions {
@@ -23,17 +21,12 @@ export interface DeadlineOptions {
   readonly intervalMs: number;
 }
 
-export interface DeadlineDependencies {
+export interface DeadlineDependencies
+  extends NodeUses<"clock" | "logger" | "verify" | "view" | "heard"> {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly store: TallyFeed;
-  readonly view: TallyView;
   readonly muted?: Muted | undefined;
   readonly pipeline: VotePipeline;
-  readonly verify: Verify;
-  /** Votes that this node has verified before. */
-  readonly heard?: HeardVote | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
 }
 
 interface OpenTransaction {

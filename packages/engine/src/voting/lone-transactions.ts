@@ -1,27 +1,18 @@
 import {
-  type Charters,
   clockVoters,
-  type HeardVote,
   LIMITS,
   type NodeId,
   type TxId,
   type VerifiedVote,
-  type Verify,
   type Vote,
   votersForClock,
 } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
-import type { TallyView } from "../tally/tally-view.ts";
+import type { NodeUses } from "../dependencies/uses.ts";
 import { TokenBucket } from "../util/token-bucket.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
 
-export interface LoneDependencies {
-  readonly sets: () => Charters;
-  readonly view: TallyView;
+export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" | "sets" | "heard"> {
   readonly pipeline: Pick<VotePipeline, "offer" | "isPending">;
-  readonly verify: Verify;
-  readonly heard?: HeardVote | undefined;
-  readonly clock: Clock;
 }
 
 /** What counts against one trustee. */

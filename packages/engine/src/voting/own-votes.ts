@@ -1,28 +1,10 @@
-import {
-  type Charters,
-  type NodeId,
-  peerIdOf,
-  type SignedVote,
-  type Verify,
-  type Vote,
-  verifyVote,
-} from "@quorate/core";
-import type {
-  AbortOptions,
-  Logger,
-  OpenTransaction,
-  TallyFeed,
-  VoteJournal,
-  VoteSigner,
-} from "@quorate/ports";
+import { type NodeId, peerIdOf, type SignedVote, type Vote, verifyVote } from "@quorate/core";
+import type { AbortOptions, OpenTransaction, TallyFeed, VoteJournal } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 
-export interface OwnVoteDependencies {
-  readonly sets: () => Charters;
-  readonly signer: VoteSigner;
-  readonly verify: Verify;
+export interface OwnVoteDependencies extends NodeUses<"logger" | "verify" | "signer" | "sets"> {
   readonly journal: VoteJournal;
   readonly store: Pick<TallyFeed, "read" | "readVotesOf">;
-  readonly logger: Logger;
 }
 
 /** A stored vote, if this trustee's key signed it. Any trustee can write one in another's name, and that binds nobody. */

@@ -1,10 +1,9 @@
 import type { Ban, NodeId, RefusedByRules, SignedVote, VerifiedVote } from "@quorate/core";
-import type { Clock, Logger, TallyStore } from "@quorate/ports";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { TallyStore } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
 import type { CharterForDependencies } from "../contract/charter-for.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import type { TallyView } from "../tally/tally-view.ts";
-import type { VoteSpans } from "../telemetry/vote-spans.ts";
 
 export interface PipelineOptions {
   readonly nodeId: NodeId;
@@ -24,18 +23,16 @@ export interface PipelineOptions {
   readonly batchesInFlightMax: number;
 }
 
-export interface PipelineDependencies extends CharterForDependencies {
+export interface PipelineDependencies
+  extends CharterForDependencies,
+    NodeUses<"clock" | "logger" | "metrics" | "spans"> {
   readonly store: TallyStore;
   readonly view: TallyView;
   readonly muted?: Muted | undefined;
-  readonly clock: Clock;
-  readonly logger: Logger;
-  readonly metrics: NodeMetrics;
   /** Called for each ban right after the commit that holds it. */
   readonly onBan: (ban: Ban, committedAtMs: number) => void;
   /** Called for a vote whose trustee voted otherwise, as far as is known here; before anything is committed. */
   readonly onConflict: (first: SignedVote, second: VerifiedVote) => void;
   /** Called for a vote that the rules refuse. */
   readonly onRefused: (vote: VerifiedVote, code: RefusedByRules) => void;
-  readonly spans?: VoteSpans | undefined;
 }

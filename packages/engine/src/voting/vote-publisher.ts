@@ -17,15 +17,13 @@ import {
   type Vote,
   verifyFrame,
 } from "@quorate/core";
-import type { Clock, Gossip } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import type { NodeMetrics } from "../telemetry/metrics.ts";
+import type { NodeUses } from "../dependencies/uses.ts";
 import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
 import { MovingAverage } from "../util/moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
-import type { VoteSpans } from "../telemetry/vote-spans.ts";
 
 export interface PublisherOptions {
   readonly nodeId: NodeId;
@@ -40,15 +38,14 @@ export interface PublisherOptions {
   readonly frameVotesMax: number;
 }
 
-export interface PublisherDependencies extends OwnVoteDependencies, CharterForDependencies {
+export interface PublisherDependencies
+  extends OwnVoteDependencies,
+    CharterForDependencies,
+    NodeUses<"clock" | "metrics" | "gossip" | "spans"> {
   /** The set in force. */
   readonly set: () => Charter;
-  readonly gossip: Gossip;
   readonly view: TallyView;
-  readonly clock: Clock;
-  readonly metrics: NodeMetrics;
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
-  readonly spans?: VoteSpans | undefined;
 }
 
 /** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */

@@ -1,0 +1,68 @@
+import type { Charters, ClusterId, HeardVote, Recover, Verify } from "@quorate/core";
+import type {
+  AuditLog,
+  Chain,
+  ChainSigner,
+  Clock,
+  ClusterConfig,
+  Ed25519,
+  Gossip,
+  Logger,
+  SenderLease,
+  SubmissionStore,
+  TallyStore,
+  VoteSigner,
+} from "@quorate/ports";
+import type { TrustedCharters } from "../contract/trusted-charters.ts";
+import type { TallyView } from "../tally/tally-view.ts";
+import type { NodeMetrics, SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
+import type { VoteSpans } from "../telemetry/vote-spans.ts";
+import type { Problems } from "../util/problems.ts";
+
+/**
+ * What the parts of both processes are given. Each part names what it uses, and declares for itself
+ * a port of which it may call only some methods.
+ */
+interface Common {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly verify: Verify;
+  readonly recover: Recover;
+  readonly ed25519: Ed25519;
+  readonly config: () => ClusterConfig;
+  readonly view: TallyView;
+  readonly store: TallyStore;
+  readonly chain: Chain;
+}
+
+interface OfNode extends Common {
+  readonly metrics: NodeMetrics;
+  readonly signer: VoteSigner;
+  readonly gossip: Gossip;
+  readonly sets: () => Charters;
+  /** Votes that this node has verified before. */
+  readonly heard?: HeardVote | undefined;
+  readonly spans?: VoteSpans | undefined;
+}
+
+interface OfSubmitter extends Common {
+  readonly metrics: SubmitterMetrics;
+  readonly problems: Problems;
+  readonly clusterId: ClusterId;
+  readonly signer: ChainSigner;
+  readonly submissions: SubmissionStore;
+  readonly lease: SenderLease;
+  readonly audit: AuditLog;
+  readonly charters: Pick<TrustedCharters, "counting">;
+  readonly spans?: SubmissionSpans | undefined;
+}
+
+/** The named dependencies, for a part that is not tied to one process. */
+export type Uses<Name extends keyof Common> = Pick<Common, Name>;
+/** The named dependencies of a trustee's node. */
+export type NodeUses<Name extends keyof OfNode> = Pick<OfNode, Name>;
+/** The named dependencies of the submitter. */
+export type SubmitterUses<Name extends keyof OfSubmitter> = Pick<OfSubmitter, Name>;
+
+export type Options = { readonly signal: AbortSignal };
