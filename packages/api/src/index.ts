@@ -1,6 +1,5 @@
 export type { Check } from "./fields.ts";
 export type {
-  BanList,
   BanView,
   CastVote,
   CommittedEvent,

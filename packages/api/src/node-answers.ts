@@ -134,7 +134,6 @@ const ban = z.object({
 export type BanView = Json<typeof ban>;
 
 export const banList = z.object({ bans: z.array(ban) });
-export type BanList = Json<typeof banList>;
 
 const evidenceSummary = z.object({
   id: text.describe("txId/peerId/TYPE"),

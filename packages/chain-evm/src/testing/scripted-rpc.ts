@@ -35,8 +35,6 @@ type Json = string | number | null | readonly unknown[] | Readonly<Record<string
 /** Answers by method. "*" is asked first, for every method. */
 export type Script = Readonly<Record<string, Answer>>;
 
-export type ScriptedRpc = Awaited<ReturnType<typeof serve>>;
-
 /** An HTTP endpoint that answers by the first script that has an answer. It closes when the test ends. */
 export async function serve(...scripts: readonly Script[]) {
   const seen: Request[] = [];
