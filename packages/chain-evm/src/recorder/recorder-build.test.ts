@@ -1,48 +1,48 @@
-import { execFile } from "node:child_process";
+// recorder.generated.ts is committed, so that nobody needs a Solidity compiler to build or run
+// Quorate. `npm run build:contracts` runs this test with -u, which writes the file anew.
 import { createHash } from "node:crypto";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { readFile } from "node:fs/promises";
+import solc from "solc";
+import { expect, test } from "vitest";
 
-import { describe, expect, test } from "vitest";
+const SOURCE_NAME = "contracts/QuorateRecorder.sol";
+// Stated, not left to the compiler's default: a newer default would emit opcodes that some chains lack.
+const EVM_VERSION = "cancun";
+// It is deployed once and called for ever.
+const OPTIMIZER_RUNS = 10_000;
 
-import { recorderBuild } from "./recorder.generated.ts";
+test("the committed contract build is what the source compiles to", async () => {
+  const content = await readFile(new URL(`../../${SOURCE_NAME}`, import.meta.url), "utf8");
+  const wanted = ["abi", "evm.bytecode.object", "evm.deployedBytecode.object"];
+  const settings = {
+    optimizer: { enabled: true, runs: OPTIMIZER_RUNS },
+    evmVersion: EVM_VERSION,
+    outputSelection: { [SOURCE_NAME]: { QuorateRecorder: wanted } },
+  };
+  const input = { language: "Solidity", sources: { [SOURCE_NAME]: { content } }, settings };
+  const { errors = [], contracts } = JSON.parse(String(solc.compile(JSON.stringify(input))));
+  // Warnings too: a contract that nobody can replace should compile without one.
+  expect(errors).toEqual([]);
+  const { abi, evm } = contracts[SOURCE_NAME].QuorateRecorder;
+  await expect(`// Generated from ${SOURCE_NAME}. Do not edit: run "npm run build:contracts".
 
-const script = fileURLToPath(new URL("../../scripts/compile-contract.ts", import.meta.url));
-const generated = fileURLToPath(new URL("recorder.generated.ts", import.meta.url));
-const contract = new URL("../../contracts/QuorateRecorder.sol", import.meta.url);
+/** Which compiler, with which settings, made what is below. */
+export const recorderBuild = {
+  solcVersion: "${String(solc.version())}",
+  evmVersion: "${EVM_VERSION}",
+  optimizerRuns: ${OPTIMIZER_RUNS},
+  /** SHA-256 of the source file. */
+  sourceHash: "${createHash("sha256").update(content).digest("hex")}",
+} as const;
 
-function check(file: string): Promise<{ readonly exitCode: number; readonly stderr: string }> {
-  return new Promise((resolve) => {
-    const child = execFile(
-      process.execPath,
-      [script, "--check", "--out", file],
-      (_error, _stdout, stderr) => resolve({ exitCode: child.exitCode ?? -1, stderr }),
-    );
-  });
-}
+export const recorderAbi = ${JSON.stringify(abi, null, 2)} as const;
 
-describe("the committed contract build", () => {
-  test("is what the source compiles to", { timeout: 120_000 }, async () => {
-    expect(await check(generated)).toEqual({ exitCode: 0, stderr: "" });
-  });
+/** What a deployment sends, before the encoded constructor arguments. */
+export const recorderBytecode =
+  "0x${evm.bytecode.object}" as const;
 
-  test("is found stale when one byte of it differs", { timeout: 120_000 }, async () => {
-    const directory = await mkdtemp(join(tmpdir(), "quorate-recorder-"));
-    try {
-      const stale = join(directory, "stale.ts");
-      await writeFile(stale, (await readFile(generated, "utf8")).replace("0x60", "0x61"));
-      const result = await check(stale);
-      expect(result.exitCode).toBe(1);
-      expect(result.stderr).toContain("is stale");
-    } finally {
-      await rm(directory, { recursive: true });
-    }
-  });
-
-  test("names the source by its hash", async () => {
-    const source = await readFile(contract);
-    expect(recorderBuild.sourceHash).toBe(createHash("sha256").update(source).digest("hex"));
-  });
+/** What stands at the contract's address afterwards. */
+export const recorderRuntimeBytecode =
+  "0x${evm.deployedBytecode.object}" as const;
+`).toMatchFileSnapshot("recorder.generated.ts");
 });
