@@ -105,12 +105,21 @@ export async function runWeather(
     }
   }
 
+  /** A block that Anvil mines during a reorg leaves a hole in its chain, and its effects are lost. */
+  async function takeBack(depth: number): Promise<void> {
+    const seconds = await rpc("anvil_getIntervalMining", []);
+    await rpc("evm_setIntervalMining", [0]);
+    // For a block that is being mined.
+    await sleep(100);
+    await rpc("anvil_reorg", [depth, []]).finally(() => rpc("evm_setIntervalMining", [seconds]));
+  }
+
   async function reorg(): Promise<boolean> {
     if (depths.length === 0)
       depths = random.shuffled(Array.from({ length: REORG_DEPTH_MAX }, (_, index) => index + 1));
     const depth = depths.pop() ?? 1;
     await somethingIncluded(depth);
-    await rpc("anvil_reorg", [depth, []]);
+    await takeBack(depth);
     // The state went back with the blocks, and an empty purse with it.
     await setBalance(FUNDS_WEI);
     return true;
@@ -160,7 +169,7 @@ export async function runWeather(
   async function foreignThenReorg(): Promise<boolean> {
     if (!(await foreign("latest", 1))) return false;
     await pause(2_500);
-    await rpc("anvil_reorg", [4, []]);
+    await takeBack(4);
     await setBalance(FUNDS_WEI);
     return true;
   }
