@@ -166,13 +166,15 @@ try {
   await page.setViewportSize(DESKTOP);
 
   say("why the node is not ready while etcd is away, and that it is again");
+  // A leader ends when etcd stays away for longer than its lease, and nothing here starts it again.
+  await cluster.submitter.stop();
   await servers.etcd.stop();
   // Nobody votes: an idle cluster has to notice, too.
   const banner = page.locator("#not-ready");
   await banner.getByText("etcd").waitFor();
   await picture("6-not-ready");
   await Promise.all(servers.etcd.members.map((member) => member.restart()));
-  await banner.waitFor({ state: "detached" });
+  await Promise.all([banner.waitFor({ state: "detached" }), cluster.submitter.start()]);
   await client(0).vote("tx-after", "7");
   await page.locator("[data-tx=tx-after]").waitFor();
 
