@@ -6,7 +6,7 @@ import { freePort } from "@quorate/devkit";
 import { say } from "../lib/command-line.ts";
 import { findEngine } from "./engine.ts";
 import { buildImages } from "./images.ts";
-import { must, ROOT } from "./program.ts";
+import { must, ROOT, run } from "./program.ts";
 import { CLUSTER_ID, STEPS, TRUSTEES } from "./scenario.ts";
 import { openStack, type Stack } from "./stack.ts";
 
@@ -23,6 +23,7 @@ export type ComposeOutcome = Awaited<ReturnType<typeof runCompose>>;
 const DEADLINE_MS = 300_000;
 /** The last step, whose outcome is known when all is taken down. */
 export const LAST_STEP = "nothing is left behind";
+const TMPFS_NEEDS_BYTES = 14 * 2 ** 30;
 const TIMES = {
   HEALTH_INTERVAL: "5s",
   // Three members, five nodes and a build's caches on one busy machine: no leader shall be lost for that.
@@ -40,12 +41,17 @@ const secondsSince = (ms: number): number => Math.round((performance.now() - ms)
 export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
   const { keep = false, pull = false, install } = options;
   const directory = await mkdtemp(join(tmpdir(), "quorate-compose-"));
+  // Builds write and sync gigabytes of small files. Only root can mount; others use the disk.
+  if (!keep && process.availableMemory() > TMPFS_NEEDS_BYTES)
+    await run("mount", ["-t", "tmpfs", "-o", "size=75%,mode=700", "tmpfs", directory]);
+  const remove = () =>
+    run("umount", ["--lazy", directory]).then(() => rm(directory, { recursive: true }));
   const startedMs = performance.now();
   const note = (line: string) =>
     say(`${secondsSince(startedMs).toFixed(1).padStart(6)} s  ${line}`);
   const engine = await findEngine({ directory: join(directory, "engine"), install, note, signal });
   if (typeof engine === "string") {
-    await rm(directory, { recursive: true, force: true });
+    await remove();
     return { kind: "unavailable", reason: engine } as const;
   }
   note(engine.description);
@@ -103,7 +109,7 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
         for (const name of Object.values(images).toReversed())
           await engine.docker(["rmi", "-f", name]).catch(() => "");
       await engine.stop();
-      await rm(directory, { recursive: true, force: true });
+      await remove();
       record(LAST_STEP, left.length === 0, left.join(", ") || "no container, volume or network");
     }
   }
