@@ -17,7 +17,10 @@ export async function startBlocks(
 ) {
   const { blockMs, onDemand = false, baseFeeWei, fundsWei, gasLimit = 60_000_000n } = profile;
   const anvil = await startAnvil(options);
-  const rpc = (method: string, ...params: unknown[]) => jsonRpc(anvil.rpcUrl, method, params);
+  // One at a time: a block that Anvil mines during a reorg breaks its chain.
+  let last: Promise<unknown> = Promise.resolve();
+  const rpc = (method: string, ...params: unknown[]) =>
+    (last = last.catch(() => {}).then(() => jsonRpc(anvil.rpcUrl, method, params)));
   /** When the block of each height was made, in ms of the monotonic clock. */
   const madeMs = [-Infinity];
   const mine = async (count: number): Promise<void> => {
