@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, rmdirSync, statSync, writeFileSync } from "node:fs";
+import { globSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 const ROOT = "/sys/fs/cgroup";
@@ -26,27 +26,17 @@ export function makeContainerGroup(name: string): () => void {
       // Of another version, or not ours to set.
     }
   return () => {
-    for (const parent of [ROOT, ...controllers()]) removeTree(join(parent, name));
+    for (const group of globSync([`${ROOT}/${name}`, `${ROOT}/*/${name}`])) removeTree(group);
   };
-}
-
-function controllers(): readonly string[] {
-  try {
-    return readdirSync(ROOT).map((entry) => join(ROOT, entry));
-  } catch {
-    return [];
-  }
 }
 
 /** Groups are directories that only rmdir removes, the innermost first. */
 function removeTree(path: string): void {
   try {
-    for (const entry of readdirSync(path)) {
-      const child = join(path, entry);
-      if (statSync(child).isDirectory()) removeTree(child);
-    }
+    for (const entry of readdirSync(path, { withFileTypes: true }))
+      if (entry.isDirectory()) removeTree(join(path, entry.name));
     rmdirSync(path);
   } catch {
-    // Not there, or somebody is still in it.
+    // Somebody is still in it.
   }
 }
