@@ -239,6 +239,7 @@ export class SubmitterService {
       logger,
       metrics: this.#metrics,
       problems: this.problems,
+      reported: { used: 0n },
       spans,
     };
     const lead = (o: Options) => leadAccount(account, shared, o);

@@ -107,7 +107,7 @@ async function checkSender(
     if (pending > nextNonce)
       return fail(
         `${detail}: ${unknownTransactions(pending - nextNonce)}`,
-        "let one database only use this key; after a restore a submitter imports what the chain holds",
+        "unless the database was restored, another program uses the key: replace it",
       );
     const gaps = await probe((signal) =>
       submissions.gaps(sender, latest, GAPS_SHOWN_MAX, { signal }),

@@ -10,18 +10,17 @@ import { type AccountDependencies, leadAccount, refreshAccount } from "./account
 
 let world: SenderWorld;
 
-beforeEach(() => {
-  world = new SenderWorld();
-});
+beforeEach(() => void (world = new SenderWorld()));
 
-function dependencies(): AccountDependencies {
-  const { chain, submissions, logger, problems } = world;
-  return { chain, submissions, logger, problems, metrics: submitterMetrics(world.metrics) };
+function dependencies(reported = { used: 0n }): AccountDependencies {
+  const { chain, submissions, logger, problems, metrics } = world;
+  return { chain, submissions, logger, problems, reported, metrics: submitterMetrics(metrics) };
 }
 
 const lead = async () => world.senderWith(await leadAccount(world.sender, dependencies(), world));
 const refresh = (lease: SenderLease) => refreshAccount(lease, dependencies(), world);
 const nextNonce = async () => (await world.submissions.senderState(world.sender))?.nextNonce;
+const foreignNonces = () => world.metrics.value("submitter_foreign_nonces_total") ?? 0;
 const isReported = () => logged(world.logger).join().includes("the database does not");
 
 async function expectLowered(): Promise<void> {
@@ -63,7 +62,7 @@ test("nonces that another program uses are skipped and reported, and cost no val
   await world.queue("a");
   await refresh(lease);
   expect([await nextNonce(), isReported()]).toEqual([100n, true]);
-  expect(world.metrics.value("submitter_foreign_nonces_total")).toBeGreaterThanOrEqual(99);
+  expect(foreignNonces()).toBeGreaterThanOrEqual(99);
   await world.queue("b", "c");
   await world.expectPaid(12, ["a", "b", "c"]);
 });
@@ -73,7 +72,7 @@ test("a nonce that a stranger takes from under a slot is counted", async () => {
   await world.queue("a");
   world.chain.takeNonce(ADDRESS);
   await world.heads(20);
-  expect(world.metrics.value("submitter_foreign_nonces_total")).toBe(1);
+  expect(foreignNonces()).toBe(1);
 });
 
 test("a database far behind the chain sends at once, also where finality is far", async () => {
@@ -85,7 +84,7 @@ test("a database far behind the chain sends at once, also where finality is far"
   await world.expectStates(0, "ASSIGNED");
 });
 
-test("no nonce is skipped by one endpoint's word, by a deposed leader, or while frozen", async () => {
+test("no nonce is skipped by one endpoint's word, by a deposed leader, or while frozen, where each is still counted once", async () => {
   const deposed = await world.lead();
   world.chain.takeNonce(ADDRESS);
   world.chainFault = () => ({ disagree: true });
@@ -94,8 +93,11 @@ test("no nonce is skipped by one endpoint's word, by a deposed leader, or while 
   const lease = await world.lead(0n);
   await expect(refresh(deposed)).rejects.toBeInstanceOf(FencedError);
   await world.submissions.freeze(world.sender, "endpoints lie");
-  await refresh(lease);
-  expect(await nextNonce()).toBe(0n);
+  const [own, counted] = [dependencies(), foreignNonces()];
+  await refreshAccount(lease, own, world);
+  world.chain.takeNonce(ADDRESS);
+  for (let i = 0; i < 2; i++) await refreshAccount(lease, own, world);
+  expect([await nextNonce(), foreignNonces() - counted]).toEqual([0n, 2]);
 });
 
 test("a nonce that a lie has put out of reach is not taken and no gap is filled, so an operator can lower it", async () => {

@@ -11,6 +11,8 @@ import { throwIfFenced } from "../util/fenced-error.ts";
 export interface AccountDependencies extends SubmitterUses<"logger" | "metrics" | "problems"> {
   readonly chain: Pick<Chain, "nonceFloor" | "transactionCount">;
   readonly submissions: Pick<SubmissionStore, "senderState" | "becomeLeader" | "raiseFloor">;
+  /** The chain's count at the last report. A freeze keeps the database behind, and a nonce counts once. */
+  readonly reported: { used: bigint };
 }
 
 /** Becomes the leader. Unless frozen, it skips every nonce that the chain or an endpoint's pool knows. */
@@ -26,7 +28,7 @@ export async function leadAccount(
   return deps.submissions.becomeLeader(sender, state?.frozen ? state.nextNonce : floor, options);
 }
 
-/** Reports whether the sender is frozen, and skips nonces that were used without this database. */
+/** Reports a freeze, and nonces that were used without this database. Unless frozen, it skips them. */
 export async function refreshAccount(
   lease: SenderLease,
   deps: AccountDependencies,
@@ -34,14 +36,14 @@ export async function refreshAccount(
 ): Promise<void> {
   const { chain, submissions } = deps;
   const before = await readState(lease, deps, options);
-  if (before === null || before.frozen !== null) return;
+  if (before === null) return;
   if ((await chain.transactionCount(lease.address, "latest", options)) <= before.nextNonce) return;
   const used = await chain.transactionCount(lease.address, "latest", { ...options, agreed: true });
   // Nonces may have been taken since the first read.
   const state = await readState(lease, deps, options);
   if (state === null || used <= state.nextNonce) return;
   reportBehind(used, state.nextNonce, deps);
-  throwIfFenced(await submissions.raiseFloor(lease, used, options));
+  if (state.frozen === null) throwIfFenced(await submissions.raiseFloor(lease, used, options));
 }
 
 /** Also reports a freeze. Null before the account's first leader. */
@@ -58,9 +60,14 @@ async function readState(
 }
 
 function reportBehind(used: bigint, nextNonce: bigint, deps: AccountDependencies): void {
-  deps.metrics.foreignNonces.inc({}, Number(used - nextNonce));
+  const last = deps.reported.used;
+  if (used === last) return;
+  deps.reported.used = used;
+  // A count that fell was a lie or a reorg. It must not hide what follows.
+  const from = last > nextNonce && last < used ? last : nextNonce;
+  deps.metrics.foreignNonces.inc({}, Number(used - from));
   deps.logger.error(
-    "the chain knows nonces that the database does not; they are skipped. Unless the database was restored, another program uses the key: replace it",
+    "the chain knows nonces that the database does not; a sender that is not frozen skips them. Unless the database was restored, another program uses the key: replace it",
     { chain: used.toString(), database: nextNonce.toString() },
   );
 }
