@@ -20,10 +20,11 @@ Commands:
   test:all  the same, then all that takes long: faults, simulator, model, scenarios,
             containers, browser
   scenarios play what is in test/scenarios on real clusters: groups, names, or all
-  attacks, chaos, chaos:submitter, load, profiles, bench, bench:chain
+  attacks, chaos, chaos:submitter, load, profiles, bench:chain
             one group of them each: attacks on a cluster, ways to break it, submitters that are
             killed and deceived everywhere, the specification's loads, every kind of chain and
-            provider, throughput and latency
+            provider, gas and speed of the way to the chain
+  bench     measure speed and cost: commit path, saturation, fixed rates, idle, growth
   fuzz      send mutated frames through a node's front door and check what it does
   sim       run thousands of faulty worlds through the production code, each from one seed
   check:tla
@@ -53,7 +54,7 @@ const COMMANDS = {
   "chaos:submitter": (args) => playScenarios(["--group", "submitter", ...args]),
   load: (args) => playScenarios(["--group", "load", ...args]),
   profiles: (args) => playScenarios(["--group", "profiles", ...args]),
-  bench: (args) => playScenarios(["--group", "bench", ...args]),
+  bench: (args) => runSource("test/scenarios/bench.ts", args, {}),
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
   sim: (args) => runSource("test/simulation/main.ts", args, { serversOptional: true }),
   "check:tla": (args) => runSource("test/tla/main.ts", args, { serversOptional: true }),

@@ -1,10 +1,7 @@
-import { mkdir, mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
-import { stopAll } from "@quorate/devkit";
 import { Command, InvalidArgumentError } from "commander";
 import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
 import { type FoundScenario, findScenarios } from "./lib/find-scenarios.ts";
+import { inRunDirectory } from "./lib/in-run-directory.ts";
 import { exitCodeOf, renderTotals, toJson } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 
@@ -16,8 +13,6 @@ interface Options {
   readonly json?: true;
   readonly dir?: string;
 }
-
-const INTERRUPTED = 130;
 
 /** @returns what was asked for; null when something is not there, and says so */
 function chosen(
@@ -66,36 +61,18 @@ async function run(wanted: readonly string[], options: Options): Promise<number>
     list(scenarios, options);
     return 0;
   }
-  const stopped = new AbortController();
-  for (const name of ["SIGINT", "SIGTERM"] as const)
-    process.once(name, () => {
-      say(`${name}: stopping what was started`);
-      stopped.abort(new Error(name));
-      process.once(name, () => process.exit(INTERRUPTED));
-    });
-  const kept = options.dir === undefined ? null : resolve(options.dir);
-  if (kept !== null) await mkdir(kept, { recursive: true });
-  const directory = await mkdtemp(join(kept ?? tmpdir(), "quorate-scenarios-"));
-  try {
+  return await inRunDirectory(options.dir, async (directory, signal) => {
     const results = await runScenarios({
       scenarios,
       directory,
       short: options.short === true,
       settings: options.set,
       say,
-      signal: stopped.signal,
+      signal,
     });
     printReport(options, toJson(results), [renderTotals(results)]);
-    if (kept !== null) say(`keys, data and logs are in ${directory}`);
     return exitCodeOf(results);
-  } catch (error) {
-    if (stopped.signal.aborted) return INTERRUPTED;
-    say(`The run failed: ${error instanceof Error ? error.message : String(error)}`);
-    return 1;
-  } finally {
-    await stopAll();
-    if (kept === null) await rm(directory, { recursive: true, force: true });
-  }
+  });
 }
 
 function assignment(text: string, before: Options["set"]): Options["set"] {

@@ -4,7 +4,6 @@ import { testCluster, testClusterId } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { readPrefix } from "../check/etcd-gateway.ts";
 import { agreeing, chunksOf, tallyStore, votesOn } from "../cluster/trustees.ts";
-import { quantile } from "../load/quantile.ts";
 
 const VALUE = 7n;
 const VOTES_PER_TX = 5;
@@ -118,27 +117,23 @@ export async function benchRawPuts(hosts: readonly string[], transactions: numbe
   return result;
 }
 
-/** Runs the calls of some work, so many at a time. The latencies are of one call, which may carry a whole batch. */
+/** Runs the calls of some work, so many at a time. */
 async function timed<T>(
   work: Work,
   items: readonly T[],
   limit: number,
   run: (item: T) => Promise<void>,
 ) {
-  const latenciesMs: number[] = [];
   const waiting = items.values();
-  const startedMs = performance.now();
+  const [startedMs, before] = [performance.now(), process.cpuUsage()];
   const worker = async (): Promise<void> => {
-    for (const item of waiting) {
-      const sentMs = performance.now();
-      await run(item);
-      latenciesMs.push(performance.now() - sentMs);
-    }
+    for (const item of waiting) await run(item);
   };
   await Promise.all(Array.from({ length: limit }, worker));
-  const decidedPerSecond = (1_000 * work.txIds.length) / (performance.now() - startedMs);
-  const [p50Ms, p99Ms] = [quantile(latenciesMs, 0.5), quantile(latenciesMs, 0.99)];
-  return { votesPerSecond: decidedPerSecond * VOTES_PER_TX, decidedPerSecond, p50Ms, p99Ms };
+  const { user, system } = process.cpuUsage(before);
+  const votes = work.txIds.length * VOTES_PER_TX;
+  const votesPerSecond = (1_000 * votes) / (performance.now() - startedMs);
+  return { votesPerSecond, cpuMicrosPerVote: (user + system) / votes };
 }
 
 /** Transactions whose counter is not the number of distinct votes. From the raw keys, with nothing of the store under test. */

@@ -1,0 +1,103 @@
+import { join } from "node:path";
+import { Argument, Command } from "commander";
+import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { commit } from "./lib/bench/commit.ts";
+import { idle } from "./lib/bench/idle.ts";
+import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
+import { rates } from "./lib/bench/rates.ts";
+import { saturation } from "./lib/bench/saturation.ts";
+import { inRunDirectory } from "./lib/in-run-directory.ts";
+import { measureMachine } from "./lib/machine.ts";
+import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
+import { runScenarios } from "./lib/run-scenarios.ts";
+import type { Scenario } from "./lib/scenario.ts";
+
+interface Options extends BenchOptions {
+  readonly json?: true;
+  readonly dir?: string;
+}
+
+const PARTS: readonly Part[] = [commit, saturation, rates, idle];
+/** More than a part takes with its defaults. */
+const MINUTES_MAX = 10;
+/** A part has at most so many measurements, and as many warm-ups. */
+const ROWS_MAX = 6;
+
+async function run(parts: readonly Part[], options: Options): Promise<number> {
+  const { verifyCpuMicros, cpus, model, node } = measureMachine();
+  const yardstick = `Yardstick: one Ed25519 verification takes ${verifyCpuMicros} µs of CPU.`;
+  const lines = [`${model}, ${cpus} cores, Node ${node}`];
+  say(yardstick);
+  const figures: Figures = {
+    commitPath: null,
+    saturation: null,
+    rates: null,
+    idle: null,
+    start: null,
+    growth: null,
+  };
+  const askedSeconds = ROWS_MAX * ((options.seconds ?? 0) + (options.warm ?? 0));
+  const scenarioOf = (part: Part): Scenario => ({
+    name: part.name,
+    summary: part.question,
+    short: false,
+    minutesMax: MINUTES_MAX + Math.ceil(askedSeconds / 60),
+    play: async (context) => {
+      const answer = await part.measure(context, options);
+      Object.assign(figures, answer.figures);
+      lines.push("", `${part.name}: ${part.question}`, "", ...answer.lines, yardstick);
+      return { problems: answer.problems ?? [], detail: {} };
+    },
+  });
+  return await inRunDirectory(options.dir, async (root, signal) => {
+    const results: ScenarioResult[] = [];
+    // Each part gets new servers: etcd is slower with the data of the part before.
+    for (const [i, part] of parts.entries()) {
+      say(`[${i + 1}/${parts.length}] ${part.name}`);
+      const scenarios = [{ group: "bench", scenario: scenarioOf(part) }];
+      const directory = join(root, part.name);
+      results.push(
+        ...(await runScenarios({ scenarios, directory, short: false, settings: {}, say, signal })),
+      );
+    }
+    const machine = { verifyMicros: verifyCpuMicros, cpus, model, node };
+    printReport(options, { machine, ...figures }, lines);
+    return exitCodeOf(results);
+  });
+}
+
+const names = PARTS.map(({ name }) => name);
+const program = new Command("bench")
+  .description("Measures speed and cost on this machine, one question a table.")
+  .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
+  .option("--nodes <n>", "size of the cluster (default: 5; rates: 5 and 10)", wholeNumberFrom(3))
+  .option("--rate <r>", "rates: transactions a second (default: 20, 50, 100)", wholeNumberFrom(1))
+  .option("--seconds <s>", "length of one measurement (default: 15 to 30)", wholeNumberFrom(1))
+  .option(
+    "--warm <s>",
+    "seconds before it that do not count (default: 15 to 25)",
+    wholeNumberFrom(0),
+  )
+  .option("--batch <n>", "saturation: votes in one request, up to 256", wholeNumberFrom(1), 128)
+  .option("--in-flight <n>", "saturation: open requests at each node", wholeNumberFrom(1), 4)
+  .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
+  .option("--dir <dir>", "keep keys, data and logs in a new folder there")
+  .option("--json", "one JSON document on standard output; a part that did not run is null")
+  .addHelpText(
+    "after",
+    `
+Parts:
+${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
+
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. No submitter runs.
+"CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
+Compare machines by the yardstick, the CPU time of one Ed25519 verification.
+
+Exit code 0: all was measured, however slow. 1: a part broke off, or saw a wrong result. 2: wrong usage.`,
+  )
+  .action(async (wanted: readonly string[], options: Options) => {
+    const parts = PARTS.filter(({ name }) => wanted.length === 0 || wanted.includes(name));
+    process.exitCode = await run(parts, options);
+  });
+
+await runCommandLine(program);

@@ -1,0 +1,138 @@
+import { Agent, request } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Ballot } from "../load/open-load.ts";
+
+/** Half of what a node allows one token. Further requests wait here, and their latency counts. */
+const CONNECTIONS_MAX = 500;
+/** After a refusal without `Retry-After`, and after a broken connection. */
+const RETRY_MS = 250;
+const VALUE = "7";
+
+interface Answer {
+  /** 0: the connection broke. */
+  readonly status: number;
+  readonly retryAfterSeconds: number;
+  readonly body: string;
+}
+
+/** When a transaction's votes were due, and when it was decided, by the monotonic clock. */
+interface Timing {
+  readonly dueMs: number;
+  decidedMs: number | null;
+  readonly onDecided: () => void;
+}
+
+/** Casts every trustee's vote on transactions, for one measurement. It shares the cores with the nodes, so it does little. */
+export class Driver {
+  readonly timings = new Map<string, Timing>();
+  /** Votes that a node took, and votes that were sent again. */
+  readonly votes = { cast: 0, retried: 0 };
+  /** The first refusal that no retry would mend. */
+  refusal: string | null = null;
+  readonly #agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX });
+  readonly #targets;
+  readonly #prefix: string;
+  #stopped = false;
+
+  constructor(nodes: readonly Ballot[], prefix: string) {
+    this.#prefix = prefix;
+    this.#targets = nodes.map(({ url, token }) => {
+      const { hostname: host, port } = new URL(url);
+      const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
+      return { host, port, headers, method: "POST", agent: this.#agent };
+    });
+  }
+
+  /** Closed loop: each lane offers its next batch when the last is answered and decided. */
+  async saturate(seconds: number, batch: number, lanes: number): Promise<void> {
+    const endMs = performance.now() + seconds * 1_000;
+    const lane = async (): Promise<void> => {
+      while (!this.#stopped && performance.now() < endMs)
+        await this.#offer(batch, performance.now());
+    };
+    await Promise.all(Array.from({ length: lanes }, lane));
+  }
+
+  /** Open loop: single transactions at a rate, whatever became of the earlier ones. */
+  async pace(seconds: number, perSecond: number): Promise<void> {
+    const startedMs = performance.now();
+    const offers: Promise<unknown>[] = [];
+    for (let i = 0; i < seconds * perSecond && !this.#stopped; i++) {
+      const dueMs = startedMs + (i * 1_000) / perSecond;
+      if (dueMs > performance.now()) await sleep(Math.ceil(dueMs - performance.now()));
+      offers.push(this.#offer(1, dueMs));
+    }
+    await Promise.all(offers);
+  }
+
+  decided(txId: string): void {
+    const timing = this.timings.get(txId);
+    if (timing === undefined) return;
+    timing.decidedMs ??= performance.now();
+    timing.onDecided();
+  }
+
+  /** Gives up what is open. A loop that waits for a decision then never resolves. */
+  stop(): void {
+    this.#stopped = true;
+    // Else the agent would open new connections for the requests that wait.
+    for (const waiting of Object.values(this.#agent.requests)) waiting?.splice(0);
+    this.#agent.destroy();
+  }
+
+  #offer(count: number, dueMs: number): Promise<unknown> {
+    const txIds = Array.from(
+      { length: count },
+      (_, i) => `${this.#prefix}-${this.timings.size + i}`,
+    );
+    const decisions = txIds.map(
+      (txId) =>
+        new Promise<void>((onDecided) => {
+          this.timings.set(txId, { dueMs, decidedMs: null, onDecided });
+        }),
+    );
+    const votes = txIds.map((txId) => `{"txId":"${txId}","value":"${VALUE}"}`);
+    return Promise.all([...decisions, ...this.#targets.map((node) => this.#cast(node, votes))]);
+  }
+
+  /** Hands votes to a node until it has taken or refused each. The same vote twice counts once. */
+  async #cast(node: object, votes: readonly string[]): Promise<void> {
+    for (let open = votes; !this.#stopped; ) {
+      const answer = await (open.length === 1
+        ? post({ ...node, path: "/v1/votes" }, open.join())
+        : post({ ...node, path: "/v1/votes/batch" }, `{"votes":[${open.join()}]}`));
+      if (this.#stopped) return;
+      // A batch has a status for each vote, and is parsed only when one of them is a refusal.
+      const isMixed = answer.status === 200 && answer.body.includes('"error"');
+      const results: readonly { httpStatus: number }[] = isMixed
+        ? JSON.parse(answer.body).results
+        : [];
+      open = open.filter((_, i) => {
+        const status = results[i]?.httpStatus ?? answer.status;
+        if (status === 0 || status === 429 || status === 503) return true;
+        if (status < 300) this.votes.cast++;
+        else this.refusal ??= `a node refused a vote: ${status} ${answer.body.slice(0, 300)}`;
+        return false;
+      });
+      if (open.length === 0) return;
+      this.votes.retried += open.length;
+      await sleep(answer.retryAfterSeconds * 1_000 || RETRY_MS);
+    }
+  }
+}
+
+function post(options: object, sent: string): Promise<Answer> {
+  return new Promise((resolve) => {
+    const broken = (): void => resolve({ status: 0, retryAfterSeconds: 0, body: "" });
+    const outgoing = request(options, (response) => {
+      let body = "";
+      response.setEncoding("latin1").on("error", broken);
+      response.on("data", (text: string) => (body += text));
+      response.on("end", () => {
+        const status = response.statusCode ?? 0;
+        resolve({ status, retryAfterSeconds: Number(response.headers["retry-after"]), body });
+      });
+    });
+    outgoing.on("error", broken).end(sent);
+  });
+}
