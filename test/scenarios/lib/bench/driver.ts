@@ -1,4 +1,4 @@
-import { Agent, request } from "node:http";
+import { Agent, type RequestOptions, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Ballot } from "../load/open-load.ts";
 
@@ -15,6 +15,14 @@ interface Answer {
   readonly body: string;
 }
 
+/** A node's requests. The agent's own queue would still send them after the end of a measurement. */
+interface Target {
+  readonly options: RequestOptions;
+  /** Sent or waiting. */
+  open: number;
+  readonly waiting: (() => void)[];
+}
+
 /** When a transaction's votes were due, and when it was decided, by the monotonic clock. */
 interface Timing {
   readonly dueMs: number;
@@ -29,8 +37,8 @@ export class Driver {
   readonly votes = { cast: 0, retried: 0 };
   /** The first refusal that no retry would mend. */
   refusal: string | null = null;
-  readonly #agent = new Agent({ keepAlive: true, maxSockets: CONNECTIONS_MAX });
-  readonly #targets;
+  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: CONNECTIONS_MAX });
+  readonly #targets: readonly Target[];
   readonly #prefix: string;
   #stopped = false;
 
@@ -39,7 +47,8 @@ export class Driver {
     this.#targets = nodes.map(({ url, token }) => {
       const { hostname: host, port } = new URL(url);
       const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
-      return { host, port, headers, method: "POST", agent: this.#agent };
+      const options = { host, port, headers, method: "POST", agent: this.#agent };
+      return { options, open: 0, waiting: [] };
     });
   }
 
@@ -75,8 +84,7 @@ export class Driver {
   /** Gives up what is open. A loop that waits for a decision then never resolves. */
   stop(): void {
     this.#stopped = true;
-    // Else the agent would open new connections for the requests that wait.
-    for (const waiting of Object.values(this.#agent.requests)) waiting?.splice(0);
+    for (const { waiting } of this.#targets) waiting.length = 0;
     this.#agent.destroy();
   }
 
@@ -96,11 +104,15 @@ export class Driver {
   }
 
   /** Hands votes to a node until it has taken or refused each. The same vote twice counts once. */
-  async #cast(node: object, votes: readonly string[]): Promise<void> {
+  async #cast(node: Target, votes: readonly string[]): Promise<void> {
     for (let open = votes; !this.#stopped; ) {
+      if (node.open++ >= CONNECTIONS_MAX) await new Promise<void>((go) => node.waiting.push(go));
+      if (this.#stopped) return;
       const answer = await (open.length === 1
-        ? post({ ...node, path: "/v1/votes" }, open.join())
-        : post({ ...node, path: "/v1/votes/batch" }, `{"votes":[${open.join()}]}`));
+        ? post({ ...node.options, path: "/v1/votes" }, open.join())
+        : post({ ...node.options, path: "/v1/votes/batch" }, `{"votes":[${open.join()}]}`));
+      node.open--;
+      node.waiting.shift()?.();
       if (this.#stopped) return;
       // A batch has a status for each vote, and is parsed only when one of them is a refusal.
       const isMixed = answer.status === 200 && answer.body.includes('"error"');
@@ -121,7 +133,7 @@ export class Driver {
   }
 }
 
-function post(options: object, sent: string): Promise<Answer> {
+function post(options: RequestOptions, sent: string): Promise<Answer> {
   return new Promise((resolve) => {
     const broken = (): void => resolve({ status: 0, retryAfterSeconds: 0, body: "" });
     const outgoing = request(options, (response) => {
