@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { Argument, Command } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
 import { commit } from "./lib/bench/commit.ts";
+import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
@@ -17,7 +18,7 @@ interface Options extends BenchOptions {
   readonly dir?: string;
 }
 
-const PARTS: readonly Part[] = [commit, saturation, rates, idle];
+const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
 /** A part has at most so many measurements, and as many warm-ups. */
@@ -70,9 +71,21 @@ const names = PARTS.map(({ name }) => name);
 const program = new Command("bench")
   .description("Measures speed and cost on this machine, one question a table.")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
-  .option("--nodes <n>", "size of the cluster (default: 5; rates: 5 and 10)", wholeNumberFrom(3))
-  .option("--rate <r>", "rates: transactions a second (default: 20, 50, 100)", wholeNumberFrom(1))
-  .option("--seconds <s>", "length of one measurement (default: 15 to 30)", wholeNumberFrom(1))
+  .option(
+    "--nodes <n>",
+    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40)",
+    wholeNumberFrom(3),
+  )
+  .option(
+    "--rate <r>",
+    "transactions a second (default for rates: 20, 50, 100; growth: 50)",
+    wholeNumberFrom(1),
+  )
+  .option(
+    "--seconds <s>",
+    "length of one measurement (default: 15 to 30; growth: 40 / N)",
+    wholeNumberFrom(1),
+  )
   .option(
     "--warm <s>",
     "seconds before it that do not count (default: 15 to 25)",
