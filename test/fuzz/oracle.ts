@@ -78,11 +78,13 @@ export class Oracle extends Verifier<Person> {
   }
 
   /** A message that came through the router. */
-  envelope({ author, envelope }: GossipMessage): void {
+  envelope({ author, forwarder, envelope }: GossipMessage): void {
+    // The connection authenticates a peer's own message.
+    if (author === forwarder) return;
     const owner = ownerOf(author);
     const genuine =
       owner !== null && this.hasSealed(owner, { ...envelope, seqno: envelope.sequenceNumber });
-    must(genuine, "who a message is said to be by has signed it", author);
+    must(genuine, "the author of a forwarded message has signed it", author);
   }
 
   /** A stored vote that core calls verified. */

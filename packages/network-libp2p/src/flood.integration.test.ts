@@ -1,9 +1,9 @@
 import { connect } from "node:net";
-import { LIMITS, utf8 } from "@quorate/core";
+import { hash, LIMITS, utf8 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 import { realClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { peerIdFromSeed } from "./identity.ts";
+import { latin1, peerIdFromSeed } from "./identity.ts";
 import { voteTopic } from "./options.ts";
 import { rawPeer } from "./testing/raw-peer.ts";
 import {
@@ -19,6 +19,7 @@ import {
 
 // The attacker is a trustee too.
 const ATTACKER = 9;
+const NO_CONTROL = { ihave: [], iwant: [], graft: [], prune: [], idontwant: [] };
 const attackerId = peerIdFromSeed(seedOf(ATTACKER));
 
 async function stillTalk(a: TestNode, b: TestNode, text: string): Promise<void> {
@@ -28,8 +29,8 @@ async function stillTalk(a: TestNode, b: TestNode, text: string): Promise<void> 
   await a.received.hears(`${text} of b`);
 }
 
-async function attackerOf({ gossip }: TestNode) {
-  const peer = await rawPeer(seedOf(ATTACKER));
+async function attackerOf({ gossip }: TestNode, number = ATTACKER) {
+  const peer = await rawPeer(seedOf(number));
   await peer.join(addressOf(gossip));
   return peer;
 }
@@ -39,7 +40,7 @@ describe("a trustee", () => {
     const [a, b] = await pair();
     const peer = await attackerOf(a);
     const messageIDs = Array.from({ length: 2_000 }, () => new Uint8Array(32));
-    const control = { ihave: [{ messageIDs }], iwant: [], graft: [], prune: [], idontwant: [] };
+    const control = { ...NO_CONTROL, ihave: [{ messageIDs }] };
     // 14 MB, and twice the burst.
     for (let i = 0; i < 200; i++)
       peer.send({ control, messages: [await peer.message(utf8(`${i}`))] });
@@ -55,11 +56,50 @@ describe("a trustee", () => {
     const [a, b] = await pair({ clock: { ...realClock, monotonicMs: () => 0 } });
     const peer = await attackerOf(a);
     await eventually("b is in a's mesh", () => a.gossip.status().mesh.length > 0);
-    for (let i = 0; i < 450; i++) peer.send({ messages: [await peer.message(utf8(`${i}`))] });
+    // Through an accomplice, for only such messages are forwarded at once.
+    const accomplice = await attackerOf(a, ATTACKER + 1);
+    for (let i = 0; i < 450; i++) accomplice.send({ messages: [await peer.message(utf8(`${i}`))] });
     await a.received.hears("449");
     await stillTalk(a, b, "after");
     expect(b.received.texts).toContain("390");
     expect(b.received.texts).not.toContain("410");
+  });
+
+  it("is heard without a valid outer signature, but that message is not passed on", async () => {
+    const [a, b] = await pair();
+    const peer = await attackerOf(a);
+    const unsigned = { ...(await peer.message(utf8("unsigned"))), signature: new Uint8Array(64) };
+    const good = await peer.message(utf8("signed"));
+    peer.send({ messages: [unsigned, good] });
+    await b.received.hears("signed");
+    expect(a.received.texts).toEqual(["unsigned", "signed"]);
+    const asker = await attackerOf(a, ATTACKER + 1);
+    const messageIDs = [unsigned, good].map((m) => hash(m.data ?? utf8(""), m.seqno ?? utf8("")));
+    asker.send({ control: { ...NO_CONTROL, iwant: [{ messageIDs }] } });
+    await eventually("the answer", () => asker.received().includes("signed"));
+    expect(asker.received()).not.toContain("unsigned");
+  });
+
+  it("is not heard in another's name without that one's signature", async () => {
+    const [a] = await pair();
+    const [peer, victim] = [await attackerOf(a), await rawPeer(seedOf(ATTACKER + 1))];
+    const forged = { ...(await victim.message(utf8("forged"))), signature: new Uint8Array(64) };
+    peer.send({ messages: [forged] });
+    peer.send({ messages: [await peer.message(utf8("own"))] });
+    await a.received.hears("own");
+    expect(a.received.texts).toEqual(["own"]);
+  });
+
+  it("has its own message announced to others, and sent only on request", async () => {
+    const [a] = await pair();
+    const [peer, other] = [await attackerOf(a), await attackerOf(a, ATTACKER + 1)];
+    other.send({ subscriptions: [{ topic: voteTopic(CLUSTER), subscribe: true }] });
+    await eventually("it is in the mesh", () => a.gossip.status().mesh.length === 2);
+    const message = await peer.message(utf8("first hand"));
+    peer.send({ messages: [message] });
+    const id = latin1(hash(utf8("first hand"), message.seqno ?? utf8("")));
+    await eventually("the announcement", () => other.received().includes(id));
+    expect(other.received()).not.toContain("first hand");
   });
 
   it("that reads too slowly gets a new stream on the same connection", async () => {

@@ -1,4 +1,4 @@
-import { createPrivateKey, createPublicKey } from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject, sign } from "node:crypto";
 import { privateKeyFromRaw } from "@libp2p/crypto/keys";
 import type { PeerId as Libp2pPeerId, PrivateKey } from "@libp2p/interface";
 import { peerIdFromString } from "@libp2p/peer-id";
@@ -14,11 +14,14 @@ const MULTIHASH_BYTES = MULTIHASH_PREFIX.length + 32;
 /** The DER header of a PKCS #8 Ed25519 private key; the 32-byte seed follows. */
 const PKCS8_PREFIX = Uint8Array.from(Buffer.from("302e020100300506032b657004220420", "hex"));
 
-function publicKeyOfSeed(seed: Uint8Array): Uint8Array {
+function keyObjectOf(seed: Uint8Array): KeyObject {
   assert(seed instanceof Uint8Array && seed.length === 32, "an Ed25519 seed has 32 bytes");
   const der = Buffer.from(concatBytes(PKCS8_PREFIX, seed));
-  const privateKey = createPrivateKey({ key: der, format: "der", type: "pkcs8" });
-  const spki = createPublicKey(privateKey).export({ format: "der", type: "spki" });
+  return createPrivateKey({ key: der, format: "der", type: "pkcs8" });
+}
+
+function publicKeyOfSeed(seed: Uint8Array): Uint8Array {
+  const spki = createPublicKey(keyObjectOf(seed)).export({ format: "der", type: "spki" });
   return Uint8Array.from(spki.subarray(spki.length - 32));
 }
 
@@ -29,7 +32,11 @@ export function peerIdFromSeed(seed: Uint8Array): PeerId {
 
 /** libp2p's form of a private key: the seed and the public key after it. */
 export function privateKeyFromSeed(seed: Uint8Array): PrivateKey {
-  return privateKeyFromRaw(concatBytes(seed, publicKeyOfSeed(seed)));
+  const key = privateKeyFromRaw(concatBytes(seed, publicKeyOfSeed(seed)));
+  // libp2p would import the key again for each signature.
+  const prepared = keyObjectOf(seed);
+  key.sign = (data) => sign(null, data.subarray(), prepared);
+  return key;
 }
 
 /** Our id of a libp2p peer; null when it is not an Ed25519 peer, which no member of a cluster is. */

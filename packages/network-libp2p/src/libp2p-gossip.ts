@@ -159,7 +159,7 @@ export class Libp2pGossip implements Gossip {
         `a gossip frame has at most ${LIMITS.voteFrameBytesMax} bytes, but got ${data.length}`,
       );
     // A copy, because the router keeps the message to serve it again.
-    const { recipients } = await node.services.router.publish(this.#topic, Uint8Array.from(data));
+    const { recipients } = await node.services.router.publish(this.#topic, new Uint8Array(data));
     this.#metrics?.published();
     return { recipients: recipients.length };
   }

@@ -19,6 +19,7 @@ import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
 import { COST_MS, GOSSIP_LIMITS } from "./options.ts";
+import { trustFirstHand } from "./router/first-hand.ts";
 import { type GuardRules, hardenRouter, type Router } from "./router/router-guard.ts";
 import { routerOptions } from "./router/router-options.ts";
 import { meter } from "./streams.ts";
@@ -200,6 +201,8 @@ function services(init: NodeInit): ServiceFactories {
         // Not by a spread: the components are a proxy that lists none of them.
       })(Object.create(components, { datastore: { value: forgetfulDatastore() } })),
     router: (components) =>
-      hardenRouter(gossipsub(routerOptions(init.rules.topic))(components), init.rules),
+      trustFirstHand(
+        hardenRouter(gossipsub(routerOptions(init.rules.topic))(components), init.rules),
+      ),
   };
 }

@@ -50,7 +50,7 @@ export const COST_MS = {
   controlId: 0.002,
   /** A message that is no copy: its signature, or its receipt. */
   message: 0.5,
-  /** More for a peer's own message that is not accepted. That ends a flood at 80 a second; an honest trustee sends 33. */
+  /** More for a peer's own message that is not accepted. That ends a flood at 80 a second; an honest trustee sends 20. */
   unwanted: 2.5,
   /** The same by its size, where that is more. That ends a flood of full frames at 1,000 votes a second. */
   unwantedByte: 0.002,

@@ -5,6 +5,7 @@ import { type MessageStream, type Stream, StreamMessageEvent } from "@libp2p/int
  * window. libp2p's own iterator never pauses, and queues without a bound.
  */
 export async function* chunksOf(stream: Stream): AsyncIterable<Uint8Array> {
+  renewWindowLate(stream);
   const queue: Uint8Array[] = [];
   let wake = (): void => {};
   let isResuming = false;
@@ -29,6 +30,17 @@ export async function* chunksOf(stream: Stream): AsyncIterable<Uint8Array> {
         wake = resolve;
       });
   }
+}
+
+/** yamux answers each chunk with a window update, which doubles the packets. Half a window is soon enough. */
+function renewWindowLate(stream: Stream): void {
+  const renew: unknown = Reflect.get(stream, "sendWindowUpdate");
+  if (typeof renew !== "function") return;
+  Reflect.set(stream, "sendWindowUpdate", () => {
+    const isAmple =
+      Reflect.get(stream, "recvWindowCapacity") > Reflect.get(stream, "recvWindow") / 2;
+    if (!isAmple) Reflect.apply(renew, stream, []);
+  });
 }
 
 /**

@@ -9,8 +9,8 @@ import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
 export type GossipVerdict = "ACCEPT" | "IGNORE" | "REJECT";
 
 /**
- * The outer signature of a gossip message, exactly as it was verified. With an
- * invalid inner vote it is the proof of who published it (R2).
+ * The outer signature of a gossip message, exactly as it came. With an invalid inner vote it is the proof of who
+ * published it (R2). Verify it before that use: it is unverified when the author delivered the message itself.
  */
 export interface GossipEnvelope {
   /** The author's peer id, as multihash bytes. */
@@ -26,7 +26,7 @@ export interface GossipEnvelope {
 export interface GossipMessage {
   readonly topic: string;
   readonly data: Uint8Array;
-  /** Who published it, authenticated by the outer signature. */
+  /** Who published it, authenticated by the connection or else by the outer signature. */
   readonly author: PeerId;
   /** Who delivered it; not to blame for its content. */
   readonly forwarder: PeerId;

@@ -210,7 +210,7 @@ export class Admission {
     this.#deps.onBadSignature(provenOffence(who, evidence, this.#deps.clock.nowMs()));
   }
 
-  /** The network has verified the envelope with another library; evidence must hold before the one that judges it. */
+  /** The network has not verified the envelope, or with another library than the one that judges evidence. */
   #isSealed({ author, envelope }: GossipMessage): boolean {
     const key = publicKeyOf(author);
     const signed = envelopeSigningBytes(envelope);

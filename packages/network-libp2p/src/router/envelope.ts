@@ -27,7 +27,7 @@ export function messageOf({ msg, propagationSource }: GossipsubMessage): GossipM
   // Copied out of the network buffers: evidence must neither change nor keep a whole buffer alive.
   const envelope: GossipEnvelope = {
     from: Uint8Array.from(msg.from.toMultihash().bytes),
-    data: Uint8Array.from(msg.data),
+    data: new Uint8Array(msg.data),
     sequenceNumber: sequenceNumberBytes(msg.sequenceNumber),
     topic: msg.topic,
     signature: Uint8Array.from(msg.signature),

@@ -4,6 +4,7 @@ import type { GossipMessage } from "@quorate/ports";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId } from "../identity.ts";
 import { quietLogger } from "../libp2p-node.ts";
 import { messageOf } from "../router/envelope.ts";
+import { trustFirstHand } from "../router/first-hand.ts";
 import { type GuardRules, hardenRouter } from "../router/router-guard.ts";
 import { routerOptions } from "../router/router-options.ts";
 
@@ -33,7 +34,7 @@ export function offlineRouter(
   });
   const options = routerOptions(rules.topic);
   const all = { ...rules, self, async *read() {}, charge: () => {} };
-  const router = hardenRouter(gossipsub(options)(components), all);
+  const router = trustFirstHand(hardenRouter(gossipsub(options)(components), all));
   const peers: unknown = router.peers;
   const subscriptions: unknown = Reflect.get(router, "subscriptions");
   assert(peers instanceof Map, "gossipsub keeps its peers in a map");

@@ -8,7 +8,7 @@ import { multiaddr } from "@multiformats/multiaddr";
 import { concatBytes, envelopeSigningBytes } from "@quorate/core";
 import { createLibp2p } from "libp2p";
 import { onTestFinished } from "vitest";
-import { privateKeyFromSeed } from "../identity.ts";
+import { latin1, privateKeyFromSeed } from "../identity.ts";
 import { quietLogger } from "../libp2p-node.ts";
 import { voteTopic } from "../options.ts";
 import { CLUSTER, deadline, eventually } from "./test-kit.ts";
@@ -33,10 +33,13 @@ export async function rawPeer(seed: Uint8Array) {
   onTestFinished(() => node.stop());
   /** Gossip streams that others have opened to it. */
   const inbound: Stream[] = [];
+  let received = "";
   let heardOver: Connection | undefined;
   let stream: Stream | undefined;
   await node.handle(PROTOCOL, (opened, connection) => {
-    opened.addEventListener("message", () => {});
+    opened.addEventListener("message", ({ data }) => {
+      received += latin1(data.subarray());
+    });
     inbound.push(opened);
     heardOver ??= connection;
   });
@@ -49,6 +52,8 @@ export async function rawPeer(seed: Uint8Array) {
   };
   return {
     inbound,
+    /** All that came on them, one character a byte. */
+    received: () => received,
     dial,
     sendBytes,
     send: (rpc: Partial<RPC>) => sendBytes(RPC.encode({ subscriptions: [], messages: [], ...rpc })),
