@@ -35,6 +35,9 @@ importers:
       '@multiformats/multiaddr':
         specifier: 13.0.3
         version: 13.0.3
+      '@noble/hashes':
+        specifier: 2.4.0
+        version: 2.4.0
       '@quorate/api':
         specifier: workspace:*
         version: link:packages/api
@@ -104,9 +107,6 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
-      hash-wasm:
-        specifier: 4.13.0
-        version: 4.13.0
       it-length-prefixed:
         specifier: 11.0.1
         version: 11.0.1
@@ -267,6 +267,9 @@ importers:
       '@noble/hashes':
         specifier: 2.4.0
         version: 2.4.0
+      hash-wasm:
+        specifier: 4.13.0
+        version: 4.13.0
 
   packages/crypto-sodium:
     dependencies:

@@ -1,6 +1,6 @@
-import { createBLAKE3 } from "hash-wasm";
+import { blake3 } from "@noble/hashes/blake3.js";
 
-// What trustees sign, written a second time from R1. It shares no code with the product, nor its hash library.
+// What trustees sign, written a second time from R1. It shares no code with the product, nor its BLAKE3.
 
 export interface RawVote {
   /** The charter's fingerprint: hexadecimal digits after 0x. */
@@ -109,14 +109,9 @@ export function readProofJson(json: unknown): RawProof {
   return { leaf: fromBase64(leaf), signature: fromBase64(signature), path: siblings, index, size };
 }
 
-const blake3 = await createBLAKE3();
-
 // Merkle trees as in RFC 6962: a leaf is hashed behind a 0, an inner node behind a 1.
 const hash = (kind: number, ...parts: Uint8Array[]): Uint8Array =>
-  blake3
-    .init()
-    .update(Buffer.concat([Buffer.of(kind), ...parts]))
-    .digest("binary");
+  blake3(Buffer.concat([Buffer.of(kind), ...parts]));
 const leftOf = (size: number): number => 2 ** (Math.ceil(Math.log2(size)) - 1);
 const signed = (size: number, root: Uint8Array) => Buffer.concat([field(BATCH), u16(size), root]);
 

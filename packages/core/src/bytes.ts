@@ -1,18 +1,21 @@
-import { blake3 } from "@noble/hashes/blake3.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { createBLAKE3 } from "hash-wasm";
 import { assert } from "./result.ts";
 
 export { bytesToHex, concatBytes, hexToBytes, sha256 };
 /** UTF-8 bytes of a text. */
 export const utf8: (text: string) => Uint8Array = utf8ToBytes;
 
+// One instance serves all calls: `hash` is synchronous, and resets it.
+const blake3 = await createBLAKE3();
+
 /** BLAKE3-256 of the parts joined. */
 export function hash(...parts: readonly Uint8Array[]): Uint8Array {
-  const h = blake3.create();
-  for (const part of parts) h.update(part);
-  return h.digest();
+  blake3.init();
+  for (const part of parts) blake3.update(part);
+  return blake3.digest("binary");
 }
 
 /** The EVM's hash, of the parts joined. */

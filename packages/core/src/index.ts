@@ -234,6 +234,7 @@ export {
   readFrame,
   type SignedVote,
   signFrame,
+  signOwnVotes,
   type VerifiedVote,
   type Verify,
   verifyFrame,

@@ -39,6 +39,8 @@ export const LIMITS = {
   gossipSeenTtlMs: 60_000,
   /** Verified votes that a node remembers: some seconds of five trustees at full load, until they are signed for, and up to 40 MB. */
   heardVotesMax: 50_000,
+  /** Valid frame signatures that a process remembers: 25 s of a busy cluster of ten, and 2 MB. */
+  validSignaturesMax: 2_500,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
   pendingVotesMax: 50_000,
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
@@ -66,7 +68,7 @@ export const LIMITS = {
   receiptsPerWriteMax: 100,
   /** Votes of one author that a node judges: more than etcd records. */
   authorVotes: { perSecond: 5_000, burst: 15_000 },
-  /** A frame counts as at least so many votes, for its signatures. That allows 100 a second; an honest author publishes 33. */
+  /** A frame counts as at least so many votes, for its signatures. That allows 100 a second; an honest author publishes 20. */
   frameCostVotesMin: 50,
   /** Votes of one author that are verified though they are stale, and again as many beyond its quota: 2 % of a core each. */
   authorSpareVotes: { perSecond: 250, burst: 1_000 },

@@ -20,6 +20,7 @@ import { Finality } from "./sending/finality.ts";
 import { leadAccount, refreshAccount } from "./sending/account.ts";
 import { Job, runTogether, untilDone } from "./util/job.ts";
 import { Muted } from "./byzantine/muted.ts";
+import { verifyOnce } from "./util/verify-once.ts";
 import { overriding } from "./util/port-overrides.ts";
 import { NEEDS, Problems } from "./util/problems.ts";
 import { Projector } from "./history/projector.ts";
@@ -87,17 +88,17 @@ export class SubmitterService {
 
   constructor(options: SubmitterOptions, dependencies: SubmitterDependencies) {
     this.#options = options;
-    this.#deps = dependencies;
+    const verify = verifyOnce(dependencies.ed25519.verify);
+    this.#deps = { ...dependencies, ed25519: { verify } };
     this.problems = new Problems(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
-    const { charters, audit, clock, logger, ed25519 } = dependencies;
+    const { charters, audit, clock, logger } = dependencies;
     // Evidence is held against the trustees' keys, and who they are is not for etcd to say.
     const store = overriding(dependencies.store, {
       readConfig: (options) => charters.readConfig(options),
     });
     const { problems } = this;
     const shared = { store, audit, clock, logger, problems, metrics: this.#metrics };
-    const { verify } = ed25519;
     const own = { view: this.view, clock, verify, config: () => this.#started() };
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });

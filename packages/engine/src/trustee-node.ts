@@ -42,6 +42,7 @@ import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { TrusteeBoard } from "./health/trustee-metrics.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
 import { VoteSpans } from "./telemetry/vote-spans.ts";
+import { verifyOnce } from "./util/verify-once.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 
 export interface TrusteeNodeOptions extends WiringOptions {
@@ -109,7 +110,7 @@ export class TrusteeNode {
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
-    this.#verify = dependencies.ed25519.verify;
+    this.#verify = verifyOnce(dependencies.ed25519.verify);
     this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
@@ -321,7 +322,8 @@ export class TrusteeNode {
   async #watch(after: bigint): Promise<void> {
     this.#streaming = true;
     try {
-      await this.#deps.store.watch(after, (set) => this.#onChanges(set), this.#untilStopped);
+      const options = { ...this.#untilStopped, expected: this.#heard.at };
+      await this.#deps.store.watch(after, (set) => this.#onChanges(set), options);
     } finally {
       this.#streaming = false;
     }
@@ -332,7 +334,9 @@ export class TrusteeNode {
     this.#board.note(set, this.view);
     const touched = this.view.apply(set);
     this.#muted.onChanges(all);
-    for (const change of set.changes) await this.#onChange(change);
+    for (const change of set.changes)
+      if (change.kind !== "config") this.#onChange(change);
+      else this.#reconfigure(await readChangedConfig(this.#deps, this.#untilStopped));
     for (const part of ["pipeline", "publisher", "admission", "deadlines", "lone"] as const)
       this.#parts?.[part].onView(touched);
     this.#cosigner.onChanges(set, touched);
@@ -353,11 +357,9 @@ export class TrusteeNode {
     if (before !== config.set) this.#deps.logger.info("charter changed", { epoch, fingerprint });
   }
 
-  async #onChange(change: Change): Promise<void> {
+  #onChange(change: Change): void {
     const { gossip, logger } = this.#deps;
-    if (change.kind === "config")
-      this.#reconfigure(await readChangedConfig(this.#deps, this.#untilStopped));
-    else if (change.kind === "presence" && change.peerId === gossip.localPeerId)
+    if (change.kind === "presence" && change.peerId === gossip.localPeerId)
       this.#announcer.onPresence(change.presence);
     else if (change.kind === "vote") this.#parts?.accusations.recorded(change.vote, change.peerId);
     else if (change.kind === "presence")

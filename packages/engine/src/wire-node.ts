@@ -48,7 +48,7 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   const { nodeId } = options;
   const { absences, heardVotes, receipts } = deps;
   const publishing = { nodeId, ...options.publisher };
-  const recording = { nodeId, ...options.pipeline };
+  const recording = { nodeId, ...options.pipeline, frameIntervalMs: publishing.intervalMs };
   const pipeline = new VotePipeline(config, recording, { ...deps, onConflict, onRefused });
   const accusations = new Accusations({
     ...deps,

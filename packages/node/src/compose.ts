@@ -50,7 +50,7 @@ import { createVoteJournal } from "./journals/vote-journal.ts";
 
 /** Lower bounds: the engine widens the waits under load. */
 const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
-const PUBLISHER = { windowMs: 4, intervalMs: 30 };
+const PUBLISHER = { windowMs: 4, intervalMs: 50 };
 /** For so long a crashed node still counts as online. */
 const PRESENCE_TTL_SECONDS = 10;
 

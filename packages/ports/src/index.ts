@@ -113,6 +113,7 @@ export type {
   TxCommit,
   VersionedSnapshot,
   ViolationsPage,
+  WatchOptions,
 } from "./tally-store.ts";
 export {
   type KnownSpan,

@@ -19,6 +19,7 @@ import type {
   TxStatus,
   TxWrites,
   Value,
+  VerifiedVote,
   Violation,
 } from "@quorate/core";
 import type { StoreError } from "./errors.ts";
@@ -215,6 +216,11 @@ export interface OpenTransaction {
   readonly record: TxRecord;
 }
 
+export interface WatchOptions extends AbortOptions {
+  /** The vote that the caller expects in this place. If exactly that is stored, the store may hand it back undecoded. */
+  readonly expected?: ((txId: TxId, nodeId: NodeId) => VerifiedVote | undefined) | undefined;
+}
+
 /** Reads the shared tally and follows its changes. Every answer is a claim: the store verifies no signature. */
 export interface TallyFeed {
   /**
@@ -270,7 +276,7 @@ export interface TallyFeed {
   watch(
     after: bigint,
     onChanges: (set: ChangeSet) => void | Promise<void>,
-    options: AbortOptions,
+    options: WatchOptions,
   ): Promise<void>;
 }
 

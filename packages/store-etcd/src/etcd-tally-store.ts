@@ -106,7 +106,9 @@ export function createEtcdTallyStore(
       untilStopped(options, (signal) =>
         watchRevisions(etcd, { target: keys.root, after, signal, lineage }, async (next) => {
           const changes = next.events
-            .map(({ type, kv }) => (type === "Delete" ? deletionOf(keys, kv) : changeOf(keys, kv)))
+            .map(({ type, kv }) =>
+              type === "Delete" ? deletionOf(keys, kv) : changeOf(keys, kv, options.expected),
+            )
             .filter((change) => change !== null)
             // A change of the charter writes many keys and is one change.
             .filter(({ kind }, at, all) => kind !== "config" || all[at - 1]?.kind !== "config");

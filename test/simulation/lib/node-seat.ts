@@ -80,7 +80,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
         nodeId: this.identity.nodeId,
         chain: { finality: FINALITY, endpoints: 3 },
         pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
-        publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
+        publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
         presenceTtlSeconds: 5,
         apiUrl: null,
         version: "sim",

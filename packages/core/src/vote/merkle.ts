@@ -25,13 +25,16 @@ export function merkleTree(leafHashes: readonly Uint8Array[]): {
   paths: Uint8Array[][];
 } {
   assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
-  if (leafHashes.length === 1) return { root: leafHashes[0] as Uint8Array, paths: [[]] };
-  const split = splitOf(leafHashes.length);
-  const left = merkleTree(leafHashes.slice(0, split));
-  const right = merkleTree(leafHashes.slice(split));
-  for (const path of left.paths) path.push(right.root);
-  for (const path of right.paths) path.push(left.root);
-  return { root: hash(NODE, left.root, right.root), paths: [...left.paths, ...right.paths] };
+  const paths = leafHashes.map((): Uint8Array[] => []);
+  const rootOf = (from: number, to: number): Uint8Array => {
+    if (to - from === 1) return leafHashes[from] as Uint8Array;
+    const split = from + splitOf(to - from);
+    const left = rootOf(from, split);
+    const right = rootOf(split, to);
+    for (let at = from; at < to; at++) paths[at]?.push(at < split ? right : left);
+    return hash(NODE, left, right);
+  };
+  return { root: rootOf(0, leafHashes.length), paths };
 }
 
 /** The root that a leaf and its path lead to; null when the path does not fit the index and size. */

@@ -185,7 +185,10 @@ describe("a frame", () => {
     const frame = frameOf(count);
     const bytes = encodeFrame(frame);
     expect(decodeFrame(bytes)).toEqual({ ok: true, value: frame });
-    const sum = frame.leaves.reduce((total, leaf) => total + frameBytesOf(leaf), 0);
+    const sum = frame.leaves.reduce(
+      (total, leaf) => total + frameBytesOf(unwrap(decodeVote(leaf))),
+      0,
+    );
     expect(bytes).toHaveLength(FRAME_OVERHEAD_BYTES + sum);
   });
 

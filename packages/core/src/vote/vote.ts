@@ -1,4 +1,4 @@
-import { concatBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
+import { concatBytes, equalBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
 import {
   type Bytes32,
@@ -50,7 +50,7 @@ export interface SignedVote {
 
 declare const verified: unique symbol;
 
-/** A vote whose signature was checked against the charter. Only `verifyVote` and `verifyFrame` make one. */
+/** A vote whose signature was checked against the charter. Only this file makes one. */
 export interface VerifiedVote extends SignedVote {
   readonly peerId: PeerId;
   readonly [verified]: true;
@@ -75,13 +75,6 @@ const BATCH_DOMAIN = "quorate/batch/v1";
 const FRAME_VERSION = 1;
 const SIGNATURE_BYTES = 64;
 
-/** One character a byte; ids are ASCII, and the parsers refuse all else. */
-function textOf(bytes: Uint8Array): string {
-  let text = "";
-  for (const byte of bytes) text += String.fromCharCode(byte);
-  return text;
-}
-
 const refuse = (code: VoteRefusal, message: string): Result<never, VoteError> =>
   err({ code, message });
 
@@ -97,49 +90,91 @@ export function encodeVote(vote: Vote): Uint8Array {
       vote.issuedAtMs <= LIMITS.issuedAtMsMax,
     "issuedAtMs is a time",
   );
-  const leaf = concatBytes(
-    lengthPrefixed(utf8(VOTE_DOMAIN)),
-    lengthPrefixed(wordOfHash(vote.charter)),
-    lengthPrefixed(u64(BigInt(vote.epoch))),
-    lengthPrefixed(utf8(vote.txId)),
-    lengthPrefixed(u64(vote.value)),
-    lengthPrefixed(utf8(vote.nodeId)),
-    lengthPrefixed(u64(BigInt(vote.issuedAtMs))),
-  );
+  const { charter, epoch, txId, value, nodeId, issuedAtMs } = vote;
+  const leaf = new Uint8Array(leafBytesOf(vote));
   assert(leaf.length <= LIMITS.voteLeafBytesMax, "ids are bounded, so the leaf is");
+  if (written.charter !== charter || written.epoch !== epoch) {
+    const fields = [utf8(VOTE_DOMAIN), wordOfHash(charter), u64(BigInt(epoch))];
+    written = { charter, epoch, bytes: concatBytes(...fields.map(lengthPrefixed)) };
+  }
+  leaf.set(written.bytes);
+  const afterValue = writeU64(leaf, writeId(leaf, HEAD_BYTES, txId), value);
+  writeU64(leaf, writeId(leaf, afterValue, nodeId), BigInt(issuedAtMs));
   return leaf;
 }
 
-type Bytes = Uint8Array;
-type LeafFields = [Bytes, Bytes, Bytes, Bytes, Bytes, Bytes, Bytes];
+/** The first three fields of a vote: domain, charter and epoch. */
+interface Head extends Pick<Vote, "charter" | "epoch"> {
+  readonly bytes: Uint8Array;
+}
+
+const U64_FIELD_BYTES = 2 + 8;
+const HEAD_BYTES = 2 + VOTE_DOMAIN.length + 2 + 32 + U64_FIELD_BYTES;
+
+// Nearly all votes begin alike, so the last head is kept. No result depends on it.
+let written: Partial<Head> & Pick<Head, "bytes"> = { bytes: new Uint8Array() };
+let lastRead: Head | null = null;
+const number = new DataView(new ArrayBuffer(8));
+
+const leafBytesOf = ({ txId, nodeId }: Vote): number =>
+  HEAD_BYTES + 2 + txId.length + 2 + nodeId.length + 2 * U64_FIELD_BYTES;
+
+/** Ids are ASCII by their grammars, and shorter than 256. @returns where the next field begins */
+function writeId(leaf: Uint8Array, at: number, id: string): number {
+  leaf[at + 1] = id.length;
+  for (let i = 0; i < id.length; i++) leaf[at + 2 + i] = id.charCodeAt(i);
+  return at + 2 + id.length;
+}
+
+function writeU64(leaf: Uint8Array, at: number, value: bigint): number {
+  assert(BigInt.asUintN(64, value) === value, "u64 out of range");
+  number.setBigUint64(0, value);
+  leaf[at + 1] = 8;
+  for (let i = 0; i < 8; i++) leaf[at + 2 + i] = number.getUint8(i);
+  return at + U64_FIELD_BYTES;
+}
+
+/** Where the field that begins at `at` ends. Past the bytes when it does not fit. */
+const fieldEnd = (bytes: Uint8Array, at: number): number =>
+  at + 2 + (bytes[at] ?? 0) * 256 + (bytes[at + 1] ?? 0);
+
+/** One character a byte. The parsers of ids refuse all but ASCII. */
+function textAt(leaf: Uint8Array, at: number): string {
+  const codes: number[] = [];
+  for (let i = at + 2, end = fieldEnd(leaf, at); i < end; i++) codes.push(leaf[i] ?? 0);
+  return String.fromCharCode(...codes);
+}
+
+function u64At(leaf: Uint8Array, at: number): bigint | null {
+  if (fieldEnd(leaf, at) !== at + U64_FIELD_BYTES) return null;
+  for (let i = 0; i < 8; i++) number.setUint8(i, leaf[at + 2 + i] ?? 0);
+  return number.getBigUint64(0);
+}
 
 /** Reads canonical vote bytes. Exactly one byte string decodes to a given vote. */
 export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   if (leaf.length > LIMITS.voteLeafBytesMax) return refuse("TOO_LARGE", "vote is too large");
-  const fields = readFields(leaf, 7) as LeafFields | null;
-  if (fields === null) return refuse("MALFORMED", "vote fields do not fit its length");
-  const [domain, charter, epochBytes, tx, valueBytes, node, issuedBytes] = fields;
-  if (textOf(domain) !== VOTE_DOMAIN) return refuse("MALFORMED", "not a vote");
-  // Ids are ASCII by their grammars, so any other byte fails the parser below.
-  const txId = parseTxId(textOf(tx));
-  const nodeId = parseNodeId(textOf(node));
-  const epochNumber = readU64(epochBytes);
-  const valueNumber = readU64(valueBytes);
-  const issuedAt = readU64(issuedBytes);
-  if (epochNumber === null || valueNumber === null || issuedAt === null)
-    return refuse("MALFORMED", "a number field is not 8 bytes");
-  const epoch = parseEpoch(Number(epochNumber));
-  const value = parseValue(valueNumber);
-  const issuedAtMs = Number(issuedAt);
-  if (charter.length !== 32) return refuse("MALFORMED", "the charter is not 32 bytes");
+  const txAt = fieldEnd(leaf, fieldEnd(leaf, fieldEnd(leaf, 0)));
+  const valueAt = fieldEnd(leaf, txAt);
+  const nodeAt = fieldEnd(leaf, valueAt);
+  const issuedAt = fieldEnd(leaf, nodeAt);
+  if (fieldEnd(leaf, issuedAt) !== leaf.length)
+    return refuse("MALFORMED", "vote fields do not fit its length");
+  const head = readHead(leaf);
+  if (!head.ok) return head;
+  const txId = parseTxId(textAt(leaf, txAt));
+  const nodeId = parseNodeId(textAt(leaf, nodeAt));
+  const value = parseValue(u64At(leaf, valueAt));
+  const issued = u64At(leaf, issuedAt);
+  if (!value.ok || issued === null) return refuse("MALFORMED", "a number field is not 8 bytes");
   if (!txId.ok) return refuse("MALFORMED", txId.error.message);
   if (!nodeId.ok) return refuse("MALFORMED", nodeId.error.message);
-  if (!epoch.ok) return refuse("MALFORMED", epoch.error.message);
-  if (!value.ok) return refuse("MALFORMED", value.error.message);
+  const issuedAtMs = Number(issued);
   if (issuedAtMs > LIMITS.issuedAtMsMax) return refuse("MALFORMED", "issue time is out of range");
+  const { charter, epoch } = head.value;
   return ok({
-    charter: bytes32Of(charter),
-    epoch: epoch.value,
+    charter,
+    epoch,
     txId: txId.value,
     value: value.value,
     nodeId: nodeId.value,
@@ -147,25 +182,35 @@ export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   });
 }
 
+/** @param leaf its fields fit its length */
+function readHead(leaf: Uint8Array): Result<Head, VoteError> {
+  let same = 0;
+  while (lastRead !== null && same < HEAD_BYTES && leaf[same] === lastRead.bytes[same]) same++;
+  if (lastRead !== null && same === HEAD_BYTES) return ok(lastRead);
+  if (textAt(leaf, 0) !== VOTE_DOMAIN) return refuse("MALFORMED", "not a vote");
+  const charterAt = fieldEnd(leaf, 0);
+  const epochAt = fieldEnd(leaf, charterAt);
+  const [charter, epochNumber] = [leaf.subarray(charterAt + 2, epochAt), u64At(leaf, epochAt)];
+  if (epochNumber === null) return refuse("MALFORMED", "a number field is not 8 bytes");
+  if (charter.length !== 32) return refuse("MALFORMED", "the charter is not 32 bytes");
+  const epoch = parseEpoch(Number(epochNumber));
+  if (!epoch.ok) return refuse("MALFORMED", epoch.error.message);
+  const bytes = new Uint8Array(leaf.subarray(0, HEAD_BYTES));
+  lastRead = { charter: bytes32Of(charter), epoch: epoch.value, bytes };
+  return ok(lastRead);
+}
+
+/** Copies of `count` fields; null unless they fill the bytes exactly. */
 function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
   const fields: Uint8Array[] = [];
   let at = 0;
   for (let i = 0; i < count; i++) {
-    const high = bytes[at];
-    const low = bytes[at + 1];
-    if (high === undefined || low === undefined) return null;
-    const length = high * 256 + low;
-    at += 2;
-    if (at + length > bytes.length) return null;
-    fields.push(bytes.subarray(at, at + length));
-    at += length;
+    const end = fieldEnd(bytes, at);
+    if (end > bytes.length) return null;
+    fields.push(bytes.slice(at + 2, end));
+    at = end;
   }
   return at === bytes.length ? fields : null;
-}
-
-function readU64(bytes: Uint8Array): bigint | null {
-  if (bytes.length !== 8) return null;
-  return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigUint64(0);
 }
 
 /** What a trustee's key signs: the number of votes and the root over them, under a domain of its own. */
@@ -198,19 +243,16 @@ export function signFrame(
 
 /** Frame bytes: version, signature, count, then each leaf behind its length. */
 export function encodeFrame(frame: VoteFrame): Uint8Array {
-  const bytes = concatBytes(
-    Uint8Array.of(FRAME_VERSION),
-    frame.signature,
-    u16(frame.leaves.length),
-    ...frame.leaves.map(lengthPrefixed),
-  );
+  const parts = [Uint8Array.of(FRAME_VERSION), frame.signature, u16(frame.leaves.length)];
+  for (const leaf of frame.leaves) parts.push(u16(leaf.length), leaf);
+  const bytes = concatBytes(...parts);
   assert(bytes.length <= LIMITS.voteFrameBytesMax, "publisher splits frames before they grow");
   return bytes;
 }
 
 /** Bytes that one vote adds to a frame; with `FRAME_OVERHEAD_BYTES` it lets a publisher split in time. */
-export function frameBytesOf(leaf: Uint8Array): number {
-  return leaf.length + 2;
+export function frameBytesOf(vote: Vote): number {
+  return leafBytesOf(vote) + 2;
 }
 export const FRAME_OVERHEAD_BYTES: number = 1 + SIGNATURE_BYTES + 2;
 
@@ -225,7 +267,7 @@ export function decodeFrame(bytes: Uint8Array): Result<VoteFrame, VoteError> {
     return refuse("MALFORMED", "frame must hold 1 to 256 votes");
   const leaves = readFields(bytes.subarray(FRAME_OVERHEAD_BYTES), count);
   if (leaves === null) return refuse("MALFORMED", "votes do not fit the frame");
-  return ok({ signature, leaves: leaves.map((leaf) => leaf.slice()) });
+  return ok({ signature, leaves });
 }
 
 /** A frame that decoded well: its votes with their proofs, and what its signature is over. Not verified. */
@@ -254,17 +296,51 @@ export function openFrame(
   read: Result<readonly Vote[], VoteError> = readFrame(frame),
 ): Result<OpenedFrame, VoteError> {
   if (!read.ok) return read;
-  const { signature, leaves } = frame;
+  return ok(withProofs(read.value, frame.leaves, () => frame.signature));
+}
+
+function withProofs(
+  read: readonly Vote[],
+  leaves: readonly Uint8Array[],
+  signatureOver: (root: Uint8Array) => Uint8Array,
+): OpenedFrame {
   const { root, paths } = merkleTree(leaves.map(leafHash));
+  const signature = signatureOver(root);
   const votes = leaves.map((leaf, index) => {
-    const vote = read.value[index];
+    const vote = read[index];
     assert(vote !== undefined, "each leaf was read");
     return {
       vote,
       proof: { leaf, index, size: leaves.length, path: paths[index] ?? [], signature },
     };
   });
-  return ok({ signature, root, votes });
+  return { signature, root, votes };
+}
+
+/**
+ * Signs a trustee's own votes as one frame. They need no verification when the charter has the signer's key under their name.
+ * @param votes 1 to LIMITS.votesPerFrameMax
+ */
+export function signOwnVotes(
+  votes: readonly Vote[],
+  set: Charter,
+  signer: { readonly publicKey: Uint8Array; sign(message: Uint8Array): Uint8Array },
+): Result<VoteFrame & { readonly votes: readonly VerifiedVote[] }, VoteError> {
+  assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
+  const { publicKey } = signer;
+  const own = set.trustees.find((trustee) => equalBytes(trustee.publicKey, publicKey));
+  if (own === undefined) return refuse("UNKNOWN_TRUSTEE", `epoch ${set.epoch} has no such key`);
+  for (const vote of votes) {
+    const member = checkMembership(vote, set);
+    if (!member.ok) return member;
+    if (member.value !== own.peerId) return refuse("BAD_SIGNATURE", `not ${vote.nodeId}'s key`);
+  }
+  const leaves = votes.map(encodeVote);
+  const opened = withProofs(votes, leaves, (root) =>
+    signer.sign(rootSigningBytes(leaves.length, root)),
+  );
+  const { signature } = opened;
+  return ok({ signature, leaves, votes: opened.votes.map((one) => brand(one, own.peerId)) });
 }
 
 export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
@@ -280,8 +356,8 @@ function checkMembership(vote: Vote, set: Charter): Result<PeerId, VoteError> {
   return ok(trustee.peerId);
 }
 
-const brand = (signed: SignedVote, peerId: PeerId): VerifiedVote =>
-  ({ ...signed, peerId }) as VerifiedVote;
+const brand = ({ vote, proof }: SignedVote, peerId: PeerId): VerifiedVote =>
+  ({ vote, proof, peerId }) as VerifiedVote;
 
 /** Checks one vote with its own proof. The key comes from the charter, never from the message. */
 export function verifyVote(

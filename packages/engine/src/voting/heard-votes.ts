@@ -1,23 +1,28 @@
-import { equalBytes, type HeardVote, LIMITS, type VerifiedVote, type Vote } from "@quorate/core";
+import {
+  equalBytes,
+  type HeardVote,
+  LIMITS,
+  type NodeId,
+  type TxId,
+  type VerifiedVote,
+} from "@quorate/core";
 import { LRUCache } from "lru-cache";
 
-/**
- * Votes whose signature this node has verified: when their result is to be signed for, they come back from etcd, and to verify
- * them again would cost as much as all else about them.
- */
+/** Votes whose signature this node has verified. They come back from etcd, and need neither decoding nor verification then. */
 export class HeardVotes {
-  readonly #votes = new LRUCache<string, { readonly vote: Vote; readonly leaf: Uint8Array }>({
-    max: LIMITS.heardVotesMax,
-  });
+  readonly #votes = new LRUCache<string, VerifiedVote>({ max: LIMITS.heardVotesMax });
 
-  note({ vote, proof }: VerifiedVote): void {
-    this.#votes.set(keyOf(vote), { vote, leaf: proof.leaf });
+  note(verified: VerifiedVote): void {
+    this.#votes.set(keyOf(verified.vote.txId, verified.vote.nodeId), verified);
   }
 
+  readonly at = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined =>
+    this.#votes.peek(keyOf(txId, nodeId));
+
   readonly find: HeardVote = ({ vote, proof }) => {
-    const heard = this.#votes.get(keyOf(vote));
-    return heard !== undefined && equalBytes(heard.leaf, proof.leaf) ? heard.vote : undefined;
+    const heard = this.at(vote.txId, vote.nodeId);
+    return heard !== undefined && equalBytes(heard.proof.leaf, proof.leaf) ? heard.vote : undefined;
   };
 }
 
-const keyOf = ({ txId, nodeId }: Vote): string => `${txId} ${nodeId}`;
+const keyOf = (txId: TxId, nodeId: NodeId): string => `${txId} ${nodeId}`;

@@ -17,6 +17,8 @@ export interface PipelineOptions {
    * It grows with what records by others take at present, or a slow cluster would write everything N times.
    */
   readonly staggerMs: number;
+  /** The publishers' `intervalMs`. Under load an owner waits for each trustee's next frame. */
+  readonly frameIntervalMs?: number;
   /** Transactions in one commit call. */
   readonly batchMax: number;
   /** Commit calls under way at once. */

@@ -243,7 +243,9 @@ export class VotePipeline {
     const existing = this.#pending.get(txId);
     if (existing !== undefined) return existing;
     const rank = this.#rank(txId);
-    const dueMs = this.#deps.clock.monotonicMs() + this.#pace.waitMs(rank);
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#pace.opened(nowMs, this.#config.set.trustees.length);
+    const dueMs = nowMs + this.#pace.waitMs(rank);
     const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
     const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
     this.#pending.set(txId, tx);

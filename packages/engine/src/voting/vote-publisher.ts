@@ -1,7 +1,6 @@
 import {
   type Charter,
   encodeFrame,
-  encodeVote,
   equalBytes,
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
@@ -9,18 +8,18 @@ import {
   isSameVote,
   LIMITS,
   type NodeId,
-  signFrame,
+  signOwnVotes,
   type TxId,
   type TxSnapshot,
   type Value,
   type VerifiedVote,
   type Vote,
-  verifyFrame,
 } from "@quorate/core";
 import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
 import { MovingAverage } from "../util/moving-average.ts";
+import { FRAME_INTERVAL_MS_MAX, frameIntervalMs } from "./commit-pace.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
@@ -50,8 +49,6 @@ export interface PublisherDependencies
 
 /** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
 const LATENESS_FACTOR = 4;
-/** However busy, a vote waits no longer than this for others. */
-const INTERVAL_MS_MAX = 250;
 
 interface Waiting {
   readonly txId: TxId;
@@ -205,8 +202,9 @@ export class VotePublisher {
 
   /** A timer that fires late tells of a busy core; then fewer and larger frames are what relieves it. */
   #intervalMs(): number {
-    const eased = Math.min(LATENESS_FACTOR * this.#latenessMs.value, INTERVAL_MS_MAX);
-    return Math.max(this.#options.intervalMs, Math.round(eased));
+    const eased = Math.min(LATENESS_FACTOR * this.#latenessMs.value, FRAME_INTERVAL_MS_MAX);
+    const leastMs = frameIntervalMs(this.#options.intervalMs, this.#deps.set().trustees.length);
+    return Math.max(leastMs, Math.round(eased));
   }
 
   /**
@@ -271,7 +269,7 @@ export class VotePublisher {
     let frame: Signing[] = [];
     let sizeBytes = FRAME_OVERHEAD_BYTES;
     for (const item of waiting) {
-      const bytes = frameBytesOf(encodeVote(item.vote));
+      const bytes = frameBytesOf(item.vote);
       const full = frame.length >= this.#options.frameVotesMax;
       if (frame.length > 0 && (full || sizeBytes + bytes > LIMITS.voteFrameBytesMax)) {
         frames.push(frame);
@@ -286,25 +284,24 @@ export class VotePublisher {
   }
 
   #publish(waiting: readonly Signing[], set: Charter): void {
-    const { signer, verify, gossip, logger, metrics, spans } = this.#deps;
+    const { signer, gossip, logger, metrics, spans } = this.#deps;
     const votes = waiting.map((w) => w.vote);
-    const frame = signFrame(votes, (message) => signer.sign(message));
     const checkingAtMs = spans?.now() ?? 0;
-    const verified = verifyFrame(frame, set, verify);
-    if (!verified.ok) {
+    const frame = signOwnVotes(votes, set, signer);
+    if (!frame.ok) {
       // The trustee set changed between the request and now.
-      logger.error("own votes do not verify", { reason: verified.error.code });
+      logger.error("own votes do not verify", { reason: frame.error.code });
       for (const w of waiting) w.resolve({ kind: "UNKNOWN_TRUSTEE" });
       return;
     }
     metrics.framesPublished.inc({});
-    spans?.published(verified.value, checkingAtMs);
-    for (const [i, vote] of verified.value.entries()) {
+    spans?.published(frame.value.votes, checkingAtMs);
+    for (const [i, vote] of frame.value.votes.entries()) {
       const resolve = waiting[i]?.resolve;
       this.#signed.set(vote.vote.txId, vote);
       void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
     }
-    gossip.publish(encodeFrame(frame)).catch((error: unknown) => {
+    gossip.publish(encodeFrame(frame.value)).catch((error: unknown) => {
       // The vote is in this node's own queue and will be recorded from there.
       logger.warn("vote frame was not published", { error, votes: votes.length });
     });

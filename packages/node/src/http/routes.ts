@@ -1,4 +1,3 @@
-import { once } from "node:events";
 import { type CastVote, NODE_API, Refusal, refuse } from "@quorate/api";
 import {
   assert,
@@ -11,7 +10,7 @@ import {
   type TxSnapshot,
   type TxStatus,
 } from "@quorate/core";
-import type { CastOutcome, Standing, TrusteeNode } from "@quorate/engine";
+import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
@@ -37,14 +36,16 @@ export interface RouteContext extends EvidenceContext, ReceiptContext, StatusCon
 export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   const { node, nodeId } = context;
   serve(app, routes.vote, async ({ body }, reply) => {
-    const result = await castOne(context, body);
+    const result = await withTimeout((timeout) => castOne(context, body, timeout));
     if (result instanceof Refusal) return result;
     reply.code(httpStatusOf(result));
     return { ...result, nodeId };
   });
 
   serve(app, routes.voteBatch, async ({ body }) => {
-    const cast = await Promise.all(body.votes.map((vote) => castOne(context, vote)));
+    const cast = await withTimeout((timeout) =>
+      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout))),
+    );
     const results = cast.map((result) =>
       result instanceof Refusal
         ? { httpStatus: result.status, ...result.body }
@@ -80,7 +81,11 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 const httpStatusOf = ({ outcome }: CastVote): number => (outcome === "PENDING" ? 202 : 200);
 
 /** Casts one vote of a request. One bad vote of a batch spoils none of the others. */
-async function castOne(context: RouteContext, vote: unknown): Promise<CastVote | Refusal> {
+async function castOne(
+  context: RouteContext,
+  vote: unknown,
+  timeout: Promise<null>,
+): Promise<CastVote | Refusal> {
   const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
   const value = parseValue(fields["value"]);
@@ -92,7 +97,7 @@ async function castOne(context: RouteContext, vote: unknown): Promise<CastVote |
   };
   if (!txId.ok) return withReceipt(refuse("TX_ID_INVALID", { why: txId.error.message }));
   if (!value.ok) return withReceipt(refuse("VALUE_INVALID", { why: value.error.message }));
-  const outcome = await withTimeout(context.node.cast(txId.value, value.value), VOTE_WAIT_MS);
+  const outcome = await Promise.race([context.node.cast(txId.value, value.value), timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
     return withReceipt(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
   return {
@@ -103,8 +108,11 @@ async function castOne(context: RouteContext, vote: unknown): Promise<CastVote |
   };
 }
 
-async function withTimeout(outcome: Promise<CastOutcome>, ms: number): Promise<CastOutcome | null> {
-  return Promise.race([outcome, once(AbortSignal.timeout(ms), "abort").then(() => null)]);
+/** One timer serves all votes of a request, and ends with it. */
+async function withTimeout<T>(cast: (timeout: Promise<null>) => Promise<T>): Promise<T> {
+  const { promise, resolve } = Promise.withResolvers<null>();
+  const timer = setTimeout(resolve, VOTE_WAIT_MS, null).unref();
+  return cast(promise).finally(() => clearTimeout(timer));
 }
 
 /** A transaction keeps the trustees it opened under, which may not be those in force. */

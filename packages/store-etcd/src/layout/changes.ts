@@ -1,5 +1,5 @@
 import { assertNever, type ClusterId } from "@quorate/core";
-import type { Change, Clock, Logger } from "@quorate/ports";
+import type { Change, Clock, Logger, WatchOptions } from "@quorate/ports";
 import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
@@ -16,7 +16,11 @@ export interface Etcd {
 }
 
 /** What a key with its value means; null for a lock. Total: anybody may have written it. */
-export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
+export function changeOf(
+  keys: Keys,
+  kv: IKeyValue,
+  expected?: WatchOptions["expected"],
+): Change | null {
   const path = textOf(kv.key);
   const key = parseKey(keys, path);
   const text = textOf(kv.value);
@@ -38,8 +42,13 @@ export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
       return change(values.readSignature(text), (signature) => ({ ...key, signature }));
     case "decision":
       return change(values.readDecision(text), (decision) => ({ ...key, decision }));
-    case "vote":
-      return change(values.readVote(text, key), (v) => ({ kind: "vote", txId: key.txId, ...v }));
+    case "vote": {
+      const { txId, nodeId } = key;
+      const vote = expected?.(txId, nodeId);
+      if (vote !== undefined && values.writeVote(vote, vote.peerId) === text)
+        return { kind, txId, vote, peerId: vote.peerId };
+      return change(values.readVote(text, key), (read) => ({ kind, txId, ...read }));
+    }
     case "vote-count":
       return change(values.readCount(text), (count) => ({ ...key, kind: "count", count }));
     case "violation":

@@ -1,0 +1,20 @@
+import { equalBytes, LIMITS, type Verify } from "@quorate/core";
+import { LRUCache } from "lru-cache";
+
+/** A frame's signed root is shorter. Longer messages are rare, and are not kept. */
+const MESSAGE_BYTES_MAX = 64;
+
+/** Remembers valid signatures. All votes of a frame share one, and each is read from etcd alone. */
+export function verifyOnce(verify: Verify): Verify {
+  const valid = new LRUCache<number, readonly Uint8Array[]>({ max: LIMITS.validSignaturesMax });
+  return (...signed) => {
+    const [, message, signature] = signed;
+    const slot = signature.subarray(0, 3).reduce((sum, byte) => sum * 256 + byte, 0);
+    const known = valid.get(slot);
+    if (known?.every((bytes, i) => equalBytes(bytes, signed[i] as Uint8Array))) return true;
+    if (!verify(...signed)) return false;
+    const copies = (): Uint8Array[] => signed.map((bytes) => new Uint8Array(bytes));
+    if (message.length <= MESSAGE_BYTES_MAX) valid.set(slot, copies());
+    return true;
+  };
+}
