@@ -530,6 +530,9 @@ importers:
       etcd3:
         specifier: 1.1.2
         version: 1.1.2
+      protobufjs:
+        specifier: 7.6.6
+        version: 7.6.6
     devDependencies:
       '@quorate/devkit':
         specifier: workspace:*

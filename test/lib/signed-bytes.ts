@@ -1,6 +1,6 @@
 import { blake3 } from "@noble/hashes/blake3.js";
 
-// What trustees sign, written a second time from R1. It shares no code with the product, nor its BLAKE3.
+// What trustees sign, written a second time from R1. It shares no code with the product.
 
 export interface RawVote {
   /** The charter's fingerprint: hexadecimal digits after 0x. */

@@ -1,21 +1,27 @@
+import { blake3 } from "@noble/hashes/blake3.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { createBLAKE3 } from "hash-wasm";
+import { createBLAKE3, type IHasher } from "hash-wasm";
 import { assert } from "./result.ts";
 
 export { bytesToHex, concatBytes, hexToBytes, sha256 };
 /** UTF-8 bytes of a text. */
 export const utf8: (text: string) => Uint8Array = utf8ToBytes;
 
-// One instance serves all calls: `hash` is synchronous, and resets it.
-const blake3 = await createBLAKE3();
+// WebAssembly is several times faster, but is compiled asynchronously. JavaScript serves until then, or if that fails.
+let wasm: IHasher | null = null;
+createBLAKE3().then(
+  (hasher) => (wasm = hasher),
+  () => {},
+);
 
 /** BLAKE3-256 of the parts joined. */
 export function hash(...parts: readonly Uint8Array[]): Uint8Array {
-  blake3.init();
-  for (const part of parts) blake3.update(part);
-  return blake3.digest("binary");
+  if (wasm === null) return blake3(concatBytes(...parts));
+  wasm.init();
+  for (const part of parts) wasm.update(part);
+  return wasm.digest("binary");
 }
 
 /** The EVM's hash, of the parts joined. */
@@ -45,6 +51,7 @@ export function lengthPrefixed(bytes: Uint8Array): Uint8Array {
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
+  if (a === b) return true;
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
   return true;

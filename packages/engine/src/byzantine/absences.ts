@@ -35,7 +35,7 @@ export class Absences {
 
   /** A vote of the trustee was heard or recorded just now. */
   noteVote(nodeId: NodeId): void {
-    if (!this.#isTrustee(nodeId)) return;
+    if (!this.#votedAtMs.has(nodeId) && !this.#isTrustee(nodeId)) return;
     this.#votedAtMs.set(nodeId, this.#deps.clock.nowMs());
     this.#absent.delete(nodeId);
     this.#listed.delete(nodeId);
@@ -43,9 +43,12 @@ export class Absences {
 
   /** Call it after the view has taken the set. */
   onChanges({ changes }: ChangeSet): void {
+    const noted = new Set<NodeId>();
     for (const change of changes)
-      if (change.kind === "vote") this.noteVote(change.vote.vote.nodeId);
-      else if (change.kind === "record")
+      if (change.kind === "vote" && !noted.has(change.vote.vote.nodeId)) {
+        noted.add(change.vote.vote.nodeId);
+        this.noteVote(change.vote.vote.nodeId);
+      } else if (change.kind === "record" && change.record.absent !== null)
         this.#judge({ ...change, votes: this.#deps.view.votes(change.txId) });
   }
 

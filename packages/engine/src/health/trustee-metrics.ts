@@ -77,14 +77,16 @@ export class TrusteeBoard {
 
   /** Counts what a change set brings. Call it before the view takes the set: lateness goes by what was there. */
   note({ changes }: ChangeSet, view: Pick<TallyView, "status" | "votes">): void {
+    const counts = new Map<NodeId, number>();
     for (const change of changes)
       if (change.kind === "vote") {
         const { nodeId } = change.vote.vote;
         // After a reconnection the stream may bring again what is in view.
         if (view.votes(change.txId).has(nodeId) || !this.#known.has(nodeId)) continue;
-        this.#metrics.votes.inc({ node: nodeId });
+        counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
         if (isSettled(view.status(change.txId))) this.#metrics.lateVotes.inc({ node: nodeId });
       }
+    for (const [node, count] of counts) this.#metrics.votes.inc({ node }, count);
   }
 
   /** A vote came straight from its trustee. Both times in ms since the Unix epoch. */

@@ -22,11 +22,14 @@ import {
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, Presence, VersionedSnapshot } from "@quorate/ports";
 
+/** Shared by all that have no votes or no violations. Never changed. */
+const NONE: ReadonlyMap<never, never> = new Map<never, never>();
+
 interface Entry {
   status: TxStatus | null;
   record: TxRecord | null;
   readonly votes: Map<NodeId, SignedVote>;
-  readonly violations: Map<NodeId, Set<ViolationType>>;
+  violations: TxSnapshot["violations"];
   claim: Value | null;
   decision: FinalDecision | null;
   version: bigint;
@@ -104,11 +107,11 @@ export class TallyView {
   }
 
   votes(txId: TxId): ReadonlyMap<NodeId, SignedVote> {
-    return this.#entries.get(txId)?.votes ?? new Map();
+    return this.#entries.get(txId)?.votes ?? NONE;
   }
 
   violations(txId: TxId): ReadonlyMap<NodeId, ReadonlySet<ViolationType>> {
-    return this.#entries.get(txId)?.violations ?? new Map();
+    return this.#entries.get(txId)?.violations ?? NONE;
   }
 
   /** Whether it is known here that the transaction's votes are archived. */
@@ -142,10 +145,14 @@ export class TallyView {
     if (entry !== undefined && entry.asOf > fresh.revision) return;
     // Of an archived one there is nothing but its decision, and that must be known: it would look like a new one.
     if (fresh.version === 0n && entry === undefined && !isArchived(fresh.snapshot)) return;
+    const { status, record, votes, violations, claim, decision } = fresh.snapshot;
     this.#put(txId, {
-      ...fresh.snapshot,
-      votes: new Map(fresh.snapshot.votes),
-      violations: copyOf(fresh.snapshot.violations),
+      status,
+      record,
+      votes: new Map(votes),
+      violations: violations.size === 0 ? NONE : copyOf(violations),
+      claim,
+      decision,
       version: fresh.version,
       asOf: fresh.revision,
       complete: true,
@@ -185,7 +192,8 @@ export class TallyView {
     this.#revision = set.revision;
     const touched = new Set<TxId>();
     // Status first: it says whether the other changes of this revision are news.
-    const changes = [...set.changes].sort((a, b) => orderOf(a) - orderOf(b));
+    const statuses = set.changes.filter(({ kind }) => kind === "status");
+    const changes = statuses.concat(set.changes.filter(({ kind }) => kind !== "status"));
     const skip = new Set<TxId>();
     for (const change of changes) {
       if (change.kind === "ban") this.setBan(change.peerId, change.ban);
@@ -203,7 +211,7 @@ export class TallyView {
         const entry = this.#entries.get(txId);
         if (entry === undefined) this.#rememberEarlyViolation(txId, nodeId, type);
         else {
-          addViolation(entry.violations, nodeId, type);
+          accuse(entry, nodeId, type);
           // Nothing that was read before it may hide it.
           if (entry.asOf < set.revision) entry.asOf = set.revision;
           // One that is recorded by itself comes without the transaction's status.
@@ -217,7 +225,7 @@ export class TallyView {
   /** A violation of a transaction that is not open yet, or not in view: whoever decides on it asks the store. */
   #rememberEarlyViolation(txId: TxId, nodeId: NodeId, type: ViolationType): void {
     const entry: Entry = { ...newEntry(), complete: false };
-    addViolation(entry.violations, nodeId, type);
+    accuse(entry, nodeId, type);
     this.#put(txId, entry);
   }
 
@@ -233,12 +241,12 @@ export class TallyView {
       this.#put(change.txId, { ...newEntry(), decision, complete, asOf: revision });
       return false;
     }
-    const at = { version: revision, asOf: revision };
     const isAccused = entry !== undefined && entry.status === null && entry.violations.size > 0;
-    if ((change.created && !isAccused) || entry === undefined)
-      this.#put(change.txId, { ...newEntry(), complete: change.created, ...at });
+    const next = (change.created && !isAccused) || entry === undefined ? newEntry() : entry;
+    if (next !== entry) next.complete = change.created;
+    next.version = next.asOf = revision;
     // Put again, at the end: eviction takes what has been quiet longest.
-    else this.#put(change.txId, Object.assign(entry, at));
+    this.#put(change.txId, next);
     return true;
   }
 
@@ -294,7 +302,7 @@ function newEntry(): Entry {
     status: null,
     record: null,
     votes: new Map(),
-    violations: new Map(),
+    violations: NONE,
     claim: null,
     decision: null,
     version: 0n,
@@ -303,7 +311,11 @@ function newEntry(): Entry {
   };
 }
 
-const orderOf = (change: Change): number => (change.kind === "status" ? 0 : 1);
+function accuse(entry: Entry, nodeId: NodeId, type: ViolationType): void {
+  const violations = copyOf(entry.violations);
+  addViolation(violations, nodeId, type);
+  entry.violations = violations;
+}
 
-const copyOf = (violations: TxSnapshot["violations"]): Entry["violations"] =>
+const copyOf = (violations: TxSnapshot["violations"]): Map<NodeId, Set<ViolationType>> =>
   new Map([...violations].map(([nodeId, types]) => [nodeId, new Set(types)]));

@@ -78,8 +78,8 @@ interface Allowance {
  */
 export class Admission {
   readonly #deps: AdmissionDependencies;
-  /** Epoch and value of the votes that were taken: a new time or sequence number makes no new vote. */
-  readonly #seen = new LRUCache<TxId, Map<NodeId, string>>({ max: LIMITS.viewTransactionsMax });
+  /** The votes that were taken, one for each trustee: a new time or sequence number makes no new vote. */
+  readonly #seen = new LRUCache<TxId, Vote[]>({ max: LIMITS.viewTransactionsMax });
   /** What each peer may still pass on of each author. */
   readonly #passed = new LRUCache<string, TokenBucket>({
     max: 10 * LIMITS.authorAllowancesMax,
@@ -126,7 +126,8 @@ export class Admission {
     const news = votes.filter((vote) => !this.#isRepeated(vote));
     if (news.length === 0) return refuse("IGNORE", "duplicate");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
-    const stale = votes.some((vote) => this.#isStale(vote));
+    const timeMs = clock.nowMs();
+    const stale = votes.some((v) => Math.abs(timeMs - v.issuedAtMs) > LIMITS.clockSkewRejectedMs);
     if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
     const isBeyond = !stale && !news.some((vote) => lone.allows(vote));
     if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
@@ -142,7 +143,8 @@ export class Admission {
     // What is signed for another cluster repeats nothing: it is refused, with a receipt.
     if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
     if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
-    return this.#seen.peek(txId)?.get(nodeId) === wordOf(vote);
+    const taken = this.#seen.peek(txId)?.find((one) => one.nodeId === nodeId);
+    return taken?.value === value && taken.epoch === epoch;
   }
 
   #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
@@ -181,24 +183,21 @@ export class Admission {
     const { metrics, lone, offer, onRefusedVote } = this.#deps;
     let held = 0;
     let isFull = false;
+    metrics.votesReceived.inc({ source: "gossip" }, votes.length);
     for (const verified of votes) {
       const { txId, nodeId } = verified.vote;
-      metrics.votesReceived.inc({ source: "gossip" });
       if (!lone.take(verified)) {
         held++;
         onRefusedVote(verified);
       } else if (offer(verified)) {
-        const seen = this.#seen.get(txId) ?? new Map<NodeId, string>();
-        this.#seen.set(txId, seen.set(nodeId, wordOf(verified.vote)));
+        const seen = this.#seen.peek(txId) ?? [];
+        if (seen.length === 0) this.#seen.set(txId, seen);
+        const at = seen.findIndex((one) => one.nodeId === nodeId);
+        seen[at < 0 ? seen.length : at] = verified.vote;
       } else isFull = true;
     }
     if (isFull) return "queue_full";
     return held === votes.length ? "quota" : null;
-  }
-
-  #isStale(vote: Vote): boolean {
-    const skewMs = Math.abs(this.#deps.clock.nowMs() - vote.issuedAtMs);
-    return skewMs > LIMITS.clockSkewRejectedMs;
   }
 
   /** [spec §3.1 Type 3] The outer signature proves who published it. */
@@ -240,8 +239,6 @@ export class Admission {
     return verdict;
   }
 }
-
-const wordOf = ({ epoch, value }: Vote): string => `${epoch} ${value}`;
 
 function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {
   return {

@@ -1,28 +1,27 @@
-import {
-  equalBytes,
-  type HeardVote,
-  LIMITS,
-  type NodeId,
-  type TxId,
-  type VerifiedVote,
-} from "@quorate/core";
+import { equalBytes, type HeardVote, LIMITS, type VerifiedVote } from "@quorate/core";
 import { LRUCache } from "lru-cache";
 
-/** Votes whose signature this node has verified. They come back from etcd, and need neither decoding nor verification then. */
+/** The last verified vote of each trustee on each id. They come back from etcd, and need neither decoding nor verification then. */
 export class HeardVotes {
-  readonly #votes = new LRUCache<string, VerifiedVote>({ max: LIMITS.heardVotesMax });
+  readonly #votes = new LRUCache<string, VerifiedVote[]>({ max: LIMITS.heardVotesMax });
+  #count = 0;
 
   note(verified: VerifiedVote): void {
-    this.#votes.set(keyOf(verified.vote.txId, verified.vote.nodeId), verified);
+    const { txId, nodeId } = verified.vote;
+    const votes = this.#votes.peek(txId) ?? [];
+    if (votes.length === 0) this.#votes.set(txId, votes);
+    const at = votes.findIndex(({ vote }) => vote.nodeId === nodeId);
+    votes[at < 0 ? votes.length : at] = verified;
+    if (at < 0) this.#count++;
+    // Before the cache is full by its own count, which is of ids.
+    while (this.#count >= LIMITS.heardVotesMax) this.#count -= this.#votes.pop()?.length ?? 0;
   }
 
-  readonly at = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined =>
-    this.#votes.peek(keyOf(txId, nodeId));
+  readonly at = (txId: string, nodeId: string): VerifiedVote | undefined =>
+    this.#votes.peek(txId)?.find(({ vote }) => vote.nodeId === nodeId);
 
   readonly find: HeardVote = ({ vote, proof }) => {
     const heard = this.at(vote.txId, vote.nodeId);
     return heard !== undefined && equalBytes(heard.proof.leaf, proof.leaf) ? heard.vote : undefined;
   };
 }
-
-const keyOf = (txId: TxId, nodeId: NodeId): string => `${txId} ${nodeId}`;

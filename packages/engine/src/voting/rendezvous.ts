@@ -10,11 +10,12 @@ import type { NodeId, TxId } from "@quorate/core";
  * @returns this node's place in the order, 0 for the owner; the last place when it is not in the live set.
  */
 export function rendezvousRank(txId: TxId, self: NodeId, live: Iterable<NodeId>): number {
-  const own = weight(txId, self);
+  const start = fnv(0x811c9dc5, `${txId}\0`);
+  const own = weight(start, self);
   let rank = 0;
   for (const node of live) {
     if (node === self) continue;
-    const other = weight(txId, node);
+    const other = weight(start, node);
     if (other > own || (other === own && node < self)) rank++;
   }
   return rank;
@@ -24,11 +25,15 @@ export function rendezvousRank(txId: TxId, self: NodeId, live: Iterable<NodeId>)
  * 32-bit FNV-1a with a final mix. Not cryptographic: whoever picks ids that fall to one
  * owner makes that owner busy, and the others take over by rank.
  */
-function weight(txId: TxId, node: NodeId): number {
-  let h = 0x811c9dc5;
-  const text = `${txId}\0${node}`;
-  for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
+function weight(start: number, node: NodeId): number {
+  let h = fnv(start, node);
   h = Math.imul(h ^ (h >>> 16), 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 13), 0xc2b2ae35);
   return (h ^ (h >>> 16)) >>> 0;
+}
+
+function fnv(start: number, text: string): number {
+  let h = start;
+  for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
+  return h;
 }

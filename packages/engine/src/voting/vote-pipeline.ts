@@ -21,51 +21,8 @@ import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-opti
 import type { VoteTurn } from "../telemetry/vote-turn.ts";
 import { decideTurn } from "./decide-turn.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
+import { hasWork, type PendingTx, type PendingVote, type Waiter } from "./pending.ts";
 import { CommitPace } from "./commit-pace.ts";
-
-/**
- * Where a transaction stands in the pipeline.
- *
- *     first vote or deadline → WAITING ⇄ COMMITTING
- *                                 └→ DONE ←┘
- *
- * WAITING → COMMITTING  its turn has come, or its owner has every vote
- * WAITING → DONE        other nodes have recorded all its work
- * COMMITTING → WAITING  the commit failed, or work is left
- * COMMITTING → DONE     no work is left
- *
- * Work is added in both live states. `stop` ends them both. DONE is final: new work makes a new entry.
- */
-type State = "WAITING" | "COMMITTING" | "DONE";
-
-/** What the next decision has to take in. */
-interface Work {
-  readonly votes: PendingVote[];
-  /** Its deadline has passed: since when this node saw it open, by the monotonic clock. */
-  overdueSinceMs: number | null;
-  /** The last commit had no room for all dissenters. */
-  hasDissenters: boolean;
-}
-
-interface PendingTx extends Work {
-  readonly txId: TxId;
-  readonly rank: number;
-  state: State;
-  dueMs: number;
-  /** Failed turns in a row. */
-  failures: number;
-}
-
-type Waiter = (outcome: CastOutcome) => void;
-
-interface PendingVote {
-  readonly vote: VerifiedVote;
-  readonly sinceMs: number;
-  readonly waiters: Waiter[];
-}
-
-const hasWork = (work: Work): boolean =>
-  work.votes.length > 0 || work.overdueSinceMs !== null || work.hasDissenters;
 
 /** One transaction's part in one round trip. */
 interface Turn {

@@ -1,15 +1,15 @@
-import { Duplex } from "node:stream";
-import { assert, LogPace } from "@quorate/core";
+import { LogPace } from "@quorate/core";
 import { StoreError } from "@quorate/ports";
-import type { Etcd3, IEvent, IWatchCreateRequest, IWatchResponse } from "etcd3";
+import type { Etcd3, ICallable, IWatchCreateRequest } from "etcd3";
 import type { Etcd } from "../layout/changes.ts";
 import { keyBytes, rangeEnd } from "./ops.ts";
 import { lasting, storeErrorOf } from "./store-error.ts";
+import { readWatchResponse, type WatchEvent, type WatchResponse } from "./watch-response.ts";
 
 /** All events of one revision; none when the server only says how far it has come. */
 export interface Revision {
   readonly revision: bigint;
-  readonly events: readonly IEvent[];
+  readonly events: readonly WatchEvent[];
 }
 
 export interface WatchRequest {
@@ -100,8 +100,7 @@ async function* streamRevisions(
   request: WatchRequest,
 ): AsyncGenerator<Revision, void, void> {
   const { target, after, signal } = request;
-  const stream = await client.watchClient.watch();
-  assert(stream instanceof Duplex, "a grpc duplex stream is a Node stream");
+  const stream = await openStream(client);
   const close = (): void => {
     // Ended first: etcd3 takes the error of a writable stream for a failure of its host.
     stream.end();
@@ -113,9 +112,9 @@ async function* streamRevisions(
   if (signal.aborted) close();
   try {
     stream.write({ create_request: createRequest(target, after) });
-    let open: { revision: string; events: IEvent[] } | null = null;
+    let open: { revision: number; events: WatchEvent[] } | null = null;
     for await (const item of stream) {
-      const response: IWatchResponse = item;
+      const response: WatchResponse = item;
       stopTimer();
       if (response.canceled) throw cancellation(response, after);
       if (response.created) {
@@ -123,7 +122,7 @@ async function* streamRevisions(
         continue;
       }
       for (const event of response.events) {
-        const revision = event.kv.mod_revision;
+        const { revision } = event;
         if (open !== null && open.revision !== revision) {
           yield { revision: BigInt(open.revision), events: open.events };
           open = null;
@@ -145,10 +144,21 @@ async function* streamRevisions(
   }
 }
 
+/** etcd3's own watch call, with `readWatchResponse` for its decoder. */
+function openStream({ watchClient }: Etcd3) {
+  const pool: ICallable<unknown> = Reflect.get(watchClient, "client");
+  return pool.withConnection("Watch", ({ resource, client, metadata }) => {
+    const { path, requestSerialize, responseDeserialize } = Reflect.get(client, "watch");
+    const decode = (bytes: Buffer) => readWatchResponse(bytes, responseDeserialize);
+    const stream = client.makeBidiStreamRequest(path, requestSerialize, decode, metadata);
+    return stream.on("error", (error) => stream.writable && pool.markFailed(resource, error));
+  });
+}
+
 /** etcd accepts a watch from a revision that it has not reached, and then says nothing until it has. */
 async function checkLineage(
   client: Etcd3,
-  { header }: IWatchResponse,
+  { header }: WatchResponse,
   { target, after, lineage }: WatchRequest,
   requestTimeoutMs: number,
 ): Promise<void> {
@@ -176,7 +186,7 @@ function createRequest(target: string, after: bigint): IWatchCreateRequest {
   return target.endsWith("/") ? { ...common, range_end: rangeEnd(target) } : common;
 }
 
-function cancellation(response: IWatchResponse, after: bigint): StoreError {
+function cancellation(response: WatchResponse, after: bigint): StoreError {
   const compacted = BigInt(response.compact_revision);
   if (compacted > 0n)
     return lasting(

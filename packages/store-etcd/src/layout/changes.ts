@@ -3,8 +3,10 @@ import type { Change, Clock, Logger, WatchOptions } from "@quorate/ports";
 import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
+import type { WatchEvent } from "../client/watch-response.ts";
 import { type Keys, parseKey } from "./keys.ts";
 import * as values from "./values.ts";
+import { writeVote } from "./vote-value.ts";
 
 /** One cluster's part of etcd: what every part of the store works with. */
 export interface Etcd {
@@ -16,24 +18,41 @@ export interface Etcd {
 }
 
 /** What a key with its value means; null for a lock. Total: anybody may have written it. */
-export function changeOf(
+export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
+  return putOf(keys, textOf(kv.key), textOf(kv.value), kv.version === "1");
+}
+
+/** What an event of the watch means; null where it concerns only the store. */
+export function changeOfEvent(
   keys: Keys,
-  kv: IKeyValue,
-  expected?: WatchOptions["expected"],
+  event: WatchEvent,
+  { expected }: WatchOptions,
 ): Change | null {
-  const path = textOf(kv.key);
+  const { key, value } = event;
+  if (event.isDelete) return deletionOf(keys, key);
+  const slash = expected && key.startsWith(keys.votes) ? key.indexOf("/", keys.votes.length) : -1;
+  const vote =
+    slash < 0 ? undefined : expected?.(key.slice(keys.votes.length, slash), key.slice(slash + 1));
+  if (vote !== undefined && writeVote(vote, vote.peerId) === value)
+    return { kind: "vote", txId: vote.vote.txId, vote, peerId: vote.peerId };
+  return putOf(keys, key, value, event.version === 1);
+}
+
+function putOf(keys: Keys, path: string, text: string, created: boolean): Change | null {
   const key = parseKey(keys, path);
-  const text = textOf(kv.value);
   const change = <T>(read: values.Read<T>, make: (value: T) => Change): Change =>
     read.ok ? make(read.value) : { kind: "unreadable", key: path, problem: read.error };
   const { kind } = key;
   switch (kind) {
-    case "status": {
-      const created = kv.version === "1";
-      return change(values.readStatus(text), (status) => ({ ...key, status, created }));
-    }
+    case "status":
+      return change(values.readStatus(text), (status) => ({
+        kind,
+        txId: key.txId,
+        status,
+        created,
+      }));
     case "record":
-      return change(values.readRecord(text), (record) => ({ ...key, record }));
+      return change(values.readRecord(text), (record) => ({ kind, txId: key.txId, record }));
     case "claim":
       return change(values.readClaim(text), (value) => ({ ...key, value }));
     case "batch":
@@ -42,15 +61,15 @@ export function changeOf(
       return change(values.readSignature(text), (signature) => ({ ...key, signature }));
     case "decision":
       return change(values.readDecision(text), (decision) => ({ ...key, decision }));
-    case "vote": {
-      const { txId, nodeId } = key;
-      const vote = expected?.(txId, nodeId);
-      if (vote !== undefined && values.writeVote(vote, vote.peerId) === text)
-        return { kind, txId, vote, peerId: vote.peerId };
-      return change(values.readVote(text, key), (read) => ({ kind, txId, ...read }));
-    }
+    case "vote":
+      return change(values.readVote(text, key), (read) => ({ kind, txId: key.txId, ...read }));
     case "vote-count":
-      return change(values.readCount(text), (count) => ({ ...key, kind: "count", count }));
+      return change(values.readCount(text), (count) => ({
+        kind: "count",
+        txId: key.txId,
+        value: key.value,
+        count,
+      }));
     case "violation":
       return change(values.readViolation(text, key), (violation) => ({ kind, violation }));
     case "ban":
@@ -70,9 +89,8 @@ export function changeOf(
   }
 }
 
-/** What the deletion of a key means; null where it concerns only the store. */
-export function deletionOf(keys: Keys, kv: IKeyValue): Change | null {
-  const key = parseKey(keys, textOf(kv.key));
+function deletionOf(keys: Keys, path: string): Change | null {
+  const key = parseKey(keys, path);
   switch (key.kind) {
     case "status":
       return { ...key, status: null, created: false };
@@ -89,7 +107,7 @@ export function deletionOf(keys: Keys, kv: IKeyValue): Change | null {
     case "config":
       return key;
     case "unreadable":
-      return { ...key, key: textOf(kv.key) };
+      return { ...key, key: path };
     case "vote":
       return { kind: "archived", txId: key.txId };
     case "record":

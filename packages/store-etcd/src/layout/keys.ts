@@ -34,6 +34,7 @@ export function keysOf(clusterId: ClusterId) {
     voteCount: (txId: TxId, value: Value) => `${root}vote_counts/${txId}/${value}`,
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
     vote: (txId: TxId, nodeId: NodeId) => `${root}votes/${txId}/${nodeId}`,
+    votes: `${root}votes/`,
     votesOf: (txId: TxId) => `${root}votes/${txId}/`,
     status: (txId: TxId) => `${root}transaction_status/${txId}`,
     statuses: `${root}transaction_status/`,

@@ -104,41 +104,6 @@ export function writeRecord(record: TxRecord): string {
 
 export const readRecord = (text: string) => parseJson(text, "record", recordFromJson);
 
-/**
- * The text of core's `voteToJson`, which states the format. Put together by hand, with
- * Node's own base64, because this is the store's hottest path; nothing in it needs escaping.
- */
-export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
-  const head = `{"value":"${vote.value}","timestamp":"${isoTimeOf(vote.issuedAtMs)}"`;
-  const signed = `"signature":"${base64Of(proof.signature)}","peer_id":"${peerId}"`;
-  const place = `"leaf":"${base64Of(proof.leaf)}","index":${proof.index},"size":${proof.size}`;
-  return `${head},${signed},${place},"path":"${base64OfPath(proof.path)}"}`;
-}
-
-let lastTime = { ms: 0, text: isoTime(0) };
-
-/** Votes that wait together were mostly signed together. */
-function isoTimeOf(ms: number): string {
-  if (lastTime.ms !== ms) lastTime = { ms, text: isoTime(ms) };
-  return lastTime.text;
-}
-
-function base64Of(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString("base64");
-}
-
-// Sixteen siblings are twice what the longest path has.
-const pathBytes = Buffer.alloc(32 * 16);
-
-function base64OfPath(path: SignedVote["proof"]["path"]): string {
-  let length = 0;
-  for (const sibling of path) {
-    pathBytes.set(sibling, length);
-    length += sibling.length;
-  }
-  return pathBytes.toString("base64", 0, length);
-}
-
 /** A stored vote that belongs where it lies: its signed bytes name the same transaction and node as its key. */
 export function readVote(
   text: string,

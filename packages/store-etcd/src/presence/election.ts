@@ -124,7 +124,7 @@ async function waitForTurn(
     if (before === undefined) return true;
     const watch = { target: before.key, after: revision, signal: either, lineage: { id: null } };
     await watchRevisions(etcd, watch, async ({ events }) =>
-      events.some((event) => event.type === "Delete") ? "stop" : "go on",
+      events.some((event) => event.isDelete) ? "stop" : "go on",
     );
   }
 }

@@ -3,7 +3,7 @@ import { TallyFixture, testClusterId, txIdOf, valueOf } from "@quorate/testkit";
 import type { ITxnRequest } from "etcd3";
 import { expect, test } from "vitest";
 import { keysOf } from "../layout/keys.ts";
-import { writeVote } from "../layout/values.ts";
+import { writeVote } from "../layout/vote-value.ts";
 import { planCommit, splitCommits } from "./commit-plan.ts";
 
 const CLUSTER = testClusterId("plan");

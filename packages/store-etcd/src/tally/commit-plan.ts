@@ -12,13 +12,8 @@ import type { ICompare, ITxnRequest } from "etcd3";
 import type { Keys } from "../layout/keys.ts";
 import * as op from "../client/ops.ts";
 import { snapshotOps } from "../layout/snapshot.ts";
-import {
-  writeBan,
-  writeDecision,
-  writeRecord,
-  writeViolation,
-  writeVote,
-} from "../layout/values.ts";
+import { writeBan, writeDecision, writeRecord, writeViolation } from "../layout/values.ts";
+import { writeVote } from "../layout/vote-value.ts";
 
 /** One transaction's commit as a nested Txn, with what splitting needs to know. */
 export interface PlannedCommit {

@@ -1,0 +1,46 @@
+import type { TxId, VerifiedVote } from "@quorate/core";
+import type { CastOutcome } from "../receipts/refusal.ts";
+
+/**
+ * Where a transaction stands in the pipeline.
+ *
+ *     first vote or deadline → WAITING ⇄ COMMITTING
+ *                                 └→ DONE ←┘
+ *
+ * WAITING → COMMITTING  its turn has come, or its owner has every vote
+ * WAITING → DONE        other nodes have recorded all its work
+ * COMMITTING → WAITING  the commit failed, or work is left
+ * COMMITTING → DONE     no work is left
+ *
+ * Work is added in both live states. `stop` ends them both. DONE is final: new work makes a new entry.
+ */
+type State = "WAITING" | "COMMITTING" | "DONE";
+
+/** What the next decision has to take in. */
+interface Work {
+  readonly votes: PendingVote[];
+  /** Its deadline has passed: since when this node saw it open, by the monotonic clock. */
+  overdueSinceMs: number | null;
+  /** The last commit had no room for all dissenters. */
+  hasDissenters: boolean;
+}
+
+export interface PendingTx extends Work {
+  readonly txId: TxId;
+  readonly rank: number;
+  state: State;
+  dueMs: number;
+  /** Failed turns in a row. */
+  failures: number;
+}
+
+export type Waiter = (outcome: CastOutcome) => void;
+
+export interface PendingVote {
+  readonly vote: VerifiedVote;
+  readonly sinceMs: number;
+  readonly waiters: Waiter[];
+}
+
+export const hasWork = (work: Work): boolean =>
+  work.votes.length > 0 || work.overdueSinceMs !== null || work.hasDissenters;

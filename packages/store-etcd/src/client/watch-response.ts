@@ -1,0 +1,74 @@
+import type { IWatchResponse } from "etcd3";
+import protobuf from "protobufjs/minimal.js";
+
+/** A key that was put or deleted. */
+export interface WatchEvent {
+  isDelete: boolean;
+  key: string;
+  value: string;
+  revision: number;
+  /** How often the key was put since it was made. */
+  version: number;
+}
+
+export type WatchResponse = Omit<IWatchResponse, "events"> & { readonly events: WatchEvent[] };
+
+/** Field numbers of etcd's `rpc.proto` and `kv.proto`, with their wire types. */
+const TAG = {
+  events: (11 << 3) | 2,
+  type: 1 << 3,
+  kv: (2 << 3) | 2,
+  key: (1 << 3) | 2,
+  revision: 3 << 3,
+  version: 4 << 3,
+  value: (5 << 3) | 2,
+} as const;
+
+/**
+ * Reads a response of the watch. Every process reads every event, and the generated decoder makes twenty objects of each.
+ * @param decode the generated decoder, for all other fields
+ * @throws RangeError when the bytes are cut short
+ */
+export function readWatchResponse(
+  bytes: Buffer,
+  decode: (bytes: Buffer) => IWatchResponse,
+): WatchResponse {
+  const reader = protobuf.Reader.create(bytes);
+  const events: WatchEvent[] = [];
+  const others: Buffer[] = [];
+  while (reader.pos < reader.len) {
+    const start = reader.pos;
+    const tag = reader.uint32();
+    if (tag === TAG.events) events.push(readEvent(reader));
+    else others.push(bytes.subarray(start, reader.skipType(tag & 7).pos));
+  }
+  return { ...decode(Buffer.concat(others)), events };
+}
+
+function readEvent(reader: protobuf.Reader): WatchEvent {
+  const event = { isDelete: false, key: "", value: "", revision: 0, version: 0 };
+  for (const end = endOfField(reader); reader.pos < end; ) {
+    const tag = reader.uint32();
+    if (tag === TAG.type) event.isDelete = reader.uint32() === 1;
+    else if (tag === TAG.kv) readKeyValue(reader, event);
+    else reader.skipType(tag & 7);
+  }
+  return event;
+}
+
+function readKeyValue(reader: protobuf.Reader, event: WatchEvent): void {
+  for (const end = endOfField(reader); reader.pos < end; ) {
+    const tag = reader.uint32();
+    if (tag === TAG.key) event.key = reader.string();
+    else if (tag === TAG.revision) event.revision = numberOf(reader.int64());
+    else if (tag === TAG.version) event.version = numberOf(reader.int64());
+    else if (tag === TAG.value) event.value = reader.string();
+    else reader.skipType(tag & 7);
+  }
+}
+
+const endOfField = (reader: protobuf.Reader): number => reader.uint32() + reader.pos;
+
+/** Exact below 2^53: three centuries at a million revisions a second. */
+const numberOf = (long: number | protobuf.Long): number =>
+  typeof long === "number" ? long : long.high * 2 ** 32 + (long.low >>> 0);
