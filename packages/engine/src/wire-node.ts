@@ -48,8 +48,13 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   const { nodeId } = options;
   const { absences, heardVotes, receipts } = deps;
   const publishing = { nodeId, ...options.publisher };
-  const recording = { nodeId, ...options.pipeline, frameIntervalMs: publishing.intervalMs };
-  const pipeline = new VotePipeline(config, recording, { ...deps, onConflict, onRefused });
+  const recording = { nodeId, ...options.pipeline };
+  const pipeline = new VotePipeline(config, recording, {
+    ...deps,
+    onConflict,
+    onRefused,
+    frameIntervalMs,
+  });
   const accusations = new Accusations({
     ...deps,
     journal: deps.accusations,
@@ -67,6 +72,10 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     onRefusedVote: (vote) => accusations.refused(vote),
   });
   return { publisher, admission, lone, pipeline, deadlines, accusations };
+
+  function frameIntervalMs(): number {
+    return publisher.intervalMs;
+  }
 
   function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
     heardVotes.note(vote);

@@ -6,14 +6,6 @@ const WINDOW_MS_MAX = 100;
 /** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes after 4 s. */
 const STAGGER_MS_MAX = 1_000;
 
-/** The longest time between two frames, however many trustees there are and however busy they are. */
-export const FRAME_INTERVAL_MS_MAX = 250;
-
-/** The least time between two frames of a node. It grows beyond five trustees, so that each receives no more frames. */
-export function frameIntervalMs(leastMs: number, trustees: number): number {
-  return Math.min(leastMs * Math.max(1, (trustees - 1) / 4), FRAME_INTERVAL_MS_MAX);
-}
-
 /** How long a node waits before it commits. It waits longer while etcd or the other nodes are slow. */
 export class CommitPace {
   /** Of own commit calls. */
@@ -30,8 +22,8 @@ export class CommitPace {
   }
 
   /** Tells of a new transaction. Frames are held back only while transactions follow each other closely. */
-  opened(nowMs: number, trustees: number): void {
-    const spreadMs = 1.5 * frameIntervalMs(this.#least.frameIntervalMs ?? 0, trustees);
+  opened(nowMs: number, frameIntervalMs: number): void {
+    const spreadMs = 1.5 * frameIntervalMs;
     this.#spreadMs = nowMs - this.#openedAtMs < spreadMs ? spreadMs : 0;
     this.#openedAtMs = nowMs;
   }

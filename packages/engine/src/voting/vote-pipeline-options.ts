@@ -17,8 +17,6 @@ export interface PipelineOptions {
    * It grows with what records by others take at present, or a slow cluster would write everything N times.
    */
   readonly staggerMs: number;
-  /** The publishers' `intervalMs`. Under load an owner waits for each trustee's next frame. */
-  readonly frameIntervalMs?: number;
   /** Transactions in one commit call. */
   readonly batchMax: number;
   /** Commit calls under way at once. */
@@ -31,6 +29,8 @@ export interface PipelineDependencies
   readonly store: TallyStore;
   readonly view: TallyView;
   readonly muted?: Muted | undefined;
+  /** The present time between two frames. Under load an owner waits for each trustee's next frame. */
+  readonly frameIntervalMs?: () => number;
   /** Called for each ban right after the commit that holds it. */
   readonly onBan: (ban: Ban, committedAtMs: number) => void;
   /** Called for a vote whose trustee voted otherwise, as far as is known here; before anything is committed. */

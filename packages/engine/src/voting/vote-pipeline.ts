@@ -201,7 +201,7 @@ export class VotePipeline {
     if (existing !== undefined) return existing;
     const rank = this.#rank(txId);
     const nowMs = this.#deps.clock.monotonicMs();
-    this.#pace.opened(nowMs, this.#config.set.trustees.length);
+    this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
     const dueMs = nowMs + this.#pace.waitMs(rank);
     const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
     const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };

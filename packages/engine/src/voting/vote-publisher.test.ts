@@ -120,12 +120,14 @@ describe("batching", () => {
     expect(sizes()).toEqual([2, 1]);
   });
 
-  test("votes that come soon after a frame wait out the interval together, one that comes late goes at once", async () => {
+  test("votes that come soon after a frame wait for the clock's next interval together, one that comes late goes at once", async () => {
     const { cast, tally, sizes } = await desk({ intervalMs: 30 });
+    await tally.pass(30 - (tally.clock.nowMs() % 30));
     await cast("a", 4);
     await cast("b", 20);
+    await cast("c", 5);
     expect(sizes()).toEqual([1]);
-    await cast("c", 10);
+    await tally.pass(1);
     expect(sizes()).toEqual([1, 2]);
     await tally.pass(100);
     await cast("d", 4);

@@ -19,7 +19,6 @@ import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
 import { MovingAverage } from "../util/moving-average.ts";
-import { FRAME_INTERVAL_MS_MAX, frameIntervalMs } from "./commit-pace.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
@@ -49,6 +48,8 @@ export interface PublisherDependencies
 
 /** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
 const LATENESS_FACTOR = 4;
+/** However busy, a vote waits for others no more than so many of the least interval. */
+const INTERVALS_MAX = 8;
 
 interface Waiting {
   readonly txId: TxId;
@@ -189,22 +190,30 @@ export class VotePublisher {
 
   #arm(): void {
     if (this.#waiting.length >= this.#options.frameVotesMax) return this.#flushNow();
+    if (this.#cancelTimer !== null) return;
     const { clock } = this.#deps;
-    const sinceLastMs = clock.monotonicMs() - this.#flushedAtMs;
-    const delayMs = Math.max(this.#options.windowMs, this.#intervalMs() - sinceLastMs);
+    const { intervalMs } = this;
+    // Busy nodes publish at the same moments of the wall clock, so that the votes on an id arrive together.
+    const isBusy = clock.monotonicMs() - this.#flushedAtMs < intervalMs;
+    const delayMs = isBusy ? intervalMs - (clock.nowMs() % intervalMs) : this.#options.windowMs;
     const dueMs = clock.monotonicMs() + delayMs;
-    this.#cancelTimer ??= clock.schedule(delayMs, () => {
+    this.#cancelTimer = clock.schedule(delayMs, () => {
       this.#latenessMs.add(clock.monotonicMs() - dueMs);
       this.#cancelTimer = null;
       this.#flush();
     });
   }
 
-  /** A timer that fires late tells of a busy core; then fewer and larger frames are what relieves it. */
-  #intervalMs(): number {
-    const eased = Math.min(LATENESS_FACTOR * this.#latenessMs.value, FRAME_INTERVAL_MS_MAX);
-    const leastMs = frameIntervalMs(this.#options.intervalMs, this.#deps.set().trustees.length);
-    return Math.max(leastMs, Math.round(eased));
+  /**
+   * The present time between two frames. It grows with the number of trustees, and when late timers tell of a busy core.
+   * It only doubles, so that nodes with different intervals still have moments in common.
+   */
+  get intervalMs(): number {
+    const { intervalMs } = this.#options;
+    const forPeers = (this.#deps.set().trustees.length - 1) / 4;
+    const forLoad = (LATENESS_FACTOR * this.#latenessMs.value) / (intervalMs || 1);
+    const times = 2 ** Math.ceil(Math.log2(Math.max(1, forPeers, forLoad)));
+    return intervalMs * Math.min(times, INTERVALS_MAX);
   }
 
   /**
