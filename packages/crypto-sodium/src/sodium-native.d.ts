@@ -6,6 +6,8 @@ declare module "sodium-native" {
     randombytes_buf(buffer: Uint8Array): void;
     crypto_sign_seed_keypair(publicKey: Uint8Array, secretKey: Uint8Array, seed: Uint8Array): void;
     crypto_sign_detached(signature: Uint8Array, message: Uint8Array, secretKey: Uint8Array): void;
+    crypto_aead_chacha20poly1305_ietf_encrypt(...parts: (Uint8Array | null)[]): number;
+    crypto_aead_chacha20poly1305_ietf_decrypt(...parts: (Uint8Array | null)[]): number;
     crypto_sign_verify_detached(
       signature: Uint8Array,
       message: Uint8Array,

@@ -4,6 +4,7 @@ import type { Connection, PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
 import type {
   AbortOptions,
+  Cipher,
   Clock,
   Gossip,
   GossipMessage,
@@ -47,6 +48,8 @@ interface GossipDeps {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly metrics?: MetricsFactory | undefined;
+  /** Takes the place of Noise's own implementation. */
+  readonly cipher?: Cipher | undefined;
 }
 
 /**
@@ -65,6 +68,7 @@ export class Libp2pGossip implements Gossip {
   readonly #options: GossipOptions;
   readonly #topic: string;
   readonly #clock: Clock;
+  readonly #cipher: Cipher | undefined;
   readonly #logger: Logger;
   readonly #metrics: ReturnType<typeof createGossipMetrics> | undefined;
   readonly #redialer: Redialer;
@@ -88,6 +92,7 @@ export class Libp2pGossip implements Gossip {
     this.#options = options;
     this.#topic = voteTopic(options.clusterId);
     this.#clock = deps.clock;
+    this.#cipher = deps.cipher;
     this.#logger = deps.logger;
     this.#door = new FrontDoor((peer) => this.#admits(peer), deps.clock);
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
@@ -211,6 +216,7 @@ export class Libp2pGossip implements Gossip {
       gater: this.#door.gater(),
       budget: new WorkBudget(SHARES.services, this.#clock),
       rules: this.#rules(),
+      cipher: this.#cipher,
     });
     this.#listen(node);
     this.#node = node;

@@ -15,6 +15,7 @@ import {
 import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { type Ping, ping } from "@libp2p/ping";
 import { tcp } from "@libp2p/tcp";
+import type { Cipher } from "@quorate/ports";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
@@ -43,6 +44,7 @@ export interface NodeInit {
   readonly gater: ConnectionGater;
   /** For all protocols but gossip. */
   readonly budget: WorkBudget;
+  readonly cipher: Cipher | undefined;
 }
 
 const SECOND_MS = 1_000;
@@ -100,7 +102,7 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
         listenOpts: { noDelay: true, keepAlive: true },
       }),
     ],
-    connectionEncrypters: [noise()],
+    connectionEncrypters: [(components) => withCipher(noise()(components), init.cipher)],
     streamMuxers: [
       yamux({
         enableKeepAlive: true,
@@ -144,6 +146,16 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
       protocolPrefix: PROTOCOL_PREFIX,
     },
   };
+}
+
+/** Noise's option `crypto` would replace its key exchange too. */
+function withCipher<Noise extends object>(encrypter: Noise, cipher: Cipher | undefined): Noise {
+  if (cipher === undefined) return encrypter;
+  const crypto = Reflect.get(encrypter, "crypto") as Cipher;
+  // The text may be a list of chunks, which `subarray` joins.
+  for (const name of ["encrypt", "decrypt"] as const)
+    crypto[name] = (text, nonce, data, key) => cipher[name](text.subarray(), nonce, data, key);
+  return encrypter;
 }
 
 type ServiceFactories = NonNullable<Libp2pOptions<NodeServices>["services"]>;

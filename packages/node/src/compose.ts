@@ -7,7 +7,7 @@ import {
   recoverSigner,
 } from "@quorate/chain-evm";
 import { hexToBytes } from "@quorate/core";
-import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { chaCha20Poly1305, createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { createGossip } from "@quorate/network-libp2p";
@@ -111,7 +111,10 @@ export function composeNode(
       file: createCharterFile(settings.chartersFile),
     },
   );
-  const gossip = createGossip({ clusterId, privateKeySeed: seed, ...settings.network }, shared);
+  const gossip = createGossip(
+    { clusterId, privateKeySeed: seed, ...settings.network },
+    { ...shared, cipher: chaCha20Poly1305 },
+  );
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
   const startUp = new StartUp(shared);

@@ -104,3 +104,9 @@ export interface Gossip extends Lifecycle {
   /** Waits until at least `count` peers subscribe to the vote topic; rejects when aborted. */
   waitForPeers(count: number, options?: AbortOptions): Promise<void>;
 }
+
+/** ChaCha20-Poly1305 (RFC 8439), which protects connections. `decrypt` throws unless the tag is right. */
+export type Cipher = Record<
+  "encrypt" | "decrypt",
+  (text: Uint8Array, nonce: Uint8Array, associatedData: Uint8Array, key: Uint8Array) => Uint8Array
+>;

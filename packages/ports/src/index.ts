@@ -35,6 +35,7 @@ export {
 export type { Clock } from "./clock.ts";
 export { StoreError } from "./errors.ts";
 export type {
+  Cipher,
   Gossip,
   GossipEnvelope,
   GossipMessage,
