@@ -131,7 +131,7 @@ async function clusterInMemory(trustees: number) {
         chain: { finality: FINALITY, endpoints: 1 },
         // As in `packages/node/src/compose.ts`.
         pipeline: { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 },
-        publisher: { windowMs: 4, intervalMs: 30, frameVotesMax: 256 },
+        publisher: { windowMs: 4, intervalMs: 50, frameVotesMax: 256 },
         presenceTtlSeconds: 10,
         apiUrl: null,
         version: "bench",
