@@ -128,6 +128,9 @@ importers:
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1
+      rolldown:
+        specifier: 1.2.19
+        version: 1.2.19
       tla-checker:
         specifier: 0.9.0
         version: 0.9.0

@@ -1,6 +1,6 @@
 import { delimiter, join } from "node:path";
 
-import { runAttached } from "./exec.mjs";
+import { mustRun, runAttached } from "./exec.mjs";
 import { elapsed, SetupError, say, step } from "./log.mjs";
 import { ETCD_CACHE_BIN, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
 import { fetchPrometheus, prometheusIsPresent } from "./prometheus.mjs";
@@ -13,6 +13,7 @@ const HELP = `Usage: node scripts/bootstrap.mjs <command> [args…]
 Commands:
   setup     fetch what is needed into this checkout (packages, servers) and stop
   demo      run the whole system on this machine and show it working
+  build     bundle node, submitter and command line into dist/, for an installation
   check     check format, types and lint only
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
@@ -45,8 +46,9 @@ Needs Node 20 or newer. Messages of this script go to standard error.
 const USAGE_ERROR = 2;
 const COMMANDS = {
   setup: runSetup,
-  demo: (args) => runSource("packages/cli/src/main.ts", ["demo", ...args], {}),
-  quorate: (args) => runSource("packages/cli/src/main.ts", args, { serversOptional: true }),
+  demo: (args) => runCommandLine(["demo", ...args], { serversOptional: false }),
+  quorate: (args) => runCommandLine(args, { serversOptional: true }),
+  build: () => runSource("scripts/bundle.mjs", [], { serversOptional: true }),
   fuzz: (args) => runSource("test/fuzz/main.ts", args, { serversOptional: true }),
   scenarios: playScenarios,
   attacks: (args) => playScenarios(["--group", "attacks", ...args]),
@@ -100,6 +102,13 @@ async function runSource(file, args, { serversOptional = false }) {
   return runAttached(node, ["--conditions=@quorate/source", join(ROOT, file), ...args], {
     env: childEnv(),
   });
+}
+
+async function runCommandLine(args, { serversOptional }) {
+  const node = await setup({ serversOptional });
+  const entry = join(ROOT, "packages", "cli", "src", "main.ts");
+  const output = await mustRun(node, [join(ROOT, "scripts", "bundle.mjs"), entry]);
+  return runAttached(node, [output.trim().split("\n").at(-1), ...args], { env: childEnv() });
 }
 
 async function playScenarios(args) {

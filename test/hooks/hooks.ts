@@ -1,6 +1,7 @@
 import { type FaultPoint, faultPointFrom } from "./faults/fault-point.ts";
-import { STEPS_OPTION } from "./program.ts";
 import { type Recorded, StepFile } from "./steps/step-file.ts";
+
+export const STEPS_OPTION = "--steps=";
 
 /** What a test asked of this process. */
 export interface Hooks {

@@ -7,7 +7,7 @@ import { recordedTally } from "./steps/recorded-ports.ts";
 
 const hooks = takeHooks();
 
-await runMain(
+void runMain(
   { name: "quorate node", description: "A node for tests.", version: VERSION, schema: nodeSchema },
   (settings) => {
     const { nodeId, clusterId } = settings;

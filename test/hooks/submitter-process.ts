@@ -1,4 +1,4 @@
 // Started by `hookedProgram`.
 import { runSubmitter } from "./run-submitter.ts";
 
-await runSubmitter();
+void runSubmitter();

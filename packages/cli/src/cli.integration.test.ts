@@ -2,10 +2,10 @@ import { readdir, readFile, writeFile } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { isAlive } from "./dev/process-ref.ts";
 import { readState } from "./dev/state.ts";
-import { failure, QUORATE, runProcess, useScratch } from "./testing/fixtures.ts";
+import { failure, quorateProgram, runProcess, useScratch } from "./testing/fixtures.ts";
 
 const at = useScratch("test");
-const quorate = (...argv: string[]) => runProcess([...QUORATE, ...argv], at());
+const quorate = (...argv: string[]) => runProcess([...quorateProgram(), ...argv], at());
 // Whatever a failed test left running.
 afterEach(() => quorate("dev", "down"));
 

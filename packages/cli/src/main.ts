@@ -1,11 +1,8 @@
-import { enableCompileCache } from "node:module";
-import { join } from "node:path";
+import { run } from "./program.ts";
+import { processTerminal } from "./terminal.ts";
 
-// From source, where compiled code would else be made anew at each call.
-if (import.meta.url.endsWith(".ts"))
-  enableCompileCache(join(import.meta.dirname, "..", "..", "..", ".cache", "compile"));
-
-const { run } = await import("./program.ts");
-const { processTerminal } = await import("./terminal.ts");
-
-process.exitCode = await run(process.argv.slice(2), processTerminal());
+// A bundle has no top-level await. A command that never settles must not count as a success.
+process.exitCode = 1;
+void run(process.argv.slice(2), processTerminal()).then((code) => {
+  process.exitCode = code;
+});

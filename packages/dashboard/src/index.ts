@@ -8,20 +8,18 @@ export interface Asset {
   readonly body: string;
 }
 
-const FILES = [
-  ["/", "index.html", "text/html; charset=utf-8"],
-  ["/dashboard/page.js", "page.js", "text/javascript; charset=utf-8"],
-  ["/dashboard/page.css", "page.css", "text/css; charset=utf-8"],
-] as const;
-
 /**
  * The operator's web page, for a node or a submitter to serve. Read from the package once; it is built beforehand
  * (`pnpm run build:dashboard`) and kept with the source, so that a running system builds and fetches nothing.
  */
 export function dashboardAssets(): readonly Asset[] {
-  return FILES.map(([path, name, contentType]) => ({
-    path,
-    contentType,
-    body: readFileSync(new URL(`../dist-assets/${name}`, import.meta.url), "utf8"),
-  }));
+  // Each path is written out, so that the bundler can take the file in.
+  const html = readFileSync(new URL("../dist-assets/index.html", import.meta.url), "utf8");
+  const script = readFileSync(new URL("../dist-assets/page.js", import.meta.url), "utf8");
+  const style = readFileSync(new URL("../dist-assets/page.css", import.meta.url), "utf8");
+  return [
+    { path: "/", contentType: "text/html; charset=utf-8", body: html },
+    { path: "/dashboard/page.js", contentType: "text/javascript; charset=utf-8", body: script },
+    { path: "/dashboard/page.css", contentType: "text/css; charset=utf-8", body: style },
+  ];
 }

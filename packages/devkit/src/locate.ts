@@ -5,7 +5,7 @@ import { delimiter, dirname, join } from "node:path";
 import { DevkitError } from "./errors.ts";
 import { environmentWithout, runProgram } from "./run-program.ts";
 
-/** Where the project keeps what it downloaded or computed and can make again. The same from src and from dist. */
+/** Where the project keeps what it downloaded or computed and can make again. */
 export const CACHE_DIR = join(import.meta.dirname, "../../../.cache");
 /** Debian's packages of PostgreSQL, as `npm run setup` unpacks them. */
 export const PORTABLE_POSTGRES = join(CACHE_DIR, "postgres");

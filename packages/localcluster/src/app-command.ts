@@ -1,33 +1,38 @@
-import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
-import { dirname, join } from "node:path";
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
 
 /** The programs of which a cluster consists. */
 export type AppName = "@quorate/node" | "@quorate/submitter";
 
-/** Whether this very module runs from its TypeScript source; the programs it starts then do too. */
-const FROM_SOURCE = import.meta.url.endsWith(".ts");
+/** The bundler defines it. */
+declare const INSTALLED_IN: string | undefined;
+/** The folder with the bundles that `npm run build` made, if this is one of them. Null in a checkout. */
+export const INSTALLATION: string | null = typeof INSTALLED_IN === "string" ? INSTALLED_IN : null;
 
-/** The arguments that make this Node run an app: its options, then the app's entry module. */
-export function appCommand(app: AppName): readonly string[] {
-  const manifestPath = findPackageJSON(app, import.meta.url);
-  if (manifestPath === undefined) throw new Error(`${app} is not installed`);
-  const { exports } = JSON.parse(readFileSync(manifestPath, "utf8"));
-  const entry: string = exports["./main"][FROM_SOURCE ? "@quorate/source" : "default"];
-  // Without this option the workspace's source can't be resolved.
-  const options = FROM_SOURCE ? ["--conditions=@quorate/source"] : [];
-  return [...options, join(dirname(manifestPath), entry)];
+const CHECKOUT = join(import.meta.dirname, "..", "..", "..");
+const bundles = new Map<string, string>();
+
+/** The arguments that make this Node run an app or the command line. */
+export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
+  const name = app.slice("@quorate/".length);
+  if (INSTALLATION !== null)
+    return [join(INSTALLATION, `${name === "cli" ? "quorate" : name}.cjs`)];
+  return [bundleOf(join(CHECKOUT, "packages", name, "src", "main.ts"))];
 }
 
-// A node loads about 1,500 modules; compiled code that is kept takes a third off its start.
-const COMPILE_CACHE = FROM_SOURCE
-  ? { NODE_COMPILE_CACHE: join(import.meta.dirname, "..", "..", "..", ".cache", "compile") }
-  : {};
+/** The file that runs an entry module of the checkout. After a change of the sources it blocks for seconds, to bundle them. */
+export function bundleOf(entry: string): string {
+  const args = [join(CHECKOUT, "scripts", "bundle.mjs"), entry];
+  const options = { encoding: "utf8", env: cleanEnvironment() } as const;
+  const file = bundles.get(entry) ?? execFileSync(process.execPath, args, options).trim();
+  bundles.set(entry, file);
+  return file;
+}
 
 /** The environment without our settings, which would win over a configuration file. */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
     ([name]) => !name.startsWith("QUORATE_") && name !== "NODE_OPTIONS",
   );
-  return { ...COMPILE_CACHE, ...Object.fromEntries(kept) };
+  return Object.fromEntries(kept);
 }

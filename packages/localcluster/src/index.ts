@@ -1,4 +1,4 @@
-export { type AppName, appCommand, cleanEnvironment } from "./app-command.ts";
+export { type AppName, appCommand, bundleOf, cleanEnvironment } from "./app-command.ts";
 export { readReadiness, startApp } from "./app-process.ts";
 export { initCluster, toolDependencies, withClusterStore } from "./cluster-store.ts";
 export { readEtcdPrefix } from "./etcd-raw.ts";

@@ -2,7 +2,7 @@ import { nodeSchema, runMain } from "@quorate/settings";
 import { composeNode } from "./compose.ts";
 import { VERSION } from "./version.ts";
 
-await runMain(
+void runMain(
   {
     name: "quorate node",
     description: "Runs one trustee's node.",

@@ -1,4 +1,6 @@
-import { createRequire } from "node:module";
+import { readFileSync } from "node:fs";
 
-/** The release. package.json is beside src/ as beside dist/. */
-export const VERSION: string = createRequire(import.meta.url)("../package.json").version;
+/** The release, as in package.json. */
+export const VERSION: string = JSON.parse(
+  readFileSync(new URL("../package.json", import.meta.url), "utf8"),
+).version;

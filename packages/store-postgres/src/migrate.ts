@@ -1,4 +1,4 @@
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { Pool } from "pg";
 import { withConnection } from "./connect/one-connection.ts";
@@ -14,9 +14,6 @@ export interface MigrateParameters extends PostgresServer, AbortOptions {
   readonly schema?: string;
   readonly logger: Logger;
 }
-
-/** The same from src/ and from dist/. */
-const SCHEMA_FILE = new URL("../../../sql/schema.sql", import.meta.url);
 
 /** For each statement, and so also for the wait on another process that creates the schema. */
 const TIMEOUT_MS = 60_000;
@@ -86,7 +83,7 @@ export async function migrate(parameters: MigrateParameters): Promise<boolean> {
 
 /** This release's schema as SQL, and the names of its tables. */
 export async function readSchemaFile(): Promise<{ text: string; tables: readonly string[] }> {
-  const text = await readFile(SCHEMA_FILE, "utf8");
+  const text = readFileSync(new URL("../../../sql/schema.sql", import.meta.url), "utf8");
   return { text, tables: text.match(/(?<=^CREATE TABLE )\w+/gm) ?? [] };
 }
 

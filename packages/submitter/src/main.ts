@@ -2,7 +2,7 @@ import { runMain, submitterSchema } from "@quorate/settings";
 import { composeSubmitter } from "./compose.ts";
 import { VERSION } from "./version.ts";
 
-await runMain(
+void runMain(
   {
     name: "quorate submitter",
     description:

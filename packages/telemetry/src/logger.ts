@@ -81,8 +81,8 @@ function prettyStream(
   stream: ReturnType<typeof pino.destination>,
   colorize: boolean,
 ): { write(line: string): void } {
-  const load = createRequire(import.meta.url);
-  const pretty: typeof import("pino-pretty") = load("pino-pretty");
+  const require = createRequire(import.meta.url);
+  const pretty: typeof import("pino-pretty") = require("pino-pretty");
   const format = pretty.prettyFactory({ colorize, translateTime: "SYS:HH:MM:ss.l" });
   return { write: (line) => void stream.write(format(line)) };
 }

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { findPackageJSON } from "node:module";
+import { join } from "node:path";
 import { serverVersions } from "@quorate/devkit";
 import { VERSION } from "../version.ts";
 
@@ -20,7 +21,7 @@ const LIBRARIES = {
 export async function componentVersions(): Promise<Readonly<Record<string, string>>> {
   const libraries = Object.entries(LIBRARIES).map(([name, [owner, library]]) => [
     name,
-    versionOf(`@quorate/${owner}`, library),
+    versionOf(owner, library),
   ]);
   const own = { quorate: VERSION, node: process.versions.node };
   return { ...own, ...(await serverVersions()), ...Object.fromEntries(libraries) };
@@ -29,7 +30,8 @@ export async function componentVersions(): Promise<Readonly<Record<string, strin
 /** As installed for the package that uses it. */
 function versionOf(owner: string, library: string): string {
   try {
-    const manifest = findPackageJSON(library, import.meta.resolve(owner)) ?? "";
+    const manifest =
+      findPackageJSON(library, join(import.meta.dirname, "../../..", owner, "package.json")) ?? "";
     return JSON.parse(readFileSync(manifest, "utf8")).version;
   } catch {
     return "unknown";

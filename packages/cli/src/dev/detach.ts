@@ -1,8 +1,9 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, open } from "node:fs/promises";
-import { extname, join } from "node:path";
+import { join } from "node:path";
 import { waitUntil } from "@quorate/devkit";
+import { appCommand } from "@quorate/localcluster/apps";
 import { CliError } from "../failure.ts";
 import type { Terminal } from "../terminal.ts";
 import { readState } from "./state.ts";
@@ -16,11 +17,10 @@ export async function startDetached(options: SuperviseOptions, terminal: Termina
   await mkdir(directory, { recursive: true });
   const logFile = join(directory, "supervisor.log");
   const log = await open(logFile, "w", 0o600);
-  const main = join(import.meta.dirname, "..", `main${extname(import.meta.filename)}`);
   const flags = Object.entries({ trustees, threshold, etcd, dir: directory }).map(
     ([name, value]) => `--${name}=${value}`,
   );
-  const args = [...process.execArgv, main, "dev", "up", "--supervised", ...flags];
+  const args = [...appCommand("@quorate/cli"), "dev", "up", "--supervised", ...flags];
   const child = spawn(process.execPath, args, {
     detached: true,
     stdio: ["ignore", log.fd, log.fd],

@@ -9,6 +9,7 @@ import { text } from "node:stream/consumers";
 import { parseClusterId, unwrap } from "@quorate/core";
 import { stopAll } from "@quorate/devkit";
 import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
+import { appCommand } from "@quorate/localcluster/apps";
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from "vitest";
 import type { DoctorCheck } from "../doctor/check.ts";
 import { run } from "../program.ts";
@@ -48,11 +49,7 @@ export const lineOf = ({ name, level, detail, advice }: DoctorCheck): string =>
 export const readJson = (file: string) => JSON.parse(readFileSync(file, "utf8"));
 
 /** What starts the command as a process, before its own words. */
-export const QUORATE = [
-  process.execPath,
-  "--conditions=@quorate/source",
-  join(import.meta.dirname, "..", "main.ts"),
-];
+export const quorateProgram = () => [process.execPath, ...appCommand("@quorate/cli")];
 
 /** Runs a program to its end. */
 export async function runProcess([program = "", ...args]: readonly string[], cwd?: string) {

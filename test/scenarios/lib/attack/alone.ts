@@ -55,7 +55,12 @@ export async function playAlone(
 ): Promise<ScenarioOutcome> {
   await context.servers({ etcdMembers: 1 });
   // No steps are recorded: the model knows no party that writes past the product.
-  const all = { ...underAttack(protocol), stepsDirectory: null, ...options };
+  const all = {
+    ...underAttack(protocol),
+    stepsDirectory: null,
+    unbundled: out.length > 0,
+    ...options,
+  };
   const stage = await Stage.set(context, all);
   const peakMemory = watchPeakMemory(stage.cluster);
   if (out.length > 0) await worksWithout(out, stage);

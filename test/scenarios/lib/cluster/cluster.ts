@@ -2,13 +2,14 @@ import { pathToFileURL } from "node:url";
 import { parseClusterId, type Rules, unwrap } from "@quorate/core";
 import {
   type AppPlace,
+  appCommand,
   type LocalApp,
   type LocalCluster,
   type LocalServers,
   type Settings,
   startCluster,
 } from "@quorate/localcluster";
-import { hookedProgram } from "../../../hooks/program.ts";
+import { hookedProgram, unbundledProgram } from "../../../hooks/program.ts";
 import type { Places } from "../check/find.ts";
 import { metricOf } from "./metrics.ts";
 
@@ -36,6 +37,8 @@ export interface ClusterOptions {
    * end; null, for measurements: nowhere, and the product's own programs run, without fault points.
    */
   readonly stepsDirectory?: string | null;
+  /** Runs the apps from their source, for a preload that changes a module. A start takes four times as long. */
+  readonly unbundled?: boolean;
 }
 
 export interface ClusterRequest extends ClusterOptions {
@@ -85,7 +88,10 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     withSubmitter: submitters > 0,
     rules: request.protocol ?? {},
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
-    programOf: stepsDirectory === null ? undefined : (app) => hookedProgram(app, stepsDirectory),
+    programOf: (app) => {
+      if (request.unbundled) return unbundledProgram(app, stepsDirectory);
+      return stepsDirectory === null ? appCommand(app) : hookedProgram(app, stepsDirectory);
+    },
     placeOf: (name) => {
       const place = request.placeOf?.(name) ?? {};
       const isNode = name.startsWith("trustee");

@@ -4,7 +4,14 @@ import { createNodeClient } from "@quorate/api";
 import { type MisbehavingPeer, startMisbehavingPeer } from "@quorate/localcluster";
 import { txIdOf, valueOf } from "@quorate/testkit";
 import { afterAll, expect, it } from "vitest";
-import { done, failure, QUORATE, quorate, runProcess, startWorld } from "../../testing/fixtures.ts";
+import {
+  done,
+  failure,
+  quorate,
+  quorateProgram,
+  runProcess,
+  startWorld,
+} from "../../testing/fixtures.ts";
 
 const SLOWLY = { timeout: 30_000 };
 
@@ -26,10 +33,10 @@ const as = (number: number) => ["--config", node(number).configFile];
 async function offline(...argv: readonly string[]) {
   const alone = await runProcess(["unshare", "-n", "true"]).catch(() => ({ code: 1 }));
   // A build machine that is not root still checks the rest; that nothing opens a connection is tested by what is loaded.
-  if (alone.code !== 0) return await runProcess([...QUORATE, ...argv]);
+  if (alone.code !== 0) return await runProcess([...quorateProgram(), ...argv]);
   const seen = await runProcess(["unshare", "-n", "cat", "/proc/net/route"]);
   expect(seen.stdout.trim().split("\n")).toHaveLength(1);
-  return await runProcess(["unshare", "-n", ...QUORATE, ...argv]);
+  return await runProcess(["unshare", "-n", ...quorateProgram(), ...argv]);
 }
 
 async function evidenceId(trustee: string, type: string): Promise<string> {

@@ -12,15 +12,7 @@ import {
 import { nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { beforeAll, describe, expect, it } from "vitest";
 import { verify } from "../../signed-files.ts";
-import {
-  done,
-  failure,
-  QUORATE,
-  quorate,
-  runProcess,
-  serve,
-  useScratch,
-} from "../../testing/fixtures.ts";
+import { done, failure, quorate, runProcess, serve, useScratch } from "../../testing/fixtures.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
 const { set } = cluster;
@@ -118,7 +110,9 @@ describe("quorate evidence verify", () => {
         return found;
       } });`;
     await writeFile(at("hooks.mjs"), hooks);
-    const hooked = QUORATE.toSpliced(1, 0, "--import", at("hooks.mjs"));
+    // From source, where each module is a file that the hook sees.
+    const main = ["--conditions=@quorate/source", `${import.meta.dirname}/../../main.ts`];
+    const hooked = [process.execPath, "--import", at("hooks.mjs"), ...main];
     const { code, stderr } = await runProcess([...hooked, "evidence", "verify", at("good.json")]);
     expect(code).toBe(0);
     const loaded = stderr.split("\n").flatMap((line) => /^loaded (.*)$/.exec(line)?.[1] ?? []);

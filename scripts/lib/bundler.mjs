@@ -1,0 +1,170 @@
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import * as fs from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+
+import { CACHE, ROOT } from "./paths.mjs";
+
+const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
+const BUNDLES = join(CACHE, "bundles");
+/** A cached bundle is removed when no process has asked for it for this long. */
+const UNUSED_MS_MAX = 6 * 3_600_000;
+/** All that a bundle is made from. The lock file stands for the libraries. */
+const SOURCES = [
+  "pnpm-lock.yaml",
+  "packages/*/package.json",
+  "packages/*/src/**/*.ts",
+  "packages/dashboard/dist-assets/*",
+  "sql/*.sql",
+  "test/hooks/**/*.ts",
+  "scripts/lib/{bundler.mjs,launcher.cjs}",
+];
+/** Libraries try these and do without them. */
+const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
+
+/** Writes dist/, which needs nothing but Node and can be packed by `npm pack`. Resolves to its path. */
+export async function bundleRelease() {
+  const directory = join(ROOT, "dist");
+  fs.rmSync(directory, { recursive: true, force: true });
+  for (const [name, source] of Object.entries(RELEASE)) {
+    const entry = join(ROOT, "packages", source, "src", "main.ts");
+    await bundle({ entry, directory, name, installed: true });
+    // The first run leaves the compiled code, which a read-only installation could not save.
+    execFileSync(process.execPath, [join(directory, `${name}.cjs`), "--help"]);
+  }
+  const { name, version, description, license } = JSON.parse(read(join(ROOT, "package.json")));
+  const manifest = { name, version, description, license, bin: { quorate: "quorate.cjs" } };
+  // The native addon is this machine's.
+  const needs = { engines: { node: ">=24" }, os: [process.platform], cpu: [process.arch] };
+  fs.writeFileSync(join(directory, "package.json"), JSON.stringify({ ...manifest, ...needs }));
+  return directory;
+}
+
+/** Resolves to the file that runs `entry`. Its folder is named by the hash of the sources, so it is never stale. */
+export async function bundleCached(entry) {
+  const sources = new Map(
+    fs
+      .globSync(SOURCES, { cwd: ROOT })
+      .filter((file) => !file.endsWith(".test.ts"))
+      .toSorted()
+      .map((file) => [join(ROOT, file), read(join(ROOT, file))]),
+  );
+  const hash = createHash("sha256").update(`${process.platform} ${process.arch} ${entry}\n`);
+  for (const [file, text] of sources) hash.update(`${file} ${text.length}\n`).update(text);
+  const directory = join(BUNDLES, hash.digest("hex").slice(0, 16));
+  const name =
+    basename(entry) === "main.ts" ? basename(join(entry, "../..")) : basename(entry, ".ts");
+  if (fs.existsSync(directory)) fs.utimesSync(directory, new Date(), new Date());
+  else {
+    removeUnused();
+    const draft = fs.mkdtempSync(`${directory}-`);
+    try {
+      await bundle({ entry, directory: draft, name, installed: false, sources });
+      fs.chmodSync(draft, 0o755);
+      fs.renameSync(draft, directory);
+    } catch (error) {
+      fs.rmSync(draft, { recursive: true, force: true });
+      // Another process may have made the same bundle meanwhile.
+      if (!fs.existsSync(directory)) throw error;
+    }
+  }
+  return join(directory, `${name}.cjs`);
+}
+
+function removeUnused() {
+  fs.mkdirSync(BUNDLES, { recursive: true });
+  for (const name of fs.readdirSync(BUNDLES)) {
+    const usedMs = fs.statSync(join(BUNDLES, name), { throwIfNoEntry: false })?.mtimeMs;
+    if (Date.now() - usedMs > UNUSED_MS_MAX)
+      fs.rmSync(join(BUNDLES, name), { recursive: true, force: true });
+  }
+}
+
+/** Writes NAME.bundle.js, and NAME.cjs, which runs it. */
+async function bundle({ entry, directory, name, installed, sources }) {
+  const { build } = await import("rolldown");
+  // A hashed file is bundled as it was hashed, whatever an editor has saved since.
+  const readSource = (file) => {
+    const text = sources === undefined ? read(file) : sources.get(file);
+    if (text === undefined) throw new Error(`${file} is bundled: add it to SOURCES in bundler.mjs`);
+    return text;
+  };
+  const load = (file) => {
+    if (!file.startsWith(ROOT)) return null;
+    if (file.includes("/node_modules/")) return adaptLibrary(file, directory);
+    return adaptSource(file, readSource, directory);
+  };
+  fs.mkdirSync(directory, { recursive: true });
+  await build({
+    input: entry,
+    cwd: ROOT,
+    platform: "node",
+    tsconfig: false,
+    external: [...OPTIONAL, /\.node$/],
+    makeAbsoluteExternalsRelative: false,
+    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+    transform: { define: { INSTALLED_IN: installed ? "__dirname" : "undefined" } },
+    plugins: [{ name: "quorate", load, generateBundle: escapeComments }],
+    onLog: (level, log, report) => {
+      if (log.code === "UNRESOLVED_IMPORT" || log.code === "EMPTY_IMPORT_META")
+        report("error", log);
+    },
+    output: {
+      file: join(directory, `${name}.bundle.js`),
+      // An ES module that imports node:http makes Node load all of fetch.
+      format: "cjs",
+      strict: true,
+      postBanner: "(function (exports, require, module, __filename, __dirname) {",
+      postFooter: "})",
+      codeSplitting: false,
+      comments: { legal: true, annotation: false, jsdoc: false },
+      // V8 keeps the text in memory, with two bytes a character if one of them needs that.
+      // Lines and function names stay, for stack traces: Node prints the whole line of an uncaught error.
+      minify: {
+        compress: false,
+        mangle: { keepNames: true },
+        codegen: { removeWhitespace: false, asciiOnly: true },
+      },
+    },
+  });
+  const launcher = read(join(ROOT, "scripts", "lib", "launcher.cjs"));
+  fs.writeFileSync(join(directory, `${name}.cjs`), launcher, { mode: 0o755 });
+}
+
+/** Takes in the files that a module of ours loads by a fixed path. Its `import.meta` goes on naming its source. */
+function adaptSource(file, readSource, directory) {
+  const path = `require("node:path").join(__dirname, ${JSON.stringify(relative(directory, file))})`;
+  return readSource(file)
+    .replace("const require = createRequire(import.meta.url);", "")
+    .replaceAll(/readFileSync\(new URL\("([^"]+)", import\.meta\.url\), "utf8"\)/g, (_, asset) =>
+      JSON.stringify(readSource(resolve(dirname(file), asset))),
+    )
+    .replaceAll("import.meta.dirname", `require("node:path").dirname(${path})`)
+    .replaceAll("import.meta.url", `require("node:url").pathToFileURL(${path}).href`);
+}
+
+/** Two libraries load files from their own folders. Those files are put beside the bundle. */
+function adaptLibrary(file, directory) {
+  if (file.endsWith("/sodium-native/binding.js")) {
+    const platform = `${process.platform}-${process.arch}`;
+    const addon = join(dirname(file), "prebuilds", platform, "sodium-native.node");
+    fs.copyFileSync(addon, join(directory, "sodium-native.node"));
+    return 'module.exports = require("./sodium-native.node");';
+  }
+  if (file.endsWith("/etcd3/lib/connection-pool.js")) {
+    fs.cpSync(join(file, "../../proto"), join(directory, "proto"), { recursive: true });
+    return read(file).replace("${__dirname}/../proto/", "${__dirname}/proto/");
+  }
+  return null;
+}
+
+/** `asciiOnly` leaves the libraries' licence comments as they are. */
+function escapeComments(_options, chunks) {
+  const escape = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  for (const chunk of Object.values(chunks))
+    chunk.code = chunk.code.replaceAll(/[\u0080-\uffff]/g, escape);
+}
+
+function read(file) {
+  return fs.readFileSync(file, "utf8");
+}

@@ -1,0 +1,44 @@
+#!/usr/bin/env node
+// Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
+"use strict";
+const fs = require("node:fs");
+const { Script } = require("node:vm");
+const { crc32 } = require("node:zlib");
+
+/** The start is over by then. */
+const SAVE_AFTER_MS = 3_000;
+const filename = __filename.replace(/\.cjs$/, ".bundle.js");
+const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
+
+// Node's own compile cache holds only a file's top level, and one cache for each user.
+// This one holds all functions that a start needs, and an image can bring it along.
+function load() {
+  const text = fs.readFileSync(filename, "utf8");
+  // V8 checks neither the text nor the bytes of a cache, only their lengths.
+  const seed = crc32(text);
+  const saved = fs.existsSync(cacheFile) ? fs.readFileSync(cacheFile) : Buffer.alloc(0);
+  const isIntact = saved.length > 4 && saved.readUInt32BE() === crc32(saved.subarray(4), seed);
+  const script = new Script(text, { filename, cachedData: isIntact ? saved.subarray(4) : undefined });
+  if (!isIntact || script.cachedDataRejected) saveLater(script, seed);
+  return script.runInThisContext();
+}
+
+function saveLater(script, seed) {
+  const save = () => {
+    process.off("exit", save);
+    try {
+      fs.accessSync(__dirname, fs.constants.W_OK);
+      const code = script.createCachedData();
+      const checksum = Buffer.alloc(4);
+      checksum.writeUInt32BE(crc32(code, seed));
+      fs.writeFileSync(`${cacheFile}.${process.pid}`, Buffer.concat([checksum, code]));
+      fs.renameSync(`${cacheFile}.${process.pid}`, cacheFile);
+    } catch {
+      // A read-only installation starts without a cache.
+    }
+  };
+  process.once("exit", save);
+  setTimeout(save, SAVE_AFTER_MS).unref();
+}
+
+load()(exports, require, module, __filename, __dirname);
