@@ -117,6 +117,8 @@ async function bundle({ entry, directory, name, installed, sources }) {
       postBanner: "(function (exports, require, module, __filename, __dirname) {",
       postFooter: "})",
       codeSplitting: false,
+      // The launcher gives the bundle `require`, and no `import()`.
+      dynamicImportInCjs: false,
       comments: { legal: true, annotation: false, jsdoc: false },
       // V8 keeps the text in memory, with two bytes a character if one of them needs that.
       // Lines and function names stay, for stack traces: Node prints the whole line of an uncaught error.

@@ -44,6 +44,8 @@ Needs Node 20 or newer. Messages of this script go to standard error.
 `;
 
 const USAGE_ERROR = 2;
+const PROGRAMS = ["cli", "node", "submitter"];
+const BUNDLING_TOLD_MS = 1_500;
 const COMMANDS = {
   setup: runSetup,
   demo: (args) => runCommandLine(["demo", ...args], { serversOptional: false }),
@@ -92,7 +94,7 @@ export async function main([command, ...args]) {
 
 async function runSetup() {
   const startedMs = performance.now();
-  await setup({ serversOptional: false });
+  await bundle(await setup({ serversOptional: false }), PROGRAMS);
   say(`[5/5] ready, ${elapsed(startedMs)}. Next: npm run demo`);
   return 0;
 }
@@ -106,9 +108,18 @@ async function runSource(file, args, { serversOptional = false }) {
 
 async function runCommandLine(args, { serversOptional }) {
   const node = await setup({ serversOptional });
-  const entry = join(ROOT, "packages", "cli", "src", "main.ts");
-  const output = await mustRun(node, [join(ROOT, "scripts", "bundle.mjs"), entry]);
-  return runAttached(node, [output.trim().split("\n").at(-1), ...args], { env: childEnv() });
+  const [program] = await bundle(node, args[0] === "demo" ? PROGRAMS : ["cli"]);
+  return runAttached(node, [program, ...args], { env: childEnv() });
+}
+
+/** Resolves to the files that run these programs. It is quick when their sources have not changed. */
+async function bundle(node, names) {
+  const script = join(ROOT, "scripts", "bundle.mjs");
+  const slow = setTimeout(() => say("bundling the programs…"), BUNDLING_TOLD_MS);
+  const outputs = await Promise.all(
+    names.map((name) => mustRun(node, [script, join(ROOT, "packages", name, "src", "main.ts")])),
+  ).finally(() => clearTimeout(slow));
+  return outputs.map((output) => output.trim().split("\n").at(-1));
 }
 
 async function playScenarios(args) {

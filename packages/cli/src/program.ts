@@ -1,7 +1,7 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
 import { Command, CommanderError } from "commander";
 import type { CommandContext, Commands } from "./command.ts";
-import { appInvocation, runAttached } from "./commands/app.ts";
+import { appInvocation } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameTokenFile } from "./find-tokens.ts";
 import type { Terminal } from "./terminal.ts";
@@ -117,7 +117,7 @@ export async function run(argv: readonly string[], terminal: Terminal): Promise<
   tidyEnvironment(process.env);
   try {
     const invocation = appInvocation(argv);
-    if (invocation !== null) return await runAttached(invocation);
+    if (invocation !== null) return await invocation();
     let exitCode: number = EXIT.ok;
     const program = await buildProgram(
       { terminal, setExitCode: (code) => (exitCode = code) },

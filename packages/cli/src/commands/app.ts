@@ -8,10 +8,10 @@ const APPS: Readonly<Record<string, AppName>> = {
   submitter: "@quorate/submitter",
 };
 
-/** Node's arguments, if the command line belongs to an app. It reads its own flags and prints its own help. */
-export function appInvocation([name = "", ...args]: readonly string[]): readonly string[] | null {
+/** What runs the app, if the command line belongs to one. It reads its own flags and prints its own help. */
+export function appInvocation([name = "", ...args]: readonly string[]) {
   const app = Object.hasOwn(APPS, name) ? APPS[name] : undefined;
-  return app === undefined ? null : [...appCommand(app), ...args];
+  return app === undefined ? null : () => runAttached([...appCommand(app), ...args]);
 }
 
 /** Runs a program of this Node's as a child on this terminal. @returns the exit code that a shell would report */
