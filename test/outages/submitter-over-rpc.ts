@@ -18,7 +18,7 @@ import {
   txIdOf,
   vote,
 } from "@quorate/testkit";
-import { onTestFinished, vi } from "vitest";
+import { onTestFinished } from "vitest";
 import { jsonRpcFace } from "./json-rpc-face.ts";
 
 export const SECOND = 1_000;
@@ -71,7 +71,7 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   /** Methods that were asked for. */
   const asked = new Set<string>();
 
-  vi.stubGlobal("fetch", async (url: string, init: { body: string; signal: AbortSignal }) => {
+  const respond = async (url: string, init: { body: string; signal: AbortSignal }) => {
     const { id, method, params } = JSON.parse(init.body);
     asked.add(method);
     const lie = await lies[Number(/\d+/.exec(url))]?.(method, params, init.signal);
@@ -82,7 +82,11 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
       id,
       result: lie ?? (await face.answer(method, params)),
     });
-  });
+  };
+  const post = async (...request: Parameters<typeof respond>) => {
+    const { status, headers, body } = await respond(...request);
+    return { status, location: headers.get("location"), body: body ?? new Blob([]).stream() };
+  };
   face.chain.fund(signer.address, 10n ** 18n);
   // The deployment is final when the first submitter starts.
   face.chain.mine(3);
@@ -110,7 +114,7 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
     const [store, logger] = [new MemoryTallyStore(tally, { clock }), memoryLogger()];
     const rpcUrls = lies.map((_, index) => `http://chain-${index}.invalid`);
     const where = { rpcUrls, chainId, contractAddress, clusterId, timeoutMs: 10 * SECOND };
-    const chain = createEvmChain(where, { clock, logger });
+    const chain = createEvmChain(where, { clock, logger, post });
     const ports = { store, chain, recover, clock, logger };
     const service = new SubmitterService(
       { ...SETTINGS, clusterId },
@@ -189,7 +193,6 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
   onTestFinished(async () => {
     await running.stop();
     await trustee.stop();
-    vi.unstubAllGlobals();
   });
   return world;
 }

@@ -8,6 +8,7 @@ import {
   type SendOutcome,
 } from "@quorate/ports";
 import { gather } from "../rpc/gather.ts";
+import type { HttpPost } from "../rpc/http-post.ts";
 import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
@@ -51,6 +52,8 @@ interface Member extends RpcEndpoint {
 }
 
 export interface PoolDependencies {
+  /** The way to the endpoints. Default: Node's HTTP client. */
+  readonly post?: HttpPost | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Called each time an endpoint fails or is outvoted, with its host and port. For a counter. */
@@ -74,7 +77,7 @@ export function createEndpointPool(
   const urls = new Map(options.rpcUrls.map((url) => [parseRpcUrl(url).url, url]));
   const hosts = new Map<string, number>();
   const members = [...urls.values()].map((url): Member => {
-    const endpoint = createRpcEndpoint({ ...options, url }, { clock });
+    const endpoint = createRpcEndpoint({ ...options, url }, dependencies);
     // Two with one host differ in a part that can't be shown.
     const nth = (hosts.get(endpoint.label) ?? 0) + 1;
     hosts.set(endpoint.label, nth);

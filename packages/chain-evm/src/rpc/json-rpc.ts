@@ -2,9 +2,10 @@ import { isRecord, ok, parseJson } from "@quorate/core";
 import { type AbortOptions, type Clock, tlsProblemOf } from "@quorate/ports";
 
 import { DeadlineError, withDeadline } from "./deadline.ts";
+import { type HttpAnswer, type HttpPost, httpPost } from "./http-post.ts";
 import { createRedactor, parseRpcUrl } from "./rpc-url.ts";
 
-// Written on fetch: viem's http transport lets the caller's signal displace its own timeout,
+// Not by viem: its http transport lets the caller's signal displace its own timeout,
 // stops timing once the headers are there, and puts URL and request body into its errors.
 
 const KIB = 1_024;
@@ -85,13 +86,16 @@ export function createRpcEndpoint(
     /** Largest answer that is read, in bytes. Default: by the method. */
     readonly responseBytesMax?: number | undefined;
   },
-  dependencies: { readonly clock: Clock },
+  dependencies: { readonly clock: Clock; readonly post?: HttpPost | undefined },
 ): RpcEndpoint {
+  const { post = httpPost } = dependencies;
   const target = parseRpcUrl(options.url);
   const headers: Record<string, string> = {
     "content-type": "application/json",
     // A few compressed kilobytes can hold as much as is read at all.
     "accept-encoding": "identity",
+    // Some providers' firewalls refuse a request without one.
+    "user-agent": "quorate",
   };
   const authorization = options.authorization ?? target.authorization;
   if (authorization !== null) headers["authorization"] = authorization;
@@ -100,11 +104,17 @@ export function createRpcEndpoint(
   let lastId = 0;
 
   const exchange = async (method: string, body: string, signal: AbortSignal) => {
-    const request = { method: "POST", headers, body, signal, redirect: "manual" } as const;
-    const response = await fetch(target.url, request);
-    refuseRedirect(response, target.url);
     const bytesMax = options.responseBytesMax ?? RESPONSE_BYTES_MAX[method] ?? OTHER_BYTES_MAX;
-    return [response, await readBounded(response, bytesMax)] as const;
+    try {
+      const response = await post(target.url, { headers, body, signal });
+      // Also of a redirect: an unread body would hold its connection.
+      const text = await readBounded(response, bytesMax);
+      refuseRedirect(response, target.url);
+      return [response, text] as const;
+    } catch (error) {
+      // Node reports an abort by an error of its own.
+      throw signal.aborted ? signal.reason : error;
+    }
   };
 
   const call: RpcCall = async (method, params, { signal } = {}) => {
@@ -137,8 +147,7 @@ function secretsOf(authorization: string): readonly string[] {
 }
 
 /** A redirect is not followed: a moved endpoint must not carry the authorization elsewhere. @throws RpcFailure */
-function refuseRedirect({ status, headers }: Response, from: string): void {
-  const location = headers.get("location");
+function refuseRedirect({ status, location }: HttpAnswer, from: string): void {
   if (status < 300 || status > 399 || location === null) return;
   // Without the part of the URL that may hold a key.
   const origin = URL.parse(location, from)?.origin;
@@ -148,8 +157,7 @@ function refuseRedirect({ status, headers }: Response, from: string): void {
   throw new RpcFailure("unreachable", text, { httpStatus: status });
 }
 
-async function readBounded(response: Response, bytesMax: number): Promise<string> {
-  if (response.body === null) return "";
+async function readBounded(response: HttpAnswer, bytesMax: number): Promise<string> {
   const decoder = new TextDecoder();
   let text = "";
   let size = 0;
@@ -168,7 +176,7 @@ const KEY_STATUSES: readonly number[] = [401, 403];
 const NOT_SERVED_STATUSES: readonly number[] = [...KEY_STATUSES, 402, 429];
 
 function readAnswer(
-  response: Response,
+  { status }: HttpAnswer,
   text: string,
   id: number,
   clean: (text: string) => string,
@@ -177,15 +185,15 @@ function readAnswer(
   const parsed = json.ok ? json.value : null;
   // Some gateways answer as to a batch of one.
   const body: unknown = Array.isArray(parsed) && parsed.length === 1 ? parsed[0] : parsed;
-  const { status } = response;
+  const isOk = status >= 200 && status < 300;
   const error = isRecord(body) ? (body["error"] ?? null) : null;
-  if (error !== null || !response.ok) {
+  if (error !== null || !isOk) {
     const said = textsOf(error ?? body ?? text).map(clean);
     const rpcCode = isRecord(error) && typeof error["code"] === "number" ? error["code"] : null;
     const details = {
       words: said.join("\n").toLowerCase().slice(0, WORDS_CHARS_MAX),
       rpcCode,
-      httpStatus: response.ok ? null : status,
+      httpStatus: isOk ? null : status,
       data: isRecord(error) ? error["data"] : null,
     };
     // Some endpoints send JSON-RPC errors with an HTTP error: the body says more than the status.
@@ -244,11 +252,8 @@ function printable(text: string): string {
 
 function reasonOf(error: unknown): string {
   if (error instanceof DeadlineError) return error.message;
-  // fetch hides the reason (ECONNREFUSED …) in the cause.
-  const cause = error instanceof Error ? error.cause : null;
-  const code = isRecord(cause) && typeof cause["code"] === "string" ? cause["code"] : null;
-  const said = cause instanceof Error ? cause : error;
-  const words = said instanceof Error ? said.message : String(said);
+  const code = isRecord(error) && typeof error["code"] === "string" ? error["code"] : null;
+  const words = error instanceof Error ? error.message : String(error);
   return tlsProblemOf(words, "rpc")?.sentence ?? shorten(code ?? words);
 }
 

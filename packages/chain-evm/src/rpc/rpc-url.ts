@@ -15,7 +15,6 @@ export function parseRpcUrl(input: string) {
       "an RPC endpoint must be an http:// or https:// URL (it is not shown: it may hold a key)",
     );
   }
-  // fetch refuses a URL with credentials in it.
   const { url, credentials } = splitCredentials(input);
   const { name = "", password = "" } = credentials ?? {};
   const authorization =

@@ -1,3 +1,4 @@
+import { createECDH } from "node:crypto";
 import { secp256k1 } from "@noble/curves/secp256k1.js";
 import {
   bytesToHex,
@@ -30,8 +31,11 @@ export function createCertificateSigner({
   readonly privateKey: string;
 }): CertificateSigner {
   const key = hexToBytes(parsePrivateKey(privateKey).slice(2));
+  // By OpenSSL: the library would first fill its tables, a tenth of a node's start.
+  const pair = createECDH("secp256k1");
+  pair.setPrivateKey(key);
   return {
-    address: addressOf(secp256k1.getPublicKey(key, false)),
+    address: addressOf(pair.getPublicKey()),
     sign: (digest) => {
       const signed = secp256k1.sign(digest, key, { prehash: false, format: "recovered" });
       // The curve's library writes the recovery bit first, the contract reads it last.

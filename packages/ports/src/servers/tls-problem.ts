@@ -42,7 +42,7 @@ const ADVICE = {
     AUTHORITY: "set postgres.caFile (QUORATE_POSTGRES_CA_FILE)",
     OWN: "see postgres.certFile and postgres.keyFile",
   },
-  // Node's fetch reads the one, and has no place for the other.
+  // Node reads the one, and the settings have no place for the other.
   rpc: {
     AUTHORITY: "name its file in the environment variable NODE_EXTRA_CA_CERTS",
     OWN: "go through a proxy that shows it",

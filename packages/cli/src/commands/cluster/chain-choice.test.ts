@@ -70,7 +70,7 @@ test("an endpoint of another chain is refused, and one that is away needs the ch
   expect(await create(...away)).toEqual(refusal("--chain-id"));
   const { said, chosen } = await create(...away, "--chain-id", "1");
   expect(chosen).toEqual({ chainId: 1, finality: "finalized" });
-  expect(said).toContain("could not be asked: 127.0.0.1:9: bad port");
+  expect(said).toContain("could not be asked: 127.0.0.1:9: ECONNREFUSED");
 });
 
 test.each([

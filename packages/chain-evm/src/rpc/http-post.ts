@@ -1,0 +1,34 @@
+import { request as requestHttp } from "node:http";
+import { request as requestHttps } from "node:https";
+import { pipeline } from "node:stream";
+import { createUnzip } from "node:zlib";
+
+export interface HttpAnswer {
+  readonly status: number;
+  readonly location: string | null;
+  /** Unpacked. To leave it before its end closes the connection. */
+  readonly body: AsyncIterable<Uint8Array>;
+}
+
+/** One request. It follows no redirect. The signal also ends the reading of the body. */
+export type HttpPost = (
+  url: string,
+  request: { headers: Record<string, string>; body: string; signal: AbortSignal },
+) => Promise<HttpAnswer>;
+
+/** Not by fetch: its first call compiles a WebAssembly parser, which costs a third of a node's start. */
+export const httpPost: HttpPost = (url, { headers, body, signal }) =>
+  new Promise((resolve, reject) => {
+    const request = url.startsWith("https:") ? requestHttps : requestHttp;
+    request(url, { method: "POST", headers, signal }, (response) => {
+      const isPacked = /gzip|deflate/i.test(response.headers["content-encoding"] ?? "");
+      resolve({
+        status: response.statusCode ?? 0,
+        location: response.headers.location ?? null,
+        // An error of either stream reaches the reader.
+        body: isPacked ? pipeline(response, createUnzip(), () => {}) : response,
+      });
+    })
+      .on("error", reject)
+      .end(body);
+  });
