@@ -1,3 +1,4 @@
+import { setTimeout } from "node:timers/promises";
 import { register } from "prom-client";
 import { expect, test } from "vitest";
 import { createMetrics } from "./metrics.ts";
@@ -73,4 +74,23 @@ test("two factories share nothing, and the global registry stays empty", async (
   two.counter({ name: "c_total", help: "c" });
   expect(await two.text()).toContain("\nc_total 0\n");
   expect(register.getMetricsAsArray()).toEqual([]);
+});
+
+test("the event loop's lag shows a stall once, and is never negative", async () => {
+  const metrics = createMetrics();
+  const lagOf = async (figure: string): Promise<number> =>
+    Number(
+      new RegExp(`^nodejs_eventloop_lag_${figure}_seconds (.*)`, "m").exec(
+        await metrics.text(),
+      )?.[1],
+    );
+  const stall = async (): Promise<number> => {
+    // A sample must fall before the stall, and one after it.
+    await setTimeout(150);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
+    await setTimeout(150);
+    return await lagOf("p99");
+  };
+  await expect.poll(stall).toBeGreaterThan(0.29);
+  await expect.poll(() => lagOf("max")).toBe(0);
 });
