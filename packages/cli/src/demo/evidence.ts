@@ -22,12 +22,17 @@ export interface Place {
   readonly servers: LocalServers;
   readonly cluster: LocalCluster;
   readonly txId: TxId;
+  /** How many values earlier scenarios had to put into this cluster's contract. */
+  readonly paidBefore: number;
   readonly signal?: AbortSignal | undefined;
+  /** Told what the scenario waits for from now on. */
+  readonly waitsFor: (what: string) => void;
 }
 
 /** Collects what is held. For an aborted transaction some blocks are let pass first: absence needs time. */
 export async function collectEvidence(place: Place, { status }: Pick<Expectation, "status">) {
   const chain = await readChain(place, status === "ABORTED_BYZANTINE" ? EMPTY_BLOCKS : 0n);
+  place.waitsFor("etcd and PostgreSQL to hold the outcome");
   // A node calls a transaction confirmed by the contract, and the submitter tells etcd after that.
   let etcd = await readEtcd(place);
   await catchUp(place, async () => (etcd = await readEtcd(place)).status === status);
@@ -41,7 +46,9 @@ async function catchUp({ signal }: Place, isThere: () => Promise<boolean>): Prom
 }
 
 /** @param blocks how many it lets pass first */
-async function readChain({ servers, cluster, txId, signal }: Place, blocks: bigint) {
+async function readChain(at: Place, blocks: bigint) {
+  const { servers, cluster, txId, signal } = at;
+  if (blocks > 0n) at.waitsFor(`${blocks} more blocks, in which nothing may reach the contract`);
   const { clusterId, place, recorder } = cluster;
   const dependencies = toolDependencies();
   const chain = createEvmChain({ ...place.chain, clusterId, timeoutMs: 10_000 }, dependencies);
@@ -58,9 +65,9 @@ async function readChain({ servers, cluster, txId, signal }: Place, blocks: bigi
     return {
       value: record?.value.toString() ?? null,
       txHash: own[0]?.txHash ?? null,
-      // Events of the contract for this transaction, and for any.
+      // Events of the contract for this transaction, and for any, but the one of each earlier payment.
       events: own.length,
-      eventsOfAll: events.length,
+      eventsOfAll: events.length - at.paidBefore,
     };
   } finally {
     await chain.stop();

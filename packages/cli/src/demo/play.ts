@@ -16,17 +16,21 @@ import type { Scenario, Stage } from "./scenarios.ts";
 
 export type ScenarioResult = Awaited<ReturnType<typeof play>>;
 
-/** What all scenarios share. */
-export interface Theatre extends Pick<Place, "servers"> {
+/** What a scenario is played with. */
+export interface Theatre extends Pick<Place, "servers" | "waitsFor" | "paidBefore"> {
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
   readonly style: Style;
 }
 
+const ENDS = {
+  CONFIRMED: "the settle window, the trustees' signatures and a final block",
+  ABORTED_BYZANTINE: "the trustees to sign the abort",
+};
 const END_TIMEOUT_MS = 60_000;
 const STEP_TIMEOUT_MS = 30_000;
 
-/** Plays one scenario on a cluster of its own, and compares what came of it with what must. Rejects only when aborted. */
+/** Plays one scenario, and compares what came of it with what must. Rejects only when aborted. */
 export async function play(scenario: Scenario, starting: Promise<LocalCluster>, theatre: Theatre) {
   const { name, expected } = scenario;
   const txId = unwrap(parseTxId(`${name}-tx`));
@@ -37,6 +41,7 @@ export async function play(scenario: Scenario, starting: Promise<LocalCluster>, 
   try {
     const place = { ...theatre, cluster: await starting, txId };
     const [absent] = scenario.impostor ? scenario.absent : [];
+    if (absent !== undefined) theatre.waitsFor(`a peer with ${absent}'s key to join`);
     const peer =
       absent === undefined
         ? null
@@ -89,8 +94,10 @@ async function perform(
     if (node === undefined) throw new CliError(`the cluster has no ${nodeId}`);
     return node;
   };
-  const until = (what: string, condition: () => boolean | Promise<boolean>) =>
-    waitUntil(condition, { timeoutMs: STEP_TIMEOUT_MS, what, signal });
+  const until = (what: string, condition: () => boolean | Promise<boolean>) => {
+    place.waitsFor(what);
+    return waitUntil(condition, { timeoutMs: STEP_TIMEOUT_MS, what, signal });
+  };
   const untilKey = (what: string, below: string, name: string) =>
     until(what, async () =>
       (await readKeys(place, below)).some(([key]) => key.split("/").at(-1) === name),
@@ -98,6 +105,7 @@ async function perform(
   const stage: Stage = {
     say,
     cast: async (nodeId, value) => {
+      place.waitsFor(`the vote of ${nodeId}`);
       const outcome = await createNodeClient(nodeOf(nodeId))
         .vote(txId, value, { signal })
         .then(
@@ -139,7 +147,8 @@ async function perform(
     },
     signal: AbortSignal.any([signal, over.signal]),
   });
-  await Promise.all([scenario.act(stage), end]).finally(() => over.abort());
+  const acted = scenario.act(stage).then(() => place.waitsFor(ENDS[scenario.expected.status]));
+  await Promise.all([acted, end]).finally(() => over.abort());
   // Silence is judged after the deadline, which may lie behind the end.
   for (const type of scenario.expected.violations) {
     await untilKey(`the violation ${type}`, `violations/${txId}/`, type);

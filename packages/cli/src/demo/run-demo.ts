@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
-import type { LocalCluster, StartClusterParameters } from "@quorate/localcluster";
+import type { StartClusterParameters } from "@quorate/localcluster";
 import { withPlayground } from "../dev/playground.ts";
 import { CliError, exitCodeIf, usageError } from "../failure.ts";
 import { table } from "../render/table.ts";
@@ -10,7 +10,8 @@ import { exitCodeAfter, interruptible } from "../signals.ts";
 import { outputOf, type Style, type Terminal } from "../terminal.ts";
 import { componentVersions } from "./component-versions.ts";
 import { canonical } from "./judge.ts";
-import { play, type ScenarioResult, type Theatre } from "./play.ts";
+import type { ScenarioResult } from "./play.ts";
+import { playAll } from "./play-all.ts";
 import { SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
 
 export interface DemoOptions {
@@ -35,7 +36,7 @@ export function chooseScenarios(only: string | undefined): readonly Scenario[] {
   return SCENARIOS.filter((scenario) => names.includes(scenario.name));
 }
 
-/** Starts the servers, plays the scenarios one after another, and tears everything down again. */
+/** Starts the servers, plays the scenarios, and tears everything down again. */
 export async function runDemo(options: DemoOptions, terminal: Terminal): Promise<number> {
   const scenarios = chooseScenarios(options.only);
   const out = outputOf(terminal, options.json === true);
@@ -55,6 +56,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
       const versions = Object.entries(components).map((pair) => pair.join(" "));
       say(style.bold(`Quorate demo: ${THRESHOLD} of ${TRUSTEES} trustees, each a process`));
       say(style.dim(versions.join(", ")));
+      say(style.dim("waiting for etcd, PostgreSQL and Anvil"));
       const place = { directory, etcdMembers: options.etcd, signal };
       return await withPlayground(place, out, async (servers, start) => {
         const { etcd, postgres, anvil } = servers;
@@ -71,7 +73,8 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             rules,
             absent,
             programOf: options.programOf,
-            onDeath: (app, end) => say(`  ${app.name} ended by itself (${end.code ?? end.signal})`),
+            onDeath: (app, end) =>
+              say(`  ${name}: ${app.name} ended by itself (${end.code ?? end.signal})`),
           });
         const results = await playAll(scenarios, build, { servers, signal, say, style });
         const good = results.filter((result) => result.ok).length;
@@ -89,33 +92,6 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
       else for (const path of litter) await rm(path, { recursive: true, force: true });
     }
   });
-}
-
-/** The next cluster starts while a scenario mostly waits for blocks and deadlines. */
-async function playAll(
-  scenarios: readonly Scenario[],
-  build: (scenario: Scenario) => Promise<LocalCluster>,
-  theatre: Theatre,
-): Promise<readonly ScenarioResult[]> {
-  const { say, style, signal } = theatre;
-  const results: ScenarioResult[] = [];
-  let next: Promise<LocalCluster> | undefined;
-  for (const [i, scenario] of scenarios.entries()) {
-    say(`\n${style.bold(`${i + 1}. ${scenario.name}: ${scenario.title}`)}`);
-    const building = next ?? build(scenario);
-    await Promise.allSettled([building]);
-    signal.throwIfAborted();
-    const following = scenarios[i + 1];
-    next = following && build(following);
-    const result = await play(scenario, building, theatre);
-    // Its end is awaited, and a failure reported, when everything stops.
-    building.then((cluster) => cluster.stop()).catch(() => {});
-    results.push(result);
-    const verdict = result.ok ? `${style.good("✔")} as it must` : `${style.bad("✘")} it must end`;
-    say(`  ${verdict}: ${scenario.expected.words}`);
-    for (const deviation of result.deviations) say(`    ${style.bad(deviation)}`);
-  }
-  return results;
 }
 
 /** The table at the end. */

@@ -37,6 +37,8 @@ export interface Scenario {
   /** A misbehaving peer takes the place of the absent trustee. */
   readonly impostor: boolean;
   readonly rules: Partial<Rules>;
+  /** It takes over the cluster of this scenario, which has the same rules and nodes, and bans no trustee. */
+  readonly after?: string;
   readonly expected: Expectation;
   act(stage: Stage): Promise<void>;
 }
@@ -51,7 +53,7 @@ const LAST = "trustee-5";
 const SETTLE = { settleMs: 1_500 };
 // The deadline plays a part in one scenario only; in the others it must not come into play.
 const FAR_DEADLINE = { ...SETTLE, deadlineMs: 60_000 };
-// Who dissents after four have agreed must not be late: the next cluster starts meanwhile. Nobody waits for its end.
+// Who dissents after four have agreed must not be late: other clusters start meanwhile. Nobody waits for its end.
 const FAR_WINDOW = { settleMs: 20_000, deadlineMs: 60_000 };
 const NEAR_DEADLINE = { ...SETTLE, deadlineMs: 5_000 };
 
@@ -86,6 +88,7 @@ export const SCENARIOS: readonly Scenario[] = [
     ...HONEST,
     rules: FAR_WINDOW,
     name: "minority-late",
+    after: "split",
     title: "four agree, then one dissents within the settle window",
     expected: MINORITY,
     act: async (stage) => {
@@ -97,6 +100,7 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     ...HONEST,
     name: "minority-first",
+    after: "consensus",
     title: "the dissenter votes first, then four agree on another value",
     expected: MINORITY,
     act: async (stage) => {
@@ -159,6 +163,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     ...HONEST,
+    rules: FAR_WINDOW,
     name: "split",
     title: "two, two and one: no value can reach four",
     expected: {
