@@ -7,11 +7,11 @@ case "$1" in
     if [ "$2" != doctor ]; then
       app=$1
       shift
-      exec node "$root/dist/$app.cjs" "$@"
+      exec node --enable-source-maps "$root/packages/$app/dist/main.js" "$@"
     fi
     ;;
   local-chain)
     exec node "$root/deploy/local-chain.mjs"
     ;;
 esac
-exec node "$root/dist/quorate.cjs" "$@"
+exec node "$root/packages/cli/bin/quorate.mjs" "$@"
