@@ -1,19 +1,13 @@
-import { Agent, type RequestOptions, request } from "node:http";
+import type { RequestOptions } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Ballot } from "../load/open-load.ts";
+import { keepAliveAgent, post } from "../load/post.ts";
 
 /** Half of what a node allows one token. Further requests wait here, and their latency counts. */
 const CONNECTIONS_MAX = 500;
 /** After a refusal without `Retry-After`, and after a broken connection. */
 const RETRY_MS = 250;
 const VALUE = "7";
-
-interface Answer {
-  /** 0: the connection broke. */
-  readonly status: number;
-  readonly retryAfterSeconds: number;
-  readonly body: string;
-}
 
 /** A node's requests. The agent's own queue would still send them after the end of a measurement. */
 interface Target {
@@ -37,7 +31,7 @@ export class Driver {
   readonly votes = { cast: 0, retried: 0 };
   /** The first refusal that no retry would mend. */
   refusal: string | null = null;
-  readonly #agent = new Agent({ keepAlive: true, maxFreeSockets: CONNECTIONS_MAX });
+  readonly #agent = keepAliveAgent();
   readonly #targets: readonly Target[];
   readonly #prefix: string;
   #stopped = false;
@@ -131,20 +125,4 @@ export class Driver {
       await sleep(answer.retryAfterSeconds * 1_000 || RETRY_MS);
     }
   }
-}
-
-function post(options: RequestOptions, sent: string): Promise<Answer> {
-  return new Promise((resolve) => {
-    const broken = (): void => resolve({ status: 0, retryAfterSeconds: 0, body: "" });
-    const outgoing = request(options, (response) => {
-      let body = "";
-      response.setEncoding("latin1").on("error", broken);
-      response.on("data", (text: string) => (body += text));
-      response.on("end", () => {
-        const status = response.statusCode ?? 0;
-        resolve({ status, retryAfterSeconds: Number(response.headers["retry-after"]), body });
-      });
-    });
-    outgoing.on("error", broken).end(sent);
-  });
 }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Cluster, preloading } from "../cluster/cluster.ts";
 import { samplesOf } from "../cluster/metrics.ts";
 import { quantile } from "../load/quantile.ts";
+import { sampleYardstick } from "../machine.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { within } from "../within.ts";
 import { watchDecisions } from "./decisions.ts";
@@ -56,6 +57,7 @@ export class Rig {
     const endWatch = await watchDecisions(places, (txId) => driver.decided(txId));
     const framesBefore = await this.#frames();
     const before = this.#clocks();
+    const endYardstick = sampleYardstick();
     const over = new AbortController();
     const signal = AbortSignal.any([over.signal, this.#context.signal]);
     try {
@@ -66,6 +68,7 @@ export class Rig {
       endWatch();
     }
     const after = this.#clocks();
+    const verifyMicros = endYardstick();
     const frames = (await this.#frames()) - framesBefore;
     if (driver.refusal !== null) throw new Error(driver.refusal);
     const spent = (what: keyof typeof after): number => after[what] - before[what];
@@ -78,6 +81,7 @@ export class Rig {
       p50Ms: quantile(latenciesMs, 0.5),
       p99Ms: quantile(latenciesMs, 0.99),
       undecided,
+      verifyMicros,
       retried: driver.votes.retried,
       cpuMsPerVoteAndNode: spent("nodesMs") / (driver.votes.cast * nodes.length),
       nodesPercent: (100 * spent("nodesMs")) / spent("wallMs"),
@@ -141,4 +145,5 @@ export const costColumns = (run: Run) => ({
   "etcd %": run.etcdPercent,
   "driver %": run.driverPercent,
   "frames/s a node": run.framesPerSecondAndNode,
+  "yardstick µs": run.verifyMicros,
 });

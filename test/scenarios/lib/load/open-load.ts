@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { prng, type SeededRandom } from "@quorate/testkit";
+import { keepAliveAgent, post } from "./post.ts";
 
 /** A node as its trustee's client sees it. */
 export interface Ballot {
@@ -29,6 +30,7 @@ interface Due {
   readonly notBeforeMs: number;
 }
 
+const AGENT = keepAliveAgent();
 const TICK_MS = 5;
 /** A request that carries more would exceed the API's 64 KiB only with ids longer than ours; the answer would come later. */
 const BATCH_MAX = 200;
@@ -157,24 +159,16 @@ export class OpenLoad {
   }
 
   async #request(ballot: Ballot, due: readonly Due[]): Promise<void> {
-    let results: readonly Answer[];
-    try {
-      const response = await fetch(`${ballot.url}/v1/votes/batch`, {
-        method: "POST",
-        headers: {
-          "content-type": "application/json",
-          authorization: `Bearer ${ballot.token}`,
-        },
-        body: JSON.stringify({ votes: due.map(({ tx: { txId, value } }) => ({ txId, value })) }),
-        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
-      });
-      const body = (await response.json()) as { readonly results?: readonly Answer[] };
-      if (!response.ok || body.results === undefined) throw new Error(`HTTP ${response.status}`);
-      results = body.results;
-    } catch {
-      this.#again(ballot, due);
-      return;
-    }
+    const { hostname: host, port } = new URL(ballot.url);
+    const headers = { "content-type": "application/json", authorization: `Bearer ${ballot.token}` };
+    const timeout = new AbortController();
+    const timer = setTimeout(() => timeout.abort(), REQUEST_TIMEOUT_MS);
+    const how = { method: "POST", path: "/v1/votes/batch", agent: AGENT, signal: timeout.signal };
+    const votes = due.map(({ tx: { txId, value } }) => ({ txId, value }));
+    const { status, body } = await post({ host, port, headers, ...how }, JSON.stringify({ votes }));
+    clearTimeout(timer);
+    if (status !== 200) return this.#again(ballot, due);
+    const results: readonly Answer[] = JSON.parse(body).results;
     for (const [i, one] of due.entries()) this.#take(ballot, one, results[i]);
   }
 

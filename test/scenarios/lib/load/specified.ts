@@ -1,6 +1,6 @@
 import { availableParallelism, loadavg } from "node:os";
 import type { Stage } from "../attack/stage.ts";
-import { measureMachine } from "../machine.ts";
+import { measureMachine, sampleYardstick } from "../machine.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 import { judgeCriteria } from "./criteria.ts";
@@ -25,7 +25,7 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
     name,
     summary: `${nodes} nodes (t = ${threshold})${evil}, ${perSecond} transactions a second for ${seconds / 60} minutes, scaled to this machine`,
     short,
-    settings: { nodes: 0, rate: 0, minutes: 0, seed: 1 },
+    settings: { nodes: 0, rate: 0, minutes: 0, seed: 1, etcdMembers: 3 },
     minutesMax: 2 * DAY_MINUTES,
     play: (context) => {
       const wanted = { ...context.settings };
@@ -43,7 +43,9 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
 async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
   const { perSecond, seconds, factors } = plan;
   const evil = Array.from({ length: plan.byzantine }, (_, i) => `trustee-${plan.nodes - i}`);
-  await context.servers({ etcdMembers: context.short ? 1 : 3 });
+  await context.servers({
+    etcdMembers: context.short || context.settings["etcdMembers"] === 1 ? 1 : 3,
+  });
   const busy = [loadPerCore()];
   const cluster = {
     trustees: plan.nodes,
@@ -72,10 +74,12 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
       load = stage.putLoad({ rate: perSecond, prefix: "load", seed });
       const untilMs = performance.now() + 1_000 * seconds;
+      const endYardstick = sampleYardstick();
       load.start();
       for (const name of evil) measured.abortsMs.push(await commitCrime(stage, name));
       await stage.rest(untilMs - performance.now());
       load.endOffers();
+      stage.figures["verification under load, µs"] = endYardstick();
       measured.uptime = await endProbe();
     },
     (stage, report) => {
