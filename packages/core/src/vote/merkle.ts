@@ -4,7 +4,16 @@ import { assert } from "../result.ts";
 // Leaves and inner nodes are hashed with different first bytes, so that an inner
 // node can never pass for a leaf (the second-preimage trick on plain Merkle trees).
 const LEAF = Uint8Array.of(0);
-const NODE = Uint8Array.of(1);
+const NODE = 1;
+
+const inner = new Uint8Array(1 + 2 * 32).fill(NODE);
+
+function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
+  assert(left.length === 32 && right.length === 32, "children are hashes");
+  inner.set(left, 1);
+  inner.set(right, 33);
+  return hash(inner);
+}
 
 /** Hash of one leaf. */
 export function leafHash(leaf: Uint8Array): Uint8Array {
@@ -16,7 +25,7 @@ export function merkleRoot(leafHashes: readonly Uint8Array[]): Uint8Array {
   assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
   if (leafHashes.length === 1) return leafHashes[0] as Uint8Array;
   const split = splitOf(leafHashes.length);
-  return hash(NODE, merkleRoot(leafHashes.slice(0, split)), merkleRoot(leafHashes.slice(split)));
+  return nodeHash(merkleRoot(leafHashes.slice(0, split)), merkleRoot(leafHashes.slice(split)));
 }
 
 /** Root and all inclusion paths, one per leaf and bottom up, in one pass over the tree. */
@@ -32,7 +41,7 @@ export function merkleTree(leafHashes: readonly Uint8Array[]): {
     const left = rootOf(from, split);
     const right = rootOf(split, to);
     for (let at = from; at < to; at++) paths[at]?.push(at < split ? right : left);
-    return hash(NODE, left, right);
+    return nodeHash(left, right);
   };
   return { root: rootOf(0, leafHashes.length), paths };
 }
@@ -62,8 +71,8 @@ export function rootFromPath(
   for (const [level, sibling] of path.entries()) {
     if (sibling.length !== 32) return null;
     node = goesRight[goesRight.length - 1 - level]
-      ? hash(NODE, sibling, node)
-      : hash(NODE, node, sibling);
+      ? nodeHash(sibling, node)
+      : nodeHash(node, sibling);
   }
   return node;
 }

@@ -78,7 +78,9 @@ export class TallyView {
 
   /** Ids of the transactions in view with a given status. Linear; for status pages and start-up. */
   withStatus(status: TxStatus): TxId[] {
-    return [...this.#entries].filter(([, e]) => e.status === status).map(([txId]) => txId);
+    const txIds: TxId[] = [];
+    this.#entries.forEach((entry, txId) => entry.status === status && txIds.push(txId));
+    return txIds;
   }
 
   /** The last `limit` transactions that changed, newest first. */
