@@ -25,7 +25,7 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
     name,
     summary: `${nodes} nodes (t = ${threshold})${evil}, ${perSecond} transactions a second for ${seconds / 60} minutes, scaled to this machine`,
     short,
-    settings: { nodes: 0, rate: 0, minutes: 0, seed: 1, etcdMembers: 3 },
+    settings: { nodes: 0, rate: 0, minutes: 0, seed: 1, etcdMembers: 3, connections: 8 },
     minutesMax: 2 * DAY_MINUTES,
     play: (context) => {
       const wanted = { ...context.settings };
@@ -65,14 +65,15 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
     cluster,
     async (stage) => {
       const seed = context.settings["seed"] ?? 1;
-      const warm = stage.putLoad({ rate: perSecond, prefix: "warm", seed });
+      const requestsMax = context.settings["connections"] ?? Infinity;
+      const warm = stage.putLoad({ rate: perSecond, prefix: "warm", seed, requestsMax });
       warm.start();
       const isWarm = (): boolean => stage.countBetween("confirmed", 0) >= WARM_TRANSACTIONS;
       await stage.comes(isWarm, "the first transactions, before the load", { timeoutMs: 90_000 });
       warm.endOffers();
       const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
-      load = stage.putLoad({ rate: perSecond, prefix: "load", seed });
+      load = stage.putLoad({ rate: perSecond, prefix: "load", seed, requestsMax });
       const untilMs = performance.now() + 1_000 * seconds;
       const endYardstick = sampleYardstick();
       load.start();

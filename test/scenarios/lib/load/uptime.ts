@@ -6,15 +6,22 @@ const EVERY_MS = 100;
 /** A look is down unless t nodes and a submitter are ready. A probe asks one process, and fails after 2 s. */
 export type Uptime = Record<"looks" | "down" | "probes" | "failed", number>;
 
-/** Asks every process every 100 ms whether it is ready, whatever became of the question before. @returns what ends it */
+/** Asks every process every 100 ms whether it is ready. @returns what ends it */
 export function probeUptime(
   nodes: readonly LocalApp[],
   submitters: readonly LocalApp[],
   threshold: number,
 ): () => Promise<Uptime> {
   const seen = { looks: 0, down: 0, probes: 0, failed: 0 };
+  /** A look shares a probe that is still open. More of them would only fill the process's accept queue. */
+  const open = new Map<string, ReturnType<typeof readReadiness>>();
+  const probe = ({ url }: LocalApp) => {
+    const answer = open.get(url) ?? readReadiness(url).finally(() => open.delete(url));
+    open.set(url, answer);
+    return answer;
+  };
   const countReady = async (apps: readonly LocalApp[]): Promise<number> => {
-    const answers = await Promise.all(apps.map(({ url }) => readReadiness(url)));
+    const answers = await Promise.all(apps.map(probe));
     const ready = answers.filter((answer) => answer.ready).length;
     seen.probes += apps.length;
     seen.failed += apps.length - ready;
