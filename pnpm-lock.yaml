@@ -190,6 +190,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      lru-cache:
+        specifier: 11.5.3
+        version: 11.5.3
       ox:
         specifier: 0.14.45
         version: 0.14.45(typescript@7.0.2)(zod@4.6.7)

@@ -132,13 +132,13 @@ export class TrusteeNode {
       metrics: this.#metrics,
     });
     const { chain, charters, certifier, outcomes, recover } = dependencies;
-    const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
+    const heard = this.#heard.find;
+    const common = { ...own, store, chain, clock, logger, heard, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
     this.#cosigner = new Cosigner(options.chain, {
       ...common,
       charters,
       signer: certifier,
-      heard: this.#heard.find,
       journal: outcomes,
       recover,
     });
@@ -290,7 +290,7 @@ export class TrusteeNode {
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
-    return { set, sets, openEpochs: this.#parts?.deadlines.openEpochs() ?? new Set() };
+    return { set, sets, openEpochs: () => this.#parts?.deadlines.openEpochs() ?? new Set() };
   }
 
   #wire(config: ClusterConfig): NodeParts {
@@ -302,6 +302,7 @@ export class TrusteeNode {
       sets: () => this.config.sets,
       view: this.view,
       verify: this.#verify,
+      ed25519: { verify: this.#verify },
       muted: this.#muted,
       metrics: this.#metrics,
       receipts: this.receipts,

@@ -1,12 +1,15 @@
 import {
   assert,
+  type Bytes32,
   type ClusterId,
   type EvmAddress,
   LIMITS,
   LogPace,
   recordKeyOf,
+  type TxId,
 } from "@quorate/core";
 import { type BlockRef, type Chain, ChainError, type Hex, type ReadOptions } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
 import { bytesToHex } from "viem";
 import { addressHex } from "../rpc/hex.ts";
 import { RpcFailure } from "../rpc/json-rpc.ts";
@@ -71,6 +74,11 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
   const settings = { ...options, unhealthyMs, stopSignal: stopped.signal };
   const pool = createEndpointPool(settings, { ...dependencies, logger });
   const readMarket = createMarketReader(pool);
+  // An id is asked for every second until it is final.
+  const recordKeys = new LRUCache<TxId, Bytes32>({
+    max: LIMITS.viewTransactionsMax,
+    memoMethod: (txId) => recordKeyOf(options.clusterId, txId),
+  });
   let started = false;
   /** Since when a start has found no contract, by the monotonic clock. */
   let missingSinceMs: number | null = null;
@@ -186,7 +194,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
       assert(txIds.length <= LIMITS.chainBatchMax, "at most LIMITS.chainBatchMax are read at once");
       how?.signal?.throwIfAborted();
       if (txIds.length === 0) return [];
-      const keys = txIds.map((txId) => recordKeyOf(options.clusterId, txId));
+      const keys = txIds.map((txId) => recordKeys.memo(txId));
       return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
     },
 

@@ -23,7 +23,7 @@ export interface ConfirmationOptions {
 }
 
 export interface ConfirmationDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics"> {
+  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "heard"> {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly store: Pick<TallyFeed, "read">;
   readonly charters: () => Charters;
@@ -47,6 +47,8 @@ export interface Standing {
 
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 15_000;
+/** The pause after a full page of confirmed values was read again. */
+const AGAIN_MS = 5_000;
 /** How long the contract may lack what etcd calls confirmed, in ms: this node's endpoints may be behind. */
 const MISSING_MS = 60_000;
 /** Ethereum's final block is at most so far below a recent one, and has its state: what it holds is final at once. */
@@ -73,6 +75,7 @@ export class Confirmations {
   /** When the contract is read next, by the monotonic clock, and after how long once more. */
   #dueMs = 0;
   #waitMs = WAIT_MS_MIN;
+  #readAgainMs = 0;
 
   constructor(options: ConfirmationOptions, dependencies: ConfirmationDependencies) {
     this.#options = options;
@@ -163,7 +166,8 @@ export class Confirmations {
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
     const final = await chain.finalizedHead(this.#options.finality, options);
     if (final === null) return;
-    if (this.#options.endpoints < 2) await this.#readAgain(final, signal);
+    const isDue = this.#waiters.size > 0 || clock.monotonicMs() >= this.#readAgainMs;
+    if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
     const all = [...this.#awaited];
     for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
       const txIds = all.slice(at, at + LIMITS.chainBatchMax);
@@ -189,6 +193,8 @@ export class Confirmations {
   /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */
   async #readAgain(final: BlockRef, signal: AbortSignal): Promise<void> {
     const some = [...this.#confirmed].slice(0, LIMITS.chainBatchMax);
+    if (some.length === LIMITS.chainBatchMax)
+      this.#readAgainMs = this.#deps.clock.monotonicMs() + AGAIN_MS;
     const txIds = some.map(([txId]) => txId);
     const records = await this.#records.recordsOf(txIds, final, { signal });
     for (const [i, [txId, value]] of some.entries()) {
@@ -227,9 +233,9 @@ export class Confirmations {
 
   async #isCredible(txId: TxId, value: Value, signal: AbortSignal): Promise<boolean> {
     if (this.#options.endpoints > 1) return true;
-    const { charters, verify } = this.#deps;
+    const { charters, verify, heard } = this.#deps;
     const { snapshot } = await currentSnapshot(txId, this.#deps, { signal });
-    return votedUnder(snapshot, value, [...charters().values()], verify) !== null;
+    return votedUnder(snapshot, value, [...charters().values()], verify, heard) !== null;
   }
 }
 

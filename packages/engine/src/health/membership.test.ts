@@ -21,7 +21,7 @@ test.each([
   "a node says whether it is a trustee, and what to do if not: %#",
   (name, key, set, open, said) => {
     const sets = new Map([...onlySet(first), ...onlySet(set)]);
-    const membership = { set, sets, openEpochs: new Set(open) };
+    const membership = { set, sets, openEpochs: () => new Set(open) };
     expect(describeMembership(name.nodeId, key.peerId, membership)).toEqual(said);
   },
 );

@@ -4,13 +4,13 @@ import type { Charter, Epoch, NodeId, PeerId } from "@quorate/core";
 export interface Membership {
   readonly set: Charter;
   readonly sets: ReadonlyMap<Epoch, Charter>;
-  /** Epochs of transactions that are not over. */
-  readonly openEpochs: ReadonlySet<Epoch>;
+  /** Epochs of transactions that are not over. It reads the whole view. */
+  readonly openEpochs: () => ReadonlySet<Epoch>;
 }
 
 /** Whether transactions are open in which a peer that is no trustee now still has a say. */
 function isDraining(peerId: PeerId, { sets, openEpochs }: Membership): boolean {
-  return [...openEpochs].some((epoch) => sets.get(epoch)?.byPeerId.has(peerId) === true);
+  return [...openEpochs()].some((epoch) => sets.get(epoch)?.byPeerId.has(peerId) === true);
 }
 
 /** Where a node stands in the set in force, and what its operator should do when it has no say. */
