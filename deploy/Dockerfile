@@ -10,9 +10,10 @@ ARG NODE_IMAGE=node:24-trixie-slim
 FROM ${NODE_IMAGE} AS built
 ENV CI=true
 WORKDIR /app
-COPY package.json pnpm-lock.yaml pnpm-workspace.yaml tsconfig.base.json ./
+COPY package.json pnpm-lock.yaml pnpm-workspace.yaml ./
 COPY packages packages
 COPY sql sql
+COPY scripts scripts
 COPY deploy/npm-secrets.sh deploy/
 # No install scripts: they fetch Node and Anvil for development. Of those only Anvil's program is used, by
 # its own image, and that lies ready in its package.
@@ -20,22 +21,8 @@ RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,ta
     . deploy/npm-secrets.sh \
  && npm install --global "$(node -p 'require("./package.json").packageManager')" \
  && pnpm install --frozen-lockfile --ignore-scripts --store-dir /pnpm-store \
- && pnpm exec tsc -b packages/cli packages/node packages/submitter \
+ && node scripts/bundle.mjs \
  && cp node_modules/.pnpm/@foundry-rs+anvil-linux-*/node_modules/@foundry-rs/anvil-linux-*/bin/anvil /usr/local/bin/
-
-# What runs, without what it was made with: sources, tests and the tools of development.
-FROM built AS app
-RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,target=/pnpm-store \
-    . deploy/npm-secrets.sh \
- && rm -rf node_modules packages/*/node_modules packages/observability packages/testkit packages/dashboard/page \
- && pnpm install --prod --frozen-lockfile --ignore-scripts --store-dir /pnpm-store \
-      --filter '@quorate/cli...' --filter '@quorate/node...' --filter '@quorate/submitter...' \
- && rm -rf packages/*/src deploy/npm-secrets.sh node_modules/.pnpm/*typescript-linux-* node_modules/.pnpm/typescript@* \
- && find packages -path '*/node_modules' -prune -o -type f \
-      \( -name '*.tsbuildinfo' -o -name 'tsconfig.json' \) -exec rm {} + \
- && find packages node_modules -type f \( -name '*.d.[cm]ts' -o -name '*.d.ts' -o -name '*.d.*ts.map' -o -name '*.d.ts.map' \) -exec rm {} + \
- && find node_modules -type f -name '*.js.map' -exec rm {} +
-COPY deploy/entrypoint.sh deploy/local-chain.mjs deploy/
 
 # A chain for rehearsals, for compose's profile `anvil`.
 FROM ${NODE_IMAGE} AS anvil
@@ -59,7 +46,8 @@ RUN apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends postgresql-client \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin \
  && pg_dump --version
-COPY --from=app /app /app
+COPY --from=built /app/dist /app/dist
+COPY deploy/entrypoint.sh deploy/local-chain.mjs /app/deploy/
 # Journals go to a volume on /data. A new named volume takes over this mode, so that it is
 # writable whatever user the container runs as; nobody else mounts it.
 RUN ln -s /app/deploy/entrypoint.sh /usr/local/bin/quorate \

@@ -7,11 +7,11 @@ case "$1" in
     if [ "$2" != doctor ]; then
       app=$1
       shift
-      exec node --enable-source-maps "$root/packages/$app/dist/main.js" "$@"
+      exec node "$root/dist/$app.cjs" "$@"
     fi
     ;;
   local-chain)
     exec node "$root/deploy/local-chain.mjs"
     ;;
 esac
-exec node "$root/packages/cli/bin/quorate.mjs" "$@"
+exec node "$root/dist/quorate.cjs" "$@"

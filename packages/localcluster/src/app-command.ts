@@ -17,8 +17,6 @@ export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
   const name = app.slice("@quorate/".length);
   if (INSTALLATION !== null)
     return [join(INSTALLATION, `${name === "cli" ? "quorate" : name}.cjs`)];
-  // What tsc has built, as in the image.
-  if (import.meta.url.endsWith(".js")) return [join(CHECKOUT, "packages", name, "dist", "main.js")];
   return [bundleOf(join(CHECKOUT, "packages", name, "src", "main.ts"))];
 }
 
