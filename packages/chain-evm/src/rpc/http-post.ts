@@ -30,5 +30,7 @@ export const httpPost: HttpPost = (url, { headers, body, signal }) =>
       });
     })
       .on("error", reject)
+      // After "101 Switching Protocols" there is neither a response nor an error.
+      .on("close", () => reject(new Error("the connection closed without an answer")))
       .end(body);
   });

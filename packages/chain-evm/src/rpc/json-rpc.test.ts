@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { gzipSync } from "node:zlib";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import {
   type Answer,
   endsWithSignal,
@@ -35,6 +37,16 @@ describe("a JSON-RPC call", () => {
       json(200, [{ id: 1, result: "0x1" }]),
     ])
       expect(await callBy(answer)).toBe("0x1");
+  });
+
+  test("fails when the endpoint switches protocols instead of answering", async () => {
+    const switched =
+      "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n";
+    const server = createServer((socket) => socket.once("data", () => socket.end(switched)));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    await expect(endpoint(url).call("eth_chainId", [])).rejects.toThrow(RpcFailure);
   });
 
   test("keeps the endpoint's code, words and data of an error", async () => {
