@@ -65,7 +65,7 @@ describe("a trustee", () => {
     expect(b.received.texts).not.toContain("410");
   });
 
-  it("is heard without a valid outer signature, but that message is not passed on", async () => {
+  it("is heard without a valid outer signature until a peer asks for such a message, which is not passed on", async () => {
     const [a, b] = await pair();
     const peer = await attackerOf(a);
     const unsigned = { ...(await peer.message(utf8("unsigned"))), signature: new Uint8Array(64) };
@@ -78,6 +78,10 @@ describe("a trustee", () => {
     asker.send({ control: { ...NO_CONTROL, iwant: [{ messageIDs }] } });
     await eventually("the answer", () => asker.received().includes("signed"));
     expect(asker.received()).not.toContain("unsigned");
+    const again = { ...(await peer.message(utf8("again"))), signature: new Uint8Array(64) };
+    peer.send({ messages: [again, await peer.message(utf8("last"))] });
+    await a.received.hears("last");
+    expect(a.received.texts).not.toContain("again");
   });
 
   it("is not heard in another's name without that one's signature", async () => {

@@ -31,13 +31,15 @@ const METHODS = ["validateReceivedMessage", "forwardMessage", "handleIWant", "em
  */
 export function trustFirstHand<Router extends GossipSub>(router: Router): Router {
   if (!hasInternals(router)) throw new Error("this version of gossipsub is not the one known here");
+  /** Authors whose outer signature was bad once. Else they could keep this node announcing what it never sends. */
+  const distrusted = new Set<string>();
   /** Whether the outer signature is valid; null until a peer asks for the message. */
   const firstHand = new WeakMap<RPC.Message, boolean | null>();
 
   const validate = router.validateReceivedMessage.bind(router);
   router.validateReceivedMessage = async (from, raw) => {
     const msg = ownMessage(from, raw);
-    if (msg === null) return validate(from, raw);
+    if (msg === null || distrusted.has(authorOf(raw))) return validate(from, raw);
     const msgId = messageId(msg);
     const msgIdStr = latin1(msgId);
     if (router.seenCache.put(msgIdStr)) return { code: "duplicate", msgIdStr };
@@ -55,7 +57,9 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
   router.handleIWant = (peer, wanted) =>
     answer(peer, wanted).filter((raw) => {
       if (firstHand.get(raw) === null) firstHand.set(raw, isSigned(raw));
-      return firstHand.get(raw) !== false;
+      if (firstHand.get(raw) !== false) return true;
+      distrusted.add(authorOf(raw));
+      return false;
     });
 
   // GossipSub announces only outside the mesh.
@@ -67,6 +71,8 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
   };
   return router;
 }
+
+const authorOf = ({ from }: RPC.Message): string => latin1(from ?? new Uint8Array());
 
 /** The message as GossipSub reads it; null unless this peer is its author. */
 function ownMessage(peer: Libp2pPeerId, raw: RPC.Message): Message | null {

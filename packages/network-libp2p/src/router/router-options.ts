@@ -34,8 +34,8 @@ export function fastMessageId(message: RPC.Message): string {
  */
 export function routerOptions(topic: string): Partial<GossipsubOpts> {
   return {
-    // Every message is signed by its author and refused otherwise: the signature is what
-    // an INVALID_SIGNATURE verdict is proved with.
+    // Every message is signed by its author: the signature is what an INVALID_SIGNATURE
+    // verdict is proved with. `trustFirstHand` says when it is verified.
     globalSignaturePolicy: StrictSign,
     // The spec's mesh.
     D: 6,
