@@ -1,4 +1,4 @@
-import { concatBytes, equalBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
+import { concatBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
 import {
   type Bytes32,
@@ -318,29 +318,26 @@ function withProofs(
 }
 
 /**
- * Signs a trustee's own votes as one frame. They need no verification when the charter has the signer's key under their name.
- * @param votes 1 to LIMITS.votesPerFrameMax
+ * Signs a trustee's own votes as one frame, and hashes each once. The signature is verified: a faulty one would get the trustee banned.
+ * @param votes 1 to LIMITS.votesPerFrameMax votes of one trustee
  */
 export function signOwnVotes(
   votes: readonly Vote[],
   set: Charter,
-  signer: { readonly publicKey: Uint8Array; sign(message: Uint8Array): Uint8Array },
+  sign: (message: Uint8Array) => Uint8Array,
+  verify: Verify,
 ): Result<VoteFrame & { readonly votes: readonly VerifiedVote[] }, VoteError> {
   assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
-  const { publicKey } = signer;
-  const own = set.trustees.find((trustee) => equalBytes(trustee.publicKey, publicKey));
-  if (own === undefined) return refuse("UNKNOWN_TRUSTEE", `epoch ${set.epoch} has no such key`);
-  for (const vote of votes) {
-    const member = checkMembership(vote, set);
-    if (!member.ok) return member;
-    if (member.value !== own.peerId) return refuse("BAD_SIGNATURE", `not ${vote.nodeId}'s key`);
-  }
-  const leaves = votes.map(encodeVote);
-  const opened = withProofs(votes, leaves, (root) =>
-    signer.sign(rootSigningBytes(leaves.length, root)),
+  assert(
+    votes.every(({ nodeId }) => nodeId === votes[0]?.nodeId),
+    "a frame is one trustee's",
   );
-  const { signature } = opened;
-  return ok({ signature, leaves, votes: opened.votes.map((one) => brand(one, own.peerId)) });
+  const leaves = votes.map(encodeVote);
+  const opened = withProofs(votes, leaves, (root) => sign(rootSigningBytes(leaves.length, root)));
+  const verified = verifyOpenedFrame(opened, set, verify);
+  return verified.ok
+    ? ok({ signature: opened.signature, leaves, votes: verified.value })
+    : verified;
 }
 
 export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;

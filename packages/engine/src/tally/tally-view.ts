@@ -104,6 +104,12 @@ export class TallyView {
     return entry === undefined ? null : withClaim(entry).status;
   }
 
+  /** Whether another value has reached the threshold and is not claimed yet. Such a vote must be recorded within the settle window. */
+  isDissent(txId: TxId, value: Value): boolean {
+    const entry = this.#entries.get(txId);
+    return entry?.status === "THRESHOLD_REACHED" && entry.record?.value !== value;
+  }
+
   record(txId: TxId): TxRecord | null {
     return this.#entries.get(txId)?.record ?? null;
   }

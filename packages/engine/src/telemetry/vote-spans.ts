@@ -6,7 +6,7 @@ import { attributesOf, type TracedVote, type TurnDependencies, VoteTurn } from "
 
 /** How votes came in by gossip. */
 export interface Hearing {
-  /** Who published the frame, by its outer signature. */
+  /** Who published the frame. */
   readonly author: PeerId;
   /** When the frame came, and when it was decoded and found worth a signature check. */
   readonly heardAtMs: number;

@@ -103,7 +103,7 @@ export class Admission {
     for (const txId of touched) if (this.#deps.view.status(txId) === null) this.#seen.delete(txId);
   }
 
-  /** The verdict that decides whether others get to see the message. */
+  /** The verdict that decides whether this node offers the message to others. */
   validate(message: GossipMessage): GossipVerdict {
     const { view, isAuthor, clock, lone } = this.#deps;
     const { author } = message;
@@ -131,7 +131,7 @@ export class Admission {
     if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
     const isBeyond = !stale && !news.some((vote) => lone.allows(vote));
     if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
-    // What one node finds too much, all find too much: so a flood is not passed on either.
+    // A flood is not passed on either.
     if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
     const opened = unwrap(openFrame(frame.value, read));
     const heard = { opened, stale, heardAtMs };

@@ -1,9 +1,9 @@
 import { MovingAverage } from "../util/moving-average.ts";
 import type { PipelineOptions } from "./vote-pipeline-options.ts";
 
-/** The longest batching window, when etcd is slow. */
+/** The longest that a slow etcd makes the batching window. */
 const WINDOW_MS_MAX = 100;
-/** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes after 4 s. */
+/** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes 4 s after it. */
 const STAGGER_MS_MAX = 1_000;
 
 /** How long a node waits before it commits. It waits longer while etcd or the other nodes are slow. */

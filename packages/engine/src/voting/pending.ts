@@ -7,7 +7,7 @@ import type { CastOutcome } from "../receipts/refusal.ts";
  *     first vote or deadline → WAITING ⇄ COMMITTING
  *                                 └→ DONE ←┘
  *
- * WAITING → COMMITTING  its turn has come, or its owner has every vote
+ * WAITING → COMMITTING  its turn has come, its owner has every vote, or a vote dissents
  * WAITING → DONE        other nodes have recorded all its work
  * COMMITTING → WAITING  the commit failed, or work is left
  * COMMITTING → DONE     no work is left

@@ -55,6 +55,18 @@ describe("counting", () => {
     expect(world.sum("threshold_reached_total")).toBe(1);
   });
 
+  test("dissent against a reached threshold waits for no window and no owner", async () => {
+    await open({ running: 2, trustees: 7, pipeline: { windowMs: 600 } });
+    const statusOf = async (txId: string) => (await world.snapshot(txId)).status;
+    for (const i of [0, 1]) {
+      await world.hear(`tx-${i}`, [0, 1, 2, 3], 700);
+      expect(await statusOf(`tx-${i}`)).toBe("THRESHOLD_REACHED");
+      world.byRank(`tx-${i}`)[i]?.hear(`tx-${i}`, [4 + i], 8);
+      await world.pass(1);
+      expect(await statusOf(`tx-${i}`)).toBe("ABORTED_BYZANTINE");
+    }
+  });
+
   test("an owner that has every vote waits for nothing more, and writes them in one commit", async () => {
     await open({ running: 1, pipeline: { windowMs: 50 } });
     await world.hear("tx", [0, 1, 2, 3], 40);

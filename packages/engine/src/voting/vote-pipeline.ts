@@ -135,12 +135,20 @@ export class VotePipeline {
     if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#count(1);
-    if (tx.rank === 0 && tx.state === "WAITING" && this.#hasAllVotes(tx)) {
-      // It waits for nothing more.
-      this.#queue.pushUrgent(tx);
-      this.#arm(sinceMs);
-    }
+    if (tx.rank === 0 && this.#hasAllVotes(tx)) this.#hurry(tx);
+    else if (this.#deps.view.isDissent(txId, value)) this.#hurry(tx);
     return true;
+  }
+
+  /** It waits neither for more votes nor for its owner. */
+  #hurry(tx: PendingTx): void {
+    if (tx.state !== "WAITING") return;
+    this.#queue.pushUrgent(tx);
+    this.#arm(this.#deps.clock.monotonicMs());
+  }
+
+  #hasDissent({ txId, votes }: PendingTx): boolean {
+    return votes.some(({ vote }) => this.#deps.view.isDissent(txId, vote.vote.value));
   }
 
   /**
@@ -173,7 +181,9 @@ export class VotePipeline {
   onView(touched: Iterable<TxId>): void {
     for (const txId of touched) {
       const tx = this.#pending.get(txId);
-      if (tx?.state === "WAITING") this.#dropRecorded(tx);
+      if (tx?.state !== "WAITING") continue;
+      this.#dropRecorded(tx);
+      if (this.#hasDissent(tx)) this.#hurry(tx);
     }
   }
 
@@ -402,6 +412,7 @@ export class VotePipeline {
     // What came in while the commit was under way has its own turn.
     if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
     else this.#end(tx);
+    if (this.#hasDissent(tx)) this.#hurry(tx);
   }
 
   #retryLater(tx: PendingTx, why: string): void {

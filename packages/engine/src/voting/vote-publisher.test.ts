@@ -134,6 +134,25 @@ describe("batching", () => {
     expect(sizes()).toEqual([1, 2, 1]);
   });
 
+  test("dissent against a reached threshold waits for no interval, whichever of the two comes first", async () => {
+    const { cast, tally, view, publisher, heard } = await desk({ intervalMs: 400 });
+    const reach = (id: string, value: number) => {
+      const record = recordOf(emptySnapshot(tx(id)), CLUSTER.set, null, 0);
+      view.noteExisting(tx(id), "THRESHOLD_REACHED", { ...record, value: valueOf(value) });
+      publisher.onView([tx(id)]);
+    };
+    await tally.pass(400 - (tally.clock.nowMs() % 400));
+    await cast("a");
+    reach("b", 7);
+    await cast("bc");
+    expect(heard).toHaveLength(1);
+    reach("c", 8);
+    await tally.pass(1);
+    reach("d", 8);
+    await cast("d", 1);
+    expect(heard).toEqual([["a=7"], ["b=7", "c=7"], ["d=7"]]);
+  });
+
   test("a busy core, whose timers fire late, makes fewer frames", async () => {
     const lateMs = 60;
     const { cast, sizes } = await desk({ intervalMs: 30, lateMs });

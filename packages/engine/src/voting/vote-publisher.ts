@@ -28,7 +28,7 @@ export interface PublisherOptions {
   /** How long a local vote waits for others to share its signature, in ms. */
   readonly windowMs: number;
   /**
-   * Least time between two frames that are not full, in ms: under load votes share messages, which are
+   * Time between two frames of a busy node that are not full, at least, in ms: under load votes share messages, which are
    * what gossip costs, and a vote that comes alone goes at once.
    */
   readonly intervalMs: number;
@@ -87,6 +87,7 @@ export class VotePublisher {
   #stopped = false;
   readonly #latenessMs = new MovingAverage();
   #publishing = false;
+  #isUrgent = false;
   #flushedAtMs = Number.NEGATIVE_INFINITY;
   #lastFlush: Promise<void> = Promise.resolve();
 
@@ -132,6 +133,8 @@ export class VotePublisher {
     const { view, journal } = this.#deps;
     if (this.#stopped) return;
     for (const txId of touched) {
+      const underWay = this.#underWay.get(txId);
+      if (underWay !== undefined && view.isDissent(txId, underWay.value)) this.#hurry();
       const isCollecting = view.status(txId) === "COLLECTING";
       if (!isCollecting) this.#signed.delete(txId);
       if (!isCollecting || this.#underWay.has(txId) || this.#stands(txId)) continue;
@@ -159,8 +162,15 @@ export class VotePublisher {
     this.#waiting.push({ txId, value, onlyUnder, resolve });
     this.#underWay.set(txId, { value, outcome });
     void outcome.then(() => this.#underWay.delete(txId));
-    this.#arm();
+    if (this.#deps.view.isDissent(txId, value)) this.#hurry();
+    else this.#arm();
     return outcome;
+  }
+
+  /** Dissent does not wait for the next frame. */
+  #hurry(): void {
+    this.#isUrgent = this.#waiting.length > 0;
+    this.#flushNow();
   }
 
   #setFor(txId: TxId, read?: TxSnapshot): Charter {
@@ -225,10 +235,11 @@ export class VotePublisher {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#publishing = true;
+    this.#isUrgent = false;
     this.#flushedAtMs = this.#deps.clock.monotonicMs();
     this.#lastFlush = this.#publishAll(waiting).finally(() => {
       this.#publishing = false;
-      if (this.#stopped) this.#flush();
+      if (this.#stopped || this.#isUrgent) this.#flush();
       else if (this.#waiting.length > 0) this.#arm();
     });
   }
@@ -293,10 +304,10 @@ export class VotePublisher {
   }
 
   #publish(waiting: readonly Signing[], set: Charter): void {
-    const { signer, gossip, logger, metrics, spans } = this.#deps;
+    const { signer, verify, gossip, logger, metrics, spans } = this.#deps;
     const votes = waiting.map((w) => w.vote);
     const checkingAtMs = spans?.now() ?? 0;
-    const frame = signOwnVotes(votes, set, signer);
+    const frame = signOwnVotes(votes, set, (message) => signer.sign(message), verify);
     if (!frame.ok) {
       // The trustee set changed between the request and now.
       logger.error("own votes do not verify", { reason: frame.error.code });
