@@ -5,7 +5,8 @@ import { LocalClusterError } from "./errors.ts";
 
 // Two cores shared with other clusters' starts.
 const READY_TIMEOUT_MS = 60_000;
-const READY_POLL_MS = 50;
+// Each question takes CPU from the processes that start.
+const READY_POLL_MS = 200;
 const PROBE_TIMEOUT_MS = 2_000;
 
 /** Starts an app in a process of its own, with its output in a file. It is not ready yet. */

@@ -61,7 +61,7 @@ export function createRemoteSigner(
   options: RemoteSignerOptions,
   dependencies: { readonly clock: Clock; readonly logger: Logger },
 ): RemoteSigner {
-  // Else fetch refuses it, and quotes it.
+  // Else the HTTP client refuses it at each call.
   if (options.authorization !== undefined && !/^[\x20-\x7e]+$/.test(options.authorization)) {
     throw new KeyError(
       "KEY_INVALID",

@@ -2,8 +2,8 @@ import type { LocalCluster } from "@quorate/localcluster";
 import { play, type ScenarioResult, type Theatre } from "./play.ts";
 import type { Scenario } from "./scenarios.ts";
 
-/** A start mostly waits for blocks. More at once would take the CPU from a scenario with a deadline. */
-const STARTS_AT_ONCE = 2;
+/** A start also waits, for blocks and peers. More at once would delay the first scenario. */
+const STARTS_AT_ONCE = 3;
 /** How often the story says what it waits for, if that has changed. */
 const WAIT_TOLD_MS = 500;
 
