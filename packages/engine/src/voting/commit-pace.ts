@@ -1,4 +1,5 @@
 import { MovingAverage } from "../util/moving-average.ts";
+import { ViewLag } from "./view-lag.ts";
 import type { PipelineOptions } from "./vote-pipeline-options.ts";
 
 /** The longest that a slow etcd makes the batching window. */
@@ -12,6 +13,7 @@ export class CommitPace {
   readonly commitMs = new MovingAverage();
   /** Of how long others took to record what was pending here. */
   readonly othersMs = new MovingAverage();
+  readonly viewLag = new ViewLag();
   readonly #least: PipelineOptions;
   #openedAtMs = Number.NEGATIVE_INFINITY;
   /** How far apart the votes of one transaction come, because each waits for its node's next frame. */

@@ -12,6 +12,8 @@ interface Place<Item> {
 export class DueQueue<Item extends { readonly rank: number; readonly dueMs: number }> {
   readonly #ranks: Place<Item>[][] = [];
   readonly #urgent: Item[] = [];
+  /** All ranks but the first come due so much later. */
+  backupDelayMs = 0;
 
   /** Puts an item at the end of its rank. */
   push(item: Item): void {
@@ -38,13 +40,14 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
       if (item === undefined) break;
       if (accept(item)) batch.push(item);
     }
-    for (const queue of this.#ranks) {
+    for (const [rank, queue] of this.#ranks.entries()) {
+      const untilMs = nowMs - this.#delayMs(rank);
       let taken = 0;
       for (const { item, dueMs } of queue) {
-        if (batch.length >= max || dueMs > nowMs) break;
+        if (batch.length >= max || dueMs > untilMs) break;
         taken++;
         // Back to its own rank: put off in the owner's queue it would hold up what is due there.
-        if (item.dueMs > nowMs) this.push(item);
+        if (item.dueMs > untilMs) this.push(item);
         else if (accept(item)) batch.push(item);
       }
       if (taken > 0) queue.splice(0, taken);
@@ -56,7 +59,12 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   nextMs(): number {
     if (this.#urgent.length > 0) return Number.NEGATIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
-    for (const queue of this.#ranks) next = Math.min(next, queue[0]?.dueMs ?? next);
+    for (const [rank, [first]] of this.#ranks.entries())
+      if (first !== undefined) next = Math.min(next, first.dueMs + this.#delayMs(rank));
     return next;
+  }
+
+  #delayMs(rank: number): number {
+    return rank === 0 ? 0 : this.backupDelayMs;
   }
 }

@@ -204,6 +204,20 @@ describe("races", () => {
     expect(recorded()).toBe(3);
   });
 
+  test.each([
+    ["as long as its own commit takes to come back through the watch", 2_000, 2_000],
+    ["at most 5 s for a watch that hangs", 60_000, 4_900],
+  ])("a backup waits %s", async (_, delayMs, waitsMs) => {
+    const node = await open({});
+    node.fault = faultAt("watch", { delayMs });
+    node.hear(idOfRank(node, 0), [0]);
+    node.hear(idOfRank(node, 1), [0]);
+    await world.pass(waitsMs);
+    expect(commitsOf(node)).toBe(1);
+    await world.pass(300);
+    expect([commitsOf(node), recorded()]).toEqual([2, 2]);
+  });
+
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
     await world.votes(id, "...7", 80);

@@ -243,6 +243,7 @@ export class VotePipeline {
 
   #flush(): void {
     const now = this.#deps.clock.monotonicMs();
+    this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
     while (this.#batches < this.#options.batchesInFlightMax) {
       const batch = this.#queue.take(now, this.#options.batchMax, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
@@ -316,6 +317,7 @@ export class VotePipeline {
     if (commits.length === 0) return [];
     const sentMs = clock.monotonicMs();
     const committing = store.commit(commits, this.#config.epochVersion, { signal });
+    this.#pace.viewLag.follow(committing, sentMs);
     const outcomes = await committing.catch((error: unknown) => {
       for (const { spanned } of sent) spanned?.ended("unknown");
       throw error;
