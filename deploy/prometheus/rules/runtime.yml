@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!="load"} == 0
         for: 2m
         labels:
           severity: warning
@@ -12,6 +12,15 @@ groups:
           summary: "{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
           description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer."
           runbook_url: deploy/runbooks/ProcessUnhealthy.md
+      - alert: NodeOverloaded
+        expr: rate(votes_refused_overload_total[1m]) > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded"
+          description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough."
+          runbook_url: deploy/runbooks/NodeOverloaded.md
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024

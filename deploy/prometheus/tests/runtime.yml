@@ -46,7 +46,22 @@ tests:
       - { series: 'up{job="quorate-submitter",instance="s"}', values: '1x40' }
       - { series: 'up{job="other",instance="o"}', values: '0x40' }
       - { series: 'node_check{check="peers",instance="b"}', values: '0x4 1x40' }
+      - { series: 'node_check{check="load",instance="b"}', values: '0x40' }
     promql_expr_test:
       - expr: min by (instance) (ALERTS{alertname="ProcessUnhealthy", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: []
+  - name: 'lasting overload, a burst, and none'
+    interval: 15s
+    input_series:
+      - { series: 'votes_refused_overload_total{instance="a"}', values: '0+30x40' }
+      - { series: 'votes_refused_overload_total{instance="b"}', values: '0x21 9000x20' }
+      - { series: 'votes_refused_overload_total{instance="c"}', values: '0x40' }
+    promql_expr_test:
+      - expr: min by (instance, severity) (ALERTS{alertname="NodeOverloaded", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{instance="a", severity="warning"}', value: 1 }
+      - expr: min by (instance) (ALERTS{alertname="NodeOverloaded", alertstate="firing", instance!="a"})
         eval_time: 6m
         exp_samples: []

@@ -61,6 +61,7 @@ export const receiptReason = z.enum([
   "not_a_trustee",
   "journal_failed",
   "stopped",
+  "overloaded",
 ]);
 
 export const txId = z
@@ -82,7 +83,12 @@ export const value = decimal.describe("Whole number from 0 to 184467440737095516
 /** The format is not checked: an odd time in one trustee's vote must not spoil a whole answer. */
 export const time = z.string().meta({ format: "date-time" });
 
-export const check = z.object({ name: text, ok: flag, detail: text });
+export const check = z.object({
+  name: text,
+  ok: flag,
+  detail: text,
+  advisory: flag.optional().describe("The process stays ready when this check fails."),
+});
 export type Check = Json<typeof check>;
 
 /** The query parameter that bounds the entries of one answer. */

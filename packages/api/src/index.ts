@@ -22,6 +22,7 @@ export {
   type ReceiptView,
   REFUSALS,
   Refusal,
+  RETRY_AFTER_SECONDS,
   refuse,
 } from "./refusals.ts";
 export { type ApiAccess, ApiError, type CallOptions, fetchApi } from "./request.ts";

@@ -71,12 +71,14 @@ export const NODE_API = {
       ...VOTE,
       path: "/v1/votes/batch",
       summary: "Cast many votes",
-      description: "Each vote has its own result, in order, as if it had come alone.",
+      description:
+        "Each vote has its own result, in order, as if it had come alone. Only OVERLOADED may refuse the whole batch. An answer with that code anywhere has the header Retry-After.",
       body: batch,
       bodyRefusal: "BATCH_INVALID",
       // 256 votes with the longest ids are under 50 KiB.
       bodyBytesMax: 65_536,
       answer: answers.batchResults,
+      refusals: ["OVERLOADED"],
     },
     transactions: {
       ...READ,

@@ -1,11 +1,14 @@
 import type { TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
+import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
 
 const { routes } = NODE_API;
 
 /** A node waits up to 10 s for a vote's record. */
 const TIMEOUT_MS = 15_000;
+/** Four default deadlines: a trustee that gives up before the others may miss the id. */
+const RETRY_MS = 120_000;
 
 export type NodeClient = ReturnType<typeof createNodeClient>;
 
@@ -15,15 +18,25 @@ interface WaitOptions extends CallOptions {
   readonly timeoutMs?: number;
 }
 
+interface VoteOptions extends CallOptions {
+  /** How long to retry after OVERLOADED, in ms. Default 120,000. With 0 the first refusal is final. */
+  readonly retryMs?: number;
+  /** Called before each pause. */
+  readonly onRetry?: (refusal: ApiError) => void;
+}
+
 /** A client of a node. Every call may reject with an ApiError. @throws TypeError when the URL is none */
 export function createNodeClient({ url: given, token }: ApiAccess) {
   const { url, ask, askText } = connect({ kind: "node", url: given, token, timeoutMs: TIMEOUT_MS });
   return {
     url,
     token,
-    /** Casts the node's own vote. Idempotent for the same value. */
-    vote: (txId: string, value: string, options?: CallOptions) =>
-      ask(routes.vote, { ...options, body: { txId, value } }),
+    /** Casts the node's own vote. Idempotent for the same value, so it retries while the node is overloaded. */
+    vote: (txId: string, value: string, options: VoteOptions = {}) =>
+      retryOverloaded(
+        () => ask(routes.vote, { signal: options.signal, body: { txId, value } }),
+        options,
+      ),
     /** A transaction's present state. Null when nobody has voted on it. */
     transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
       const wait = until && {
@@ -56,6 +69,38 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
     receipts: (query: Query<typeof routes.receipts> = {}, options?: CallOptions) =>
       ask(routes.receipts, { ...options, query }),
   };
+}
+
+async function retryOverloaded<Answer>(
+  call: () => Promise<Answer>,
+  { retryMs = RETRY_MS, onRetry, signal }: VoteOptions,
+): Promise<Answer> {
+  const untilMs = performance.now() + retryMs;
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!(error instanceof ApiError) || error.code !== "OVERLOADED") throw error;
+      // No back-off: other trustees may open the id at any time, and then its deadline runs.
+      const pauseMs = 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
+      if (performance.now() + pauseMs > untilMs) throw error;
+      onRetry?.(error);
+      await pause(pauseMs, signal);
+    }
+  }
+}
+
+/** Ends early when the signal aborts. The next call then rejects with its reason. */
+function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
+    signal?.addEventListener("abort", end);
+  });
 }
 
 /** @throws TypeError when it is no evidence id: the path could otherwise lead elsewhere */

@@ -79,6 +79,11 @@ const VOTES = {
     reason: "queue_full",
     message: "too many votes wait to be recorded; try again later",
   },
+  OVERLOADED: {
+    status: 503,
+    reason: "overloaded",
+    message: "this node is overloaded and has not cast the vote; retry in a second",
+  },
   QUOTA: {
     status: 503,
     reason: "quota",
@@ -160,6 +165,9 @@ const namesOf = (rows: Partial<typeof TABLE>) => Object.keys(rows) as readonly R
 export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
 export const VOTE_REFUSALS = namesOf(VOTES);
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
+
+/** The header Retry-After of an answer that has a vote refused as OVERLOADED. */
+export const RETRY_AFTER_SECONDS = 1;
 
 export const codeOf = (name: RefusalName): string => REFUSALS[name].code ?? name;
 

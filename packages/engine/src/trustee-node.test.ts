@@ -1,3 +1,4 @@
+import { LIMITS } from "@quorate/core";
 import {
   memoryAccusationJournal,
   MemoryChain,
@@ -12,8 +13,17 @@ import {
   nodeEd25519,
   signedCharter,
 } from "@quorate/testkit";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { chartersOf, CLUSTER, FINALIZED, nextOf, peek, SEVEN, tx } from "./testing/fixtures.ts";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  chartersOf,
+  CLUSTER,
+  FINALIZED,
+  names,
+  nextOf,
+  peek,
+  SEVEN,
+  tx,
+} from "./testing/fixtures.ts";
 import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
@@ -38,6 +48,7 @@ function stage() {
     );
     return open();
   };
+  const [journal, metrics] = [memoryVoteJournal(), memoryMetrics()];
   const node = new TrusteeNode(
     {
       clusterId: CLUSTER.set.clusterId,
@@ -59,19 +70,19 @@ function stage() {
       signer,
       certifier,
       ed25519: nodeEd25519,
-      journal: memoryVoteJournal(),
+      journal,
       accusations: memoryAccusationJournal(),
       bans: memoryAccusationJournal(),
       clock,
       logger: memoryLogger(),
-      metrics: memoryMetrics(),
+      metrics,
       onFatal: () => {},
     },
   );
   onTestFinished(async () => {
     await Promise.all([node.stop({ signal: AbortSignal.abort() }), tally.pass(20_000)]);
   });
-  return { tally, node, store, chain, etcd, told, banned };
+  return { tally, node, store, chain, etcd, told, banned, journal, metrics };
 }
 
 test("who is banned is disconnected, and who may speak is known, before the port opens", async () => {
@@ -119,4 +130,72 @@ test("an idle node is not ready while its store is away, and ready again when it
     await tally.pass(ms);
     expect(node.checks().find(({ name }) => name === "etcd")).toMatchObject(check);
   }
+});
+
+describe("overload", () => {
+  const LEAST = LIMITS.intakeVotesMin.calm;
+
+  async function begin() {
+    const parts = stage();
+    await parts.node.start();
+    /** How many of these votes the node takes. No time passes. */
+    const taken = async (ids: readonly string[]): Promise<number> => {
+      const outcomes = ids.map((id) => peek(parts.node.cast(tx(id), SEVEN)));
+      await parts.tally.pass(0);
+      return outcomes.filter((one) => one.value()?.kind !== "OVERLOADED").length;
+    };
+    const load = () => parts.node.checks().find(({ name }) => name === "load");
+    return { ...parts, taken, load };
+  }
+
+  test("a node refuses what it can't record, says so, and never casts a refused vote", async () => {
+    const { tally, etcd, journal, metrics, taken, load } = await begin();
+    etcd.isAway = true;
+    expect([await taken(names(LEAST)), load()?.ok]).toEqual([LEAST, true]);
+    await tally.pass(10_000);
+    expect(await taken(["refused"])).toBe(0);
+    expect(load()).toMatchObject({ ok: false, advisory: true });
+    expect(metrics.value("votes_refused_overload_total")).toBe(1);
+    etcd.isAway = false;
+    await tally.pass(5_000);
+    expect([await tally.status("tx-0"), load()?.ok]).toEqual(["COLLECTING", true]);
+    await tally.vote("refused", ".77");
+    await tally.pass(5_000);
+    const { votes } = await tally.snapshot("refused");
+    expect([votes.size, journal.get(tx("refused"))]).toEqual([2, undefined]);
+  });
+
+  test("a full node takes a vote on an open id, one that it has signed, and a repetition", async () => {
+    const { tally, etcd, journal, taken } = await begin();
+    await tally.vote("open", ".7");
+    await journal.append([{ txId: tx("signed"), value: SEVEN, epoch: CLUSTER.set.epoch }]);
+    await tally.pass(100);
+    etcd.isAway = true;
+    expect(await taken([...names(LEAST + 1), "tx-0"])).toBe(LEAST + 1);
+    expect(await taken(["open", "signed"])).toBe(2);
+  });
+
+  test("votes on open ids take the place of new ones", async () => {
+    const { tally, taken } = await begin();
+    await tally.vote("open", ".7");
+    await tally.pass(100);
+    expect(await taken(["open", ...names(LEAST)])).toBe(LEAST);
+  });
+
+  test("a node takes as many votes as it recorded in the last second, though their ids are lone", async () => {
+    const { tally, taken } = await begin();
+    for (const round of ["a", "b"]) {
+      expect(await taken(names(LEAST, round))).toBe(LEAST);
+      await tally.pass(50);
+    }
+    const more = await taken(names(2 * LEAST, "c"));
+    expect(more).toBeGreaterThan(1.8 * LEAST);
+    expect(more).toBeLessThan(2 * LEAST);
+    await tally.pass(3_000);
+    expect(await taken(names(LEAST, "soon"))).toBe(LIMITS.intakeVotesMin.overloaded);
+    await tally.pass(5_000);
+    // Repetitions are answered at once, and are no measure.
+    await taken([...names(LEAST, "a"), ...names(LEAST, "b")]);
+    expect(await taken(names(2 * LEAST, "d"))).toBe(LEAST);
+  });
 });

@@ -240,7 +240,12 @@ export class TrusteeNode {
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
-    return this.#parts.publisher.cast(txId, value);
+    return this.#parts.intake.cast(txId, value);
+  }
+
+  /** Refuses all of these votes for overload, or none. It costs less than a refusal by `cast`. */
+  refuses(txIds: readonly TxId[]): boolean {
+    return this.#parts?.intake.refuses(txIds) ?? false;
   }
 
   /** Stops taking votes, lets those under way be recorded until the signal aborts, and leaves the network. */
@@ -286,6 +291,7 @@ export class TrusteeNode {
         this.#parts?.pipeline.failingSinceMs ?? null,
       ),
       charterProblem: charters.problem,
+      loadProblem: this.#parts?.intake.problem ?? null,
     });
   }
 

@@ -5,6 +5,7 @@ import { type AccusationDependencies, Accusations } from "./byzantine/accusation
 import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-monitor.ts";
 import type { HeardVotes } from "./voting/heard-votes.ts";
+import { Intake } from "./voting/intake.ts";
 import { LoneTransactions } from "./voting/lone-transactions.ts";
 import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
 import { VotePipeline } from "./voting/vote-pipeline.ts";
@@ -37,12 +38,12 @@ export type NodeParts = ReturnType<typeof wireNode>;
 /**
  * Connects the parts that carry a vote to etcd. `TrusteeNode` starts them and gives them etcd's changes.
  *
- *     own vote → publisher ─┐
- *                           ├→ lone → pipeline → etcd
- *     gossip   → admission ─┘
+ *     own vote → intake → publisher ─┐
+ *                                    ├→ lone → pipeline → etcd
+ *     gossip   → admission ──────────┘
  *
- * `lone` holds the quota of new ids. `pipeline` decides and commits. `deadlines` makes it decide when
- * time is up. `accusations` keeps evidence on disk until etcd has it.
+ * `intake` refuses new ids under overload. `lone` holds the quota of new ids. `pipeline` decides and commits.
+ * `deadlines` makes it decide when time is up. `accusations` keeps evidence on disk until etcd has it.
  */
 export function wireNode(config: ClusterConfig, options: WiringOptions, deps: Dependencies) {
   const { nodeId } = options;
@@ -64,6 +65,7 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   const lone = new LoneTransactions(timed);
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
+  const intake = new Intake(nodeId, { ...deps, lone, publisher });
   const admission = new Admission({
     ...deps,
     lone,
@@ -71,7 +73,7 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     onBadSignature: (entry) => accusations.badSignature(entry),
     onRefusedVote: (vote) => accusations.refused(vote),
   });
-  return { publisher, admission, lone, pipeline, deadlines, accusations };
+  return { intake, publisher, admission, lone, pipeline, deadlines, accusations };
 
   function frameIntervalMs(): number {
     return publisher.intervalMs;

@@ -59,7 +59,7 @@ export const scenarios = [
       {
         rule: "a trustee may have opened only so many lone ids",
         module: "engine/src/voting/lone-transactions.ts",
-        text: "if (this.#hasRoom(nodeId) || this.#isOpen(txId)) return true;",
+        text: "if (this.#hasRoom(nodeId) || this.isOpen(txId)) return true;",
         instead: "return true;",
       },
     ],

@@ -8,7 +8,13 @@ const LOOK_MS = 400;
 const PATIENCE_MS = 5_000;
 
 /** Refusals after which the same request may be made again. */
-const PASSING: ReadonlySet<string> = new Set(["QUEUE_FULL", "QUOTA", "STOPPED", "JOURNAL_FAILED"]);
+const PASSING: ReadonlySet<string> = new Set([
+  "OVERLOADED",
+  "QUEUE_FULL",
+  "QUOTA",
+  "STOPPED",
+  "JOURNAL_FAILED",
+]);
 
 export interface Client {
   readonly text: string;

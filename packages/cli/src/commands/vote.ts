@@ -22,7 +22,7 @@ const vote = command({
     timeout: flagOr(
       120,
       "-t, --timeout <seconds>",
-      "how long --wait waits",
+      "how long to retry an overloaded node, and how long --wait waits",
       wholeNumber(1, 86_400),
     ),
   },
@@ -34,7 +34,12 @@ const vote = command({
   run: async ({ tx, number, node, wait, timeout }, out) => {
     const { txId, value } = checkVote(tx, number);
     const client = nodeClientFrom(node);
-    const receipt = await client.vote(txId, value).catch((cause: unknown) => {
+    let retries = 0;
+    const onRetry = (): void => {
+      if (retries++ === 0) out.note(`${client.url} is overloaded; retrying for up to ${timeout} s`);
+    };
+    const retry = { retryMs: timeout * 1_000, onRetry };
+    const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
       if (!(cause instanceof ApiError) || cause.code === "UNREACHABLE") throw cause;
       if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
       const refused = `the vote was refused (${cause.code}) by ${client.url}`;

@@ -40,6 +40,7 @@ export const REFUSAL_REASONS = [
   "not_a_trustee",
   "journal_failed",
   "stopped",
+  "overloaded",
 ] as const;
 
 export type RefusalReason = (typeof REFUSAL_REASONS)[number];

@@ -6,10 +6,12 @@ export interface Check {
   readonly name: string;
   readonly ok: boolean;
   readonly detail: string;
+  /** The process stays ready when this check fails. */
+  readonly advisory?: boolean;
 }
 
 /** What a node says of itself as fit for work. */
-export const NODE_CHECKS = ["etcd", "peers", "membership", "charter", "standing"] as const;
+export const NODE_CHECKS = ["etcd", "peers", "membership", "charter", "standing", "load"] as const;
 
 /** What a node knows of itself. */
 export interface NodeState {
@@ -23,6 +25,7 @@ export interface NodeState {
   /** Null while all is well. */
   readonly etcdProblem: string | null;
   readonly charterProblem: string | null;
+  readonly loadProblem: string | null;
 }
 
 /** Why a node is, or is not, fit for work. */
@@ -61,6 +64,13 @@ export function readinessOf(
       name: "standing",
       ok: !node.isBanned,
       detail: node.isBanned ? "this node is banned" : "not banned",
+    },
+    {
+      name: "load",
+      ok: node.loadProblem === null,
+      detail: node.loadProblem ?? "it takes every vote",
+      // No other node can cast this trustee's votes. Out of a balancer it would miss the open ids too.
+      advisory: true,
     },
   ];
 }

@@ -32,6 +32,8 @@ export type CastOutcome =
   | { readonly kind: "RECORDED" | RefusedByRules }
   /** QUOTA: it would open one lone id too many. */
   | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
+  /** The node can't keep up. It has kept nothing of the vote. */
+  | { readonly kind: "OVERLOADED" }
   /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 

@@ -28,6 +28,10 @@ export function nodeMetrics(factory: MetricsFactory) {
       help: "Messages refused at admission, by reason; the copies of one already taken as duplicate.",
       ...oneLabel("reason", [...REFUSAL_REASONS, "duplicate"]),
     }),
+    votesRefusedOverload: factory.counter({
+      name: "votes_refused_overload_total",
+      help: "Votes of this node's own clients that it refused because it could not keep up.",
+    }),
     votesRejectedByzantine: factory.counter({
       name: "votes_rejected_byzantine_total",
       help: "Violations this node committed to the record, by type.",

@@ -60,7 +60,7 @@ export class LoneTransactions {
   /** Whether a vote is within the quota. It need not be verified, for nothing is counted. */
   allows(vote: Vote): boolean {
     const { txId, nodeId } = vote;
-    if (this.#hasRoom(nodeId) || this.#isOpen(txId)) return true;
+    if (this.#hasRoom(nodeId) || this.isOpen(txId)) return true;
     let voters = 1;
     for (const [other, { held }] of this.#accounts)
       if (other !== nodeId && held.get(txId)?.vote.charter === vote.charter) voters++;
@@ -78,7 +78,7 @@ export class LoneTransactions {
       if (oldest !== undefined && held.size > LIMITS.authorLoneTransactionsMax) held.delete(oldest);
       return false;
     }
-    if (!this.#isOpen(txId)) {
+    if (!this.isOpen(txId)) {
       opened.set(txId, new Set());
       unrecorded.add(txId);
     }
@@ -182,7 +182,8 @@ export class LoneTransactions {
     return account.opened.size < LIMITS.authorLoneTransactionsMax;
   }
 
-  #isOpen(txId: TxId): boolean {
+  /** Whether some trustee has voted on the id, as far as this node has heard. */
+  isOpen(txId: TxId): boolean {
     const { view, pipeline } = this.#deps;
     if (view.status(txId) !== null || view.isArchived(txId)) return true;
     return pipeline.isPending(txId) || this.#openerOf(txId) !== undefined;

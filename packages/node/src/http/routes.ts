@@ -1,4 +1,4 @@
-import { type CastVote, NODE_API, Refusal, refuse } from "@quorate/api";
+import { type CastVote, NODE_API, RETRY_AFTER_SECONDS, Refusal, refuse } from "@quorate/api";
 import {
   assert,
   type FinalDecision,
@@ -37,15 +37,22 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   const { node, nodeId } = context;
   serve(app, routes.vote, async ({ body }, reply) => {
     const result = await withTimeout((timeout) => castOne(context, body, timeout));
+    if (isOverloaded(result)) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (result instanceof Refusal) return result;
     reply.code(httpStatusOf(result));
     return { ...result, nodeId };
   });
 
-  serve(app, routes.voteBatch, async ({ body }) => {
+  serve(app, routes.voteBatch, async ({ body }, reply) => {
+    const whole = refuseWholeBatch(context, body.votes);
+    if (whole !== null) {
+      reply.header("retry-after", RETRY_AFTER_SECONDS);
+      return whole;
+    }
     const cast = await withTimeout((timeout) =>
       Promise.all(body.votes.map((vote) => castOne(context, vote, timeout))),
     );
+    if (cast.some(isOverloaded)) reply.header("retry-after", RETRY_AFTER_SECONDS);
     const results = cast.map((result) =>
       result instanceof Refusal
         ? { httpStatus: result.status, ...result.body }
@@ -80,6 +87,29 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
 const httpStatusOf = ({ outcome }: CastVote): number => (outcome === "PENDING" ? 202 : 200);
 
+const isOverloaded = (result: CastVote | Refusal): boolean =>
+  result instanceof Refusal && result.body.error.code === "OVERLOADED";
+
+/** One refusal and one receipt for all votes, by their ids alone. Null when a vote needs its own answer. */
+function refuseWholeBatch(context: RouteContext, votes: readonly unknown[]): Refusal | null {
+  const txIds: TxId[] = [];
+  for (const vote of votes) {
+    const txId = parseTxId(isRecord(vote) ? vote["txId"] : undefined);
+    if (!txId.ok) return null;
+    txIds.push(txId.value);
+  }
+  if (!context.node.refuses(txIds)) return null;
+  return withReceipt(context, refuse("OVERLOADED"), { votes }, null);
+}
+
+function withReceipt(context: RouteContext, refusal: Refusal, request: unknown, txId: TxId | null) {
+  const { node, nodeId, peerId } = context;
+  const { status, body, reason } = refusal;
+  assert(reason !== undefined, "each refusal of a vote has a reason for its receipt");
+  const receipt = refuseRequest(node.receipts, reason, request, { txId, nodeId, peerId });
+  return new Refusal(status, { error: { ...body.error, receipt } });
+}
+
 /** Casts one vote of a request. One bad vote of a batch spoils none of the others. */
 async function castOne(
   context: RouteContext,
@@ -89,17 +119,13 @@ async function castOne(
   const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
   const value = parseValue(fields["value"]);
-  const withReceipt = ({ status, body, reason }: Refusal): Refusal => {
-    assert(reason !== undefined, "each refusal of a vote has a reason for its receipt");
-    const who = { ...context, txId: txId.ok ? txId.value : null };
-    const receipt = refuseRequest(context.node.receipts, reason, vote, who);
-    return new Refusal(status, { error: { ...body.error, receipt } });
-  };
-  if (!txId.ok) return withReceipt(refuse("TX_ID_INVALID", { why: txId.error.message }));
-  if (!value.ok) return withReceipt(refuse("VALUE_INVALID", { why: value.error.message }));
+  const refused = (refusal: Refusal): Refusal =>
+    withReceipt(context, refusal, vote, txId.ok ? txId.value : null);
+  if (!txId.ok) return refused(refuse("TX_ID_INVALID", { why: txId.error.message }));
+  if (!value.ok) return refused(refuse("VALUE_INVALID", { why: value.error.message }));
   const outcome = await Promise.race([context.node.cast(txId.value, value.value), timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
-    return withReceipt(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
+    return refused(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
   return {
     txId: txId.value,
     value: value.value.toString(),

@@ -117,7 +117,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     threshold: set.threshold,
     totalNodes: set.trustees.length,
     faultBounds: faultBounds(set.trustees.length, set.threshold),
-    ready: checks.every((c) => c.ok),
+    ready: checks.every((c) => c.ok || c.advisory),
     checks,
     trustees: set.trustees.map((t) => {
       const presence = node.view.presence.get(t.peerId);

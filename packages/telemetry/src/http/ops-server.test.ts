@@ -51,6 +51,8 @@ test("ready means started, and that every check passes; otherwise 503 names each
     503,
     { ready: false, reasons: ["peers: 1 of 3"], checks: [good, bad] },
   ]);
+  const advisory = { ...bad, advisory: true };
+  expect(await ask([advisory])).toEqual([200, { ready: true, checks: [advisory] }]);
   expect(await ask([good], "waiting")).toMatchObject([503, { reasons: ["started: waiting"] }]);
 });
 

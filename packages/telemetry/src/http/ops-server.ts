@@ -23,7 +23,7 @@ export interface OpsServerOptions {
   readonly metrics: MetricsText;
   readonly logger: Logger;
   readonly version: string;
-  /** The conditions of GET /ready. It answers 503 while one fails. */
+  /** The conditions of GET /ready. It answers 503 while one fails that is not advisory. */
   readonly checks: () => readonly Check[];
   /** Why nothing else can be served yet; null once it can, which is the default. */
   readonly starting?: () => string | null;
@@ -187,7 +187,7 @@ function readyReport({ starting, checks: check, logger }: OpsServerOptions): Rea
   try {
     const detail = starting?.() ?? null;
     const checks = detail === null ? check() : [{ name: "started", ok: false, detail }];
-    const reasons = checks.filter((c) => !c.ok).map((c) => `${c.name}: ${c.detail}`);
+    const reasons = checks.filter((c) => !c.ok && !c.advisory).map((c) => `${c.name}: ${c.detail}`);
     return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
   } catch (error) {
     logger.error("readiness check failed", { error });

@@ -7,7 +7,7 @@ type Outcome<R extends Route> = Answer<R> | Refusal | string;
 
 export type Handler<R extends Route> = (
   request: Checked<R>,
-  reply: Pick<FastifyReply, "code">,
+  reply: Pick<FastifyReply, "code" | "header">,
 ) => Outcome<R> | Promise<Outcome<R>>;
 
 /** Serves a route as its contract says. The handler sees only requests that pass the contract's checks. */

@@ -1,0 +1,92 @@
+import { LIMITS, type NodeId, type TxId, type Value } from "@quorate/core";
+import type { VoteJournal } from "@quorate/ports";
+import type { NodeUses } from "../dependencies/uses.ts";
+import type { CastOutcome } from "../receipts/refusal.ts";
+import type { LoneTransactions } from "./lone-transactions.ts";
+import type { VotePublisher } from "./vote-publisher.ts";
+
+export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view"> {
+  readonly journal: Pick<VoteJournal, "get">;
+  readonly lone: Pick<LoneTransactions, "isOpen">;
+  readonly publisher: Pick<VotePublisher, "cast">;
+}
+
+/** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
+const OVERLOADED_MS = 5_000;
+
+/**
+ * Takes the votes of this trustee's clients no faster than the cluster records them.
+ *
+ * As many own votes may wait as were recorded in the last `LIMITS.intakeWaitMs`. By Little's law a
+ * vote then waits about that long, on any machine. The limit follows the rate down within seconds,
+ * and never falls below `LIMITS.intakeVotesMin`.
+ *
+ * Only a vote that would open an id is refused. Other trustees wait for a vote on an open id, and
+ * its deadline may run. Such votes use up the limit too, so open ids are finished before new ones begin.
+ */
+export class Intake {
+  readonly #nodeId: NodeId;
+  readonly #deps: IntakeDependencies;
+  readonly #waiting = new Set<TxId>();
+  /** Recorded own votes. The count decays exponentially, so it is their rate times `intakeWaitMs`. */
+  #recorded = { count: 0, atMs: Number.NEGATIVE_INFINITY };
+  #refusedAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(nodeId: NodeId, dependencies: IntakeDependencies) {
+    this.#nodeId = nodeId;
+    this.#deps = dependencies;
+  }
+
+  /** Why this node is overloaded, for a person; null while it takes every vote. */
+  get problem(): string | null {
+    if (!this.#isOverloaded()) return null;
+    return `it refuses votes on new ids: ${this.#waiting.size} own votes wait to be recorded`;
+  }
+
+  /** Refuses all of these votes or none. A refusal is counted, and leaves nothing to cast later. */
+  refuses(txIds: readonly TxId[]): boolean {
+    const { clock, metrics } = this.#deps;
+    if (this.#hasRoom() || txIds.some((txId) => this.#isBegun(txId))) return false;
+    this.#refusedAtMs = clock.monotonicMs();
+    metrics.votesRefusedOverload.inc({}, txIds.length);
+    return true;
+  }
+
+  /** Casts the vote, unless it is refused. */
+  async cast(txId: TxId, value: Value): Promise<CastOutcome> {
+    const { publisher, view, clock } = this.#deps;
+    if (this.refuses([txId])) return { kind: "OVERLOADED" };
+    // A repeated request is no new work, and its quick answer says nothing about the rate.
+    if (this.#waiting.has(txId) || view.votes(txId).has(this.#nodeId))
+      return await publisher.cast(txId, value);
+    this.#waiting.add(txId);
+    try {
+      const outcome = await publisher.cast(txId, value);
+      if (outcome.kind === "RECORDED")
+        this.#recorded = { count: this.#recordedLately() + 1, atMs: clock.monotonicMs() };
+      return outcome;
+    } finally {
+      this.#waiting.delete(txId);
+    }
+  }
+
+  #hasRoom(): boolean {
+    const least = LIMITS.intakeVotesMin[this.#isOverloaded() ? "overloaded" : "calm"];
+    return this.#waiting.size < Math.max(least, this.#recordedLately());
+  }
+
+  #isOverloaded(): boolean {
+    return this.#deps.clock.monotonicMs() - this.#refusedAtMs < OVERLOADED_MS;
+  }
+
+  #recordedLately(): number {
+    const { count, atMs } = this.#recorded;
+    return count * Math.exp((atMs - this.#deps.clock.monotonicMs()) / LIMITS.intakeWaitMs);
+  }
+
+  /** A vote in the journal is binding, and the node may cast it again. So it must not be called refused. */
+  #isBegun(txId: TxId): boolean {
+    const { lone, journal } = this.#deps;
+    return this.#waiting.has(txId) || lone.isOpen(txId) || journal.get(txId) !== undefined;
+  }
+}
