@@ -25,10 +25,10 @@ export const scenarios = [
     act: killPostgres,
   },
   {
-    name: "overload",
+    name: "slow-node",
     summary: "ten times the load, and one node runs a tenth of the time: all its votes count",
     protocol: SHORT_DEADLINE,
-    act: overload,
+    act: starveNode,
   },
   {
     name: "slow-restart",
@@ -96,7 +96,7 @@ async function killPostgres(scene: Scene): Promise<void> {
   await scene.recovered("restart", upMs, "confirmed");
 }
 
-async function overload(scene: Scene): Promise<void> {
+async function starveNode(scene: Scene): Promise<void> {
   const slow = scene.node("trustee-5");
   scene.late.add(slow.name);
   const { rate } = { ...LOAD, ...scene.context.settings };

@@ -1,0 +1,108 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Ballot } from "./open-load.ts";
+
+export const SURGE_VALUE = "7";
+const BATCH = 250;
+/** Batches under way that keep a cluster busy. */
+const CLOSED_LOOP_BATCHES = 4;
+const POLL_MS = 50;
+const REQUEST_TIMEOUT_MS = 60_000;
+
+interface Result {
+  readonly outcome?: "RECORDED" | "PENDING";
+  readonly error?: { readonly code: string };
+}
+
+/**
+ * More transactions than a cluster carries, in batches. Each trustee's client obeys Retry-After.
+ * A transaction that every node has refused is withdrawn: else the load would never end.
+ */
+export class Surge {
+  /** Transactions on which some node has taken a vote. */
+  readonly taken = new Set<string>();
+  /** By `txId/nodeId`, the value that its node called RECORDED. */
+  readonly accepted = new Map<string, string>();
+  /** Answers that an overloaded node must not give, and requests that failed. */
+  readonly faults = new Set<string>();
+  offered = 0;
+  #hasEnded = false;
+  readonly #ballots: readonly Ballot[];
+  readonly #signal: AbortSignal;
+  readonly #batches: Promise<unknown>[] = [];
+
+  constructor(ballots: readonly Ballot[], signal: AbortSignal) {
+    this.#ballots = ballots;
+    this.#signal = signal;
+  }
+
+  /** A closed loop: the next batch follows when one is answered. */
+  async saturate(ms: number): Promise<void> {
+    const untilMs = performance.now() + ms;
+    const worker = async (): Promise<void> => {
+      while (performance.now() < untilMs) await this.#offer(true);
+    };
+    await Promise.all(Array.from({ length: CLOSED_LOOP_BATCHES }, worker));
+  }
+
+  /** An open loop. Resolves with the last offer; `answered` waits for the rest. */
+  async flood(perSecond: number, ms: number): Promise<void> {
+    const startedMs = performance.now();
+    for (let dueMs = 0; dueMs < ms; dueMs += (1_000 * BATCH) / perSecond) {
+      const leftMs = startedMs + dueMs - performance.now();
+      if (leftMs > 0) await sleep(leftMs, undefined, { signal: this.#signal });
+      this.#batches.push(this.#offer(false));
+    }
+    this.#hasEnded = true;
+  }
+
+  async answered(): Promise<void> {
+    await Promise.all(this.#batches);
+  }
+
+  /** @param insists whether nothing is withdrawn */
+  async #offer(insists: boolean): Promise<void> {
+    const live = new Set(Array.from({ length: BATCH }, () => `surge-${this.offered++}`));
+    let asking = 0;
+    const client = async (ballot: Ballot): Promise<void> => {
+      for (let left = [...live]; left.length > 0 && !this.#signal.aborted; ) {
+        asking++;
+        const { again, pauseMs } = await this.#ask(ballot, left);
+        if (--asking === 0 && !insists)
+          for (const txId of live) if (!this.taken.has(txId)) live.delete(txId);
+        if (again.length > 0) await sleep(pauseMs);
+        // After the end no retry may open an id. The other answers tell which ones are open.
+        const isUnsure = () => asking > 0 && again.some((txId) => !this.taken.has(txId));
+        while (this.#hasEnded && isUnsure()) await sleep(POLL_MS);
+        left = again.filter((txId) => live.has(txId));
+      }
+    };
+    await Promise.all(this.#ballots.map(client));
+  }
+
+  async #ask({ name, url, token }: Ballot, txIds: readonly string[]) {
+    try {
+      const response = await fetch(`${url}/v1/votes/batch`, {
+        method: "POST",
+        headers: { "content-type": "application/json", authorization: `Bearer ${token}` },
+        body: JSON.stringify({ votes: txIds.map((txId) => ({ txId, value: SURGE_VALUE })) }),
+        signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+      });
+      const body = (await response.json()) as Result & { readonly results?: readonly Result[] };
+      const pauseMs = 1_000 * Number(response.headers.get("retry-after"));
+      const again = txIds.filter((txId, i) => {
+        const { outcome, error } = body.results?.[i] ?? body;
+        if (error?.code !== "OVERLOADED") this.taken.add(txId);
+        else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
+        if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);
+        else if (error?.code !== "OVERLOADED")
+          this.faults.add(`${name} answered ${outcome ?? error?.code}`);
+        return outcome !== "RECORDED";
+      });
+      return { again, pauseMs: Math.max(pauseMs, 1_000) };
+    } catch (error) {
+      this.faults.add(`a request to ${name} failed: ${String(Object(error).cause ?? error)}`);
+      for (const txId of txIds) this.taken.add(txId);
+      return { again: txIds, pauseMs: 1_000 };
+    }
+  }
+}
