@@ -21,7 +21,7 @@ interface WaitOptions extends CallOptions {
 interface VoteOptions extends CallOptions {
   /** How long to retry after OVERLOADED, in ms. Default 120,000. With 0 the first refusal is final. */
   readonly retryMs?: number;
-  /** Called before each pause. */
+  /** Called before each pause. An abort takes effect after the pause. */
   readonly onRetry?: (refusal: ApiError) => void;
 }
 
@@ -33,10 +33,7 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
     token,
     /** Casts the node's own vote. Idempotent for the same value, so it retries while the node is overloaded. */
     vote: (txId: string, value: string, options: VoteOptions = {}) =>
-      retryOverloaded(
-        () => ask(routes.vote, { signal: options.signal, body: { txId, value } }),
-        options,
-      ),
+      retryOverloaded(() => ask(routes.vote, { ...options, body: { txId, value } }), options),
     /** A transaction's present state. Null when nobody has voted on it. */
     transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
       const wait = until && {
@@ -73,7 +70,7 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
 
 async function retryOverloaded<Answer>(
   call: () => Promise<Answer>,
-  { retryMs = RETRY_MS, onRetry, signal }: VoteOptions,
+  { retryMs = RETRY_MS, onRetry }: VoteOptions,
 ): Promise<Answer> {
   const untilMs = performance.now() + retryMs;
   for (;;) {
@@ -85,22 +82,9 @@ async function retryOverloaded<Answer>(
       const pauseMs = 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
       if (performance.now() + pauseMs > untilMs) throw error;
       onRetry?.(error);
-      await pause(pauseMs, signal);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }
-}
-
-/** Ends early when the signal aborts. The next call then rejects with its reason. */
-function pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener("abort", end);
-      resolve();
-    };
-    const timer = setTimeout(end, signal?.aborted ? 0 : ms);
-    signal?.addEventListener("abort", end);
-  });
 }
 
 /** @throws TypeError when it is no evidence id: the path could otherwise lead elsewhere */

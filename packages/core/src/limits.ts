@@ -43,15 +43,9 @@ export const LIMITS = {
   validSignaturesMax: 2_500,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
   pendingVotesMax: 50_000,
-  /**
-   * How long an own vote waits for its record under overload, in ms. A backup waits at most as long
-   * for the owner: with a longer queue both would write each vote.
-   */
+  /** How long an own vote should wait for its record under overload, in ms: no longer than a backup waits for the owner. */
   intakeWaitMs: 1_000,
-  /**
-   * Own votes that may wait for their record at any rate. An idle node takes two full batches at once. Under
-   * overload each trustee may open other ids, and all must vote on all of them: then it is fewer.
-   */
+  /** Own votes that may always wait: two full batches. Fewer under overload, when each trustee may open other ids. */
   intakeVotesMin: { calm: 512, overloaded: 128 },
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,

@@ -41,7 +41,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
       if (accept(item)) batch.push(item);
     }
     for (const [rank, queue] of this.#ranks.entries()) {
-      const untilMs = nowMs - this.#delayMs(rank);
+      const untilMs = rank === 0 ? nowMs : nowMs - this.backupDelayMs;
       let taken = 0;
       for (const { item, dueMs } of queue) {
         if (batch.length >= max || dueMs > untilMs) break;
@@ -60,11 +60,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     if (this.#urgent.length > 0) return Number.NEGATIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
     for (const [rank, [first]] of this.#ranks.entries())
-      if (first !== undefined) next = Math.min(next, first.dueMs + this.#delayMs(rank));
+      if (first) next = Math.min(next, first.dueMs + (rank === 0 ? 0 : this.backupDelayMs));
     return next;
-  }
-
-  #delayMs(rank: number): number {
-    return rank === 0 ? 0 : this.backupDelayMs;
   }
 }

@@ -18,8 +18,7 @@ const OVERLOADED_MS = 5_000;
  * Takes the votes of this trustee's clients no faster than the cluster records them.
  *
  * As many own votes may wait as were recorded in the last `LIMITS.intakeWaitMs`. By Little's law a
- * vote then waits about that long, on any machine. The limit follows the rate down within seconds,
- * and never falls below `LIMITS.intakeVotesMin`.
+ * vote then waits about that long, on any machine. The limit is at least `LIMITS.intakeVotesMin`.
  *
  * Only a vote that would open an id is refused. Other trustees wait for a vote on an open id, and
  * its deadline may run. Such votes use up the limit too, so open ids are finished before new ones begin.
@@ -46,7 +45,9 @@ export class Intake {
   /** Refuses all of these votes or none. A refusal is counted, and leaves nothing to cast later. */
   refuses(txIds: readonly TxId[]): boolean {
     const { clock, metrics } = this.#deps;
-    if (this.#hasRoom() || txIds.some((txId) => this.#isBegun(txId))) return false;
+    const least = LIMITS.intakeVotesMin[this.#isOverloaded() ? "overloaded" : "calm"];
+    const hasRoom = this.#waiting.size < Math.max(least, this.#recordedLately());
+    if (hasRoom || txIds.some((txId) => this.#isBegun(txId))) return false;
     this.#refusedAtMs = clock.monotonicMs();
     metrics.votesRefusedOverload.inc({}, txIds.length);
     return true;
@@ -68,11 +69,6 @@ export class Intake {
     } finally {
       this.#waiting.delete(txId);
     }
-  }
-
-  #hasRoom(): boolean {
-    const least = LIMITS.intakeVotesMin[this.#isOverloaded() ? "overloaded" : "calm"];
-    return this.#waiting.size < Math.max(least, this.#recordedLately());
   }
 
   #isOverloaded(): boolean {

@@ -17,7 +17,7 @@ export class ViewLag {
     const commit = { sentMs, revision: null as bigint | null };
     this.#commits.push(commit);
     void committing.then(
-      (outcomes) => (commit.revision = outcomes.map(revisionOf).reduce(newer, 0n)),
+      (outcomes) => (commit.revision = outcomes.reduce(newest, 0n)),
       () => (commit.revision = 0n),
     );
   }
@@ -34,7 +34,7 @@ export class ViewLag {
   }
 }
 
-const revisionOf = (outcome: CommitOutcome): bigint =>
-  outcome.kind === "committed" ? outcome.revision : outcome.fresh.version;
-
-const newer = (one: bigint, other: bigint): bigint => (one > other ? one : other);
+function newest(before: bigint, outcome: CommitOutcome): bigint {
+  const revision = outcome.kind === "committed" ? outcome.revision : outcome.fresh.version;
+  return revision > before ? revision : before;
+}

@@ -45,10 +45,8 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
   serve(app, routes.voteBatch, async ({ body }, reply) => {
     const whole = refuseWholeBatch(context, body.votes);
-    if (whole !== null) {
-      reply.header("retry-after", RETRY_AFTER_SECONDS);
-      return whole;
-    }
+    if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
+    if (whole !== null) return whole;
     const cast = await withTimeout((timeout) =>
       Promise.all(body.votes.map((vote) => castOne(context, vote, timeout))),
     );
