@@ -24,7 +24,8 @@ const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
 
 /** Writes dist/, which needs nothing but Node and can be packed by `npm pack`. Resolves to its path. */
 export async function bundleRelease() {
-  const directory = join(ROOT, "dist");
+  // A service may run from dist/, so that is replaced only at the end.
+  const directory = join(CACHE, "release");
   fs.rmSync(directory, { recursive: true, force: true });
   for (const [name, source] of Object.entries(RELEASE)) {
     const entry = join(ROOT, "packages", source, "src", "main.ts");
@@ -37,7 +38,10 @@ export async function bundleRelease() {
   // The native addon is this machine's.
   const needs = { engines: { node: ">=24" }, os: [process.platform], cpu: [process.arch] };
   fs.writeFileSync(join(directory, "package.json"), JSON.stringify({ ...manifest, ...needs }));
-  return directory;
+  const release = join(ROOT, "dist");
+  fs.rmSync(release, { recursive: true, force: true });
+  fs.renameSync(directory, release);
+  return release;
 }
 
 /** Resolves to the file that runs `entry`. Its folder is named by the hash of the sources, so it is never stale. */
@@ -92,7 +96,9 @@ async function bundle({ entry, directory, name, installed, sources }) {
   const load = (file) => {
     if (!file.startsWith(ROOT)) return null;
     if (file.includes("/node_modules/")) return adaptLibrary(file, directory);
-    return adaptSource(file, readSource, directory);
+    // An installation must not look for programs beside its folder: other users may write there.
+    const place = installed ? join("source", relative(ROOT, file)) : relative(directory, file);
+    return adaptSource(file, readSource, place);
   };
   fs.mkdirSync(directory, { recursive: true });
   await build({
@@ -133,9 +139,9 @@ async function bundle({ entry, directory, name, installed, sources }) {
   fs.writeFileSync(join(directory, `${name}.cjs`), launcher, { mode: 0o755 });
 }
 
-/** Takes in the files that a module of ours loads by a fixed path. Its `import.meta` goes on naming its source. */
-function adaptSource(file, readSource, directory) {
-  const path = `require("node:path").join(__dirname, ${JSON.stringify(relative(directory, file))})`;
+/** Takes in the files that a module of ours loads by a fixed path. Its `import.meta` names `place`, relative to the bundle. */
+function adaptSource(file, readSource, place) {
+  const path = `require("node:path").join(__dirname, ${JSON.stringify(place)})`;
   return readSource(file)
     .replace("const require = createRequire(import.meta.url);", "")
     .replaceAll(/readFileSync\(new URL\("([^"]+)", import\.meta\.url\), "utf8"\)/g, (_, asset) =>

@@ -11,16 +11,25 @@ const filename = __filename.replace(/\.cjs$/, ".bundle.js");
 const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
 
 // Node's own compile cache holds only a file's top level, and one cache for each user.
-// This one holds all functions that a start needs, and an image can bring it along.
+// This one holds all functions that the first run needed, and an image can bring it along.
 function load() {
   const text = fs.readFileSync(filename, "utf8");
   // V8 checks neither the text nor the bytes of a cache, only their lengths.
   const seed = crc32(text);
-  const saved = fs.existsSync(cacheFile) ? fs.readFileSync(cacheFile) : Buffer.alloc(0);
+  const saved = readCache();
   const isIntact = saved.length > 4 && saved.readUInt32BE() === crc32(saved.subarray(4), seed);
   const script = new Script(text, { filename, cachedData: isIntact ? saved.subarray(4) : undefined });
   if (!isIntact || script.cachedDataRejected) saveLater(script, seed);
   return script.runInThisContext();
+}
+
+function readCache() {
+  try {
+    return fs.readFileSync(cacheFile);
+  } catch {
+    // There is none yet, or another user has written it.
+    return Buffer.alloc(0);
+  }
 }
 
 function saveLater(script, seed) {

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 
 /** The programs of which a cluster consists. */
@@ -24,7 +25,8 @@ export function appCommand(app: AppName | "@quorate/cli"): readonly string[] {
 export function bundleOf(entry: string): string {
   const args = [join(CHECKOUT, "scripts", "bundle.mjs"), entry];
   const options = { encoding: "utf8", env: cleanEnvironment() } as const;
-  const file = bundles.get(entry) ?? execFileSync(process.execPath, args, options).trim();
+  const known = bundles.get(entry) ?? "";
+  const file = existsSync(known) ? known : execFileSync(process.execPath, args, options).trim();
   bundles.set(entry, file);
   return file;
 }
