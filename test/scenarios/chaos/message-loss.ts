@@ -12,7 +12,7 @@ const LOSS = 0.2;
 const LOSING_MS = 8_000;
 /** Time for what was published to be passed on. */
 const UNDER_WAY_MS = 3_000;
-/** Far above the 80 % that one copy has: whoever misses the author's own copy has those that the others pass on. */
+/** Far above the 80 % that one copy has: whoever misses the author's own copy asks the others for it. */
 const DELIVERED_MIN = 0.97;
 const PRELOAD = join(import.meta.dirname, "..", "lib", "cluster", "preload-loss.ts");
 
@@ -78,12 +78,13 @@ async function delivered(scene: Scene): Promise<void> {
   load.endOffers();
   await scene.comes(() => load.unanswered === 0, "answers to all votes");
   await scene.watch(UNDER_WAY_MS);
-  const own = await metricOf(honest, "votes_received_total", { source: "local" });
-  const gossip = await metricOf(honest, "votes_received_total", { source: "gossip" });
+  // Frames, not votes: a frame that is fetched again may come after etcd has shown its votes.
+  const own = await metricOf(honest, "gossipsub_messages_total", { direction: "out" });
+  const gossip = await metricOf(honest, "gossipsub_messages_total", { direction: "in" });
   const share = gossip / (own * (honest.length - 1));
   const percent = `${(100 * share).toFixed(2)} %`;
-  scene.figures["votes heard by gossip"] = percent;
-  scene.expect(share >= DELIVERED_MIN, `only ${percent} of the votes were heard by gossip`);
+  scene.figures["frames heard by gossip"] = percent;
+  scene.expect(share >= DELIVERED_MIN, `only ${percent} of the frames were heard by gossip`);
 }
 
 /** Messages that arrived at all nodes so far, and those of them that were dropped. */
