@@ -1,10 +1,12 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { bytesToHex, concatBytes, hash, utf8 } from "../bytes.ts";
-import { leafHash, merkleTree, merkleRoot, rootFromPath } from "./merkle.ts";
+import { leafHash, merkleTree, rootFromPath } from "./merkle.ts";
 import { forAll } from "../testing/fixtures.ts";
 
 const SIZES = [1, 2, 3, 4, 5, 6, 7, 8, 9, 15, 16, 17, 31, 33, 63, 64, 65, 100, 127, 129, 255, 256];
+
+const merkleRoot = (hashes: readonly Uint8Array[]): Uint8Array => merkleTree(hashes).root;
 
 const leavesOf = (size: number): Uint8Array[] =>
   Array.from({ length: size }, (_, i) => utf8(`leaf ${i}`));

@@ -20,15 +20,7 @@ export function leafHash(leaf: Uint8Array): Uint8Array {
   return hash(LEAF, leaf);
 }
 
-/** Root over leaf hashes, split as in RFC 6962 (left part: the largest power of two below the size). */
-export function merkleRoot(leafHashes: readonly Uint8Array[]): Uint8Array {
-  assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
-  if (leafHashes.length === 1) return leafHashes[0] as Uint8Array;
-  const split = splitOf(leafHashes.length);
-  return nodeHash(merkleRoot(leafHashes.slice(0, split)), merkleRoot(leafHashes.slice(split)));
-}
-
-/** Root and all inclusion paths, one per leaf and bottom up, in one pass over the tree. */
+/** Root and inclusion paths, one per leaf and bottom up. Split as in RFC 6962: the left part is the largest power of two below the size. */
 export function merkleTree(leafHashes: readonly Uint8Array[]): {
   root: Uint8Array;
   paths: Uint8Array[][];

@@ -13,7 +13,7 @@ import {
   type Value,
 } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
-import { leafHash, merkleRoot, merkleTree, rootFromPath } from "./merkle.ts";
+import { leafHash, merkleTree, rootFromPath } from "./merkle.ts";
 import { assert, err, ok, type Result } from "../result.ts";
 import { bytes32Of, wordOfHash } from "../typed-data.ts";
 
@@ -235,7 +235,7 @@ export function signFrame(
 ): VoteFrame {
   assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
   const leaves = votes.map(encodeVote);
-  const root = merkleRoot(leaves.map(leafHash));
+  const { root } = merkleTree(leaves.map(leafHash));
   const signature = sign(rootSigningBytes(leaves.length, root));
   assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
   return { signature, leaves };
