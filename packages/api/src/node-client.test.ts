@@ -47,16 +47,24 @@ test("a refusal keeps the node's code, message and HTTP status, and a receipt th
   }
 });
 
-test("a vote is sent again after a second while the node is overloaded, until time or the caller ends it", async () => {
-  const { client, asked } = await answering(503, { error: { code: "OVERLOADED", message: "" } });
-  const refused = { code: "OVERLOADED", retryable: true };
-  await expect(client.vote("tx", "7", { retryMs: 999 })).rejects.toMatchObject(refused);
-  expect(asked).toHaveLength(1);
-  const stop = new AbortController();
-  const onRetry = () => asked.length === 3 && stop.abort(new Error("enough"));
-  await expect(client.vote("tx", "7", { signal: stop.signal, onRetry })).rejects.toThrow("enough");
-  expect(asked).toHaveLength(3);
-});
+test.each([
+  [503, "OVERLOADED"],
+  [429, "RATE_LIMITED"],
+])(
+  "after %d %s a vote is sent again each second, until time or the caller ends it",
+  async (status, code) => {
+    const { client, asked } = await answering(status, { error: { code, message: "" } });
+    const refused = { code, retryable: true };
+    await expect(client.vote("tx", "7", { retryMs: 999 })).rejects.toMatchObject(refused);
+    expect(asked).toHaveLength(1);
+    const stop = new AbortController();
+    const onRetry = () => asked.length === 3 && stop.abort(new Error("enough"));
+    await expect(client.vote("tx", "7", { signal: stop.signal, onRetry })).rejects.toThrow(
+      "enough",
+    );
+    expect(asked).toHaveLength(3);
+  },
+);
 
 test("a transaction nobody voted on is null, not an error", async () => {
   const { client, asked } = await answering(404, '{"error":{"code":"TX_UNKNOWN","message":"no"}}');

@@ -77,7 +77,9 @@ async function retryOverloaded<Answer>(
     try {
       return await call();
     } catch (error) {
-      if (!(error instanceof ApiError) || error.code !== "OVERLOADED") throw error;
+      // Many retries can use up the token's rate.
+      if (!(error instanceof ApiError) || !/^(OVERLOADED|RATE_LIMITED)$/.test(error.code))
+        throw error;
       // No back-off: other trustees may open the id at any time, and then its deadline runs.
       const pauseMs = 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
       if (performance.now() + pauseMs > untilMs) throw error;

@@ -1,6 +1,6 @@
 import type { CommitOutcome } from "@quorate/ports";
 
-/** A longer lag counts as a broken watch, and backups write without it. */
+/** Backups wait no longer than this for a watch that is stuck. */
 const LAG_MS_MAX = 5_000;
 /** A shorter lag is normal. Whole steps also keep a timer that follows the lag from firing all the time. */
 const STEP_MS = 100;
