@@ -31,7 +31,7 @@ export class ApiError extends Error {
     this.code = code;
     this.httpStatus = options.httpStatus ?? null;
     this.receipt = options.receipt ?? null;
-    this.retryable = code === "UNREACHABLE" || options.httpStatus === 503;
+    this.retryable = code === "UNREACHABLE" || [429, 503].includes(options.httpStatus ?? 0);
   }
 }
 
