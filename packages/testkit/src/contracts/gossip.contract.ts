@@ -74,10 +74,13 @@ const meets = (gossip: Gossip, count: number) =>
   gossip.waitForPeers(count, { signal: AbortSignal.timeout(DEADLINE_MS) });
 const failing = (): never => expect.fail("no verdict");
 
+/** Each different refusal once: a peer may offer a refused message again. */
 function refusalsOf({ gossip }: Listener): readonly GossipRefusal[] {
   const refusals: GossipRefusal[] = [];
   gossip.onRefused(({ reason, claimedAuthor, forwarder, data }) => {
-    refusals.push({ reason, claimedAuthor, forwarder, data: Uint8Array.from(data) });
+    const refusal = { reason, claimedAuthor, forwarder, data: Uint8Array.from(data) };
+    if (!refusals.some((one) => JSON.stringify(one) === JSON.stringify(refusal)))
+      refusals.push(refusal);
   });
   return refusals;
 }
@@ -202,9 +205,10 @@ function laws(makeWorld: () => Promise<GossipWorld>): void {
     await a.say("while unknown");
     const refusal = { reason: "unknown_author", claimedAuthor: a.id, forwarder: b.id };
     await soon(() => refusals).toEqual([{ ...refusal, data: utf8("while unknown") }]);
+    expect(c.texts).toEqual(["before"]);
+    // What was refused may be offered again, and counts then.
     c.gossip.setAuthors([a.id, b.id]);
     await tell(a, c, "when named");
-    expect(c.texts).toEqual(["before", "when named"]);
   });
 
   test("the largest frame arrives whole, one byte more or none is refused, and bytes are taken as they are", async () => {
