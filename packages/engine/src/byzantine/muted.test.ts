@@ -55,6 +55,13 @@ test("dissent aborts what was open at the ban, and nothing that came after", asy
   expect([await stage.isKept("before"), queued]).toEqual([true, ["after"]]);
 });
 
+test("a vote that is set aside stays in its counter", async () => {
+  await ban();
+  await write("after", 7);
+  await stage.votes("after", "7");
+  expect(stage.changes("count").at(-1)).toMatchObject({ txId: "after", count: 2 });
+});
+
 test("a double vote under a minority ban aborts once", async () => {
   const { queued } = await stage.start();
   await ban();

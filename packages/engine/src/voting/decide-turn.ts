@@ -32,7 +32,15 @@ export function decideTurn(
   const reopens = record !== null && record.epoch !== set.epoch;
   const snapshot: TxSnapshot = reopens ? { ...stored, status: "COLLECTING", record: null } : stored;
   const heard = hearsAll || muted === undefined ? snapshot : muted.sift(snapshot, set, votes);
-  return decide(heard, input, { set, bans: view.bans, verify, onStep });
+  const decision = decide(heard, input, { set, bans: view.bans, verify, onStep });
+  if (heard === snapshot || decision.writes === null) return decision;
+  // A vote that was set aside stays in etcd, so it stays in its value's counter (I7).
+  const [counts, newVotes] = [new Map(decision.writes.counts), decision.writes.newVotes];
+  const counted = new Set([...heard.votes.keys(), ...newVotes.map(({ vote }) => vote.nodeId)]);
+  for (const [name, { vote }] of snapshot.votes)
+    if (!counted.has(name) && vote.charter === set.fingerprint && counts.has(vote.value))
+      counts.set(vote.value, (counts.get(vote.value) ?? 0) + 1);
+  return { ...decision, writes: { ...decision.writes, counts } };
 }
 
 /** What is decided is never reopened, nor what others have opened under a charter that this node has yet to adopt. */
