@@ -3,6 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 // etcd by its own JSON gateway and plain fetch, past the product's client: what is checked must not be read by what is checked.
 
 const READ_TIMEOUT_MS = 5_000;
+/** The votes of a long load do not fit one answer. */
+const PAGE_KEYS = 5_000;
 const ROUNDS_MAX = 20;
 const PAUSE_MS = 250;
 
@@ -37,24 +39,35 @@ export async function readPrefixes<Name extends string>(
   endpoints: readonly string[],
   prefixes: Readonly<Record<Name, string>>,
 ): Promise<Readonly<Record<Name, ReadonlyMap<string, string>>>> {
-  const named = Object.entries<string>(prefixes);
-  const success = named.map(([, prefix]) => ({ request_range: rangeOf(prefix) }));
   let cause: unknown;
   for (let round = 0; round < ROUNDS_MAX; round++, await sleep(PAUSE_MS))
     for (const endpoint of endpoints)
       try {
-        const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
-        const answer = await post(`${endpoint}/v3/kv/txn`, { success }, signal);
-        const { responses } = JSON.parse(await answer.text());
-        const found = named.map(([name, { length }], i) => {
-          const kvs: readonly KeyValue[] = responses[i].response_range.kvs ?? [];
-          return [name, new Map(kvs.map((kv) => [textOf(kv.key).slice(length), textOf(kv.value)]))];
-        });
+        const at = { revision: "0" };
+        const found = [];
+        for (const [name, prefix] of Object.entries<string>(prefixes))
+          found.push([name, await readPages(endpoint, prefix, at)]);
         return Object.fromEntries(found);
       } catch (error) {
         cause = error;
       }
   throw new Error(`no etcd member answers a read of ${JSON.stringify(prefixes)}`, { cause });
+}
+
+/** @param at its revision 0 stands for the present one, and the first answer replaces it */
+async function readPages(endpoint: string, prefix: string, at: { revision: string }) {
+  const found = new Map<string, string>();
+  for (let range = rangeOf(prefix); ; ) {
+    const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
+    const request = { ...range, ...at, limit: PAGE_KEYS };
+    const answer = await post(`${endpoint}/v3/kv/range`, request, signal);
+    const page = JSON.parse(await answer.text());
+    const kvs: readonly KeyValue[] = page.kvs ?? [];
+    if (at.revision === "0") at.revision = page.header.revision;
+    for (const kv of kvs) found.set(textOf(kv.key).slice(prefix.length), textOf(kv.value));
+    if (page.more !== true) return found;
+    range = { ...range, key: Buffer.from(`${textOf(kvs.at(-1)?.key)}\0`).toString("base64") };
+  }
 }
 
 async function* linesOf(body: NonNullable<Response["body"]>): AsyncIterable<string> {
