@@ -33,7 +33,7 @@ type Open = { readonly kind: "tx" | "evidence"; readonly id: string } | { readon
 function Page() {
   const { state, again } = useCluster();
   const [filter, setFilter] = useState("");
-  const [selected, setSelected] = useState(-1);
+  const [selectedId, setSelectedId] = useState<string>();
   const [open, setOpen] = useState<Open | null>(null);
   const [theme, nextTheme] = useTheme();
   const shown = useMemo(() => {
@@ -42,6 +42,7 @@ function Page() {
       `${tx.txId} ${tx.status} ${tx.value ?? ""}`.toLowerCase();
     return wanted === "" ? state.transactions : state.transactions.filter((tx) => texts(tx).includes(wanted));
   }, [filter, state.transactions]);
+  const selected = shown.findIndex(({ txId }) => txId === selectedId);
 
   // At once, not after the next frame: a key that comes right after a dialog closes is meant for the page.
   useLayoutEffect(() => {
@@ -50,7 +51,7 @@ function Page() {
       const rows = document.querySelectorAll<HTMLElement>("[data-tx] button");
       const index = Math.max(0, Math.min(rows.length - 1, wanted));
       rows[index]?.focus();
-      setSelected(index);
+      setSelectedId(shown[index]?.txId);
     };
     const onKey = (event: KeyboardEvent): void => {
       if (event.ctrlKey || event.metaKey || event.altKey || open !== null) return;
