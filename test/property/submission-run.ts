@@ -1,6 +1,11 @@
-import { type Bytes32, isLiveSlot, slotMayMove, submissionMayMove } from "@quorate/core";
+import { type Bytes32, isLiveSlot } from "@quorate/core";
 import { type Slot, StoreError, type SubmissionDetail, type SubmissionStore } from "@quorate/ports";
-import { createMemorySubmissionStore, submissionRows } from "@quorate/testkit";
+import {
+  createMemorySubmissionStore,
+  slotMayMove,
+  submissionMayMove,
+  submissionRows,
+} from "@quorate/testkit";
 import { expect } from "vitest";
 import { canonical } from "./canonical.ts";
 import { type Command, type Database, SENDERS, type Subject, TXS } from "./submission-commands.ts";

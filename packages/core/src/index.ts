@@ -46,11 +46,9 @@ export {
   PENDING_STATES,
   SLOT_MOVES,
   SLOT_STATES,
-  slotMayMove,
   type SlotState,
   SUBMISSION_MOVES,
   SUBMISSION_STATES,
-  submissionMayMove,
   type SubmissionState,
   WAITING_STATES,
 } from "./chain/submission-fsm.ts";

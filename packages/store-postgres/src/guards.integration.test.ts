@@ -1,11 +1,5 @@
-import {
-  SLOT_MOVES,
-  slotMayMove,
-  type SlotState,
-  SUBMISSION_MOVES,
-  submissionMayMove,
-  type SubmissionState,
-} from "@quorate/core";
+import { SLOT_MOVES, type SlotState, SUBMISSION_MOVES, type SubmissionState } from "@quorate/core";
+import { slotMayMove, submissionMayMove } from "@quorate/testkit";
 import { DatabaseError } from "pg";
 import { describe, expect, test } from "vitest";
 import { usePostgres } from "./testing/database.ts";

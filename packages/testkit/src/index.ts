@@ -63,6 +63,7 @@ export {
   createMemorySubmissionStore,
   type MemorySubmissionStore,
 } from "./database/memory-submission-store.ts";
+export { slotMayMove, submissionMayMove } from "./database/moves.ts";
 export { assertDocumented } from "./documented-answer.ts";
 export { tcpStandIn } from "./tcp-stand-in.ts";
 export { TEST_KEYSTORE } from "./keystore.ts";

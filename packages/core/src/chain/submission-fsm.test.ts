@@ -2,20 +2,21 @@ import { expect, it } from "vitest";
 import {
   isLiveSlot,
   isOpenSubmission,
+  SLOT_MOVES,
   SLOT_STATES,
+  SUBMISSION_MOVES,
   SUBMISSION_STATES,
-  slotMayMove,
-  submissionMayMove,
 } from "./submission-fsm.ts";
 
 /** Where each state leads. Staying is among it: a repeated step is no error. */
-function table<T extends string>(states: readonly T[], mayMove: (from: T, to: T) => boolean) {
-  const targets = (from: T): string => states.filter((to) => mayMove(from, to)).join(" ");
+function table<T extends string>(states: readonly T[], moves: Record<T, readonly T[]>) {
+  const targets = (from: T): string =>
+    states.filter((to) => to === from || moves[from].includes(to)).join(" ");
   return Object.fromEntries(states.map((from) => [from, targets(from)]));
 }
 
 it("a submission moves as its table says: no abort once it is signed, no nonce before", () => {
-  expect(table(SUBMISSION_STATES, submissionMayMove)).toEqual({
+  expect(table(SUBMISSION_STATES, SUBMISSION_MOVES)).toEqual({
     QUEUED: "QUEUED CERTIFIED FINALIZED ABORTED QUARANTINED",
     CERTIFIED: "QUEUED CERTIFIED ASSIGNED FINALIZED QUARANTINED",
     ASSIGNED: "CERTIFIED ASSIGNED INCLUDED FINALIZED QUARANTINED",
@@ -30,7 +31,7 @@ it("a submission moves as its table says: no abort once it is signed, no nonce b
 
 it("a nonce slot moves as its table says: it is live until final, and never unsigned again", () => {
   const final = ["FINALIZED_OK", "FINALIZED_REVERTED", "FINALIZED_FOREIGN", "FINALIZED_CANCEL"];
-  expect(table(SLOT_STATES, slotMayMove)).toEqual({
+  expect(table(SLOT_STATES, SLOT_MOVES)).toEqual({
     RESERVED: "RESERVED SIGNED FINALIZED_FOREIGN",
     SIGNED: `SIGNED INCLUDED ${final.join(" ")}`,
     INCLUDED: `SIGNED INCLUDED ${final.join(" ")}`,

@@ -76,13 +76,3 @@ export function isLiveSlot(state: SlotState): boolean {
 export function isOpenSubmission(state: SubmissionState): boolean {
   return state !== "QUARANTINED" && SUBMISSION_MOVES[state].length > 0;
 }
-
-/** Whether a submission may go from one state to another. Staying is always allowed (a repeated step is a no-op). */
-export function submissionMayMove(from: SubmissionState, to: SubmissionState): boolean {
-  return from === to || SUBMISSION_MOVES[from].includes(to);
-}
-
-/** Whether a slot may go from one state to another. */
-export function slotMayMove(from: SlotState, to: SlotState): boolean {
-  return from === to || SLOT_MOVES[from].includes(to);
-}

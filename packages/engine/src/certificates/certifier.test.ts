@@ -20,9 +20,9 @@ import {
   testScope,
   tx,
 } from "../testing/fixtures.ts";
+import { ReadableProblems } from "../testing/readable-problems.ts";
 import { Tally } from "../testing/tally.ts";
 import { TestTrustees } from "../testing/test-trustees.ts";
-import { Problems } from "../util/problems.ts";
 import { BatchSize } from "./batch-size.ts";
 import { Certifier } from "./certifier.ts";
 
@@ -35,7 +35,7 @@ class Stage extends Tally {
   readonly chain = new MemoryChain({ cluster }, this);
   readonly submissions = createMemorySubmissionStore({ nowMs: () => this.clock.nowMs() });
   readonly logger = memoryLogger();
-  readonly problems = new Problems(this);
+  readonly problems = new ReadableProblems(this);
   readonly trustees = new TestTrustees(this, this.chain);
   readonly recorded: string[] = [];
   counting: readonly Charter[] = [cluster.set];

@@ -16,9 +16,9 @@ import { SubmissionClaims } from "../claims/submission-claims.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import { SubmissionSpans } from "../telemetry/submission-spans.ts";
-import { Problems } from "../util/problems.ts";
 import { ADDRESS, type DatabaseFault, submissionsOf, testScope, tx, votesOf } from "./fixtures.ts";
 import { World } from "./node-world.ts";
+import { ReadableProblems } from "./readable-problems.ts";
 import type { TallyFaults } from "./tally.ts";
 import { TestTracer } from "./test-tracer.ts";
 
@@ -66,7 +66,7 @@ export class ClaimsStage extends World {
     const base = { view, clock, logger, verify: cluster.verify, config: () => config };
     const muted = new Muted(base);
     const seen = new SeenVotes({ ...base, muted });
-    const problems = new Problems(base);
+    const problems = new ReadableProblems(base);
     const parts = { ...base, seen, muted, problems, store, submissions, chain, lease };
     const common = {
       ...parts,

@@ -24,7 +24,6 @@ import { BatchSize } from "../certificates/batch-size.ts";
 import { Finality } from "../sending/finality.ts";
 import { type SenderOptions, SubmissionSender } from "../sending/submission-sender.ts";
 import { submitterMetrics } from "../telemetry/metrics.ts";
-import { Problems } from "../util/problems.ts";
 import {
   ADDRESS,
   type DatabaseFault,
@@ -34,6 +33,7 @@ import {
   testScope,
   tx,
 } from "./fixtures.ts";
+import { ReadableProblems } from "./readable-problems.ts";
 
 export const GWEI = 10n ** 9n;
 export const ETHER = 10n ** 18n;
@@ -80,7 +80,7 @@ export class SenderWorld {
   /** What senders ended with, though the test goes on. */
   readonly ends: unknown[] = [];
   /** What stands against the work of the newest sender. */
-  problems: Problems = new Problems(this);
+  problems: ReadableProblems = new ReadableProblems(this);
   readonly #senders: SubmissionSender[] = [];
 
   constructor() {
@@ -100,7 +100,7 @@ export class SenderWorld {
 
   /** Starts a sender; it runs as long as the test. */
   senderWith(lease: SenderLease, changes = {}, signer = memoryChainSigner(lease.address)) {
-    this.problems = new Problems(this);
+    this.problems = new ReadableProblems(this);
     const { chain, submissions, clock, logger, batchSize, cluster, problems } = this;
     const parts = { chain, signer, submissions, clock, logger, problems, batchSize };
     const sender = new SubmissionSender(

@@ -1,12 +1,12 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
 import { testScope } from "../testing/fixtures.ts";
+import { ReadableProblems } from "../testing/readable-problems.ts";
 import { FencedError } from "./fenced-error.ts";
 import { eachAlone, Job, runTogether } from "./job.ts";
-import { Problems } from "./problems.ts";
 
 let clock: SimClock;
-let problems: Problems;
+let problems: ReadableProblems;
 let stop: AbortController;
 /** When it ran, in ms. */
 let runs: number[];
@@ -14,7 +14,7 @@ let work: () => Promise<void>;
 
 beforeEach(() => {
   clock = new SimClock();
-  problems = new Problems({ clock, logger: memoryLogger() });
+  problems = new ReadableProblems({ clock, logger: memoryLogger() });
   stop = testScope();
   runs = [];
   work = async () => {};

@@ -1,16 +1,16 @@
 import { ChainError, StoreError } from "@quorate/ports";
 import { type MemoryLogger, memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { Problems } from "./problems.ts";
+import { ReadableProblems } from "../testing/readable-problems.ts";
 
 let clock: SimClock;
 let logger: MemoryLogger;
-let problems: Problems;
+let problems: ReadableProblems;
 
 beforeEach(() => {
   clock = new SimClock();
   logger = memoryLogger();
-  problems = new Problems({ clock, logger });
+  problems = new ReadableProblems({ clock, logger });
 });
 
 const refused = "PostgreSQL at db:5432: connect ECONNREFUSED";

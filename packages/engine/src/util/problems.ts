@@ -63,12 +63,6 @@ export class Problems {
     });
   }
 
-  /** All of them in one line, or null when nothing is known. */
-  get text(): string | null {
-    const { all } = this;
-    return all.length === 0 ? null : all.map(({ text }) => text).join("; ");
-  }
-
   #note(kind: string, found: Found | null): void {
     const before = this.#found.get(kind);
     if (found === null) this.#found.delete(kind);

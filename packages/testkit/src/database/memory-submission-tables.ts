@@ -8,8 +8,6 @@ import {
   isOpenSubmission,
   type SlotState,
   type SubmissionState,
-  slotMayMove,
-  submissionMayMove,
   type TxId,
   type Value,
 } from "@quorate/core";
@@ -29,6 +27,7 @@ import type {
   TakeRequest,
 } from "@quorate/ports";
 import { type Mutable, refused } from "../stand-in.ts";
+import { slotMayMove, submissionMayMove } from "./moves.ts";
 
 type Inclusion = Parameters<SubmissionStore["markIncluded"]>[2];
 type Final = Parameters<SubmissionStore["markFinalized"]>[2];
