@@ -1,5 +1,4 @@
 import type { Check, NodeClient } from "@quorate/api";
-import type { AbortOptions } from "@quorate/ports";
 
 /** Whether results arrive on the chain, as far as anybody can tell. `text` says why not. */
 export interface SubmitterHealth {
@@ -24,10 +23,8 @@ export function healthLine({ state, text }: SubmitterHealth): string {
 }
 
 /** How the submitter is, as the node sees it that a trustee asks anyway. Never rejects. */
-export async function healthFromNode(
-  node: NodeClient,
-  { signal = AbortSignal.timeout(TIMEOUT_MS) }: AbortOptions = {},
-): Promise<SubmitterHealth> {
+export async function healthFromNode(node: NodeClient): Promise<SubmitterHealth> {
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
   const answer = await node.submitter({ signal }).catch(() => null);
   if (answer?.configured === false)
     return unknownHealth("this node is not told where it is (submitter.url)");

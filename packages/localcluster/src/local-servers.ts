@@ -15,8 +15,6 @@ export interface StartLocalServersParameters {
   /** Data and logs of all three. */
   readonly directory: string;
   readonly etcdMembers: 1 | 3;
-  /** Anvil mines a block in this interval. Default 1. */
-  readonly blockTimeSeconds?: number;
   /** Told as each one is up. */
   readonly onStarted?: (message: string) => void;
   /** Cancels the start-up only. */
@@ -39,7 +37,7 @@ export interface LocalServers {
 export async function startLocalServers(
   parameters: StartLocalServersParameters,
 ): Promise<LocalServers> {
-  const { directory, etcdMembers, onStarted, blockTimeSeconds = 1 } = parameters;
+  const { directory, etcdMembers, onStarted } = parameters;
   const told = async <T>(what: string, starting: Promise<T>): Promise<T> => {
     const server = await starting;
     onStarted?.(`${what} is up`);
@@ -50,7 +48,8 @@ export async function startLocalServers(
     [
       (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
       (signal) => told("PostgreSQL", startPostgres({ dataDir: at("postgres"), signal })),
-      (signal) => told("Anvil", startAnvil({ blockTimeSeconds, logFile: at("anvil.log"), signal })),
+      (signal) =>
+        told("Anvil", startAnvil({ blockTimeSeconds: 1, logFile: at("anvil.log"), signal })),
     ],
     parameters,
   );

@@ -36,7 +36,6 @@ export interface SpanAttributes {
   readonly "quorate.step"?: string;
   /** Distinct votes of the transaction, new ones included. */
   readonly "quorate.votes"?: number;
-  readonly "quorate.threshold"?: number;
   /** Violations found. */
   readonly "quorate.violations"?: number;
   /** How many transactions shared the round trip. */

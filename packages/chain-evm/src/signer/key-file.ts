@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
 import { isExposed } from "@quorate/core";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/ports";
 import { KeyError, parsePrivateKey } from "./local-signer.ts";
 
 // 0x, 64 digits and a line end fit; a whole other file does not.
@@ -12,8 +12,8 @@ const KEY_FILE_BYTES_MAX = 128;
  * The file must be readable by its owner alone.
  * @throws KeyError KEY_FILE_UNREADABLE, KEY_FILE_EXPOSED or KEY_INVALID; none holds the key.
  */
-export async function loadKeyFile(path: string, options: AbortOptions = {}): Promise<Hex> {
-  const text = await readSecretFile(path, "key file", KEY_FILE_BYTES_MAX, options);
+export async function loadKeyFile(path: string): Promise<Hex> {
+  const text = await readSecretFile(path, "key file", KEY_FILE_BYTES_MAX);
   return parsePrivateKey(text.trim());
 }
 
@@ -25,9 +25,7 @@ export async function readSecretFile(
   path: string,
   what: string,
   bytesMax: number,
-  { signal }: AbortOptions = {},
 ): Promise<string> {
-  signal?.throwIfAborted();
   const file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
     const code = error instanceof Error && "code" in error ? String(error.code) : "unknown error";
     throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} cannot be opened: ${code}`);
@@ -46,7 +44,7 @@ export async function readSecretFile(
     }
     if (status.size > bytesMax)
       throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
-    return await file.readFile({ encoding: "utf8", signal });
+    return await file.readFile("utf8");
   } finally {
     await file.close();
   }

@@ -140,7 +140,7 @@ describe("a keystore", () => {
 
 describe("keystore files", () => {
   const load = async (file: Promise<string> | string, passwordFile: Promise<string>) =>
-    loadKeystore({ file: await file, passwordFile: await passwordFile });
+    loadKeystore(await file, await passwordFile);
 
   test("open with the password of a file, whose line end is not part of it", async () => {
     for (const end of ["", "\n", "\r\n"])

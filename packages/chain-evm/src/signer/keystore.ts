@@ -1,5 +1,5 @@
 import { isRecord, ok, parseJson } from "@quorate/core";
-import type { AbortOptions, Hex } from "@quorate/ports";
+import type { Hex } from "@quorate/ports";
 import { pad } from "viem";
 import { z } from "zod";
 import { readSecretFile } from "./key-file.ts";
@@ -89,13 +89,9 @@ export function decryptKeystore(text: string, password: string): Hex {
  * Both must be readable by their owner alone.
  * @throws KeyError KEY_FILE_*, KEY_INVALID or KEYSTORE_*; none holds the key or the password.
  */
-export async function loadKeystore(
-  paths: { readonly file: string; readonly passwordFile: string },
-  options: AbortOptions = {},
-): Promise<Hex> {
-  const { file, passwordFile } = paths;
-  const text = await readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX, options);
-  const password = await readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX, options);
+export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
+  const text = await readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX);
+  const password = await readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX);
   return decryptKeystore(text, password.replace(/\r?\n$/, ""));
 }
 

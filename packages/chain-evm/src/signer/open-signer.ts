@@ -33,7 +33,6 @@ const AUTHORIZATION_BYTES_MAX = 8_192;
 export async function openSigner(
   source: SignerSource,
   dependencies: { readonly clock: Clock; readonly logger: Logger },
-  options: AbortOptions = {},
 ): Promise<OpenedSigner> {
   const local = (privateKey: string): OpenedSigner => ({
     signer: createLocalSigner({ privateKey }),
@@ -41,13 +40,13 @@ export async function openSigner(
   });
   switch (source.kind) {
     case "keyFile":
-      return local(await loadKeyFile(source.file, options));
+      return local(await loadKeyFile(source.file));
     case "keystore":
-      return local(await loadKeystore(source, options));
+      return local(await loadKeystore(source.file, source.passwordFile));
     case "remote": {
       const { url, address, timeoutMs, authorizationFile: file } = source;
       const read = (path: string): Promise<string> =>
-        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX, options);
+        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX);
       const authorization = file === undefined ? undefined : (await read(file)).trim();
       const remote = createRemoteSigner({ url, address, timeoutMs, authorization }, dependencies);
       return { signer: remote, check: (checkOptions) => remote.check(checkOptions) };
