@@ -27,11 +27,11 @@ export async function waitUntil(
   { timeoutMs, what, pollMs = DEFAULT_POLL_MS, signal }: WaitUntilParameters,
 ): Promise<void> {
   const deadline = new AbortController();
-  const timer = setTimeout(() => deadline.abort(), timeoutMs);
+  using _timer = setTimeout(() => deadline.abort(), timeoutMs);
   const either =
     signal === undefined ? deadline.signal : AbortSignal.any([signal, deadline.signal]);
   const aborted = Promise.withResolvers<never>();
-  const listener = addAbortListener(either, () => aborted.reject(either.reason));
+  using _listener = addAbortListener(either, () => aborted.reject(either.reason));
   // Between two polls nobody listens to this promise.
   aborted.promise.catch(() => {});
   try {
@@ -44,8 +44,5 @@ export async function waitUntil(
     signal?.throwIfAborted();
     if (!deadline.signal.aborted) throw error;
     throw new DevkitError("WAIT_TIMEOUT", `timed out after ${timeoutMs} ms waiting for ${what}`);
-  } finally {
-    clearTimeout(timer);
-    listener[Symbol.dispose]();
   }
 }

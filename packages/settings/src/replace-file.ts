@@ -7,23 +7,15 @@ import { dirname } from "node:path";
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const present = await stat(path).catch(() => null);
-  const fresh = await open(`${path}.new`, "w", 0o600);
-  try {
-    await fresh.chmod(present?.mode ?? 0o600);
-    // Root may work on the files of the user that the processes run as.
-    if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
-    await fresh.writeFile(text);
-    await fresh.sync();
-  } finally {
-    await fresh.close();
-  }
+  await using fresh = await open(`${path}.new`, "w", 0o600);
+  await fresh.chmod(present?.mode ?? 0o600);
+  // Root may work on the files of the user that the processes run as.
+  if (present !== null && process.getuid?.() === 0) await fresh.chown(present.uid, present.gid);
+  await fresh.writeFile(text);
+  await fresh.sync();
   await rename(`${path}.new`, path);
-  const directory = await open(dirname(path), "r");
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(dirname(path), "r");
+  await directory.sync();
 }
 
 /** A text file's content, empty when there is none. @throws for any other failure */

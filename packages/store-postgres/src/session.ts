@@ -1,3 +1,4 @@
+import { addAbortListener } from "node:events";
 import { type AbortOptions, StoreError } from "@quorate/ports";
 import type { Pool, PoolClient } from "pg";
 
@@ -90,15 +91,12 @@ async function connectUnlessAborted(
 ): Promise<PoolClient> {
   const connecting = connect(pool);
   const aborted = Promise.withResolvers<never>();
-  const onAbort = (): void => aborted.reject(signal?.reason);
-  signal?.addEventListener("abort", onAbort, { once: true });
+  using _listener = signal && addAbortListener(signal, () => aborted.reject(signal.reason));
   try {
     return await Promise.race([connecting, aborted.promise]);
   } catch (error) {
     connecting.then((client) => client.release()).catch(() => undefined);
     throw error;
-  } finally {
-    signal?.removeEventListener("abort", onAbort);
   }
 }
 

@@ -1,3 +1,4 @@
+import { addAbortListener } from "node:events";
 import type { Clock } from "@quorate/ports";
 
 /** A deadline passed before the work was done. */
@@ -19,22 +20,14 @@ export async function withDeadline<T>(
   },
 ): Promise<T> {
   const controller = new AbortController();
-  const undo: (() => void)[] = [];
-  try {
-    for (const signal of parameters.signals) {
-      if (signal === undefined) continue;
-      signal.throwIfAborted();
-      const onAbort = (): void => controller.abort(signal.reason);
-      signal.addEventListener("abort", onAbort, { once: true });
-      undo.push(() => signal.removeEventListener("abort", onAbort));
-    }
-    undo.push(
-      parameters.clock.schedule(parameters.timeoutMs, () =>
-        controller.abort(new DeadlineError(`no answer within ${parameters.timeoutMs} ms`)),
-      ),
-    );
-    return await work(controller.signal);
-  } finally {
-    for (const step of undo) step();
+  using undo = new DisposableStack();
+  for (const signal of parameters.signals) {
+    if (signal === undefined) continue;
+    signal.throwIfAborted();
+    undo.use(addAbortListener(signal, () => controller.abort(signal.reason)));
   }
+  const { clock, timeoutMs } = parameters;
+  const expire = () => controller.abort(new DeadlineError(`no answer within ${timeoutMs} ms`));
+  undo.defer(clock.schedule(timeoutMs, expire));
+  return await work(controller.signal);
 }

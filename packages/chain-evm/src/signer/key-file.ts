@@ -26,26 +26,22 @@ export async function readSecretFile(
   what: string,
   bytesMax: number,
 ): Promise<string> {
-  const file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
+  await using file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
     const code = error instanceof Error && "code" in error ? String(error.code) : "unknown error";
     throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} cannot be opened: ${code}`);
   });
-  try {
-    // Asked of the open file, not of the path: nobody can swap it in between.
-    const status = await file.stat();
-    if (!status.isFile())
-      throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} is not a regular file`);
-    const mode = status.mode & 0o777;
-    if (isExposed({ mode, uid: status.uid }, process.getuid?.())) {
-      throw new KeyError(
-        "KEY_FILE_EXPOSED",
-        `${what} ${path} has mode ${mode.toString(8).padStart(4, "0")}: others than its owner have access. Run: chmod 600 ${path}`,
-      );
-    }
-    if (status.size > bytesMax)
-      throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
-    return await file.readFile("utf8");
-  } finally {
-    await file.close();
+  // Asked of the open file, not of the path: nobody can swap it in between.
+  const status = await file.stat();
+  if (!status.isFile())
+    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} is not a regular file`);
+  const mode = status.mode & 0o777;
+  if (isExposed({ mode, uid: status.uid }, process.getuid?.())) {
+    throw new KeyError(
+      "KEY_FILE_EXPOSED",
+      `${what} ${path} has mode ${mode.toString(8).padStart(4, "0")}: others than its owner have access. Run: chmod 600 ${path}`,
+    );
   }
+  if (status.size > bytesMax)
+    throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
+  return await file.readFile("utf8");
 }

@@ -1,5 +1,5 @@
 import { spawn } from "node:child_process";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtempDisposable, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
@@ -96,37 +96,33 @@ export async function withLibpqEnvironment<T>(
   const mode = ssl === false ? "disable" : sslModeOf(tls);
   const authorities = tls.ca ?? getCACertificates().join("\n");
   // libpq takes certificates only as files. Only this user can enter the directory.
-  const directory = await mkdtemp(join(tmpdir(), "quorate-libpq-"));
+  await using directory = await mkdtempDisposable(join(tmpdir(), "quorate-libpq-"));
   // A path without a file also keeps libpq from looking into ~/.postgresql.
   const file = async (name: string, content: unknown): Promise<string> => {
     if (typeof content === "string" || content instanceof Uint8Array)
-      await writeFile(join(directory, name), content, { mode: 0o600 });
-    return join(directory, name);
+      await writeFile(join(directory.path, name), content, { mode: 0o600 });
+    return join(directory.path, name);
   };
-  try {
-    const inherited = Object.entries(parameters.env).filter(([name]) => !name.startsWith("PG"));
-    return await task({
-      ...Object.fromEntries(inherited),
-      PGHOST: client.host,
-      PGPORT: String(client.port),
-      PGDATABASE: client.database,
-      PGUSER: client.user,
-      PGPASSWORD: client.password ?? undefined,
-      PGOPTIONS: config.options,
-      PGAPPNAME: config.application_name ?? "quorate-backup",
-      PGCONNECT_TIMEOUT: "10",
-      // A role can choose an encoding in which a quote hides inside a character.
-      PGCLIENTENCODING: "UTF8",
-      PGGSSENCMODE: "disable",
-      PGSSLMODE: mode,
-      PGSSLNEGOTIATION: config.sslnegotiation,
-      PGSSLROOTCERT: await file("root.crt", mode.startsWith("verify") ? authorities : null),
-      PGSSLCERT: await file("client.crt", tls.cert),
-      PGSSLKEY: await file("client.key", tls.key),
-    });
-  } finally {
-    await rm(directory, { recursive: true, force: true });
-  }
+  const inherited = Object.entries(parameters.env).filter(([name]) => !name.startsWith("PG"));
+  return await task({
+    ...Object.fromEntries(inherited),
+    PGHOST: client.host,
+    PGPORT: String(client.port),
+    PGDATABASE: client.database,
+    PGUSER: client.user,
+    PGPASSWORD: client.password ?? undefined,
+    PGOPTIONS: config.options,
+    PGAPPNAME: config.application_name ?? "quorate-backup",
+    PGCONNECT_TIMEOUT: "10",
+    // A role can choose an encoding in which a quote hides inside a character.
+    PGCLIENTENCODING: "UTF8",
+    PGGSSENCMODE: "disable",
+    PGSSLMODE: mode,
+    PGSSLNEGOTIATION: config.sslnegotiation,
+    PGSSLROOTCERT: await file("root.crt", mode.startsWith("verify") ? authorities : null),
+    PGSSLCERT: await file("client.crt", tls.cert),
+    PGSSLKEY: await file("client.key", tls.key),
+  });
 }
 
 function sslModeOf({ rejectUnauthorized, checkServerIdentity }: ConnectionOptions): string {
