@@ -25,7 +25,7 @@ export {
   RETRY_AFTER_SECONDS,
   refuse,
 } from "./refusals.ts";
-export { type ApiAccess, ApiError, type CallOptions, fetchApi } from "./request.ts";
+export { type ApiAccess, ApiError, type CallOptions, fetchApi, reasonOf } from "./request.ts";
 export {
   type Answer,
   type Api,

@@ -153,7 +153,8 @@ function parseJson(body: string): unknown {
   }
 }
 
-function reasonOf(cause: unknown): string {
+/** Why a fetch failed, for a person. */
+export function reasonOf(cause: unknown): string {
   if (cause instanceof Error && cause.name === "TimeoutError") return "it does not reply in time";
   const inner = cause instanceof Error && cause.cause instanceof Error ? cause.cause : cause;
   const code = inner instanceof Error && "code" in inner ? String(inner.code) : null;

@@ -3,7 +3,13 @@ import { mkdir, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 
 import { type ClusterId, hostOf } from "@quorate/core";
-import type { AbortOptions, Clock, Logger, ServerSecurity } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type Clock,
+  isRetryable,
+  type Logger,
+  type ServerSecurity,
+} from "@quorate/ports";
 import { createEtcdTallyStore, withEtcdSnapshot } from "@quorate/store-etcd";
 import { dumpPostgres, recordBackup } from "@quorate/store-postgres";
 import { BackupError, notGood } from "./errors.ts";
@@ -168,10 +174,6 @@ async function checkCluster(
   } finally {
     await store.stop();
   }
-}
-
-function isRetryable(error: unknown): boolean {
-  return error instanceof Error && "retryable" in error && error.retryable === true;
 }
 
 /** A disk's error, in words; everything else as it is. */

@@ -21,3 +21,8 @@ export class StoreError extends Error {
     this.server = options.server ?? null;
   }
 }
+
+/** Whether the error of any port says that the same call may succeed later. */
+export function isRetryable(error: unknown): error is Error {
+  return error instanceof Error && "retryable" in error && error.retryable === true;
+}

@@ -33,7 +33,7 @@ export {
   type UnsignedTransaction,
 } from "./chain.ts";
 export type { Clock } from "./clock.ts";
-export { StoreError } from "./errors.ts";
+export { isRetryable, StoreError } from "./errors.ts";
 export type {
   Cipher,
   Gossip,
@@ -51,7 +51,7 @@ export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
 export type { JournalEntry, VoteJournal } from "./journals/vote-journal.ts";
 export type { AbortOptions, Lifecycle } from "./lifecycle.ts";
-export type { LogFields, Logger } from "./logger.ts";
+export { type LogFields, type Logger, SILENT } from "./logger.ts";
 export {
   type Counter,
   type Gauge,

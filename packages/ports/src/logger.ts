@@ -11,3 +11,12 @@ export interface Logger {
   debug(message: string, fields?: LogFields): void;
   child(fields: LogFields): Logger;
 }
+
+/** The logger of a caller that reports failures in its own way. */
+export const SILENT: Logger = {
+  error: () => {},
+  warn: () => {},
+  info: () => {},
+  debug: () => {},
+  child: () => SILENT,
+};

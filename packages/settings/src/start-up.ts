@@ -1,5 +1,5 @@
 import { LogPace } from "@quorate/core";
-import type { AbortOptions, Clock, Logger } from "@quorate/ports";
+import { type AbortOptions, type Clock, isRetryable, type Logger } from "@quorate/ports";
 
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 15_000;
@@ -47,8 +47,4 @@ export class StartUp {
       await this.#clock.sleep(waitMs, { signal });
     }
   }
-}
-
-function isRetryable(error: unknown): error is Error {
-  return error instanceof Error && "retryable" in error && error.retryable === true;
 }

@@ -1,5 +1,5 @@
+import { SILENT } from "@quorate/ports";
 import { expect, test } from "vitest";
-import { SILENT } from "./connect/one-connection.ts";
 import { migrate, SCHEMA_VERSION, schemaState } from "./migrate.ts";
 import { createSubmissionStore } from "./submission-store.ts";
 import { usePostgres } from "./testing/database.ts";

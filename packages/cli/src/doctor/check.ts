@@ -1,4 +1,4 @@
-import type { Logger } from "@quorate/ports";
+import { reasonOf } from "@quorate/api";
 
 /** What one part said, or why it could not be asked. */
 export type Probe<T> =
@@ -39,15 +39,6 @@ export const verdicts = (name: string) => ({
 
 export const unasked = (problem: string): Probe<never> => ({ ok: false, problem });
 
-/** What is wrong is said in the checks; a log beside them would say it twice. */
-export const SILENT: Logger = {
-  error: () => {},
-  warn: () => {},
-  info: () => {},
-  debug: () => {},
-  child: () => SILENT,
-};
-
 /** What a part answered, or why not, in time. */
 export async function probe<T>(
   ask: (signal: AbortSignal) => Promise<T>,
@@ -68,10 +59,7 @@ function problemOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   if (error.name === "TimeoutError") return "it does not answer in time";
   // fetch says only that it failed; why is in its cause.
-  const { cause } = error;
-  const code = cause instanceof Error && "code" in cause ? cause.code : null;
-  if (error.name !== "TypeError" || !(cause instanceof Error)) return error.message;
-  if (code === "ECONNREFUSED") return "the connection is refused";
-  if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "its host name is unknown";
-  return typeof code === "string" ? code : cause.message;
+  return error.name === "TypeError" && error.cause instanceof Error
+    ? reasonOf(error)
+    : error.message;
 }

@@ -1,6 +1,6 @@
 import { lookAtChain } from "@quorate/chain-evm";
 import { hostOf, parseClusterId, unwrap } from "@quorate/core";
-import type { Clock } from "@quorate/ports";
+import { type Clock, SILENT } from "@quorate/ports";
 import {
   chainSchema,
   envNameOf,
@@ -20,7 +20,7 @@ import { schemaState } from "@quorate/store-postgres";
 import { kindOf } from "../cluster-access.ts";
 import type { Env } from "../options.ts";
 import { checkCertificates } from "./certificates.ts";
-import { check, type DoctorCheck, notChecked, probe, SILENT, verdicts } from "./check.ts";
+import { check, type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
 import { askMembers, checkEtcdMembers } from "./etcd-look.ts";
 import { lookAtNode } from "./node-look.ts";
 import { lookAtSubmitter, poolOf, RPC_TIMEOUT_MS } from "./submitter-look.ts";

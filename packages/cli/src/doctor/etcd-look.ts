@@ -4,21 +4,14 @@ import {
   type Clock,
   type ClusterConfig,
   type Presence,
+  SILENT,
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
 import { type NodeSettings, securityOf } from "@quorate/settings";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { VERSION } from "../version.ts";
-import {
-  type DoctorCheck,
-  notChecked,
-  type Probe,
-  probe,
-  SILENT,
-  unasked,
-  verdicts,
-} from "./check.ts";
+import { type DoctorCheck, notChecked, type Probe, probe, unasked, verdicts } from "./check.ts";
 import { checkClock, readClock } from "./clock.ts";
 import { apiFrom } from "./network.ts";
 

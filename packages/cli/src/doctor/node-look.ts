@@ -3,10 +3,16 @@ import { createEvmChain } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
-import type { Clock, ClusterConfig, Presence, TallyStore } from "@quorate/ports";
+import {
+  type Clock,
+  type ClusterConfig,
+  type Presence,
+  SILENT,
+  type TallyStore,
+} from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { verify } from "../signed-files.ts";
-import { check, type DoctorCheck, type Probe, probe, SILENT, verdicts } from "./check.ts";
+import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import {

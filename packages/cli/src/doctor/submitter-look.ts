@@ -1,5 +1,5 @@
 import { createEvmChain, openSigner } from "@quorate/chain-evm";
-import type { Clock } from "@quorate/ports";
+import { type Clock, SILENT } from "@quorate/ports";
 import { type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import {
@@ -9,7 +9,7 @@ import {
   schemaOf,
   schemaState,
 } from "@quorate/store-postgres";
-import { type DoctorCheck, notChecked, SILENT } from "./check.ts";
+import { type DoctorCheck, notChecked } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import { type Certificate, openAuthority, postgresClientEnvironment } from "@quorate/devkit";
-import type { ServerSecurity } from "@quorate/ports";
+import { type ServerSecurity, SILENT } from "@quorate/ports";
 import { Client } from "pg";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { outputOf, withLibpqEnvironment } from "../backup/client-programs.ts";
@@ -13,7 +13,7 @@ import { corePath } from "../testing/core-path.ts";
 import { startTestServer, usePostgres } from "../testing/database.ts";
 import { startLendingPooler } from "../testing/pooler.ts";
 import { problemOf } from "./check-server.ts";
-import { SILENT, withConnection } from "./one-connection.ts";
+import { withConnection } from "./one-connection.ts";
 
 const logger = SILENT;
 const env = await postgresClientEnvironment();

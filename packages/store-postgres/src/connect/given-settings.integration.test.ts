@@ -1,10 +1,10 @@
+import { SILENT } from "@quorate/ports";
 import type { Pool } from "pg";
 import { expect, onTestFinished, test } from "vitest";
 import { migrate } from "../migrate.ts";
 import { corePath } from "../testing/core-path.ts";
 import { usePostgres } from "../testing/database.ts";
 import { startSessionPooler } from "../testing/pooler.ts";
-import { SILENT } from "./one-connection.ts";
 
 /** What people have set for their databases and roles, for reasons of their own. */
 const SETTINGS = {

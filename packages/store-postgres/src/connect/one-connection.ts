@@ -1,4 +1,4 @@
-import type { AbortOptions, Logger } from "@quorate/ports";
+import { type AbortOptions, SILENT } from "@quorate/ports";
 import { createPool, type PoolOptions } from "../pool.ts";
 import { type Session, withSession } from "../session.ts";
 import type { PostgresServer } from "./server.ts";
@@ -9,15 +9,6 @@ export interface TaskParameters extends PostgresServer, AbortOptions {
 
 /** A lock that is held for so long is held by somebody who hangs. */
 const LOCK_TIMEOUT_MS = 10_000;
-
-/** What fails is reported by the statement that fails of it. */
-export const SILENT: Logger = {
-  error: () => undefined,
-  warn: () => undefined,
-  info: () => undefined,
-  debug: () => undefined,
-  child: () => SILENT,
-};
 
 /**
  * Gives a task a connection of its own in one schema, and closes it in any case. An abort closes it too: the server
@@ -38,6 +29,7 @@ export async function withConnection<T>(
     statementTimeoutMs: 0,
     lockTimeoutMs: LOCK_TIMEOUT_MS,
     idleInTransactionTimeoutMs: 0,
+    // What fails is reported by the statement that fails of it.
     logger: SILENT,
     ...options,
   });

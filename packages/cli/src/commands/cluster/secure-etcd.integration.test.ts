@@ -1,12 +1,12 @@
 import { cp, readFile, rename } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { openAuthority, startEtcd } from "@quorate/devkit";
+import { SILENT } from "@quorate/ports";
 import { securityOf } from "@quorate/settings";
 import { withEtcdSnapshot } from "@quorate/store-etcd";
 import { systemClock } from "@quorate/telemetry";
 import { beforeAll, expect, it } from "vitest";
 import { checkCertificates } from "../../doctor/certificates.ts";
-import { SILENT } from "../../doctor/check.ts";
 import { askMembers } from "../../doctor/etcd-look.ts";
 import { saidBy, useScratch } from "../../testing/fixtures.ts";
 import { openClusterDirectory, updateConfig } from "./cluster-directory.ts";
