@@ -1,4 +1,4 @@
-import type { NodeId, RefusedByRules, SignedVote, VerifiedVote } from "@quorate/core";
+import type { NodeId, RefusedByRules, VerifiedVote } from "@quorate/core";
 import type { AccusationJournal, ClusterConfig, TallyStore } from "@quorate/ports";
 import type { Absences } from "./byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
@@ -52,9 +52,9 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   const recording = { nodeId, ...options.pipeline };
   const pipeline = new VotePipeline(config, recording, {
     ...deps,
-    onConflict,
+    onConflict: (first, second): void => accusations.conflict(first, second),
     onRefused,
-    frameIntervalMs,
+    frameIntervalMs: (): number => publisher.intervalMs,
   });
   const accusations = new Accusations({
     ...deps,
@@ -75,10 +75,6 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   });
   return { intake, publisher, admission, lone, pipeline, deadlines, accusations };
 
-  function frameIntervalMs(): number {
-    return publisher.intervalMs;
-  }
-
   function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
     heardVotes.note(vote);
     if (!lone.take(vote)) return Promise.resolve({ kind: "QUOTA" });
@@ -90,10 +86,6 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     absences.noteVote(vote.vote.nodeId);
     heardVotes.note(vote);
     return lone.offer(vote);
-  }
-
-  function onConflict(first: SignedVote, second: VerifiedVote): void {
-    accusations.conflict(first, second);
   }
 
   function onRefused(vote: VerifiedVote, code: RefusedByRules): void {

@@ -57,12 +57,13 @@ export class TallyRepair {
    * @returns false when it stands there already, or somebody else was first
    */
   async putRight(
-    { snapshot, version, revision }: VersionedSnapshot,
+    read: VersionedSnapshot,
     { charter, backing: said }: VotesSay,
     options: AbortOptions,
   ): Promise<boolean> {
     const value = said.kind === "backed" ? said.value : null;
     const status = value === null ? "COLLECTING" : "THRESHOLD_REACHED";
+    const { snapshot } = read;
     const { record, decision } = snapshot;
     const isRight = record?.epoch === charter.epoch && record.value === value && decision === null;
     const lost = this.#lostVotes(snapshot, charter);
@@ -70,7 +71,7 @@ export class TallyRepair {
     const { seen, clock } = this.#deps;
     const right = recordOf(seen.complete(snapshot), charter, value, clock.nowMs());
     const writes = { status, record: right, decision: null } as const;
-    return this.#write({ snapshot, version, revision }, writes, options, lost);
+    return this.#write(read, writes, options, lost);
   }
 
   #lostVotes(snapshot: TxSnapshot, charter: Charter): readonly VerifiedVote[] {
@@ -86,19 +87,16 @@ export class TallyRepair {
   }
 
   /** Ends what nobody can sign any more: the contract takes nothing under its charter. */
-  async expire(
-    { snapshot, version, revision }: VersionedSnapshot,
-    charter: Charter,
-    options: AbortOptions,
-  ): Promise<boolean> {
+  async expire(read: VersionedSnapshot, charter: Charter, options: AbortOptions): Promise<boolean> {
     const reason = "QUORUM_UNREACHABLE";
-    const record = {
-      ...recordOf(snapshot, charter, null, this.#deps.clock.nowMs()),
-      reason,
-    } as const;
+    const record = recordOf(read.snapshot, charter, null, this.#deps.clock.nowMs());
     const decision = { kind: "ABORT", reason } as const;
-    const writes = { status: "ABORTED_BYZANTINE", record, decision } as const;
-    return this.#write({ snapshot, version, revision }, writes, options);
+    const writes = {
+      status: "ABORTED_BYZANTINE",
+      record: { ...record, reason },
+      decision,
+    } as const;
+    return this.#write(read, writes, options);
   }
 
   async #write(

@@ -8,7 +8,7 @@ import type {
   Slot,
   SubmissionStore,
 } from "@quorate/ports";
-import type { SubmitterUses } from "../dependencies/uses.ts";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import { FencedError } from "../util/fenced-error.ts";
 
@@ -99,7 +99,7 @@ export class Broadcaster {
   }
 
   /** Sends again what waits for its block and was not sent for `resendMs`. Asks the chain nothing. */
-  async resend(options: { readonly signal: AbortSignal }): Promise<void> {
+  async resend(options: Options): Promise<void> {
     const { submissions, clock, problems } = this.#deps;
     const slots = await submissions.liveSlots(this.#lease, options);
     const waiting = slots.filter(({ state }) => state === "SIGNED");
@@ -125,7 +125,7 @@ export class Broadcaster {
    * Sends a slot's newest attempt. Where that is an empty transfer that is not taken, the batch that it was to replace is
    * offered too: whichever is mined frees the nonce.
    */
-  async send(slot: Slot, options: { readonly signal: AbortSignal }): Promise<void> {
+  async send(slot: Slot, options: Options): Promise<void> {
     const { batchSize } = this.#deps;
     const newest = slot.attempts.at(-1);
     if (newest === undefined) return;
@@ -161,11 +161,7 @@ export class Broadcaster {
   }
 
   /** The leader epoch is asked first, so that a deposed leader stops wasting sends. */
-  async #sendAttempt(
-    slot: Slot,
-    attempt: Attempt,
-    options: { readonly signal: AbortSignal },
-  ): Promise<SendOutcome> {
+  async #sendAttempt(slot: Slot, attempt: Attempt, options: Options): Promise<SendOutcome> {
     const { chain, submissions, metrics, logger, spans } = this.#deps;
     if (!(await submissions.isLeader(this.#lease, options))) throw new FencedError();
     const startMs = spans?.now() ?? 0;

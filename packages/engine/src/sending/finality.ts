@@ -1,5 +1,5 @@
-import type { EvmAddress, TxId } from "@quorate/core";
-import type { BlockRef, Chain, ChainRecord, FinalityMode } from "@quorate/ports";
+import type { EvmAddress } from "@quorate/core";
+import type { BlockRef, Chain, FinalityMode } from "@quorate/ports";
 import type { Options } from "../dependencies/uses.ts";
 import { RecentRecords, recentBlock } from "../contract/recent-records.ts";
 
@@ -23,7 +23,7 @@ export class Finality {
   /** The highest that ever counted as final, and how often in a row another block stood in its place. */
   #highest: BlockRef | null = null;
   #misses = 0;
-  readonly #records: RecentRecords;
+  readonly records: RecentRecords;
   /** Each change of the count, with the block at which it was seen, oldest first. */
   #sightings: { readonly count: bigint; readonly block: BlockRef }[] = [];
 
@@ -35,7 +35,7 @@ export class Finality {
     this.#mode = mode;
     this.#address = address;
     this.#chain = chain;
-    this.#records = new RecentRecords(chain);
+    this.records = new RecentRecords(chain);
   }
 
   /** The newest final block when last asked; null while the chain names none. */
@@ -72,15 +72,6 @@ export class Finality {
   noteBroken(): void {
     this.#misses = 0;
     this.#highest = this.#block;
-  }
-
-  /** The contract's records. @see RecentRecords.recordsOf */
-  recordsOf(
-    txIds: readonly TxId[],
-    final: BlockRef,
-    options: Options,
-  ): Promise<readonly (ChainRecord | null)[]> {
-    return this.#records.recordsOf(txIds, final, options);
   }
 
   /** How many nonces of the account are used at `final`, as far as this process saw it. */

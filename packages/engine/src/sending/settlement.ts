@@ -1,6 +1,6 @@
 import { LIMITS, type TxId, WAITING_STATES } from "@quorate/core";
 import type { SenderLease, Submission, SubmissionStore } from "@quorate/ports";
-import type { SubmitterUses } from "../dependencies/uses.ts";
+import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { throwIfFenced } from "../util/fenced-error.ts";
 import type { Finality } from "./finality.ts";
 import type { StageClock } from "./stage-clock.ts";
@@ -41,7 +41,7 @@ export class Settlement {
     for (const txId of txIds) this.#recorded.add(txId);
   }
 
-  async settle(options: { readonly signal: AbortSignal }): Promise<void> {
+  async settle(options: Options): Promise<void> {
     const { submissions, clock } = this.#deps;
     for (let pages = 0; pages < PAGES_AT_ONCE; pages++) {
       const page = { states: WAITING_STATES, after: this.#after, limit: LIMITS.chainBatchMax };
@@ -54,16 +54,13 @@ export class Settlement {
     }
   }
 
-  async #settleAmong(
-    waiting: readonly Submission[],
-    options: { readonly signal: AbortSignal },
-  ): Promise<void> {
+  async #settleAmong(waiting: readonly Submission[], options: Options): Promise<void> {
     const { submissions, finality, stages, metrics, logger, onProgress, onUnrecorded } = this.#deps;
     if (waiting.length === 0) return;
     const final = await finality.refresh(options);
     if (final === null) return;
     const txIds = waiting.map(({ txId }) => txId);
-    const records = await finality.recordsOf(txIds, final, options);
+    const records = await finality.records.recordsOf(txIds, final, options);
     const unrecorded = waiting.filter((_, i) => (records[i] ?? null) === null);
     onUnrecorded(unrecorded, final.number);
     for (const [i, { txId, value }] of waiting.entries()) {

@@ -202,7 +202,7 @@ export class SlotReconciler {
     options: Options,
   ): Promise<ReadonlyMap<ResultItem["txId"], FinalizedItem> | null> {
     const txIds = items.map(({ txId }) => txId);
-    const records = await this.#deps.finality.recordsOf(txIds, final, options);
+    const records = await this.#deps.finality.records.recordsOf(txIds, final, options);
     if (records.some((record) => record !== null && record.blockNumber > final.number)) return null;
     return new Map(
       items.map(({ txId, value }, i) => {
