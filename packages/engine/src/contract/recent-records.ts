@@ -1,7 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, BlockRef, Chain, ChainRecord, FinalityMode } from "@quorate/ports";
-
-type Options = AbortOptions;
+import { LRUCache } from "lru-cache";
 
 /** Endpoints keep the state of the newest 128 blocks; one that is a little behind the others has this one too. */
 const RECENT: FinalityMode = { kind: "confirmations", blocks: 16 };
@@ -14,7 +13,7 @@ const RECENT: FinalityMode = { kind: "confirmations", blocks: 16 };
 export async function recentBlock(
   chain: Pick<Chain, "finalizedHead">,
   final: BlockRef,
-  options: Options,
+  options: AbortOptions,
   near = 0n,
 ): Promise<BlockRef> {
   const recent = await chain.finalizedHead(RECENT, { ...options, agreed: true });
@@ -28,7 +27,7 @@ export async function recentBlock(
 export async function newestRecords(
   chain: Pick<Chain, "recordsOf">,
   txIds: readonly TxId[],
-  options: Options,
+  options: AbortOptions,
 ): Promise<readonly (ChainRecord | null)[]> {
   const said = await chain.recordsOf(txIds, "latest", options);
   return said.every((record) => record === null)
@@ -44,7 +43,7 @@ export class RecentRecords {
   readonly #chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly #near: bigint;
   /** The block at which each record was seen first, oldest first. */
-  readonly #seen = new Map<TxId, BlockRef>();
+  readonly #seen = new LRUCache<TxId, BlockRef>({ max: LIMITS.viewTransactionsMax });
 
   constructor(chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">, near = 0n) {
     this.#chain = chain;
@@ -58,7 +57,7 @@ export class RecentRecords {
   async recordsOf(
     txIds: readonly TxId[],
     final: BlockRef,
-    options: Options,
+    options: AbortOptions,
   ): Promise<readonly (ChainRecord | null)[]> {
     if (txIds.length === 0) return [];
     const agreed = { ...options, agreed: true };
@@ -69,7 +68,7 @@ export class RecentRecords {
     const seen: (ChainRecord | null)[] = [];
     for (const [i, txId] of txIds.entries()) {
       const record = records[i] ?? null;
-      const first = record === null ? undefined : this.#seen.get(txId);
+      const first = record === null ? undefined : this.#seen.peek(txId);
       if (first !== undefined && first.number <= final.number && !standing.has(first.number))
         standing.set(first.number, await this.#chain.blockAt(first.number, agreed));
       seen.push(record && { ...record, blockNumber: this.#seenAt(txId, block, final, standing) });
@@ -86,16 +85,12 @@ export class RecentRecords {
     standing: ReadonlyMap<bigint, BlockRef | null>,
   ): bigint {
     if (block.number <= final.number) return block.number;
-    const first = this.#seen.get(txId);
+    const first = this.#seen.peek(txId);
     const isThere =
       first !== undefined &&
       first.number <= block.number &&
       (first.number > final.number || standing.get(first.number)?.hash === first.hash);
     if (isThere) return first.number;
-    this.#seen.delete(txId);
-    const [oldest] = this.#seen.keys();
-    if (oldest !== undefined && this.#seen.size >= LIMITS.viewTransactionsMax)
-      this.#seen.delete(oldest);
     this.#seen.set(txId, block);
     return block.number;
   }

@@ -28,21 +28,21 @@ export interface NodeState {
   readonly loadProblem: string | null;
 }
 
+type NodeCheck = Check & { readonly name: (typeof NODE_CHECKS)[number] };
+
+function checkOf(name: NodeCheck["name"], problem: string | null, otherwise: string): NodeCheck {
+  return { name, ok: problem === null, detail: problem ?? otherwise };
+}
+
 /** Why a node is, or is not, fit for work. */
-export function readinessOf(
-  node: NodeState,
-): readonly (Check & { readonly name: (typeof NODE_CHECKS)[number] })[] {
+export function readinessOf(node: NodeState): readonly NodeCheck[] {
   const { set } = node.membership;
   const connected = node.subscribers.filter((peer) => set.byPeerId.has(peer)).length;
   const needed = set.threshold - 1;
   const member = set.byPeerId.get(node.peerId);
   const hasItsKey = member === undefined || member.evmAddress === node.evmAddress;
   return [
-    {
-      name: "etcd",
-      ok: node.etcdProblem === null,
-      detail: node.etcdProblem ?? "watching and committing",
-    },
+    checkOf("etcd", node.etcdProblem, "watching and committing"),
     {
       name: "peers",
       ok: connected >= needed,
@@ -55,20 +55,10 @@ export function readinessOf(
         ? describeMembership(node.nodeId, node.peerId, node.membership)
         : `evmKeyFile holds the key of ${node.evmAddress}, but charter ${set.epoch} names ${member.evmAddress} for ${member.nodeId}: set evmKeyFile to that account's key`,
     },
+    checkOf("charter", node.charterProblem, `charter ${set.epoch} is in force`),
+    checkOf("standing", node.isBanned ? "this node is banned" : null, "not banned"),
     {
-      name: "charter",
-      ok: node.charterProblem === null,
-      detail: node.charterProblem ?? `charter ${set.epoch} is in force`,
-    },
-    {
-      name: "standing",
-      ok: !node.isBanned,
-      detail: node.isBanned ? "this node is banned" : "not banned",
-    },
-    {
-      name: "load",
-      ok: node.loadProblem === null,
-      detail: node.loadProblem ?? "it takes every vote",
+      ...checkOf("load", node.loadProblem, "it takes every vote"),
       // No other node can cast this trustee's votes. Out of a balancer it would miss the open ids too.
       advisory: true,
     },

@@ -174,7 +174,7 @@ export class BatchSender {
       const next = certified.find(({ id }) => !this.#recorded.has(id));
       if (next === undefined) return null;
       if (next.certificate === null) {
-        await this.#setAside(next, options);
+        await this.#signAnew(next, options);
         continue;
       }
       const { items } = next.certificate.batch;
@@ -191,26 +191,20 @@ export class BatchSender {
   }
 
   /** Its results are signed again; all others go on. */
-  async #setAside({ id }: UnreadableBatch, options: Options): Promise<void> {
+  async #signAnew(stored: CertifiedBatch | UnreadableBatch, options: Options): Promise<void> {
     const { submissions, logger, onUncertified } = this.#deps;
-    throwIfFenced(await submissions.uncertify(this.#lease, id, options));
-    logger.error(
-      "a certificate in PostgreSQL can't be read: somebody else wrote it; find out who has the password. Its results are signed anew",
-      { batch: id },
-    );
-    onUncertified();
-  }
-
-  async #signAnew({ id, certificate }: CertifiedBatch, options: Options): Promise<void> {
-    const { submissions, logger, onUncertified } = this.#deps;
-    throwIfFenced(await submissions.uncertify(this.#lease, id, options));
-    logger.warn(
-      "results are to be signed anew: in smaller batches, or under a charter that counts",
-      {
-        batch: id,
-        results: certificate.batch.items.length,
-      },
-    );
+    const { id: batch, certificate } = stored;
+    throwIfFenced(await submissions.uncertify(this.#lease, batch, options));
+    if (certificate === null)
+      logger.error(
+        "a certificate in PostgreSQL can't be read: somebody else wrote it; find out who has the password. Its results are signed anew",
+        { batch },
+      );
+    else
+      logger.warn(
+        "results are to be signed anew: in smaller batches, or under a charter that counts",
+        { batch, results: certificate.batch.items.length },
+      );
     onUncertified();
   }
 
