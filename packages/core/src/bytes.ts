@@ -26,9 +26,7 @@ export function hash(...parts: readonly Uint8Array[]): Uint8Array {
 
 /** The EVM's hash, of the parts joined. */
 export function keccak256(...parts: readonly Uint8Array[]): Uint8Array {
-  const h = keccak_256.create();
-  for (const part of parts) h.update(part);
-  return h.digest();
+  return keccak_256(concatBytes(...parts));
 }
 
 /** A u64 in 8 bytes, big-endian. */

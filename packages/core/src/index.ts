@@ -20,7 +20,6 @@ export {
   checkCertificate,
   checkSuccessor,
   isNextOf,
-  parseCertificateFile,
   readCertificate,
   recordKeyOf,
   type ResultBatch,

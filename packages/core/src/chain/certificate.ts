@@ -17,7 +17,6 @@ import {
   listOf,
   objectOf,
   parsedBy,
-  parseJson,
   type ReadBy,
   type Reader,
   textLike,
@@ -236,8 +235,3 @@ export const readCertificate: Reader<Certificate> = (input, at) => {
     kind === "results" ? { kind, charter, items: results } : { kind, charter, txIds: [...txIds] };
   return { ok: true, value: { batch, signatures } };
 };
-
-/** Reads the text of a certificate file. */
-export function parseCertificateFile(text: string, at: string): Result<Certificate, string> {
-  return parseJson(text, at, readCertificate);
-}

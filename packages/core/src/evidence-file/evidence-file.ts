@@ -139,15 +139,11 @@ export function makeEvidenceFile(
   };
   const statement = prove(claim, verify);
   if (!statement.ok) return statement;
-  const { id, accused, type, grade, rule, finding } = statement.value;
+  const { finding, ...accusation } = statement.value;
   const content: Omit<EvidenceFile, "signature"> = {
     format: EVIDENCE_FORMAT,
     clusterId,
-    id,
-    accused,
-    type,
-    grade,
-    rule,
+    ...accusation,
     detectedAt: isoTime(violation.detectedAtMs),
     charters: sets.value.map((charter) => charterToJson({ charter, signatures: [] })),
     evidence: evidence.value,

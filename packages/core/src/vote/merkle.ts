@@ -47,26 +47,19 @@ export function rootFromPath(
 ): Uint8Array | null {
   if (!Number.isInteger(index) || !Number.isInteger(size) || index < 0 || index >= size)
     return null;
-  // Down from the root: at each level, on which side does the leaf lie?
-  const goesRight: boolean[] = [];
-  let at = index;
-  let width = size;
-  while (width > 1) {
+  // Down from the root, as `merkleTree` splits. The last of the `steps` is the sibling at this level.
+  const rootOf = (at: number, width: number, steps: number): Uint8Array | null => {
+    if (width === 1) return steps === 0 ? leafHash(leaf) : null;
+    const sibling = path[steps - 1];
+    if (sibling?.length !== 32) return null;
     const split = splitOf(width);
-    const right = at >= split;
-    goesRight.push(right);
-    if (right) at -= split;
-    width = right ? width - split : split;
-  }
-  if (goesRight.length !== path.length) return null;
-  let node = leafHash(leaf);
-  for (const [level, sibling] of path.entries()) {
-    if (sibling.length !== 32) return null;
-    node = goesRight[goesRight.length - 1 - level]
-      ? nodeHash(sibling, node)
-      : nodeHash(node, sibling);
-  }
-  return node;
+    const isLeft = at < split;
+    const own = isLeft
+      ? rootOf(at, split, steps - 1)
+      : rootOf(at - split, width - split, steps - 1);
+    return own && (isLeft ? nodeHash(own, sibling) : nodeHash(sibling, own));
+  };
+  return rootOf(index, size, path.length);
 }
 
 function splitOf(size: number): number {

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { recoverSigner } from "@quorate/chain-evm";
-import { checkCertificate, parseCertificateFile } from "@quorate/core";
+import { checkCertificate, parseJson, readCertificate } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
 import { submitterClientFrom } from "../../clients.ts";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
@@ -41,9 +41,8 @@ const deliver = command({
   },
   examples: ["quorate deliver tx-1.json --pay-with funded.key"],
   run: onCluster(async ({ file, payWith }, out, { chain, config, evmKeyFile, send }) => {
-    const { batch, signatures } = must(
-      parseCertificateFile(await readText("certificate", file), file),
-    );
+    const text = await readText("certificate", file);
+    const { batch, signatures } = must(parseJson(text, file, readCertificate));
     if (batch.kind !== "results")
       throw new CliError(
         `${file} says that transactions are aborted: the contract records values only`,
