@@ -1,6 +1,14 @@
 import { hash } from "node:crypto";
 
-import { type ClusterId, err, isRecord, ok, parseClusterId, type Result } from "@quorate/core";
+import {
+  type ClusterId,
+  err,
+  isRecord,
+  ok,
+  parseClusterId,
+  parseJson,
+  type Result,
+} from "@quorate/core";
 import type { DumpFacts } from "@quorate/store-postgres";
 
 /** The only form so far. A change that an old program would read wrongly gets another number. */
@@ -45,12 +53,9 @@ function digestOf(manifest: object): string {
 
 /** Reads a manifest, or says what is wrong with it. What it says of the files is not held against them here. */
 export function parseManifest(text: string): Result<Manifest, string> {
-  let json: unknown;
-  try {
-    json = JSON.parse(text);
-  } catch {
-    return err("it is no JSON");
-  }
+  const read = parseJson(text, "it", ok);
+  if (!read.ok) return err("it is no JSON");
+  const json = read.value;
   if (!isRecord(json)) return err("it is no manifest");
   if (json["format"] !== BACKUP_FORMAT)
     return err(`its format is ${JSON.stringify(json["format"] ?? null)}, not ${BACKUP_FORMAT}`);

@@ -88,9 +88,7 @@ export async function startTogether<Started extends readonly Stoppable[]>(
   { signal }: Cancellable,
 ): Promise<Started> {
   const givenUp = new AbortController();
-  const either = AbortSignal.any(
-    signal === undefined ? [givenUp.signal] : [signal, givenUp.signal],
-  );
+  const either = signal ? AbortSignal.any([signal, givenUp.signal]) : givenUp.signal;
   const starting = starts.map((start) => start(either));
   try {
     return (await Promise.all(starting)) as readonly Stoppable[] as Started;
@@ -114,9 +112,8 @@ export async function askJson<Answer>(
     body: JSON.stringify(body),
   };
   try {
-    return (await (
-      await fetch(url, { ...post, signal: signal ?? null })
-    ).json()) as Partial<Answer>;
+    const response = await fetch(url, { ...post, signal: signal ?? null });
+    return (await response.json()) as Partial<Answer>;
   } catch {
     return null;
   }

@@ -28,7 +28,8 @@ export interface StartOptions extends AbortOptions {
 }
 
 /** One app of the cluster, in a process of its own. */
-export interface LocalApp {
+export interface LocalApp
+  extends Pick<LoggedProcess, "stop" | "kill" | "pause" | "resume" | "logTail"> {
   readonly name: string;
   /** Of its HTTP API. */
   readonly url: string;
@@ -45,14 +46,6 @@ export interface LocalApp {
   start(options?: StartOptions): Promise<void>;
   /** Resolves when the process that runs now has ended, however; at once when none runs. */
   ended(): Promise<void>;
-  /** Ends it in good order. Idempotent. */
-  stop(options?: AbortOptions): Promise<void>;
-  /** SIGKILL, as a crash would look. Idempotent. */
-  kill(options?: AbortOptions): Promise<void>;
-  /** SIGSTOP: its connections stay open, and it does nothing. */
-  pause(options?: AbortOptions): Promise<void>;
-  resume(options?: AbortOptions): Promise<void>;
-  logTail(): Promise<string>;
 }
 
 /** A trustee's node. */

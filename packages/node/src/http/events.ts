@@ -1,7 +1,7 @@
 import type { CommittedEvent } from "@quorate/api";
 import { isoTime, type NodeId, type PeerId, type TxId } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
-import type { ChangeSet } from "@quorate/ports";
+import type { BanEntry, ChangeSet } from "@quorate/ports";
 import type { EventFeed } from "@quorate/telemetry";
 import { knownIn, transactionJson } from "./views.ts";
 
@@ -67,9 +67,7 @@ function partOf(txId: TxId, { status, final, value }: Standing) {
   return { txId, status, final, ...(value === null ? {} : { value: value.toString() }) };
 }
 
-type Ban = Extract<ChangeSet["changes"][number], { kind: "ban" }>["ban"];
-
-function banEvent(peerId: PeerId, ban: Ban): CommittedEvent {
+function banEvent(peerId: PeerId, ban: BanEntry | null): CommittedEvent {
   if (ban === null) return { type: "unban", peerId };
   const { nodeId, reason, grade, bannedAtMs } = ban;
   return { type: "ban", peerId, nodeId, reason, grade, bannedAt: isoTime(bannedAtMs) };

@@ -53,10 +53,8 @@ async function view(link: SubmitterLink): Promise<SubmitterOverview> {
     url === null ? [] : await Promise.all(paths.map((path) => ask(link, url + path)));
   const part = (answer: Answered | undefined): unknown =>
     answer?.ok === true ? answer.body : null;
-  const rows = (answer: Answered | undefined, name: string): unknown => {
-    const body = part(answer);
-    return typeof body === "object" && body !== null ? (Reflect.get(body, name) ?? []) : [];
-  };
+  const rows = (answer: Answered | undefined, name: string): unknown =>
+    Object(part(answer))[name] ?? [];
   return {
     configured: url !== null,
     problem: status === undefined || status.ok ? null : status.problem,

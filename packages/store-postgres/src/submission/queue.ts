@@ -1,4 +1,4 @@
-import type { SubmissionState, TxId } from "@quorate/core";
+import { SUBMISSION_STATES, type SubmissionState, type TxId } from "@quorate/core";
 import type { EnqueueOutcome, NewSubmission, Sender, SubmissionStore } from "@quorate/ports";
 import { bytesOfHex, columnsOf, numberOf, type Row, txIdOf, valueOf } from "../row.ts";
 import type { Queries } from "../session.ts";
@@ -91,15 +91,8 @@ export function queueCalls(db: Calls) {
 
     counts: async (options) => {
       const rows = await db.rows(options, "counting submissions", COUNTS, [FINALIZED_COUNTED_MAX]);
-      const counts: Record<SubmissionState, number> = {
-        QUEUED: 0,
-        CERTIFIED: 0,
-        ASSIGNED: 0,
-        INCLUDED: 0,
-        FINALIZED: 0,
-        ABORTED: 0,
-        QUARANTINED: 0,
-      };
+      const zeros = Object.fromEntries(SUBMISSION_STATES.map((state) => [state, 0]));
+      const counts = zeros as Record<SubmissionState, number>;
       for (const row of rows) counts[submissionStateOf(row, "state")] = numberOf(row, "count");
       return counts;
     },
