@@ -24,7 +24,7 @@ import { verifyOnce } from "./util/verify-once.ts";
 import { overriding } from "./util/port-overrides.ts";
 import { NEEDS, Problems } from "./util/problems.ts";
 import { Projector } from "./history/projector.ts";
-import type { Check } from "./health/readiness.ts";
+import { type Check, checkOf } from "./health/readiness.ts";
 import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
 import { SeenVotes } from "./byzantine/seen-votes.ts";
 import { StoreProbe } from "./health/store-probe.ts";
@@ -151,38 +151,26 @@ export class SubmitterService {
 
   checks(): readonly Check[] {
     const { all } = this.problems;
-    const behind = this.#deps.charters.problem;
     const isNeed = (name: string): boolean => NEEDS.some((need) => need === name);
-    const checkOf = (name: string, found: readonly { readonly text: string }[]): Check => ({
-      name,
-      ok: found.length === 0,
-      detail: found.map(({ text }) => text).join("; ") || "nothing is known against it",
-    });
-    const silent = this.#probe.problem;
+    const problemOf = (isWanted: (name: string) => boolean): string | null => {
+      const texts = all.filter(({ name }) => isWanted(name)).map(({ text }) => text);
+      return texts.length === 0 ? null : texts.join("; ");
+    };
+    const fine = "nothing is known against it";
+    const unsent = problemOf((name) => !isNeed(name));
+    const position = `at revision ${this.#projector.position ?? 0n}`;
     return [
-      {
-        name: "started",
-        ok: this.#config !== null,
-        detail: this.#config === null ? "still starting" : "started",
-      },
-      { name: "charter", ok: behind === null, detail: behind ?? "as in the contract" },
+      checkOf("started", this.#config === null ? "still starting" : null, "started"),
+      checkOf("charter", this.#deps.charters.problem, "as in the contract"),
       ...NEEDS.map((need) => {
-        const found = all.filter(({ name }) => name === need);
         // A leader that loses etcd loses its lease and ends; a standby must say that it could not take over.
-        const isSilent = need === "etcd" && found.length === 0 && silent !== null;
-        return checkOf(need, isSilent ? [{ text: silent }] : found);
+        const silent = need === "etcd" ? this.#probe.problem : null;
+        return checkOf(need, problemOf((name) => name === need) ?? silent, fine);
       }),
-      checkOf(
-        "sending",
-        all.filter(({ name }) => !isNeed(name)),
-      ),
+      checkOf("sending", unsent, fine),
       // A standby is ready too: it takes over when the leader's lease ends.
-      { name: "leader", ok: true, detail: this.#leading ? "this process leads" : "standing by" },
-      {
-        name: "projector",
-        ok: true,
-        detail: this.#projecting ? `at revision ${this.#projector.position ?? 0n}` : "standing by",
-      },
+      checkOf("leader", null, this.#leading ? "this process leads" : "standing by"),
+      checkOf("projector", null, this.#projecting ? position : "standing by"),
     ];
   }
 
@@ -248,7 +236,9 @@ export class SubmitterService {
     logger.info("this process leads", { leaderEpoch: lease.leaderEpoch.toString() });
     const job = (name: string, work: (options: Options) => Promise<void>): Job =>
       new Job({ name, everyMs: () => EVERY_MS, work }, shared);
-    const confirm = job("confirming in etcd", (options) => this.#confirmAll(options));
+    const confirm = job("confirming in etcd", async (options) => {
+      while ((await claims.confirmOnce(options)) > 0);
+    });
     const check = job("reading the account's nonce", async (options) => {
       await refreshAccount(lease, shared, options);
       sender.resume();
@@ -296,11 +286,6 @@ export class SubmitterService {
       this.#leading = false;
       this.#metrics.leader.set({}, 0);
     }
-  }
-
-  async #confirmAll(options: Options): Promise<void> {
-    const claims = this.#parts?.claims;
-    while (claims !== undefined && (await claims.confirmOnce(options)) > 0);
   }
 
   async #count(options: Options): Promise<void> {

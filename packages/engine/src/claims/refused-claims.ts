@@ -1,16 +1,13 @@
 import type { ClaimDecision, TxId } from "@quorate/core";
-import type { EnqueueOutcome, Logger, NewSubmission } from "@quorate/ports";
-import type { SubmitterMetrics } from "../telemetry/metrics.ts";
+import type { EnqueueOutcome, NewSubmission } from "@quorate/ports";
+import type { SubmitterUses } from "../dependencies/uses.ts";
 
 export type Refusal =
   | Exclude<ClaimDecision, { readonly kind: "claim" }>
   /** It was decided under a charter that counts no more: trustees would not sign it. */
   | { readonly kind: "expired" };
 
-interface Reporters {
-  readonly logger: Logger;
-  readonly metrics: SubmitterMetrics;
-}
+type Reporters = SubmitterUses<"logger" | "metrics">;
 
 /** Logs and counts why a transaction is not claimed. */
 export function reportRefusedClaim(

@@ -28,11 +28,16 @@ export interface NodeState {
   readonly loadProblem: string | null;
 }
 
-type NodeCheck = Check & { readonly name: (typeof NODE_CHECKS)[number] };
-
-function checkOf(name: NodeCheck["name"], problem: string | null, otherwise: string): NodeCheck {
+/** @param problem null when the check passes. @param otherwise what it says then */
+export function checkOf<Name extends string>(
+  name: Name,
+  problem: string | null,
+  otherwise: string,
+) {
   return { name, ok: problem === null, detail: problem ?? otherwise };
 }
+
+type NodeCheck = Check & { readonly name: (typeof NODE_CHECKS)[number] };
 
 /** Why a node is, or is not, fit for work. */
 export function readinessOf(node: NodeState): readonly NodeCheck[] {

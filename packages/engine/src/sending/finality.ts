@@ -3,6 +3,8 @@ import type { BlockRef, Chain, FinalityMode } from "@quorate/ports";
 import type { Options } from "../dependencies/uses.ts";
 import { RecentRecords, recentBlock } from "../contract/recent-records.ts";
 
+type Reads = Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">;
+
 /** Looks in a row that must see another block before it counts: one endpoint may be on a fork for a moment. */
 const LOOKS_TO_BELIEVE = 3;
 /** Changes of a count between a final block and the head: each needs a block, and no chain's finality is further behind. */
@@ -18,7 +20,7 @@ const SIGHTINGS_MAX = 5_000;
 export class Finality {
   readonly #mode: FinalityMode;
   readonly #address: EvmAddress;
-  readonly #chain: Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">;
+  readonly #chain: Reads;
   #block: BlockRef | null = null;
   /** The highest that ever counted as final, and how often in a row another block stood in its place. */
   #highest: BlockRef | null = null;
@@ -27,11 +29,7 @@ export class Finality {
   /** Each change of the count, with the block at which it was seen, oldest first. */
   #sightings: { readonly count: bigint; readonly block: BlockRef }[] = [];
 
-  constructor(
-    mode: FinalityMode,
-    address: EvmAddress,
-    chain: Pick<Chain, "finalizedHead" | "blockAt" | "transactionCount" | "recordsOf">,
-  ) {
+  constructor(mode: FinalityMode, address: EvmAddress, chain: Reads) {
     this.#mode = mode;
     this.#address = address;
     this.#chain = chain;
