@@ -1,8 +1,9 @@
-import { type AbortOptions, ChainError, type Clock } from "@quorate/ports";
+import type { AbortOptions, Clock } from "@quorate/ports";
 
 import { blockByNumber, finalBlock, newestBlock } from "./chain-reads.ts";
 import { createRpcEndpoint, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
+import { lasting, passing } from "./endpoint-pool.ts";
 
 /** What an endpoint says of its chain, for those who choose settings for it. */
 export interface ChainLook {
@@ -32,10 +33,10 @@ export async function lookAtChain(
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
     const isSilent = kind === "unreachable" && (httpStatus === null || httpStatus >= 429);
-    throw new ChainError(isSilent ? "RPC_UNREACHABLE" : "RPC_ERROR", `${label}: ${error.message}`, {
-      retryable: isSilent,
-      cause: error,
-    });
+    const message = `${label}: ${error.message}`;
+    throw isSilent
+      ? passing("RPC_UNREACHABLE", message, error)
+      : lasting("RPC_ERROR", message, error);
   }
 }
 

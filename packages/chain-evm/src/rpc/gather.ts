@@ -11,24 +11,18 @@ export function gather<T>(
   clock: Clock,
 ): Promise<readonly T[]> {
   if (asked.length === 0) return Promise.resolve([]);
-  return new Promise((resolve, reject) => {
+  let endGrace: (() => void) | null = null;
+  return new Promise<readonly T[]>((resolve, reject) => {
     const there: T[] = [];
-    let endGrace: (() => void) | null = null;
-    const fail = (reason: unknown): void => {
-      endGrace?.();
-      reject(reason);
-    };
     for (const one of asked) {
       one.then((result) => {
         there.push(result);
-        if (there.length === asked.length) {
-          endGrace?.();
-          resolve(there);
-        } else if (endGrace === null && rule.enough(there)) {
+        if (there.length === asked.length) resolve(there);
+        else if (endGrace === null && rule.enough(there)) {
           if (rule.graceMs === 0) resolve([...there]);
           else endGrace = clock.schedule(rule.graceMs, () => resolve([...there]));
         }
-      }, fail);
+      }, reject);
     }
-  });
+  }).finally(() => endGrace?.());
 }

@@ -1,5 +1,5 @@
 import { concatBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
-import type { Charter } from "../charter/charter.ts";
+import type { Charter, Trustee } from "../charter/charter.ts";
 import {
   type Bytes32,
   type Epoch,
@@ -342,7 +342,7 @@ export function signOwnVotes(
 
 export type Verify = (publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array) => boolean;
 
-function checkMembership(vote: Vote, set: Charter): Result<PeerId, VoteError> {
+function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
   if (vote.epoch !== set.epoch)
     return refuse("WRONG_EPOCH", `vote is for epoch ${vote.epoch}, the set is of ${set.epoch}`);
   if (vote.charter !== set.fingerprint)
@@ -350,7 +350,7 @@ function checkMembership(vote: Vote, set: Charter): Result<PeerId, VoteError> {
   const trustee = set.byNodeId.get(vote.nodeId);
   if (trustee === undefined)
     return refuse("UNKNOWN_TRUSTEE", `${vote.nodeId} is not a trustee of epoch ${set.epoch}`);
-  return ok(trustee.peerId);
+  return ok(trustee);
 }
 
 const brand = ({ vote, proof }: SignedVote, peerId: PeerId): VerifiedVote =>
@@ -371,11 +371,9 @@ export function verifyVote(
   const root = rootFromPath(leaf, index, size, path);
   if (root === null || size > LIMITS.votesPerFrameMax)
     return refuse("MALFORMED", "inclusion path does not fit");
-  const key = set.byNodeId.get(vote.value.nodeId)?.publicKey;
-  assert(key !== undefined, "membership was checked");
-  if (!verify(key, rootSigningBytes(size, root), signature))
+  if (!verify(member.value.publicKey, rootSigningBytes(size, root), signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${vote.value.nodeId}`);
-  return ok(brand({ vote: vote.value, proof: signed.proof }, member.value));
+  return ok(brand({ vote: vote.value, proof: signed.proof }, member.value.peerId));
 }
 
 /** Checks all votes of a frame with one signature check. */

@@ -5,7 +5,7 @@ import {
   type SubmissionDetailView,
   type SubmitterOverview,
 } from "@quorate/api";
-import { parseTxId } from "@quorate/core";
+import { ok, parseJson, parseTxId } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
 /** The longest that the submitter is waited for, in ms: a web page waits for the answer. */
@@ -109,12 +109,9 @@ async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
 
 /** What an error of our own API says; one that is still starting says what it waits for. */
 function reasonIn(text: string): string {
-  try {
-    const message: unknown = JSON.parse(text)?.error?.message;
-    return typeof message === "string" ? `: ${message}` : "";
-  } catch {
-    return "";
-  }
+  const read = parseJson(text, "the answer", ok);
+  const message: unknown = read.ok ? Object(read.value).error?.message : null;
+  return typeof message === "string" ? `: ${message}` : "";
 }
 
 async function bounded(response: Response): Promise<string> {
