@@ -1,5 +1,5 @@
-import { runMain, submitterSchema } from "@quorate/settings";
-import { composeSubmitter, type SubmitterPorts, VERSION } from "@quorate/submitter";
+import { runMain, submitterSchema, VERSION } from "@quorate/settings";
+import { composeSubmitter, type SubmitterPorts } from "@quorate/submitter";
 import type { FaultPoint } from "./faults/fault-point.ts";
 import {
   type SendingPorts,

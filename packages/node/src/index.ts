@@ -1,2 +1,1 @@
 export { composeNode, type NodePorts } from "./compose.ts";
-export { VERSION } from "./version.ts";

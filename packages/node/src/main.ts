@@ -1,6 +1,5 @@
-import { nodeSchema, runMain } from "@quorate/settings";
+import { nodeSchema, runMain, VERSION } from "@quorate/settings";
 import { composeNode } from "./compose.ts";
-import { VERSION } from "./version.ts";
 
 void runMain(
   {

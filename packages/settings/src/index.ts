@@ -1,7 +1,6 @@
 export { createCharterFile } from "./charter-file.ts";
 export { envNameOf } from "./environment.ts";
-export { describeProblems, type LoadRequest, loadSettings } from "./load-settings.ts";
-export type { Problem } from "./problem.ts";
+export { describeProblems, loadSettings } from "./load-settings.ts";
 export { readExisting, replaceFile } from "./replace-file.ts";
 export { type App, runMain } from "./run-app.ts";
 export {
@@ -18,4 +17,5 @@ export { securityOf } from "./server-security.ts";
 export { readSecret, SettingFileError } from "./setting-file.ts";
 export { type Setting, settingsOf } from "./settings-of.ts";
 export { StartUp } from "./start-up.ts";
+export { VERSION } from "./version.ts";
 export { weiOfGwei } from "./wei.ts";

@@ -1,2 +1,1 @@
 export { composeSubmitter, type SubmitterPorts } from "./compose.ts";
-export { VERSION } from "./version.ts";

@@ -1,6 +1,5 @@
-import { runMain, submitterSchema } from "@quorate/settings";
+import { runMain, submitterSchema, VERSION } from "@quorate/settings";
 import { composeSubmitter } from "./compose.ts";
-import { VERSION } from "./version.ts";
 
 void runMain(
   {

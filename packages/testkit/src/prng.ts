@@ -3,6 +3,7 @@ import type { Random } from "@quorate/ports";
 
 /** A seeded source of randomness, with the draws that tests and simulations need. */
 export interface SeededRandom extends Random {
+  bytes(length: number): Uint8Array;
   readonly seed: number;
   /** A whole number in [0, limit). @param limit from 1 up. */
   below(limit: number): number;

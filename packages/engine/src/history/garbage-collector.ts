@@ -1,5 +1,6 @@
 import { LogPace } from "@quorate/core";
 import type { AbortOptions, Election, MetricsFactory, Random, TallyStorage } from "@quorate/ports";
+import type { Options } from "../dependencies/uses.ts";
 import {
   Collection,
   type CollectionDependencies,
@@ -23,7 +24,7 @@ export interface CollectorDependencies extends CollectionDependencies {
   readonly election: Election;
   readonly metrics: MetricsFactory;
   /** Keeps collectors that see the same alarm from taking the same members away at once. */
-  readonly random: Pick<Random, "next">;
+  readonly random: Random;
 }
 
 /** What one collection did. */
@@ -34,8 +35,6 @@ export type GcReport = Readonly<Collection["done"]> & {
   /** Why nothing was taken from the tally; null when it was looked through. */
   readonly skipped: string | null;
 };
-
-type Running = { readonly signal: AbortSignal };
 
 /** Within which, in ms, a collector that sees the alarm begins: every submitter has one, and sees it too. */
 const TURN_MS = 10_000;
@@ -57,7 +56,7 @@ export class GarbageCollector {
   }
 
   /** The leader runs every `intervalMs`. On NOSPACE every instance runs, because a full etcd grants no election lease. */
-  async run(options: Running): Promise<void> {
+  async run(options: Options): Promise<void> {
     await Promise.all([this.#campaign(options), this.#watchAlarms(options)]);
   }
 
@@ -69,7 +68,7 @@ export class GarbageCollector {
     return this.#collecting;
   }
 
-  async #campaign(options: Running): Promise<void> {
+  async #campaign(options: Options): Promise<void> {
     const { election, logger, clock } = this.#deps;
     const { candidate, leaseTtlSeconds } = this.#options;
     while (!options.signal.aborted) {
@@ -91,7 +90,7 @@ export class GarbageCollector {
     }
   }
 
-  async #lead(options: Running): Promise<void> {
+  async #lead(options: Options): Promise<void> {
     const { clock } = this.#deps;
     const { intervalMs } = this.#options.retention;
     let dueMs = clock.monotonicMs();
@@ -106,7 +105,7 @@ export class GarbageCollector {
   }
 
   /** Between collections too: an id under a charter that counts no more can't be paid until it is dropped. */
-  async #dropLone(options: Running): Promise<void> {
+  async #dropLone(options: Options): Promise<void> {
     try {
       if ((await whyNotPurge(this.#deps, options)) !== null) return;
       this.#metrics.purged.inc({ kind: "lone" }, await dropLone(this.#deps, options));
@@ -115,7 +114,7 @@ export class GarbageCollector {
     }
   }
 
-  async #watchAlarms(options: Running): Promise<void> {
+  async #watchAlarms(options: Options): Promise<void> {
     while (!options.signal.aborted) {
       await this.#pause(options);
       const storage = await this.#deps.store.storage(options).catch(() => null);
@@ -125,7 +124,7 @@ export class GarbageCollector {
     }
   }
 
-  async #pause(options: Running): Promise<void> {
+  async #pause(options: Options): Promise<void> {
     const { watchIntervalMs, retention } = this.#options;
     // An abort ends the sleep early, and then the caller's loop.
     await this.#deps.clock
@@ -138,7 +137,7 @@ export class GarbageCollector {
     return storage !== null && isAbove(storage, this.#options.retention.highMark);
   }
 
-  async #guardedRun(options: Running): Promise<void> {
+  async #guardedRun(options: Options): Promise<void> {
     try {
       await this.runOnce(options);
     } catch (error) {
