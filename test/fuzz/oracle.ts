@@ -1,6 +1,12 @@
 import type { PeerId } from "@quorate/core";
 import type { BanEntry, Change, GossipMessage, GossipVerdict } from "@quorate/ports";
-import { fromBase64, type RawProof, type RawVote, readVote } from "../lib/signed-bytes.ts";
+import {
+  fromBase64,
+  type RawProof,
+  type RawVote,
+  rawProofOf,
+  readVote,
+} from "../lib/signed-bytes.ts";
 import { Verifier } from "../lib/verifier.ts";
 import { charterOf, epochOf, honestValue, ownerOf, type Person, THRESHOLD } from "./people.ts";
 
@@ -109,7 +115,7 @@ export class Oracle extends Verifier<Person> {
 
   #vote({ txId, vote, peerId }: Extract<Change, { kind: "vote" }>): void {
     const law = "a recorded vote was signed by its trustee";
-    const signed = this.vote(vote.proof);
+    const signed = this.vote(rawProofOf(vote.proof));
     must(signed !== null, law, `one in the name of ${vote.vote.nodeId} was not`);
     must(signed.by.peerId === peerId, law, `it is by ${signed.by.peerId}, not ${peerId}`);
     must(signed.txId === txId, law, `it was for ${signed.txId}, not ${txId}`);

@@ -29,6 +29,7 @@ import {
   testCertifier,
   testRecover,
 } from "@quorate/testkit";
+import { heldProofOf, rawProofOf } from "../lib/signed-bytes.ts";
 import { type FuzzCase, readProof } from "./fuzz-case.ts";
 import { Broken, must, Oracle } from "./oracle.ts";
 import {
@@ -326,10 +327,12 @@ export class Stage {
     const vote = decodeVote(proof.leaf);
     if (!vote.ok) return "REFUSED";
     const set = epochOf(Math.min(vote.value.epoch, this.epoch)).set;
-    const read = verifyVote({ vote: vote.value, proof }, set, (key, message, signature) =>
-      this.#ed25519.verify(key, message, signature),
+    const read = verifyVote(
+      { vote: vote.value, proof: heldProofOf(proof) },
+      set,
+      (key, message, signature) => this.#ed25519.verify(key, message, signature),
     );
-    if (read.ok) this.oracle.proof(proof);
+    if (read.ok) this.oracle.proof(rawProofOf(heldProofOf(proof)));
     return read.ok ? "PASSED" : "REFUSED";
   }
 

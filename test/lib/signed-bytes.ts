@@ -109,6 +109,20 @@ export function readProofJson(json: unknown): RawProof {
   return { leaf: fromBase64(leaf), signature: fromBase64(signature), path: siblings, index, size };
 }
 
+type HeldProof = Omit<RawProof, "leaf" | "path"> & Readonly<Record<"leaf" | "path", string>>;
+
+/** A proof as a process holds it. */
+export const rawProofOf = (held: HeldProof): RawProof => ({
+  ...readProofJson(held),
+  signature: held.signature,
+});
+
+export const heldProofOf = (raw: RawProof): HeldProof => ({
+  ...raw,
+  leaf: Buffer.from(raw.leaf).toString("base64"),
+  path: Buffer.concat(raw.path).toString("base64"),
+});
+
 // Merkle trees as in RFC 6962: a leaf is hashed behind a 0, an inner node behind a 1.
 const hash = (kind: number, ...parts: Uint8Array[]): Uint8Array =>
   blake3(Buffer.concat([Buffer.of(kind), ...parts]));

@@ -117,10 +117,10 @@ describe("verifyFrame and verifyVote", () => {
     const { leaf, path, signature } = first!.proof;
     for (const proof of [
       { leaf, path, index: 0, size: 3 },
-      { leaf, path: [], index: 0, size: 1 },
+      { leaf, path: "", index: 0, size: 1 },
       { leaf, path, index: 1, size: 2 },
-      { leaf, path: [...path, ...path], index: 0, size: 4 },
-      { leaf, path: Array.from({ length: 9 }, () => new Uint8Array(32)), index: 0, size: 512 },
+      { leaf, path: btoa(atob(path).repeat(2)), index: 0, size: 4 },
+      { leaf, path: Buffer.alloc(9 * 32).toString("base64"), index: 0, size: 512 },
     ])
       expect(verifyVote({ ...first!, proof: { ...proof, signature } }, set, verify).ok).toBe(false);
   });

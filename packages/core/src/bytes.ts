@@ -2,32 +2,31 @@ import { blake3 } from "@noble/hashes/blake3.js";
 import { sha256 } from "@noble/hashes/sha2.js";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { createBLAKE3, type IHasher } from "hash-wasm";
+import { createBLAKE3, createKeccak, type IHasher } from "hash-wasm";
 import { assert } from "./result.ts";
 
 export { bytesToHex, concatBytes, hexToBytes, sha256 };
 /** UTF-8 bytes of a text. */
 export const utf8: (text: string) => Uint8Array = utf8ToBytes;
 
-// WebAssembly is several times faster, but is compiled asynchronously. JavaScript serves until then, or if that fails.
-let wasm: IHasher | null = null;
-createBLAKE3().then(
-  (hasher) => (wasm = hasher),
-  () => {},
-);
+type Hash = (...parts: readonly Uint8Array[]) => Uint8Array;
+
+/** WebAssembly is several times faster, but is compiled asynchronously. JavaScript serves until then, or if that fails. */
+function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint8Array): Hash {
+  let wasm: IHasher | null = null;
+  compiling.then((hasher) => (wasm = hasher)).catch(() => {});
+  return (...parts) => {
+    if (wasm === null) return plain(concatBytes(...parts));
+    wasm.init();
+    for (const part of parts) wasm.update(part);
+    return wasm.digest("binary");
+  };
+}
 
 /** BLAKE3-256 of the parts joined. */
-export function hash(...parts: readonly Uint8Array[]): Uint8Array {
-  if (wasm === null) return blake3(concatBytes(...parts));
-  wasm.init();
-  for (const part of parts) wasm.update(part);
-  return wasm.digest("binary");
-}
-
+export const hash: Hash = fastest(createBLAKE3(), blake3);
 /** The EVM's hash, of the parts joined. */
-export function keccak256(...parts: readonly Uint8Array[]): Uint8Array {
-  return keccak_256(concatBytes(...parts));
-}
+export const keccak256: Hash = fastest(createKeccak(256), keccak_256);
 
 /** A u64 in 8 bytes, big-endian. */
 export function u64(value: bigint): Uint8Array {
@@ -57,19 +56,28 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 
 const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
+const DIGITS = utf8(BASE64);
+const PADDING = 61;
+/** Enough for a vote's leaf or path. */
+const scratch = new Uint8Array(1_024);
+/** A standard of all runtimes, which TypeScript files under the DOM. */
+declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
+const decoder = new TextDecoder();
+
 /** Standard base64 with padding. Written here because core may use neither Node's Buffer nor the DOM's btoa. */
-export function toBase64(bytes: Uint8Array): string {
-  let out = "";
-  for (let i = 0; i < bytes.length; i += 3) {
-    const a = bytes[i] ?? 0;
-    const b = bytes[i + 1];
-    const c = bytes[i + 2];
-    const n = (a << 16) | ((b ?? 0) << 8) | (c ?? 0);
-    out += BASE64.charAt(n >> 18) + BASE64.charAt((n >> 12) & 63);
-    out += b === undefined ? "=" : BASE64.charAt((n >> 6) & 63);
-    out += c === undefined ? "=" : BASE64.charAt(n & 63);
+export function toBase64(bytes: Uint8Array, length = bytes.length): string {
+  const size = 4 * Math.ceil(length / 3);
+  const out = size <= scratch.length ? scratch : new Uint8Array(size);
+  for (let i = 0, at = 0; i < length; i += 3, at += 4) {
+    const b = i + 1 < length ? (bytes[i + 1] ?? 0) : 0;
+    const c = i + 2 < length ? (bytes[i + 2] ?? 0) : 0;
+    const n = ((bytes[i] ?? 0) << 16) | (b << 8) | c;
+    out[at] = DIGITS[n >> 18] ?? 0;
+    out[at + 1] = DIGITS[(n >> 12) & 63] ?? 0;
+    out[at + 2] = i + 1 < length ? (DIGITS[(n >> 6) & 63] ?? 0) : PADDING;
+    out[at + 3] = i + 2 < length ? (DIGITS[n & 63] ?? 0) : PADDING;
   }
-  return out;
+  return decoder.decode(out.subarray(0, size));
 }
 
 // By character code; 255 is no base64 digit. A table of bytes, for every stored vote is read through it.

@@ -11,9 +11,8 @@ export function isSameVote(one: SignedVote, other: SignedVote): boolean {
     a.index === b.index &&
     a.size === b.size &&
     equalBytes(a.signature, b.signature) &&
-    equalBytes(a.leaf, b.leaf) &&
-    a.path.length === b.path.length &&
-    a.path.every((step, i) => equalBytes(step, b.path[i] ?? new Uint8Array()))
+    a.leaf === b.leaf &&
+    a.path === b.path
   );
 }
 

@@ -1,4 +1,4 @@
-import { concatBytes, fromBase64, toBase64 } from "../bytes.ts";
+import { fromBase64, toBase64 } from "../bytes.ts";
 import { LIMITS } from "../limits.ts";
 import { err, ok, type Result } from "../result.ts";
 import { decodeVote, type SignedVote, type VoteError } from "./vote.ts";
@@ -28,10 +28,10 @@ export function voteToJson(signed: SignedVote, peerId: string): VoteJson {
     timestamp: isoTime(vote.issuedAtMs),
     signature: toBase64(proof.signature),
     peer_id: peerId,
-    leaf: toBase64(proof.leaf),
+    leaf: proof.leaf,
     index: proof.index,
     size: proof.size,
-    path: toBase64(concatBytes(...proof.path)),
+    path: proof.path,
   };
 }
 
@@ -52,9 +52,8 @@ export function voteFromJson(json: unknown): Result<SignedVote, VoteError> {
   if (!vote.ok) return vote;
   if (fields.value !== vote.value.value.toString())
     return bad("stored vote's value is not the one that was signed");
-  const path: Uint8Array[] = [];
-  for (let at = 0; at < joined.length; at += 32) path.push(joined.slice(at, at + 32));
-  return ok({ vote: vote.value, proof: { leaf, index, size, path, signature } });
+  const proof = { leaf: String(fields.leaf), index, size, path: String(fields.path), signature };
+  return ok({ vote: vote.value, proof });
 }
 
 function bytesOf(text: unknown, bytesMax: number): Uint8Array | null {

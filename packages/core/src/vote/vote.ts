@@ -1,4 +1,4 @@
-import { concatBytes, lengthPrefixed, u16, u64, utf8 } from "../bytes.ts";
+import { concatBytes, fromBase64, lengthPrefixed, toBase64, u16, u64, utf8 } from "../bytes.ts";
 import type { Charter, Trustee } from "../charter/charter.ts";
 import {
   type Bytes32,
@@ -32,12 +32,15 @@ export interface Vote {
 /**
  * Stands alone: the exact bytes that were signed for, the way up to the signed
  * root, and the signature. A vote signed alone has size 1 and an empty path.
+ *
+ * Leaf and path are base64, as they are stored. A node keeps 100,000 proofs, and typed arrays would make ten objects of each.
  */
 export interface VoteProof {
-  readonly leaf: Uint8Array;
+  readonly leaf: string;
   readonly index: number;
   readonly size: number;
-  readonly path: readonly Uint8Array[];
+  /** The siblings joined, bottom up, 32 bytes each. */
+  readonly path: string;
   /** Ed25519, 64 bytes, over `rootSigningBytes(size, root)`. */
   readonly signature: Uint8Array;
 }
@@ -111,9 +114,10 @@ interface Head extends Pick<Vote, "charter" | "epoch"> {
 const U64_FIELD_BYTES = 2 + 8;
 const HEAD_BYTES = 2 + VOTE_DOMAIN.length + 2 + 32 + U64_FIELD_BYTES;
 
-// Nearly all votes begin alike, so the last head is kept. No result depends on it.
+// Nearly all votes begin alike, so the last head and name are kept. No result depends on them.
 let written: Partial<Head> & Pick<Head, "bytes"> = { bytes: new Uint8Array() };
 let lastRead: Head | null = null;
+let lastNodeId = parseNodeId("");
 const number = new DataView(new ArrayBuffer(8));
 
 const leafBytesOf = ({ txId, nodeId }: Vote): number =>
@@ -163,7 +167,9 @@ export function decodeVote(leaf: Uint8Array): Result<Vote, VoteError> {
   const head = readHead(leaf);
   if (!head.ok) return head;
   const txId = parseTxId(textAt(leaf, txAt));
-  const nodeId = parseNodeId(textAt(leaf, nodeAt));
+  const name = textAt(leaf, nodeAt);
+  if (!lastNodeId.ok || lastNodeId.value !== name) lastNodeId = parseNodeId(name);
+  const nodeId = lastNodeId;
   const value = parseValue(u64At(leaf, valueAt));
   const issued = u64At(leaf, issuedAt);
   if (!value.ok || issued === null) return refuse("MALFORMED", "a number field is not 8 bytes");
@@ -200,14 +206,14 @@ function readHead(leaf: Uint8Array): Result<Head, VoteError> {
   return ok(lastRead);
 }
 
-/** Copies of `count` fields; null unless they fill the bytes exactly. */
+/** Views of `count` fields; null unless they fill the bytes exactly. */
 function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
   const fields: Uint8Array[] = [];
   let at = 0;
   for (let i = 0; i < count; i++) {
     const end = fieldEnd(bytes, at);
     if (end > bytes.length) return null;
-    fields.push(bytes.slice(at + 2, end));
+    fields.push(bytes.subarray(at + 2, end));
     at = end;
   }
   return at === bytes.length ? fields : null;
@@ -265,7 +271,7 @@ export function decodeFrame(bytes: Uint8Array): Result<VoteFrame, VoteError> {
   const count = (bytes[65] ?? 0) * 256 + (bytes[66] ?? 0);
   if (count < 1 || count > LIMITS.votesPerFrameMax)
     return refuse("MALFORMED", "frame must hold 1 to 256 votes");
-  const leaves = readFields(bytes.subarray(FRAME_OVERHEAD_BYTES), count);
+  const leaves = readFields(bytes.slice(FRAME_OVERHEAD_BYTES), count);
   if (leaves === null) return refuse("MALFORMED", "votes do not fit the frame");
   return ok({ signature, leaves });
 }
@@ -299,6 +305,13 @@ export function openFrame(
   return ok(withProofs(read.value, frame.leaves, () => frame.signature));
 }
 
+const joined = new Uint8Array(32 * Math.log2(LIMITS.votesPerFrameMax));
+
+function pathText(path: readonly Uint8Array[]): string {
+  path.forEach((sibling, level) => joined.set(sibling, 32 * level));
+  return toBase64(joined, 32 * path.length);
+}
+
 function withProofs(
   read: readonly Vote[],
   leaves: readonly Uint8Array[],
@@ -309,10 +322,8 @@ function withProofs(
   const votes = leaves.map((leaf, index) => {
     const vote = read[index];
     assert(vote !== undefined, "each leaf was read");
-    return {
-      vote,
-      proof: { leaf, index, size: leaves.length, path: paths[index] ?? [], signature },
-    };
+    const [path, size] = [pathText(paths[index] ?? []), leaves.length];
+    return { vote, proof: { leaf: toBase64(leaf), index, size, path, signature } };
   });
   return { signature, root, votes };
 }
@@ -363,11 +374,15 @@ export function verifyVote(
   verify: Verify,
 ): Result<VerifiedVote, VoteError> {
   // The fields are read from the signed bytes again: what was decoded elsewhere proves nothing.
-  const vote = decodeVote(signed.proof.leaf);
+  const [leaf, siblings] = [fromBase64(signed.proof.leaf), fromBase64(signed.proof.path)];
+  if (leaf === null || siblings === null) return refuse("MALFORMED", "the proof is not base64");
+  const vote = decodeVote(leaf);
   if (!vote.ok) return vote;
   const member = checkMembership(vote.value, set);
   if (!member.ok) return member;
-  const { leaf, index, size, path, signature } = signed.proof;
+  const { index, size, signature } = signed.proof;
+  const path: Uint8Array[] = [];
+  for (let at = 0; at < siblings.length; at += 32) path.push(siblings.subarray(at, at + 32));
   const root = rootFromPath(leaf, index, size, path);
   if (root === null || size > LIMITS.votesPerFrameMax)
     return refuse("MALFORMED", "inclusion path does not fit");

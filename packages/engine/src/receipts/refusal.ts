@@ -1,11 +1,12 @@
-import type {
-  NodeId,
-  PeerId,
-  RefusalReason,
-  RefusedByRules,
-  TxId,
-  Value,
-  VerifiedVote,
+import {
+  encodeVote,
+  type NodeId,
+  type PeerId,
+  type RefusalReason,
+  type RefusedByRules,
+  type TxId,
+  type Value,
+  type VerifiedVote,
 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 
@@ -52,11 +53,13 @@ const BY_NETWORK: Readonly<Record<GossipRefusal["reason"], RefusalReason>> = {
   oversized: "oversized",
 };
 
-export function refusalByRules(vote: VerifiedVote, code: RefusedByRules): Refusal {
-  const { txId, nodeId } = vote.vote;
+export function refusalByRules(
+  { vote, peerId: author }: VerifiedVote,
+  code: RefusedByRules,
+): Refusal {
+  const { txId, nodeId } = vote;
   const reason = BY_RULES[code];
-  const { peerId: author, proof } = vote;
-  return { reason, bytes: proof.leaf, txId, voter: nodeId, author, forwarder: null };
+  return { reason, bytes: encodeVote(vote), txId, voter: nodeId, author, forwarder: null };
 }
 
 export function refusalByNetwork(refusal: GossipRefusal): Refusal {

@@ -1,9 +1,9 @@
-import { equalBytes, type HeardVote, LIMITS, type VerifiedVote } from "@quorate/core";
-import { LRUCache } from "lru-cache";
+import { type HeardVote, LIMITS, type VerifiedVote } from "@quorate/core";
+import { growingLru } from "../util/lru.ts";
 
 /** The last verified vote of each trustee on each id. They come back from etcd, and need neither decoding nor verification then. */
 export class HeardVotes {
-  readonly #votes = new LRUCache<string, VerifiedVote[]>({ max: LIMITS.heardVotesMax });
+  readonly #votes = growingLru<string, VerifiedVote[]>(LIMITS.heardVotesMax);
   #count = 0;
 
   note(verified: VerifiedVote): void {
@@ -22,6 +22,6 @@ export class HeardVotes {
 
   readonly find: HeardVote = ({ vote, proof }) => {
     const heard = this.at(vote.txId, vote.nodeId);
-    return heard !== undefined && equalBytes(heard.proof.leaf, proof.leaf) ? heard.vote : undefined;
+    return heard?.proof.leaf === proof.leaf ? heard.vote : undefined;
   };
 }

@@ -21,7 +21,7 @@ test("the expected vote is handed back only when exactly that is stored", () => 
   const others = [
     vote(cluster, 1, "tx", 8),
     { ...heard, proof: { ...proof, signature: new Uint8Array(64) } },
-    { ...heard, proof: { ...proof, path: [new Uint8Array(32)] } },
+    { ...heard, proof: { ...proof, path: Buffer.alloc(32).toString("base64") } },
   ];
   for (const other of others)
     expect(voteRead(writeVote(other, heard.peerId))).toEqual({

@@ -1,9 +1,7 @@
-import { isoTime, type PeerId, type SignedVote } from "@quorate/core";
+import { isoTime, type PeerId, type SignedVote, toBase64 } from "@quorate/core";
 
 /** What the votes of one frame share, by its signature. */
 const shared = new WeakMap<Uint8Array, { ms: number; peerId: PeerId; text: string }>();
-/** More than the longest leaf, and than the longest path. */
-const joined = Buffer.alloc(1_024);
 
 /**
  * The text of core's `voteToJson`, which states the format. Nothing in it needs escaping. It is put together by hand, because
@@ -12,24 +10,15 @@ const joined = Buffer.alloc(1_024);
 export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
   const { leaf, index, size, path, signature } = proof;
   const head = `{"value":"${vote.value}",${sharedText(vote.issuedAtMs, signature, peerId)}`;
-  const place = `"index":${index},"size":${size},"path":"${base64Of(path)}"`;
-  return `${head},"leaf":"${base64Of([leaf])}",${place}}`;
+  const place = `"index":${index},"size":${size},"path":"${path}"`;
+  return `${head},"leaf":"${leaf}",${place}}`;
 }
 
 function sharedText(ms: number, signature: Uint8Array, peerId: PeerId): string {
   const known = shared.get(signature);
   if (known?.ms === ms && known.peerId === peerId) return known.text;
-  const fields = { timestamp: isoTime(ms), signature: base64Of([signature]), peer_id: peerId };
+  const fields = { timestamp: isoTime(ms), signature: toBase64(signature), peer_id: peerId };
   const text = JSON.stringify(fields).slice(1, -1);
   shared.set(signature, { ms, peerId, text });
   return text;
-}
-
-function base64Of(parts: readonly Uint8Array[]): string {
-  let length = 0;
-  for (const part of parts) {
-    joined.set(part, length);
-    length += part.length;
-  }
-  return joined.toString("base64", 0, length);
 }

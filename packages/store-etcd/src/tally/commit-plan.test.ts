@@ -84,7 +84,7 @@ test("a commit that convicts dissenters of a hundred trustees fits a request, wi
   const fixture = new TallyFixture(CLUSTER, 100);
   // The longest id there is, and each vote with a place in the largest frame.
   const txId = txIdOf("t".repeat(LIMITS.txIdCharsMax));
-  const path = Array.from({ length: 8 }, () => new Uint8Array(32));
+  const path = Buffer.alloc(8 * 32).toString("base64");
   const votes = fixture.members.map((_, i) => {
     const vote = fixture.vote(i, txId, valueOf(i < 33 ? 8n : LIMITS.valueMax));
     return { ...vote, proof: { ...vote.proof, path } };

@@ -178,7 +178,8 @@ export class Liar {
       if (own?.vote.value === value) return own;
       const vote = { charter, epoch, txId, value, nodeId, issuedAtMs: 1 };
       const signature = own?.proof.signature ?? new Uint8Array(64);
-      return { vote, proof: { leaf: encodeVote(vote), index: 0, size: 1, path: [], signature } };
+      const leaf = Buffer.from(encodeVote(vote)).toString("base64");
+      return { vote, proof: { leaf, index: 0, size: 1, path: "", signature } };
     });
   }
 

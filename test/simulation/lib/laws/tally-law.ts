@@ -1,5 +1,5 @@
 import type { BanEntry, Change, ChangeSet } from "@quorate/ports";
-import { fromBase64, readVote } from "../../../lib/signed-bytes.ts";
+import { fromBase64, rawProofOf, readVote } from "../../../lib/signed-bytes.ts";
 import type { Accuse, Roll } from "./law.ts";
 
 type Of<Kind> = Extract<Change, { kind: Kind }>;
@@ -105,7 +105,7 @@ export class TallyLaw {
 
   #vote({ txId, vote, peerId }: Of<"vote">, bannedBefore: ReadonlySet<string>): void {
     const tx = this.fold(txId);
-    const read = this.#roll.vote(vote.proof);
+    const read = this.#roll.vote(rawProofOf(vote.proof));
     const isGenuine =
       read !== null &&
       read.by.peerId === peerId &&
