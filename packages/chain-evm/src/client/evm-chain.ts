@@ -76,7 +76,8 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
   const readMarket = createMarketReader(pool);
   // An id is asked for every second until it is final.
   const recordKeys = new LRUCache<TxId, Bytes32>({
-    max: LIMITS.viewTransactionsMax,
+    maxSize: LIMITS.viewTransactionsMax,
+    sizeCalculation: () => 1,
     memoMethod: (txId) => recordKeyOf(options.clusterId, txId),
   });
   let started = false;

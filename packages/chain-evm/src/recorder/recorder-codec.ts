@@ -12,12 +12,10 @@ import {
   type Signature,
   type SignedCharter,
   unwrap,
-  type Value,
 } from "@quorate/core";
 import type { ChainRecord, CharterInForce, Delivery, Hex, RecordEvent } from "@quorate/ports";
 import {
   decodeErrorResult,
-  decodeEventLog,
   decodeFunctionResult,
   encodeEventTopics,
   encodeFunctionData,
@@ -29,6 +27,10 @@ import { recorderAbi as abi } from "./recorder.generated.ts";
 
 const [RECORDED_TOPIC] = encodeEventTopics({ abi, eventName: "Recorded" });
 const [DUPLICATE_TOPIC] = encodeEventTopics({ abi, eventName: "Duplicate" });
+
+const RECORDS_OF = encodeFunctionData({ abi, functionName: "recordsOf", args: [[]] }).slice(2, 10);
+/** Where a list begins that is the only argument or result, in bytes. */
+const LIST_AT = 32;
 
 const NO_CHARTER: Hex = `0x${"0".repeat(64)}`;
 
@@ -116,16 +118,16 @@ export const charterAtView = (epoch: Epoch): View<Bytes32 | null> => ({
 
 /** Null for each key without a record. */
 export const recordsView = (keys: readonly Hex[]): View<readonly (ChainRecord | null)[]> => ({
-  data: encodeFunctionData({ abi, functionName: "recordsOf", args: [keys] }),
+  data: `0x${RECORDS_OF}${[LIST_AT, keys.length].map(wordOf).join("")}${keys.map(digitsOf).join("")}`,
   decode: (data) => {
-    const records = decoding("recordsOf result", () =>
-      decodeFunctionResult({ abi, functionName: "recordsOf", data }),
-    );
-    if (records.length !== keys.length)
+    const [at, count, ...words] = u64Words(data, 2 + 3 * keys.length, "recordsOf result");
+    if (at !== BigInt(LIST_AT) || count !== BigInt(keys.length))
       throw malformed("has another number of records than was asked");
-    return records.map(({ set, value, blockNumber }) =>
-      set ? { value: toValue(value), blockNumber } : null,
-    );
+    return keys.map((_, i) => {
+      const [value = 0n, blockNumber = 0n, set = 0n] = words.slice(3 * i, 3 * i + 3);
+      if (set > 1n) throw malformed("has a bad recordsOf result");
+      return set === 1n ? { value: unwrap(parseValue(value)), blockNumber } : null;
+    });
   },
 });
 
@@ -135,14 +137,24 @@ export function decodeRecordEvent(log: EventShape): RecordEvent | null {
   if (topic !== RECORDED_TOPIC && topic !== DUPLICATE_TOPIC) return null;
   if (key === undefined || log.topics.length !== 2)
     throw malformed("has a bad event of the contract");
-  const event = decoding("event of the contract", () =>
-    decodeEventLog({ abi, topics: [topic, key], data: log.data, strict: true }),
-  );
-  if (event.eventName === "Recorded")
-    return { kind: "recorded", key, value: toValue(event.args.value) };
-  if (event.eventName !== "Duplicate") return null;
-  const { standing, refused } = event.args;
-  return { kind: "duplicate", key, value: toValue(standing), same: standing === refused };
+  const count = topic === RECORDED_TOPIC ? 1 : 2;
+  const [standing, refused] = u64Words(log.data, count, "event of the contract");
+  const value = unwrap(parseValue(standing));
+  if (refused === undefined) return { kind: "recorded", key, value };
+  return { kind: "duplicate", key, value, same: standing === refused };
+}
+
+const wordOf = (number: number): string => number.toString(16).padStart(64, "0");
+const digitsOf = (hex: Hex): string => hex.slice(2);
+
+/** Records and their events are read by hand: every node reads each one, and viem took a tenth of its CPU. */
+function u64Words(data: Hex, count: number, what: string): bigint[] {
+  if (data.length !== 2 + 64 * count) throw malformed(`has a bad ${what}`);
+  return Array.from({ length: count }, (_, i) => {
+    const word = BigInt(`0x${data.slice(2 + 64 * i, 66 + 64 * i)}`);
+    if (word >> 64n !== 0n) throw malformed("has a value beyond 64 bits");
+    return word;
+  });
 }
 
 /**
@@ -178,10 +190,4 @@ function decoding<T>(what: string, decode: () => T): T {
   } catch (error) {
     throw malformed(`has a bad ${what}`, error);
   }
-}
-
-function toValue(input: bigint): Value {
-  const value = parseValue(input);
-  if (!value.ok) throw malformed("has a value beyond 64 bits");
-  return value.value;
 }

@@ -55,6 +55,24 @@ async function start(endpoints = 2, finalizedDepth = 2, tally = new Tally()) {
   return { ...parts, tally, calls, told, aborted, confirmations, plant, after };
 }
 
+test("a busy node reads what is only submitted every 15 s, and at once for a client", async () => {
+  const { tally, chain, confirmations, plant, after } = await start(2);
+  const [read, ids] = [vi.spyOn(chain, "recordsOf"), names(120)];
+  for (const id of ids) await tally.decide(id);
+  await tally.pass(1_500);
+  read.mockClear();
+  await tally.confirm("a");
+  plant("a", 2);
+  expect(await after(4_000)).toEqual(CONFIRMED);
+  expect(read.mock.calls.flatMap(([txIds]) => txIds)).toEqual(["a"]);
+  const [first = "", second = ""] = ids;
+  plant(first, 2);
+  void confirmations.look(tx(first), tally);
+  expect(await after(1_100, first)).toEqual(CONFIRMED);
+  plant(second, 2);
+  expect(await after(30_000, second)).toEqual(CONFIRMED);
+});
+
 describe("a transaction", () => {
   test.for([2, 1_000])(
     "is confirmed when the contract holds its value %i blocks deep, whatever etcd says, and without old state",
@@ -151,7 +169,7 @@ describe("endpoints", () => {
     const { chain, view, plant, after } = await start(1, 2, tally);
     chain.plant(tx("a"), valueOf(8));
     plant("b", 2);
-    view.distrust(tx("b"));
+    vi.spyOn(view, "snapshot").mockReturnValue(null);
     expect([await after(60_000), await after(0, "b")]).toEqual([SUBMITTED, UNSURE]);
   });
 

@@ -47,6 +47,9 @@ export interface Standing {
 
 const WAIT_MS_MIN = 1_000;
 const WAIT_MS_MAX = 15_000;
+/** With more ids awaited than this, and no client waiting, the contract is read less often. */
+const BUSY_IDS = 100;
+const BUSY_WAIT_MS = 3_000;
 /** The pause after a full page of confirmed values was read again. */
 const AGAIN_MS = 5_000;
 /** How long the contract may lack what etcd calls confirmed, in ms: this node's endpoints may be behind. */
@@ -76,6 +79,7 @@ export class Confirmations {
   #dueMs = 0;
   #waitMs = WAIT_MS_MIN;
   #readAgainMs = 0;
+  #readAllMs = 0;
 
   constructor(options: ConfirmationOptions, dependencies: ConfirmationDependencies) {
     this.#options = options;
@@ -115,14 +119,14 @@ export class Confirmations {
 
   /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
   look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
-    this.#await(txId);
-    if (!this.#awaited.has(txId)) return Promise.resolve();
+    if (this.#confirmed.has(txId)) return Promise.resolve();
     return new Promise((resolve) => {
       const done = (): void => {
         this.#waiters.delete(done);
         resolve();
       };
       this.#waiters.add(done);
+      this.#await(txId);
       signal.addEventListener("abort", done, { once: true });
       if (signal.aborted) done();
     });
@@ -143,14 +147,28 @@ export class Confirmations {
     forgetOldest(this.#awaited);
     this.#waitMs = WAIT_MS_MIN;
     // Not at once: what comes together is read together.
-    this.#dueMs = Math.min(this.#dueMs, this.#deps.clock.monotonicMs() + WAIT_MS_MIN);
-    this.#job.wake();
+    const dueMs = this.#deps.clock.monotonicMs() + (this.#isBusy() ? BUSY_WAIT_MS : WAIT_MS_MIN);
+    if (dueMs < this.#dueMs || this.#awaited.size === 1) this.#job.wake();
+    this.#dueMs = Math.min(this.#dueMs, dueMs);
+  }
+
+  #isBusy(): boolean {
+    return this.#awaited.size > BUSY_IDS && this.#waiters.size === 0;
+  }
+
+  /** Most of what is only SUBMITTED is not final yet. A busy node asks for it seldom. */
+  #dueIds(): TxId[] {
+    const { view, clock } = this.#deps;
+    if (this.#isBusy() && clock.monotonicMs() < this.#readAllMs)
+      return [...this.#awaited].filter((txId) => view.status(txId) !== "SUBMITTED");
+    this.#readAllMs = clock.monotonicMs() + WAIT_MS_MAX;
+    return [...this.#awaited];
   }
 
   async #readWhenDue({ signal }: { readonly signal: AbortSignal }): Promise<void> {
     const { clock } = this.#deps;
     if (this.#isIdle() || clock.monotonicMs() < this.#dueMs) return;
-    this.#dueMs = clock.monotonicMs() + this.#waitMs;
+    this.#dueMs = clock.monotonicMs() + Math.max(this.#waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
     this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
     try {
       await this.#read(signal);
@@ -168,7 +186,7 @@ export class Confirmations {
     if (final === null) return;
     const isDue = this.#waiters.size > 0 || clock.monotonicMs() >= this.#readAgainMs;
     if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
-    const all = [...this.#awaited];
+    const all = this.#dueIds();
     for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
       const txIds = all.slice(at, at + LIMITS.chainBatchMax);
       const records = await this.#records.recordsOf(txIds, final, options);
@@ -192,7 +210,7 @@ export class Confirmations {
 
   /** What a single endpoint once showed counts for as long as it shows it. Some at a time, the longest unread first. */
   async #readAgain(final: BlockRef, signal: AbortSignal): Promise<void> {
-    const some = [...this.#confirmed].slice(0, LIMITS.chainBatchMax);
+    const some = [...this.#confirmed.entries().take(LIMITS.chainBatchMax)];
     if (some.length === LIMITS.chainBatchMax)
       this.#readAgainMs = this.#deps.clock.monotonicMs() + AGAIN_MS;
     const txIds = some.map(([txId]) => txId);
@@ -241,8 +259,7 @@ export class Confirmations {
 
 /** Keeps as many as the view does. */
 function forgetOldest(kept: Set<TxId> | Map<TxId, unknown>): void {
-  for (const oldest of kept.keys()) {
-    if (kept.size <= LIMITS.viewTransactionsMax) return;
-    kept.delete(oldest);
-  }
+  if (kept.size <= LIMITS.viewTransactionsMax) return;
+  // Many at once: to find the first key, V8 walks over all that were deleted.
+  for (const oldest of kept.keys().take(LIMITS.chainBatchMax)) kept.delete(oldest);
 }
