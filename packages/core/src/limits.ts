@@ -45,8 +45,8 @@ export const LIMITS = {
   pendingVotesMax: 50_000,
   /** How long an own vote should wait for its record under overload, in ms: no longer than a backup waits for the owner. */
   intakeWaitMs: 1_000,
-  /** Own votes that may always wait: two full batches. One under overload, when each trustee may open other ids. */
-  intakeVotesMin: { calm: 512, overloaded: 256 },
+  /** Own votes that may always wait: two full batches. One under overload, when each trustee may open other ids. Fewer where one takes seconds. */
+  intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,
   /**

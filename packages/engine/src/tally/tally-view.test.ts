@@ -135,7 +135,6 @@ const action = fc.oneof(
   often(6, fc.record({ kind: fc.constant("others"), step: steps })),
   often(4, fc.record({ kind: fc.constant("own"), step: decided })),
   often(4, fc.record(named("stream"))),
-  often(2, fc.record(named("distrust"))),
   often(2, fc.record(named("slow read"))),
   often(2, fc.record(named("read arrives"))),
 );
@@ -155,7 +154,6 @@ test("whatever a view holds was the store's state at the version it names, or no
     for (const next of actions) {
       if (next.kind === "others") await tally.do(next.step);
       else if (next.kind === "own") await tally.do(next.step, view);
-      else if (next.kind === "distrust") view.distrust(tx(next.id));
       else if (next.kind === "slow read") reads.push(await tally.read(next.id));
       else if (next.kind === "stream") for (const set of stream.splice(0, 1)) view.apply(set);
       else for (const read of reads.splice(0, 1)) view.adopt(read);

@@ -187,13 +187,6 @@ export class TallyView {
     });
   }
 
-  /** Makes the view ask the store again before the next decision: a commit's result is unknown. */
-  distrust(txId: TxId): void {
-    const entry = this.#entries.get(txId) ?? newEntry();
-    entry.complete = false;
-    this.#put(txId, entry);
-  }
-
   /** Folds one revision in. @returns the transactions that it touched. */
   apply(set: ChangeSet): ReadonlySet<TxId> {
     assert(set.revision > this.#revision, "revisions come in order");
@@ -277,20 +270,15 @@ export class TallyView {
     this.#entries.delete(txId);
     this.#entries.set(txId, entry);
     if (this.#entries.size <= this.#entriesMax) return;
-    // Old settled entries go first. Looking at a bounded number keeps this cheap; when all are open, the oldest is forgotten and asked for again.
-    let oldest: TxId | null = null;
-    let looked = 0;
-    for (const [id, e] of this.#entries) {
-      oldest ??= id;
-      // Without a status but decided it is what is left of a purged one; one that just opens has neither yet.
-      if (isSettled(e.status) || (e.status === null && e.decision !== null)) {
-        oldest = id;
-        break;
-      }
-      if (++looked >= 64) break;
-    }
-    // It may come back. It then looks like a new one, and the guard of its first commit says that it is not.
-    if (oldest !== null) this.#entries.delete(oldest);
+    // Many at once: to find the first entry, V8 walks over all that were deleted.
+    const surplus = Math.ceil(this.#entriesMax / 100);
+    const oldest = [...this.#entries.entries().take(surplus + 63)];
+    // Settled ones go first. Without a status but decided it is what is left of a purged one.
+    const rank = ([, e]: [TxId, Entry]): number =>
+      isSettled(e.status) || (e.status === null && e.decision !== null) ? 0 : 1;
+    // One may come back. It then looks like a new one, and the guard of its first commit says that it is not.
+    for (const [id] of oldest.sort((a, b) => rank(a) - rank(b)).slice(0, surplus))
+      this.#entries.delete(id);
   }
 
   /** Only for bans that were verified. @param ban null when it has ended */

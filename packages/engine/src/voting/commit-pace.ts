@@ -4,7 +4,9 @@ import type { PipelineOptions } from "./vote-pipeline-options.ts";
 
 /** The longest that a slow etcd makes the batching window. */
 const WINDOW_MS_MAX = 100;
-/** Beyond it an owner counts as gone, however slow everything is: the last of five ranks writes 4 s after it. */
+/** Beyond it an owner counts as gone, however slow everything is. Backups that write too soon make a slow cluster slower. */
+const FIRST_BACKUP_MS_MAX = 5_000;
+/** Between two backups. */
 const STAGGER_MS_MAX = 1_000;
 
 /** How long a node waits before it commits. It waits longer while etcd or the other nodes are slow. */
@@ -33,7 +35,8 @@ export class CommitPace {
   waitMs(rank: number): number {
     const slowMs = Math.min(this.commitMs.value, WINDOW_MS_MAX);
     const windowMs = Math.max(this.#least.windowMs, this.#spreadMs, slowMs);
-    const staggerMs = Math.min(3 * this.othersMs.value, STAGGER_MS_MAX);
-    return windowMs + rank * Math.max(this.#least.staggerMs, staggerMs);
+    const patienceMs = Math.max(this.#least.staggerMs, 3 * this.othersMs.value);
+    const firstMs = rank === 0 ? 0 : Math.min(patienceMs, FIRST_BACKUP_MS_MAX);
+    return windowMs + firstMs + Math.max(0, rank - 1) * Math.min(patienceMs, STAGGER_MS_MAX);
   }
 }

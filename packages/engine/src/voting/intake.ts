@@ -2,6 +2,7 @@ import { LIMITS, type NodeId, type TxId, type Value } from "@quorate/core";
 import type { VoteJournal } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
+import { MovingAverage } from "../util/moving-average.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { VotePublisher } from "./vote-publisher.ts";
 
@@ -13,6 +14,8 @@ export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view
 
 /** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
 const OVERLOADED_MS = 5_000;
+/** When own votes wait longer than this on average, even the usual minimum is too much, in ms. */
+const SLOW_MS = 3 * LIMITS.intakeWaitMs;
 
 /**
  * Takes the votes of this trustee's clients no faster than the cluster records them.
@@ -30,6 +33,7 @@ export class Intake {
   /** Recorded own votes. The count decays exponentially, so it is their rate times `intakeWaitMs`. */
   #recorded = { count: 0, atMs: Number.NEGATIVE_INFINITY };
   #refusedAtMs = Number.NEGATIVE_INFINITY;
+  readonly #waitMs = new MovingAverage();
 
   constructor(nodeId: NodeId, dependencies: IntakeDependencies) {
     this.#nodeId = nodeId;
@@ -45,7 +49,9 @@ export class Intake {
   /** Refuses all of these votes or none. A refusal is counted, and leaves nothing to cast later. */
   refuses(txIds: readonly TxId[]): boolean {
     const { clock, metrics } = this.#deps;
-    const least = LIMITS.intakeVotesMin[this.#isOverloaded() ? "overloaded" : "calm"];
+    const isSlow = this.#waitMs.value > SLOW_MS;
+    const least =
+      LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
     const hasRoom = this.#waiting.size < Math.max(least, this.#recordedLately());
     if (hasRoom || txIds.some((txId) => this.#isBegun(txId))) return false;
     this.#refusedAtMs = clock.monotonicMs();
@@ -61,8 +67,10 @@ export class Intake {
     if (this.#waiting.has(txId) || view.votes(txId).has(this.#nodeId))
       return await publisher.cast(txId, value);
     this.#waiting.add(txId);
+    const sinceMs = clock.monotonicMs();
     try {
       const outcome = await publisher.cast(txId, value);
+      this.#waitMs.add(clock.monotonicMs() - sinceMs);
       if (outcome.kind === "RECORDED")
         this.#recorded = { count: this.#recordedLately() + 1, atMs: clock.monotonicMs() };
       return outcome;

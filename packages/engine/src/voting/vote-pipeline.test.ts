@@ -228,12 +228,12 @@ describe("races", () => {
 });
 
 describe("failures of the store", () => {
-  test("after a commit of unknown result the store is read before anything else is decided", async () => {
+  test("after a commit of unknown result the guard of the next one shows what was written, without a read for each id", async () => {
     const node = await open({ running: 1 }, { loseReply: true });
     node.fault = faultAt("watch", { delayMs: 60_000 });
     expect([await within(1_000, node.record("tx", 0)), recorded()]).toEqual([["RECORDED"], 1]);
     const calls = node.operations.filter((o) => o === "commit" || o === "read");
-    expect(calls).toEqual(["commit", "read"]);
+    expect(calls).toEqual(["commit", "commit"]);
   });
 
   test.each([

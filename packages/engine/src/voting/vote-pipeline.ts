@@ -282,12 +282,8 @@ export class VotePipeline {
       const fields = { error, transactions: open.length };
       if (retryable) this.#deps.logger.warn("commit failed, its result is unknown", fields);
       else this.#deps.logger.error("commit failed", fields);
-      for (const tx of open) {
-        // Those that needed no commit are done, whatever became of the others.
-        if (tx.state !== "COMMITTING") continue;
-        this.#deps.view.distrust(tx.txId);
-        this.#retryLater(tx, "commit failed");
-      }
+      // Those that needed no commit are done. If the commit was applied, the watch or the next guard shows it.
+      for (const tx of open) if (tx.state === "COMMITTING") this.#retryLater(tx, "commit failed");
     }
   }
 
