@@ -29,6 +29,7 @@ import { ClaimStates, firstOf } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
+import { Rest } from "../util/rest.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
@@ -109,6 +110,7 @@ export class SubmissionClaims {
   /** Changed, and not in the view, which is bounded: the news are yet to be read. */
   readonly #unread = new Set<TxId>();
   readonly #job: Job;
+  readonly #rest: Rest;
   /** Of the repairs in this round. They are thrown at its end, so that they hold up no claim. */
   #failures: unknown[] = [];
 
@@ -118,6 +120,7 @@ export class SubmissionClaims {
     this.#repair = new TallyRepair(dependencies);
     this.#barred = new BarredIds(dependencies);
     this.#paid = new PaidRows(dependencies);
+    this.#rest = new Rest(dependencies.clock);
     this.#job = new Job(
       {
         name: "claiming decided results",
@@ -177,7 +180,8 @@ export class SubmissionClaims {
 
   async #claimAll(options: Options): Promise<void> {
     // A moment for more of them to meet in one commit.
-    await this.#deps.clock.sleep(this.#options.windowMs, options);
+    await this.#deps.clock.sleep(Math.max(this.#options.windowMs, this.#rest.leftMs()), options);
+    this.#rest.begin();
     this.#failures = [];
     await this.#readNews(options);
     await this.#reviewEnded(options);
@@ -244,6 +248,7 @@ export class SubmissionClaims {
       }
     }
     await this.#queue(claimed, options);
+    if (ready.length < this.#options.batchMax) this.#rest.end();
   }
 
   /** What is due, without what the database calls aborted: that is looked at again later. */

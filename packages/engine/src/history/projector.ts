@@ -10,6 +10,7 @@ import {
 import { LRUCache } from "lru-cache";
 import type { SubmitterUses } from "../dependencies/uses.ts";
 import { everyCharter, verifyViolation, violationBehind } from "../byzantine/verify-violation.ts";
+import { Rest } from "../util/rest.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
 
@@ -168,6 +169,7 @@ export class Projector {
   }
 
   async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
+    const rest = new Rest(this.#deps.clock);
     while (!options.signal.aborted) {
       if (this.#waiting.length === 0) {
         await new Promise<void>((resolve) => {
@@ -176,6 +178,9 @@ export class Projector {
         this.#wake = null;
         continue;
       }
+      if (rest.leftMs() > 0) await this.#deps.clock.sleep(rest.leftMs(), options);
+      rest.begin();
+      const waiting = this.#waiting.length;
       const { batch, taken } = await this.#nextBatch(options);
       const expected = this.#position;
       let attempts = 0;
@@ -189,6 +194,7 @@ export class Projector {
         if (attempts === 1 || position !== batch.revision)
           throw new Error(`another projector moved the position to ${String(position)}`);
       }
+      if (taken >= waiting && taken < WAITING_MAX) rest.end();
       this.#waiting.splice(0, taken);
       this.#position = batch.revision;
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));

@@ -1,0 +1,31 @@
+import type { Clock } from "@quorate/ports";
+
+const TIMES_THE_WORK = 8;
+const REST_MS_MAX = 1_000;
+
+/**
+ * The pause after a batch that was not full. A round trip costs about the same for one item as for many. A loop
+ * without a pause would thus use all the CPU that it gets, at any load.
+ */
+export class Rest {
+  readonly #clock: Pick<Clock, "monotonicMs">;
+  #beganMs = 0;
+  #untilMs = Number.NEGATIVE_INFINITY;
+
+  constructor(clock: Pick<Clock, "monotonicMs">) {
+    this.#clock = clock;
+  }
+
+  begin(): void {
+    this.#beganMs = this.#clock.monotonicMs();
+  }
+
+  end(): void {
+    const nowMs = this.#clock.monotonicMs();
+    this.#untilMs = nowMs + Math.min(TIMES_THE_WORK * (nowMs - this.#beganMs), REST_MS_MAX);
+  }
+
+  leftMs(): number {
+    return Math.max(0, this.#untilMs - this.#clock.monotonicMs());
+  }
+}
