@@ -1,4 +1,6 @@
-import { expect, it } from "vitest";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
 import { addressOf, deadline, eventually, startedNode } from "./testing/test-kit.ts";
 
 const started = async (...given: Parameters<typeof startedNode>) =>
@@ -28,3 +30,21 @@ it("an address that is dead, broken or another trustee's is passed over", async 
   await a.waitForPeers(1, { signal: deadline() });
   expect(a.status().subscribers).toEqual([b.localPeerId]);
 });
+
+it("a peer has a round trip time, and is dropped when its cable is cut", async () => {
+  const [a, b] = await Promise.all([started(1), started(2)]);
+  const sockets: Socket[] = [];
+  const cable = createServer((near) => {
+    const far = connect(Number(addressOf(b).split("/")[4]), "127.0.0.1");
+    for (const socket of [near, far]) sockets.push(socket.on("error", () => {}));
+    near.pipe(far).pipe(near);
+  });
+  onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
+  await once(cable.listen(0, "127.0.0.1"), "listening");
+  a.setAddresses(b.localPeerId, [`/ip4/127.0.0.1/tcp/${(cable.address() as AddressInfo).port}`]);
+  const roundTrips = () => a.status().connections.map(({ roundTripMs }) => roundTripMs);
+  await expect.poll(roundTrips, { timeout: 20_000 }).toEqual([expect.any(Number)]);
+  cable.close();
+  for (const socket of sockets) socket.unpipe().pause();
+  await expect.poll(roundTrips, { timeout: 45_000 }).toEqual([]);
+}, 70_000);

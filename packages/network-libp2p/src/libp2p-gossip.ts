@@ -18,7 +18,7 @@ import type {
 } from "@quorate/ports";
 import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
-import { createNode, type Node } from "./libp2p-node.ts";
+import { createNode, type Node, pingAll } from "./libp2p-node.ts";
 import {
   checkAddresses,
   COST_MS,
@@ -139,7 +139,8 @@ export class Libp2pGossip implements Gossip {
     const addresses = parseAddresses(claimed);
     if (!this.#authors.has(peer) || addresses.join() === this.#addresses.get(peer)?.join()) return;
     this.#addresses.set(peer, addresses);
-    this.#redialer.nudge(peer);
+    // Two nodes that start together learn of each other together. One connection is enough.
+    this.#redialer.nudge(peer, peer < this.localPeerId ? 0 : GOSSIP_LIMITS.yieldMs);
   }
 
   /** The refusal's data is the network's own memory: a listener that keeps it copies it. @see Gossip.onRefused */
@@ -191,8 +192,15 @@ export class Libp2pGossip implements Gossip {
       const address = remoteAddr.toString();
       return [{ peerId, address, direction, openedAtMs: timeline.open, roundTripMs }];
     });
-    const listening = node?.getMultiaddrs().map(String) ?? [];
-    return { listening, connections, mesh: subscribers.filter((p) => mesh?.has(p)), subscribers };
+    return {
+      // It lists the machine's interfaces, and `/ready` does not need it.
+      get listening() {
+        return node?.getMultiaddrs().map(String) ?? [];
+      },
+      connections,
+      mesh: subscribers.filter((peer) => mesh?.has(peer)),
+      subscribers,
+    };
   }
 
   /** @throws GossipError STOPPED when stopped meanwhile. @see Gossip.waitForPeers */
@@ -275,7 +283,9 @@ export class Libp2pGossip implements Gossip {
       queueMicrotask(() => this.#onConnection(node, detail)),
     );
     router.addEventListener("subscription-change", () => this.#changes.emit("change"));
+    let heartbeats = 0;
     router.addEventListener("gossipsub:heartbeat", () => {
+      if (heartbeats++ % GOSSIP_LIMITS.ping.everyHeartbeats === 0) pingAll(node);
       this.#changes.emit("change");
       // GossipSub opens its stream once. When a slow reader overflows it, that peer would hear no more.
       for (const connection of node.getConnections().toReversed())

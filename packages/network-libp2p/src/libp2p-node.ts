@@ -15,7 +15,7 @@ import {
 import { type KadDHT, kadDHT, passthroughMapper } from "@libp2p/kad-dht";
 import { type Ping, ping } from "@libp2p/ping";
 import { tcp } from "@libp2p/tcp";
-import type { Cipher } from "@quorate/ports";
+import type { AbortOptions, Cipher } from "@quorate/ports";
 import { createLibp2p, type Libp2pOptions } from "libp2p";
 import { forgetfulDatastore } from "./forgetful-datastore.ts";
 import { toPeerId } from "./identity.ts";
@@ -83,6 +83,19 @@ export async function createNode(init: NodeInit): Promise<Node> {
   return node;
 }
 
+/** Finds peers that vanished without closing (power loss, a cut cable), by yamux's own ping. */
+export function pingAll(node: Node): void {
+  // A busy event loop is not a dead peer.
+  const signal = AbortSignal.timeout(GOSSIP_LIMITS.ping.timeoutMs);
+  for (const connection of node.getConnections()) {
+    const muxer = Reflect.get(connection, "muxer") as { ping(how: AbortOptions): Promise<number> };
+    muxer.ping({ signal }).then(
+      (roundTripMs) => (connection.rtt = roundTripMs),
+      (error: Error) => connection.abort(error),
+    );
+  }
+}
+
 /** @see spec §5.1 Table 2 */
 function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
   return {
@@ -105,8 +118,7 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
     connectionEncrypters: [(components) => withCipher(noise()(components), init.cipher)],
     streamMuxers: [
       yamux({
-        enableKeepAlive: true,
-        keepAliveInterval: 30 * SECOND_MS,
+        enableKeepAlive: false,
         // A peer opens a handful of streams; a thousand (the default) is an attack.
         maxInboundStreams: 32,
         maxOutboundStreams: 256,
@@ -136,15 +148,8 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
       inboundStreamProtocolNegotiationTimeout: 5 * SECOND_MS,
       connectionCloseTimeout: SECOND_MS,
     },
-    connectionMonitor: {
-      enabled: true,
-      // Finds a peer that vanished without closing (power loss, a cut cable).
-      pingInterval: 10 * SECOND_MS,
-      // A busy event loop is not a dead peer: the adaptive timeout may not go lower.
-      pingTimeout: { minTimeout: 10 * SECOND_MS, maxTimeout: 30 * SECOND_MS },
-      abortConnectionOnPingFailure: true,
-      protocolPrefix: PROTOCOL_PREFIX,
-    },
+    // It opens a stream for each ping, which was half of an idle node's CPU. `pingAll` takes its place.
+    connectionMonitor: { enabled: false },
   };
 }
 

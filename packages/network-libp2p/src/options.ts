@@ -15,6 +15,9 @@ export interface GossipOptions {
 export const GOSSIP_LIMITS = {
   /** Both ends may dial at once, and a peer that restarts leaves a dead connection behind. */
   connectionsPerPeerMax: 3,
+  /** How long the node with the lower peer id waits for the other one to dial. */
+  yieldMs: 1_000,
+  ping: { everyHeartbeats: 10, timeoutMs: 20_000 },
   /** So many with each trustee of two charters. */
   connectionsMax: 3 * 2 * LIMITS.trusteesMax,
   /** Addresses of one trustee that are dialled: a machine has a few interfaces. */

@@ -86,11 +86,11 @@ export class Redialer {
   }
 
   /** Dials a peer soon again, as when it has moved. */
-  nudge(peer: PeerId): void {
+  nudge(peer: PeerId, delayMs = 0): void {
     const target = this.#targets.get(peer);
     if (target === undefined || !this.#running) return;
     target.failures = 0;
-    this.#schedule(target, 0);
+    this.#schedule(target, delayMs);
   }
 
   #schedule(target: Target, delayMs: number): void {
