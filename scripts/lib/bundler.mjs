@@ -1,6 +1,7 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
+import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
 import { CACHE, ROOT } from "./paths.mjs";
@@ -151,7 +152,7 @@ function adaptSource(file, readSource, place) {
     .replaceAll("import.meta.url", `require("node:url").pathToFileURL(${path}).href`);
 }
 
-/** Two libraries load files from their own folders. Those files are put beside the bundle. */
+/** Two libraries load files from their own folders: the addon goes beside the bundle, and the parsed protocol into it. */
 function adaptLibrary(file, directory) {
   if (file.endsWith("/sodium-native/binding.js")) {
     const platform = `${process.platform}-${process.arch}`;
@@ -160,9 +161,18 @@ function adaptLibrary(file, directory) {
     return 'module.exports = require("./sodium-native.node");';
   }
   if (file.endsWith("/etcd3/lib/connection-pool.js")) {
-    fs.cpSync(join(file, "../../proto"), join(directory, "proto"), { recursive: true });
-    return read(file).replace("${__dirname}/../proto/", "${__dirname}/proto/");
+    const loader = createRequire(file).resolve("@grpc/proto-loader");
+    const { loadProtosWithOptionsSync } = createRequire(loader)("./util.js");
+    const root = loadProtosWithOptionsSync(join(file, "../../proto/rpc.proto"), { keepCase: true });
+    const parsed = `fromJSON)(JSON.parse(${JSON.stringify(JSON.stringify(root))})`;
+    return read(file).replace("loadSync)(`${__dirname}/../proto/rpc.proto`", () => parsed);
   }
+  // It throws after each chunk that it has read, and the stack traces took 2 % of a node's CPU.
+  if (file.endsWith("/libp2p-noise/dist/src/encoder.js"))
+    return read(file).replace(
+      /([^]*throw )(RangeError\(.*\))/,
+      "const TOO_SHORT = $2;\n$1TOO_SHORT",
+    );
   return null;
 }
 

@@ -13,11 +13,13 @@ const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
 // Node's own compile cache holds only a file's top level, and one cache for each user.
 // This one holds all functions that the first run needed, and an image can bring it along.
 function load() {
-  const text = fs.readFileSync(filename, "utf8");
+  const bytes = fs.readFileSync(filename);
   // V8 checks neither the text nor the bytes of a cache, only their lengths.
-  const seed = crc32(text);
+  const seed = crc32(bytes);
   const saved = readCache();
   const isIntact = saved.length > 4 && saved.readUInt32BE() === crc32(saved.subarray(4), seed);
+  // The bundle is ASCII. Read as UTF-8, its temporary copies would leave 7 MB in the allocator.
+  const text = bytes.toString("latin1");
   const script = new Script(text, { filename, cachedData: isIntact ? saved.subarray(4) : undefined });
   if (!isIntact || script.cachedDataRejected) saveLater(script, seed);
   return script.runInThisContext();

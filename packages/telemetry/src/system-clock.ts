@@ -31,7 +31,11 @@ function schedule(ms: number, callback: () => void): () => void {
         if (leftMs > 0) timer = arm(leftMs);
         else callback();
       },
-      Math.min(Math.max(restMs, 0), TELEMETRY_LIMITS.timerMsMax),
+      // A long wait gets a millisecond more, which spares the process a second wake-up.
+      Math.min(
+        restMs < 20 ? Math.max(restMs, 0) : Math.ceil(restMs) + 1,
+        TELEMETRY_LIMITS.timerMsMax,
+      ),
     );
   let timer = arm(ms);
   return () => clearTimeout(timer);

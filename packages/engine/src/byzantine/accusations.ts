@@ -16,7 +16,7 @@ import {
   StoreError,
   type TallyRecorder,
 } from "@quorate/ports";
-import { LRUCache } from "lru-cache";
+import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 import { provenOffence } from "./verify-violation.ts";
@@ -53,7 +53,7 @@ export class Accusations {
   /** Something that the journal holds is not in the tally: then it is kept whole, for the next run. */
   #unsettled = false;
   /** Votes that the rules refused, by transaction and key: a second one that differs is a double vote. */
-  readonly #refused = new LRUCache<string, VerifiedVote>({ max: LIMITS.refusedVotesMax });
+  readonly #refused = growingLru<string, VerifiedVote>(LIMITS.refusedVotesMax);
 
   constructor(dependencies: AccusationDependencies) {
     this.#deps = dependencies;

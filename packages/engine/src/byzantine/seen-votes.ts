@@ -13,7 +13,7 @@ import {
   votersForClock,
 } from "@quorate/core";
 import type { ClusterConfig } from "@quorate/ports";
-import { LRUCache } from "lru-cache";
+import { growingLru } from "../util/lru.ts";
 import type { Uses } from "../dependencies/uses.ts";
 import type { Muted } from "./muted.ts";
 import type { TallyView } from "../tally/tally-view.ts";
@@ -41,7 +41,7 @@ interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
  */
 export class SeenVotes {
   readonly #deps: SeenVotesDependencies;
-  readonly #seen = new LRUCache<TxId, Seen>({ max: LIMITS.viewTransactionsMax });
+  readonly #seen = growingLru<TxId, Seen>(LIMITS.viewTransactionsMax);
 
   constructor(dependencies: SeenVotesDependencies) {
     this.#deps = dependencies;
@@ -49,6 +49,7 @@ export class SeenVotes {
 
   onView(touched: Iterable<TxId>): void {
     const { view, clock } = this.#deps;
+    const nowMs = clock.monotonicMs();
     for (const txId of touched) {
       const votes = view.votes(txId);
       if (view.status(txId) === null) this.#forgetLone(txId);
@@ -66,11 +67,11 @@ export class SeenVotes {
         // They are kept in the order in which they came.
         seen.votes.delete(nodeId);
         seen.votes.set(nodeId, vote);
-        seen.cameMs.set(nodeId, clock.monotonicMs());
+        seen.cameMs.set(nodeId, nowMs);
       }
       if (hasNews) {
         const most = Math.max(...countVotes(seen.votes.values()).values());
-        while (seen.reachedMs.length < most) seen.reachedMs.push(clock.monotonicMs());
+        while (seen.reachedMs.length < most) seen.reachedMs.push(nowMs);
       }
       if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
       this.#seen.set(txId, seen);

@@ -33,7 +33,7 @@ import type {
   SignatureExchange,
   TallyFeed,
 } from "@quorate/ports";
-import { LRUCache } from "lru-cache";
+import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
@@ -99,7 +99,7 @@ export class Cosigner {
   readonly #certified = new Set<TxId>();
   readonly #seen: SeenVotes;
   /** Aborts that votes have supported: those may be purged before enough endpoints answer. */
-  readonly #verified = new LRUCache<TxId, true>({ max: LIMITS.viewTransactionsMax });
+  readonly #verified = growingLru<TxId, true>(LIMITS.viewTransactionsMax);
   /** One batch after the other: what is signed for one binds the next. */
   readonly #job: Job;
 

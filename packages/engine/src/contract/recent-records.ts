@@ -1,6 +1,6 @@
 import { LIMITS, type TxId } from "@quorate/core";
 import type { AbortOptions, BlockRef, Chain, ChainRecord, FinalityMode } from "@quorate/ports";
-import { LRUCache } from "lru-cache";
+import { growingLru } from "../util/lru.ts";
 
 /** Endpoints keep the state of the newest 128 blocks; one that is a little behind the others has this one too. */
 const RECENT: FinalityMode = { kind: "confirmations", blocks: 16 };
@@ -43,7 +43,7 @@ export class RecentRecords {
   readonly #chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly #near: bigint;
   /** The block at which each record was seen first, oldest first. */
-  readonly #seen = new LRUCache<TxId, BlockRef>({ max: LIMITS.viewTransactionsMax });
+  readonly #seen = growingLru<TxId, BlockRef>(LIMITS.viewTransactionsMax);
 
   constructor(chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">, near = 0n) {
     this.#chain = chain;

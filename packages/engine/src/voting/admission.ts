@@ -27,6 +27,7 @@ import type {
   StandaloneViolation,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
+import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { RefusalSink } from "../receipts/refusal.ts";
@@ -79,7 +80,7 @@ interface Allowance {
 export class Admission {
   readonly #deps: AdmissionDependencies;
   /** The votes that were taken, one for each trustee: a new time or sequence number makes no new vote. */
-  readonly #seen = new LRUCache<TxId, Vote[]>({ max: LIMITS.viewTransactionsMax });
+  readonly #seen = growingLru<TxId, Vote[]>(LIMITS.viewTransactionsMax);
   /** What each peer may still pass on of each author. */
   readonly #passed = new LRUCache<string, TokenBucket>({
     max: 10 * LIMITS.authorAllowancesMax,

@@ -1,6 +1,7 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
 import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
+import { News } from "../util/news.ts";
 
 export interface AnnouncerOptions extends Omit<Presence, "addresses" | "answers" | "signature"> {
   readonly clusterId: ClusterId;
@@ -29,6 +30,7 @@ export class Announcer {
   #stored: Presence | null | undefined;
   /** The last presence of another process with this key since then. */
   #other: Presence | undefined;
+  readonly #news = new News();
 
   constructor(options: AnnouncerOptions, dependencies: AnnouncerDependencies) {
     this.#options = options;
@@ -60,6 +62,7 @@ export class Announcer {
   /** Tells what the watch shows in this node's place. */
   onPresence(presence: Presence | null): void {
     this.#stored = presence;
+    this.#news.tell();
     if (presence !== null && this.#isOther(presence)) this.#other = presence;
   }
 
@@ -76,6 +79,7 @@ export class Announcer {
     const leases = [this.#announce(own)];
     try {
       for (;;) {
+        if (this.#stored === undefined) await this.#news.next(options);
         await this.#deps.clock.sleep(INTERVAL_MS, options);
         const [stored, other] = [this.#stored, this.#other];
         this.#stored = undefined;

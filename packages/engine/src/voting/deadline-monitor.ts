@@ -9,6 +9,7 @@ import {
 import type { TallyFeed } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { eachAlone } from "../util/job.ts";
+import { News } from "../util/news.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
@@ -56,6 +57,7 @@ export class DeadlineMonitor {
   readonly #open = new Map<TxId, OpenTransaction>();
   /** In view only in part: the store must say whether their clocks run. */
   readonly #unread = new Set<TxId>();
+  readonly #news = new News();
 
   constructor(options: DeadlineOptions, dependencies: DeadlineDependencies) {
     this.#options = options;
@@ -82,6 +84,11 @@ export class DeadlineMonitor {
       if (!isOpen) this.#open.delete(txId);
       else if (!this.#open.has(txId)) this.#startClock(txId);
     }
+    if (!this.#isIdle()) this.#news.tell();
+  }
+
+  #isIdle(): boolean {
+    return this.#open.size === 0 && this.#unread.size === 0;
   }
 
   #startClock(txId: TxId): void {
@@ -113,6 +120,7 @@ export class DeadlineMonitor {
     const { clock, logger } = this.#deps;
     while (!options.signal.aborted) {
       try {
+        if (this.#isIdle()) await this.#news.next(options);
         await clock.sleep(this.#options.intervalMs, options);
         this.#sweep();
         await this.#readUnread(options);
