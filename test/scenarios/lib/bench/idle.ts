@@ -7,12 +7,18 @@ export const idle: Part = {
   name: "idle",
   question: "What does a node cost to start, and while no vote comes?",
   measure: async (context, options) => {
-    // A node's rarest periodic work must fall into the measurement.
-    const { nodes: count = 5, warm = 15, seconds = 30 } = options;
+    // V8 tidies up for half a minute after the start.
+    const { nodes: count = 5, warm = 45, seconds = 30 } = options;
     const { signal } = context;
     const rig = await Rig.start(context, count, options);
     const { nodes } = rig.cluster;
-    const startSeconds = nodes.map((node) => cpuMsOf(node) / 1_000);
+    const togetherSeconds = nodes.map((node) => cpuMsOf(node) / 1_000);
+    const startSeconds: number[] = [];
+    for (const node of nodes) {
+      await node.stop({ signal });
+      await node.start({ signal });
+      startSeconds.push(cpuMsOf(node) / 1_000);
+    }
     context.say(`letting the nodes settle for ${warm} s`);
     await sleep(warm * 1_000, null, { signal });
     context.say(`measuring for ${seconds} s`);
@@ -28,7 +34,8 @@ export const idle: Part = {
     const highest = (each: readonly number[]): number => rounded(Math.max(...each));
     const row = (name: string, of: typeof highest) => ({
       [`of ${count} nodes`]: name,
-      "CPU s until all are ready": of(startSeconds),
+      "CPU s until ready": of(startSeconds),
+      "if all start together": of(togetherSeconds),
       "idle % of a core": of(percents),
       "resident MiB": of(residentMiBs),
     });

@@ -4,11 +4,14 @@ import { measureMachine, sampleYardstick } from "../machine.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 import { judgeCriteria } from "./criteria.ts";
-import type { OpenLoad } from "./open-load.ts";
+import type { OpenLoad, OpenLoadOptions } from "./open-load.ts";
 import { planOf, type SpecifiedLoad } from "./plan.ts";
 import { probeUptime } from "./uptime.ts";
 
 const WARM_TRANSACTIONS = 5;
+/** Before the measurement the rate rises in these steps. */
+const WARM_SHARES = [0.4, 0.6, 0.8];
+const WARM_STEP_MS = 15_000;
 /** Absence of trustees that never vote must not be judged while the run lasts. */
 const DEADLINE_MS = 3_600_000;
 const DAY_MINUTES = 1_440;
@@ -40,6 +43,22 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
   };
 }
 
+/** V8 compiles under the first load, in each node. The specification's hour would hide that, and a few minutes do not. */
+async function warmUp(
+  stage: Stage,
+  load: Omit<OpenLoadOptions, "ballots" | "prefix">,
+  stepMs: number,
+) {
+  for (const [step, share] of WARM_SHARES.entries()) {
+    const warm = stage.putLoad({ ...load, rate: share * load.rate, prefix: `warm${step}` });
+    warm.start();
+    const isWarm = (): boolean => stage.countBetween("confirmed", 0) >= WARM_TRANSACTIONS;
+    await stage.comes(isWarm, "the first transactions, before the load", { timeoutMs: 90_000 });
+    await stage.rest(stepMs);
+    warm.endOffers();
+  }
+}
+
 async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
   const { perSecond, seconds, factors } = plan;
   const evil = Array.from({ length: plan.byzantine }, (_, i) => `trustee-${plan.nodes - i}`);
@@ -66,11 +85,7 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
     async (stage) => {
       const seed = context.settings["seed"] ?? 1;
       const requestsMax = context.settings["connections"] ?? Infinity;
-      const warm = stage.putLoad({ rate: perSecond, prefix: "warm", seed, requestsMax });
-      warm.start();
-      const isWarm = (): boolean => stage.countBetween("confirmed", 0) >= WARM_TRANSACTIONS;
-      await stage.comes(isWarm, "the first transactions, before the load", { timeoutMs: 90_000 });
-      warm.endOffers();
+      await warmUp(stage, { rate: perSecond, seed, requestsMax }, context.short ? 0 : WARM_STEP_MS);
       const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
       load = stage.putLoad({ rate: perSecond, prefix: "load", seed, requestsMax });

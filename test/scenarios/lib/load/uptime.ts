@@ -1,7 +1,16 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { type LocalApp, readReadiness } from "@quorate/localcluster";
+import type { LocalApp } from "@quorate/localcluster";
+import { keepAliveAgent, post } from "./post.ts";
 
 const EVERY_MS = 100;
+const AGENT = keepAliveAgent();
+
+async function readReadiness(url: string): Promise<{ readonly ready: boolean }> {
+  const { hostname: host, port } = new URL(url);
+  const signal = AbortSignal.timeout(2_000);
+  const { status } = await post({ host, port, path: "/ready", agent: AGENT, signal }, "");
+  return { ready: status === 200 };
+}
 
 /** A look is down unless t nodes and a submitter are ready. A probe asks one process, and fails after 2 s. */
 export type Uptime = Record<"looks" | "down" | "probes" | "failed", number>;
