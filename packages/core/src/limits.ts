@@ -43,7 +43,7 @@ export const LIMITS = {
   validSignaturesMax: 2_500,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */
   pendingVotesMax: 50_000,
-  /** How long an own vote should wait for its record under overload, in ms: no longer than a backup waits for the owner. */
+  /** How long an own vote should wait for its record under overload, in ms. */
   intakeWaitMs: 1_000,
   /** Own votes that may always wait: two full batches. One under overload, when each trustee may open other ids. Fewer where one takes seconds. */
   intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },

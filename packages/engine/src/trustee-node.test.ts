@@ -148,17 +148,15 @@ describe("overload", () => {
     return { ...parts, taken, load };
   }
 
-  test("a node whose votes waited for seconds takes fewer, until they are quick again", async () => {
+  test("a node whose votes waited for seconds takes fewer for a while", async () => {
     const { tally, etcd, taken } = await begin();
     const ids = (round: string) => names(LEAST).map((id) => `${round}-${id}`);
     etcd.isAway = true;
     await taken(names(20));
     await tally.pass(10_000);
     etcd.isAway = false;
-    await tally.pass(20_000);
+    await tally.pass(3_000);
     expect(await taken(ids("slow"))).toBe(LIMITS.intakeVotesMin.slow);
-    await tally.pass(20_000);
-    await taken(ids("quick").slice(0, LIMITS.intakeVotesMin.slow));
     await tally.pass(20_000);
     expect(await taken(ids("again"))).toBe(LEAST);
   });

@@ -1,4 +1,5 @@
 import { connect } from "node:net";
+import { setTimeout } from "node:timers/promises";
 import { hash, LIMITS, utf8 } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
 import { realClock } from "@quorate/testkit";
@@ -117,6 +118,22 @@ describe("a trustee", () => {
     await a.gossip.waitForPeers(2, { signal: deadline() });
     expect(peer.connections()).toBe(1);
   });
+
+  it("that floods with yamux pings and reads no answer loses its connection", async () => {
+    const [a] = await pair();
+    const connection = await (await attackerOf(a)).dial(addressOf(a.gossip));
+    await eventually("it is connected", () => a.gossip.status().connections.length === 2);
+    Reflect.get(connection, "maConn").socket.removeAllListeners("data").pause();
+    const pings = Buffer.alloc(12 * 5_000, Buffer.from("000200010000000000000007", "hex"));
+    const { maConn } = Reflect.get(connection, "muxer");
+    // The node's own ping would end it too, but much later.
+    let sent = 0;
+    while (a.gossip.status().connections.length === 2 && sent++ < 200) {
+      if (maConn.status === "open") maConn.send(pings);
+      await setTimeout(10);
+    }
+    expect(sent).toBeLessThan(200);
+  }, 120_000);
 
   it("that floods with pings loses that stream", async () => {
     const [a] = await pair();

@@ -41,8 +41,15 @@ it("a peer has a round trip time, and is dropped when its cable is cut", async (
   });
   onTestFinished(() => sockets.forEach((socket) => socket.destroy()));
   await once(cable.listen(0, "127.0.0.1"), "listening");
-  a.setAddresses(b.localPeerId, [`/ip4/127.0.0.1/tcp/${(cable.address() as AddressInfo).port}`]);
-  const roundTrips = () => a.status().connections.map(({ roundTripMs }) => roundTripMs);
+  const through = `/ip4/127.0.0.1/tcp/${(cable.address() as AddressInfo).port}`;
+  a.setAddresses(b.localPeerId, [through]);
+  // The two may find a direct way too.
+  const roundTrips = () =>
+    a
+      .status()
+      .connections.flatMap((one) =>
+        one.address.startsWith(`${through}/`) ? [one.roundTripMs] : [],
+      );
   await expect.poll(roundTrips, { timeout: 20_000 }).toEqual([expect.any(Number)]);
   cable.close();
   for (const socket of sockets) socket.unpipe().pause();

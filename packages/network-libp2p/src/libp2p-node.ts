@@ -4,6 +4,7 @@ import { yamux } from "@chainsafe/libp2p-yamux";
 import { type Identify, identify } from "@libp2p/identify";
 import {
   type ComponentLogger,
+  type Connection,
   type ConnectionGater,
   FaultTolerance,
   type Libp2p,
@@ -72,6 +73,10 @@ export async function createNode(init: NodeInit): Promise<Node> {
     nodeInfo: { name: "quorate", version: "1", userAgent: "quorate/1" },
     start: false,
   });
+  // A peer that pings and never reads would fill the memory with answers. libp2p has no option for this.
+  node.addEventListener("connection:open", ({ detail }) => {
+    muxerOf(detail).maConn.maxWriteBufferLength = 2 * WINDOW_BYTES;
+  });
   // Identify and the DHT store whatever a trustee tells of itself and of others.
   node.addEventListener("peer:update", ({ detail }) => {
     const { id, addresses } = detail.peer;
@@ -83,16 +88,24 @@ export async function createNode(init: NodeInit): Promise<Node> {
   return node;
 }
 
+interface Muxer {
+  ping(options: AbortOptions): Promise<number>;
+  readonly maConn: { maxWriteBufferLength: number };
+}
+
+const muxerOf = (connection: Connection): Muxer => Reflect.get(connection, "muxer");
+
 /** Finds peers that vanished without closing (power loss, a cut cable), by yamux's own ping. */
 export function pingAll(node: Node): void {
   // A busy event loop is not a dead peer.
   const signal = AbortSignal.timeout(GOSSIP_LIMITS.ping.timeoutMs);
   for (const connection of node.getConnections()) {
-    const muxer = Reflect.get(connection, "muxer") as { ping(how: AbortOptions): Promise<number> };
-    muxer.ping({ signal }).then(
-      (roundTripMs) => (connection.rtt = roundTripMs),
-      (error: Error) => connection.abort(error),
-    );
+    muxerOf(connection)
+      .ping({ signal })
+      .then(
+        (roundTripMs) => (connection.rtt = roundTripMs),
+        (error: Error) => connection.abort(error),
+      );
   }
 }
 

@@ -5,11 +5,13 @@ import { PIPELINE } from "../testing/node-world.ts";
 import { CommitPace } from "./commit-pace.ts";
 
 test.each([
-  [0, [4, 154, 304]],
-  [1_000, [4, 3_004, 4_004]],
-  [60_000, [4, 5_004, 6_004]],
-])("when owners take %i ms, the first three ranks wait %j", (othersMs, waitsMs) => {
+  [0, 0, [4, 154, 304]],
+  [60_000, 0, [4, 1_004, 2_004]],
+  [1_000, 1_000, [100, 3_100, 4_100]],
+  [60_000, 60_000, [100, 5_100, 6_100]],
+])("when owners take %i ms and own commits %i ms, ranks wait %j", (othersMs, commitMs, waitsMs) => {
   const pace = new CommitPace({ ...PIPELINE, nodeId: nodeAt(CLUSTER, 0).nodeId });
   pace.othersMs.value = othersMs;
+  pace.commitMs.value = commitMs;
   expect([0, 1, 2].map((rank) => pace.waitMs(rank))).toEqual(waitsMs);
 });

@@ -36,7 +36,12 @@ export class CommitPace {
     const slowMs = Math.min(this.commitMs.value, WINDOW_MS_MAX);
     const windowMs = Math.max(this.#least.windowMs, this.#spreadMs, slowMs);
     const patienceMs = Math.max(this.#least.staggerMs, 3 * this.othersMs.value);
-    const firstMs = rank === 0 ? 0 : Math.min(patienceMs, FIRST_BACKUP_MS_MAX);
+    // More than a stagger only when own commits are slow too: an owner can be slow at will.
+    const mostMs = Math.min(
+      Math.max(10 * this.commitMs.value, STAGGER_MS_MAX),
+      FIRST_BACKUP_MS_MAX,
+    );
+    const firstMs = rank === 0 ? 0 : Math.min(patienceMs, mostMs);
     return windowMs + firstMs + Math.max(0, rank - 1) * Math.min(patienceMs, STAGGER_MS_MAX);
   }
 }

@@ -2,7 +2,6 @@ import { LIMITS, type NodeId, type TxId, type Value } from "@quorate/core";
 import type { VoteJournal } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
-import { MovingAverage } from "../util/moving-average.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { VotePublisher } from "./vote-publisher.ts";
 
@@ -14,7 +13,7 @@ export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view
 
 /** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
 const OVERLOADED_MS = 5_000;
-/** When own votes wait longer than this on average, even the usual minimum is too much, in ms. */
+/** After an own vote has waited longer than this, even the usual minimum is too much for a while, in ms. */
 const SLOW_MS = 3 * LIMITS.intakeWaitMs;
 
 /**
@@ -33,7 +32,7 @@ export class Intake {
   /** Recorded own votes. The count decays exponentially, so it is their rate times `intakeWaitMs`. */
   #recorded = { count: 0, atMs: Number.NEGATIVE_INFINITY };
   #refusedAtMs = Number.NEGATIVE_INFINITY;
-  readonly #waitMs = new MovingAverage();
+  #slowAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(nodeId: NodeId, dependencies: IntakeDependencies) {
     this.#nodeId = nodeId;
@@ -49,7 +48,7 @@ export class Intake {
   /** Refuses all of these votes or none. A refusal is counted, and leaves nothing to cast later. */
   refuses(txIds: readonly TxId[]): boolean {
     const { clock, metrics } = this.#deps;
-    const isSlow = this.#waitMs.value > SLOW_MS;
+    const isSlow = clock.monotonicMs() - this.#slowAtMs < OVERLOADED_MS;
     const least =
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
     const hasRoom = this.#waiting.size < Math.max(least, this.#recordedLately());
@@ -70,7 +69,7 @@ export class Intake {
     const sinceMs = clock.monotonicMs();
     try {
       const outcome = await publisher.cast(txId, value);
-      this.#waitMs.add(clock.monotonicMs() - sinceMs);
+      if (clock.monotonicMs() - sinceMs > SLOW_MS) this.#slowAtMs = clock.monotonicMs();
       if (outcome.kind === "RECORDED")
         this.#recorded = { count: this.#recordedLately() + 1, atMs: clock.monotonicMs() };
       return outcome;

@@ -208,7 +208,8 @@ export class VotePublisher {
     const delayMs = isBusy ? intervalMs - (clock.nowMs() % intervalMs) : this.#options.windowMs;
     const dueMs = clock.monotonicMs() + delayMs;
     this.#cancelTimer = clock.schedule(delayMs, () => {
-      this.#latenessMs.add(clock.monotonicMs() - dueMs);
+      // Long intervals give few samples. By their number alone, latency would stay high for a minute after an overload.
+      this.#latenessMs.add(clock.monotonicMs() - dueMs, intervalMs / this.#options.intervalMs || 1);
       this.#cancelTimer = null;
       this.#flush();
     });
