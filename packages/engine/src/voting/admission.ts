@@ -99,9 +99,15 @@ export class Admission {
     this.#deps = dependencies;
   }
 
-  /** Tells that the view moved: an id that has left etcd takes the same votes again. */
+  /** Tells that the view moved. An id that has left etcd takes the same votes again. What the view has need not be kept twice. */
   onView(touched: Iterable<TxId>): void {
-    for (const txId of touched) if (this.#deps.view.status(txId) === null) this.#seen.delete(txId);
+    const { view } = this.#deps;
+    for (const txId of touched) {
+      const stored = view.votes(txId);
+      const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote === vote;
+      if (view.status(txId) === null || this.#seen.peek(txId)?.every(isStored))
+        this.#seen.delete(txId);
+    }
   }
 
   /** The verdict that decides whether this node offers the message to others. */

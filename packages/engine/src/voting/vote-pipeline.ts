@@ -57,6 +57,7 @@ export class VotePipeline {
   /** When the tally could last not be written, by the monotonic clock: the record's times are by another node's clock. */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
+  #isCounting = false;
   #batches = 0;
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
@@ -463,6 +464,12 @@ export class VotePipeline {
 
   #count(by: number): void {
     this.#votes += by;
-    this.#deps.metrics.pendingVotes.set({}, this.#votes);
+    if (this.#isCounting) return;
+    // Once for a whole frame or commit.
+    this.#isCounting = true;
+    queueMicrotask(() => {
+      this.#isCounting = false;
+      this.#deps.metrics.pendingVotes.set({}, this.#votes);
+    });
   }
 }

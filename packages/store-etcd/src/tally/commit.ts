@@ -1,11 +1,12 @@
-import { assert, type PeerId, type TxId } from "@quorate/core";
-import type { AbortOptions, CommitOutcome, TallyStore } from "@quorate/ports";
-import { nested, put, rangeOf, txnOf, unchanged } from "../client/ops.ts";
+import { assert, guardedPeers, type PeerId, type TxId } from "@quorate/core";
+import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
+import type { ICompare } from "etcd3";
+import { nested, put, rangeOf, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
 import { readRanges } from "../client/ranges.ts";
 import { isTooLarge } from "../client/store-error.ts";
 import type { Etcd } from "../layout/changes.ts";
 import { parseSnapshot, snapshotOps } from "../layout/snapshot.ts";
-import { type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
+import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
 
 // Enough to keep a leader's disk busy while replies are on their way; more only queues inside etcd.
 const TXNS_IN_FLIGHT_MAX = 4;
@@ -14,34 +15,56 @@ export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
   return {
     read: async (txId, options) => (await readTransaction(etcd, txId, [], options)).fresh,
 
-    // As few outer Txns as the limits allow, some at a time. When one of them fails the whole call
-    // does, once the others have ended. What they wrote stands, and a repetition finds it.
     commit: async (commits, epochVersion, options) => {
       const distinct = new Set(commits.map(({ writes }) => writes.txId));
       assert(distinct.size === commits.length, "the transactions of one call differ");
-      const batches = splitCommits(commits.map((one, index) => planCommit(etcd.keys, one, index)));
-      const outcomes = new Map<number, CommitOutcome | undefined>();
-      const waiting = (function* () {
-        yield* batches;
-      })();
-      const worker = async (): Promise<void> => {
-        // Shared by the workers: an error leaves the loop, which ends the iterator for the others too.
-        for (const batch of waiting) {
-          const ends = await commitBatch(etcd, batch, epochVersion, options);
-          for (const [at, { index }] of batch.entries()) outcomes.set(index, ends[at]);
-        }
-      };
-      const workers = Math.min(TXNS_IN_FLIGHT_MAX, batches.length);
-      const ends = await Promise.allSettled(Array.from({ length: workers }, worker));
-      const failure = ends.find((end) => end.status === "rejected");
-      if (failure !== undefined) throw failure.reason;
-      return commits.map((_, index) => {
-        const outcome = outcomes.get(index);
-        assert(outcome !== undefined, "every commit has its outcome");
-        return outcome;
-      });
+      return await commitAll(etcd, { commits, epochVersion, banGuards: "shared" }, options);
     },
   };
+}
+
+interface Call {
+  readonly commits: readonly TxCommit[];
+  readonly epochVersion: bigint;
+  readonly banGuards: BanGuards;
+}
+
+/**
+ * As few outer Txns as the limits allow, some at a time. When one of them fails the whole call
+ * does, once the others have ended. What they wrote stands, and a repetition finds it.
+ */
+async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promise<CommitOutcome[]> {
+  const { commits, banGuards } = call;
+  const batches = splitCommits(commits.map((one, i) => planCommit(etcd.keys, one, i, banGuards)));
+  const outcomes = new Map<number, CommitOutcome | undefined>();
+  const waiting = (function* () {
+    yield* batches;
+  })();
+  const worker = async (): Promise<void> => {
+    // Shared by the workers: an error leaves the loop, which ends the iterator for the others too.
+    for (const batch of waiting) {
+      const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
+      const ends = await commitBatch(etcd, batch, own, options);
+      for (const [at, { index }] of batch.entries()) outcomes.set(index, ends[at]);
+    }
+  };
+  const workers = Math.min(TXNS_IN_FLIGHT_MAX, batches.length);
+  const ends = await Promise.allSettled(Array.from({ length: workers }, worker));
+  const failure = ends.find((end) => end.status === "rejected");
+  if (failure !== undefined) throw failure.reason;
+  return commits.map((_, index) => {
+    const outcome = outcomes.get(index);
+    assert(outcome !== undefined, "every commit has its outcome");
+    return outcome;
+  });
+}
+
+/** That no ban was written since the commits were decided. Empty when none of them depends on that. */
+function sharedBanGuard({ keys }: Etcd, { commits, banGuards }: Call): ICompare[] {
+  const guarded = commits.filter(({ writes }) => guardedPeers(writes).length > 0);
+  if (banGuards !== "shared" || guarded.length === 0) return [];
+  const seen = guarded.map(({ bansSeen = 0n }) => bansSeen).reduce((a, b) => (a < b ? a : b));
+  return [unchangedSince(keys.bans, seen)];
 }
 
 /** Reads one transaction at one revision, and which of `peers` are banned at it. */
@@ -58,20 +81,23 @@ async function readTransaction(
 async function commitBatch(
   etcd: Etcd,
   batch: readonly PlannedCommit[],
-  epochVersion: bigint,
+  call: Call,
   options?: AbortOptions,
 ): Promise<readonly CommitOutcome[]> {
+  const noNewBan = sharedBanGuard(etcd, call);
   const outer = {
-    compare: [unchanged(etcd.keys.epoch, epochVersion)],
+    compare: [unchanged(etcd.keys.epoch, call.epochVersion), ...noNewBan],
     success: batch.map((commit) => nested(commit.request)),
     // etcd holds against its quota only what an outer Txn puts itself, in either branch: one of nested Txns alone is
-    // let in however full it is, until the disk is. The put is carried out only when the epoch has moved.
+    // let in however full it is, until the disk is. The put is carried out only when a guard fails.
     failure: [put(etcd.keys.counted, "")],
   };
   const response = await etcd.hosts.write("commit", outer, options).catch((error: unknown) => {
     if (isTooLarge(error)) return null;
     throw error;
   });
+  if (response?.succeeded === false && noNewBan.length > 0)
+    return await commitAll(etcd, { ...call, banGuards: "own" }, options);
   // After a reply that was too large, what was written has its outcome in what is read now, as
   // after any lost reply. Or the epoch moved on. Both are rare, so they cost reads of their own.
   if (response?.succeeded !== true)

@@ -11,7 +11,6 @@ import { probeUptime } from "./uptime.ts";
 const WARM_TRANSACTIONS = 5;
 /** Before the measurement the rate rises in these steps. */
 const WARM_SHARES = [0.4, 0.6, 0.8];
-const WARM_STEP_MS = 15_000;
 /** Absence of trustees that never vote must not be judged while the run lasts. */
 const DEADLINE_MS = 3_600_000;
 const DAY_MINUTES = 1_440;
@@ -28,7 +27,15 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
     name,
     summary: `${nodes} nodes (t = ${threshold})${evil}, ${perSecond} transactions a second for ${seconds / 60} minutes, scaled to this machine`,
     short,
-    settings: { nodes: 0, rate: 0, minutes: 0, seed: 1, etcdMembers: 3, connections: 8 },
+    settings: {
+      nodes: 0,
+      rate: 0,
+      minutes: 0,
+      seed: 1,
+      etcdMembers: 3,
+      connections: 8,
+      warmSeconds: 45,
+    },
     minutesMax: 2 * DAY_MINUTES,
     play: (context) => {
       const wanted = { ...context.settings };
@@ -85,7 +92,8 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
     async (stage) => {
       const seed = context.settings["seed"] ?? 1;
       const requestsMax = context.settings["connections"] ?? Infinity;
-      await warmUp(stage, { rate: perSecond, seed, requestsMax }, context.short ? 0 : WARM_STEP_MS);
+      const warmMs = context.short ? 0 : 1_000 * (context.settings["warmSeconds"] ?? 0);
+      await warmUp(stage, { rate: perSecond, seed, requestsMax }, warmMs / WARM_SHARES.length);
       const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
       load = stage.putLoad({ rate: perSecond, prefix: "load", seed, requestsMax });
