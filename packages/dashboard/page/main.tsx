@@ -62,7 +62,11 @@ function Page() {
       }
       if (event.key === "j") select(selected + 1);
       else if (event.key === "k") select(selected - 1);
-      else if (event.key === "/") {
+      // A row that moves loses the focus.
+      else if (event.key === "Enter" && event.target === document.body && selectedId !== undefined) {
+        event.preventDefault();
+        setOpen({ kind: "tx", id: selectedId });
+      } else if (event.key === "/") {
         event.preventDefault();
         document.getElementById("filter")?.focus();
       } else if (event.key === "t") nextTheme();
@@ -70,7 +74,7 @@ function Page() {
     };
     window.addEventListener("keydown", onKey);
     return () => window.removeEventListener("keydown", onKey);
-  }, [shown, selected, open, nextTheme]);
+  }, [shown, selected, selectedId, open, nextTheme]);
 
   const { status, problem, submitter, samples } = state;
   const needsToken = problem !== null && problem.status === 401;

@@ -56,8 +56,9 @@ export function Table<Row>(props: {
         <tr>{columns.map(([name]) => <th key={name} scope="col">{name}</th>)}</tr>
       </thead>
       <tbody>
-        {props.rows.map((row, index) => (
-          <tr {...props.attributesOf(row, index)}>
+        {props.rows.map((row, index) => ({ row, ...props.attributesOf(row, index) })).map(({ row, key, ...attributes }) => (
+          // A key inside a spread is not seen, and the focus would stay at a position while the rows move.
+          <tr key={key} {...attributes}>
             {columns.map(([name, cell], at) =>
               at === 0 ? <th key={name} scope="row">{cell(row)}</th> : <td key={name} data-label={name}>{cell(row)}</td>,
             )}
