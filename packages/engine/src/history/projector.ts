@@ -10,6 +10,7 @@ import {
 import { LRUCache } from "lru-cache";
 import type { SubmitterUses } from "../dependencies/uses.ts";
 import { everyCharter, verifyViolation, violationBehind } from "../byzantine/verify-violation.ts";
+import { News } from "../util/news.ts";
 import { Rest } from "../util/rest.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
@@ -42,8 +43,8 @@ const REJUDGE_MS = 10_000;
 export class Projector {
   readonly #deps: ProjectorDependencies;
   #waiting: ChangeSet[] = [];
-  #wake: (() => void) | null = null;
-  #room: (() => void) | null = null;
+  readonly #news = new News();
+  readonly #room = new News();
   #position: bigint | null = null;
   /** As last read; violations of an epoch that is not in it yet are judged by a fresh one. */
   #sets: Charters = new Map();
@@ -126,8 +127,6 @@ export class Projector {
       await Promise.race([drain, watch]);
     } finally {
       stop.abort(new Error("the projector stops"));
-      this.#wake?.();
-      this.#room?.();
       await Promise.allSettled([drain, watch]);
     }
   }
@@ -161,21 +160,15 @@ export class Projector {
     // What the watch still has in hand when this ends must not wait for room that nobody makes any more.
     if (signal.aborted) return;
     this.#waiting.push(set);
-    this.#wake?.();
-    if (this.#waiting.length < WAITING_MAX) return;
-    await new Promise<void>((resolve) => {
-      this.#room = resolve;
-    });
+    this.#news.tell();
+    if (this.#waiting.length >= WAITING_MAX) await this.#room.next({ signal });
   }
 
   async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
     const rest = new Rest(this.#deps.clock);
     while (!options.signal.aborted) {
       if (this.#waiting.length === 0) {
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
-        this.#wake = null;
+        await this.#news.next(options);
         continue;
       }
       if (rest.leftMs() > 0) await this.#deps.clock.sleep(rest.leftMs(), options);
@@ -199,8 +192,7 @@ export class Projector {
       this.#position = batch.revision;
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));
       this.#deps.metrics.projectorLag.set({}, this.#waiting.length);
-      this.#room?.();
-      this.#room = null;
+      this.#room.tell();
     }
   }
 

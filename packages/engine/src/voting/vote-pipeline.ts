@@ -57,7 +57,6 @@ export class VotePipeline {
   /** When the tally could last not be written, by the monotonic clock: the record's times are by another node's clock. */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
-  #isCounting = false;
   #batches = 0;
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
@@ -464,12 +463,6 @@ export class VotePipeline {
 
   #count(by: number): void {
     this.#votes += by;
-    if (this.#isCounting) return;
-    // Once for a whole frame or commit.
-    this.#isCounting = true;
-    queueMicrotask(() => {
-      this.#isCounting = false;
-      this.#deps.metrics.pendingVotes.set({}, this.#votes);
-    });
+    this.#deps.metrics.pendingVotes.set({}, this.#votes);
   }
 }
