@@ -52,7 +52,7 @@ export type CommitOutcome =
   | {
       readonly kind: "conflict";
       readonly fresh: VersionedSnapshot;
-      /** This commit's voters with a ban key, at least those newer than `bansSeen`. Not verified: a reason to wait for the watch, and no more. */
+      /** Which of this commit's voters have a ban key now. Not verified: a reason to wait for the watch, and no more. */
       readonly bans: ReadonlyMap<PeerId, EvidenceGrade>;
     };
 

@@ -92,7 +92,6 @@ const SEQUENCE_DIGITS = 16;
 const padded = (sequence: number): string => String(sequence).padStart(SEQUENCE_DIGITS, "0");
 
 /** What a key names. Total: whatever is not this cluster's is "unreadable". */
-
 export function parseKey(keys: Keys, key: string) {
   const [section, ...parts] = key.slice(keys.root.length).split("/");
   const parsed = key.startsWith(keys.root) ? parseParts(section, parts) : null;

@@ -36,12 +36,11 @@ const REQUEST_BYTES_MAX = 1024 * 1024;
 const ROW_OVERHEAD_BYTES = 16;
 // Far above what a set of ten trustees needs, and with room for siblings in the outer Txn.
 const UNGROUPED_PUTS_MAX = 64;
-const VOTE_GUARDS_MAX = 2;
 // The outer Txn has one operation for a commit.
 const OUTER_OPS = 1;
 
 /**
- * Bans are rare, and a guard for each voter is a third of a commit. So the outer Txn first has one `shared` guard over
+ * Bans are rare, and a guard for each voter is a sixth of a commit. So the outer Txn first has one `shared` guard over
  * all bans. Only when that fails does each commit get its `own`.
  */
 export type BanGuards = "shared" | "own";
@@ -55,10 +54,10 @@ export function planCommit(
 ): PlannedCommit {
   const { writes, removes = false } = commit;
   const { txId } = writes;
-  const unbanned = banGuards === "own" ? guardedPeers(writes) : [];
+  const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
   const failure = snapshotOps(keys, txId, unbanned);
-  const compare = guards(keys, commit, unbanned);
+  const compare = guards(keys, commit, banGuards === "own" ? unbanned : []);
   const success = puts.map(({ key, value }) => op.put(key, value));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
@@ -97,11 +96,11 @@ function guards(
     compare.push(op.absent(keys.decision(txId)));
   // Whatever somebody has made of the status: a claimed transaction is never aborted.
   if (!removes && needsNoClaim(writes)) compare.push(op.absent(keys.claim(txId)));
-  if (writes.newVotes.length <= VOTE_GUARDS_MAX) {
+  if (compare.length + writes.newVotes.length < LIMITS.etcdTxnOpsMax / 2) {
     for (const { vote } of writes.newVotes)
       compare.push(op.notAfter(keys.vote(txId, vote.nodeId), votesSeen));
   } else if (writes.newVotes.length > 0) {
-    // One compare is cheaper than many. That no vote is younger than the snapshot the
+    // Too many for a compare each. That no vote is younger than the snapshot the
     // decision rests on says the same: it has seen every vote there is.
     const votes = keys.votesOf(txId);
     compare.push(op.unchangedSince(votes, votesSeen > version ? votesSeen : version));

@@ -36,7 +36,7 @@ interface Call {
 async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promise<CommitOutcome[]> {
   const { commits, banGuards } = call;
   const batches = splitCommits(commits.map((one, i) => planCommit(etcd.keys, one, i, banGuards)));
-  const outcomes = new Map<number, CommitOutcome | undefined>();
+  const outcomes: CommitOutcome[] = [];
   const waiting = (function* () {
     yield* batches;
   })();
@@ -45,18 +45,14 @@ async function commitAll(etcd: Etcd, call: Call, options?: AbortOptions): Promis
     for (const batch of waiting) {
       const own = { ...call, commits: batch.flatMap(({ index }) => commits[index] ?? []) };
       const ends = await commitBatch(etcd, batch, own, options);
-      for (const [at, { index }] of batch.entries()) outcomes.set(index, ends[at]);
+      for (const [at, { index }] of batch.entries()) outcomes[index] = ends[at] as CommitOutcome;
     }
   };
   const workers = Math.min(TXNS_IN_FLIGHT_MAX, batches.length);
   const ends = await Promise.allSettled(Array.from({ length: workers }, worker));
   const failure = ends.find((end) => end.status === "rejected");
   if (failure !== undefined) throw failure.reason;
-  return commits.map((_, index) => {
-    const outcome = outcomes.get(index);
-    assert(outcome !== undefined, "every commit has its outcome");
-    return outcome;
-  });
+  return outcomes;
 }
 
 /** That no ban was written since the commits were decided. Empty when none of them depends on that. */
