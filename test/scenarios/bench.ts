@@ -88,7 +88,7 @@ const program = new Command("bench")
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 25)",
+    "seconds before it that do not count (default: 15 to 45)",
     wholeNumberFrom(0),
   )
   .option("--batch <n>", "saturation: votes in one request, up to 256", wholeNumberFrom(1), 128)
