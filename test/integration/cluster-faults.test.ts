@@ -1,6 +1,7 @@
 import { request } from "node:http";
 import { ApiError, createNodeClient } from "@quorate/api";
 import { type ProcessExit, waitUntil } from "@quorate/devkit";
+import { leaderIndex } from "@quorate/devkit/testing";
 import type { LocalNode } from "@quorate/localcluster";
 import { expect, test } from "vitest";
 import { startWorld } from "./world.ts";
@@ -85,7 +86,7 @@ test("a node that is killed in the middle loses no vote that was answered for, a
 });
 
 test("etcd's leader that is killed in the middle loses no vote", async () => {
-  const leader = servers.etcd.members[await servers.etcd.leaderIndex()] ?? expect.fail("no leader");
+  const leader = servers.etcd.members[await leaderIndex(servers.etcd)] ?? expect.fail("no leader");
   await voteThrough(voteUntilRecorded, () => leader.kill());
   expect([recorded.size, await expectAllThere(nodeAt(0))]).toEqual([
     5 * txIds.length,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type EtcdStatus, electedIndex } from "./etcd/etcd-status.ts";
+import { type EtcdStatus, electedIndex } from "./testing/etcd-leader.ts";
 import { locateEtcd } from "./locate.ts";
 import { isPostmasterReady } from "./postgres/start-postgres.ts";
 import { pickUser } from "./postgres/unprivileged-user.ts";

@@ -1,3 +1,4 @@
+import { leaderIndex } from "@quorate/devkit/testing";
 import { createNodeClient } from "@quorate/api";
 import { readLogs } from "../lib/check/find.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
@@ -47,13 +48,13 @@ export const scenarios = [
 
 async function killEtcdLeader(scene: Scene): Promise<void> {
   const { etcd } = scene.cluster.servers;
-  const leader = etcd.members[await etcd.leaderIndex()];
+  const leader = etcd.members[await leaderIndex(etcd)];
   if (leader === undefined) throw new Error("etcd has no leader");
   const killedMs = performance.now();
   await leader.kill();
   scene.say(`${leader.name} is killed`);
   try {
-    const elected = async (): Promise<boolean> => (await etcd.leaderIndex()) >= 0;
+    const elected = async (): Promise<boolean> => (await leaderIndex(etcd)) >= 0;
     await scene.comes(elected, "another leader of etcd");
     await scene.recovered("kill", killedMs);
     await scene.watch(ETCD_DOWN_MS);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import { leaderIndex } from "../testing/etcd-leader.ts";
 import { squat, useScratch } from "../testing/scratch.ts";
 import { waitUntil } from "../wait-until.ts";
 import { startEtcd } from "./start-etcd.ts";
@@ -41,9 +42,9 @@ test("a single etcd keeps what was written over kill and restart, on the same ad
 
 test("three members go on without their killed leader, and it catches up after its restart", async () => {
   const cluster = await startEtcd({ dataDir: at(), members: 3 });
-  const leader = await cluster.leaderIndex();
+  const leader = await leaderIndex(cluster);
   await cluster.members[leader]!.kill();
-  const successor = await cluster.leaderIndex();
+  const successor = await leaderIndex(cluster);
   expect(successor).not.toBe(leader);
   await put(cluster.endpoints[successor]!, "written", "meanwhile");
   await cluster.members[leader]!.restart();
@@ -52,12 +53,12 @@ test("three members go on without their killed leader, and it catches up after i
 
 test("a paused leader is replaced, and steps down when it wakes", async () => {
   const cluster = await startEtcd({ dataDir: at(), members: 3 });
-  const leader = await cluster.leaderIndex();
+  const leader = await leaderIndex(cluster);
   await cluster.members[leader]!.pause();
-  const successor = await cluster.leaderIndex();
+  const successor = await leaderIndex(cluster);
   expect(successor).not.toBe(leader);
   await cluster.members[leader]!.resume();
-  expect(await cluster.leaderIndex()).toBe(successor);
+  expect(await leaderIndex(cluster)).toBe(successor);
 });
 
 test("a member can come back before there is a majority", async () => {

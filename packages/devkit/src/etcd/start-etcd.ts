@@ -7,13 +7,12 @@ import { freePort, onFreePorts } from "../free-port.ts";
 import { locateEtcd } from "../locate.ts";
 import { environmentWithout } from "../run-program.ts";
 import { type Server, startServer, startTogether } from "../server.ts";
-import { type Cancellable, waitUntil } from "../wait-until.ts";
+import type { Cancellable } from "../wait-until.ts";
 import type { Certificate } from "./certificates.ts";
-import { electedIndex, isEtcdAnswering, isEtcdHealthy, readEtcdStatus } from "./etcd-status.ts";
+import { isEtcdAnswering, isEtcdHealthy } from "./etcd-status.ts";
 
 // etcd's own default, stated because storage limits are computed from it.
 const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
-const LEADER_TIMEOUT_MS = 15_000;
 
 type StartEtcdParameters = {
   /** Data, logs and the chosen ports; a cluster that already lives there is started again. */
@@ -44,8 +43,6 @@ export type EtcdCluster = {
   /** Client URLs, in the order of `members`. */
   readonly endpoints: readonly string[];
   readonly members: readonly EtcdMember[];
-  /** Index of the member a majority follows; waits for an election under way, at most 15 s. */
-  leaderIndex(options?: Cancellable): Promise<number>;
   /** Stops all members in good order. Idempotent. */
   stop(options?: Cancellable): Promise<void>;
 };
@@ -87,20 +84,6 @@ export async function startEtcd(parameters: StartEtcdParameters): Promise<EtcdCl
     version,
     endpoints,
     members,
-    leaderIndex: async (options) => {
-      let leader = -1;
-      const isElected = async (asking: { signal: AbortSignal }): Promise<boolean> => {
-        const statuses = endpoints.map((url) => readEtcdStatus(url, asking.signal));
-        leader = electedIndex(await Promise.all(statuses)) ?? -1;
-        return leader !== -1;
-      };
-      await waitUntil(isElected, {
-        timeoutMs: LEADER_TIMEOUT_MS,
-        what: "etcd to elect a leader",
-        ...options,
-      });
-      return leader;
-    },
     // One after another: a leader told to go together with its followers tries
     // for seven seconds to hand over to one of them.
     stop: (options) => stopEach(members, options),

@@ -1,4 +1,5 @@
 import { freePort } from "@quorate/devkit";
+import { leaderIndex } from "@quorate/devkit/testing";
 import { realClock, testClusterId, txIdOf, valueOf, Watched } from "@quorate/testkit";
 import { describe, expect, test } from "vitest";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
@@ -24,7 +25,7 @@ test("every member is defragmented and disarmed, and one that is down keeps nobo
     await raw.maintenance.alarm({ action: "Activate", memberID: ID, alarm: "Nospace" });
   expect((await store.storage()).alarms).toEqual(["NOSPACE"]);
   await expect(cast("tx-full")).rejects.toMatchObject({ code: "NO_SPACE", retryable: true });
-  const down = cluster.members[((await cluster.leaderIndex()) + 1) % 3];
+  const down = cluster.members[((await leaderIndex(cluster)) + 1) % 3];
   await down?.kill();
   expect((await store.storage()).dbSizeBytes).toBeGreaterThan(0);
   await store.defragment();
