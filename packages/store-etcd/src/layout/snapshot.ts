@@ -2,40 +2,62 @@ import {
   addViolation,
   assert,
   type EvidenceGrade,
+  LIMITS,
   type NodeId,
   type PeerId,
   type TxId,
   type ViolationType,
 } from "@quorate/core";
-import type { CommitOutcome } from "@quorate/ports";
+import type { AbortOptions, CommitOutcome } from "@quorate/ports";
 import type { IRangeResponse, IRequestOp } from "etcd3";
-import { get, getRange, textOf } from "../client/ops.ts";
+import { chunksOf, get, getRange, textOf } from "../client/ops.ts";
+import { readRanges } from "../client/ranges.ts";
 import { type Etcd, readKeys } from "./changes.ts";
 import type { Keys } from "./keys.ts";
 import { readBanGrade } from "./values.ts";
 
-/** The gets that make up one transaction's snapshot, and whether these peers are banned. */
-export function snapshotOps(keys: Keys, txId: TxId, peers: readonly PeerId[]): IRequestOp[] {
-  return [
-    get(keys.status(txId)),
-    get(keys.record(txId)),
-    getRange(keys.votesOf(txId)),
-    getRange(keys.violationsOf(txId)),
-    get(keys.decision(txId)),
-    get(keys.claim(txId)),
-    ...peers.map((peer) => get(keys.banned(peer))),
-  ];
+type Conflict = Extract<CommitOutcome, { readonly kind: "conflict" }>;
+type Wanted = { readonly txId: TxId; readonly unbanned: readonly PeerId[] };
+
+const GETS = 6;
+
+const snapshotOps = (keys: Keys, txId: TxId): IRequestOp[] => [
+  get(keys.status(txId)),
+  get(keys.record(txId)),
+  getRange(keys.votesOf(txId)),
+  getRange(keys.violationsOf(txId)),
+  get(keys.decision(txId)),
+  get(keys.claim(txId)),
+];
+
+/** Reads each transaction at one revision, and which of its `unbanned` peers have a ban key then, readable or not. */
+export async function readSnapshots(etcd: Etcd, wanted: readonly Wanted[], options?: AbortOptions) {
+  const { hosts, keys } = etcd;
+  const peersOf = (some: readonly Wanted[]) => [...new Set(some.flatMap((one) => one.unbanned))];
+  const size = Math.floor((LIMITS.etcdTxnOpsMax - peersOf(wanted).length) / GETS);
+  const read = new Map<TxId, Conflict>();
+  for (const some of chunksOf(wanted, Math.max(1, size))) {
+    const peers = peersOf(some);
+    const reads = some.flatMap(({ txId }) => snapshotOps(keys, txId));
+    reads.push(...peers.map((peer) => get(keys.banned(peer))));
+    const { ranges, revision } = await readRanges(hosts, "read", reads, options);
+    assert(ranges.length === reads.length, "etcd answers every get");
+    for (const [at, { txId, unbanned }] of some.entries()) {
+      const own = ranges.slice(GETS * at, GETS * (at + 1));
+      const bans = new Map<PeerId, EvidenceGrade>();
+      for (const peer of unbanned) {
+        const kv = ranges[GETS * some.length + peers.indexOf(peer)]?.kvs[0];
+        if (kv !== undefined) bans.set(peer, readBanGrade(textOf(kv.value)) ?? "OPINION");
+      }
+      const fresh = { ...parseSnapshot(etcd, txId, own), revision: BigInt(revision) };
+      read.set(txId, { kind: "conflict", fresh, bans });
+    }
+  }
+  return read;
 }
 
-/** The snapshot out of the answers to `snapshotOps`, and which of the peers have a ban key, readable or not. */
-export function parseSnapshot(
-  etcd: Etcd,
-  txId: TxId,
-  peers: readonly PeerId[],
-  { ranges, revision }: { readonly ranges: readonly IRangeResponse[]; readonly revision: string },
-): Extract<CommitOutcome, { readonly kind: "conflict" }> {
-  const [status, record, votes, accused, decision, claim, ...banned] = ranges.map(({ kvs }) => kvs);
-  assert(claim !== undefined && banned.length === peers.length, "etcd answers every get");
+function parseSnapshot(etcd: Etcd, txId: TxId, ranges: readonly IRangeResponse[]) {
+  const [status, record, votes, accused, decision, claim] = ranges.map(({ kvs }) => kvs);
   const violations = new Map<NodeId, Set<ViolationType>>();
   // A violation by a peer that is no trustee concerns no vote of this transaction.
   for (const { violation } of readKeys(etcd, "violation", accused))
@@ -49,11 +71,5 @@ export function parseSnapshot(
     claim: readKeys(etcd, "claim", claim)[0]?.value ?? null,
     decision: readKeys(etcd, "decision", decision)[0]?.decision ?? null,
   };
-  const bans = new Map<PeerId, EvidenceGrade>();
-  for (const [at, peer] of peers.entries()) {
-    const kv = banned[at]?.[0];
-    if (kv !== undefined) bans.set(peer, readBanGrade(textOf(kv.value)) ?? "OPINION");
-  }
-  const version = BigInt(status?.[0]?.mod_revision ?? 0);
-  return { kind: "conflict", fresh: { snapshot, version, revision: BigInt(revision) }, bans };
+  return { snapshot, version: BigInt(status?.[0]?.mod_revision ?? 0) };
 }

@@ -11,7 +11,6 @@ import type { TxCommit } from "@quorate/ports";
 import type { ICompare, ITxnRequest } from "etcd3";
 import type { Keys } from "../layout/keys.ts";
 import * as op from "../client/ops.ts";
-import { snapshotOps } from "../layout/snapshot.ts";
 import { writeBan, writeDecision, writeRecord, writeViolation } from "../layout/values.ts";
 import { writeVote } from "../layout/vote-value.ts";
 
@@ -56,7 +55,6 @@ export function planCommit(
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
-  const failure = snapshotOps(keys, txId, unbanned);
   const compare = guards(keys, commit, banGuards === "own" ? unbanned : []);
   const success = puts.map(({ key, value }) => op.put(key, value));
   // etcd refuses a Txn that writes a key twice.
@@ -64,21 +62,20 @@ export function planCommit(
   if (removes)
     for (const key of [keys.claim(txId), keys.decision(txId)])
       if (!isPut(key)) success.push(op.remove(key));
-  const fixed = Math.max(compare.length, failure.length);
   const grouped = success.length > UNGROUPED_PUTS_MAX;
   const groupSize = Math.min(
-    LIMITS.etcdTxnOpsMax - OUTER_OPS - fixed,
+    LIMITS.etcdTxnOpsMax - OUTER_OPS - compare.length,
     Math.ceil(Math.sqrt(success.length)),
   );
   const outer = grouped ? op.inGroups(success, groupSize) : success;
-  const ops = Math.max(fixed, outer.length) + (grouped ? groupSize : 0);
+  const ops = Math.max(compare.length, outer.length) + (grouped ? groupSize : 0);
   assert(
     OUTER_OPS + ops <= LIMITS.etcdTxnOpsMax,
     "a set of at most 100 trustees fits one etcd Txn",
   );
-  let sizeBytes = (compare.length + failure.length) * (keys.root.length + 100);
+  let sizeBytes = compare.length * (keys.root.length + 100);
   for (const { key, value } of puts) sizeBytes += key.length + value.length + ROW_OVERHEAD_BYTES;
-  const request = { compare, success: outer, failure };
+  const request = { compare, success: outer };
   return { index, txId, unbanned, request, ops, sizeBytes, alone: writes.bans.length > 0 };
 }
 

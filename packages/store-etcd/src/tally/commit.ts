@@ -1,11 +1,9 @@
-import { assert, guardedPeers, type PeerId, type TxId } from "@quorate/core";
+import { assert, guardedPeers } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import type { ICompare } from "etcd3";
-import { nested, put, rangeOf, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
-import { readRanges } from "../client/ranges.ts";
-import { isTooLarge } from "../client/store-error.ts";
+import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
 import type { Etcd } from "../layout/changes.ts";
-import { parseSnapshot, snapshotOps } from "../layout/snapshot.ts";
+import { readSnapshots } from "../layout/snapshot.ts";
 import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./commit-plan.ts";
 
 // Enough to keep a leader's disk busy while replies are on their way; more only queues inside etcd.
@@ -13,7 +11,11 @@ const TXNS_IN_FLIGHT_MAX = 4;
 
 export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
   return {
-    read: async (txId, options) => (await readTransaction(etcd, txId, [], options)).fresh,
+    read: async (txId, options) => {
+      const read = (await readSnapshots(etcd, [{ txId, unbanned: [] }], options)).get(txId);
+      assert(read !== undefined, "every transaction has a snapshot");
+      return read.fresh;
+    },
 
     commit: async (commits, epochVersion, options) => {
       const distinct = new Set(commits.map(({ writes }) => writes.txId));
@@ -63,17 +65,6 @@ function sharedBanGuard({ keys }: Etcd, { commits, banGuards }: Call): ICompare[
   return [unchangedSince(keys.bans, seen)];
 }
 
-/** Reads one transaction at one revision, and which of `peers` are banned at it. */
-async function readTransaction(
-  etcd: Etcd,
-  txId: TxId,
-  peers: readonly PeerId[],
-  options?: AbortOptions,
-) {
-  const reads = snapshotOps(etcd.keys, txId, peers);
-  return parseSnapshot(etcd, txId, peers, await readRanges(etcd.hosts, "read", reads, options));
-}
-
 async function commitBatch(
   etcd: Etcd,
   batch: readonly PlannedCommit[],
@@ -88,25 +79,13 @@ async function commitBatch(
     // let in however full it is, until the disk is. The put is carried out only when a guard fails.
     failure: [put(etcd.keys.counted, "")],
   };
-  const response = await etcd.hosts.write("commit", outer, options).catch((error: unknown) => {
-    if (isTooLarge(error)) return null;
-    throw error;
-  });
-  if (response?.succeeded === false && noNewBan.length > 0)
+  const { succeeded, responses, header } = await etcd.hosts.write("commit", outer, options);
+  if (!succeeded && noNewBan.length > 0)
     return await commitAll(etcd, { ...call, banGuards: "own" }, options);
-  // After a reply that was too large, what was written has its outcome in what is read now, as
-  // after any lost reply. Or the epoch moved on. Both are rare, so they cost reads of their own.
-  if (response?.succeeded !== true)
-    return await Promise.all(
-      batch.map(({ txId, unbanned }) => readTransaction(etcd, txId, unbanned, options)),
-    );
-  assert(response.responses.length === batch.length, "etcd answers every nested Txn");
-  const { revision } = response.header;
-  return batch.map(({ txId, unbanned, request }, at) => {
-    const { succeeded, responses } = txnOf(response.responses[at]);
-    if (!succeeded)
-      return parseSnapshot(etcd, txId, unbanned, { ranges: responses.map(rangeOf), revision });
-    assert(responses.length === request.success?.length, "etcd answers every put");
-    return { kind: "committed", revision: BigInt(revision) };
-  });
+  assert(!succeeded || responses.length === batch.length, "etcd answers every nested Txn");
+  // Conflicts are rare, so they cost a read of their own. A failure branch would double every commit's operations.
+  const failed = batch.filter((_, at) => !succeeded || !txnOf(responses[at]).succeeded);
+  const conflicts = await readSnapshots(etcd, failed, options);
+  const committed = { kind: "committed", revision: BigInt(header.revision) } as const;
+  return batch.map(({ txId }) => conflicts.get(txId) ?? committed);
 }

@@ -374,11 +374,15 @@ function commitLaws(): void {
   });
 
   test("each commit of a batch has its own outcome, in order", async () => {
-    const ids = idsOf(10);
+    // More conflicts than one read of etcd holds.
+    const ids = idsOf(70);
     const commits = await prepareAll(ids, 0);
-    for (const txId of ids.filter((_, i) => i % 3 === 0)) await cast(txId, 1);
-    const kinds = kindsOf(await commit(...commits));
-    expect(kinds).toEqual(ids.map((_, i) => (i % 3 === 0 ? "conflict" : "committed")));
+    const taken = ids.filter((_, i) => i % 3 === 0);
+    for (const txId of taken) await cast(txId, 1);
+    const outcomes = await commit(...commits);
+    expect(kindsOf(outcomes)).toEqual(ids.map((_, i) => (i % 3 === 0 ? "conflict" : "committed")));
+    const fresh = outcomes.flatMap((one) => (one.kind === "conflict" ? [one.fresh.snapshot] : []));
+    expect(fresh).toEqual(await Promise.all(taken.map(snapshotOf)));
     const voters = await Promise.all(ids.map(votersOf));
     expect(voters).toEqual(ids.map((_, i) => [i % 3 === 0 ? "node-001" : "node-000"]));
   });
