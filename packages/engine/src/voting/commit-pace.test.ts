@@ -15,3 +15,17 @@ test.each([
   pace.commitMs.value = commitMs;
   expect([0, 1, 2].map((rank) => pace.waitMs(rank))).toEqual(waitsMs);
 });
+
+test.each([
+  [10, 600],
+  [400, 1_200],
+  [60_000, 1_500],
+])(
+  "under load, when commits take %i ms, an owner waits %i ms for more votes",
+  (commitMs, waitMs) => {
+    const pace = new CommitPace({ ...PIPELINE, nodeId: nodeAt(CLUSTER, 0).nodeId });
+    pace.commitMs.value = commitMs;
+    for (const nowMs of [0, 20]) pace.opened(nowMs, 400);
+    expect(pace.waitMs(0)).toBe(waitMs);
+  },
+);

@@ -3,7 +3,9 @@ import { ViewLag } from "./view-lag.ts";
 import type { PipelineOptions } from "./vote-pipeline-options.ts";
 
 /** The longest that a slow etcd makes the batching window. */
-const WINDOW_MS_MAX = 100;
+const WINDOW_MS_MAX = { calm: 100, busy: 1_500 } as const;
+/** Transactions under way after a timeout. */
+const ROOM_MIN = 8;
 /** Beyond it an owner counts as gone, however slow everything is. Backups that write too soon make a slow cluster slower. */
 const FIRST_BACKUP_MS_MAX = 5_000;
 /** Between two backups. */
@@ -20,6 +22,8 @@ export class CommitPace {
   #openedAtMs = Number.NEGATIVE_INFINITY;
   /** How far apart the votes of one transaction come, because each waits for its node's next frame. */
   #spreadMs = 0;
+  /** How many transactions may be under way, like TCP's congestion window. */
+  room = Number.POSITIVE_INFINITY;
 
   constructor(least: PipelineOptions) {
     this.#least = least;
@@ -32,8 +36,27 @@ export class CommitPace {
     this.#openedAtMs = nowMs;
   }
 
+  committed(transactions: number, tookMs: number): void {
+    this.commitMs.add(tookMs);
+    this.room += transactions;
+  }
+
+  /** etcd still carries out a call that timed out. Full batches sent again would keep its queue longer than the timeout for good. */
+  timedOut(): void {
+    this.room = ROOM_MIN;
+  }
+
+  /** How long a commit under way holds up the next. Every commit wakes every process. */
+  get holdMs(): number {
+    return Math.min(this.commitMs.value, STAGGER_MS_MAX);
+  }
+
   waitMs(rank: number): number {
-    const slowMs = Math.min(this.commitMs.value, WINDOW_MS_MAX);
+    // Slow nodes send their frames far apart. A commit for each would make them slower.
+    const slowMs =
+      this.#spreadMs > 0
+        ? Math.min(3 * this.commitMs.value, WINDOW_MS_MAX.busy)
+        : Math.min(this.commitMs.value, WINDOW_MS_MAX.calm);
     const windowMs = Math.max(this.#least.windowMs, this.#spreadMs, slowMs);
     const patienceMs = Math.max(this.#least.staggerMs, 3 * this.othersMs.value);
     // More than a stagger only when own commits are slow too: an owner can be slow at will.

@@ -1,7 +1,7 @@
 import { emptySnapshot, isArchived, LIMITS } from "@quorate/core";
 import { deliveries, prng, type TallyFault, vote } from "@quorate/testkit";
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
   CLUSTER,
   doubleOffence,
@@ -65,6 +65,18 @@ describe("counting", () => {
       await world.pass(1);
       expect(await statusOf(`tx-${i}`)).toBe("ABORTED_BYZANTINE");
     }
+  });
+
+  test("what is complete during a slow commit shares the next one, but dissent goes at once", async () => {
+    const node = await open({ running: 1, trustees: 7 });
+    node.fault = faultAt("commit", { delayMs: 500 });
+    for (const id of names(20)) await world.hear(id, [0, 1, 2, 3], 1_000);
+    const before = commitsOf(node);
+    for (const id of ["a", "b", "c"]) await world.hear(id, [0, 1, 2, 3, 4, 5, 6], 10);
+    expect(commitsOf(node) - before).toBe(1);
+    node.hear(names(1)[0] ?? "", [4], 8);
+    await world.pass(1);
+    expect(commitsOf(node) - before).toBe(2);
   });
 
   test("an owner that has every vote waits for nothing more, and writes them in one commit", async () => {
@@ -234,6 +246,19 @@ describe("failures of the store", () => {
     expect([await within(1_000, node.record("tx", 0)), recorded()]).toEqual([["RECORDED"], 1]);
     const calls = node.operations.filter((o) => o === "commit" || o === "read");
     expect(calls).toEqual(["commit", "commit"]);
+  });
+
+  test("after a timeout few transactions are under way, and twice as many after each answer", async () => {
+    const node = await open({ running: 1 }, { loseReply: true });
+    node.fault = (operation) => ({ delayMs: operation === "watch" ? 60_000 : 100 });
+    const commit = vi.spyOn(node.store, "commit");
+    node.hear("first", [0]);
+    await world.pass(10);
+    for (const id of names(100)) node.hear(id, [0]);
+    await world.pass(1_000);
+    const sizes = commit.mock.calls.map(([commits]) => commits.length);
+    expect(sizes.slice(0, 4)).toEqual([1, 8, 16, 32]);
+    expectIdle(node);
   });
 
   test.each([

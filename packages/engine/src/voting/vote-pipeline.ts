@@ -57,7 +57,8 @@ export class VotePipeline {
   /** When the tally could last not be written, by the monotonic clock: the record's times are by another node's clock. */
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
-  #batches = 0;
+  /** A batch that is not full leaves no work. So the next waits for its answer, but no longer than `holdsUntilMs` (Nagle's algorithm). */
+  readonly #underWay = { batches: 0, transactions: 0, holdsUntilMs: 0 };
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
   readonly #idle: (() => void)[] = [];
@@ -134,9 +135,9 @@ export class VotePipeline {
     const first = !tx.votes.some((p) => p.vote.vote.nodeId === nodeId);
     if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
-    this.#count(1);
-    if (tx.rank === 0 && this.#hasAllVotes(tx)) this.#hurry(tx);
-    else if (this.#deps.view.isDissent(txId, value)) this.#hurry(tx);
+    this.#votes++;
+    if (this.#deps.view.isDissent(txId, value)) this.#hurryDissent(tx);
+    else if (tx.rank === 0 && this.#hasAllVotes(tx)) this.#hurry(tx);
     return true;
   }
 
@@ -147,8 +148,11 @@ export class VotePipeline {
     this.#arm(this.#deps.clock.monotonicMs());
   }
 
-  #hasDissent({ txId, votes }: PendingTx): boolean {
-    return votes.some(({ vote }) => this.#deps.view.isDissent(txId, vote.vote.value));
+  /** Dissent does not wait for a commit under way either. */
+  #hurryDissent(tx: PendingTx): void {
+    if (!tx.votes.some(({ vote }) => this.#deps.view.isDissent(tx.txId, vote.vote.value))) return;
+    this.#underWay.holdsUntilMs = 0;
+    this.#hurry(tx);
   }
 
   /**
@@ -183,8 +187,9 @@ export class VotePipeline {
       const tx = this.#pending.get(txId);
       if (tx?.state !== "WAITING") continue;
       this.#dropRecorded(tx);
-      if (this.#hasDissent(tx)) this.#hurry(tx);
+      this.#hurryDissent(tx);
     }
+    this.#deps.metrics.pendingVotes.set({}, this.#votes);
   }
 
   /** Waits until nothing is pending. */
@@ -243,18 +248,25 @@ export class VotePipeline {
 
   #flush(): void {
     const now = this.#deps.clock.monotonicMs();
+    this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
-    while (this.#batches < this.#options.batchesInFlightMax) {
-      const batch = this.#queue.take(now, this.#options.batchMax, (tx) => this.#accept(tx));
+    for (const underWay = this.#underWay; ; ) {
+      const room = Math.min(this.#options.batchMax, this.#pace.room - underWay.transactions);
+      // The batch that ends flushes again.
+      if (room <= 0 || underWay.batches >= this.#options.batchesInFlightMax) return;
+      if (underWay.batches > 0 && now < underWay.holdsUntilMs)
+        return this.#arm(underWay.holdsUntilMs);
+      const batch = this.#queue.take(now, room, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
-      this.#batches++;
+      underWay.holdsUntilMs = now + (batch.length < room ? this.#pace.holdMs : 0);
+      underWay.batches++;
+      underWay.transactions += batch.length;
       void this.#run(batch).finally(() => {
-        this.#batches--;
+        underWay.batches--;
+        underWay.transactions -= batch.length;
         this.#flush();
       });
     }
-    // When all places are taken, the batch that ends flushes again.
-    if (this.#batches >= this.#options.batchesInFlightMax) return;
     const nextMs = this.#queue.nextMs();
     if (nextMs < Number.POSITIVE_INFINITY) this.#arm(Math.max(nextMs, now));
   }
@@ -278,6 +290,7 @@ export class VotePipeline {
       if (this.#stopping.signal.aborted) return;
       this.#failingSinceMs ??= this.#deps.clock.monotonicMs();
       this.#troubleAtMs = this.#deps.clock.monotonicMs();
+      if (error instanceof StoreError && error.code === "TIMEOUT") this.#pace.timedOut();
       const retryable = error instanceof StoreError ? error.retryable : false;
       const fields = { error, transactions: open.length };
       if (retryable) this.#deps.logger.warn("commit failed, its result is unknown", fields);
@@ -318,7 +331,7 @@ export class VotePipeline {
       for (const { spanned } of sent) spanned?.ended("unknown");
       throw error;
     });
-    this.#pace.commitMs.add(clock.monotonicMs() - sentMs);
+    this.#pace.committed(commits.length, clock.monotonicMs() - sentMs);
     const again: PendingTx[] = [];
     for (const [i, entry] of sent.entries()) {
       const outcome = outcomes[i] as CommitOutcome;
@@ -410,7 +423,7 @@ export class VotePipeline {
     // What came in while the commit was under way has its own turn.
     if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
     else this.#end(tx);
-    if (this.#hasDissent(tx)) this.#hurry(tx);
+    this.#hurryDissent(tx);
   }
 
   #retryLater(tx: PendingTx, why: string): void {
@@ -447,7 +460,7 @@ export class VotePipeline {
     const at = tx.votes.indexOf(pending);
     if (at < 0) return;
     tx.votes.splice(at, 1);
-    this.#count(-1);
+    this.#votes--;
     for (const waiter of pending.waiters) waiter(outcome);
   }
 
@@ -459,10 +472,5 @@ export class VotePipeline {
     // Others have written what this node could not: nothing is failing any more.
     this.#failingSinceMs = null;
     for (const wake of this.#idle.splice(0)) wake();
-  }
-
-  #count(by: number): void {
-    this.#votes += by;
-    this.#deps.metrics.pendingVotes.set({}, this.#votes);
   }
 }
