@@ -2,6 +2,7 @@
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
 const fs = require("node:fs");
+const { setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
 
@@ -52,4 +53,7 @@ function saveLater(script, seed) {
   setTimeout(save, SAVE_AFTER_MS).unref();
 }
 
+// By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
+// Set before the cache is read: a cache is valid only for the flags that it was made under.
+setFlagsFromString("--invocation-count-for-turbofan=100000");
 load()(exports, require, module, __filename, __dirname);
