@@ -8,7 +8,7 @@ import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
-import { measureMachine } from "./lib/machine.ts";
+import { measureMachine, measureMemoryRead } from "./lib/machine.ts";
 import { exitCodeOf, type ScenarioResult } from "./lib/report.ts";
 import { runScenarios } from "./lib/run-scenarios.ts";
 import type { Scenario } from "./lib/scenario.ts";
@@ -26,7 +26,8 @@ const ROWS_MAX = 6;
 
 async function run(parts: readonly Part[], options: Options): Promise<number> {
   const { verifyCpuMicros, cpus, model, node } = measureMachine();
-  const yardstick = `Yardstick: one Ed25519 verification takes ${verifyCpuMicros} µs of CPU.`;
+  const memoryReadNanos = measureMemoryRead();
+  const yardstick = `Yardstick: one Ed25519 verification takes ${verifyCpuMicros} µs of CPU, one read from memory ${memoryReadNanos} ns.`;
   const lines = [`${model}, ${cpus} cores, Node ${node}`];
   say(yardstick);
   const figures: Figures = {
@@ -61,7 +62,7 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
         ...(await runScenarios({ scenarios, directory, short: false, settings: {}, say, signal })),
       );
     }
-    const machine = { verifyMicros: verifyCpuMicros, cpus, model, node };
+    const machine = { verifyMicros: verifyCpuMicros, memoryReadNanos, cpus, model, node };
     printReport(options, { machine, ...figures }, lines);
     return exitCodeOf(results);
   });

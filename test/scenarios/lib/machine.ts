@@ -1,3 +1,4 @@
+import assert from "node:assert";
 import { generateKeyPairSync, sign, verify } from "node:crypto";
 import { cpus } from "node:os";
 
@@ -21,6 +22,24 @@ export function measureMachine() {
   timeVerifications(1_000);
   const model = cpus()[0]?.model ?? "unknown";
   return { ...timeVerifications(5_000), cpus: cpus().length, model, node: process.version };
+}
+
+/**
+ * The CPU time of one read from 16 MiB at random, in ns. A verification fits the core's own cache, and a cluster does not.
+ * Neighbours that fill the shared cache show only here.
+ */
+export function measureMemoryRead(): number {
+  const [lines, stride, reads] = [2 ** 18, 16, 1_000_000];
+  const next = new Int32Array(lines * stride);
+  // A linear congruential generator of full period: one cycle through all cache lines.
+  for (let i = 0; i < lines; i++)
+    next[i * stride] = ((i * 1_664_525 + 1_013_904_223) % lines) * stride;
+  const before = process.threadCpuUsage();
+  let at = 0;
+  for (let i = 0; i < reads; i++) at = next[at] ?? 0;
+  const { user, system } = process.threadCpuUsage(before);
+  assert(at % stride === 0);
+  return Math.round((1_000 * (user + system)) / reads);
 }
 
 /**

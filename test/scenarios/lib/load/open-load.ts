@@ -23,8 +23,8 @@ export interface OpenLoadOptions {
   readonly rate: number;
   readonly prefix: string;
   readonly seed: number;
-  /** Open requests at one node, like a client's pool of connections. Further votes wait, and share a request. */
-  readonly requestsMax?: number;
+  /** The least time between two requests to one node, in ms. Votes that come due meanwhile share the next. */
+  readonly lingerMs?: number;
 }
 
 interface Due {
@@ -55,7 +55,7 @@ export class OpenLoad {
   readonly #random: SeededRandom;
   readonly #queues = new Map<string, Due[]>();
   readonly #inFlight = new Map<string, number>();
-  readonly #requests = new Map<string, number>();
+  readonly #sentAtMs = new Map<string, number>();
   #offering = false;
   #running = false;
   #loop: Promise<void> = Promise.resolve();
@@ -147,9 +147,9 @@ export class OpenLoad {
     const queue = this.#queues.get(ballot.name) ?? [];
     const flying = this.#inFlight.get(ballot.name) ?? 0;
     if (queue.length === 0 || flying >= REQUESTS_MAX * BATCH_MAX) return;
-    const requests = this.#requests.get(ballot.name) ?? 0;
-    if (requests >= (this.#options.requestsMax ?? Infinity)) return;
     const nowMs = performance.now();
+    if (nowMs - (this.#sentAtMs.get(ballot.name) ?? -Infinity) < (this.#options.lingerMs ?? 0))
+      return;
     const due = queue.filter(({ notBeforeMs }) => notBeforeMs <= nowMs).slice(0, BATCH_MAX);
     if (due.length === 0) return;
     const taken = new Set(due);
@@ -158,9 +158,8 @@ export class OpenLoad {
       queue.filter((one) => !taken.has(one)),
     );
     this.#inFlight.set(ballot.name, flying + due.length);
-    this.#requests.set(ballot.name, requests + 1);
+    this.#sentAtMs.set(ballot.name, nowMs);
     void this.#request(ballot, due).finally(() => {
-      this.#requests.set(ballot.name, (this.#requests.get(ballot.name) ?? 0) - 1);
       this.#inFlight.set(ballot.name, (this.#inFlight.get(ballot.name) ?? 0) - due.length);
     });
   }

@@ -1,11 +1,13 @@
 import { availableParallelism, loadavg } from "node:os";
 import type { Stage } from "../attack/stage.ts";
+import { chunksOf } from "../cluster/trustees.ts";
 import { measureMachine, sampleYardstick } from "../machine.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario, ScenarioContext } from "../scenario.ts";
 import { judgeCriteria } from "./criteria.ts";
 import type { OpenLoad, OpenLoadOptions } from "./open-load.ts";
 import { planOf, type SpecifiedLoad } from "./plan.ts";
+import { quantile } from "./quantile.ts";
 import { probeUptime } from "./uptime.ts";
 
 const WARM_TRANSACTIONS = 5;
@@ -13,6 +15,8 @@ const WARM_TRANSACTIONS = 5;
 const WARM_SHARES = [0.4, 0.6, 0.8];
 /** Absence of trustees that never vote must not be judged while the run lasts. */
 const DEADLINE_MS = 3_600_000;
+/** A stall shows in one of so many parts of the run, a slow machine in all. */
+const PARTS = 20;
 const DAY_MINUTES = 1_440;
 const SHORT = { nodes: 4, perSecond: 4, seconds: 4 } as const;
 
@@ -33,7 +37,7 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
       minutes: 0,
       seed: 1,
       etcdMembers: 3,
-      connections: 8,
+      lingerMs: 100,
       warmSeconds: 45,
     },
     minutesMax: 2 * DAY_MINUTES,
@@ -91,12 +95,12 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
     cluster,
     async (stage) => {
       const seed = context.settings["seed"] ?? 1;
-      const requestsMax = context.settings["connections"] ?? Infinity;
+      const lingerMs = context.settings["lingerMs"] ?? 0;
       const warmMs = context.short ? 0 : 1_000 * (context.settings["warmSeconds"] ?? 0);
-      await warmUp(stage, { rate: perSecond, seed, requestsMax }, warmMs / WARM_SHARES.length);
+      await warmUp(stage, { rate: perSecond, seed, lingerMs }, warmMs / WARM_SHARES.length);
       const endProbe = probeUptime(stage.honest, stage.cluster.submitters, plan.threshold);
       context.say(`offering ${perSecond} transactions a second for ${seconds} s`);
-      load = stage.putLoad({ rate: perSecond, prefix: "load", seed, requestsMax });
+      load = stage.putLoad({ rate: perSecond, prefix: "load", seed, lingerMs });
       const untilMs = performance.now() + 1_000 * seconds;
       const endYardstick = sampleYardstick();
       load.start();
@@ -110,11 +114,12 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       const offered = load?.offered ?? [];
       const { courses, bans } = stage.progress;
       const guilty: readonly string[] = evil.map((name) => stage.node(name).peerId);
+      const latenciesMs = offered.map(
+        ({ txId, intendedMs }) => (courses.get(txId)?.decided ?? Infinity) - intendedMs,
+      );
       const criteria = judgeCriteria({
         ...measured,
-        latenciesMs: offered.map(
-          ({ txId, intendedMs }) => (courses.get(txId)?.decided ?? Infinity) - intendedMs,
-        ),
+        latenciesMs,
         planted: evil.length,
         caught: guilty.filter((peerId) => bans.has(peerId)).length,
         honestBanned: [...bans.keys()].filter((peerId) => !guilty.includes(peerId)).length,
@@ -127,6 +132,10 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       });
       for (const { name, passed, measured: found, byClock } of criteria)
         stage.expect(passed || (byClock === true && context.short), `${name}: ${found}`);
+      const parts = chunksOf(latenciesMs, Math.ceil(latenciesMs.length / PARTS) || 1);
+      stage.figures["p99 as the run went on, ms"] = parts.map((part) =>
+        Math.round(quantile(part, 0.99)),
+      );
       stage.figures["scaled"] = factors;
       stage.figures["offered"] = offered.length;
       stage.figures["refused"] = load?.refused.length;
