@@ -167,6 +167,21 @@ function adaptLibrary(file, directory) {
     const parsed = `fromJSON)(JSON.parse(${JSON.stringify(JSON.stringify(root))})`;
     return read(file).replace("loadSync)(`${__dirname}/../proto/rpc.proto`", () => parsed);
   }
+  // Descriptors serve only gRPC's reflection, and take 5 % of a node's start.
+  if (file.endsWith("/@grpc/proto-loader/build/src/index.js"))
+    return read(file)
+      .replace('require("protobufjs/ext/descriptor")', "null")
+      .replace("root.toDescriptor('proto3').file", "[]")
+      .replaceAll(
+        /.*const \w+Descriptor = \w+\.toDescriptor.*|.*type: \w+Descriptor\.\$type.*/g,
+        "",
+      );
+  // Any order will do there, and the first `localeCompare` loads ICU's tables.
+  if (file.includes("/@libp2p/peer-store/dist/"))
+    return read(file).replaceAll(
+      /([\w.()]+)\.localeCompare\(([\w.]+(?:\(\))?)\)/g,
+      "(+($1 > $2) - ($1 < $2))",
+    );
   // It throws after each chunk that it has read, and the stack traces took 2 % of a node's CPU.
   if (file.endsWith("/libp2p-noise/dist/src/encoder.js"))
     return read(file).replace(

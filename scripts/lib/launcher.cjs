@@ -2,7 +2,6 @@
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
 const fs = require("node:fs");
-const { setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
 
@@ -53,7 +52,10 @@ function saveLater(script, seed) {
   setTimeout(save, SAVE_AFTER_MS).unref();
 }
 
-// By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
-// Set before the cache is read: a cache is valid only for the flags that it was made under.
-setFlagsFromString("--invocation-count-for-turbofan=100000");
 load()(exports, require, module, __filename, __dirname);
+
+// By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
+// Set only now: a cache, Node's own too, is valid only for the flags that it was made under.
+setTimeout(() => {
+  require("node:v8").setFlagsFromString("--invocation-count-for-turbofan=100000");
+}, SAVE_AFTER_MS).unref();

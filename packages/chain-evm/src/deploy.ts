@@ -1,4 +1,12 @@
-import { assert, type Charter, type EvmAddress, parseEvmAddress, unwrap } from "@quorate/core";
+import {
+  assert,
+  type Charter,
+  type EvmAddress,
+  hexToBytes,
+  keccak256,
+  parseEvmAddress,
+  unwrap,
+} from "@quorate/core";
 import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, encodeDeployData, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
@@ -38,8 +46,10 @@ export function recorderAddressOf(
   first: Charter,
   factory: EvmAddress = WELL_KNOWN_FACTORY,
 ): EvmAddress {
-  const [from, bytecode] = [addressHex(factory), creationCodeOf(first)];
-  return toEvmAddress(getContractAddress({ opcode: "CREATE2", from, salt: SALT, bytecode }));
+  // Core's hash is ten times as fast as viem's, and every start needs this one.
+  const bytecodeHash = keccak256(hexToBytes(creationCodeOf(first).slice(2)));
+  const from = addressHex(factory);
+  return toEvmAddress(getContractAddress({ opcode: "CREATE2", from, salt: SALT, bytecodeHash }));
 }
 
 export interface DeployedRecorder {

@@ -10,7 +10,7 @@ const PATHS = [nodeSchema, submitterSchema].flatMap((schema) =>
   settingsOf(schema).map(({ path }) => path),
 );
 const messages = (env: Readonly<Record<string, string>>): readonly string[] =>
-  unknownVariables(env, PATHS).map(({ path, message }) => `${path} ${message}`);
+  unknownVariables(env, () => PATHS).map(({ path, message }) => `${path} ${message}`);
 
 test("names of variables follow from paths", () => {
   expect(envNameOf("etcd.requestTimeoutMs")).toBe("QUORATE_ETCD_REQUEST_TIMEOUT_MS");

@@ -42,9 +42,10 @@ export function envNameOf(path: string): string {
  */
 export function unknownVariables(
   env: Readonly<Record<string, string | undefined>>,
-  paths: readonly string[],
+  paths: () => readonly string[],
 ): readonly Problem[] {
-  const known = [...new Set([...paths.map(envNameOf), ...OTHER_VARIABLES])];
+  if (!Object.keys(env).some((name) => name.startsWith(PREFIX))) return [];
+  const known = [...new Set([...paths().map(envNameOf), ...OTHER_VARIABLES])];
   return Object.entries(env).flatMap(([name, text = ""]) => {
     if (!name.startsWith(PREFIX) || known.includes(name) || bareText(text) === "") return [];
     if (SERVICE_LINK.test(name) || SERVICE_ADDRESS.test(text)) return [];

@@ -33,7 +33,7 @@ export function loadSettings<Schema extends z.ZodType>({
 }: LoadRequest<Schema>): Result<z.output<Schema>, readonly Problem[]> {
   const settings = settingsOf(schema);
   const fileName = file ?? "configuration";
-  const problems: Problem[] = [...unknownVariables(env, ALL_PATHS)];
+  const problems: Problem[] = [...unknownVariables(env, allPaths)];
   const tree = file === null ? {} : readTree(file, problems);
   // Else everything that belongs into it would be missing too.
   const unread = problems.find(({ path }) => path === "(file)");
@@ -72,9 +72,8 @@ export function loadSettings<Schema extends z.ZodType>({
   return ok(parsed.data);
 }
 
-const ALL_PATHS = [nodeSchema, submitterSchema].flatMap((schema) =>
-  settingsOf(schema).map(({ path }) => path),
-);
+const allPaths = (): string[] =>
+  [nodeSchema, submitterSchema].flatMap((schema) => settingsOf(schema).map(({ path }) => path));
 
 function readTree(file: string, problems: Problem[]): Tree {
   const problem = (message: string): Tree => {
