@@ -28,7 +28,7 @@ let grown: Map<string, true> | null = null;
 const PLANTED: readonly [string, Sabotage, number, string][] = [
   [
     "signatures are not checked",
-    { ed25519: () => ({ verify: () => true }) },
+    { verify: () => () => true },
     500,
     "only genuine votes are let in",
   ],
@@ -110,7 +110,7 @@ describe("fuzzing", () => {
   });
 
   test("an input that fails can be run again alone, and passes where nothing is planted", async () => {
-    const sabotage: Sabotage = { ed25519: () => ({ verify: () => true }) };
+    const sabotage: Sabotage = { verify: () => () => true };
     const { failure } = await fuzz({ frames: 500, seed: 4, sabotage });
     expect(failure?.alone).toBe(true);
     expect(await replay([failure?.hex ?? ""], sabotage)).toContain("only genuine votes");

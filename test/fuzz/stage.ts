@@ -1,11 +1,17 @@
-import { decodeVote, orderSignatures, type PeerId, signingDigest, verifyVote } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
+import {
+  decodeVote,
+  orderSignatures,
+  type PeerId,
+  signingDigest,
+  verifyVote,
+  type Verify,
+} from "@quorate/core";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { offlineRouter } from "../../packages/network-libp2p/src/testing/offline-router.ts";
 import type {
   ChangeSet,
   CharterProposals,
-  Ed25519,
   Gossip,
   GossipMessage,
   GossipRefusalListener,
@@ -54,7 +60,7 @@ export type NodeStore = TallyStore & SignatureExchange & CharterProposals;
 
 /** Other parts in place of the real ones: how the tests show that the fuzzer sees. */
 export interface Sabotage {
-  readonly ed25519?: (real: Ed25519) => Ed25519;
+  readonly verify?: (real: Verify) => Verify;
   readonly store?: (real: NodeStore) => NodeStore;
   /** Comes between the network and the node. */
   readonly door?: (message: GossipMessage, real: () => GossipVerdict) => GossipVerdict;
@@ -113,7 +119,7 @@ export class Stage {
   readonly #metrics = memoryMetrics();
   readonly #ended = new AbortController();
   readonly #sabotage: Sabotage;
-  readonly #ed25519: Ed25519;
+  readonly #verify: Verify;
   #sequence = 0n;
   #broken: unknown = null;
   #seenErrors = 0;
@@ -128,8 +134,8 @@ export class Stage {
       { clock: this.clock },
     );
     this.#sabotage = sabotage;
-    const real = createEd25519();
-    this.#ed25519 = sabotage.ed25519?.(real) ?? real;
+    const real = verifyEd25519;
+    this.#verify = sabotage.verify?.(real) ?? real;
     this.#node = this.#makeNode();
   }
 
@@ -230,7 +236,7 @@ export class Stage {
         gossip: this.#network.gossip,
         signer: self.signer,
         certifier: testCertifier(evmAddressOf(self)),
-        ed25519: this.#ed25519,
+        verify: this.#verify,
         journal: memoryVoteJournal(),
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),
@@ -327,11 +333,7 @@ export class Stage {
     const vote = decodeVote(proof.leaf);
     if (!vote.ok) return "REFUSED";
     const set = epochOf(Math.min(vote.value.epoch, this.epoch)).set;
-    const read = verifyVote(
-      { vote: vote.value, proof: heldProofOf(proof) },
-      set,
-      (key, message, signature) => this.#ed25519.verify(key, message, signature),
-    );
+    const read = verifyVote({ vote: vote.value, proof: heldProofOf(proof) }, set, this.#verify);
     if (read.ok) this.oracle.proof(rawProofOf(heldProofOf(proof)));
     return read.ok ? "PASSED" : "REFUSED";
   }

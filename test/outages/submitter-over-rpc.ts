@@ -11,7 +11,7 @@ import {
   memoryLogger,
   memoryMetrics,
   nodeAt,
-  nodeEd25519,
+  nodeVerify,
   SharedTally,
   SimClock,
   testCluster,
@@ -128,7 +128,7 @@ export async function startSubmitter(lies: (Lie | null)[] = [null]) {
           { ...ports, addressOf: () => contractAddress, file },
         ),
         signer,
-        ed25519: nodeEd25519,
+        verify: nodeVerify,
         metrics: memoryMetrics(),
         onFatal: (error) => {
           throw error;

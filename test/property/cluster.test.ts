@@ -1,7 +1,7 @@
-import { encodeFrame, onlySet, type PeerId, verifyEvidence } from "@quorate/core";
+import { encodeFrame, type PeerId, verifyEvidence } from "@quorate/core";
 import { overriding } from "@quorate/engine";
 import type { Change, GossipMessage } from "@quorate/ports";
-import { nodeAt, signedFrame, simEd25519, tamper, txIdOf } from "@quorate/testkit";
+import { onlySet, nodeAt, signedFrame, simVerify, tamper, txIdOf } from "@quorate/testkit";
 import fc from "fast-check";
 import { expect } from "vitest";
 import { FaultLoss } from "../hooks/faults/fault-point.ts";
@@ -112,7 +112,7 @@ function expectBanned(played: Awaited<ReturnType<typeof play>>, nodes: readonly 
   expect(played.findings).toEqual([]);
   expect(new Set(played.bans.keys())).toEqual(new Set(nodes));
   for (const { peerId, evidence } of played.bans.values()) {
-    const found = verifyEvidence(evidence, onlySet(cluster.set), (...a) => simEd25519.verify(...a));
+    const found = verifyEvidence(evidence, onlySet(cluster.set), simVerify);
     expect(found).toMatchObject({ ok: true, value: { peerId } });
     for (const { index } of seats) expect(gossips[index]!.banned).toContain(peerId);
   }

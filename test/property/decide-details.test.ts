@@ -1,5 +1,4 @@
 import {
-  onlySet,
   parseNodeId,
   TX_STATUSES,
   unwrap,
@@ -7,7 +6,7 @@ import {
   voteToJson,
   withClaim,
 } from "@quorate/core";
-import { type TestCluster, testCluster, valueOf, vote } from "@quorate/testkit";
+import { onlySet, type TestCluster, testCluster, valueOf, vote } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { five, outcomesOf, type Scenario, TX } from "./scenario.ts";
 import { play } from "./transcript.ts";

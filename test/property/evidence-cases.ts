@@ -7,7 +7,6 @@ import {
   hash,
   makeCharter,
   makeEvidenceFile,
-  onlySet,
   parseEpoch,
   signFrame,
   type TxSnapshot,
@@ -19,6 +18,7 @@ import {
   verifyEvidenceFile,
 } from "@quorate/core";
 import {
+  onlySet,
   nodeAt,
   signedEnvelope,
   TallyFold,

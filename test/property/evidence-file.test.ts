@@ -8,7 +8,6 @@ import {
   makeCharter,
   makeEvidenceFile,
   type NodeId,
-  onlySet,
   parseEvidenceId,
   parseNodeId,
   unwrap,
@@ -16,7 +15,7 @@ import {
   type VerifiedVote,
   verifyEvidenceFile,
 } from "@quorate/core";
-import { nodeAt, testCluster, txIdOf, vote, votes } from "@quorate/testkit";
+import { onlySet, nodeAt, testCluster, txIdOf, vote, votes } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {

@@ -1,5 +1,5 @@
 import { hash, keccak256, LIMITS } from "@quorate/core";
-import { nodeEd25519 } from "@quorate/testkit";
+import { nodeVerify } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { sealedBytes } from "../lib/envelope.ts";
 import * as raw from "../lib/signed-bytes.ts";
@@ -13,7 +13,7 @@ import { INPUTS, set, TYPES, textOf } from "./evidence-cases.ts";
 const keccak = (...parts: readonly Uint8Array[]): Buffer => Buffer.from(keccak256(...parts));
 const text = (ascii: string): Buffer => Buffer.from(ascii, "ascii");
 const signedBy = (hex: string, message: Uint8Array, signature: Uint8Array): boolean =>
-  nodeEd25519.verify(Buffer.from(hex, "hex"), message, signature);
+  nodeVerify(Buffer.from(hex, "hex"), message, signature);
 
 interface Named {
   readonly nodeId: string;

@@ -2,12 +2,19 @@ import {
   type EnvelopeJson,
   type Evidence,
   encodeFrame,
-  onlySet,
   type VoteJson,
   verifyEvidence,
   voteToJson,
 } from "@quorate/core";
-import { nodeAt, signedEnvelope, signedFrame, tamper, testCluster, vote } from "@quorate/testkit";
+import {
+  onlySet,
+  nodeAt,
+  signedEnvelope,
+  signedFrame,
+  tamper,
+  testCluster,
+  vote,
+} from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";

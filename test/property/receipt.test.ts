@@ -1,7 +1,6 @@
 import {
   type Charters,
   isAuthorVerified,
-  onlySet,
   parseNodeId,
   parseTxId,
   REFUSAL_REASONS,
@@ -14,7 +13,7 @@ import {
   unwrap,
   verifyReceipt,
 } from "@quorate/core";
-import { nodeAt, testCluster, txIdTexts } from "@quorate/testkit";
+import { onlySet, nodeAt, testCluster, txIdTexts } from "@quorate/testkit";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { forAll } from "./budget.ts";

@@ -6,14 +6,21 @@ import {
   type DecideInput,
   type Decision,
   type Evidence,
-  onlySet,
   type Rules,
   type SignedVote,
   type TxSnapshot,
   type VerifiedVote,
   verifyEvidence,
 } from "@quorate/core";
-import { nodeAt, TallyFold, type TestCluster, testCluster, txIdOf, vote } from "@quorate/testkit";
+import {
+  onlySet,
+  nodeAt,
+  TallyFold,
+  type TestCluster,
+  testCluster,
+  txIdOf,
+  vote,
+} from "@quorate/testkit";
 
 /** The largest cluster of the properties. */
 export const NODES_MAX = 9;

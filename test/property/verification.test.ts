@@ -15,7 +15,7 @@ import {
 } from "@quorate/core";
 import {
   nodeAt,
-  nodeEd25519,
+  nodeVerify,
   nodeVoteSigner,
   signedFrame,
   tamper,
@@ -51,10 +51,10 @@ describe("the tests' own Ed25519", () => {
     expect(bytesToHex(signature)).toBe(
       "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00",
     );
-    expect(nodeEd25519.verify(signer.publicKey, message, signature)).toBe(true);
-    expect(nodeEd25519.verify(signer.publicKey, Uint8Array.of(0x73), signature)).toBe(false);
-    expect(nodeEd25519.verify(new Uint8Array(31), message, signature)).toBe(false);
-    expect(nodeEd25519.verify(signer.publicKey, message, new Uint8Array(3))).toBe(false);
+    expect(nodeVerify(signer.publicKey, message, signature)).toBe(true);
+    expect(nodeVerify(signer.publicKey, Uint8Array.of(0x73), signature)).toBe(false);
+    expect(nodeVerify(new Uint8Array(31), message, signature)).toBe(false);
+    expect(nodeVerify(signer.publicKey, message, new Uint8Array(3))).toBe(false);
   });
 
   it("gives the same cluster again, and another for another seed", () => {

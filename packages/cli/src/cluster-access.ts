@@ -5,6 +5,7 @@ import {
   recoverSigner,
   sendCall,
 } from "@quorate/chain-evm";
+import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
 import { toolDependencies, withClusterStore } from "@quorate/localcluster";
 import type {
@@ -29,7 +30,6 @@ import { flag } from "./command.ts";
 import { CliError, usageError } from "./failure.ts";
 import { peekConfig } from "./find-tokens.ts";
 import type { ApiKind } from "./options.ts";
-import { verify } from "./signed-files.ts";
 import type { Output } from "./terminal.ts";
 
 /** What commands about charters and certificates work with. */

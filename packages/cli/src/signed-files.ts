@@ -1,6 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { type Charter, parseCharterFile, type Verify } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
+import { type Charter, parseCharterFile } from "@quorate/core";
 import { CliError, codeOf, must } from "./failure.ts";
 
 /** @param what names the file's kind in the error */
@@ -12,5 +11,3 @@ export const readText = (what: string, file: string): Promise<string> =>
 /** Its signatures are not checked. @throws CliError */
 export const readCharterFile = async (file: string): Promise<Charter> =>
   must(parseCharterFile(await readText("charter file", file), file)).charter;
-
-export const verify: Verify = (...signed) => createEd25519().verify(...signed);

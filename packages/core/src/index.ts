@@ -86,7 +86,6 @@ export {
   type EnvelopeJson,
   envelopeSigningBytes,
   type Evidence,
-  onlySet,
   verifyEvidence,
 } from "./evidence/evidence.ts";
 export {

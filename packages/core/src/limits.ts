@@ -49,6 +49,8 @@ export const LIMITS = {
   intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,
+  /** Transactions that a node keeps in view though the contract holds them: more than its API lists. */
+  finishedTransactionsMin: 500,
   /**
    * Majority votes that the evidence of one commit may hold. Each dissenter's violation and ban carry t of them, about
    * 1 kB each with its place in a large frame, and etcd takes 1.5 MiB: of many dissenters the rest comes with the next commit.

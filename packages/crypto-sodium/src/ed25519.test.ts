@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { concatBytes, hexToBytes } from "@quorate/core";
 import { describe, expect, it } from "vitest";
-import { createEd25519 } from "./ed25519.ts";
+import { verifyEd25519 } from "./ed25519.ts";
 import { createVoteSigner, generateSeed } from "./vote-signer.ts";
 
 /** RFC 8032 §7.1: seed, public key, message, signature. */
@@ -58,8 +58,6 @@ const SMALL_ORDER_KEYS = [
   "edffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f",
 ] as const;
 
-const ed25519 = createEd25519();
-
 function littleEndian(bytes: Uint8Array): bigint {
   return bytes.reduceRight((sum, byte) => sum * 256n + BigInt(byte), 0n);
 }
@@ -74,20 +72,20 @@ describe("Ed25519 on libsodium", () => {
     const signer = createVoteSigner(hexToBytes(vector.seed));
     expect(signer.publicKey).toEqual(hexToBytes(vector.publicKey));
     expect(signer.sign(message)).toEqual(hexToBytes(vector.signature));
-    expect(ed25519.verify(signer.publicKey, message, hexToBytes(vector.signature))).toBe(true);
+    expect(verifyEd25519(signer.publicKey, message, hexToBytes(vector.signature))).toBe(true);
   });
 
   it("refuses a signature over another message, by another key, or with any byte changed", () => {
     const signer = createVoteSigner(generateSeed());
     const message = Uint8Array.of(1, 2, 3);
     const signature = signer.sign(message);
-    expect(ed25519.verify(signer.publicKey, Uint8Array.of(1, 2, 4), signature)).toBe(false);
-    expect(ed25519.verify(createVoteSigner(generateSeed()).publicKey, message, signature)).toBe(
+    expect(verifyEd25519(signer.publicKey, Uint8Array.of(1, 2, 4), signature)).toBe(false);
+    expect(verifyEd25519(createVoteSigner(generateSeed()).publicKey, message, signature)).toBe(
       false,
     );
     for (let i = 0; i < signature.length; i++) {
       const changed = signature.map((byte, at) => (at === i ? byte ^ 1 : byte));
-      expect(ed25519.verify(signer.publicKey, message, changed), `byte ${i}`).toBe(false);
+      expect(verifyEd25519(signer.publicKey, message, changed), `byte ${i}`).toBe(false);
     }
   });
 
@@ -99,7 +97,7 @@ describe("Ed25519 on libsodium", () => {
         toLittleEndian(littleEndian(signature.subarray(32)) + L),
       );
       expect(
-        ed25519.verify(hexToBytes(vector.publicKey), hexToBytes(vector.message), malleated),
+        verifyEd25519(hexToBytes(vector.publicKey), hexToBytes(vector.message), malleated),
       ).toBe(false);
     }
   });
@@ -110,9 +108,7 @@ describe("Ed25519 on libsodium", () => {
     forged[0] = 1;
     for (const key of SMALL_ORDER_KEYS)
       for (let i = 0; i < 16; i++)
-        expect(ed25519.verify(hexToBytes(key), Uint8Array.of(i), forged), `${key} ${i}`).toBe(
-          false,
-        );
+        expect(verifyEd25519(hexToBytes(key), Uint8Array.of(i), forged), `${key} ${i}`).toBe(false);
   });
 
   it("refuses an R of small order, though its owner made the equation hold", () => {
@@ -127,7 +123,7 @@ describe("Ed25519 on libsodium", () => {
     const challenge = createHash("sha512").update(identity).update(publicKey).update(message);
     const s = (littleEndian(challenge.digest()) * secretScalar) % L;
     const signature = concatBytes(identity, toLittleEndian(s));
-    expect(ed25519.verify(publicKey, message, signature)).toBe(false);
+    expect(verifyEd25519(publicKey, message, signature)).toBe(false);
   });
 
   it("calls a key or signature of a wrong length invalid and never throws", () => {
@@ -135,16 +131,16 @@ describe("Ed25519 on libsodium", () => {
     const message = Uint8Array.of(7);
     const signature = signer.sign(message);
     for (const length of [0, 1, 31, 33, 64])
-      expect(ed25519.verify(new Uint8Array(length), message, signature)).toBe(false);
+      expect(verifyEd25519(new Uint8Array(length), message, signature)).toBe(false);
     for (const length of [0, 1, 32, 63, 65, 128])
-      expect(ed25519.verify(signer.publicKey, message, new Uint8Array(length))).toBe(false);
+      expect(verifyEd25519(signer.publicKey, message, new Uint8Array(length))).toBe(false);
   });
 
   it("verifies bytes that are a window on a larger buffer", () => {
     const signer = createVoteSigner(generateSeed());
     const message = Uint8Array.of(9, 9, 9);
     const all = Buffer.concat([signer.publicKey, message, signer.sign(message)]);
-    expect(ed25519.verify(all.subarray(0, 32), all.subarray(32, 35), all.subarray(35))).toBe(true);
+    expect(verifyEd25519(all.subarray(0, 32), all.subarray(32, 35), all.subarray(35))).toBe(true);
   });
 });
 

@@ -1,3 +1,3 @@
 export { chaCha20Poly1305 } from "./cipher.ts";
-export { createEd25519 } from "./ed25519.ts";
+export { verifyEd25519 } from "./ed25519.ts";
 export { createVoteSigner, generateSeed } from "./vote-signer.ts";

@@ -6,7 +6,7 @@ import {
   memoryChainSigner,
   memoryLogger,
   memoryMetrics,
-  nodeEd25519,
+  nodeVerify,
 } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { SubmitterService } from "./submitter-service.ts";
@@ -79,7 +79,7 @@ async function start() {
     charters: chartersOf(CLUSTER, { store, chain, clock }, { finality: OPTIONS.finality }),
     recover: CLUSTER.recover,
     signer: overriding(memoryChainSigner(ADDRESS), broken),
-    ed25519: nodeEd25519,
+    verify: nodeVerify,
     clock,
     logger: memoryLogger(),
     metrics: memoryMetrics(),

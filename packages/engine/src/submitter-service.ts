@@ -46,7 +46,7 @@ export interface SubmitterOptions extends WiringOptions {
 
 export interface SubmitterDependencies
   extends SubmitterUses<
-    "clock" | "logger" | "recover" | "ed25519" | "chain" | "signer" | "submissions" | "audit"
+    "clock" | "logger" | "recover" | "verify" | "chain" | "signer" | "submissions" | "audit"
   > {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
@@ -88,8 +88,8 @@ export class SubmitterService {
 
   constructor(options: SubmitterOptions, dependencies: SubmitterDependencies) {
     this.#options = options;
-    const verify = verifyOnce(dependencies.ed25519.verify);
-    this.#deps = { ...dependencies, ed25519: { verify } };
+    const verify = verifyOnce(dependencies.verify);
+    this.#deps = { ...dependencies, verify };
     this.problems = new Problems(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger } = dependencies;
@@ -210,7 +210,7 @@ export class SubmitterService {
   }
 
   async #lead(signal: AbortSignal): Promise<void> {
-    const { chain, charters, recover, signer, clock, logger, store, ed25519, tracer } = this.#deps;
+    const { chain, charters, recover, signer, clock, logger, store, verify, tracer } = this.#deps;
     const { clusterId, batchMax } = this.#options;
     const spans = tracer?.enabled === true ? new SubmissionSpans({ tracer, clock }) : undefined;
     const real = this.#deps.submissions;
@@ -244,7 +244,6 @@ export class SubmitterService {
       sender.resume();
     });
     const count = job("counting submissions", (options) => this.#count(options));
-    const { verify } = ed25519;
     const config = (): ClusterConfig => this.#started();
     this.#parts = wireSubmitter(lease, this.#options, {
       ...shared,

@@ -1,4 +1,5 @@
 import { LIMITS } from "@quorate/core";
+import { noTracer, type Tracer } from "@quorate/ports";
 import {
   memoryAccusationJournal,
   MemoryChain,
@@ -10,7 +11,7 @@ import {
   memoryVoteJournal,
   minorityOffence,
   nodeAt,
-  nodeEd25519,
+  nodeVerify,
   signedCharter,
 } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
@@ -28,7 +29,7 @@ import { PIPELINE } from "./testing/node-world.ts";
 import { Tally } from "./testing/tally.ts";
 import { TrusteeNode } from "./trustee-node.ts";
 
-function stage() {
+function stage(tracer?: Tracer) {
   const tally = new Tally();
   const { clock } = tally;
   const { nodeId, signer, certifier } = nodeAt(CLUSTER, 0);
@@ -69,7 +70,7 @@ function stage() {
       gossip,
       signer,
       certifier,
-      ed25519: nodeEd25519,
+      verify: nodeVerify,
       journal,
       accusations: memoryAccusationJournal(),
       bans: memoryAccusationJournal(),
@@ -77,6 +78,7 @@ function stage() {
       logger: memoryLogger(),
       metrics,
       onFatal: () => {},
+      tracer,
     },
   );
   onTestFinished(async () => {
@@ -132,6 +134,36 @@ test("an idle node is not ready while its store is away, and ready again when it
   }
 });
 
+test("a node forgets the votes on old ids that the contract holds, and reads them again at need", async () => {
+  const { tally, node, chain } = stage();
+  await node.start();
+  const confirm = async (ids: readonly string[]): Promise<void> => {
+    for (const id of ids) {
+      await tally.confirm(id);
+      chain.plant(tx(id), SEVEN);
+    }
+    chain.mine(2);
+    await tally.pass(2 * CLUSTER.set.rules.deadlineMs);
+  };
+  await confirm(["old"]);
+  await tally.confirm("by-etcd-alone");
+  await confirm(names(LIMITS.finishedTransactionsMin));
+  const isKept = (id: string): boolean => node.view.votes(tx(id)).size > 0;
+  expect(["old", "by-etcd-alone", "tx-0"].map(isKept)).toEqual([false, true, true]);
+  const cast = peek(node.cast(tx("old"), SEVEN));
+  await tally.pass(100);
+  expect([cast.value()?.kind, node.view.status(tx("old"))]).toEqual(["RECORDED", "CONFIRMED"]);
+});
+
+test.each([true, false])("a vote has spans only where tracing is on: %s", async (enabled) => {
+  const start = vi.fn(noTracer.start);
+  const { tally, node } = stage({ enabled, samples: () => true, start });
+  await node.start();
+  void node.cast(tx("tx"), SEVEN);
+  await tally.pass(100);
+  expect(start.mock.calls.length > 0).toBe(enabled);
+});
+
 describe("overload", () => {
   const LEAST = LIMITS.intakeVotesMin.calm;
 
@@ -159,6 +191,16 @@ describe("overload", () => {
     expect(await taken(ids("slow"))).toBe(LIMITS.intakeVotesMin.slow);
     await tally.pass(20_000);
     expect(await taken(ids("again"))).toBe(LEAST);
+  });
+
+  test("a stall of five seconds does not lower the limit", async () => {
+    const { tally, etcd, taken } = await begin();
+    etcd.isAway = true;
+    await taken(["first"]);
+    await tally.pass(5_000);
+    etcd.isAway = false;
+    await tally.pass(2_000);
+    expect([await tally.status("first"), await taken(names(LEAST))]).toEqual(["COLLECTING", LEAST]);
   });
 
   test("a node refuses what it can't record, says so, and never casts a refused vote", async () => {

@@ -37,6 +37,7 @@ import { type Check, readinessOf } from "./health/readiness.ts";
 import { ReceiptBook } from "./receipts/receipt-book.ts";
 import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
 import { StoreProbe } from "./health/store-probe.ts";
+import { FinishedIds } from "./tally/finished-ids.ts";
 import { TallyView } from "./tally/tally-view.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { TrusteeBoard } from "./health/trustee-metrics.ts";
@@ -55,7 +56,7 @@ export interface TrusteeNodeOptions extends WiringOptions {
 }
 
 export interface TrusteeNodeDependencies
-  extends NodeUses<"clock" | "logger" | "recover" | "ed25519" | "chain" | "gossip"> {
+  extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
   readonly store: TallyStore & SignatureExchange;
   readonly charters: TrustedCharters;
   /** Signs votes. */
@@ -100,6 +101,7 @@ export class TrusteeNode {
   readonly #announcer: Announcer;
   readonly #authors: Authors;
   readonly #heard = new HeardVotes();
+  readonly #finished = new FinishedIds();
   readonly #cosigner: Cosigner;
   readonly #confirmations: Confirmations;
   readonly #muted: Muted;
@@ -110,7 +112,7 @@ export class TrusteeNode {
 
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
-    this.#verify = verifyOnce(dependencies.ed25519.verify);
+    this.#verify = verifyOnce(dependencies.verify);
     this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
@@ -149,6 +151,7 @@ export class TrusteeNode {
       onConfirmed: (txIds, block) => {
         this.#cosigner.recorded([...txIds], block);
         this.committed.tell({ revision: this.view.revision, changes: [] }, txIds);
+        this.#forgetFinished(txIds);
       },
     });
     this.receipts = new ReceiptBook(
@@ -254,14 +257,8 @@ export class TrusteeNode {
     await this.#parts?.publisher.stop();
     // Under load there would always be another vote: those of others are with the others too.
     gossip.setValidator(() => "IGNORE");
-    if (this.#parts !== null) {
-      const aborted = new Promise<void>((resolve) => {
-        options.signal?.addEventListener("abort", () => resolve(), { once: true });
-        if (options.signal?.aborted === true) resolve();
-      });
-      await Promise.race([this.#parts.pipeline.drain(), aborted]);
-      this.#parts.pipeline.stop();
-    }
+    await this.#parts?.pipeline.drain(options);
+    this.#parts?.pipeline.stop();
     this.#running.abort(new Error("the node stops"));
     await gossip.stop(options);
     await Promise.allSettled(this.#background);
@@ -308,7 +305,6 @@ export class TrusteeNode {
       sets: () => this.config.sets,
       view: this.view,
       verify: this.#verify,
-      ed25519: { verify: this.#verify },
       muted: this.#muted,
       metrics: this.#metrics,
       receipts: this.receipts,
@@ -351,6 +347,16 @@ export class TrusteeNode {
     this.absences.onChanges(set);
     this.#metrics.activeVotes.set({}, this.openTransactions);
     this.committed.tell(set, touched);
+  }
+
+  /** What the submitter or a deadline still has to write on stays. */
+  #forgetFinished(confirmed: Iterable<TxId>): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#finished.add(confirmed, nowMs);
+    for (const txId of this.#finished.takeOld(nowMs))
+      if (this.#parts?.deadlines.isOpen(txId)) this.#finished.add([txId], nowMs);
+      else if (this.view.status(txId) === "CONFIRMED")
+        for (const part of [this.view, this.#heard, this.#cosigner.seen]) part.forget(txId);
   }
 
   #reconfigure(config: ClusterConfig): void {

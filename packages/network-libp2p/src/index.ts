@@ -1,3 +1,2 @@
 export { createGossipMetrics } from "./gossip-metrics.ts";
 export { createGossip } from "./libp2p-gossip.ts";
-export { voteTopic } from "./options.ts";

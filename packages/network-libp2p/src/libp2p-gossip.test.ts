@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { createConnection } from "node:net";
 import { concatBytes, hash, hexToBytes, LIMITS, peerIdOf, utf8 } from "@quorate/core";
 import type { GossipEnvelope } from "@quorate/ports";
-import { memoryMetrics, nodeEd25519 } from "@quorate/testkit";
+import { memoryMetrics, nodeVerify } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
 import { GossipError, voteTopic } from "./options.ts";
@@ -25,11 +25,7 @@ function verifies({ from, data, sequenceNumber, topic, signature }: GossipEnvelo
     concatBytes(Uint8Array.of(((at + 1) << 3) | 2), withLength(value)),
   );
   // The last 32 bytes of an Ed25519 peer id's multihash are the key itself.
-  return nodeEd25519.verify(
-    from.slice(-32),
-    concatBytes(utf8("libp2p-pubsub:"), ...fields),
-    signature,
-  );
+  return nodeVerify(from.slice(-32), concatBytes(utf8("libp2p-pubsub:"), ...fields), signature);
 }
 
 it("a seed gives the peer id that libp2p gives the same key", () => {

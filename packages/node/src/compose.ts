@@ -7,7 +7,7 @@ import {
   recoverSigner,
 } from "@quorate/chain-evm";
 import { hexToBytes } from "@quorate/core";
-import { chaCha20Poly1305, createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { createGossip } from "@quorate/network-libp2p";
@@ -85,7 +85,7 @@ export function composeNode(
     instanceId: nodeId,
   });
   const seed = readSeed(settings.keyFile);
-  const keys = { signer: createVoteSigner(seed), ed25519: createEd25519() };
+  const keys = { signer: createVoteSigner(seed), verify: verifyEd25519 };
   const certifier = createCertificateSigner({
     privateKey: readSecret(settings.evmKeyFile, "EVM key file"),
   });

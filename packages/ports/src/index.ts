@@ -67,7 +67,7 @@ export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-u
 export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
 export type { ServerSecurity } from "./servers/security.ts";
 export { tlsProblemOf } from "./servers/tls-problem.ts";
-export type { CertificateSigner, Ed25519, VoteSigner } from "./signer.ts";
+export type { CertificateSigner, VoteSigner } from "./signer.ts";
 export type {
   Attempt,
   CertifiedBatch,

@@ -1,13 +1,4 @@
-import type { EvmAddress, Signature, Verify } from "@quorate/core";
-
-/**
- * The one Ed25519 implementation. Libraries differ on edge cases (small-order
- * keys, S not below L), and two verdicts on the same bytes would split the cluster.
- */
-export interface Ed25519 {
-  /** Whether the signature is valid. Never throws: malformed keys and signatures are simply invalid. */
-  readonly verify: Verify;
-}
+import type { EvmAddress, Signature } from "@quorate/core";
 
 /** A trustee's EVM key: signs what the contract checks. In memory, and never slow. */
 export interface CertificateSigner {

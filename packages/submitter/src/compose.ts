@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { SUBMITTER_API } from "@quorate/api";
 import { createEvmChain, openSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
 import { DEFAULT_RETENTION } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
   type CollectorDependencies,
@@ -126,7 +126,6 @@ export async function composeSubmitter(
       recover: recoverSigner,
     },
   );
-  const ed25519 = createEd25519();
   const elected = { ...shared, charters, election: store };
   const retention = { ...DEFAULT_RETENTION, ...settings.retention };
   const collector = new GarbageCollector(
@@ -135,7 +134,7 @@ export async function composeSubmitter(
       ...elected,
       store: collectorStore,
       retention: createRetentionStore(pool),
-      verify: ed25519.verify,
+      verify: verifyEd25519,
       audit,
       random: { next: Math.random },
     },
@@ -156,7 +155,7 @@ export async function composeSubmitter(
       ...ports,
       recover: recoverSigner,
       collector,
-      ed25519,
+      verify: verifyEd25519,
       tracer: tracing.tracer,
       onFatal: fatal.resolve,
     },

@@ -2,6 +2,7 @@ import {
   assert,
   bytesToHex,
   type Charter,
+  type Charters,
   DEFAULT_RULES,
   decide,
   decodeFrame,
@@ -250,3 +251,6 @@ export function minorityOffence(cluster: TestCluster, index: number): Standalone
   if (violation === undefined || ban === undefined) throw new Error("the others are no majority");
   return { violation, ban };
 }
+
+/** One charter where a map of them is asked for. */
+export const onlySet = (set: Charter): Charters => new Map([[set.epoch, set]]);

@@ -11,6 +11,7 @@ export {
   addressOf,
   minorityOffence,
   nodeAt,
+  onlySet,
   signedEnvelope,
   signedFrame,
   type TestCluster,
@@ -83,7 +84,7 @@ export {
 } from "./memory-journals.ts";
 export { type LogRecord, type MemoryLogger, memoryLogger } from "./memory-logger.ts";
 export { type MemoryMetrics, memoryMetrics, quietMetrics } from "./memory-metrics.ts";
-export { nodeEd25519, nodeVoteSigner } from "./node-ed25519.ts";
+export { nodeVerify, nodeVoteSigner } from "./node-ed25519.ts";
 export { loopbackServer, scratchFile } from "./per-test.ts";
 export { prng, type SeededRandom } from "./prng.ts";
 export { deliveryOf, signaturesOver, signedCharter } from "./sign-documents.ts";
@@ -100,7 +101,7 @@ export {
 export { SimDisk, simAccusationJournal, simVoteJournal } from "./simulation/sim-disk.ts";
 export { type CallFate, SimLink, SimServer } from "./simulation/sim-link.ts";
 export { SimProcess, type SimProcessOptions } from "./simulation/sim-process.ts";
-export { simEd25519, simVoteSigner } from "./simulation/sim-signatures.ts";
+export { simVerify, simVoteSigner } from "./simulation/sim-signatures.ts";
 export type { TallyGuard } from "./tally/memory-tally-commits.ts";
 export { SharedTally } from "./tally/memory-tally-shared.ts";
 export {

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
 import { assert, hexToBytes, type Verify } from "@quorate/core";
-import type { Ed25519, VoteSigner } from "@quorate/ports";
+import type { VoteSigner } from "@quorate/ports";
 
 // The DER that goes before the raw 32 bytes (RFC 8410).
 const PKCS8_PREFIX = hexToBytes("302e020100300506032b657004220420");
@@ -29,7 +29,6 @@ export const nodeVerify: Verify = (publicKey, message, signature) =>
   publicKey.length === 32 &&
   signature.length === 64 &&
   verify(null, message, publicKeyObject(publicKey), signature);
-export const nodeEd25519: Ed25519 = { verify: nodeVerify };
 
 /** A signer with the key of a 32-byte seed. */
 export function nodeVoteSigner(seed: Uint8Array): VoteSigner {

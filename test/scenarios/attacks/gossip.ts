@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
-import { onlySet, verifyEvidence } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
-import { tamper } from "@quorate/testkit";
+import { verifyEvidence } from "@quorate/core";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { onlySet, tamper } from "@quorate/testkit";
 import { authorOf, type WireMessage } from "../../lib/envelope.ts";
 import { readFrame, writeFrame } from "../../lib/signed-bytes.ts";
 import { attack, insider } from "../lib/attack/attack.ts";
@@ -177,7 +177,7 @@ export const scenarios = [
       const framed = verifyEvidence(
         { ...evidence, envelope },
         onlySet(stage.cluster.set),
-        (...all) => createEd25519().verify(...all),
+        verifyEd25519,
       );
       stage.expect(!framed.ok, `${VICTIM} can be framed with what the attacker signed`);
     },

@@ -131,7 +131,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       return { ...commit, writes: { ...writes, bans } };
     }),
   ),
-  "signature-unchecked": node("ed25519", () => ({ verify: () => true })),
+  "signature-unchecked": { node: (ports) => ({ ...ports, verify: () => true }) },
   "journal-not-consulted": node("journal", () => ({ get: () => undefined })),
   "publishes-before-journal": node("journal", (journal) => ({
     append: async (entries) => void journal.append(entries).catch(() => {}),

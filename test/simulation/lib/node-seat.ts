@@ -6,7 +6,7 @@ import {
   SimDisk,
   type SimProcess,
   simAccusationJournal,
-  simEd25519,
+  simVerify,
   simVoteJournal,
   type TallyClient,
   type TestNode,
@@ -18,7 +18,7 @@ import { FINALITY, Seat } from "./seat.ts";
 import type { World } from "./world.ts";
 
 /** The trustee's own ports, as a mutant may spoil them. */
-export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "ed25519" | Journals> & {
+export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "verify" | Journals> & {
   readonly store: TallyClient;
   /** What the node gets in place of its charters. */
   readonly charters: (real: TrustedCharters) => TrustedCharters;
@@ -68,7 +68,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
       outcomes: this.#outcomes.restarted(),
       accusations: simAccusationJournal(this.disk, process, "accusations"),
       bans: simAccusationJournal(this.disk, process, "bans"),
-      ed25519: simEd25519,
+      verify: simVerify,
       charters: (real) => real,
     };
     const ports = world.mutant?.node?.(honest, world) ?? honest;

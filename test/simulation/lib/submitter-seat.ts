@@ -3,7 +3,7 @@ import type { AuditLog } from "@quorate/ports";
 import {
   memoryChainSigner,
   simAuditLog,
-  simEd25519,
+  simVerify,
   type SimProcess,
   simSubmissionStore,
 } from "@quorate/testkit";
@@ -66,7 +66,7 @@ export class SubmitterSeat extends Seat<SubmitterService> {
         ...this.common(process, ports),
         election: store,
         audit: withProjectorFaultPoints(spoilt.audit, fault),
-        ed25519: simEd25519,
+        verify: simVerify,
       },
     );
   }

@@ -1,7 +1,8 @@
 import { recoverSigner } from "@quorate/chain-evm";
 import { type Card, parseCardFile } from "@quorate/core";
+import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { must } from "../failure.ts";
-import { readText, verify } from "../signed-files.ts";
+import { readText } from "../signed-files.ts";
 
 /** Reads a trustee's card and checks both signatures. @throws CliError */
 export async function readCard(file: string): Promise<Card> {

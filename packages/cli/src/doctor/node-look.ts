@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { createEvmChain } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
-import { createVoteSigner } from "@quorate/crypto-sodium";
+import { createVoteSigner, verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
 import {
   type Clock,
@@ -11,7 +11,6 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
-import { verify } from "../signed-files.ts";
 import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";

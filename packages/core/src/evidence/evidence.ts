@@ -42,11 +42,6 @@ export type Evidence =
       readonly voted: readonly string[];
     };
 
-/** The sets as a map: for what is known to be of one epoch. */
-export function onlySet(set: Charter): Charters {
-  return new Map([[set.epoch, set]]);
-}
-
 const json = (signed: SignedVote, set: Charter): VoteJson =>
   voteToJson(signed, set.byNodeId.get(signed.vote.nodeId)?.peerId ?? "");
 

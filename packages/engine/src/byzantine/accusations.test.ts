@@ -1,7 +1,7 @@
 import { parseNodeId, unwrap, verifyEvidence } from "@quorate/core";
 import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { CLUSTER, doubleOffence, nextOf } from "../testing/fixtures.ts";
+import { CLUSTER, doubleOffence, names, nextOf, tx } from "../testing/fixtures.ts";
 import { World, type WorldNode } from "../testing/node-world.ts";
 
 let world: World;
@@ -48,6 +48,17 @@ describe("double votes that no transaction takes in", () => {
     if (order === "recorded first") node.accusations.refused(signed(1, 8));
     expect([await doubles(), bansOf(1)]).toEqual([["tx node-002"], ["PROOF"]]);
     expect(await world.status("tx")).toBe("ABORTED_BYZANTINE");
+  });
+
+  test("a refused vote is held against what the view has forgotten, with a few reads a second", async () => {
+    await world.votes("tx", ".7", 1_000);
+    node.view.forget(tx("tx"));
+    node.accusations.refused(signed(1, 8));
+    expect([await doubles(2_000), bansOf(1)]).toEqual([["tx node-002"], ["PROOF"]]);
+    node.operations.length = 0;
+    for (const id of names(100)) node.accusations.refused(signed(2, 8, id));
+    await world.pass(10);
+    expect(node.operations).toEqual(Array(10).fill("read"));
   });
 
   test.for([

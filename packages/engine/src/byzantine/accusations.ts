@@ -4,6 +4,7 @@ import {
   LIMITS,
   type PeerId,
   type SignedVote,
+  type TxSnapshot,
   type VerifiedVote,
   verifyVote,
   voteFromJson,
@@ -14,16 +15,18 @@ import {
   type BanEntry,
   type StandaloneViolation,
   StoreError,
+  type TallyFeed,
   type TallyRecorder,
 } from "@quorate/ports";
 import { growingLru } from "../util/lru.ts";
+import { TokenBucket } from "../util/token-bucket.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 import { provenOffence } from "./verify-violation.ts";
 
 export interface AccusationDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "sets"> {
-  readonly store: Pick<TallyRecorder, "recordViolation">;
+  readonly store: Pick<TallyRecorder, "recordViolation"> & Pick<TallyFeed, "read">;
   readonly journal: AccusationJournal;
   /** Has a vote decided on in its transaction. */
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
@@ -36,6 +39,8 @@ export interface AccusationDependencies
  * of the disk. Further double votes are decided in their transactions all the same.
  */
 const UNDER_WAY_MAX = 4;
+/** Reads of etcd for one trustee's refused votes. */
+const READS = { perSecond: 2, burst: 10 } as const;
 
 /**
  * Sees every accusation through to the tally, over crashes: it is on this node's disk
@@ -49,6 +54,7 @@ export class Accusations {
   readonly #deps: AccusationDependencies;
   /** By offender; of the trustees there are few. */
   readonly #underWay = new Map<PeerId, Set<string>>();
+  readonly #reads = new Map<PeerId, TokenBucket>();
   readonly #stopping = new AbortController();
   /** Something that the journal holds is not in the tally: then it is kept whole, for the next run. */
   #unsettled = false;
@@ -112,16 +118,26 @@ export class Accusations {
     const earlier = this.#refused.get(key);
     if (earlier === undefined) this.#refused.set(key, vote);
     else if (earlier.vote.value !== value) this.conflict(earlier, vote);
-    const recorded = this.#recordedBy(vote);
-    if (recorded !== undefined && recorded.vote.value !== value) this.conflict(recorded, vote);
+    const { view, store, clock } = this.#deps;
+    if (view.status(txId) !== null) return this.#holdAgainst(vote, view.votes(txId));
+    // The view forgets. A trustee that uses up its reads hides only what it need not have sent.
+    const reads = this.#reads.get(vote.peerId) ?? new TokenBucket(READS, clock.monotonicMs());
+    this.#reads.set(vote.peerId, reads);
+    if (earlier?.vote.value === value || !reads.take(1, clock.monotonicMs())) return;
+    store.read(txId, { signal: this.#stopping.signal }).then(
+      ({ snapshot }) => this.#holdAgainst(vote, snapshot.votes),
+      (error: unknown) => this.#deps.logger.debug("a refused vote stays unchecked", { error }),
+    );
   }
 
-  /** What the tally has by the same key, under whatever name: a trustee may be called otherwise in another epoch. */
-  #recordedBy({ vote, peerId }: VerifiedVote): SignedVote | undefined {
+  /** Compares with what the same key has there, under whatever name: a trustee may be called otherwise in another epoch. */
+  #holdAgainst(refused: VerifiedVote, stored: TxSnapshot["votes"]): void {
     const sets = this.#deps.sets();
-    return [...this.#deps.view.votes(vote.txId).values()].find(
-      (other) => sets.get(other.vote.epoch)?.byNodeId.get(other.vote.nodeId)?.peerId === peerId,
+    const recorded = [...stored.values()].find(
+      ({ vote }) => sets.get(vote.epoch)?.byNodeId.get(vote.nodeId)?.peerId === refused.peerId,
     );
+    if (recorded !== undefined && recorded.vote.value !== refused.vote.value)
+      this.conflict(recorded, refused);
   }
 
   /** Holds a vote that is being taken against what was refused before. */

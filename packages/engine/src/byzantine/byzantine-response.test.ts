@@ -1,6 +1,7 @@
-import { LIMITS, onlySet, type PeerId } from "@quorate/core";
+import { LIMITS, type PeerId } from "@quorate/core";
 import type { BanEntry, ChangeSet, StandaloneViolation } from "@quorate/ports";
 import {
+  onlySet,
   memoryAccusationJournal,
   memoryLogger,
   memoryMetrics,

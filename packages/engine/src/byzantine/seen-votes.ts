@@ -72,6 +72,11 @@ export class SeenVotes {
     }
   }
 
+  /** Only for an id that the contract holds: no abort of it is signed anyway. */
+  forget(txId: TxId): void {
+    this.#seen.delete(txId);
+  }
+
   /** A genuine vote takes the place of a forged one, and of one under an older charter. */
   #isBetter(vote: SignedVote, before: SignedVote | undefined): boolean {
     if (before === undefined) return true;

@@ -1,5 +1,4 @@
-import { onlySet } from "@quorate/core";
-import { type ChainFault, MemoryChain, valueOf } from "@quorate/testkit";
+import { onlySet, type ChainFault, MemoryChain, valueOf } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
 import { TallyView } from "../tally/tally-view.ts";
 import {

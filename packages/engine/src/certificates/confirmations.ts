@@ -13,6 +13,7 @@ import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
+import { News } from "../util/news.ts";
 import { Problems } from "../util/problems.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
 
@@ -73,7 +74,7 @@ export class Confirmations {
   readonly #missing = new Map<TxId, number>();
   readonly #pace = new LogPace();
   readonly #records: RecentRecords;
-  readonly #waiters = new Set<() => void>();
+  readonly #looked = new News();
   readonly #job: Job;
   /** When the contract is read next, by the monotonic clock, and after how long once more. */
   #dueMs = 0;
@@ -120,16 +121,9 @@ export class Confirmations {
   /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
   look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
     if (this.#confirmed.has(txId)) return Promise.resolve();
-    return new Promise((resolve) => {
-      const done = (): void => {
-        this.#waiters.delete(done);
-        resolve();
-      };
-      this.#waiters.add(done);
-      this.#await(txId);
-      signal.addEventListener("abort", done, { once: true });
-      if (signal.aborted) done();
-    });
+    const read = this.#looked.next({ signal });
+    this.#await(txId);
+    return read;
   }
 
   run(options: { readonly signal: AbortSignal }): Promise<void> {
@@ -153,7 +147,7 @@ export class Confirmations {
   }
 
   #isBusy(): boolean {
-    return this.#awaited.size > BUSY_IDS && this.#waiters.size === 0;
+    return this.#awaited.size > BUSY_IDS && !this.#looked.isAwaited;
   }
 
   /** Most of what is only SUBMITTED is not final yet. A busy node asks for it seldom. */
@@ -173,7 +167,7 @@ export class Confirmations {
     try {
       await this.#read(signal);
     } finally {
-      for (const done of this.#waiters) done();
+      this.#looked.tell();
     }
   }
 
@@ -184,7 +178,7 @@ export class Confirmations {
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
     const final = await chain.finalizedHead(this.#options.finality, options);
     if (final === null) return;
-    const isDue = this.#waiters.size > 0 || clock.monotonicMs() >= this.#readAgainMs;
+    const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;
     if (this.#options.endpoints < 2 && isDue) await this.#readAgain(final, signal);
     const all = this.#dueIds();
     for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {

@@ -97,7 +97,7 @@ export class Cosigner {
   #hasAll = false;
   /** Aborts that enough trustees have signed, and that are final once the charter before theirs counts no more. */
   readonly #certified = new Set<TxId>();
-  readonly #seen: SeenVotes;
+  readonly seen: SeenVotes;
   /** Aborts that votes have supported: those may be purged before enough endpoints answer. */
   readonly #verified = growingLru<TxId, true>(LIMITS.viewTransactionsMax);
   /** One batch after the other: what is signed for one binds the next. */
@@ -106,7 +106,7 @@ export class Cosigner {
   constructor(options: CosignerOptions, dependencies: CosignerDependencies) {
     this.#options = options;
     this.#deps = dependencies;
-    this.#seen = new SeenVotes(dependencies);
+    this.seen = new SeenVotes(dependencies);
     const work = (call: Call): Promise<void> => this.#signDue(call);
     const plan = { name: "signing outcomes", everyMs: () => this.#untilDueMs(), work };
     this.#job = new Job(plan, { ...dependencies, problems: new Problems(dependencies) });
@@ -128,7 +128,7 @@ export class Cosigner {
 
   /** Tells of a revision that is in the view. */
   onChanges(set: ChangeSet, touched: ReadonlySet<TxId>): void {
-    this.#seen.onView(touched);
+    this.seen.onView(touched);
     for (const change of set.changes) {
       if (change.kind === "signature")
         this.#noteSignature(change.batchId, change.signer, change.signature);
@@ -337,13 +337,13 @@ export class Cosigner {
   async #whyUnfounded(stored: TxSnapshot, options: Call): Promise<string | null> {
     const { txId } = stored;
     if (this.#verified.has(txId)) return null;
-    const snapshot = this.#seen.complete(stored);
+    const snapshot = this.seen.complete(stored);
     if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
     const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);
     if (!mayEnd) return `too few trustees have voted on ${txId} to start its clock`;
     // Clocks and streams of trustees and submitter differ: what was late for one of them may not be so for another.
     const withinMs = charter.rules.deadlineMs / 2;
-    if (backing.kind === "backed" && this.#seen.wereInTime(txId, charter, withinMs))
+    if (backing.kind === "backed" && this.seen.wereInTime(txId, charter, withinMs))
       return `enough trustees voted for one value of ${txId} in time, and none against it`;
     this.#verified.set(txId, true);
     return null;

@@ -5,7 +5,6 @@ import type {
   ChainSigner,
   Clock,
   ClusterConfig,
-  Ed25519,
   Gossip,
   Logger,
   SenderLease,
@@ -29,7 +28,6 @@ interface Common {
   readonly logger: Logger;
   readonly verify: Verify;
   readonly recover: Recover;
-  readonly ed25519: Ed25519;
   readonly config: () => ClusterConfig;
   readonly view: TallyView;
   readonly store: TallyStore;

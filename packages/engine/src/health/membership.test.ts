@@ -1,5 +1,4 @@
-import { onlySet } from "@quorate/core";
-import { nodeAt, testCluster } from "@quorate/testkit";
+import { onlySet, nodeAt, testCluster } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { CLUSTER, nextOf } from "../testing/fixtures.ts";
 import { describeMembership } from "./membership.ts";

@@ -1,6 +1,5 @@
 import {
   LIMITS,
-  onlySet,
   type PeerId,
   type Receipt,
   receiptFromJson,
@@ -11,6 +10,7 @@ import {
 } from "@quorate/core";
 import type { TallyStore } from "@quorate/ports";
 import {
+  onlySet,
   type MemoryLogger,
   memoryLogger,
   type MemoryMetrics,

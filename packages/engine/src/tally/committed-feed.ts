@@ -1,5 +1,6 @@
 import type { TxId } from "@quorate/core";
 import type { ChangeSet } from "@quorate/ports";
+import { News } from "../util/news.ts";
 
 /**
  * Is told what a revision changed, and which transactions it touched. Also, without changes, of those that this node has seen
@@ -18,18 +19,10 @@ export class CommittedFeed {
   }
 
   /** Resolves at the next change that touches the transaction, or when the signal aborts. */
-  nextChange(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
-    return new Promise((resolve) => {
-      const done = (): void => {
-        end();
-        resolve();
-      };
-      const end = this.subscribe((_, touched) => {
-        if (touched.has(txId)) done();
-      });
-      signal.addEventListener("abort", done, { once: true });
-      if (signal.aborted) done();
-    });
+  nextChange(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void> {
+    const news = new News();
+    const end = this.subscribe((_, touched) => touched.has(txId) && news.tell());
+    return news.next(options).finally(end);
   }
 
   tell(set: ChangeSet, touched: ReadonlySet<TxId>): void {

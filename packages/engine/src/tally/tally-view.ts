@@ -167,6 +167,11 @@ export class TallyView {
     });
   }
 
+  /** As if it had been pushed out by newer ones. */
+  forget(txId: TxId): void {
+    this.#entries.delete(txId);
+  }
+
   /** Takes over this node's own commit before the stream brings it back. */
   adoptCommit(base: VersionedSnapshot, writes: TxWrites, revision: bigint): void {
     const votes = new Map(base.snapshot.votes);
@@ -209,10 +214,11 @@ export class TallyView {
       } else if (change.kind === "violation") {
         const { txId, nodeId, type } = change.violation;
         if (nodeId === null || skip.has(txId)) continue;
-        const entry = this.#entries.get(txId);
-        if (entry === undefined) this.#rememberEarlyViolation(txId, nodeId, type);
+        // Not open yet, or not in view: whoever decides on it asks the store.
+        const entry = this.#entries.get(txId) ?? { ...newEntry(), complete: false };
+        accuse(entry, nodeId, type);
+        if (!this.#entries.has(txId)) this.#put(txId, entry);
         else {
-          accuse(entry, nodeId, type);
           // Nothing that was read before it may hide it.
           if (entry.asOf < set.revision) entry.asOf = set.revision;
           // One that is recorded by itself comes without the transaction's status.
@@ -221,13 +227,6 @@ export class TallyView {
       }
     }
     return touched;
-  }
-
-  /** A violation of a transaction that is not open yet, or not in view: whoever decides on it asks the store. */
-  #rememberEarlyViolation(txId: TxId, nodeId: NodeId, type: ViolationType): void {
-    const entry: Entry = { ...newEntry(), complete: false };
-    accuse(entry, nodeId, type);
-    this.#put(txId, entry);
   }
 
   /** @returns false when the entry already holds this revision. */

@@ -65,15 +65,6 @@ describe("a submission's trace", () => {
     spans.persisted("queue", [A, B], 0, "written");
     expect(tracer.tree()).toEqual(["claim > submission.persist written"]);
   });
-
-  test("does not exist where tracing is off", () => {
-    tracer.enabled = false;
-    spans = new SubmissionSpans({ tracer, clock });
-    spans.locked(A, 0, "claimed");
-    spans.submitted(slotOf(A), ATTEMPT, 0, "accepted");
-    spans.persisted("queue", [A], 0, "written");
-    expect([tracer.spans, spans.now()]).toEqual([[], 0]);
-  });
 });
 
 describe("the writes of a submission", () => {

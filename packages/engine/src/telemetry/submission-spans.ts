@@ -27,27 +27,25 @@ export type PersistOutcome =
 /**
  * The spans of submissions. Their parents are known spans, so any submitter can go on with a transaction's trace.
  *
- * Off, or for a transaction that is not traced, nothing is allocated.
+ * Made only where tracing is on. For a transaction that is not traced, nothing is allocated.
  * @see spec §13.2
  */
 export class SubmissionSpans {
-  readonly enabled: boolean;
   readonly #deps: { readonly tracer: Tracer; readonly clock: Clock };
 
   constructor(dependencies: { readonly tracer: Tracer; readonly clock: Clock }) {
     this.#deps = dependencies;
-    this.enabled = dependencies.tracer.enabled;
   }
 
-  /** When something begins that may become a span; costs nothing while tracing is off. */
+  /** When something begins that may become a span. */
   now(): number {
-    return this.enabled ? this.#deps.clock.monotonicMs() : 0;
+    return this.#deps.clock.monotonicMs();
   }
 
   /** A claim was decided on and, unless the votes do not support it, tried in etcd. */
   locked(txId: TxId, startMs: number, outcome: LockOutcome): void {
     const { tracer } = this.#deps;
-    if (!this.enabled || !tracer.samples(txId)) return;
+    if (!tracer.samples(txId)) return;
     const span = tracer.start("submission.lock", {
       parent: "threshold",
       knownAs: outcome === "claimed" ? "claim" : undefined,
@@ -59,7 +57,6 @@ export class SubmissionSpans {
 
   /** A slot's newest attempt was handed to the chain's endpoints. */
   submitted(slot: Slot, attempt: Attempt, startMs: number, outcome: string): void {
-    if (!this.enabled) return;
     this.#each("submission.submit", idsOf(slot.items), startMs, {
       "quorate.outcome": outcome,
       "quorate.step": attempt.kind.toLowerCase(),
@@ -77,7 +74,6 @@ export class SubmissionSpans {
     outcome: PersistOutcome,
     more: SpanAttributes = {},
   ): void {
-    if (!this.enabled) return;
     this.#each("submission.persist", txIds, startMs, {
       "quorate.step": step,
       "quorate.outcome": outcome,

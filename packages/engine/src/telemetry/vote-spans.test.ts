@@ -2,7 +2,7 @@ import { LIMITS, type VerifiedVote } from "@quorate/core";
 import type { SpanName } from "@quorate/ports";
 import { nodeAt } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
-import { CLUSTER, names, tx, votesOf } from "../testing/fixtures.ts";
+import { CLUSTER, names, votesOf } from "../testing/fixtures.ts";
 import { World } from "../testing/node-world.ts";
 import { TestTracer } from "../testing/test-tracer.ts";
 import type { VoteSpans } from "./vote-spans.ts";
@@ -13,13 +13,13 @@ let world: World;
 let tracer: TestTracer;
 let spans: VoteSpans;
 
-async function open(enabled: boolean): Promise<void> {
-  tracer = Object.assign(new TestTracer(), { enabled });
+async function open(): Promise<void> {
+  tracer = new TestTracer();
   world = await World.open({ running: 1, tracer });
   spans = world.node.spans!;
 }
 
-beforeEach(() => open(true));
+beforeEach(() => open());
 
 /** Each vote of the ballot comes by gossip, in a frame of its own. */
 function hear(txId: string, ballot: string): void {
@@ -115,13 +115,4 @@ test("an own vote begins a root when it is asked for, which the other nodes know
   expect(tracer.named("vote.receive")).toMatchObject([root, root]);
   const hasTurn = (one: VerifiedVote) => spans.turn([{ vote: one, sinceMs: 0 }], 0, 1) !== null;
   expect(votes.map(hasTurn)).toEqual([true, false, true]);
-});
-
-test("where tracing is off nothing is made, kept or read from the clock", async () => {
-  await open(false);
-  spans.cast(tx("tx"));
-  spans.published(votesOf("tx", "7"), 0);
-  await trace("7");
-  expect([spans.now(), tracer.spans]).toEqual([0, []]);
-  expect((await world.snapshot("tx")).votes.size).toBe(1);
 });

@@ -22,11 +22,10 @@ const OWN = "";
  * The spans of votes on one node, from reception to the commit. Which transactions are traced is decided by
  * their ids alone, here as on every other node, within a budget for each author.
  *
- * Off, or for a vote that is not traced, nothing is allocated.
+ * Made only where tracing is on. For a vote that is not traced, nothing is allocated.
  * @see spec §13.2
  */
 export class VoteSpans {
-  readonly enabled: boolean;
   readonly #deps: TurnDependencies;
   /** Each traced vote's `vote.validate`, the parent of its commits; gone with the vote. */
   readonly #validations = new WeakMap<VerifiedVote, Span>();
@@ -36,18 +35,17 @@ export class VoteSpans {
 
   constructor(dependencies: TurnDependencies) {
     this.#deps = dependencies;
-    this.enabled = dependencies.tracer.enabled;
   }
 
-  /** When something begins that may become a span; costs nothing while tracing is off. */
+  /** When something begins that may become a span. */
   now(): number {
-    return this.enabled ? this.#deps.clock.monotonicMs() : 0;
+    return this.#deps.clock.monotonicMs();
   }
 
   /** This trustee is asked to vote: a root of the transaction's trace begins. */
   cast(txId: TxId): void {
     const { tracer, nodeId } = this.#deps;
-    if (!this.enabled || !tracer.samples(txId)) return;
+    if (!tracer.samples(txId)) return;
     const startMs = this.now();
     if (!this.#takeBudget(OWN, startMs)) return;
     const span = tracer.start("vote.receive", {
@@ -61,7 +59,7 @@ export class VoteSpans {
 
   /** Own votes were signed, and verified as any vote is. */
   published(votes: readonly VerifiedVote[], checkingAtMs: number): void {
-    if (!this.enabled || this.#casts.size === 0) return;
+    if (this.#casts.size === 0) return;
     const endMs = this.now();
     for (const vote of votes) {
       const span = this.#casts.get(vote.vote.txId);
@@ -75,7 +73,6 @@ export class VoteSpans {
   /** A frame's votes were verified and handed on. */
   heard(votes: readonly VerifiedVote[], hearing: Hearing): void {
     const { tracer, nodeId } = this.#deps;
-    if (!this.enabled) return;
     const { author, heardAtMs, checkingAtMs, accepted } = hearing;
     const endMs = this.now();
     for (const vote of votes) {
@@ -102,7 +99,6 @@ export class VoteSpans {
     startMs: number,
     batch: number,
   ): VoteTurn | null {
-    if (!this.enabled) return null;
     let traced: TracedVote[] | null = null;
     for (const [place, { vote, sinceMs }] of votes.entries()) {
       const parent = this.#validations.get(vote);

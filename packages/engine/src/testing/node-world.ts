@@ -2,13 +2,13 @@ import {
   type Charters,
   LIMITS,
   type NodeId,
-  onlySet,
   type RefusedByRules,
   type Rules,
   type VerifiedVote,
 } from "@quorate/core";
 import type { BanEntry, Change, ChangeSet, ClusterConfig, Tracer } from "@quorate/ports";
 import {
+  onlySet,
   memoryAccusationJournal,
   type MemoryAccusationJournal,
   memoryLogger,

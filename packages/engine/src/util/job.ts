@@ -1,6 +1,7 @@
 import { backoffMs } from "@quorate/core";
 import type { Clock } from "@quorate/ports";
 import { FencedError } from "./fenced-error.ts";
+import { News } from "./news.ts";
 import type { Problems } from "./problems.ts";
 
 type Options = { readonly signal: AbortSignal };
@@ -34,7 +35,7 @@ export class Job implements Running {
   readonly #plan: JobPlan;
   readonly #deps: JobDependencies;
   #hasNews = false;
-  #endWait: () => void = () => {};
+  readonly #news = new News();
 
   constructor(plan: JobPlan, dependencies: JobDependencies) {
     this.#plan = plan;
@@ -44,19 +45,18 @@ export class Job implements Running {
   /** There is news for it: it runs at once, or once more when it is running. */
   wake(): void {
     this.#hasNews = true;
-    this.#endWait();
+    this.#news.tell();
   }
 
   /** Resolves when aborted. Rejects with FencedError when another process leads. */
   async run(options: Options): Promise<void> {
     const { signal } = options;
-    signal.addEventListener("abort", () => this.#endWait(), { once: true });
     for (let failures = 0; !signal.aborted; ) {
       this.#hasNews = false;
       const error = await this.#try(options);
       if (signal.aborted) return;
       failures = error === null ? 0 : failures + 1;
-      if (error === null) await this.#wait(this.#plan.everyMs());
+      if (error === null) await this.#wait(this.#plan.everyMs(), options);
       else await this.#waitAfter(failures, options);
     }
   }
@@ -82,18 +82,14 @@ export class Job implements Running {
   async #waitAfter(failures: number, options: Options): Promise<void> {
     await this.#deps.clock.sleep(RETRY_MS.first, options).catch(() => {});
     const retryMs = backoffMs(failures, RETRY_MS.first, RETRY_MS.most);
-    if (!options.signal.aborted) await this.#wait(retryMs - RETRY_MS.first);
+    if (!options.signal.aborted) await this.#wait(retryMs - RETRY_MS.first, options);
   }
 
-  async #wait(ms: number | null): Promise<void> {
+  async #wait(ms: number | null, options: Options): Promise<void> {
     if (this.#hasNews) return;
-    await new Promise<void>((resolve) => {
-      const cancel = ms === null ? () => {} : this.#deps.clock.schedule(ms, resolve);
-      this.#endWait = () => {
-        cancel();
-        resolve();
-      };
-    });
+    const cancel = ms === null ? null : this.#deps.clock.schedule(ms, () => this.#news.tell());
+    await this.#news.next(options);
+    cancel?.();
   }
 }
 

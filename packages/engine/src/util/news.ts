@@ -1,19 +1,28 @@
-/** Lets one loop sleep until it has work. Timers that find nothing to do are most of an idle process's CPU. */
+import type { AbortOptions } from "@quorate/ports";
+
+/** Lets a loop or a request sleep until there is news. Timers that find nothing to do are most of an idle process's CPU. */
 export class News {
-  #endWait: (() => void) | null = null;
+  readonly #waiting = new Set<() => void>();
+
+  get isAwaited(): boolean {
+    return this.#waiting.size > 0;
+  }
 
   tell(): void {
-    this.#endWait?.();
+    for (const end of this.#waiting) end();
   }
 
   /** Resolves at the next `tell`, or when the signal aborts. */
-  async next({ signal }: { readonly signal: AbortSignal }): Promise<void> {
-    if (signal.aborted) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const end = (this.#endWait = (): void => resolve());
-    signal.addEventListener("abort", end);
-    await promise;
-    signal.removeEventListener("abort", end);
-    this.#endWait = null;
+  next({ signal }: AbortOptions = {}): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#waiting.delete(end);
+        signal?.removeEventListener("abort", end);
+        resolve();
+      };
+      this.#waiting.add(end);
+      signal?.addEventListener("abort", end);
+      if (signal?.aborted) end();
+    });
   }
 }

@@ -38,7 +38,7 @@ import { provenOffence } from "../byzantine/verify-violation.ts";
 export type AdmissionReason = RefusalReason | "duplicate";
 
 export interface AdmissionDependencies
-  extends NodeUses<"clock" | "ed25519" | "view" | "metrics" | "spans"> {
+  extends NodeUses<"clock" | "verify" | "view" | "metrics" | "spans"> {
   /** Who may publish: the trustees in force, and those of transactions that are still open. */
   readonly isAuthor: (peer: PeerId) => boolean;
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
@@ -155,7 +155,7 @@ export class Admission {
   }
 
   #checkSignature(message: GossipMessage, heard: Heard, refuse: Refuse): GossipVerdict {
-    const { ed25519, view, sets, spans } = this.#deps;
+    const { verify, view, sets, spans } = this.#deps;
     const { opened, stale } = heard;
     const checkingAtMs = spans?.now() ?? 0;
     const named = opened.votes[0]?.vote;
@@ -166,7 +166,7 @@ export class Admission {
     if (trustee === undefined) return refuse("IGNORE", "unknown_trustee");
     const banned = view.bans.get(trustee.peerId);
     if (banned === "PROOF") return refuse("IGNORE", "trustee_banned");
-    const verified = verifyOpenedFrame(opened, trustees, ed25519.verify);
+    const verified = verifyOpenedFrame(opened, trustees, verify);
     if (!verified.ok) {
       if (verified.error.code !== "BAD_SIGNATURE") return refuse("IGNORE", "wrong_cluster");
       this.#blameAuthor(message, named);
@@ -174,7 +174,8 @@ export class Admission {
     }
     // What others pass on may be old; what a trustee publishes is not older than it wants it to seem.
     const newest = opened.votes.at(-1);
-    if (newest !== undefined && message.author === trustee.peerId) this.#deps.onHeard?.(newest);
+    const speaker = stale ? message.forwarder : message.author;
+    if (newest !== undefined && speaker === trustee.peerId) this.#deps.onHeard?.(newest);
     if (banned !== undefined || stale) {
       for (const vote of verified.value) this.#deps.onRefusedVote(vote);
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
@@ -220,7 +221,7 @@ export class Admission {
   #isSealed({ author, envelope }: GossipMessage): boolean {
     const key = publicKeyOf(author);
     const signed = envelopeSigningBytes(envelope);
-    return key !== null && this.#deps.ed25519.verify(key, signed, envelope.signature);
+    return key !== null && this.#deps.verify(key, signed, envelope.signature);
   }
 
   /** The author's name in the vote's epoch, or else in the newest that knows it. */

@@ -68,6 +68,10 @@ export class DeadlineMonitor {
     return this.#open.size;
   }
 
+  isOpen(txId: TxId): boolean {
+    return this.#open.has(txId);
+  }
+
   /** Epochs of the transactions that are open, lone ones too: their trustees still have a say. */
   openEpochs(): ReadonlySet<Epoch> {
     const { view } = this.#deps;

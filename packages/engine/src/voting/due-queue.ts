@@ -28,18 +28,15 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   }
 
   /** Puts an item that waits for nothing more. */
-  pushUrgent(item: Item): void {
-    this.#urgent.push(item);
+  pushUrgent(item: Item, place: "push" | "unshift" = "push"): void {
+    this.#urgent[place](item);
   }
 
   /** Takes what is due and accepted, at most `max`. @param accept whether the item still waits; asked once for each place */
   take(nowMs: number, max: number, accept: (item: Item) => boolean): Item[] {
     const batch: Item[] = [];
-    while (batch.length < max) {
-      const item = this.#urgent.shift();
-      if (item === undefined) break;
+    for (let item; batch.length < max && (item = this.#urgent.shift()); )
       if (accept(item)) batch.push(item);
-    }
     for (const [rank, queue] of this.#ranks.entries()) {
       const untilMs = rank === 0 ? nowMs : nowMs - this.backupDelayMs;
       let taken = 0;

@@ -17,6 +17,11 @@ export class HeardVotes {
     while (this.#count >= LIMITS.heardVotesMax) this.#count -= this.#votes.pop()?.length ?? 0;
   }
 
+  forget(txId: string): void {
+    this.#count -= this.#votes.peek(txId)?.length ?? 0;
+    this.#votes.delete(txId);
+  }
+
   readonly at = (txId: string, nodeId: string): VerifiedVote | undefined =>
     this.#votes.peek(txId)?.find(({ vote }) => vote.nodeId === nodeId);
 

@@ -13,8 +13,8 @@ export interface IntakeDependencies extends NodeUses<"clock" | "metrics" | "view
 
 /** A node counts as overloaded for so long after a refusal, in ms. Refused clients return sooner. */
 const OVERLOADED_MS = 5_000;
-/** After an own vote has waited longer than this, even the usual minimum is too much for a while, in ms. */
-const SLOW_MS = 3 * LIMITS.intakeWaitMs;
+/** After an own vote has waited so long, even the usual minimum is too much, in ms. Longer than a stall: refusals spread an id's votes, and so keep up the delay. */
+const SLOW_MS = 8 * LIMITS.intakeWaitMs;
 
 /**
  * Takes the votes of this trustee's clients no faster than the cluster records them.

@@ -1,5 +1,5 @@
-import { LIMITS, onlySet } from "@quorate/core";
-import { vote } from "@quorate/testkit";
+import { LIMITS } from "@quorate/core";
+import { onlySet, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { World } from "../testing/node-world.ts";
 import { LoneTransactions } from "./lone-transactions.ts";

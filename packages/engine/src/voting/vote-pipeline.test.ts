@@ -261,6 +261,18 @@ describe("failures of the store", () => {
     expectIdle(node);
   });
 
+  test("after a timeout dissent waits for no commit that hangs, and for no other work", async () => {
+    const node = await open({ running: 1, trustees: 7 });
+    await world.hear("tx", [0, 1, 2, 3], 100);
+    node.commitFaults.push({ loseReply: true }, { delayMs: 5_000 });
+    await world.hear("lost", [0], 5);
+    for (const id of names(50)) node.hear(id, [0, 1, 2, 3, 4, 5, 6]);
+    await world.pass(1);
+    node.hear("tx", [4], 8);
+    await world.pass(1);
+    expect(await world.status("tx")).toBe("ABORTED_BYZANTINE");
+  });
+
   test.each([
     ["the store is back", 3_000, () => (world.node.fault = () => null)],
     ["another node writes them", 1_000, () => world.at(1).hear("tx", [0])],

@@ -8,6 +8,7 @@ import {
   type VerifiedVote,
 } from "@quorate/core";
 import {
+  type AbortOptions,
   type ClusterConfig,
   type CommitOutcome,
   StoreError,
@@ -22,6 +23,7 @@ import type { VoteTurn } from "../telemetry/vote-turn.ts";
 import { decideTurn } from "./decide-turn.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { hasWork, type PendingTx, type PendingVote, type Waiter } from "./pending.ts";
+import { News } from "../util/news.ts";
 import { CommitPace } from "./commit-pace.ts";
 
 /** One transaction's part in one round trip. */
@@ -59,9 +61,10 @@ export class VotePipeline {
   #votes = 0;
   /** A batch that is not full leaves no work. So the next waits for its answer, but no longer than `holdsUntilMs` (Nagle's algorithm). */
   readonly #underWay = { batches: 0, transactions: 0, holdsUntilMs: 0 };
+  #hasDissent = false;
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
-  readonly #idle: (() => void)[] = [];
+  readonly #idle = new News();
   #failingSinceMs: number | null = null;
   readonly #pace: CommitPace;
 
@@ -136,23 +139,20 @@ export class VotePipeline {
     if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
-    if (this.#deps.view.isDissent(txId, value)) this.#hurryDissent(tx);
-    else if (tx.rank === 0 && this.#hasAllVotes(tx)) this.#hurry(tx);
+    const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
+    if (isComplete || this.#deps.view.isDissent(txId, value)) this.#hurry(tx, isComplete);
     return true;
   }
 
-  /** It waits neither for more votes nor for its owner. */
-  #hurry(tx: PendingTx): void {
+  /** It waits neither for more votes nor for its owner. Dissent goes first, and waits for no commit under way either. */
+  #hurry(tx: PendingTx, isComplete = false): void {
+    const { view, clock } = this.#deps;
     if (tx.state !== "WAITING") return;
-    this.#queue.pushUrgent(tx);
-    this.#arm(this.#deps.clock.monotonicMs());
-  }
-
-  /** Dissent does not wait for a commit under way either. */
-  #hurryDissent(tx: PendingTx): void {
-    if (!tx.votes.some(({ vote }) => this.#deps.view.isDissent(tx.txId, vote.vote.value))) return;
-    this.#underWay.holdsUntilMs = 0;
-    this.#hurry(tx);
+    const dissents = tx.votes.some(({ vote }) => view.isDissent(tx.txId, vote.vote.value));
+    if (!dissents && !isComplete) return;
+    this.#hasDissent ||= dissents;
+    this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
+    this.#arm(clock.monotonicMs());
   }
 
   /**
@@ -187,15 +187,14 @@ export class VotePipeline {
       const tx = this.#pending.get(txId);
       if (tx?.state !== "WAITING") continue;
       this.#dropRecorded(tx);
-      this.#hurryDissent(tx);
+      this.#hurry(tx);
     }
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
   }
 
-  /** Waits until nothing is pending. */
-  async drain(): Promise<void> {
-    if (this.#pending.size === 0) return;
-    await new Promise<void>((resolve) => this.#idle.push(resolve));
+  /** Waits until nothing is pending, or until the signal aborts. */
+  async drain(options?: AbortOptions): Promise<void> {
+    if (this.#pending.size > 0) await this.#idle.next(options);
   }
 
   /** Refuses what still waits. Commits under way are cut off: their votes are with the other nodes too. */
@@ -208,7 +207,7 @@ export class VotePipeline {
       for (const p of tx.votes.slice()) this.#settle(tx, p, { kind: "STOPPED" });
     }
     this.#pending.clear();
-    for (const wake of this.#idle.splice(0)) wake();
+    this.#idle.tell();
   }
 
   #pendingTx(txId: TxId): PendingTx {
@@ -251,11 +250,13 @@ export class VotePipeline {
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
     for (const underWay = this.#underWay; ; ) {
-      const room = Math.min(this.#options.batchMax, this.#pace.room - underWay.transactions);
+      const free = this.#hasDissent ? this.#pace.room : this.#pace.room - underWay.transactions;
+      const room = Math.min(this.#options.batchMax, free);
       // The batch that ends flushes again.
       if (room <= 0 || underWay.batches >= this.#options.batchesInFlightMax) return;
-      if (underWay.batches > 0 && now < underWay.holdsUntilMs)
+      if (!this.#hasDissent && underWay.batches > 0 && now < underWay.holdsUntilMs)
         return this.#arm(underWay.holdsUntilMs);
+      this.#hasDissent = false;
       const batch = this.#queue.take(now, room, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
       underWay.holdsUntilMs = now + (batch.length < room ? this.#pace.holdMs : 0);
@@ -423,7 +424,7 @@ export class VotePipeline {
     // What came in while the commit was under way has its own turn.
     if (hasWork(tx)) this.#wait(tx, this.#pace.waitMs(0));
     else this.#end(tx);
-    this.#hurryDissent(tx);
+    this.#hurry(tx);
   }
 
   #retryLater(tx: PendingTx, why: string): void {
@@ -471,6 +472,6 @@ export class VotePipeline {
     if (this.#pending.size > 0) return;
     // Others have written what this node could not: nothing is failing any more.
     this.#failingSinceMs = null;
-    for (const wake of this.#idle.splice(0)) wake();
+    this.#idle.tell();
   }
 }

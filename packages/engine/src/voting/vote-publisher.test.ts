@@ -2,13 +2,13 @@ import {
   decodeFrame,
   emptySnapshot,
   LIMITS,
-  onlySet,
   openFrame,
   unwrap,
   type VerifiedVote,
 } from "@quorate/core";
 import type { VoteJournal } from "@quorate/ports";
 import {
+  onlySet,
   MemoryGossip,
   MemoryNetwork,
   memoryVoteJournal,

@@ -46,7 +46,7 @@ export interface PublisherDependencies
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
 }
 
-/** A frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
+/** Among five, a frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
 const LATENESS_FACTOR = 4;
 /** However busy, a vote waits for others no more than so many of the least interval. */
 const INTERVALS_MAX = 8;
@@ -222,7 +222,8 @@ export class VotePublisher {
   get intervalMs(): number {
     const { intervalMs } = this.#options;
     const forPeers = (this.#deps.set().trustees.length - 1) / 4;
-    const forLoad = (LATENESS_FACTOR * this.#latenessMs.value) / (intervalMs || 1);
+    const forLoad =
+      (Math.max(1, forPeers) * LATENESS_FACTOR * this.#latenessMs.value) / (intervalMs || 1);
     const times = 2 ** Math.ceil(Math.log2(Math.max(1, forPeers, forLoad)));
     return intervalMs * Math.min(times, INTERVALS_MAX);
   }

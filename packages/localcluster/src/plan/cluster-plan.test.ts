@@ -11,7 +11,7 @@ import {
   peerIdOf,
   unwrap,
 } from "@quorate/core";
-import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { nodeSchema, submitterSchema } from "@quorate/settings";
 import { describe, expect, it } from "vitest";
 import { containerAddresses, portsFrom } from "./addresses.ts";
@@ -19,8 +19,7 @@ import { type ClusterRequest, planCluster, planJoin } from "./cluster-plan.ts";
 import { makeMember } from "./member.ts";
 import type { PlannedFile } from "./planned-file.ts";
 
-const ed25519 = createEd25519();
-const VERIFIERS = { verify: ed25519.verify.bind(ed25519), recover: recoverSigner };
+const VERIFIERS = { verify: verifyEd25519, recover: recoverSigner };
 
 function request(trustees: ClusterRequest["trustees"], threshold: number): ClusterRequest {
   return {

@@ -26,7 +26,7 @@ async function afterDoubleVotes(...txIds: readonly string[]) {
     view: { banRecords },
   };
   const { app, ask } = testServer();
-  addEvidenceRoutes(app, { ...nodeAt(cluster, 0), node, store, ed25519: { verify }, clock });
+  addEvidenceRoutes(app, { ...nodeAt(cluster, 0), node, store, verify, clock });
   const json = async (url: string) => (await ask(url)).json;
   const verdictOf = async (url: string) =>
     unwrap(verifyEvidenceFile(utf8((await ask(`${url}/file`)).text), verify));

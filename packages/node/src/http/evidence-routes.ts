@@ -19,13 +19,13 @@ import {
   unwrap,
   utf8,
   verifyEvidenceFile,
+  type Verify,
 } from "@quorate/core";
 import { everyCharter } from "@quorate/engine";
 import {
   type BanEntry,
   type Clock,
   type ClusterConfig,
-  type Ed25519,
   type StandaloneViolation,
   StoreError,
   type TallyStore,
@@ -55,7 +55,7 @@ export interface EvidenceContext {
   /** Of this node, which signs what it exports. */
   readonly peerId: PeerId;
   readonly signer: VoteSigner;
-  readonly ed25519: Ed25519;
+  readonly verify: Verify;
   readonly clock: Clock;
 }
 
@@ -95,7 +95,7 @@ function listRefusal(error: unknown): Refusal {
 /** One violation with what its evidence proves, or why it proves nothing. */
 async function told(context: EvidenceContext, violation: Violation): Promise<EvidenceDetail> {
   const file = await exported(context, violation);
-  const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), context.ed25519.verify) : file;
+  const verdict = file.ok ? verifyEvidenceFile(utf8(file.value), context.verify) : file;
   return {
     ...summaryOf(violation),
     finding: verdict.ok ? verdict.value.finding : null,
@@ -167,10 +167,10 @@ async function fileOf(context: EvidenceContext, violation: Violation): Promise<s
 }
 
 async function exported(context: EvidenceContext, violation: Violation) {
-  const { node, store, signer, ed25519, clock, peerId: exporter } = context;
+  const { node, store, signer, verify, clock, peerId: exporter } = context;
   const { clusterId } = node.config.set;
   const sets = everyCharter(node.config);
   const tally = await store.read(violation.txId, { signal: signal() });
   const input = { violation, clusterId, sets, tally, exporter, exportedAtMs: clock.nowMs() };
-  return makeEvidenceFile(input, (message) => signer.sign(message), ed25519.verify);
+  return makeEvidenceFile(input, (message) => signer.sign(message), verify);
 }

@@ -1,6 +1,7 @@
-import { onlySet, type Receipt, type RefusalReason, refusedMessageHash, utf8 } from "@quorate/core";
+import { type Receipt, type RefusalReason, refusedMessageHash, utf8 } from "@quorate/core";
 import { ReceiptBook } from "@quorate/engine";
 import {
+  onlySet,
   memoryLogger,
   memoryMetrics,
   nodeAt,
@@ -32,7 +33,7 @@ async function begin() {
   const [own, other] = [bookOf(0), bookOf(1)];
   const server = testServer();
   const node = { receipts: own, config: { sets: onlySet(set) } };
-  addReceiptRoutes(server.app, { ...tally, node, ed25519: { verify } });
+  addReceiptRoutes(server.app, { ...tally, node, verify });
   /** One refusal a moment, so that the newest is known. */
   const refuse = async (book: ReceiptBook, reason: RefusalReason, tx: string): Promise<Receipt> => {
     await tally.clock.advance(10);

@@ -1,7 +1,7 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
-import { type Receipt, verifyReceipt } from "@quorate/core";
+import { type Receipt, verifyReceipt, type Verify } from "@quorate/core";
 import type { ReceiptBook } from "@quorate/engine";
-import { type ClusterConfig, type Ed25519, StoreError, type TallyStore } from "@quorate/ports";
+import { type ClusterConfig, StoreError, type TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
 /** Receipts looked through when only some are wanted, 3 MB. */
@@ -16,7 +16,7 @@ export interface ReceiptContext {
     readonly config: Pick<ClusterConfig, "sets">;
   };
   readonly store: Pick<TallyStore, "readReceipts">;
-  readonly ed25519: Ed25519;
+  readonly verify: Verify;
 }
 
 /**
@@ -30,7 +30,7 @@ export function addReceiptRoutes(app: OpsServer["app"], context: ReceiptContext)
 type Query = Checked<typeof NODE_API.routes.receipts>["query"];
 
 async function answer(context: ReceiptContext, query: Query): Promise<ReceiptList> {
-  const { node, ed25519 } = context;
+  const { node, verify } = context;
   const filtered = (query.tx ?? query.reason ?? query.node) !== undefined;
   const stored = await readStored(context, filtered ? SCANNED_MAX : query.limit);
   const receipts = merge(node.receipts.recent(), stored.receipts)
@@ -38,7 +38,7 @@ async function answer(context: ReceiptContext, query: Query): Promise<ReceiptLis
     .slice(0, query.limit)
     .map((receipt) => ({
       ...receipt,
-      verified: verifyReceipt(receipt, node.config.sets, ed25519.verify).ok,
+      verified: verifyReceipt(receipt, node.config.sets, verify).ok,
     }));
   const all = !filtered || stored.receipts.length < SCANNED_MAX;
   return { receipts, complete: stored.answered && (all || receipts.length === query.limit) };

@@ -24,7 +24,7 @@ async function fullNode() {
     chain,
     logger,
     recover: cluster.recover,
-    ed25519: kit.nodeEd25519,
+    verify: kit.nodeVerify,
   };
   const self = { ...own, clusterId, version: "0" };
   const node = new TrusteeNode(

@@ -1,5 +1,5 @@
-import { doubleVotingEvidence, onlySet, verifyEvidence } from "@quorate/core";
-import { testCluster, vote } from "@quorate/testkit";
+import { doubleVotingEvidence, verifyEvidence } from "@quorate/core";
+import { onlySet, testCluster, vote } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { storedRecord } from "../testing/stored-record.ts";
 import { readRecord, readViolation, writeViolation } from "./values.ts";

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { verifyEvidenceFile } from "@quorate/core";
-import { createEd25519 } from "@quorate/crypto-sodium";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
 import { tamper } from "@quorate/testkit";
 
 /** Bytes that are changed one at a time to see that each change is noticed; core's own tests change every one. */
@@ -8,9 +8,7 @@ const FLIPS = 32;
 
 /** Verifies an exported evidence file with nothing but its bytes: no network, no database. */
 export function checkEvidence(file: Uint8Array) {
-  const ed25519 = createEd25519();
-  const check = (bytes: Uint8Array) =>
-    verifyEvidenceFile(bytes, (...all) => ed25519.verify(...all));
+  const check = (bytes: Uint8Array) => verifyEvidenceFile(bytes, verifyEd25519);
   const refused = (sentence: string) => ({ verified: false, nodeId: null, sentence });
   const found = check(file);
   if (!found.ok) return refused(found.error);

@@ -1,4 +1,4 @@
-import { createEd25519, createVoteSigner } from "@quorate/crypto-sodium";
+import { verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
 import { createLogger } from "@quorate/telemetry";
 import {
@@ -145,7 +145,7 @@ async function clusterInMemory(trustees: number) {
         gossip: new MemoryGossip(identity, network),
         signer: identity.signer,
         certifier: identity.certifier,
-        ed25519: createEd25519(),
+        verify: verifyEd25519,
         journal: memoryVoteJournal(),
         outcomes: memoryOutcomeJournal(),
         accusations: memoryAccusationJournal(),

@@ -14,7 +14,7 @@ import {
 import type { TxCommit } from "@quorate/ports";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
-import { nodeEd25519, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
+import { nodeVerify, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
 import { recordedTally } from "../../../hooks/steps/recorded-ports.ts";
 import { StepFile } from "../../../hooks/steps/step-file.ts";
 import type { Cluster } from "./cluster.ts";
@@ -86,7 +86,7 @@ export type Trustees = Awaited<ReturnType<typeof standInForTrustees>>;
  */
 export async function standInForTrustees(cluster: Cluster) {
   const { clusterId, set, stepsDirectory: directory } = cluster;
-  const verify: TestCluster["verify"] = (...signed) => nodeEd25519.verify(...signed);
+  const verify: TestCluster["verify"] = (...signed) => nodeVerify(...signed);
   const members = { set, nodes: membersOf(cluster), verify, recover: recoverSigner };
   const bare = tallyStore(cluster.places.etcd, clusterId);
   await bare.start();

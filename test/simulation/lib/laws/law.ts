@@ -1,4 +1,4 @@
-import { simEd25519 } from "@quorate/testkit";
+import { simVerify } from "@quorate/testkit";
 import type { RawVote } from "../../../lib/signed-bytes.ts";
 import { Verifier } from "../../../lib/verifier.ts";
 
@@ -86,6 +86,6 @@ export class Roll extends Verifier<Member> {
   }
 
   protected hasSigned({ signer }: Member, message: Uint8Array, signature: Uint8Array): boolean {
-    return simEd25519.verify(signer.publicKey, message, signature);
+    return simVerify(signer.publicKey, message, signature);
   }
 }

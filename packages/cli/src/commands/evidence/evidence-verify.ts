@@ -1,9 +1,10 @@
 import { createReadStream } from "node:fs";
 import { buffer } from "node:stream/consumers";
 import { type EvidenceVerdict, LIMITS, parseBytes32, verifyEvidenceFile } from "@quorate/core";
+import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { argument, command, repeated } from "../../command.ts";
 import { codeOf, exitCodeIf, messageOf } from "../../failure.ts";
-import { readCharterFile, verify } from "../../signed-files.ts";
+import { readCharterFile } from "../../signed-files.ts";
 import type { Style } from "../../terminal.ts";
 
 export type FileVerdict =

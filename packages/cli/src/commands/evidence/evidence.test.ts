@@ -5,13 +5,12 @@ import {
   emptySnapshot,
   LIMITS,
   makeEvidenceFile,
-  onlySet,
   parseEvidenceId,
   unwrap,
 } from "@quorate/core";
-import { nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
+import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
+import { onlySet, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { beforeAll, describe, expect, it } from "vitest";
-import { verify } from "../../signed-files.ts";
 import { done, failure, quorate, runProcess, serve, useScratch } from "../../testing/fixtures.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });

@@ -1,0 +1,20 @@
+import { LIMITS, type TxId } from "@quorate/core";
+
+/** Until then a replayed frame is not stale, and must be known as a duplicate. */
+const KEPT_MS = LIMITS.clockSkewRejectedMs + LIMITS.clockSkewToleratedMs;
+
+/** Says when the votes on an id that the contract holds may leave memory. Else they are most of a busy node's heap. */
+export class FinishedIds {
+  /** Oldest first. */
+  readonly #kept: { readonly txId: TxId; readonly sinceMs: number }[] = [];
+
+  add(txIds: Iterable<TxId>, nowMs: number): void {
+    for (const txId of txIds) this.#kept.push({ txId, sinceMs: nowMs });
+  }
+
+  takeOld(nowMs: number): readonly TxId[] {
+    const old = 1 + this.#kept.findLastIndex(({ sinceMs }) => nowMs - sinceMs >= KEPT_MS);
+    const surplus = this.#kept.length - LIMITS.finishedTransactionsMin;
+    return this.#kept.splice(0, Math.min(old, surplus)).map(({ txId }) => txId);
+  }
+}
