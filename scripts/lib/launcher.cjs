@@ -7,6 +7,8 @@ const { crc32 } = require("node:zlib");
 
 /** The start is over by then. */
 const SAVE_AFTER_MS = 3_000;
+/** A process is busy when it has used this share of a core in this time. */
+const BUSY = { share: 0.05, everyMs: 20_000 };
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
 const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
 
@@ -54,8 +56,19 @@ function saveLater(script, seed) {
 
 load()(exports, require, module, __filename, __dirname);
 
-// By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
-// Set only now: a cache, Node's own too, is valid only for the flags that it was made under.
-setTimeout(() => {
-  require("node:v8").setFlagsFromString("--invocation-count-for-turbofan=100000");
-}, SAVE_AFTER_MS).unref();
+// Flags are set only after the start: a cache, Node's own too, is valid only for the flags that it was made under.
+setTimeout(tuneV8, SAVE_AFTER_MS).unref();
+
+function tuneV8() {
+  const { setFlagsFromString } = require("node:v8");
+  // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
+  setFlagsFromString("--invocation-count-for-turbofan=100000");
+  // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
+  // That stalls the process, and processes that share a load do it at the same moment.
+  let before = process.cpuUsage();
+  setInterval(() => {
+    const isBusy = process.cpuUsage(before).user / 1_000 > BUSY.share * BUSY.everyMs;
+    before = process.cpuUsage();
+    setFlagsFromString(`--memory-reducer-gc-count=${isBusy ? 0 : 2}`);
+  }, BUSY.everyMs).unref();
+}
