@@ -65,10 +65,11 @@ function tuneV8() {
   setFlagsFromString("--invocation-count-for-turbofan=100000");
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
   // That stalls the process, and processes that share a load do it at the same moment.
+  // Not by `--memory-reducer-gc-count`: V8 aborts when that is lowered between two of its collections.
   let before = process.cpuUsage();
   setInterval(() => {
     const isBusy = process.cpuUsage(before).user / 1_000 > BUSY.share * BUSY.everyMs;
     before = process.cpuUsage();
-    setFlagsFromString(`--memory-reducer-gc-count=${isBusy ? 0 : 2}`);
+    setFlagsFromString(`--${isBusy ? "no-" : ""}memory-reducer-favors-memory`);
   }, BUSY.everyMs).unref();
 }

@@ -354,7 +354,8 @@ export class TrusteeNode {
     const nowMs = this.#deps.clock.monotonicMs();
     this.#finished.add(confirmed, nowMs);
     for (const txId of this.#finished.takeOld(nowMs))
-      if (this.#parts?.deadlines.isOpen(txId)) this.#finished.add([txId], nowMs);
+      if (this.view.status(txId) === "SUBMITTED" || this.#parts?.deadlines.isOpen(txId))
+        this.#finished.add([txId], nowMs);
       else if (this.view.status(txId) === "CONFIRMED")
         for (const part of [this.view, this.#heard, this.#cosigner.seen]) part.forget(txId);
   }

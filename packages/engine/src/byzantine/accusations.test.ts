@@ -1,5 +1,5 @@
 import { parseNodeId, unwrap, verifyEvidence } from "@quorate/core";
-import { minorityOffence, nodeAt, vote } from "@quorate/testkit";
+import { castVotes, minorityOffence, nodeAt, vote } from "@quorate/testkit";
 import { beforeEach, describe, expect, test } from "vitest";
 import { CLUSTER, doubleOffence, names, nextOf, tx } from "../testing/fixtures.ts";
 import { World, type WorldNode } from "../testing/node-world.ts";
@@ -53,6 +53,12 @@ describe("double votes that no transaction takes in", () => {
   test("a refused vote is held against what the view has forgotten, with a few reads a second", async () => {
     await world.votes("tx", ".7", 1_000);
     node.view.forget(tx("tx"));
+    // Brings the id back into view, without the earlier vote.
+    await castVotes(world.store, CLUSTER.set, (await world.config()).epochVersion, {
+      txId: tx("tx"),
+      votes: [signed(0, 7)],
+    });
+    await world.pass(10);
     node.accusations.refused(signed(1, 8));
     expect([await doubles(2_000), bansOf(1)]).toEqual([["tx node-002"], ["PROOF"]]);
     node.operations.length = 0;

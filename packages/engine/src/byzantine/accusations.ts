@@ -119,11 +119,12 @@ export class Accusations {
     if (earlier === undefined) this.#refused.set(key, vote);
     else if (earlier.vote.value !== value) this.conflict(earlier, vote);
     const { view, store, clock } = this.#deps;
-    if (view.status(txId) !== null) return this.#holdAgainst(vote, view.votes(txId));
-    // The view forgets. A trustee that uses up its reads hides only what it need not have sent.
+    this.#holdAgainst(vote, view.votes(txId));
+    // The view forgets. Beyond these reads a vote on a forgotten id stays unchecked, until it comes again.
+    if ((view.snapshot(txId)?.version ?? 0n) > 0n) return;
     const reads = this.#reads.get(vote.peerId) ?? new TokenBucket(READS, clock.monotonicMs());
     this.#reads.set(vote.peerId, reads);
-    if (earlier?.vote.value === value || !reads.take(1, clock.monotonicMs())) return;
+    if (!reads.take(1, clock.monotonicMs())) return;
     store.read(txId, { signal: this.#stopping.signal }).then(
       ({ snapshot }) => this.#holdAgainst(vote, snapshot.votes),
       (error: unknown) => this.#deps.logger.debug("a refused vote stays unchecked", { error }),

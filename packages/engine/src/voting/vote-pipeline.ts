@@ -61,7 +61,8 @@ export class VotePipeline {
   #votes = 0;
   /** A batch that is not full leaves no work. So the next waits for its answer, but no longer than `holdsUntilMs` (Nagle's algorithm). */
   readonly #underWay = { batches: 0, transactions: 0, holdsUntilMs: 0 };
-  #hasDissent = false;
+  /** Transactions with dissent at the head of the queue. */
+  #dissents = 0;
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
   readonly #idle = new News();
@@ -144,13 +145,12 @@ export class VotePipeline {
     return true;
   }
 
-  /** It waits neither for more votes nor for its owner. Dissent goes first, and waits for no commit under way either. */
+  /** It waits neither for more votes nor for its owner. Dissent goes first, also past the hold and the congestion window. */
   #hurry(tx: PendingTx, isComplete = false): void {
     const { view, clock } = this.#deps;
-    if (tx.state !== "WAITING") return;
     const dissents = tx.votes.some(({ vote }) => view.isDissent(tx.txId, vote.vote.value));
-    if (!dissents && !isComplete) return;
-    this.#hasDissent ||= dissents;
+    if (tx.state !== "WAITING" || !(dissents || isComplete)) return;
+    if (dissents) this.#dissents++;
     this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
     this.#arm(clock.monotonicMs());
   }
@@ -250,13 +250,13 @@ export class VotePipeline {
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
     for (const underWay = this.#underWay; ; ) {
-      const free = this.#hasDissent ? this.#pace.room : this.#pace.room - underWay.transactions;
+      const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents);
       const room = Math.min(this.#options.batchMax, free);
       // The batch that ends flushes again.
       if (room <= 0 || underWay.batches >= this.#options.batchesInFlightMax) return;
-      if (!this.#hasDissent && underWay.batches > 0 && now < underWay.holdsUntilMs)
+      if (this.#dissents === 0 && underWay.batches > 0 && now < underWay.holdsUntilMs)
         return this.#arm(underWay.holdsUntilMs);
-      this.#hasDissent = false;
+      this.#dissents = 0;
       const batch = this.#queue.take(now, room, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
       underWay.holdsUntilMs = now + (batch.length < room ? this.#pace.holdMs : 0);
@@ -429,8 +429,7 @@ export class VotePipeline {
 
   #retryLater(tx: PendingTx, why: string): void {
     const delayMs = backoffMs(++tx.failures, 25, 2_000);
-    const { txId } = tx;
-    this.#deps.logger.debug("transaction waits to be committed again", { txId, why, delayMs });
+    this.#deps.logger.debug("a commit waits for its next try", { txId: tx.txId, why, delayMs });
     this.#wait(tx, delayMs);
   }
 
@@ -443,6 +442,7 @@ export class VotePipeline {
       this.#retries.delete(cancel);
       if (tx.state === "DONE") return;
       this.#queue.pushFirst(tx, this.#deps.clock.monotonicMs());
+      this.#hurry(tx);
       this.#flush();
     });
     this.#retries.add(cancel);
