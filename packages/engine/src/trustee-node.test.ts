@@ -156,7 +156,7 @@ test("a node forgets the votes on old ids that the contract holds, and reads the
 });
 
 test.each([true, false])("a vote has spans only where tracing is on: %s", async (enabled) => {
-  const start = vi.fn(noTracer.start);
+  const start = vi.fn<Tracer["start"]>((...span) => noTracer.start(...span));
   const { tally, node } = stage({ enabled, samples: () => true, start });
   await node.start();
   void node.cast(tx("tx"), SEVEN);

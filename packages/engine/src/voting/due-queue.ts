@@ -38,13 +38,13 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     for (let item; batch.length < max && (item = this.#urgent.shift()); )
       if (accept(item)) batch.push(item);
     for (const [rank, queue] of this.#ranks.entries()) {
-      const untilMs = rank === 0 ? nowMs : nowMs - this.backupDelayMs;
+      const delayMs = rank === 0 ? 0 : this.backupDelayMs;
       let taken = 0;
       for (const { item, dueMs } of queue) {
-        if (batch.length >= max || dueMs > untilMs) break;
+        if (batch.length >= max || dueMs + delayMs > nowMs) break;
         taken++;
         // Back to its own rank: put off in the owner's queue it would hold up what is due there.
-        if (item.dueMs > untilMs) this.push(item);
+        if (item.dueMs + delayMs > nowMs) this.push(item);
         else if (accept(item)) batch.push(item);
       }
       if (taken > 0) queue.splice(0, taken);

@@ -87,6 +87,9 @@ export class SimProcess {
   }
 }
 
+/** A shorter wait could be lost to rounding, and be asked for again at the same moment for ever. */
+const TICK_MS = 1e-6;
+
 function processClock(process: SimProcess, base: SimClock, options: SimProcessOptions): Clock {
   const rate = 1 + (options.drift ?? 0);
   const startMs = base.nowMs() - base.monotonicMs();
@@ -98,7 +101,7 @@ function processClock(process: SimProcess, base: SimClock, options: SimProcessOp
     schedule: (ms, callback) => {
       let cancelled = false;
       // It may be due while the process is paused, and be cancelled by what it does first when it wakes.
-      const cancel = process.after(Math.max(0, ms) / rate, () => {
+      const cancel = process.after((ms > 0 ? Math.max(ms, TICK_MS) : 0) / rate, () => {
         if (!cancelled) callback();
       });
       return () => {
