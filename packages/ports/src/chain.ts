@@ -140,6 +140,7 @@ export interface SendOutcome {
   readonly detail: string;
 }
 
+/** Most telling first: of several endpoints' outcomes, the first in this order counts. */
 export const SEND_OUTCOMES = [
   "accepted",
   "already-known",
@@ -158,10 +159,10 @@ export const SEND_OUTCOMES = [
   "gas-too-low",
   "insufficient-funds",
   "rejected",
-  /** No answer, or none to us: it was asked too often. */
-  "unreachable",
   /** Words never seen before: perhaps it arrived. */
   "unknown",
+  /** No answer, or none to us: it was asked too often. */
+  "unreachable",
 ] as const;
 
 /** The chain as the submitter needs it. Every call may reject with a ChainError; none has a side effect but `send`. */

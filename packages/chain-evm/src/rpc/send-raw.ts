@@ -1,4 +1,4 @@
-import type { AbortOptions, Hex, SendOutcome } from "@quorate/ports";
+import { type AbortOptions, type Hex, SEND_OUTCOMES, type SendOutcome } from "@quorate/ports";
 import { keccak256, parseTransaction } from "viem";
 
 import { ascending } from "./figures.ts";
@@ -53,27 +53,10 @@ export function leastTipOf(refusals: readonly Said[], needed: number): bigint | 
   return named.length < needed ? null : least;
 }
 
-// Most telling first. Silence tells least: what another endpoint said must not be lost behind it.
-const MOST_TELLING: readonly SendOutcome["kind"][] = [
-  "accepted",
-  "already-known",
-  "nonce-too-low",
-  "underpriced",
-  "tip-too-low",
-  "fee-too-low",
-  "cost-capped",
-  "gas-too-high",
-  "gas-too-low",
-  "insufficient-funds",
-  "rejected",
-  "unknown",
-  "unreachable",
-];
-
 /** Of several endpoints' outcomes, the one to go by. */
 export function mergeOutcomes(outcomes: readonly SendOutcome[]): SendOutcome {
   const [best] = outcomes.toSorted(
-    (a, b) => MOST_TELLING.indexOf(a.kind) - MOST_TELLING.indexOf(b.kind),
+    (a, b) => SEND_OUTCOMES.indexOf(a.kind) - SEND_OUTCOMES.indexOf(b.kind),
   );
   return best ?? { kind: "unreachable", detail: "there is no endpoint" };
 }
