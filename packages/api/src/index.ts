@@ -31,7 +31,6 @@ export {
   type Api,
   type Checked,
   checkRequest,
-  documentedRefusals,
   type ReadyReport,
   type Route,
 } from "./route.ts";

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ANY_ROUTE_REFUSALS, codeOf, errorBody, REFUSALS, type RefusalName } from "./refusals.ts";
-import { type Api, ownRefusals, type Route } from "./route.ts";
+import type { Api, Route } from "./route.ts";
 
 /** The OpenAPI 3.1 document of an API. */
 export function openApiDocument({ title, description, routes }: Api, version: string): object {
@@ -39,7 +39,7 @@ function operation(operationId: string, route: Route): object {
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
     responses[status] = { description: summary, content: content(schema) };
-  const own = ownRefusals(route);
+  const own = [route.bodyRefusal ?? [], route.refusals ?? []].flat();
   for (const status of new Set(own.map((name) => REFUSALS[name].status)))
     responses[status] = refusalResponse(own.filter((name) => REFUSALS[name].status === status));
   for (const range of ["4XX", "5XX"])

@@ -1,13 +1,6 @@
 import { z } from "zod";
 import { check, type Json, text } from "./fields.ts";
-import {
-  ANY_ROUTE_REFUSALS,
-  codeOf,
-  REFUSALS,
-  type Refusal,
-  type RefusalName,
-  refuse,
-} from "./refusals.ts";
+import { type Refusal, type RefusalName, refuse } from "./refusals.ts";
 
 /** One operation of an API. Its server, its client and its OpenAPI entry are made from this. */
 export interface Route {
@@ -42,16 +35,6 @@ export interface Api {
   readonly description: string;
   /** By operation id. */
   readonly routes: Readonly<Record<string, Route>>;
-}
-
-export function ownRefusals({ bodyRefusal, refusals = [] }: Route): readonly RefusalName[] {
-  return bodyRefusal === undefined ? refusals : [bodyRefusal, ...refusals];
-}
-
-/** Every refusal that a caller of this route must expect. */
-export function documentedRefusals(route: Route): readonly { code: string; status: number }[] {
-  const names = [...ownRefusals(route), ...ANY_ROUTE_REFUSALS];
-  return names.map((name) => ({ code: codeOf(name), status: REFUSALS[name].status }));
 }
 
 type Part<R extends Route, Name extends keyof Route> = R[Name] extends z.ZodType

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Api, documentedRefusals, type ErrorBody } from "@quorate/api";
+import { type Api, type ErrorBody, openApiDocument } from "@quorate/api";
 
 interface HttpAnswer {
   readonly statusCode: number;
@@ -14,19 +14,20 @@ const namesIn = (json: unknown): string[] =>
 
 /** @throws Error when a real answer is not one that the API's contract names for this request */
 export function assertDocumented(
-  { routes }: Api,
+  api: Api,
   method: string,
   url: string,
   { statusCode, body }: HttpAnswer,
 ): void {
   const isAsked = (path: string): boolean =>
     new RegExp(`^${path.replace(/:\w+/g, "[^/?]*")}(\\?|$)`).test(url);
-  const route = Object.values(routes).find((one) => one.method === method && isAsked(one.path));
+  const route = Object.values(api.routes).find((one) => one.method === method && isAsked(one.path));
   if (route === undefined) throw new Error(`${method} ${url} is not in the contract`);
   const json: unknown = JSON.parse(body);
   const schema = statusCode === 200 ? route.answer : route.otherAnswers?.[statusCode];
   if (schema !== undefined) return assert.deepEqual(namesIn(json), namesIn(schema.parse(json)));
   const { code } = (json as ErrorBody).error;
-  if (!documentedRefusals(route).some((row) => row.code === code && row.status === statusCode))
+  const document = openApiDocument({ ...api, routes: { route } }, "0");
+  if (!JSON.stringify(document).includes(`- ${statusCode} \`${code}\`:`))
     throw new Error(`the contract of ${method} ${route.path} does not name ${statusCode} ${code}`);
 }
