@@ -217,7 +217,7 @@ export interface OpenTransaction {
 }
 
 export interface WatchOptions extends AbortOptions {
-  /** The vote that the caller expects in this place. If exactly that is stored, the store may hand it back undecoded. */
+  /** The vote that the caller expects in this place. If exactly that is stored, the store may hand it back undecoded. It may leave out counts. */
   readonly expected?: ((txId: string, nodeId: string) => VerifiedVote | undefined) | undefined;
 }
 

@@ -26,8 +26,8 @@ test("events are read as etcd's own definition writes them, and other fields are
     header: { revision: "9" },
     fragment: true,
     events: [
-      { ...common, isDelete: false, value: "é", version: 2 },
-      { ...common, isDelete: true, value: "", version: 0 },
+      { ...common, isDelete: false, value: put.value, version: 2 },
+      { ...common, isDelete: true, value: Buffer.alloc(0), version: 0 },
     ],
   });
 });

@@ -5,7 +5,8 @@ import protobuf from "protobufjs/minimal.js";
 export interface WatchEvent {
   isDelete: boolean;
   key: string;
-  value: string;
+  /** A view of the response. */
+  value: Buffer;
   revision: number;
   /** How often the key was put since it was made. */
   version: number;
@@ -23,6 +24,7 @@ const TAG = {
   version: 4 << 3,
   value: (5 << 3) | 2,
 } as const;
+const EMPTY = Buffer.alloc(0);
 
 /**
  * Reads a response of the watch. Every process reads every event, and the generated decoder makes twenty objects of each.
@@ -46,7 +48,7 @@ export function readWatchResponse(
 }
 
 function readEvent(reader: protobuf.Reader): WatchEvent {
-  const event = { isDelete: false, key: "", value: "", revision: 0, version: 0 };
+  const event: WatchEvent = { isDelete: false, key: "", value: EMPTY, revision: 0, version: 0 };
   for (const end = endOfField(reader); reader.pos < end; ) {
     const tag = reader.uint32();
     if (tag === TAG.type) event.isDelete = reader.uint32() === 1;
@@ -60,9 +62,9 @@ function readKeyValue(reader: protobuf.Reader, event: WatchEvent): void {
   for (const end = endOfField(reader); reader.pos < end; ) {
     const tag = reader.uint32();
     if (tag === TAG.key) event.key = reader.string();
-    else if (tag === TAG.revision) event.revision = numberOf(reader.int64());
-    else if (tag === TAG.version) event.version = numberOf(reader.int64());
-    else if (tag === TAG.value) event.value = reader.string();
+    else if (tag === TAG.revision) event.revision = readNumber(reader);
+    else if (tag === TAG.version) event.version = readNumber(reader);
+    else if (tag === TAG.value) event.value = reader.bytes() as Buffer;
     else reader.skipType(tag & 7);
   }
 }
@@ -70,5 +72,7 @@ function readKeyValue(reader: protobuf.Reader, event: WatchEvent): void {
 const endOfField = (reader: protobuf.Reader): number => reader.uint32() + reader.pos;
 
 /** Exact below 2^53: three centuries at a million revisions a second. */
-const numberOf = (long: number | protobuf.Long): number =>
-  typeof long === "number" ? long : long.high * 2 ** 32 + (long.low >>> 0);
+function readNumber(reader: protobuf.Reader): number {
+  const byte = (reader.buf as Buffer).readUInt8(reader.pos++);
+  return byte < 0x80 ? byte : byte - 0x80 + 0x80 * readNumber(reader);
+}

@@ -10,7 +10,7 @@ const heard = vote(cluster, 1, "tx", 7);
 
 function voteRead(value: string) {
   const key = keys.vote(heard.vote.txId, heard.vote.nodeId);
-  const event = { isDelete: false, key, value, revision: 2, version: 1 };
+  const event = { isDelete: false, key, value: Buffer.from(value), revision: 2, version: 1 };
   const change = changeOfEvent(keys, event, { expected: () => heard });
   return change?.kind === "vote" ? change.vote : change?.kind;
 }
@@ -28,5 +28,7 @@ test("the expected vote is handed back only when exactly that is stored", () => 
       vote: other.vote,
       proof: other.proof,
     });
-  expect(voteRead("{}")).toBe("unreadable");
+  const text = writeVote(heard, heard.peerId);
+  for (const other of ["{}", "", text.slice(0, -1), `${text}}`, text.repeat(9)])
+    expect(voteRead(other)).toBe("unreadable");
 });

@@ -4,9 +4,9 @@ import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
-import { type Keys, parseKey } from "./keys.ts";
+import { type Keys, parseKey, txIdOf } from "./keys.ts";
 import * as values from "./values.ts";
-import { writeVote } from "./vote-value.ts";
+import { isWritten } from "./vote-value.ts";
 
 /** One cluster's part of etcd: what every part of the store works with. */
 export interface Etcd {
@@ -31,11 +31,12 @@ export function changeOfEvent(
   const { key, value } = event;
   if (event.isDelete) return deletionOf(keys, key);
   const slash = expected && key.startsWith(keys.votes) ? key.indexOf("/", keys.votes.length) : -1;
-  const vote =
-    slash < 0 ? undefined : expected?.(key.slice(keys.votes.length, slash), key.slice(slash + 1));
-  if (vote !== undefined && writeVote(vote, vote.peerId) === value)
-    return { kind: "vote", txId: vote.vote.txId, vote, peerId: vote.peerId };
-  return putOf(keys, key, value, event.version === 1);
+  const txId = slash < 0 ? null : txIdOf(key.slice(keys.votes.length, slash));
+  const vote = txId === null ? undefined : expected?.(txId, key.slice(slash + 1));
+  if (txId !== null && vote !== undefined && isWritten(vote, value))
+    return { kind: "vote", txId, vote, peerId: vote.peerId };
+  if (expected && key.startsWith(keys.voteCounts)) return null;
+  return putOf(keys, key, value.toString(), event.version === 1);
 }
 
 function putOf(keys: Keys, path: string, text: string, created: boolean): Change | null {

@@ -32,6 +32,7 @@ export function keysOf(clusterId: ClusterId) {
   return {
     root,
     voteCount: (txId: TxId, value: Value) => `${root}vote_counts/${txId}/${value}`,
+    voteCounts: `${root}vote_counts/`,
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
     vote: (txId: TxId, nodeId: NodeId) => `${root}votes/${txId}/${nodeId}`,
     votes: `${root}votes/`,
@@ -100,11 +101,19 @@ export function parseKey(keys: Keys, key: string) {
 
 const valueOr = <T>(result: Result<T, unknown>): T | null => (result.ok ? result.value : null);
 
+let lastTxId = parseTxId("");
+
+/** The keys of a commit name one id. As one string it is checked and hashed once, and maps compare it by identity. */
+export function txIdOf(part: string | undefined): TxId | null {
+  if (!lastTxId.ok || lastTxId.value !== part) lastTxId = parseTxId(part);
+  return valueOr(lastTxId);
+}
+
 function parseParts(section: string | undefined, parts: readonly string[]) {
   const [first, second, third] = parts;
   if (section === "config") return { kind: "config" } as const;
   if (section === "locks") return { kind: "lock" } as const;
-  const txId = valueOr(parseTxId(first));
+  const txId = txIdOf(first);
   switch (`${section}/${parts.length}`) {
     case "vote_counts/2": {
       const value = valueOr(parseValue(second));
