@@ -19,7 +19,7 @@ export function createVoteSigner(seed: Uint8Array): VoteSigner {
   return {
     // A copy each time: a caller who writes into it must not change the signer's identity.
     get publicKey() {
-      return Uint8Array.from(publicKey);
+      return new Uint8Array(publicKey);
     },
     sign(message) {
       const signature = new Uint8Array(SIGNATURE_BYTES);

@@ -27,7 +27,6 @@ import type {
   StandaloneViolation,
 } from "@quorate/ports";
 import { LRUCache } from "lru-cache";
-import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { RefusalSink } from "../receipts/refusal.ts";
@@ -80,7 +79,7 @@ interface Allowance {
 export class Admission {
   readonly #deps: AdmissionDependencies;
   /** The votes that were taken, one for each trustee: a new time or sequence number makes no new vote. */
-  readonly #seen = growingLru<TxId, Vote[]>(LIMITS.viewTransactionsMax);
+  readonly #seen = new Map<TxId, Vote[]>();
   /** What each peer may still pass on of each author. */
   readonly #passed = new LRUCache<string, TokenBucket>({
     max: 10 * LIMITS.authorAllowancesMax,
@@ -105,7 +104,7 @@ export class Admission {
     for (const txId of touched) {
       const stored = view.votes(txId);
       const isStored = (vote: Vote): boolean => stored.get(vote.nodeId)?.vote === vote;
-      if (view.status(txId) === null || this.#seen.peek(txId)?.every(isStored))
+      if (view.status(txId) === null || this.#seen.get(txId)?.every(isStored))
         this.#seen.delete(txId);
     }
   }
@@ -150,7 +149,7 @@ export class Admission {
     // What is signed for another cluster repeats nothing: it is refused, with a receipt.
     if (this.#deps.sets().get(epoch)?.fingerprint !== charter) return false;
     if (this.#deps.view.votes(txId).get(nodeId)?.vote.value === value) return true;
-    const taken = this.#seen.peek(txId)?.find((one) => one.nodeId === nodeId);
+    const taken = this.#seen.get(txId)?.find((one) => one.nodeId === nodeId);
     return taken?.value === value && taken.epoch === epoch;
   }
 
@@ -198,12 +197,14 @@ export class Admission {
         held++;
         onRefusedVote(verified);
       } else if (offer(verified)) {
-        const seen = this.#seen.peek(txId) ?? [];
+        const seen = this.#seen.get(txId) ?? [];
         if (seen.length === 0) this.#seen.set(txId, seen);
         const at = seen.findIndex((one) => one.nodeId === nodeId);
         seen[at < 0 ? seen.length : at] = verified.vote;
       } else isFull = true;
     }
+    const surplus = Math.max(0, this.#seen.size - LIMITS.viewTransactionsMax);
+    for (const txId of surplus > 0 ? this.#seen.keys().take(surplus) : []) this.#seen.delete(txId);
     if (isFull) return "queue_full";
     return held === votes.length ? "quota" : null;
   }

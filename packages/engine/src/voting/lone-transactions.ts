@@ -17,8 +17,8 @@ export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" |
 
 /** What counts against one trustee. */
 interface Account {
-  /** The lone ids that it opened, with their voters. */
-  readonly opened: Map<TxId, Set<NodeId>>;
+  /** How many lone ids it opened. */
+  opened: number;
   /** Those of them that etcd has not shown yet. */
   readonly unrecorded: Set<TxId>;
   /** Its votes beyond the quota, oldest first. */
@@ -46,6 +46,7 @@ export class LoneTransactions {
   readonly #deps: LoneDependencies;
   /** By name; only verified votes make one. */
   readonly #accounts = new Map<NodeId, Account>();
+  readonly #lone = new Map<TxId, { readonly opener: Account; readonly voters: Set<NodeId> }>();
 
   constructor(dependencies: LoneDependencies) {
     this.#deps = dependencies;
@@ -53,8 +54,7 @@ export class LoneTransactions {
 
   /** Lone ids in etcd. */
   get size(): number {
-    const accounts = [...this.#accounts.values()];
-    return accounts.reduce((sum, { opened, unrecorded }) => sum + opened.size - unrecorded.size, 0);
+    return this.#accounts.values().reduce((n, one) => n - one.unrecorded.size, this.#lone.size);
   }
 
   /** Whether a vote is within the quota. It need not be verified, for nothing is counted. */
@@ -70,7 +70,8 @@ export class LoneTransactions {
   /** Counts a vote that the caller then has recorded. @returns false when it is beyond the quota, and held instead */
   take(verified: VerifiedVote): boolean {
     const { txId, nodeId } = verified.vote;
-    const { opened, unrecorded, held, deferred } = this.#accountOf(nodeId);
+    const account = this.#accountOf(nodeId);
+    const { unrecorded, held, deferred } = account;
     if (deferred.get(txId)?.vote.value === verified.vote.value) return true;
     held.delete(txId);
     if (!this.allows(verified.vote)) {
@@ -79,7 +80,7 @@ export class LoneTransactions {
       return false;
     }
     if (!this.isOpen(txId)) {
-      opened.set(txId, new Set());
+      this.#open(txId, account);
       unrecorded.add(txId);
     }
     this.#addVoters(txId, [nodeId, ...this.#offerHeld(txId)], this.#needed(verified.vote));
@@ -133,38 +134,46 @@ export class LoneTransactions {
     if (charter === undefined) return;
     const voters = clockVoters({ txId, votes }, charter, verify, heard);
     const [first] = voters;
-    const opener = this.#openerOf(txId);
+    const opener = this.#lone.get(txId)?.opener;
     opener?.unrecorded.delete(txId);
     if (opener === undefined && first !== undefined && view.snapshot(txId) !== null) {
-      const { opened } = this.#accountOf(first);
+      const account = this.#accountOf(first);
       // A trustee can write to etcd past every quota; memory stays bounded.
-      if (opened.size < 2 * LIMITS.authorLoneTransactionsMax) opened.set(txId, new Set());
+      if (account.opened < 2 * LIMITS.authorLoneTransactionsMax) this.#open(txId, account);
     }
     this.#addVoters(txId, voters, votersForClock(charter));
   }
 
+  #open(txId: TxId, opener: Account): void {
+    opener.opened++;
+    this.#lone.set(txId, { opener, voters: new Set() });
+  }
+
   #addVoters(txId: TxId, more: readonly NodeId[], needed: number): void {
-    const voters = this.#openerOf(txId)?.opened.get(txId);
+    const voters = this.#lone.get(txId)?.voters;
     if (voters === undefined) return;
     for (const voter of more) voters.add(voter);
     if (voters.size >= needed) this.#release(txId);
   }
 
   #release(txId: TxId): void {
-    const opener = this.#openerOf(txId);
-    opener?.opened.delete(txId);
-    opener?.unrecorded.delete(txId);
+    const opener = this.#lone.get(txId)?.opener;
+    if (opener === undefined) return;
+    opener.opened--;
+    opener.unrecorded.delete(txId);
+    this.#lone.delete(txId);
   }
 
   /** @returns whose votes went on to be recorded */
   #offerHeld(txId: TxId): readonly NodeId[] {
     const voters: NodeId[] = [];
-    for (const [nodeId, { held, deferred }] of this.#accounts) {
-      const vote = held.get(txId) ?? deferred.get(txId);
+    for (const { held, deferred } of this.#accounts.values()) {
+      const vote =
+        held.size + deferred.size > 0 ? (held.get(txId) ?? deferred.get(txId)) : undefined;
       if (vote === undefined || !this.#deps.pipeline.offer(vote)) continue;
       held.delete(txId);
       deferred.delete(txId);
-      voters.push(nodeId);
+      voters.push(vote.vote.nodeId);
     }
     return voters;
   }
@@ -172,21 +181,20 @@ export class LoneTransactions {
   #hasRoom(nodeId: NodeId): boolean {
     const { clock, pipeline } = this.#deps;
     const account = this.#accounts.get(nodeId);
-    if (account === undefined || account.opened.size < LIMITS.authorLoneTransactionsMax)
-      return true;
+    if (account === undefined || account.opened < LIMITS.authorLoneTransactionsMax) return true;
     if (clock.monotonicMs() - account.reviewedAtMs < REVIEW_MS) return false;
     account.reviewedAtMs = clock.monotonicMs();
     // A vote that the rules refused, or that etcd had already, changes nothing there: no news of it comes.
     const isOver = (txId: TxId) => !pipeline.isPending(txId) && !account.deferred.has(txId);
     this.onView([...account.unrecorded].filter(isOver));
-    return account.opened.size < LIMITS.authorLoneTransactionsMax;
+    return account.opened < LIMITS.authorLoneTransactionsMax;
   }
 
   /** Whether some trustee has voted on the id, as far as this node has heard. */
   isOpen(txId: TxId): boolean {
     const { view, pipeline } = this.#deps;
-    if (view.status(txId) !== null || view.isArchived(txId)) return true;
-    return pipeline.isPending(txId) || this.#openerOf(txId) !== undefined;
+    if (pipeline.isPending(txId) || this.#lone.has(txId)) return true;
+    return view.status(txId) !== null || view.isArchived(txId);
   }
 
   #needed({ epoch }: Vote): number {
@@ -194,14 +202,11 @@ export class LoneTransactions {
     return charter === undefined ? Number.POSITIVE_INFINITY : votersForClock(charter);
   }
 
-  #openerOf(txId: TxId): Account | undefined {
-    for (const account of this.#accounts.values()) if (account.opened.has(txId)) return account;
-    return undefined;
-  }
-
   #accountOf(nodeId: NodeId): Account {
-    const account: Account = this.#accounts.get(nodeId) ?? {
-      opened: new Map(),
+    const known = this.#accounts.get(nodeId);
+    if (known !== undefined) return known;
+    const account: Account = {
+      opened: 0,
       unrecorded: new Set(),
       held: new Map(),
       deferred: new Map(),

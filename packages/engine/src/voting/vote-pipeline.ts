@@ -106,12 +106,14 @@ export class VotePipeline {
 
   #take(vote: VerifiedVote, waiter: Waiter | null): boolean {
     const { txId, nodeId, value } = vote.vote;
-    if (this.#isRecorded(vote, waiter !== null)) {
+    const recorded = this.#deps.view.votes(txId).get(nodeId);
+    if (recorded !== undefined && this.#isRecorded(vote, waiter !== null)) {
       waiter?.({ kind: "RECORDED" });
       return true;
     }
-    const waiting = this.#pending.get(txId)?.votes ?? [];
-    const same = waiting.find((p) => p.vote.vote.nodeId === nodeId && p.vote.vote.value === value);
+    const known = this.#pending.get(txId);
+    const named = known?.votes.filter((p) => p.vote.vote.nodeId === nodeId) ?? [];
+    const same = named.find((p) => p.vote.vote.value === value);
     if (same !== undefined) {
       if (waiter !== null) same.waiters.push(waiter);
       return true;
@@ -121,8 +123,7 @@ export class VotePipeline {
       return false;
     }
     // Other values of its signer that wait here.
-    const others = waiting.filter((p) => p.vote.peerId === vote.peerId);
-    const recorded = this.#deps.view.votes(txId).get(nodeId);
+    const others = known?.votes.filter((p) => p.vote.peerId === vote.peerId) ?? [];
     const rival = recorded ?? others.find((p) => p.vote.vote.value !== value)?.vote;
     if (rival !== undefined) this.#deps.onConflict(rival, vote);
     // Two values of one trustee are the proof; any more of them would only fill the queue.
@@ -132,12 +133,11 @@ export class VotePipeline {
       waiter?.({ kind: "EQUIVOCATION" });
       return true;
     }
-    const tx = this.#pendingTx(txId);
+    const tx = known ?? this.#pendingTx(txId);
     const sinceMs = this.#deps.clock.monotonicMs();
     // A backup gives each trustee's vote its time: the owner may be at work on the earlier ones.
     // A second value of the same trustee gets none, or an equivocator could put it off for ever.
-    const first = !tx.votes.some((p) => p.vote.vote.nodeId === nodeId);
-    if (tx.rank > 0 && first) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
+    if (tx.rank > 0 && named.length === 0) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
@@ -148,8 +148,9 @@ export class VotePipeline {
   /** It waits neither for more votes nor for its owner. Dissent goes first, also past the hold and the congestion window. */
   #hurry(tx: PendingTx, isComplete = false): void {
     const { view, clock } = this.#deps;
+    if (tx.state !== "WAITING") return;
     const dissents = tx.votes.some(({ vote }) => view.isDissent(tx.txId, vote.vote.value));
-    if (tx.state !== "WAITING" || !(dissents || isComplete)) return;
+    if (!dissents && !isComplete) return;
     if (dissents) this.#dissents++;
     this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
     this.#arm(clock.monotonicMs());
@@ -183,10 +184,11 @@ export class VotePipeline {
 
   /** Tells that the view moved: what is recorded need not be written any more. */
   onView(touched: Iterable<TxId>): void {
+    const nowMs = this.#deps.clock.monotonicMs();
     for (const txId of touched) {
       const tx = this.#pending.get(txId);
       if (tx?.state !== "WAITING") continue;
-      this.#dropRecorded(tx);
+      this.#dropRecorded(tx, nowMs);
       this.#hurry(tx);
     }
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
@@ -448,10 +450,10 @@ export class VotePipeline {
     this.#retries.add(cancel);
   }
 
-  #dropRecorded(tx: PendingTx): void {
+  #dropRecorded(tx: PendingTx, nowMs: number): void {
     for (const pending of tx.votes.slice()) {
       if (!this.#isRecorded(pending.vote, pending.waiters.length > 0)) continue;
-      if (tx.rank > 0) this.#pace.othersMs.add(this.#deps.clock.monotonicMs() - pending.sinceMs);
+      if (tx.rank > 0) this.#pace.othersMs.add(nowMs - pending.sinceMs);
       this.#settle(tx, pending, { kind: "RECORDED" });
     }
     if (!hasWork(tx)) this.#end(tx);
