@@ -2,6 +2,7 @@
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
 const fs = require("node:fs");
+const { setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
 
@@ -23,8 +24,9 @@ function load() {
   // The bundle is ASCII. Read as UTF-8, its temporary copies would leave 7 MB in the allocator.
   const text = bytes.toString("latin1");
   const script = new Script(text, { filename, cachedData: isIntact ? saved.subarray(4) : undefined });
-  if (!isIntact || script.cachedDataRejected) saveLater(script, seed);
-  return script.runInThisContext();
+  const isCached = isIntact && !script.cachedDataRejected;
+  if (!isCached) saveLater(script, seed);
+  return { run: script.runInThisContext(), isCached };
 }
 
 function readCache() {
@@ -54,13 +56,16 @@ function saveLater(script, seed) {
   setTimeout(save, SAVE_AFTER_MS).unref();
 }
 
-load()(exports, require, module, __filename, __dirname);
+const { run, isCached } = load();
+run(exports, require, module, __filename, __dirname);
 
-// Flags are set only after the start: a cache, Node's own too, is valid only for the flags that it was made under.
+// A cache, Node's own too, is valid only for the flags that it was made under. So they stay until the modules are loaded,
+// and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
+if (isCached) setFlagsFromString("--no-maglev --no-turbofan");
 setTimeout(tuneV8, SAVE_AFTER_MS).unref();
 
 function tuneV8() {
-  const { setFlagsFromString } = require("node:v8");
+  setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
   setFlagsFromString("--invocation-count-for-turbofan=100000");
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
