@@ -89,7 +89,7 @@ const program = new Command("bench")
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 45)",
+    "seconds before it that do not count (default: 15 to 90)",
     wholeNumberFrom(0),
   )
   .option("--batch <n>", "saturation: votes in one request, up to 256", wholeNumberFrom(1), 128)

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import { sampleYardstick } from "../machine.ts";
 import { type Part, rounded, table } from "./part.ts";
 import { Rig } from "./rig.ts";
 import { cpuMsOf, residentMiBOf, sum } from "./usage.ts";
@@ -14,11 +15,13 @@ export const idle: Part = {
     const { nodes } = rig.cluster;
     const togetherSeconds = nodes.map((node) => cpuMsOf(node) / 1_000);
     const startSeconds: number[] = [];
+    const endYardstick = sampleYardstick();
     for (const node of nodes) {
       await node.stop({ signal });
       await node.start({ signal });
       startSeconds.push(cpuMsOf(node) / 1_000);
     }
+    const verifyMicros = endYardstick();
     context.say(`letting the nodes settle for ${warm} s`);
     await sleep(warm * 1_000, null, { signal });
     context.say(`measuring for ${seconds} s`);
@@ -35,6 +38,7 @@ export const idle: Part = {
     const row = (name: string, of: typeof highest) => ({
       [`of ${count} nodes`]: name,
       "CPU s until ready": of(startSeconds),
+      "yardstick µs": verifyMicros,
       "if all start together": of(togetherSeconds),
       "idle % of a core": of(percents),
       "resident MiB": of(residentMiBs),

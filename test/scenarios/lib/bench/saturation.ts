@@ -5,8 +5,8 @@ export const saturation: Part = {
   name: "saturation",
   question: "How many transactions a second does a cluster decide, in large batches?",
   measure: async (context, options) => {
-    // Compiled code gets faster for about half a minute.
-    const { nodes = 5, warm = 25, seconds = 20, batch, inFlight } = options;
+    // The caches fill for half a minute, and V8 optimizes for another minute.
+    const { nodes = 5, warm = 90, seconds = 30, batch, inFlight } = options;
     const rig = await Rig.start(context, nodes, options);
     const saturate = (time: number) =>
       rig.run(time, (driver) => driver.saturate(time, batch, inFlight));
