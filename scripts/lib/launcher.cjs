@@ -6,8 +6,8 @@ const { setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
 
-/** The start is over by then. */
-const SAVE_AFTER_MS = 3_000;
+/** The start is over by then. The first one has to compile, and often shares its cores with other first ones. */
+const STARTED_MS = { usual: 3_000, first: 15_000 };
 /** A process is busy when it has used this share of a core in this time. */
 const BUSY = { share: 0.05, everyMs: 20_000 };
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
@@ -40,7 +40,6 @@ function readCache() {
 
 function saveLater(script, seed) {
   const save = () => {
-    process.off("exit", save);
     try {
       fs.accessSync(__dirname, fs.constants.W_OK);
       const code = script.createCachedData();
@@ -53,7 +52,12 @@ function saveLater(script, seed) {
     }
   };
   process.once("exit", save);
-  setTimeout(save, SAVE_AFTER_MS).unref();
+  // Early too, because a killed process saves nothing.
+  setTimeout(save, STARTED_MS.usual).unref();
+  setTimeout(() => {
+    process.off("exit", save);
+    save();
+  }, STARTED_MS.first).unref();
 }
 
 const { run, isCached } = load();
@@ -62,10 +66,10 @@ run(exports, require, module, __filename, __dirname);
 // A cache, Node's own too, is valid only for the flags that it was made under. So they stay until the modules are loaded,
 // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
 if (isCached) setFlagsFromString("--no-maglev --no-turbofan");
-setTimeout(tuneV8, SAVE_AFTER_MS).unref();
+setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 
 function tuneV8() {
-  setFlagsFromString("--maglev --turbofan");
+  if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
   setFlagsFromString("--invocation-count-for-turbofan=100000");
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.

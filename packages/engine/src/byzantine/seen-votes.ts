@@ -55,11 +55,13 @@ export class SeenVotes {
       if (view.status(txId) === null) this.#forgetLone(txId);
       if (votes.size === 0) continue;
       const seen = this.#seen.get(txId) ?? { votes: [], cameMs: [], reachedMs: [], whileOpen: 0 };
-      const before = (one: SignedVote) => seen.votes.find((v) => v.vote.nodeId === one.vote.nodeId);
-      const news = [...votes.values()].filter((one) => this.#isBetter(one, before(one)));
+      const before = byName(seen.votes);
+      const news = [...votes.values()].filter((one) =>
+        this.#isBetter(one, before.get(one.vote.nodeId)),
+      );
       if (news.length > 0) {
-        const replaced = news.map(before);
-        const stays = seen.votes.map((one) => !replaced.includes(one));
+        const replaced = byName(seen.votes.length === 0 ? [] : news);
+        const stays = seen.votes.map(({ vote }) => !replaced.has(vote.nodeId));
         seen.votes = seen.votes.filter((_, i) => stays[i]).concat(news);
         seen.cameMs = seen.cameMs.filter((_, i) => stays[i]).concat(news.map(() => nowMs));
         const more = Math.max(...countVotes(seen.votes).values()) - seen.reachedMs.length;
