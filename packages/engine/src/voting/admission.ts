@@ -204,9 +204,8 @@ export class Admission {
       } else isFull = true;
     }
     const surplus = Math.max(0, this.#seen.size - LIMITS.viewTransactionsMax);
-    for (const txId of surplus > 0 ? this.#seen.keys().take(surplus) : []) this.#seen.delete(txId);
-    if (isFull) return "queue_full";
-    return held === votes.length ? "quota" : null;
+    for (const txId of this.#seen.keys().take(surplus)) this.#seen.delete(txId);
+    return isFull ? "queue_full" : held === votes.length ? "quota" : null;
   }
 
   /** [spec §3.1 Type 3] The outer signature proves who published it. */

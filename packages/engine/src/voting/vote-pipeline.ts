@@ -62,7 +62,7 @@ export class VotePipeline {
   /** A batch that is not full leaves no work. So the next waits for its answer, but no longer than `holdsUntilMs` (Nagle's algorithm). */
   readonly #underWay = { batches: 0, transactions: 0, holdsUntilMs: 0 };
   /** Transactions with dissent at the head of the queue. */
-  #dissents = 0;
+  readonly #dissents = new Set<PendingTx>();
   #cancelTimer: (() => void) | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
   readonly #idle = new News();
@@ -148,10 +148,9 @@ export class VotePipeline {
   /** It waits neither for more votes nor for its owner. Dissent goes first, also past the hold and the congestion window. */
   #hurry(tx: PendingTx, isComplete = false): void {
     const { view, clock } = this.#deps;
-    if (tx.state !== "WAITING") return;
     const dissents = tx.votes.some(({ vote }) => view.isDissent(tx.txId, vote.vote.value));
-    if (!dissents && !isComplete) return;
-    if (dissents) this.#dissents++;
+    if (tx.state !== "WAITING" || !(dissents || isComplete)) return;
+    if (dissents) this.#dissents.add(tx);
     this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
     this.#arm(clock.monotonicMs());
   }
@@ -252,13 +251,12 @@ export class VotePipeline {
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
     for (const underWay = this.#underWay; ; ) {
-      const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents);
+      const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
       // The batch that ends flushes again.
       if (room <= 0 || underWay.batches >= this.#options.batchesInFlightMax) return;
-      if (this.#dissents === 0 && underWay.batches > 0 && now < underWay.holdsUntilMs)
+      if (this.#dissents.size === 0 && underWay.batches > 0 && now < underWay.holdsUntilMs)
         return this.#arm(underWay.holdsUntilMs);
-      this.#dissents = 0;
       const batch = this.#queue.take(now, room, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
       underWay.holdsUntilMs = now + (batch.length < room ? this.#pace.holdMs : 0);
@@ -278,6 +276,7 @@ export class VotePipeline {
   #accept(tx: PendingTx): boolean {
     if (tx.state !== "WAITING") return false;
     tx.state = "COMMITTING";
+    this.#dissents.delete(tx);
     return true;
   }
 
@@ -471,6 +470,7 @@ export class VotePipeline {
     if (tx.state === "DONE") return;
     tx.state = "DONE";
     this.#pending.delete(tx.txId);
+    this.#dissents.delete(tx);
     if (this.#pending.size > 0) return;
     // Others have written what this node could not: nothing is failing any more.
     this.#failingSinceMs = null;

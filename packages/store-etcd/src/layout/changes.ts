@@ -25,18 +25,17 @@ export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
 /** What an event of the watch means; null where it concerns only the store. */
 export function changeOfEvent(
   keys: Keys,
-  event: WatchEvent,
+  { key, value, isDelete, version }: WatchEvent,
   { expected }: WatchOptions,
 ): Change | null {
-  const { key, value } = event;
-  if (event.isDelete) return deletionOf(keys, key);
+  if (isDelete) return deletionOf(keys, key);
   const slash = expected && key.startsWith(keys.votes) ? key.indexOf("/", keys.votes.length) : -1;
   const txId = slash < 0 ? null : txIdOf(key.slice(keys.votes.length, slash));
   const vote = txId === null ? undefined : expected?.(txId, key.slice(slash + 1));
   if (txId !== null && vote !== undefined && isWritten(vote, value))
     return { kind: "vote", txId, vote, peerId: vote.peerId };
   if (expected && key.startsWith(keys.voteCounts)) return null;
-  return putOf(keys, key, value.toString(), event.version === 1);
+  return putOf(keys, key, value.toString(), version === 1);
 }
 
 function putOf(keys: Keys, path: string, text: string, created: boolean): Change | null {

@@ -104,8 +104,9 @@ const valueOr = <T>(result: Result<T, unknown>): T | null => (result.ok ? result
 let lastTxId = parseTxId("");
 
 /** The keys of a commit name one id. As one string it is checked and hashed once, and maps compare it by identity. */
-export function txIdOf(part: string | undefined): TxId | null {
-  if (!lastTxId.ok || lastTxId.value !== part) lastTxId = parseTxId(part);
+export function txIdOf(part = ""): TxId | null {
+  // A copy: V8 keeps the whole key for a part of it, and a forged key may be huge.
+  if (!lastTxId.ok || lastTxId.value !== part) lastTxId = parseTxId(String(Buffer.from(part)));
   return valueOr(lastTxId);
 }
 
