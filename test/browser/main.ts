@@ -1,14 +1,14 @@
 // Drives the system's Chromium over the operator's page of a real cluster. Each step throws when what a person should
 // see is not there in time. Pictures go to test/browser/artifacts.
 import { strict as assert } from "node:assert";
-import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/localcluster";
 import { chromium } from "playwright-core";
+import { CHROMIUM } from "../lib/chromium.ts";
 
 const ARTIFACTS = join(import.meta.dirname, "artifacts");
 /** What a step may take at most, in ms: machines are slow, and nothing waits longer than it must. */
@@ -23,11 +23,7 @@ const say = (text: string): void => {
   process.stderr.write(`${((performance.now() - startedMs) / 1_000).toFixed(1)} s  ${text}\n`);
 };
 
-const executablePath = (process.env["PATH"] ?? "")
-  .split(delimiter)
-  .flatMap((place) => ["chromium", "chromium-browser", "google-chrome"].map((n) => join(place, n)))
-  .find(existsSync);
-if (executablePath === undefined) {
+if (CHROMIUM === null) {
   say("The browser test needs Chromium on the PATH; on Debian: apt-get install chromium");
   process.exit(NOT_RUN);
 }
@@ -53,8 +49,7 @@ try {
     logLevel: "warn",
   });
   undo.push(() => cluster.stop());
-  const args = ["--no-sandbox", "--disable-gpu", "--disable-background-networking"];
-  const browser = await chromium.launch({ executablePath, args });
+  const browser = await chromium.launch(CHROMIUM);
   undo.push(() => browser.close());
   const page = await browser.newPage({ viewport: DESKTOP, colorScheme: "light" });
   page.setDefaultTimeout(STEP_MS);
@@ -130,7 +125,7 @@ try {
 
   say("since when a trustee is absent, and what to do");
   await page.locator("[data-trustee=trustee-5]").getByText("absent since").waitFor();
-  await page.getByText(/trustee-5 is absent since .*\d:\d\d.* start it/).waitFor();
+  await page.getByText(/trustee-5 is absent, since .*\d:\d\d.* start it/).waitFor();
   await picture("2-absent", true);
 
   say("who votes twice is banned, and the evidence is shown");

@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!="load"} == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk"} == 0
         for: 2m
         labels:
           severity: warning

@@ -11,6 +11,7 @@ import {
   violationType,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
+import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, OPERATIONS_ROUTES } from "./route.ts";
 import { submissionDetail } from "./submitter-answers.ts";
@@ -112,6 +113,13 @@ export const NODE_API = {
       tag: "Operations",
       summary: "This node and its cluster",
       answer: answers.nodeStatus,
+    },
+    problems: {
+      ...READ,
+      path: "/v1/problems",
+      tag: "Operations",
+      summary: "What does not work, and what to do",
+      answer: problemList,
     },
     submitter: {
       ...READ,

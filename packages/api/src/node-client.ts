@@ -50,6 +50,8 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
     transactions: (query: Query<typeof routes.transactions> = {}, options?: CallOptions) =>
       ask(routes.transactions, { ...options, query }),
     status: (options?: CallOptions) => ask(routes.status, options),
+    /** What does not work: on this node, at the other trustees, and at the submitter. */
+    problems: (options?: CallOptions) => ask(routes.problems, options),
     /** The submitter, as this node sees it. */
     submitter: (options?: CallOptions) => ask(routes.submitter, options),
     bans: (options?: CallOptions) => ask(routes.bans, options),

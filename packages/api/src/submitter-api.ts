@@ -2,6 +2,7 @@ import { z } from "zod";
 import { API_LIMITS, type Json, limit, submissionState, text, txId } from "./fields.ts";
 import { POSTGRES_REFUSALS } from "./refusals.ts";
 import { type Api, OPERATIONS_ROUTES } from "./route.ts";
+import { problemList } from "./problems.ts";
 import * as answers from "./submitter-answers.ts";
 
 function line(charsMax: number) {
@@ -40,6 +41,14 @@ export const SUBMITTER_API = {
       tag: "Operations",
       summary: "This submitter",
       answer: answers.submitterStatus,
+      refusals: [],
+    },
+    problems: {
+      ...READ,
+      path: "/v1/problems",
+      tag: "Operations",
+      summary: "What does not work, and what to do",
+      answer: problemList,
       refusals: [],
     },
     reputations: {

@@ -1,9 +1,9 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
-import { conditionsOf, isVoting } from "./attention.ts";
 import { Chart } from "./chart.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
+import { clockTime } from "./format.ts";
 import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
 import { Bans, Submissions, Submitter, Transactions, Trustees } from "./sections.tsx";
 import { onTheWay, type State, useCluster } from "./state.ts";
@@ -216,14 +216,14 @@ function Banner({ state }: { state: State }) {
 
 /** What an alert would ring for, without Prometheus and at once. */
 function Attention({ state }: { state: State }) {
-  const conditions = conditionsOf(state);
-  if (conditions.length === 0) return null;
+  if (state.problems.length === 0) return null;
   return (
-    <Section id="attention" title="Needs attention" aside="as far as this page sees; alerts know more">
+    <Section id="attention" title="Needs attention" aside="as far as this process sees; alerts know more">
       <ul class="conditions">
-        {conditions.map(({ alert, tone, text }) => (
-          <li key={`${alert} ${text}`}>
-            <Badge tone={tone}>{alert}</Badge> {text}
+        {state.problems.map(({ alert, severity, cause, remedy, since }) => (
+          <li key={cause}>
+            <Badge tone={severity === "critical" ? "bad" : "warn"}>{alert}</Badge> <b>{cause}</b>
+            {since !== null && `, since ${clockTime(since)}`}. <span class="remedy">{remedy}</span>
           </li>
         ))}
       </ul>
@@ -234,7 +234,7 @@ function Attention({ state }: { state: State }) {
 function Tiles({ state }: { state: State }) {
   const { status, submitter, bans } = state;
   if (status === null) return null;
-  const fit = status.trustees.filter(isVoting).length;
+  const fit = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const spare = fit - status.threshold;
   const counts = submitter?.status?.counts ?? null;
   const quarantined = counts?.["QUARANTINED"] ?? 0;

@@ -1,5 +1,4 @@
 import type { SubmissionView, TransactionUpdate, TrusteeView } from "@quorate/api";
-import { isClockOff } from "./attention.ts";
 import { ago, clockTime, short, words } from "./format.ts";
 import { Badge, Bar, Checks, Facts, Section, Status, Table } from "./parts.tsx";
 import type { Ban, State, SubmitterView } from "./state.ts";
@@ -44,7 +43,7 @@ function ClockOffset({ offsetMs }: { offsetMs: number | null }) {
   if (offsetMs === null) return <span class="note">not heard yet</span>;
   const seconds = `${Math.abs(offsetMs / 1_000).toFixed(2)} s`;
   const text = Math.abs(offsetMs) < 10 ? "same" : `${seconds} ${offsetMs < 0 ? "ahead" : "behind"}`;
-  return isClockOff(offsetMs) ? <Badge tone="warn">{text}</Badge> : <span>{text}</span>;
+  return Math.abs(offsetMs ?? 0) > 2_000 ? <Badge tone="warn">{text}</Badge> : <span>{text}</span>;
 }
 
 function TrusteeState({ trustee }: { trustee: TrusteeView }) {

@@ -1,6 +1,6 @@
 import type { CommittedEvent, NodeStatus } from "@quorate/api";
 import { expect, test } from "vitest";
-import { merged } from "./state.ts";
+import { merged, onTheWay } from "./state.ts";
 
 type Step = readonly [status: string, votes: number, newVotes: number];
 
@@ -25,4 +25,10 @@ test.each<[string, readonly Step[], { votes: number; decided: number }]>([
   const status = { threshold: 3 } as NodeStatus;
   const before = { transactions: [], counted: { votes: 0, decided: 0 }, status };
   expect(merged(before, events).counted).toEqual(counted);
+});
+
+test("an unknown queue is never counted as 0", () => {
+  expect(onTheWay(null)).toBeNull();
+  const none = { ASSIGNED: 0, INCLUDED: 0, ABORTED: 0, QUARANTINED: 0 };
+  expect(onTheWay({ ...none, QUEUED: 1, CERTIFIED: 2, FINALIZED: 9 })).toBe(3);
 });

@@ -2,6 +2,7 @@ import type {
   BanView,
   CommittedEvent,
   NodeStatus,
+  Problem,
   SubmitterOverview,
   SubmitterStatusView,
   TransactionUpdate,
@@ -40,6 +41,7 @@ export interface State {
   readonly status: NodeStatus | null;
   /** Why the last question was not answered. */
   readonly problem: ApiError | null;
+  readonly problems: readonly Problem[];
   readonly feed: FeedState;
   readonly transactions: readonly TransactionUpdate[];
   readonly bans: readonly Ban[];
@@ -54,6 +56,7 @@ const EMPTY: State = {
   kind: "unknown",
   status: null,
   problem: null,
+  problems: [],
   feed: "connecting",
   transactions: [],
   bans: [],
@@ -90,7 +93,14 @@ async function begin(change: Change, signal: AbortSignal): Promise<void> {
     // Without the right token asking again would be of no use.
     if (first.status !== 401 && first.status !== 403)
       setTimeout(() => void begin(change, signal), STATUS_INTERVAL_MS);
-  } else if ("trustees" in first) {
+    return;
+  }
+  every(SUBMITTER_INTERVAL_MS, signal, async () => {
+    const answer = await read<Pick<State, "problems">>("/v1/problems");
+    // What was said last stays. No answer is never good news.
+    change(() => (answer instanceof ApiError ? { problem: answer } : answer));
+  });
+  if ("trustees" in first) {
     change(() => ({ kind: "node", status: first, problem: null }));
     watchNode(change, signal);
   } else {

@@ -70,6 +70,7 @@ export interface TrusteeNodeDependencies
   readonly metrics: MetricsFactory;
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
+  readonly diskProblem?: () => string | null;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -288,6 +289,7 @@ export class TrusteeNode {
         this.#parts?.pipeline.failingSinceMs ?? null,
       ),
       charterProblem: charters.problem,
+      diskProblem: this.#deps.diskProblem?.() ?? null,
       loadProblem: this.#parts?.intake.problem ?? null,
     });
   }

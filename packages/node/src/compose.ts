@@ -44,6 +44,7 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
+import { addProblemRoute } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
@@ -118,6 +119,7 @@ export function composeNode(
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
   const startUp = new StartUp(shared);
+  let diskProblem = (): string | null => null;
   const node = new TrusteeNode(
     {
       ...self,
@@ -139,6 +141,7 @@ export function composeNode(
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
       onFatal: fatal.resolve,
+      diskProblem: () => diskProblem(),
       tracer: tracing.tracer,
     },
   );
@@ -157,7 +160,9 @@ export function composeNode(
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
     addRoutes(app, routes);
-    addSubmitterRoutes(app, { submitter, nowMs: () => clock.monotonicMs() });
+    const link = { submitter, nowMs: () => clock.monotonicMs() };
+    addSubmitterRoutes(app, link);
+    addProblemRoute(app, { ...routes, ...link });
     addEventRoute(app, feed);
     addStaticPage(app, dashboardAssets());
   });
@@ -172,7 +177,7 @@ export function composeNode(
       await server.start(options);
       const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;
       const files = { journal, outcomes, accusations: accusationsFile };
-      watchDisks(files, { clock, metrics, signal: watching.signal });
+      diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
       await startUp.reach(() => node.start(options), options);
       startUp.done();
     },

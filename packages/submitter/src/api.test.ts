@@ -217,3 +217,14 @@ it("tells what history makes of each peer", async () => {
   const reputations = [{ ...PEER, score, violations: 1, lastSeenAt }];
   expect(await ask("/v1/reputations")).toEqual({ status: 200, body: { reputations } });
 });
+
+it("tells of a frozen sender and of a PostgreSQL that is away, before any check fails", async () => {
+  const { ask, away } = await leader();
+  const alerts = async () =>
+    (await ask("/v1/problems")).body.problems.map(({ alert }: { alert: string }) => alert);
+  expect(await alerts()).toEqual([]);
+  await ask("/v1/sender/freeze", WHO);
+  expect(await alerts()).toEqual(["SubmissionsStuck"]);
+  away.add("postgres");
+  expect(await alerts()).toEqual(["PostgreSQLDown"]);
+});

@@ -1,5 +1,20 @@
-import { type Check, type Refusal, type Route, refuse, SUBMITTER_API } from "@quorate/api";
-import { certificateToJson, type EvmAddress, parseTxId, scoreAt, type TxId } from "@quorate/core";
+import {
+  type Check,
+  problemOf,
+  problemsOfChecks,
+  type Refusal,
+  type Route,
+  refuse,
+  SUBMITTER_API,
+} from "@quorate/api";
+import {
+  certificateToJson,
+  type EvmAddress,
+  isoTime,
+  parseTxId,
+  scoreAt,
+  type TxId,
+} from "@quorate/core";
 import {
   type AuditLog,
   type Chain,
@@ -62,6 +77,7 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
     projectorRevision: jsonOf(service.projectedRevision),
     checks: service.checks(),
   }));
+  add(routes.problems, async () => ({ problems: await problemsOf(context) }));
   add(routes.reputations, async () => {
     const rows = await history.reputations(within());
     const reputations = rows.map(({ state, violationsCount: violations, lastSeenMs, ...peer }) =>
@@ -76,6 +92,31 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
   });
   addSubmissionRoutes(add, context);
   addSenderRoutes(add, context);
+}
+
+/** A standby has no check for what PostgreSQL says of the sender and the queue. */
+async function problemsOf({ submissions, service, chain, address }: SubmitterApiContext) {
+  const soon = within(PART_TIMEOUT_MS);
+  const [counts, state] = await Promise.all([
+    submissions.counts(soon).catch(nullWhenAway),
+    submissions.senderState({ chainId: chain.chainId, address }, soon).catch(nullWhenAway),
+  ]);
+  const checks = service.checks();
+  const problems = problemsOfChecks("submitter", checks);
+  const add = (alert: string, cause: string, remedy: string, since?: string) =>
+    problems.push(problemOf("critical", [alert, remedy], cause, since));
+  const away = { name: "postgres", ok: false, detail: "it does not answer" };
+  if (counts === null && !checks.some(({ name, ok }) => name === away.name && !ok))
+    problems.push(...problemsOfChecks("submitter", [away]));
+  if (counts !== null && counts.QUARANTINED > 0) {
+    const cause = `${counts.QUARANTINED} submissions are quarantined`;
+    add("SubmissionsQuarantined", cause, "See why: quorate submissions list --state QUARANTINED");
+  }
+  if (state?.frozen) {
+    const [cause, since] = [`nothing new is signed: ${state.frozen.reason}`, state.frozen.sinceMs];
+    add("SubmissionsStuck", cause, "When it is safe: quorate submissions unfreeze", isoTime(since));
+  }
+  return problems;
 }
 
 function addSubmissionRoutes(add: Add, { submissions }: SubmitterApiContext): void {

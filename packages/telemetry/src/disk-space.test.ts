@@ -37,3 +37,14 @@ test("a disk that hangs or fails is unknown, not full, and one that hangs is ask
   await clock.advance(60_000);
   expect(asked).toBe(3);
 });
+
+test.each([
+  [9, 100, "only 9 MiB are free for the journal file"],
+  [10, 100, null],
+  [6_000, 1_000_000, null],
+])("%i MiB free of %i: %s", async (bavail, blocks, problem) => {
+  const deps = { clock: new SimClock(), metrics: memoryMetrics(), signal: AbortSignal.any([]) };
+  const tell = watchDisks({ journal: "j" }, deps, async () => ({ bavail, blocks, bsize: 2 ** 20 }));
+  await deps.clock.advance(1);
+  expect(tell()).toBe(problem);
+});

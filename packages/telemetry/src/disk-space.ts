@@ -27,24 +27,32 @@ interface DiskDependencies {
 }
 
 const INTERVAL_MS = 15_000;
+/** A disk is nearly full below both, as the alert DiskNearlyFull has it. */
+const FULL = { share: 0.1, mib: 5 * 1_024 };
 /** A network file system can hang. Its figures then become unknown, and it is not asked again until it answers. */
 const READ_TIMEOUT_MS = 5_000;
 
 /**
  * Measures the disks in the background until the signal aborts, so that a scrape never waits for one.
  * @param files a file on each disk, by the label `volume`
+ * @returns tells which disk is nearly full, or null
  */
 export function watchDisks(
   files: Readonly<Record<string, string>>,
   { clock, metrics, signal }: DiskDependencies,
   read: (directory: string) => Promise<DiskSpace> = statfs,
-): void {
+): () => string | null {
+  const full = new Map<string, string>();
   const { free, size } = diskMetrics(metrics);
   const watch = async (volume: string, file: string): Promise<void> => {
     // Unknown is not 0, which would fire an alert. `bavail` leaves out what only root may use.
     const show = (space: DiskSpace | null): void => {
       free.set({ volume }, space === null ? Number.NaN : space.bavail * space.bsize);
       size.set({ volume }, space === null ? Number.NaN : space.blocks * space.bsize);
+      if (space === null) return;
+      const mib = Math.floor((space.bavail * space.bsize) / 2 ** 20);
+      if (space.bavail >= FULL.share * space.blocks || mib >= FULL.mib) full.delete(volume);
+      else full.set(volume, `only ${mib} MiB are free for the ${volume} file`);
     };
     show(null);
     while (!signal.aborted) {
@@ -55,4 +63,5 @@ export function watchDisks(
     }
   };
   for (const [volume, file] of Object.entries(files)) void watch(volume, file);
+  return () => full.values().next().value ?? null;
 }

@@ -29,8 +29,13 @@ const status = command({
   examples: ["quorate status", "quorate status --node http://127.0.0.1:7702 --json | jq .ready"],
   run: async ({ node }, out) => {
     const client = nodeClientFrom(node);
-    const found = await client.status();
-    const health = out.json ? null : await healthFromNode(client);
+    const asked = [
+      client.status(),
+      client.problems(),
+      out.json ? null : healthFromNode(client),
+    ] as const;
+    const [own, { problems }, health] = await Promise.all(asked);
+    const found = { ...own, problems };
     out.answer(found, health && renderStatus(found, health, out.dataStyle));
   },
 });

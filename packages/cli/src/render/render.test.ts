@@ -1,4 +1,4 @@
-import type { NodeStatus, TransactionView, TrusteeView } from "@quorate/api";
+import { type NodeStatus, problemOf, type TransactionView, type TrusteeView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
 import { healthOf } from "../submitter-health.ts";
 import { PLAIN } from "../testing/test-terminal.ts";
@@ -130,20 +130,18 @@ describe("a node's status", () => {
       pendingVotes: 3,
     };
     const submitter = healthOf([{ name: "account", ok: false, detail: "holds 0 wei" }]);
-    const shown = renderStatus(status, submitter, PLAIN);
+    const { since } = absence;
+    const problems = [problemOf("warning", ["TrusteeAbsent", "Start it."], "6 is absent", since)];
+    const shown = renderStatus({ ...status, problems }, submitter, PLAIN);
     expect(shown).toMatch(/^trustee-1 +online +- +http:\/\/x:1/m);
     expect(shown).toMatch(/^trustee-2 +offline/m);
     expect(shown).toMatch(/^trustee-3 +banned: DOUBLE_VOTING/m);
     expect(shown).toMatch(/^trustee-6 +absent/m);
-    expect(shown).toContain(`trustee-6 is absent since ${absence.since}.\nStart it.`);
+    expect(shown).toContain(`TrusteeAbsent: 6 is absent, since ${since}\n  Start it.`);
     expect(shown).toMatch(/^etcd +not ok +gone$/m);
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);
     expect(shown).toContain("warning: two could win");
-    expect(shown).toContain("only 1 vote, as many as are needed: none may fail");
-    expect(shown).not.toContain("nothing is decided");
-    expect(renderStatus({ ...status, threshold: 2 }, submitter, PLAIN)).toContain(
-      "only 1 vote, 2 are needed",
-    );
+    expect(shown).not.toContain("no problems");
   });
 });

@@ -1,4 +1,4 @@
-import type { NodeStatus, TrusteeView } from "@quorate/api";
+import type { NodeStatus, Problem, TrusteeView } from "@quorate/api";
 import { healthLine, type SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
 import { fields, table } from "./table.ts";
@@ -17,7 +17,12 @@ export function paintTrustee(trustee: Partial<TrusteeView>, style: Style): strin
 }
 
 /** A node and its cluster for a person. */
-export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, style: Style): string {
+export function renderStatus(
+  status: NodeStatus & { readonly problems: readonly Problem[] },
+  submitter: SubmitterHealth,
+  style: Style,
+): string {
+  const { problems } = status;
   const { specified, safety, liveness } = status.faultBounds;
   const head = fields([
     ["node", `${style.bold(status.nodeId)} (${status.peerId})`],
@@ -46,18 +51,10 @@ export function renderStatus(status: NodeStatus, submitter: SubmitterHealth, sty
     style.dim,
   );
   const warnings = status.faultBounds.warnings.map((w) => style.warn(`warning: ${w}`));
-  const absences = status.trustees.flatMap(({ nodeId, absence }) =>
-    absence
-      ? [`${nodeId} is absent since ${absence.since}.`, ...absence.advice.split(/(?<=\.) /)]
-      : [],
-  );
-  if (absences.length > 0) warnings.unshift(style.warn(absences.join("\n")));
-  const voting = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
-  if (voting < status.threshold)
-    warnings.unshift(
-      style.bad(`only ${voting} vote, ${status.threshold} are needed: nothing is decided`),
-    );
-  else if (voting === status.threshold && voting < status.totalNodes)
-    warnings.unshift(style.warn(`only ${voting} vote, as many as are needed: none may fail`));
-  return [head, checks, trustees, ...warnings].join("\n\n");
+  const said = problems.map(({ alert, severity, cause, remedy, since }) => {
+    const paint = severity === "critical" ? style.bad : style.warn;
+    return `${paint(`${alert}: ${cause}${since === null ? "" : `, since ${since}`}`)}\n  ${remedy}`;
+  });
+  // Last, where the eye is after the command.
+  return [head, checks, trustees, ...warnings, said.join("\n") || "no problems"].join("\n\n");
 }

@@ -11,7 +11,15 @@ export interface Check {
 }
 
 /** What a node says of itself as fit for work. */
-export const NODE_CHECKS = ["etcd", "peers", "membership", "charter", "standing", "load"] as const;
+export const NODE_CHECKS = [
+  "etcd",
+  "peers",
+  "membership",
+  "charter",
+  "standing",
+  "load",
+  "disk",
+] as const;
 
 /** What a node knows of itself. */
 export interface NodeState {
@@ -26,6 +34,7 @@ export interface NodeState {
   readonly etcdProblem: string | null;
   readonly charterProblem: string | null;
   readonly loadProblem: string | null;
+  readonly diskProblem: string | null;
 }
 
 /** @param problem null when the check passes. @param otherwise what it says then */
@@ -67,5 +76,6 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
       // No other node can cast this trustee's votes. Out of a balancer it would miss the open ids too.
       advisory: true,
     },
+    { ...checkOf("disk", node.diskProblem, "the journals have room"), advisory: true },
   ];
 }

@@ -1,5 +1,6 @@
 import { NODE_API, openApiDocument } from "@quorate/api";
 import { expect, it } from "vitest";
+import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
 import { testServer } from "../testing/test-server.ts";
@@ -14,6 +15,7 @@ it("the node serves the routes of its contract and no others, and tells that con
   server.addRoutes((app) => {
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
+    addProblemRoute(app, {} as RouteContext & SubmitterLinkContext);
   });
   const document = await server.app.inject({ url: "/v1/openapi.json", headers: server.headers });
   expect(document.json()).toEqual(openApiDocument(NODE_API, "0"));

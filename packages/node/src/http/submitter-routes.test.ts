@@ -3,7 +3,7 @@ import { addStaticPage } from "@quorate/telemetry";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { testServer } from "../testing/test-server.ts";
-import { addSubmitterRoutes, type SubmitterLink } from "./submitter-routes.ts";
+import { addSubmitterRoutes, problemsOfSubmitter, type SubmitterLink } from "./submitter-routes.ts";
 
 const says =
   (status: number, body: string): RequestListener =>
@@ -30,7 +30,8 @@ async function begin(link: Partial<SubmitterLink> = {}) {
     const response = await app.inject({ url: `/v1/submitter/submissions/${id}`, headers });
     return [response.statusCode, response.json().error?.code];
   };
-  return { app, world, overview, submission };
+  const problems = () => problemsOfSubmitter({ url, token: null, explorerUrl: null });
+  return { app, problems, world, overview, submission };
 }
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
@@ -69,6 +70,16 @@ it("asks for a submission by its id only, and tells unknown from unavailable", a
   expect(await submission("tx-1")).toEqual([404, "TX_UNKNOWN"]);
   world.answer = says(500, "{}");
   expect(await submission("tx-1")).toEqual([503, "SUBMITTER_UNAVAILABLE"]);
+});
+
+it.each([
+  [200, '{"problems":[]}', []],
+  [200, '{"problems":"none"}', ["the submitter's answer is not readable"]],
+  [502, "", ["the submitter answers HTTP 502"]],
+])("only a readable answer makes the submitter look well: %i %s", async (status, body, causes) => {
+  const { world, problems } = await begin();
+  world.answer = says(status, body);
+  expect((await problems()).map(({ cause }) => cause)).toEqual(causes);
 });
 
 it("without a submitter it says so", async () => {

@@ -1,5 +1,8 @@
 import {
   NODE_API,
+  type Problem,
+  problemList,
+  problemOf,
   type Refusal,
   refuse,
   type SubmissionDetailView,
@@ -34,16 +37,33 @@ export interface SubmitterLinkContext {
  * The answers are passed on as they came: the node's own clients check them.
  */
 export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterLinkContext): void {
-  let last: { readonly atMs: number; readonly view: Promise<SubmitterOverview> } | null = null;
-  serve(app, NODE_API.routes.submitter, () => {
-    const nowMs = context.nowMs();
-    if (last === null || nowMs - last.atMs > FRESH_MS)
-      last = { atMs: nowMs, view: view(context.submitter) };
-    return last.view;
-  });
+  serve(app, NODE_API.routes.submitter, shared(context, view));
   serve(app, NODE_API.routes.submission, ({ params }) =>
     submission(context.submitter, params.txId),
   );
+}
+
+/** Asks the submitter at most once in `FRESH_MS`. */
+export function shared<T>(context: SubmitterLinkContext, read: (link: SubmitterLink) => T) {
+  let last: { readonly atMs: number; readonly answer: T } | null = null;
+  return (): T => {
+    const atMs = context.nowMs();
+    if (last === null || atMs - last.atMs > FRESH_MS)
+      last = { atMs, answer: read(context.submitter) };
+    return last.answer;
+  };
+}
+
+/** The submitter's own problems, or that it does not tell them. None when this node has no link to it. */
+export async function problemsOfSubmitter(link: SubmitterLink): Promise<Problem[]> {
+  if (link.url === null) return [];
+  const answer = await ask(link, `${link.url}/v1/problems`);
+  const read = answer.ok ? problemList.safeParse(answer.body).data : undefined;
+  if (read !== undefined) return read.problems;
+  const cause = answer.ok ? "the submitter's answer is not readable" : answer.problem;
+  const remedy =
+    "Start the submitter, or check submitter.url and submitter.tokenFile of this node.";
+  return [problemOf("critical", ["ProcessUnhealthy", remedy], cause)];
 }
 
 async function view(link: SubmitterLink): Promise<SubmitterOverview> {

@@ -1,0 +1,50 @@
+import { z } from "zod";
+import { type Check, type Json, text, time } from "./fields.ts";
+
+const problem = z.object({
+  alert: text.describe("The alert that follows if it lasts. Its runbook has the same name."),
+  severity: z.enum(["critical", "warning"]),
+  cause: text.describe("What does not work, and where."),
+  remedy: text,
+  since: time.nullable().describe("Null where the beginning is not known."),
+});
+export type Problem = Json<typeof problem>;
+
+export const problemList = z.object({
+  problems: z.array(problem).describe("Critical ones first. Empty when all is well."),
+});
+
+type Advice = readonly [alert: string, remedy: string];
+
+const ASK_THE_DOCTOR = "On its machine, run: quorate doctor --config FILE";
+const ADVICE = new Map<string, Advice>([
+  ["etcd", ["EtcdClusterUnhealthy", "Start or reconnect a majority of etcd's members."]],
+  ["peers", ["NetworkPartitionSuspected", "Start the other nodes, or open their gossip ports."]],
+  ["standing", ["ProcessUnhealthy", "See why, and what ends the ban: quorate bans"]],
+  ["load", ["NodeOverloaded", "Send fewer votes, or give the nodes more CPU."]],
+  ["disk", ["DiskNearlyFull", "Free some space. Never delete a journal."]],
+  ["postgres", ["PostgreSQLDown", "Start PostgreSQL. Decided results wait in etcd."]],
+  ["chain endpoint", ["ChainEndpointDown", "Decided results wait until an endpoint answers."]],
+  ["account", ["SubmitterLowBalance", "Fund the account. Decided results wait."]],
+  ["sending", ["SubmissionsStuck", ASK_THE_DOCTOR]],
+  ["signer", ["SubmissionsStuck", ASK_THE_DOCTOR]],
+]);
+
+/** The failing checks of `/ready` as problems, in the same words. @param owner the process that has made them */
+export function problemsOfChecks(owner: string, checks: readonly Check[]): Problem[] {
+  return checks.flatMap(({ name, ok, detail, advisory }) => {
+    const [alert, remedy] = ADVICE.get(name) ?? ["ProcessUnhealthy", ASK_THE_DOCTOR];
+    const cause = `${owner}, ${name}: ${detail}`;
+    return ok ? [] : problemOf(advisory ? "warning" : "critical", [alert, remedy], cause);
+  });
+}
+
+/** @param since in ISO 8601 */
+export function problemOf(
+  severity: Problem["severity"],
+  [alert, remedy]: Advice,
+  cause: string,
+  since: string | null = null,
+): Problem {
+  return { alert, severity, cause, remedy, since };
+}

@@ -1,0 +1,61 @@
+import type { NodeStatus, TrusteeView } from "@quorate/api";
+import type { TxRecord } from "@quorate/core";
+import { txIdOf } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { problemsOf } from "./problems.ts";
+
+const NOW_MS = 100_000;
+
+/** @param decidedAtMs when the results that wait for a claim were decided */
+function said(
+  changes: readonly Partial<TrusteeView>[],
+  { checks = [] as NodeStatus["checks"], decidedAtMs = [] as number[] } = {},
+) {
+  const trustees = [0, 1, 2, 3, 4].map((i) => ({ nodeId: `t${i}`, online: true, ...changes[i] }));
+  const status = { nodeId: "t0", threshold: 4, rules: { settleMs: 1_000 }, checks, trustees };
+  const view = {
+    withStatus: () => decidedAtMs.map((ms) => txIdOf(`${ms}`)),
+    record: (txId: string) => ({ thresholdAtMs: Number(txId) }) as TxRecord,
+  };
+  return problemsOf(status as unknown as NodeStatus, { view, nowMs: NOW_MS, submitter: [] });
+}
+
+const causes = (...args: Parameters<typeof said>) => said(...args).map(({ cause }) => cause);
+
+test("a healthy cluster has no problems", () => {
+  expect(said([], { decidedAtMs: [NOW_MS - 5_000] })).toEqual([]);
+});
+
+test("an absent trustee does not count for the threshold, though its node is online", () => {
+  const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Ask it." };
+  expect(said([{}, { banned: true, banReason: "DOUBLE_VOTING" }, { absence }])).toMatchObject([
+    { severity: "critical", cause: "3 trustees vote, and 4 are needed: nothing is decided" },
+    { cause: "t1 is banned for DOUBLE_VOTING" },
+    { cause: "t2 is absent", remedy: "Ask it.", since: absence.since },
+  ]);
+});
+
+test("an offline trustee and a wrong clock are named", () => {
+  expect(causes([{ clockOffsetMs: 9_000 }, { online: false }, { clockOffsetMs: -3_000 }])).toEqual([
+    "4 trustees vote, and 4 are needed: none may fail",
+    "t1 is offline",
+    "t2 and t0 have clocks that are 3 s apart",
+  ]);
+});
+
+test("results that no submitter takes are a problem, also without a link to it", () => {
+  const decidedAtMs = [2_000, 1_000, NOW_MS];
+  expect(causes([], { decidedAtMs })).toEqual(["no submitter takes the decided results: 2 wait"]);
+  expect(said([], { decidedAtMs })).toMatchObject([
+    { alert: "SubmissionsStuck", since: "1970-01-01T00:00:01.000Z" },
+  ]);
+});
+
+test("every failing check is told in its own words, also an advisory one, and the worst first", () => {
+  const checks = [
+    { name: "disk", ok: false, detail: "full", advisory: true },
+    { name: "peers", ok: true, detail: "many" },
+    { name: "new", ok: false, detail: "odd" },
+  ];
+  expect(causes([], { checks })).toEqual(["t0, new: odd", "t0, disk: full"]);
+});
