@@ -1,0 +1,211 @@
+import { execFile } from "node:child_process";
+import { mkdir, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { isDeepStrictEqual, promisify } from "node:util";
+import { createNodeClient, type Problem } from "@quorate/api";
+import { parseNodeId, parseTxId, parseValue, removeTrustee, unwrap } from "@quorate/core";
+import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/localcluster";
+import { chromium } from "playwright-core";
+import { CHROMIUM } from "../../lib/chromium.ts";
+import { forADay } from "../lib/attack/stage.ts";
+import { approveCharter } from "../lib/attack/approve-charter.ts";
+import type { Cluster } from "../lib/cluster/cluster.ts";
+import { jsonRpc } from "../lib/json-rpc.ts";
+import { NotRunError, type Scenario, type ScenarioContext } from "../lib/scenario.ts";
+import { within } from "../lib/within.ts";
+
+/** An incident must be named within this time, and be forgotten within it after its end. */
+const WITHIN_MS = 30_000;
+const run = promisify(execFile);
+
+interface Incident {
+  readonly name: string;
+  readonly alert: string;
+  readonly cause: RegExp;
+  /** @returns ends it */
+  begin(cluster: Cluster, disk: string): Promise<() => Promise<unknown>>;
+}
+
+const fifth = ({ nodes }: Cluster): LocalApp => nodes[4]!;
+
+const INCIDENTS: readonly Incident[] = [
+  {
+    name: "node-killed",
+    alert: "ProcessUnhealthy",
+    cause: /^trustee-5 is offline$/,
+    begin: async (cluster) => {
+      await fifth(cluster).kill();
+      return () => fifth(cluster).start();
+    },
+  },
+  {
+    name: "etcd-frozen",
+    alert: "EtcdClusterUnhealthy",
+    cause: /^trustee-1, etcd: /,
+    begin: async ({ servers }) => {
+      const member = servers.etcd.members[0]!;
+      await member.pause();
+      return async () => member.resume();
+    },
+  },
+  {
+    name: "postgres-stopped",
+    alert: "PostgreSQLDown",
+    cause: /^submitter, postgres: /,
+    begin: async ({ servers: { postgres } }) => {
+      await postgres.stop();
+      return () => postgres.restart();
+    },
+  },
+  {
+    name: "submitter-gone",
+    alert: "ProcessUnhealthy",
+    cause: /^the submitter does not answer$/,
+    begin: async ({ submitter }) => {
+      await submitter.kill();
+      return () => submitter.start();
+    },
+  },
+  {
+    name: "account-empty",
+    alert: "SubmitterLowBalance",
+    cause: /pays for no transaction: fund 0x/,
+    begin: async ({ places: { rpcUrl, senderAddress } }) => {
+      const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
+      await jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, "0x0"]);
+      return () => jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, had]);
+    },
+  },
+  {
+    name: "double-vote",
+    alert: "HighByzantineRate",
+    cause: /^trustee-5 is banned for DOUBLE_VOTING$/,
+    begin: async (cluster) => {
+      await fifth(cluster).stop();
+      const nodeId = unwrap(parseNodeId("trustee-5"));
+      const peer = await startMisbehavingPeer(cluster, nodeId);
+      for (const value of ["1", "2"])
+        await peer.publish(unwrap(parseTxId("twice")), unwrap(parseValue(value)));
+      return async () => {
+        await peer.stop();
+        await approveCharter(cluster, unwrap(removeTrustee(cluster.set, nodeId, forADay())));
+      };
+    },
+  },
+  {
+    name: "node-behind",
+    alert: "TrusteeAbsent",
+    cause: /^trustee-5 is absent$/,
+    begin: async ({ nodes }) => {
+      const vote = (txId: string, voters: readonly LocalApp[]) =>
+        Promise.all(voters.map((node) => createNodeClient(node).vote(txId, "7")));
+      await nodes[4]!.pause();
+      await vote("missed", nodes.slice(0, 4));
+      return async () => {
+        await nodes[4]!.resume();
+        await vote("met", nodes);
+      };
+    },
+  },
+  {
+    name: "disk-full",
+    alert: "DiskNearlyFull",
+    cause: /^trustee-1, disk: only 0 MiB are free/,
+    begin: async (_, disk) => {
+      const filler = join(disk, "filler");
+      await writeFile(filler, Buffer.alloc(16 * 2 ** 20)).catch(() => {});
+      return () => rm(filler);
+    },
+  },
+];
+
+export const scenarios: readonly Scenario[] = INCIDENTS.map((incident) => ({
+  name: `incident-${incident.name}`,
+  summary: `the page and \`status\` report ${incident.alert} in the same words, and are calm after the end`,
+  short: false,
+  play: (context) => play(incident, context),
+}));
+
+async function play(incident: Incident, context: ScenarioContext) {
+  const disk = await diskOf(incident, context);
+  const settings = [{ journalFile: join(disk, "votes.journal") }];
+  const cluster = await context.cluster({
+    protocol: { deadlineMs: 10_000 },
+    stepsDirectory: null,
+    placeOf: (name) => (name === "trustee-1" ? { settings } : {}),
+  });
+  const look = await openViews(cluster.nodes[0]!, context);
+  const problems: string[] = [];
+  const detail: Record<string, unknown> = {};
+  const comes = async (what: string, holds: (said: readonly Said[]) => boolean, fromMs: number) => {
+    let views = { page: [] as Said[], status: [] as Said[] };
+    const isSo = async () => {
+      // As a supervisor would: a submitter that has lost its lease ends.
+      await Promise.all(cluster.deaths.splice(0).map((app) => app.start()));
+      views = await look();
+      return holds(views.status) && isDeepStrictEqual(views.page, views.status);
+    };
+    const came = await within(fromMs + WITHIN_MS - performance.now(), isSo, { pollMs: 1_000 });
+    detail[what] = { afterMs: Math.round(performance.now() - fromMs), ...views };
+    if (!came) problems.push(`not ${what} within 30 s: ${JSON.stringify(views)}`);
+  };
+  const isCalm = (said: readonly Said[]): boolean => said.length === 0;
+  const isNamed = ({ alert, cause, remedy }: Said): boolean =>
+    alert === incident.alert && incident.cause.test(cause) && remedy !== "";
+  await comes("calm before", isCalm, performance.now());
+  const end = await incident.begin(cluster, disk);
+  let endedMs: number;
+  try {
+    await comes("named", (said) => said.some(isNamed), performance.now());
+  } finally {
+    endedMs = performance.now();
+    await end();
+  }
+  await comes("calm again", isCalm, endedMs);
+  return { problems, detail };
+}
+
+type Said = Pick<Problem, "alert" | "cause" | "remedy">;
+
+/** A node's page in a browser, and the command line's `status`. */
+async function openViews(node: LocalApp, context: ScenarioContext) {
+  if (CHROMIUM === null) throw new NotRunError("it needs Chromium on the PATH");
+  const browser = await chromium.launch(CHROMIUM);
+  context.atEnd(() => browser.close());
+  const page = await browser.newPage();
+  await page.goto(node.pageUrl);
+  await page.locator("[data-trustee]").first().waitFor();
+  // The two are asked at different moments.
+  const timeless = (text: string): string => text.replace(/\b\d+ s\b/g, "some seconds");
+  const saidBy = (text: string, pattern: RegExp): Said[] =>
+    Array.from(text.matchAll(pattern), ([, alert = "", cause = "", remedy = ""]) => ({
+      alert,
+      cause: timeless(cause),
+      remedy,
+    }));
+  const access = ["--node", node.url, "--token-file", join(node.configFile, "../vote.token")];
+  const command = [...appCommand("@quorate/cli"), "status", ...access];
+  const env = { ...process.env, NO_COLOR: "1" };
+  return async () => {
+    const { stdout } = await run(process.execPath, command, { env });
+    const parts = await page
+      .locator("#attention li > :is(.badge, a, b, .remedy)")
+      .allTextContents();
+    return {
+      status: saidBy(stdout, /^(\w+): (.+?)(?:, since \S+)?\n {2}(.+)$/gm),
+      page: saidBy(parts.join("\n"), /(.+)\n(.+)\n(.+)/g),
+    };
+  };
+}
+
+/** A folder for a journal. Where it is to fill up, it is a small file system. */
+async function diskOf({ name }: Incident, context: ScenarioContext): Promise<string> {
+  const disk = join(context.directory, "disk");
+  await mkdir(disk, { recursive: true });
+  if (name !== "disk-full") return disk;
+  await run("mount", ["-t", "tmpfs", "-o", "size=8m", "tmpfs", disk]).catch((cause: unknown) => {
+    throw new NotRunError("it needs the right to mount a tmpfs", { cause });
+  });
+  context.atEnd(() => run("umount", ["--lazy", disk]));
+  return disk;
+}
