@@ -64,7 +64,7 @@ x-trustee: &trustee
     QUORATE_JOURNAL_FILE: /data/votes.journal
     QUORATE_OUTCOMES_FILE: /data/outcomes.journal
     QUORATE_ACCUSATIONS_FILE: /data/accusations.journal
-  networks: [default, inner]
+  networks: { default: {}, inner: { aliases: [nodes.inner] } }
   healthcheck: *healthcheck
   depends_on:
     cluster-init: { condition: service_completed_successfully }
@@ -323,6 +323,8 @@ services:
       - --storage.tsdb.path=/prometheus
       - --storage.tsdb.retention.time=30d
       - --web.listen-address=prometheus.inner:9090
+      # Links in alerts lead to the gate.
+      - --web.external-url=http://127.0.0.1:${PROMETHEUS_PORT:-9090}
     networks: { default: {}, inner: { aliases: [prometheus.inner] } }
     sysctls: *apart
     volumes: ["./deploy/prometheus:/etc/prometheus:ro", "prometheus:/prometheus"]
@@ -344,6 +346,7 @@ services:
       - --config.file=/etc/alertmanager/alertmanager.yml
       - --storage.path=/alertmanager
       - --web.listen-address=alertmanager.inner:9093
+      - --web.external-url=http://127.0.0.1:${ALERTMANAGER_PORT:-9093}
       # No port for other Alertmanagers, which could silence alerts.
       - --cluster.listen-address=
     networks: { default: {}, inner: { aliases: [alertmanager.inner] } }

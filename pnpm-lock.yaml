@@ -297,6 +297,9 @@ importers:
       esbuild:
         specifier: 0.28.2
         version: 0.28.2
+      marked:
+        specifier: 18.2.1
+        version: 18.2.1
       preact:
         specifier: 11.2.0
         version: 11.2.0
@@ -469,6 +472,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/dashboard':
+        specifier: workspace:*
+        version: link:../dashboard
       '@quorate/devkit':
         specifier: workspace:*
         version: link:../devkit
@@ -2381,6 +2387,11 @@ packages:
 
   main-event@1.0.5:
     resolution: {integrity: sha512-4l9z8r7Q446mhhVTwdHmfPksOYBwN2xa7ewEW2yxPVNQapIaAf57ORFLMB91SpMEMa4wXowect7fq3uMLjDnGA==}
+
+  marked@18.2.1:
+    resolution: {integrity: sha512-ii4bxCTCqqwpT86XZWgJNs+ZnAIZksmLGYMViWA7PDIXYIeNo1x6cDdX3JOip9NM/cI6p8z57FxliACboTruMA==}
+    engines: {node: '>= 20'}
+    hasBin: true
 
   memorystream@0.3.1:
     resolution: {integrity: sha512-S3UwM3yj5mtUSEfP41UZmt/0SCoVYUcU1rkXv+BQ5Ig8ndL4sPoJNBUJERafdPb5jjHJGuMgytgKvKIf58XNBw==}
@@ -4632,6 +4643,8 @@ snapshots:
       '@jridgewell/sourcemap-codec': 1.6.0
 
   main-event@1.0.5: {}
+
+  marked@18.2.1: {}
 
   memorystream@0.3.1: {}
 

@@ -1,5 +1,4 @@
-# Critical alerts at once and again every hour, warnings gathered. Put your own receivers in: the addresses
-# below are of a receiver on this network that you run, not of a service.
+# Critical alerts at once and again every hour, warnings gathered.
 route:
   receiver: watch
   group_by: [alertname, severity]
@@ -28,12 +27,10 @@ inhibit_rules:
   - source_matchers: [alertname = SubmissionsStuck, cause = "no money"]
     target_matchers: [alertname = SubmitterLowBalance]
 
+# NO PERSON IS TOLD until you give these receivers an address. Until then alerts show only in
+# Alertmanager and Grafana. Mail, chat and pagers: https://prometheus.io/docs/alerting/latest/configuration/
 receivers:
   - name: page
-    webhook_configs:
-      - url: http://pager:8080/alerts
-        send_resolved: true
+    # webhook_configs:
+    #   - url: https://pager.example.org/alerts
   - name: watch
-    webhook_configs:
-      - url: http://pager:8080/warnings
-        send_resolved: true

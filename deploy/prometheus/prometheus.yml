@@ -5,6 +5,9 @@ global:
   evaluation_interval: 15s
   external_labels:
     cluster: quorate
+    # Each node serves the runbooks. Without this label, alerts link to Prometheus's own address,
+    # where docker-compose.yml's gate forwards them.
+    # quorate_url: https://node.example.org
 
 rule_files:
   - rules/*.yml

@@ -30,7 +30,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // A task over both stores, for an operator's command.
   backup: [...BASE, ...STORES],
   // What operators watch. It reads the declarations of all that measures; no app needs it.
-  observability: [...BASE, "api", ...MEASURED, ...LOCAL_CLUSTERS],
+  observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
   node: [...SERVICE, "engine", "network-libp2p", "settings", "dashboard"],
   submitter: [...SERVICE, "engine", "store-postgres", "settings", "dashboard"],

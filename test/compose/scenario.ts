@@ -100,10 +100,11 @@ export const STEPS: Readonly<Record<string, (scene: Scene) => Promise<string>>> 
     assert.equal(state.exitCode, KILLED);
     const decided = await decide(scene, "compose-2", "18446744073709551615", TRUSTEES.slice(0, 4));
     await untilTargets(scene, ({ down }) => down.join() === "trustee-5:8080");
+    const runbook = await followRunbook(scene);
     await stack.engineDoes("start", "trustee-5");
     await comesBack(scene, "trustee-5");
     await untilTargets(scene, ({ up }) => up.length === SCRAPED);
-    return `${decided}; Prometheus saw trustee-5 down and up again`;
+    return `${decided}; Prometheus saw trustee-5 down and up again; ${runbook} was served meanwhile`;
   },
   "a member of etcd is killed and nothing stops, and it comes back": async (scene) => {
     const { stack } = scene;
@@ -227,6 +228,22 @@ async function untilTargets(
   }).catch((cause: unknown) => {
     throw new Error(`Prometheus's targets are ${JSON.stringify(seen)}`, { cause });
   });
+}
+
+/** Opens the runbook of the alert for a lost node, and the same page at Grafana's port. Resolves to its URL. */
+async function followRunbook(scene: Scene): Promise<string> {
+  const login = btoa(`admin:${read(scene, "secrets/monitoring-password")}`);
+  const get = async (url: string) => (await fetch(url, request(login, "Basic"))).text();
+  let link = "";
+  // Prometheus lists an alert from the first evaluation on, before its `for` is over.
+  await until(scene, "the alert ProcessUnhealthy", async () => {
+    const alerts = await get(`${scene.urlOf("prometheus")}/api/v1/alerts`);
+    link = /"runbook_url":"([^"]*#ProcessUnhealthy)"/.exec(alerts)?.[1] ?? "";
+    return link !== "";
+  });
+  for (const url of [link, `${scene.urlOf("grafana")}/runbooks`])
+    assert((await get(url)).includes('id="ProcessUnhealthy"'), `${url} serves no runbook`);
+  return link;
 }
 
 /** The HTTP status; 0 when nobody answers. */

@@ -11,7 +11,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
           description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer."
-          runbook_url: deploy/runbooks/ProcessUnhealthy.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
+      # All nodes watch the same etcd, so each must see the same votes.
+      - alert: NodeBehind
+        expr: |
+          sum by (instance) (rate(trustee_votes_total[1m]))
+            < scalar(max(sum by (instance) (rate(trustee_votes_total[1m])))) / 2
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is behind the other nodes"
+          description: "It sees less than half of the votes that etcd records, so its answers are old. Check its CPU and its way to etcd."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeBehind"
       - alert: NodeOverloaded
         expr: rate(votes_refused_overload_total[1m]) > 0
         for: 2m
@@ -20,7 +32,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
           description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough."
-          runbook_url: deploy/runbooks/NodeOverloaded.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeOverloaded"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024
@@ -30,4 +42,4 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left ({{ $labels.volume }})"
           description: "A node that can't write its journal signs no vote: it refuses them as journal_failed."
-          runbook_url: deploy/runbooks/DiskNearlyFull.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#DiskNearlyFull"

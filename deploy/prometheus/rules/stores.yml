@@ -7,14 +7,15 @@ groups:
         expr: |
           label_replace(up{job="etcd"} == 0, "cause", "no answer", "", "")
           or label_replace(etcd_server_has_leader{job="etcd"} == 0, "cause", "no leader", "", "")
+          or label_replace(max(node_check{check="etcd"}) == 0, "cause", "no node reaches it", "", "")
           or label_replace(max(etcd_alarms) > 0, "cause", "alarm", "", "")
         for: 30s
         labels:
           severity: critical
         annotations:
-          summary: "etcd {{ $labels.instance }}: {{ $labels.cause }}"
+          summary: "etcd{{ with $labels.instance }} {{ . }}{{ end }}: {{ $labels.cause }}"
           description: "One member of three may be lost. With two down, or with the alarm NOSPACE, no vote is recorded."
-          runbook_url: deploy/runbooks/EtcdClusterUnhealthy.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdClusterUnhealthy"
       - alert: EtcdQuotaNearlyFull
         expr: |
           etcd_mvcc_db_total_size_in_bytes / etcd_server_quota_backend_bytes > 0.8
@@ -25,7 +26,7 @@ groups:
         annotations:
           summary: "etcd is {{ $value | humanizePercentage }} full"
           description: "At 100 % etcd takes nothing any more until it is compacted, defragmented and its alarm disarmed."
-          runbook_url: deploy/runbooks/EtcdQuotaNearlyFull.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdQuotaNearlyFull"
       # [spec §13.3]
       - alert: PostgreSQLDown
         expr: min(postgres_up) == 0
@@ -35,7 +36,7 @@ groups:
         annotations:
           summary: "A submitter cannot reach PostgreSQL"
           description: "Nothing is submitted and no history is written. Votes go on being decided: what is decided waits in etcd."
-          runbook_url: deploy/runbooks/PostgreSQLDown.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PostgreSQLDown"
       - alert: ProjectorStuck
         expr: |
           (max(projector_revision) - max(projector_revision offset 5m)) <= 0
@@ -46,7 +47,7 @@ groups:
         annotations:
           summary: "History does not follow the votes"
           description: "Votes are recorded in etcd and nothing of it reached PostgreSQL within 5 minutes. Evidence exists in etcd alone, and etcd fills up."
-          runbook_url: deploy/runbooks/ProjectorStuck.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProjectorStuck"
       # [spec §13.3]
       - alert: GarbageCollectionFailed
         expr: sum(increase(gc_runs_total{outcome="failed"}[1h])) > 0
@@ -55,7 +56,7 @@ groups:
         annotations:
           summary: "A garbage collection failed"
           description: "{{ $value | printf \"%.0f\" }} collections failed within an hour."
-          runbook_url: deploy/runbooks/GarbageCollectionFailed.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#GarbageCollectionFailed"
       # A cluster that was never backed up says 0, which is long ago. What no submitter can read is not a number:
       # that is never greater than anything, only unequal to itself, and the second half rings where the first is silent.
       - alert: LastBackupTooOld
@@ -66,7 +67,7 @@ groups:
         annotations:
           summary: "No backup within 26 hours, or nobody can tell"
           description: "The newest backup that PostgreSQL knows of was taken {{ $value | humanizeDuration }} ago; more than 20000 days mean never, NaN that no submitter can read it."
-          runbook_url: deploy/runbooks/LastBackupTooOld.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LastBackupTooOld"
       - alert: StoreTampered
         expr: |
           label_replace(sum(increase(bans_tampered_total[10m])) > 0, "cause", "ban", "", "")
@@ -78,4 +79,4 @@ groups:
         annotations:
           summary: "etcd holds a {{ $labels.cause }} that does not verify"
           description: "A writer of etcd forged or removed it, or a store was restored."
-          runbook_url: deploy/runbooks/StoreTampered.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"

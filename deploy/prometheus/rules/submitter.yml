@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "Results wait {{ $value | humanizeDuration }} (p99) to be sent"
           description: "From the queue to the first broadcast, without the chain's own time."
-          runbook_url: deploy/runbooks/HighSubmissionLatency.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighSubmissionLatency"
       # One alert for one symptom. The last cause covers every reason that has no line here.
       - alert: SubmissionsStuck
         expr: |
@@ -27,7 +27,7 @@ groups:
         annotations:
           summary: "Values do not reach the chain: {{ $labels.cause }}"
           description: "Decided values wait. None is lost."
-          runbook_url: deploy/runbooks/SubmissionsStuck.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsStuck"
       # A new process may count before its first scrape, which `increase` does not see.
       - alert: SubmitterKeyUsedElsewhere
         expr: |
@@ -38,7 +38,7 @@ groups:
         annotations:
           summary: "The chain knows transactions of the submitter that its database does not"
           description: "Another program uses the key, or the database lost writes."
-          runbook_url: deploy/runbooks/SubmitterKeyUsedElsewhere.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterKeyUsedElsewhere"
       - alert: SubmitterLowBalance
         expr: min(submitter_balance_ether) < 0.1
         for: 5m
@@ -47,7 +47,7 @@ groups:
         annotations:
           summary: "The submitter's account has {{ $value }} ether left"
           description: "Refill it before it is empty."
-          runbook_url: deploy/runbooks/SubmitterLowBalance.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterLowBalance"
       - alert: SubmissionsQuarantined
         expr: max(submissions{state="QUARANTINED"}) > 0
         labels:
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: "{{ $value }} submissions are quarantined"
           description: "They are not sent until a person decides."
-          runbook_url: deploy/runbooks/SubmissionsQuarantined.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsQuarantined"
       - alert: ChainEndpointDown
         expr: min(chain_endpoints_up) < max(chain_endpoints)
         for: 5m
@@ -64,4 +64,4 @@ groups:
         annotations:
           summary: "{{ $value }} RPC endpoints are left"
           description: "What decides for good needs two that agree, where there are two."
-          runbook_url: deploy/runbooks/ChainEndpointDown.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainEndpointDown"

@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: "More than 10 violations a minute"
           description: "{{ $value | printf \"%.0f\" }} violations were committed to the record within a minute."
-          runbook_url: deploy/runbooks/HighByzantineRate.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#HighByzantineRate"
       # [spec §13.3]
       - alert: TransactionAborted
         expr: sum by (reason) (increase(transactions_aborted_byzantine_total[5m])) > 0
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "A transaction was aborted: {{ $labels.reason }}"
           description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. An abort is final."
-          runbook_url: deploy/runbooks/TransactionAborted.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
       # [spec §13.3]
       - alert: LowReputationNodes
         expr: count(max by (node) (peer_reputation) < 0.5) > 5
@@ -29,7 +29,7 @@ groups:
         annotations:
           summary: "More than 5 trustees have a reputation below 0.5"
           description: "{{ $value }} trustees are below 0.5."
-          runbook_url: deploy/runbooks/LowReputationNodes.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LowReputationNodes"
       # [spec §13.3]
       - alert: NetworkPartitionSuspected
         expr: |
@@ -42,7 +42,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} hears less than half the votes it did"
           description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work."
-          runbook_url: deploy/runbooks/NetworkPartitionSuspected.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NetworkPartitionSuspected"
       - alert: QuorumAtRisk
         expr: max(quorum_trustees_voting) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
         for: 1m
@@ -51,7 +51,7 @@ groups:
         annotations:
           summary: "No trustee may fail any more"
           description: "Only {{ $value }} trustees are online, not banned and not absent: as many as the threshold needs. One more lost and nothing is decided."
-          runbook_url: deploy/runbooks/QuorumAtRisk.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
       - alert: QuorumLost
         expr: |
           max(quorum_trustees_voting) < max(quorum_threshold)
@@ -62,7 +62,7 @@ groups:
         annotations:
           summary: "Too few trustees to decide anything"
           description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted."
-          runbook_url: deploy/runbooks/QuorumLost.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: TrusteeAbsent
         expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))
         labels:
@@ -70,7 +70,17 @@ groups:
         annotations:
           summary: "{{ $labels.node }} is absent since {{ $value | humanizeTimestamp }}"
           description: "It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence."
-          runbook_url: deploy/runbooks/TrusteeAbsent.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeAbsent"
+      # A double vote need not abort a transaction, and one violation is no high rate.
+      - alert: TrusteeBanned
+        expr: max by (node) (trustee_banned) == 1
+        for: 30s
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.node }} is banned"
+          description: "Its votes count no more. Read the evidence with `quorate bans`. Then lift the ban, or replace or remove the trustee."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (node) (abs(trustee_clock_offset_seconds)) > 2
         for: 2m
@@ -79,4 +89,4 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.node }} is off"
           description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later."
-          runbook_url: deploy/runbooks/ClockSkew.md
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ClockSkew"

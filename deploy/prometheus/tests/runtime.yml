@@ -65,3 +65,18 @@ tests:
       - expr: min by (instance) (ALERTS{alertname="NodeOverloaded", alertstate="firing", instance!="a"})
         eval_time: 6m
         exp_samples: []
+  - name: 'a node sees a tenth of the votes, one sees them a scrape later, and one has just started'
+    interval: 15s
+    input_series:
+      - { series: 'trustee_votes_total{instance="a"}', values: '0+60x40' }
+      - { series: 'trustee_votes_total{instance="b"}', values: '0+6x40' }
+      - { series: 'trustee_votes_total{instance="c"}', values: '0 0+60x39' }
+      - { series: 'trustee_votes_total{instance="d"}', values: '0+60x20 0x2 60+60x20' }
+    promql_expr_test:
+      - expr: min by (instance) (ALERTS{alertname="NodeBehind", alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{instance="b"}', value: 1 }
+      - expr: max_over_time(ALERTS{alertname="NodeBehind", alertstate="firing", instance!="b"}[10m])
+        eval_time: 10m
+        exp_samples: []

@@ -4,6 +4,7 @@ rule_files: [../rules/votes.yml]
 evaluation_interval: 15s
 tests:
   - name: 'fires, 1'
+    external_labels: { quorate_url: 'https://node.example' }
     interval: 15s
     input_series:
       # HighByzantineRate
@@ -36,7 +37,7 @@ tests:
             exp_annotations:
               summary: t1 is absent since 2026-01-01 00:00:00 +0000 UTC
               description: It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence.
-              runbook_url: deploy/runbooks/TrusteeAbsent.md
+              runbook_url: https://node.example/runbooks#TrusteeAbsent
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="HighByzantineRate", alertstate="firing"})
         eval_time: 10m
@@ -174,4 +175,17 @@ tests:
     promql_expr_test:
       - expr: min by (alertname, severity) (ALERTS{alertname="QuorumLost", alertstate="firing"})
         eval_time: 5m
+        exp_samples: []
+  - name: 'one node of two knows of a ban, and then it is lifted'
+    interval: 15s
+    input_series:
+      - { series: 'trustee_banned{node="t1",instance="a"}', values: '1x10 0x10' }
+      - { series: 'trustee_banned{node="t1",instance="b"}', values: '0x20' }
+    promql_expr_test:
+      - expr: min by (node) (ALERTS{alertname="TrusteeBanned", alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{node="t1"}', value: 1 }
+      - expr: ALERTS{alertname="TrusteeBanned"}
+        eval_time: 4m
         exp_samples: []

@@ -1,6 +1,7 @@
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
+import { marked } from "marked";
 
 const ROOT = new URL("../", import.meta.url);
 const pathOf = (name: string): string => fileURLToPath(new URL(name, ROOT));
@@ -8,7 +9,7 @@ const pathOf = (name: string): string => fileURLToPath(new URL(name, ROOT));
 /** The page's files, by name, as they belong in `dist-assets`. The same source always gives the same bytes. */
 export async function buildPage(): Promise<ReadonlyMap<string, string>> {
   const { outputFiles } = await build({
-    entryPoints: { page: pathOf("page/main.tsx") },
+    entryPoints: { page: pathOf("page/main.tsx"), runbooks: pathOf("page/runbooks.css") },
     outdir: pathOf("dist-assets"),
     bundle: true,
     minify: true,
@@ -22,7 +23,18 @@ export async function buildPage(): Promise<ReadonlyMap<string, string>> {
   });
   const files = new Map([["index.html", readFileSync(pathOf("page/index.html"), "utf8")]]);
   for (const { path, text } of outputFiles) files.set(path.slice(path.lastIndexOf("/") + 1), text);
-  return files;
+  return files.set("runbooks.html", buildRunbooks());
+}
+
+/** All runbooks on one page. Each has its alert's name as its anchor, and each mention of an alert links there. */
+function buildRunbooks(): string {
+  const folder = pathOf("../../deploy/runbooks");
+  const names = readdirSync(folder).map((file) => file.replace(".md", ""));
+  const texts = names.sort().map((name) => readFileSync(`${folder}/${name}.md`, "utf8"));
+  const html = marked([names.join(" · "), ...texts].join("\n\n"), { async: false })
+    .replaceAll(/<h1>(\w+)/g, '<h1 id="$1">$1')
+    .replaceAll(new RegExp(`\\b(${names.join("|")})\\b(?!">|</h1)`, "g"), '<a href="#$1">$1</a>');
+  return readFileSync(pathOf("page/runbooks.html"), "utf8").replace("RUNBOOKS", () => html);
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -4,9 +4,9 @@ import { dashboardAssets } from "./index.ts";
 
 it("what is served is what the page's source makes: pnpm run build:dashboard", async () => {
   const built = await buildPage();
-  const served = new Map(
-    dashboardAssets().map(({ path, body }) => [path.split("/").at(-1) || "index.html", body]),
-  );
+  const fileOf = (path: string): string =>
+    (path.split("/").at(-1) || "index").replace(/^\w+$/, "$&.html");
+  const served = new Map(dashboardAssets().map(({ path, body }) => [fileOf(path), body]));
   expect([...served.keys()].sort()).toEqual([...built.keys()].sort());
   for (const [name, text] of built) expect(served.get(name) === text, name).toBe(true);
 });
@@ -17,4 +17,12 @@ it("the page loads nothing from elsewhere and writes no markup from text", () =>
     const urls = body.match(/https?:\/\/[^"'`\s)]+/g) ?? [];
     expect([path, urls.filter((url) => !/www\.w3\.org|github\.com/.test(url))]).toEqual([path, []]);
   }
+});
+
+it("the runbooks have their alerts' names as anchors, and link to each other", () => {
+  const page = dashboardAssets().find(({ path }) => path === "/runbooks")?.body ?? "";
+  const found = (pattern: RegExp) => new Set(Array.from(page.matchAll(pattern), ([, one]) => one));
+  expect(page).toContain('<h1 id="QuorumLost">QuorumLost</h1>');
+  expect(page).toContain('see <a href="#QuorumLost">QuorumLost</a>');
+  expect(found(/href="#(\w+)"/g)).toEqual(found(/id="(\w+)"/g));
 });

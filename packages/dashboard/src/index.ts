@@ -17,9 +17,13 @@ export function dashboardAssets(): readonly Asset[] {
   const html = readFileSync(new URL("../dist-assets/index.html", import.meta.url), "utf8");
   const script = readFileSync(new URL("../dist-assets/page.js", import.meta.url), "utf8");
   const style = readFileSync(new URL("../dist-assets/page.css", import.meta.url), "utf8");
+  const runbooks = readFileSync(new URL("../dist-assets/runbooks.html", import.meta.url), "utf8");
+  const prose = readFileSync(new URL("../dist-assets/runbooks.css", import.meta.url), "utf8");
   return [
     { path: "/", contentType: "text/html; charset=utf-8", body: html },
     { path: "/dashboard/page.js", contentType: "text/javascript; charset=utf-8", body: script },
     { path: "/dashboard/page.css", contentType: "text/css; charset=utf-8", body: style },
+    { path: "/runbooks", contentType: "text/html; charset=utf-8", body: runbooks },
+    { path: "/runbooks.css", contentType: "text/css; charset=utf-8", body: prose },
   ];
 }

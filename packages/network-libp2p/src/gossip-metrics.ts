@@ -13,7 +13,7 @@ const REFUSAL_REASONS: readonly GossipRefusalReason[] = [
  */
 export function createGossipMetrics(
   factory: MetricsFactory,
-  gauges: { readonly connections: () => number; readonly meshPeers: () => number },
+  gauges: { readonly meshPeers: () => number },
 ) {
   const messages = factory.counter({
     name: "gossipsub_messages_total",
@@ -36,11 +36,6 @@ export function createGossipMetrics(
     name: "gossipsub_duplicates_dropped_total",
     help: "Copies of gossip messages that had already arrived by another way.",
     initial: [{}],
-  });
-  factory.gauge({
-    name: "gossip_connections",
-    help: "Open libp2p connections.",
-    collect: gauges.connections,
   });
   factory.gauge({
     name: "gossip_mesh_peers",

@@ -121,7 +121,6 @@ describe("metrics", () => {
     await banned.gossip.publish(Uint8Array.of(1));
     const refused = () => metrics.value("gossip_refused_total", { reason: "author_banned" });
     await eventually("the refused one counted", () => refused() !== 0);
-    expect(metrics.value("gossip_connections")).toBeGreaterThan(0);
   });
 });
 

@@ -3,7 +3,6 @@ import { join } from "node:path";
 import { parse } from "yaml";
 
 export interface AlertRule {
-  readonly file: string;
   readonly alert: string;
   readonly expr: string;
   readonly severity: string;
@@ -31,7 +30,6 @@ export function readAlerts(root: string): readonly AlertRule[] {
       const { groups } = parse(readFileSync(join(directory, file), "utf8")) as RuleFile;
       return groups.flatMap(({ rules }) =>
         rules.map(({ alert, expr, labels, annotations }) => ({
-          file,
           alert,
           expr,
           severity: labels?.severity ?? "",

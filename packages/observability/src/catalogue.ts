@@ -43,7 +43,7 @@ const SOURCES: readonly Source[] = [
   {
     subject: "Gossip",
     apps: ["node"],
-    declare: (f) => createGossipMetrics(f, { connections: none, meshPeers: none }),
+    declare: (f) => createGossipMetrics(f, { meshPeers: none }),
   },
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },
@@ -53,7 +53,7 @@ const SOURCES: readonly Source[] = [
   {
     subject: "PostgreSQL, as seen by its clients",
     apps: ["submitter"],
-    declare: (f) => postgresMetrics(f, { totalCount: 0, idleCount: 0, waitingCount: 0 }),
+    declare: (f) => postgresMetrics(f, { waitingCount: 0 }),
   },
 ];
 

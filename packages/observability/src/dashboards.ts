@@ -3,7 +3,12 @@ import { join } from "node:path";
 
 export interface Dashboard {
   readonly uid: string;
+  readonly title: string;
   readonly queries: readonly PanelQuery[];
+  /** Without the rows. */
+  readonly panels: readonly PanelJson[];
+  /** The URLs of all links: of the dashboard, of panels and of their values. */
+  readonly links: readonly string[];
 }
 
 export interface PanelQuery {
@@ -17,14 +22,42 @@ export interface PanelQuery {
   readonly mayBeEmpty: boolean;
 }
 
-interface PanelJson {
+/** What the checks read of a panel in Grafana's classic model. */
+export interface PanelJson {
+  readonly type?: string;
   readonly title?: string;
   readonly datasource?: { readonly uid?: string } | null;
-  readonly targets?: readonly (Pick<PanelJson, "datasource"> & { readonly expr?: string })[];
-  readonly fieldConfig?: { readonly defaults?: { readonly noValue?: string } };
+  readonly targets?: readonly (Pick<PanelJson, "datasource"> & {
+    readonly expr?: string;
+    readonly legendFormat?: string;
+    readonly instant?: boolean;
+  })[];
+  readonly options?: {
+    readonly colorMode?: string;
+    readonly legend?: { readonly showLegend?: boolean; readonly displayMode?: string };
+  };
+  readonly fieldConfig?: { readonly defaults?: FieldJson };
   /** A collapsed row holds its panels. An open row is followed by them. */
   readonly panels?: readonly PanelJson[];
 }
+
+export interface FieldJson {
+  readonly noValue?: string;
+  readonly unit?: string;
+  readonly color?: { readonly mode?: string };
+  /** The first step is the base colour, and has no value. */
+  readonly thresholds?: { readonly steps: readonly { readonly value?: number | null }[] };
+  readonly custom?: { readonly thresholdsStyle?: { readonly mode?: string } };
+  readonly mappings?: readonly MappingJson[];
+}
+
+type Shown = { readonly text?: string; readonly color?: string };
+type MappingJson =
+  | { readonly type: "value"; readonly options: Readonly<Record<string, Shown>> }
+  | {
+      readonly type: "special" | "range" | "regex";
+      readonly options: { readonly match?: string; readonly result: Shown };
+    };
 
 /** The dashboards in deploy/grafana/dashboards. People edit them in Grafana and export them. */
 export function readDashboards(root: string): readonly Dashboard[] {
@@ -37,14 +70,20 @@ export function readDashboards(root: string): readonly Dashboard[] {
 
 /** @throws Error when the text is not in Grafana's classic JSON model. */
 export function parseDashboard(file: string, text: string): Dashboard {
-  const { uid, panels } = JSON.parse(text) as PanelJson & { readonly uid?: string };
+  const links: string[] = [];
+  const json = JSON.parse(text, (key, value: unknown) => {
+    if (key === "url" && typeof value === "string" && value !== "") links.push(value);
+    return value;
+  }) as PanelJson & { readonly uid?: string };
+  const { uid, title = "", panels } = json;
   if (!uid || panels === undefined)
     throw new Error(`${file} has no uid or no panels: export it with Grafana's classic model`);
-  return { uid, queries: panels.flatMap(queriesOf) };
+  const all = panels.flatMap((panel) => (panel.type === "row" ? (panel.panels ?? []) : panel));
+  return { uid, title, queries: all.flatMap(queriesOf), panels: all, links };
 }
 
 function queriesOf(panel: PanelJson): readonly PanelQuery[] {
-  const own = (panel.targets ?? []).flatMap(({ expr, datasource }) =>
+  return (panel.targets ?? []).flatMap(({ expr, datasource }) =>
     expr
       ? {
           panel: panel.title ?? "",
@@ -54,7 +93,6 @@ function queriesOf(panel: PanelJson): readonly PanelQuery[] {
         }
       : [],
   );
-  return [...own, ...(panel.panels ?? []).flatMap(queriesOf)];
 }
 
 /** Grafana's intervals become one minute. A label that must match a variable matches anything. */

@@ -4,20 +4,18 @@ import { parse } from "yaml";
 import type { AlertRule } from "./alert-rules.ts";
 import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
 import type { Dashboard } from "./dashboards.ts";
+import { lintLinks } from "./lint-links.ts";
+import { lintPanels } from "./lint-panels.ts";
 import { namesIn } from "./promql-names.ts";
 
 /** What etcd and Prometheus themselves provide and is asked for here; a live check holds them against real ones. */
 export const FOREIGN_METRICS: readonly string[] = [
   "ALERTS",
   "up",
-  "etcd_disk_backend_commit_duration_seconds_bucket",
   "etcd_disk_wal_fsync_duration_seconds_bucket",
   "etcd_mvcc_db_total_size_in_bytes",
   "etcd_mvcc_db_total_size_in_use_in_bytes",
   "etcd_server_has_leader",
-  "etcd_server_leader_changes_seen_total",
-  "etcd_server_proposals_failed_total",
-  "etcd_server_proposals_pending",
   "etcd_server_quota_backend_bytes",
 ];
 
@@ -59,6 +57,8 @@ export async function lintObservability(
   return [
     ...faults,
     ...lintDashboards(dashboards),
+    ...lintPanels(alerts, dashboards),
+    ...lintLinks(root, alerts, dashboards),
     ...lintAlerts(root, alerts),
     ...lintRunbooks(root, alerts),
   ];
@@ -80,15 +80,13 @@ function lintDashboards(dashboards: readonly Dashboard[]): readonly string[] {
 function lintAlerts(root: string, alerts: readonly AlertRule[]): readonly string[] {
   const faults: string[] = [];
   const seen = new Set<string>();
-  for (const { file, alert, severity, annotations } of alerts) {
+  const tests = testsOf(root);
+  for (const { alert, severity, annotations } of alerts) {
     if (seen.has(alert)) faults.push(`alert ${alert} is there twice`);
     seen.add(alert);
     if (!SEVERITIES.includes(severity)) faults.push(`alert ${alert} has no severity`);
     for (const name of ["summary", "description"])
       if (!annotations[name]) faults.push(`alert ${alert} has no ${name}`);
-    if (annotations.runbook_url !== `deploy/runbooks/${alert}.md`)
-      faults.push(`alert ${alert} does not name its runbook`);
-    const tests = testsOf(root, file);
     if (!tests.fires.has(alert)) faults.push(`alert ${alert} has no test in which it fires`);
     if (!tests.quiet.has(alert)) faults.push(`alert ${alert} has no test in which it is quiet`);
   }
@@ -104,10 +102,12 @@ interface TestFile {
   }[];
 }
 
-/** The alerts that some test of the rules' file expects to fire, and those that some expects to be quiet. */
-function testsOf(root: string, file: string): Readonly<Record<"fires" | "quiet", Set<string>>> {
-  const text = readFileSync(join(root, "deploy/prometheus/tests", file), "utf8");
-  const { tests } = parse(text) as TestFile;
+/** The alerts that some test expects to fire, and those that some expects to be quiet. */
+function testsOf(root: string): Readonly<Record<"fires" | "quiet", Set<string>>> {
+  const directory = join(root, "deploy/prometheus/tests");
+  const tests = readdirSync(directory).flatMap(
+    (file) => (parse(readFileSync(join(directory, file), "utf8")) as TestFile).tests,
+  );
   const found = { fires: new Set<string>(), quiet: new Set<string>() };
   for (const { expr, exp_samples: samples } of tests.flatMap((t) => t.promql_expr_test)) {
     const alert = /alertname="(\w+)"/.exec(expr)?.[1];

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { readAlerts } from "./alert-rules.ts";
@@ -34,9 +34,10 @@ const SPECIFIED_ALERTS = [
 const alerts = readAlerts(ROOT);
 const first = alerts[0]!;
 const dashboards = readDashboards(ROOT);
+const EMPTY: Dashboard = { uid: "more", title: "More", queries: [], panels: [], links: [] };
 const oneMore = (expr: string, datasource = "${datasource}"): readonly Dashboard[] => [
   ...dashboards,
-  { uid: "more", queries: [{ panel: "More", expr, datasource, mayBeEmpty: false }] },
+  { ...EMPTY, queries: [{ panel: "More", expr, datasource, mayBeEmpty: false }] },
 ];
 
 function rowOf({ name, kind, labels, initial, help }: MetricEntry): string {
@@ -86,9 +87,8 @@ describe("what operators watch", () => {
   });
 
   test("links to the runbooks from each dashboard", () => {
-    const directory = join(ROOT, "deploy/grafana/dashboards");
-    for (const name of readdirSync(directory))
-      expect(readFileSync(join(directory, name), "utf8"), name).toContain('"/runbooks/"');
+    for (const { uid, links } of dashboards)
+      expect(links, uid).toContain("${quorate_url:raw}/runbooks");
   });
 });
 
@@ -104,7 +104,7 @@ describe("the lint", () => {
   });
 
   test("sees a panel that is bound to one Grafana's data source, and a uid that is used twice", async () => {
-    const twice = [...oneMore("up", "${DS_PROMETHEUS}"), { uid: "more", queries: [] }];
+    const twice = [...oneMore("up", "${DS_PROMETHEUS}"), EMPTY];
     expect(await lintObservability(ROOT, alerts, twice)).toEqual([
       'panel "More" of more must use the data source ${datasource}',
       "dashboard more is there twice",
@@ -112,7 +112,7 @@ describe("the lint", () => {
   });
 
   test("sees a metric that nobody asks for", async () => {
-    const without = dashboards.filter(({ uid }) => uid !== "quorate-network");
+    const without = dashboards.filter(({ uid }) => uid !== "quorate-votes");
     expect(await lintObservability(ROOT, alerts, without)).toContain(
       "gossip_mesh_peers is on no panel and in no alert",
     );
@@ -124,7 +124,7 @@ describe("the lint", () => {
     for (const fault of [
       "alert Stray has no severity",
       "alert Stray has no summary",
-      "alert Stray does not name its runbook",
+      "alert Stray does not link to its runbook",
       "alert Stray has no test in which it fires",
       "runbook Stray.md is missing",
       `runbook ${first.alert}.md belongs to no alert`,

@@ -89,6 +89,16 @@ test("an absent trustee counts as not voting, online or not, and no banned one i
   expect(refresh()).toBe(2);
 });
 
+test("a ban is shown until the trustee leaves the charter", () => {
+  banThird();
+  refresh();
+  expect(series("trustee_banned")).toEqual([0, 0, 1]);
+  const status = { listening: [], mesh: [], subscribers: [], connections: [] };
+  const { set } = testCluster({ trustees: 2, threshold: 2 });
+  board.refresh(set, view, { ...status, self: nodeAt(CLUSTER, 0).peerId }, []);
+  expect(series("trustee_banned")).toEqual([0, 0, 0]);
+});
+
 test("a clock that is ahead is shown as negative", () => {
   board.heard(nodeId(1), 5_000, 3_000);
   expect(series("trustee_clock_offset_seconds")[1]).toBe(-2);

@@ -26,6 +26,11 @@ export function trusteeMetrics(factory: MetricsFactory) {
       help: "Since when the trustee is absent: it missed a deadline and has not voted since. 0 while it is not.",
       labels,
     }),
+    banned: factory.gauge({
+      name: "trustee_banned",
+      help: "1 while the trustee is banned and still in the charter.",
+      labels,
+    }),
     connected: factory.gauge({
       name: "trustee_connected",
       help: "1 while this node has an open connection to the trustee; there is no series for the node itself.",
@@ -127,6 +132,7 @@ export class TrusteeBoard {
       // A removed or banned trustee can't vote, so its alert would never end.
       const peerId = set.byNodeId.get(node)?.peerId;
       const sinceMs = peerId && !view.bans.has(peerId) ? this.#absentSinceMs(node) : null;
+      metrics.banned.set({ node }, peerId && view.bans.has(peerId) ? 1 : 0);
       metrics.absentSince.set({ node }, (sinceMs ?? 0) / MS_PER_SECOND);
     }
     metrics.threshold.set({}, set.threshold);

@@ -183,7 +183,6 @@ export class GarbageCollector {
 
   #gauge(storage: TallyStorage): void {
     this.#metrics.dbSize.set({}, storage.dbSizeBytes);
-    this.#metrics.dbSizeInUse.set({}, storage.dbSizeInUseBytes);
     this.#metrics.quota.set({}, storage.quotaBytes ?? 0);
     this.#metrics.alarms.set({}, storage.alarms.length);
   }
@@ -206,8 +205,6 @@ export class GarbageCollector {
     purged.inc({ kind: "early_records" }, report.earlyRecords);
     purged.inc({ kind: "submissions" }, report.archivedSubmissions);
     purged.inc({ kind: "vote_history" }, report.retiredVotes);
-    this.#metrics.kept.set({}, report.kept);
-    this.#metrics.duration.observe({}, report.durationMs / 1_000);
     this.#metrics.runs.inc({ outcome: report.skipped === null ? "done" : "skipped" });
     if (report.skipped === null) this.#metrics.lastSuccess.set({}, clock.nowMs() / 1_000);
     const fields = {

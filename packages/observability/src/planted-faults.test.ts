@@ -1,0 +1,89 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { readAlerts } from "./alert-rules.ts";
+import { parseDashboard, readDashboards } from "./dashboards.ts";
+import { lintLinks, lintReceivers } from "./lint-links.ts";
+import { lintPanels } from "./lint-panels.ts";
+import { lintObservability } from "./lint.ts";
+import { ROOT } from "./root.ts";
+
+const alerts = readAlerts(ROOT);
+const dashboards = readDashboards(ROOT);
+const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+
+/** The faults of the real dashboards, after one value of one panel was replaced or removed. */
+function faultsWith(title: string, path: string, value: unknown): readonly string[] {
+  const { uid } = dashboards.find(({ panels }) => panels.some((one) => one.title === title))!;
+  const json = JSON.parse(read(`deploy/grafana/dashboards/${uid.replace("quorate-", "")}.json`));
+  const keys = path.replace("field", "fieldConfig.defaults").split(".");
+  const panel = json.panels.find((one: { title: string }) => one.title === title);
+  keys.slice(0, -1).reduce((part, key) => part[key], panel)[keys.at(-1)!] = value;
+  const planted = parseDashboard(uid, JSON.stringify(json));
+  const all = dashboards.map((one) => (one.uid === uid ? planted : one));
+  return [...lintPanels(alerts, all), ...lintLinks(ROOT, alerts, all)];
+}
+
+const GRAPH = "Is a nonce stuck?";
+const TIMELINE = "Which checks fail?";
+const TILE = "Trustees to spare";
+
+test.each([
+  [GRAPH, "options", undefined, "has no legend"],
+  [GRAPH, "options.legend.showLegend", false, "has no legend"],
+  [GRAPH, "targets.0.legendFormat", "__auto", "without a name for the legend"],
+  [GRAPH, "field.unit", undefined, "has no unit"],
+  [GRAPH, "field.thresholds", undefined, "no threshold at 300, where SubmissionsStuck begins"],
+  [GRAPH, "field.thresholds.steps.1.value", 30, "no threshold at 300"],
+  [GRAPH, "field.custom", undefined, "does not draw its thresholds"],
+  [GRAPH, "type", "graph", "a type without rules"],
+  ["Age of the last backup", "field.thresholds.steps.1.value", 26, "no threshold at 93600"],
+  [TIMELINE, "options.legend", undefined, "has no legend"],
+  [TIMELINE, "field.mappings", [], "must map 0 to red and 1 to green"],
+  [TIMELINE, "field.mappings.0.options.0.color", "green", "must map 0 to red"],
+  [TIMELINE, "field.color", undefined, "must not take colours from thresholds"],
+  [TILE, "field.unit", undefined, "has no unit"],
+  [TILE, "field.thresholds.steps", [{ color: "green" }], "the same colour for every value"],
+  [TILE, "options.colorMode", "none", "the same colour for every value"],
+  [TILE, "field.mappings", [], "must map null and NaN"],
+  [TILE, "field.mappings.0.options.result.color", "dark-green", "must map null and NaN"],
+  [TILE, "targets.0.instant", false, "shows an old value"],
+  [TILE, "links.0.url", "/runbooks/", "which nothing serves"],
+  [TILE, "links.0.url", "${quorate_url:raw}/handbook", "which nothing serves"],
+  [TILE, "links.0.url", "${quorate_url:raw}/runbooks#Gone", "which nothing serves"],
+  [TILE, "field.links", [{ url: "/d/quorate-gone" }], "which nothing serves"],
+])("the panel %j is refused with %s = %j", (title, path, value, fault) => {
+  expect(faultsWith(title, path, value)).toEqual([expect.stringContaining(fault)]);
+});
+
+test("a link to another dashboard is accepted", () => {
+  expect(faultsWith(TILE, "links.0.url", "/d/quorate-votes?from=now-1h")).toEqual([]);
+});
+
+test.each([
+  [{ expr: "max by (node) (abs(trustee_clock_offset_seconds)) > 3" }, "no threshold at 3"],
+  [{ expr: "trustee_round_trip_seconds > 2" }, "no panel shows a limit of alert ClockSkew"],
+  [{ url: "deploy/runbooks/ClockSkew.md" }, "does not link to its runbook"],
+  [{ url: "/runbooks#ClockSkew" }, "which nothing serves"],
+])("an alert is refused with %j", async (change: { expr?: string; url?: string }, fault) => {
+  const rule = alerts.find(({ alert }) => alert === "ClockSkew")!;
+  const { expr = rule.expr, url = rule.annotations.runbook_url! } = change;
+  const planted = { ...rule, expr, annotations: { ...rule.annotations, runbook_url: url } };
+  const all = alerts.map((one) => (one === rule ? planted : one));
+  expect(await lintObservability(ROOT, all, dashboards)).toEqual([expect.stringContaining(fault)]);
+});
+
+test("a runbook may not name a dashboard that is gone", async () => {
+  const renamed = dashboards.map((one) => ({ ...one, title: "Other" }));
+  expect(await lintObservability(ROOT, alerts, renamed)).toContain(
+    'runbook NodeBehind.md names the dashboard "Servers", which does not exist',
+  );
+});
+
+test("Alertmanager may post to a service or to an operator's host, and not to an invented one", () => {
+  const urls = ["http://pager:8080/alerts", "http://gate:9090", "https://pager.example.org/a"];
+  const config = { receivers: [{ webhook_configs: urls.map((url) => ({ url })) }] };
+  expect(lintReceivers(JSON.stringify(config), read("docker-compose.yml"))).toEqual([
+    "Alertmanager posts to pager, which is no service of docker-compose.yml",
+  ]);
+});
