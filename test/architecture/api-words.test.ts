@@ -1,9 +1,10 @@
-import { checkRequest, NODE_API, Refusal, SUBMITTER_API } from "@quorate/api";
+import { checkRequest, NODE_API, openApiDocument, Refusal, SUBMITTER_API } from "@quorate/api";
 import {
   LIMITS,
   parseNodeId,
   parsePeerId,
   parseTxId,
+  parseValue,
   REFUSAL_REASONS,
   SLOT_MOVES,
   SUBMISSION_MOVES,
@@ -49,4 +50,31 @@ it("the API takes the ids that core takes", () => {
   expect(names.filter((name) => takes({ node: name }))).toEqual(
     names.filter((name) => parseNodeId(name).ok || parsePeerId(name).ok),
   );
+});
+
+/** The pattern that the OpenAPI document gives for a field of a body. */
+function patternOf(api: typeof NODE_API | typeof SUBMITTER_API, path: string, field: string) {
+  const { content } = Object(openApiDocument(api, "0")).paths[path].post.requestBody;
+  return new RegExp(content["application/json"].schema.properties[field].pattern, "u");
+}
+
+it("the document allows the values that core takes", () => {
+  const steps = Array.from(
+    { length: 200 },
+    (_, n) => BigInt(n % 10) * 10n ** BigInt(Math.floor(n / 10)),
+  );
+  const near = steps.flatMap((step) => [step, LIMITS.valueMax - step, LIMITS.valueMax + step]);
+  const texts = [...near.map(String), "", "00", "007", "+7", " 7", "7\n", "1e3", "7.0"];
+  const pattern = patternOf(NODE_API, "/v1/votes", "value");
+  expect(texts.filter((text) => pattern.test(text))).toEqual(
+    texts.filter((text) => parseValue(text).ok),
+  );
+});
+
+it("the document allows the reasons that the submitter takes", () => {
+  const pattern = patternOf(SUBMITTER_API, "/v1/sender/freeze", "reason");
+  for (const reason of ["why", " why ", "", " ", "a\nb", "a\u0000"]) {
+    const isTaken = submitter.freeze.body.safeParse({ reason, operator: "ada" }).success;
+    expect([pattern.test(reason), isTaken], reason).toEqual(Array(2).fill(reason.includes("why")));
+  }
 });

@@ -8,6 +8,9 @@ type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReado
 // test/architecture/api-words.test.ts holds the two equal.
 export const API_LIMITS = { votesPerFrameMax: 256, operatorCharsMax: 100, reasonCharsMax: 500 };
 
+/** The longest that a request may wait for a status. */
+export const WAIT_MS_MAX = 60_000;
+
 export const txStatus = z.enum([
   "COLLECTING",
   "THRESHOLD_REACHED",
@@ -71,15 +74,23 @@ export const txId = z
     "must be 1 to 128 characters of A-Z a-z 0-9 . _ : - and begin with a letter or digit",
   )
   .describe("Transaction id.");
-export const peerId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/);
-export const nodeId = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/);
+export const peerId = z.string().regex(/^12D3KooW[1-9A-HJ-NP-Za-km-z]{44}$/, "must be a peer id");
+const nodeId = z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/);
+export const trustee = z.union([nodeId, peerId], "must be a node id or a peer id");
 
 export const text = z.string();
 export const flag = z.boolean();
 export const whole = z.int();
 /** A number beyond 2^53 as decimal text. */
-export const decimal = z.string().regex(/^[0-9]+$/);
-export const value = decimal.describe("Whole number from 0 to 18446744073709551615.");
+export const decimal = z.string().regex(/^(0|[1-9][0-9]*)$/);
+const U64_MAX = "18446744073709551615";
+export const value = decimal.describe(`Whole number from 0 to ${U64_MAX}, without leading zeros.`);
+/** Of the numbers with 20 digits, those that first differ from the largest at one place. */
+const belowMax = Array.from(U64_MAX).flatMap((digit, at) =>
+  at === 0 || digit === "0" ? [] : `${U64_MAX.slice(0, at)}[0-${+digit - 1}][0-9]{${19 - at}}`,
+);
+/** Exactly the values that a node takes. */
+export const u64 = text.regex(RegExp(`^(0|[1-9][0-9]{0,18}|${belowMax.join("|")}|${U64_MAX})$`));
 /** The format is not checked: an odd time in one trustee's vote must not spoil a whole answer. */
 export const time = z.string().meta({ format: "date-time" });
 
@@ -91,7 +102,19 @@ export const check = z.object({
 });
 export type Check = Json<typeof check>;
 
-/** The query parameter that bounds the entries of one answer. */
+/** The query parameter that continues a list. */
+export const cursor = (form: RegExp) =>
+  text.regex(form, "must be the `next` of the page before").optional().describe("The last `next`.");
+
+/** A query parameter of words, separated by commas. */
+export function listOf<Word extends string>({ options }: { readonly options: readonly Word[] }) {
+  const word = `(${options.join("|")})`;
+  return text
+    .regex(RegExp(`^${word}(,${word})*$`), `must be one or more of ${options.join(", ")}`)
+    .transform((list) => list.split(",") as Word[]);
+}
+
+/** A query parameter that bounds an answer: its entries, or the wait for it. */
 export function limit(usual: number, max: number) {
   const error = `must be a whole number from 1 to ${max}`;
   const digits = (input: unknown) => (/^[1-9][0-9]*$/.test(String(input)) ? Number(input) : input);

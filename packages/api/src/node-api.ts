@@ -1,14 +1,18 @@
 import { z } from "zod";
 import {
   API_LIMITS,
+  cursor,
   limit,
-  nodeId,
+  listOf,
   peerId,
   receiptReason,
   text,
+  trustee,
   txId,
-  value,
+  txStatus,
+  u64,
   violationType,
+  WAIT_MS_MAX,
 } from "./fields.ts";
 import * as answers from "./node-answers.ts";
 import { problemList } from "./problems.ts";
@@ -19,7 +23,7 @@ import { submissionDetail } from "./submitter-answers.ts";
 /** Described here and checked by the node: a malformed vote gets a receipt, and spoils no other vote. */
 const vote = z.unknown().meta({
   type: "object",
-  properties: z.toJSONSchema(z.object({ txId, value })).properties,
+  properties: z.toJSONSchema(z.object({ txId, value: u64 })).properties,
   required: ["txId", "value"],
 });
 
@@ -41,13 +45,7 @@ const ONE_VIOLATION = {
   tag: "Violations",
   costly: true,
   params: z.object({ tx: txId, peer: peerId, type: violationType }),
-  refusals: [
-    "TX_ID_INVALID",
-    "PEER_ID_INVALID",
-    "EVIDENCE_ID_INVALID",
-    "EVIDENCE_UNKNOWN",
-    "STORE_UNAVAILABLE",
-  ],
+  refusals: ["EVIDENCE_UNKNOWN", "STORE_UNAVAILABLE"],
 } as const;
 
 /** A node's HTTP API. */
@@ -62,7 +60,7 @@ export const NODE_API = {
       path: "/v1/votes",
       summary: "Cast this trustee's vote",
       description:
-        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt.",
+        "Idempotent for the same value. A second value is refused, because it would be a double vote. A refusal carries the node's signed receipt. TX_ABORTED has none: that vote is recorded, without effect.",
       body: vote,
       answer: answers.voteTaken,
       otherAnswers: { 202: answers.voteTaken },
@@ -73,22 +71,22 @@ export const NODE_API = {
       path: "/v1/votes/batch",
       summary: "Cast many votes",
       description:
-        "Each vote has its own result, in order, as if it had come alone. Only OVERLOADED may refuse the whole batch. An answer with that code anywhere has the header Retry-After.",
+        "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. An answer with OVERLOADED anywhere has the header Retry-After.",
       body: batch,
-      bodyRefusal: "BATCH_INVALID",
       // 256 votes with the longest ids are under 50 KiB.
       bodyBytesMax: 65_536,
       answer: answers.batchResults,
-      refusals: ["OVERLOADED"],
+      refusals: ["OVERLOADED", "STORE_UNAVAILABLE"],
     },
     transactions: {
       ...READ,
       path: "/v1/transactions",
       tag: "Transactions",
-      summary: "The newest transactions this node has in view",
+      summary: "The transactions in this node's memory, the last opened first",
+      costly: true,
       // Half a kilobyte each, and 50 bytes a vote.
-      query: z.object({ limit: limit(50, 200) }),
-      answer: z.object({ transactions: z.array(answers.transaction) }),
+      query: z.object({ after: cursor(/^[0-9]{16}:.{1,128}$/), limit: limit(50, 200) }),
+      answer: z.object({ transactions: z.array(answers.transaction), next: text.nullable() }),
     },
     transaction: {
       ...READ,
@@ -97,15 +95,13 @@ export const NODE_API = {
       summary: "One transaction",
       params: z.object({ txId }),
       query: z.object({
-        wait: text.optional().describe("Statuses to wait for, separated by commas."),
-        timeoutMs: z.coerce
-          .number()
-          .catch(5_000)
-          .default(5_000)
-          .describe("How long to wait, at most 60000."),
+        wait: listOf(txStatus)
+          .optional()
+          .describe("Statuses to wait for. The wait also ends when none of them can come."),
+        timeoutMs: limit(5_000, WAIT_MS_MAX).describe("How long to wait."),
       }),
       answer: answers.transaction,
-      refusals: ["TX_ID_INVALID", "TX_UNKNOWN", "TX_ARCHIVED"],
+      refusals: ["TX_UNKNOWN", "TX_ARCHIVED", "STORE_UNAVAILABLE"],
     },
     status: {
       ...READ,
@@ -135,7 +131,7 @@ export const NODE_API = {
       summary: "What the configured submitter answers on one submission",
       params: z.object({ txId }),
       answer: submissionDetail,
-      refusals: ["TX_ID_INVALID", "NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
+      refusals: ["NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
     },
     bans: {
       ...READ,
@@ -152,14 +148,11 @@ export const NODE_API = {
       description: "A page may be short or even empty: only `next: null` is the end.",
       costly: true,
       query: z.object({
-        after: text
-          .max(1_000, "must be the `next` of the page before")
-          .optional()
-          .describe("The `next` of the page before."),
+        after: cursor(/^.{1,1000}$/),
         // 300 bytes each.
         limit: limit(100, 1_000),
         tx: txId.optional(),
-        node: text.optional().describe("A node id or a peer id."),
+        node: trustee.optional(),
       }),
       answer: answers.evidencePage,
       refusals: ["STORE_UNAVAILABLE"],
@@ -190,10 +183,7 @@ export const NODE_API = {
         reason: z
           .enum(receiptReason.options, `must be one of ${receiptReason.options.join(", ")}`)
           .optional(),
-        node: z
-          .union([nodeId, peerId], "must be a node id or a peer id")
-          .optional()
-          .describe("Who refused: a node id or a peer id."),
+        node: trustee.optional().describe("Who refused."),
       }),
       answer: answers.receiptList,
     },

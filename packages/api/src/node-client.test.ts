@@ -72,7 +72,7 @@ test("a transaction nobody voted on is null, not an error", async () => {
   expect(await client.transaction("tx", { until: ["CONFIRMED"], timeoutMs: 10.4 })).toBeNull();
   expect(asked).toEqual([
     "GET /v1/transactions/a%3Ab",
-    "GET /v1/transactions/tx?wait=CONFIRMED&timeoutMs=10",
+    "GET /v1/transactions/tx?wait=CONFIRMED&timeoutMs=11",
   ]);
 });
 

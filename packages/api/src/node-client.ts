@@ -1,3 +1,4 @@
+import { WAIT_MS_MAX } from "./fields.ts";
 import type { TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
@@ -13,7 +14,7 @@ const RETRY_MS = 120_000;
 export type NodeClient = ReturnType<typeof createNodeClient>;
 
 interface WaitOptions extends CallOptions {
-  /** Statuses to wait for, at most `timeoutMs`. */
+  /** Statuses to wait for, at most `timeoutMs` and a minute. Look at the status that comes back. */
   readonly until?: readonly TransactionView["status"][];
   readonly timeoutMs?: number;
 }
@@ -37,7 +38,7 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
     /** A transaction's present state. Null when nobody has voted on it. */
     transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
       const wait = until && {
-        query: { wait: until, timeoutMs: Math.round(timeoutMs) },
+        query: { wait: until, timeoutMs: Math.min(Math.ceil(timeoutMs), WAIT_MS_MAX) },
         waitMs: timeoutMs,
       };
       try {

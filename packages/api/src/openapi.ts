@@ -39,7 +39,7 @@ function operation(operationId: string, route: Route): object {
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
     responses[status] = { description: summary, content: content(schema) };
-  const own = [route.bodyRefusal ?? [], route.refusals ?? []].flat();
+  const own = route.refusals ?? [];
   for (const status of new Set(own.map((name) => REFUSALS[name].status)))
     responses[status] = refusalResponse(own.filter((name) => REFUSALS[name].status === status));
   for (const range of ["4XX", "5XX"])

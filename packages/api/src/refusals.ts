@@ -20,7 +20,9 @@ const ANY_ROUTE = {
   INVALID_REQUEST: detailed(400, "the request is not well-formed HTTP"),
   INVALID_URL: { status: 400, message: "the URL is not well encoded" },
   INVALID_JSON: { status: 400, message: "the request body {problem}" },
+  PATH_INVALID: detailed(400, "an id in the path is malformed"),
   QUERY_INVALID: detailed(400, "a query parameter is wrong, or given twice"),
+  BODY_INVALID: detailed(400, "a field of the body is missing or wrong"),
   TOKEN_MISSING: { status: 401, message: "this needs a token (authorization: Bearer …)" },
   TOKEN_UNKNOWN: { status: 401, message: "this token is not known here (any more)" },
   ROLE_MISSING: {
@@ -99,25 +101,17 @@ const VOTES = {
 } as const satisfies Record<string, Row>;
 
 const NODE = {
-  BATCH_INVALID: detailed(400, "`votes` is no list, is empty, or is too long"),
-  PEER_ID_INVALID: detailed(400, "the peer id is malformed"),
-  EVIDENCE_ID_INVALID: detailed(400, "the type of violation is unknown"),
   TX_UNKNOWN: { status: 404, message: "nobody has voted on {txId}" },
   EVIDENCE_UNKNOWN: { status: 404, message: "no violation {id} is recorded" },
   NO_SUBMITTER: { status: 404, message: "no submitter is configured here" },
+  TX_ABORTED: { status: 409, message: "{txId} is aborted ({why}); start again with a new id" },
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),
 } as const satisfies Record<string, Row>;
 
-const BAD_ORDER = detailed(400, "`operator` or `reason` is missing, too long, or not one line");
-
 const SUBMITTER = {
-  RETRY_INVALID: BAD_ORDER,
-  FREEZE_INVALID: BAD_ORDER,
-  UNFREEZE_INVALID: BAD_ORDER,
-  LOWER_INVALID: BAD_ORDER,
   NEVER_QUEUED: {
     status: 404,
     code: "TX_UNKNOWN",
@@ -163,7 +157,7 @@ export const REFUSALS: Readonly<Record<RefusalName, Row>> = TABLE;
 
 const namesOf = (rows: Partial<typeof TABLE>) => Object.keys(rows) as readonly RefusalName[];
 export const ANY_ROUTE_REFUSALS = namesOf(ANY_ROUTE);
-export const VOTE_REFUSALS = namesOf(VOTES);
+export const VOTE_REFUSALS = [...namesOf(VOTES), "TX_ABORTED", "STORE_UNAVAILABLE"] as const;
 export const POSTGRES_REFUSALS = namesOf(POSTGRES);
 
 /** The header Retry-After of an answer that has a vote refused as OVERLOADED. */

@@ -14,12 +14,9 @@ export interface Route {
   readonly access: "open" | "read" | "vote" | "operate";
   /** It reads much of a store, or changes something by a person's order: a lower rate limit applies. */
   readonly costly?: true;
-  /** Ids. The server checks them with core's parsers, which say the same for HTTP and gossip. */
   readonly params?: z.ZodObject;
   readonly query?: z.ZodObject;
   readonly body?: z.ZodType;
-  /** Refuses a body that does not fit. */
-  readonly bodyRefusal?: Extract<RefusalName, `${string}_INVALID`>;
   /** Replaces the server's own limit. */
   readonly bodyBytesMax?: number;
   /** The body of HTTP 200. */
@@ -42,29 +39,28 @@ type Part<R extends Route, Name extends keyof Route> = R[Name] extends z.ZodType
   : undefined;
 
 /** A request that has passed its route's checks. */
-export interface Checked<R extends Route> {
-  readonly params: Readonly<Record<keyof Part<R, "params">, string>>;
-  readonly query: Part<R, "query">;
-  readonly body: Part<R, "body">;
-}
+export type Checked<R extends Route> = { readonly [Name in keyof typeof INVALID]: Part<R, Name> };
+
+const INVALID = { params: "PATH_INVALID", query: "QUERY_INVALID", body: "BODY_INVALID" } as const;
 
 export type Answer<R extends Route> = Json<R["answer"]>;
 
-/** Checks a request's query and body by its route's schemas, and refuses the first thing that is wrong. */
+/** Checks a request's path, query and body by its route's schemas, and refuses the first thing that is wrong. */
 export function checkRequest<R extends Route>(
   route: R,
   request: Readonly<Record<"params" | "query" | "body", unknown>>,
 ): Checked<R> | Refusal {
-  const query = route.query?.safeParse(request.query);
-  if (query?.success === false) return refuse("QUERY_INVALID", firstProblem(query.error));
-  const body = route.body?.safeParse(request.body);
-  if (body?.success === false)
-    return refuse(route.bodyRefusal ?? "INVALID_REQUEST", firstProblem(body.error));
-  return { params: request.params, query: query?.data, body: body?.data } as Checked<R>;
-}
-
-function firstProblem({ issues: [issue] }: z.ZodError): { readonly why: string } {
-  return { why: `${String(issue?.path[0] ?? "the body")} ${issue?.message}` };
+  const checked: Record<string, unknown> = {};
+  for (const part of ["params", "query", "body"] as const) {
+    const { data, error } = route[part]?.safeParse(request[part]) ?? {};
+    const [issue] = error?.issues ?? [];
+    if (issue !== undefined)
+      return refuse(INVALID[part], {
+        why: `${String(issue.path[0] ?? "the body")} ${issue.message}`,
+      });
+    checked[part] = data;
+  }
+  return checked as Checked<R>;
 }
 
 /** Whether JSON fits a schema. Unlike parsing, it drops no field that a newer server has added. */

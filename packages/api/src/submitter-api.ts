@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { API_LIMITS, type Json, limit, submissionState, text, txId } from "./fields.ts";
+import { API_LIMITS, cursor, type Json, limit, listOf, submissionState, txId } from "./fields.ts";
 import { POSTGRES_REFUSALS } from "./refusals.ts";
 import { type Api, OPERATIONS_ROUTES } from "./route.ts";
 import { problemList } from "./problems.ts";
@@ -7,8 +7,11 @@ import * as answers from "./submitter-answers.ts";
 
 function line(charsMax: number) {
   const error = `must be one line of 1 to ${charsMax} characters`;
-  const isOneLine = (input: string): boolean => !/\p{Cc}/u.test(input);
-  return z.string({ error }).trim().min(1, error).max(charsMax, error).refine(isOneLine, error);
+  return z
+    .string({ error })
+    .max(charsMax, error)
+    .regex(/^(?=.*\S)\P{Cc}+$/u, error)
+    .trim();
 }
 
 const order = z
@@ -18,12 +21,6 @@ const order = z
   )
   .describe("Who orders it, and why. Both are kept for ever.");
 export type OperatorRequest = Json<typeof order>;
-
-const STATES = `one or more of ${submissionState.options.join(", ")}`;
-const states = text
-  .transform((list) => list.split(",").map((word) => word.trim().toUpperCase()))
-  .pipe(z.array(z.enum(submissionState.options, { error: `must be ${STATES}` })))
-  .describe(`Separated by commas: ${STATES}.`);
 
 const READ = { method: "GET", access: "read", refusals: POSTGRES_REFUSALS } as const;
 const ORDER = { method: "POST", access: "operate", costly: true, body: order } as const;
@@ -65,11 +62,8 @@ export const SUBMITTER_API = {
       tag: "Submissions",
       summary: "Submissions, a page at a time",
       query: z.object({
-        state: states.optional(),
-        after: text
-          .regex(/^[0-9]{1,18}$/, "must be the next of the page before")
-          .optional()
-          .describe("The `next` of the page before."),
+        state: listOf(submissionState).optional(),
+        after: cursor(/^[0-9]{1,18}$/),
         // Half a kilobyte each.
         limit: limit(100, 500),
       }),
@@ -82,7 +76,7 @@ export const SUBMITTER_API = {
       summary: "One submission, with every nonce and every signed transaction it had",
       params,
       answer: answers.submissionDetail,
-      refusals: ["TX_ID_INVALID", "NEVER_QUEUED", ...POSTGRES_REFUSALS],
+      refusals: ["NEVER_QUEUED", ...POSTGRES_REFUSALS],
     },
     certificate: {
       ...READ,
@@ -91,7 +85,7 @@ export const SUBMITTER_API = {
       summary: "What trustees have signed about it: anybody may bring a result to the contract",
       params,
       answer: answers.certificate,
-      refusals: ["TX_ID_INVALID", "NOT_CERTIFIED", ...POSTGRES_REFUSALS],
+      refusals: ["NOT_CERTIFIED", ...POSTGRES_REFUSALS],
     },
     retry: {
       ...ORDER,
@@ -99,9 +93,8 @@ export const SUBMITTER_API = {
       tag: "Submissions",
       summary: "Queue a quarantined submission again",
       params,
-      bodyRefusal: "RETRY_INVALID",
       answer: answers.released,
-      refusals: ["TX_ID_INVALID", "NEVER_QUEUED", "NOT_QUARANTINED", ...POSTGRES_REFUSALS],
+      refusals: ["NEVER_QUEUED", "NOT_QUARANTINED", ...POSTGRES_REFUSALS],
     },
     sender: {
       ...READ,
@@ -115,7 +108,6 @@ export const SUBMITTER_API = {
       path: "/v1/sender/freeze",
       tag: "Sender",
       summary: "Sign nothing new with the account until it is unfrozen",
-      bodyRefusal: "FREEZE_INVALID",
       answer: answers.sender,
       refusals: ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS],
     },
@@ -124,7 +116,6 @@ export const SUBMITTER_API = {
       path: "/v1/sender/unfreeze",
       tag: "Sender",
       summary: "Let the account sign again",
-      bodyRefusal: "UNFREEZE_INVALID",
       answer: answers.sender,
       refusals: ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS],
     },
@@ -134,7 +125,6 @@ export const SUBMITTER_API = {
       tag: "Sender",
       summary:
         "Take the next nonce back to what endpoints agree on, after one has put it out of reach",
-      bodyRefusal: "LOWER_INVALID",
       answer: answers.sender,
       refusals: [
         "SENDER_UNKNOWN",

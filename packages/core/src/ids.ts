@@ -121,7 +121,7 @@ export function parseValue(input: unknown): Result<Value, ParseError> {
   const got = typeof input === "bigint" ? input.toString() : shown(input);
   return err({
     code: "VALUE_INVALID",
-    message: `value must be a whole number from 0 to ${LIMITS.valueMax} in decimal digits, but got ${got}`,
+    message: `value must be a whole number from 0 to ${LIMITS.valueMax} in decimal digits without leading zeros, but got ${got}`,
   });
 }
 

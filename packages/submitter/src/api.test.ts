@@ -96,20 +96,28 @@ it("submissions come in pages, oldest first, and by the states asked for", async
   const rest = await ask(`/v1/submissions?limit=2&after=${body.next}`);
   expect(rest.body).toMatchObject({ submissions: [{ txId: "c" }], next: null });
   await store.quarantine(lease, txIdOf("b"), "another value stands");
-  expect((await ask("/v1/submissions?state=quarantined")).body.submissions).toMatchObject([
+  expect((await ask("/v1/submissions?state=QUARANTINED")).body.submissions).toMatchObject([
     { txId: "b", state: "QUARANTINED", reason: "another value stands", value: "7" },
   ]);
 });
 
 it("a bad query, a bad id and an id that was never queued are refused", async () => {
   const { ask } = standby();
-  const bad = ["state=LOST", "limit=0", "limit=501", "limit=1e2", "after=", "after=x"];
+  const bad = [
+    "state=LOST",
+    "state=queued",
+    "limit=0",
+    "limit=501",
+    "limit=1e2",
+    "after=",
+    "after=x",
+  ];
   for (const query of [...bad, "state=QUEUED&state=ASSIGNED", `after=${"x".repeat(201)}`])
     expect(await ask(`/v1/submissions?${query}`), query).toMatchObject(
       refused(400, "QUERY_INVALID"),
     );
   expect(await ask("/v1/submissions/nobody")).toMatchObject(refused(404, "TX_UNKNOWN"));
-  expect(await ask("/v1/submissions/a%20b")).toMatchObject(refused(400, "TX_ID_INVALID"));
+  expect(await ask("/v1/submissions/a%20b")).toMatchObject(refused(400, "PATH_INVALID"));
 });
 
 it("a submission tells its nonces, what was signed for them and every move, and no other field", async () => {
@@ -134,7 +142,7 @@ it("a retry queues only a quarantined submission, needs a name and a reason, and
   const wrong = [{ operator: " " }, { reason: "two\nlines" }, { reason: "x".repeat(501) }];
   const partial = [{}, { operator: "ada" }, { reason: "why" }];
   for (const body of [...partial, ...wrong.map((one) => ({ ...WHO, ...one }))])
-    expect(await retry(body)).toMatchObject(refused(400, "RETRY_INVALID"));
+    expect(await retry(body)).toMatchObject(refused(400, "BODY_INVALID"));
   expect((await store.get(txIdOf("a")))?.state).toBe("QUARANTINED");
   const kept = { by: WHO.operator, reason: WHO.reason };
   expect(await retry(WHO)).toEqual({

@@ -13,7 +13,7 @@ import {
   isoTime,
   parseTxId,
   scoreAt,
-  type TxId,
+  unwrap,
 } from "@quorate/core";
 import {
   type AuditLog,
@@ -59,14 +59,7 @@ type Add = <R extends Route>(route: R, handle: Handler<R>) => void;
 /** The submitter's HTTP API. PostgreSQL and the chain tell and do all of it, so a standby answers as the leader does. */
 export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiContext): void {
   const { clusterId, version, schema, submissions, history, service, clock } = context;
-  const add: Add = (route, handle) =>
-    serve(app, route, async (request, reply) => {
-      try {
-        return await handle(request, reply);
-      } catch (error) {
-        return postgresRefusal(error);
-      }
-    });
+  const add: Add = (route, handle) => serve(app, route, handle, postgresRefusal);
   add(routes.status, async () => ({
     clusterId,
     version,
@@ -127,38 +120,34 @@ function addSubmissionRoutes(add: Add, { submissions }: SubmitterApiContext): vo
     );
     return { submissions: page.submissions.map(submissionJson), next: page.next };
   });
-  add(routes.submission, ({ params }) =>
-    withTxId(params, async (txId) => {
-      const detail = await submissions.detail(txId, within());
-      if (detail === null) return refuse("NEVER_QUEUED", { txId });
-      const slots = detail.slots.map(({ certified: _certified, items, attempts, ...slot }) => ({
-        ...slot,
-        results: items.length,
-        attempts: attempts.map(({ raw: _raw, ...attempt }) => attempt),
-      }));
-      return {
-        ...submissionJson(detail.submission),
-        ...jsonOf({ slots, history: detail.history }),
-      };
-    }),
-  );
-  add(routes.certificate, ({ params }) =>
-    withTxId(params, async (txId) => {
-      const found = await submissions.certificateOf(txId, within());
-      return found === null ? refuse("NOT_CERTIFIED", { txId }) : certificateToJson(found);
-    }),
-  );
-  add(routes.retry, ({ params, body: { operator, reason } }) =>
-    withTxId(params, async (txId) => {
-      const outcome = await submissions.release(txId, operator, reason, within());
-      if (outcome === "released") return { txId, outcome, by: operator, reason };
-      if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId });
-      const found = await submissions.get(txId, within());
-      const state =
-        found === null ? "gone" : found.archivedAtMs === null ? found.state : "archived";
-      return refuse("NOT_QUARANTINED", { txId, state });
-    }),
-  );
+  add(routes.submission, async ({ params }) => {
+    const txId = unwrap(parseTxId(params.txId));
+    const detail = await submissions.detail(txId, within());
+    if (detail === null) return refuse("NEVER_QUEUED", { txId });
+    const slots = detail.slots.map(({ certified: _certified, items, attempts, ...slot }) => ({
+      ...slot,
+      results: items.length,
+      attempts: attempts.map(({ raw: _raw, ...attempt }) => attempt),
+    }));
+    return {
+      ...submissionJson(detail.submission),
+      ...jsonOf({ slots, history: detail.history }),
+    };
+  });
+  add(routes.certificate, async ({ params }) => {
+    const txId = unwrap(parseTxId(params.txId));
+    const found = await submissions.certificateOf(txId, within());
+    return found === null ? refuse("NOT_CERTIFIED", { txId }) : certificateToJson(found);
+  });
+  add(routes.retry, async ({ params, body: { operator, reason } }) => {
+    const txId = unwrap(parseTxId(params.txId));
+    const outcome = await submissions.release(txId, operator, reason, within());
+    if (outcome === "released") return { txId, outcome, by: operator, reason };
+    if (outcome === "unknown") return refuse("NEVER_QUEUED", { txId });
+    const found = await submissions.get(txId, within());
+    const state = found === null ? "gone" : found.archivedAtMs === null ? found.state : "archived";
+    return refuse("NOT_QUARANTINED", { txId, state });
+  });
 }
 
 function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
@@ -188,11 +177,6 @@ function addSenderRoutes(add: Add, context: SubmitterApiContext): void {
     if (next === null) return refuse("NOT_FROZEN");
     return next === before.nextNonce ? refuse("NONCE_USED", { next, floor }) : senderJson(context);
   });
-}
-
-async function withTxId<T>(params: { readonly txId: string }, handle: (txId: TxId) => Promise<T>) {
-  const txId = parseTxId(params.txId);
-  return txId.ok ? handle(txId.value) : refuse("TX_ID_INVALID", { why: txId.error.message });
 }
 
 const submissionJson = ({ certificate: _certificate, ...shown }: Submission) => jsonOf(shown);

@@ -168,7 +168,7 @@ async function oddRequests(app: LocalApp): Promise<readonly OddRequest[]> {
     return (get.parameters ?? []).flatMap(({ name, in: place }): readonly OddRequest[] => {
       if (place === "path") return ODD_TEXTS.map((text) => [path(text)]);
       // These two act together only, and most values would make the request wait.
-      const texts = name === "timeoutMs" ? ["-1&wait=x", "1.5&wait=x"] : ODD_TEXTS;
+      const texts = name === "timeoutMs" ? ["-1&wait=CONFIRMED", "1.5&wait=CONFIRMED"] : ODD_TEXTS;
       const query = `${path()}?${name === "wait" ? "timeoutMs=1&" : ""}${name}=`;
       return [...texts, `a&${name}=b`].map((text) => [query + text]);
     });

@@ -112,7 +112,7 @@ async function perform(
           (receipt) => receipt.outcome,
           (error: unknown) => {
             if (!(error instanceof ApiError) || error.code === "UNREACHABLE") throw error;
-            return `refused, ${error.code}`;
+            return error.code === "TX_ABORTED" ? "RECORDED, aborted" : `refused, ${error.code}`;
           },
         );
       say(`${nodeId} votes ${value}: ${outcome}`);

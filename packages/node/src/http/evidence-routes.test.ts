@@ -64,6 +64,7 @@ it("refuses a bad query or id, what is not recorded, and all while etcd is away"
     "tx=a/b",
     "after=nowhere",
     "node=a&node=b",
+    "node=No%20Name",
   ])
     expect(await ask(`/v1/evidence?${query}`), query).toMatchObject(refused(400, "QUERY_INVALID"));
   for (const url of [urlOf("tx-b"), `${urlOf("tx-b")}/file`])

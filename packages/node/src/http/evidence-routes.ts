@@ -14,7 +14,6 @@ import {
   isoTime,
   makeEvidenceFile,
   type PeerId,
-  parseEvidenceId,
   parseTxId,
   unwrap,
   utf8,
@@ -64,11 +63,9 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.bans, () => ({
     bans: [...context.node.view.banRecords.values()].map(banJson),
   }));
-  serve(app, routes.evidence, ({ query }) => listed(context, query).catch(listRefusal));
-  serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told).catch(storeRefusal));
-  serve(app, routes.evidenceFile, ({ params }) =>
-    withOne(context, params, fileOf).catch(storeRefusal),
-  );
+  serve(app, routes.evidence, ({ query }) => listed(context, query), listRefusal);
+  serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told), storeRefusal);
+  serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
 }
 
 function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEntry): BanView {
@@ -78,7 +75,7 @@ function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEnt
 }
 
 /** A store that can't be reached is no bug of ours, and the caller may try again. */
-function storeRefusal(error: unknown): Refusal {
+export function storeRefusal(error: unknown): Refusal {
   const timedOut = error instanceof Error && error.name === "TimeoutError";
   if (!timedOut && !(error instanceof StoreError && error.retryable)) throw error;
   return refuse("STORE_UNAVAILABLE");
@@ -147,16 +144,11 @@ async function withOne<T>(
   { tx, peer, type }: Checked<typeof routes.evidenceOf>["params"],
   answer: (context: EvidenceContext, violation: Violation) => Promise<T>,
 ): Promise<T | Refusal> {
-  const id = parseEvidenceId(`${tx}/${peer}/${type}`);
-  if (!id.ok) {
-    const { code, message: why } = id.error;
-    const isOfPart = code === "TX_ID_INVALID" || code === "PEER_ID_INVALID";
-    return refuse(isOfPart ? code : "EVIDENCE_ID_INVALID", { why });
-  }
-  const violations = await context.store.readViolations(id.value.txId, { signal: signal() });
-  const { peerId } = id.value;
-  const violation = violations.find((v) => v.peerId === peerId && v.type === id.value.type);
-  if (violation === undefined) return refuse("EVIDENCE_UNKNOWN", { id: evidenceIdText(id.value) });
+  const violations = await context.store.readViolations(unwrap(parseTxId(tx)), {
+    signal: signal(),
+  });
+  const violation = violations.find((v) => v.peerId === peer && v.type === type);
+  if (violation === undefined) return refuse("EVIDENCE_UNKNOWN", { id: `${tx}/${peer}/${type}` });
   return answer(context, violation);
 }
 

@@ -10,9 +10,9 @@ import { addRoutes } from "./routes.ts";
 const cluster = kit.testCluster({ trustees: 3, threshold: 2 });
 const OVERLOADED = { error: { code: "OVERLOADED", receipt: { reason: "overloaded" } } };
 
-/** A node in memory with its routes. Its clock stands still, so all the votes that it has taken wait. */
-async function fullNode() {
-  const { clock, store } = await testTally(cluster.set);
+/** A node in memory with its routes. Its clock stands still. */
+async function startNode() {
+  const { clock, store, etcd, epochVersion } = await testTally(cluster.set);
   const own = kit.nodeAt(cluster, 0);
   const { clusterId, fingerprint: first } = cluster.set;
   const finality = { kind: "finalized" } as const;
@@ -61,31 +61,116 @@ async function fullNode() {
   const { app } = createOpsServer({ ...listen, checks: () => [], tokens: () => [entry] });
   addRoutes(app, { ...shared, ...self, node });
   await app.ready();
-  for (let i = 0; i < LIMITS.intakeVotesMin.calm; i++)
-    void node.cast(kit.txIdOf(`taken-${i}`), kit.valueOf(7));
-  const post = async (url: string, payload: object) => {
+  const ask = async (url: string, payload?: object) => {
     const headers = { authorization: `Bearer ${token}` };
-    const response = await app.inject({ method: "POST", url, headers, payload });
-    kit.assertDocumented(NODE_API, "POST", url, response);
+    const method = payload === undefined ? "GET" : "POST";
+    const response = await app.inject({ method, url, headers, ...(payload && { payload }) });
+    kit.assertDocumented(NODE_API, method, url, response);
     return [response.statusCode, response.headers["retry-after"], response.json()];
   };
-  return { clock, node, post };
+  /** The other two trustees vote. */
+  const others = async (id: string, values: readonly number[], nowMs = clock.nowMs()) => {
+    const votes = values.map((value, i) => kit.vote(cluster, i + 1, id, value));
+    await kit.castVotes(store, cluster.set, epochVersion, { txId: kit.txIdOf(id), votes, nowMs });
+    await clock.advance(10);
+  };
+  return { clock, node, etcd, ask, others };
+}
+
+/** All the votes that it has taken wait. */
+async function fullNode() {
+  const world = await startNode();
+  for (let i = 0; i < LIMITS.intakeVotesMin.calm; i++)
+    void world.node.cast(kit.txIdOf(`taken-${i}`), kit.valueOf(7));
+  return world;
 }
 
 const batchOf = (...txIds: string[]) => ({ votes: txIds.map((txId) => ({ txId, value: "7" })) });
 
 test("an overloaded node refuses a vote, or a whole batch of new ids, with 503 and Retry-After", async () => {
-  const { post } = await fullNode();
-  expect(await post("/v1/votes", { txId: "a", value: "7" })).toMatchObject([503, "1", OVERLOADED]);
-  expect(await post("/v1/votes/batch", batchOf("a", "b"))).toMatchObject([503, "1", OVERLOADED]);
+  const { ask } = await fullNode();
+  expect(await ask("/v1/votes", { txId: "a", value: "7" })).toMatchObject([503, "1", OVERLOADED]);
+  expect(await ask("/v1/votes/batch", batchOf("a", "b"))).toMatchObject([503, "1", OVERLOADED]);
 });
 
 test("a vote that an overloaded node has taken is not refused with the rest of its batch", async () => {
-  const { clock, node, post } = await fullNode();
-  const answer = post("/v1/votes/batch", batchOf("a", "taken-0"));
+  const { clock, node, ask } = await fullNode();
+  const answer = ask("/v1/votes/batch", batchOf("a", "taken-0"));
   await vi.waitUntil(() => node.receipts.recent().length > 0);
   await clock.advance(1_000);
   const results = [{ httpStatus: 503, ...OVERLOADED }, { outcome: "RECORDED" }];
   expect(await answer).toMatchObject([200, "1", { results }]);
-  expect(await post("/v1/votes/batch", batchOf("taken-1"))).toMatchObject([200, undefined, {}]);
+  expect(await ask("/v1/votes/batch", batchOf("taken-1"))).toMatchObject([200, undefined, {}]);
+});
+
+const refused = (status: number, code: string) => [status, undefined, { error: { code } }];
+const told = (status: string) => [200, undefined, { status }];
+
+test("a vote on an aborted transaction is recorded, and answered with TX_ABORTED", async () => {
+  const { clock, node, ask, others } = await startNode();
+  await others("a", [7, 8]);
+  const answer = ask("/v1/votes", { txId: "a", value: "9" });
+  await vi.waitUntil(() =>
+    clock.advance(100).then(() => node.view.votes(kit.txIdOf("a")).size === 3),
+  );
+  expect(await answer).toMatchObject(refused(409, "TX_ABORTED"));
+  node.view.forget(kit.txIdOf("a"));
+  const error = { code: "TX_ABORTED", message: expect.stringContaining("(SPLIT_VOTE)") };
+  expect(await ask("/v1/votes/batch", { votes: [{ txId: "a", value: "9" }] })).toMatchObject([
+    200,
+    undefined,
+    { results: [{ httpStatus: 409, error }] },
+  ]);
+});
+
+test("a wait ends when no wanted status can come any more", { timeout: 20_000 }, async () => {
+  const { clock, node, ask, others } = await startNode();
+  const wait = (id: string, list: string) =>
+    ask(`/v1/transactions/${id}?timeoutMs=60000&wait=${list}`);
+  await others("a", [7, 8]);
+  const waiting = vi.spyOn(node.committed, "nextChange");
+  const early = wait("a", "CONFIRMED");
+  await vi.waitUntil(() => waiting.mock.calls.length > 0);
+  await Promise.all([node.cast(kit.txIdOf("a"), kit.valueOf(9)), clock.advance(1_000)]);
+  expect(await early).toMatchObject(told("ABORTED_BYZANTINE"));
+  expect(await wait("a", "CONFIRMED")).toMatchObject(told("ABORTED_BYZANTINE"));
+  await others("b", [7, 7]);
+  expect(await wait("b", "COLLECTING")).toMatchObject(told("THRESHOLD_REACHED"));
+});
+
+test.each(["wait=confirmed", "wait=", "timeoutMs=soon", "timeoutMs=60001"])(
+  "%s is refused, not ignored",
+  async (query) => {
+    const { ask } = await startNode();
+    expect(await ask(`/v1/transactions/a?${query}`)).toMatchObject(refused(400, "QUERY_INVALID"));
+  },
+);
+
+test("without etcd a transaction is unavailable, which is no internal error", async () => {
+  const { ask, etcd } = await startNode();
+  etcd.isAway = true;
+  expect(await ask("/v1/transactions/a")).toMatchObject(refused(503, "STORE_UNAVAILABLE"));
+});
+
+test("pages have each transaction once, though votes come in between", async () => {
+  const { clock, ask, others } = await startNode();
+  const nowMs = clock.nowMs();
+  for (const [i, id] of ["e", "a", "b", "c", "d"].entries())
+    await others(id, [7], nowMs + Math.min(i, 1));
+  const page = async (after = "") => {
+    const [, , { transactions, next }] = await ask(`/v1/transactions?limit=2${after}`);
+    return { ids: transactions.map(({ txId }: { txId: string }) => txId).join(""), next };
+  };
+  const first = await page();
+  await others("a", [7, 7]);
+  await others("new", [7]);
+  const second = await page(`&after=${first.next}`);
+  const last = await page(`&after=${second.next}`);
+  expect([first.ids, second.ids, last]).toEqual(["dc", "ba", { ids: "e", next: null }]);
+});
+
+test("a body that is too large is told the limit of its own route", async () => {
+  const { ask } = await startNode();
+  const [, , { error }] = await ask("/v1/votes/batch", { votes: ["x".repeat(70_000)] });
+  expect(error.message).toContain("65536 bytes");
 });

@@ -1,4 +1,11 @@
-import { type CastVote, NODE_API, RETRY_AFTER_SECONDS, Refusal, refuse } from "@quorate/api";
+import {
+  type CastVote,
+  NODE_API,
+  RETRY_AFTER_SECONDS,
+  Refusal,
+  type Route,
+  refuse,
+} from "@quorate/api";
 import {
   assert,
   type FinalDecision,
@@ -9,21 +16,21 @@ import {
   type TxId,
   type TxSnapshot,
   type TxStatus,
+  TX_STATUSES,
+  unwrap,
 } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyStore } from "@quorate/ports";
-import { type OpsServer, serve } from "@quorate/telemetry";
-import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
+import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
+import { addEvidenceRoutes, type EvidenceContext, storeRefusal } from "./evidence-routes.ts";
 import { refusalOf, refuseRequest } from "./local-refusal.ts";
 import { addReceiptRoutes, type ReceiptContext } from "./receipt-routes.ts";
-import { recentTransactions, type StatusContext, statusJson, transactionJson } from "./views.ts";
+import { type StatusContext, statusJson, transactionJson, transactionPage } from "./views.ts";
 
 const { routes } = NODE_API;
 
 /** How long POST /v1/votes waits for the record before it answers PENDING, in ms. */
 const VOTE_WAIT_MS = 10_000;
-/** The longest a GET with `wait` stays open, in ms. */
-const LONG_POLL_MS_MAX = 60_000;
 /** How long an answer waits for the contract at most, in ms. */
 const LOOK_MS = 3_000;
 
@@ -35,7 +42,9 @@ export interface RouteContext extends EvidenceContext, ReceiptContext, StatusCon
 /** The node's HTTP API. */
 export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   const { node, nodeId } = context;
-  serve(app, routes.vote, async ({ body }, reply) => {
+  const add = <R extends Route>(route: R, handle: Handler<R>) =>
+    serve(app, route, handle, storeRefusal);
+  add(routes.vote, async ({ body }, reply) => {
     const result = await withTimeout((timeout) => castOne(context, body, timeout));
     if (isOverloaded(result)) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (result instanceof Refusal) return result;
@@ -43,7 +52,7 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     return { ...result, nodeId };
   });
 
-  serve(app, routes.voteBatch, async ({ body }, reply) => {
+  add(routes.voteBatch, async ({ body }, reply) => {
     const whole = refuseWholeBatch(context, body.votes);
     if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (whole !== null) return whole;
@@ -59,11 +68,10 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     return { nodeId, results };
   });
 
-  serve(app, routes.transaction, async ({ params, query: { wait, timeoutMs } }) => {
-    const txId = parseTxId(params.txId);
-    if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-    if (wait !== undefined) await waitFor(context, txId.value, wait.split(","), timeoutMs);
-    const snapshot = await snapshotOf(context, txId.value);
+  add(routes.transaction, async ({ params, query: { wait, timeoutMs } }) => {
+    const txId = unwrap(parseTxId(params.txId));
+    if (wait !== undefined) await waitFor(context, txId, wait, timeoutMs);
+    const snapshot = await snapshotOf(context, txId);
     const { status, decision } = snapshot;
     if (status === null && decision === null) return refuse("TX_UNKNOWN", params);
     const standing = await standingOf(context, snapshot);
@@ -72,13 +80,8 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     return transactionJson(snapshot, standing);
   });
 
-  serve(app, routes.transactions, ({ query }) => {
-    const found = recentTransactions(node.view, query.limit);
-    return { transactions: found.map((tx) => transactionJson(tx, node.standingOf(tx))) };
-  });
-
-  serve(app, routes.status, () => statusJson(context));
-
+  add(routes.transactions, ({ query }) => transactionPage(node, query));
+  add(routes.status, () => statusJson(context));
   addEvidenceRoutes(app, context);
   addReceiptRoutes(app, context);
 }
@@ -124,12 +127,16 @@ async function castOne(
   const outcome = await Promise.race([context.node.cast(txId.value, value.value), timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
     return refused(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
-  return {
-    txId: txId.value,
-    value: value.value.toString(),
-    outcome: outcome === null ? "PENDING" : "RECORDED",
-    status: statusOf(context.node, txId.value),
-  };
+  const cast = { txId: txId.value, value: value.value.toString() };
+  const seen = statusOf(context.node, cast.txId);
+  if (outcome === null) return { ...cast, outcome: "PENDING", status: seen };
+  if (seen !== null && seen !== "ABORTED_BYZANTINE")
+    return { ...cast, outcome: "RECORDED", status: seen };
+  // A vote may be repeated long after its transaction has left the view.
+  const snapshot = await snapshotOf(context, cast.txId);
+  const { status } = context.node.standingOf(snapshot);
+  if (status !== "ABORTED_BYZANTINE") return { ...cast, outcome: "RECORDED", status };
+  return refuse("TX_ABORTED", { ...cast, why: snapshot.record?.reason ?? "signed by trustees" });
 }
 
 /** One timer serves all votes of a request, and ends with it. */
@@ -160,19 +167,24 @@ function archivedOutcome(decision: FinalDecision, { value }: Standing): string {
 async function waitFor(
   context: RouteContext,
   txId: TxId,
-  statuses: readonly string[],
+  wanted: readonly TxStatus[],
   timeoutMs: number,
 ): Promise<void> {
-  const bounded = Math.min(Math.max(Math.ceil(timeoutMs), 0), LONG_POLL_MS_MAX);
-  const signal = AbortSignal.timeout(bounded);
+  const signal = AbortSignal.timeout(timeoutMs);
   const { node } = context;
   // Of what was settled before this node started no change comes any more.
   const known = await snapshotOf(context, txId);
   if (known.status === "CONFIRMED") await node.lookAtContract(txId, { signal });
-  if (isArchived(known) || statuses.includes(node.standingOf(known).status ?? "")) return;
-  const isOver = (): boolean =>
-    node.view.isArchived(txId) || statuses.includes(statusOf(node, txId) ?? "");
+  if (isArchived(known) || endsWait(wanted, node.standingOf(known).status)) return;
+  const isOver = () => node.view.isArchived(txId) || endsWait(wanted, statusOf(node, txId));
   while (!signal.aborted && !isOver()) await node.committed.nextChange(txId, { signal });
+}
+
+/** A wait ends at a wanted status, and when none can come any more. */
+function endsWait(wanted: readonly TxStatus[], status: TxStatus | null): boolean {
+  if (status === null) return false;
+  const later = status === "CONFIRMED" ? [] : TX_STATUSES.slice(TX_STATUSES.indexOf(status) + 1);
+  return wanted.includes(status) || !later.some((one) => wanted.includes(one));
 }
 
 function statusOf(node: TrusteeNode, txId: TxId): TxStatus | null {

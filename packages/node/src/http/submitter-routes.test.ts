@@ -64,7 +64,7 @@ it.each([
 
 it("asks for a submission by its id only, and tells unknown from unavailable", async () => {
   const { world, submission } = await begin();
-  expect(await submission("..%2Fsender")).toEqual([400, "TX_ID_INVALID"]);
+  expect(await submission("..%2Fsender")).toEqual([400, "PATH_INVALID"]);
   expect(world.asked).toEqual([]);
   world.answer = says(404, '{"error":{"code":"TX_UNKNOWN"}}');
   expect(await submission("tx-1")).toEqual([404, "TX_UNKNOWN"]);

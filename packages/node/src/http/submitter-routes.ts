@@ -8,7 +8,7 @@ import {
   type SubmissionDetailView,
   type SubmitterOverview,
 } from "@quorate/api";
-import { ok, parseJson, parseTxId } from "@quorate/core";
+import { ok, parseJson } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
 /** The longest that the submitter is waited for, in ms: a web page waits for the answer. */
@@ -91,9 +91,7 @@ async function submission(
   name: string,
 ): Promise<SubmissionDetailView | Refusal> {
   if (link.url === null) return refuse("NO_SUBMITTER");
-  const txId = parseTxId(name);
-  if (!txId.ok) return refuse("TX_ID_INVALID", { why: txId.error.message });
-  const path = `/v1/submissions/${encodeURIComponent(txId.value)}`;
+  const path = `/v1/submissions/${encodeURIComponent(name)}`;
   const answer = await ask(link, link.url + path);
   if (answer.ok && typeof answer.body === "object" && answer.body !== null)
     return answer.body as SubmissionDetailView;

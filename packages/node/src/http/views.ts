@@ -68,8 +68,23 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
 }
 
 /** The newest transactions in view, newest first; those that are known in part only are left out. */
-export function recentTransactions(view: TallyView, limit: number): readonly TxSnapshot[] {
+function recentTransactions(view: TallyView, limit: number): readonly TxSnapshot[] {
   return view.recent(limit).flatMap((txId) => knownIn(view, txId) ?? []);
+}
+
+/** A page of them by the time of opening. That never changes, so no page repeats or skips one. */
+export function transactionPage(
+  node: Pick<TrusteeNode, "view" | "standingOf">,
+  { after, limit }: { readonly after?: string | undefined; readonly limit: number },
+) {
+  const older = recentTransactions(node.view, node.view.size)
+    .map((tx) => ({ tx, at: `${String(tx.record?.openedAtMs ?? 0).padStart(16, "0")}:${tx.txId}` }))
+    .filter(({ at }) => after === undefined || at < after)
+    .sort((a, b) => (a.at < b.at ? 1 : -1));
+  return {
+    transactions: older.slice(0, limit).map(({ tx }) => transactionJson(tx, node.standingOf(tx))),
+    next: older.length > limit ? (older[limit - 1]?.at ?? null) : null,
+  };
 }
 
 /** Null for one that was purged or that the view has joined in the middle. */

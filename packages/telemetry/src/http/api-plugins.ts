@@ -36,8 +36,3 @@ export function addApiPlugins(app: FastifyInstance): void {
     },
   });
 }
-
-/** For a route that reads much of a store, or changes something by a person's order. */
-export const COSTLY = {
-  config: { rateLimit: { max: TELEMETRY_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } },
-} as const;

@@ -6,14 +6,13 @@ import { systemErrorCode } from "../errors.ts";
  * Tells what a client may know of an error that a request ended in: the reason when the request was at fault,
  * nothing but "internal error" when the server was. This is the only table of Fastify's error codes.
  */
-export function refusalOf(error: unknown): Refusal {
+export function refusalOf(error: unknown, bytes: number = LIMITS.httpBodyBytesMax): Refusal {
   if (error instanceof Refusal) return error;
   const status = statusOf(error);
   if (status >= 500) return refuse("INTERNAL");
-  const code = systemErrorCode(error) ?? "";
-  switch (code) {
+  switch (systemErrorCode(error) ?? "") {
     case "FST_ERR_CTP_BODY_TOO_LARGE":
-      return refuse("BODY_TOO_LARGE", { bytes: LIMITS.httpBodyBytesMax });
+      return refuse("BODY_TOO_LARGE", { bytes });
     case "FST_ERR_CTP_EMPTY_JSON_BODY":
       return refuse("INVALID_JSON", { problem: "is empty where JSON was announced" });
     case "FST_ERR_CTP_INVALID_JSON_BODY":

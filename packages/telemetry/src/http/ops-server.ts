@@ -198,7 +198,7 @@ function readyReport({ starting, checks: check, logger }: OpsServerOptions): Rea
 function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
   app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
   app.setErrorHandler((error, request, reply) => {
-    const { status, body } = refusalOf(error);
+    const { status, body } = refusalOf(error, request.routeOptions.bodyLimit);
     if (status >= 500) {
       // The route's pattern, not the URL: what a client sends does not belong in the log.
       const route = request.routeOptions.url ?? "none";

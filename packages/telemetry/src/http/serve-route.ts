@@ -1,6 +1,8 @@
 import { type Answer, type Checked, checkRequest, Refusal, type Route } from "@quorate/api";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { COSTLY } from "./api-plugins.ts";
+import { TELEMETRY_LIMITS } from "../limits.ts";
+
+const COSTLY = { rateLimit: { max: TELEMETRY_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
 
 /** A text is JSON already, and is sent byte for byte. */
 type Outcome<R extends Route> = Answer<R> | Refusal | string;
@@ -10,17 +12,26 @@ export type Handler<R extends Route> = (
   reply: Pick<FastifyReply, "code" | "header">,
 ) => Outcome<R> | Promise<Outcome<R>>;
 
-/** Serves a route as its contract says. The handler sees only requests that pass the contract's checks. */
-export function serve<R extends Route>(app: FastifyInstance, route: R, handle: Handler<R>): void {
+/**
+ * Serves a route as its contract says. The handler sees only requests that pass the contract's checks.
+ * @param refusalOf tells what an error of the handler means to a caller, or throws it again
+ */
+export function serve<R extends Route>(
+  app: FastifyInstance,
+  route: R,
+  handle: Handler<R>,
+  refusalOf?: (error: unknown) => Refusal,
+): void {
   const { method, path, access, costly, bodyBytesMax } = route;
   app.route({
     method,
     url: path,
-    config: { access, ...(costly ? COSTLY.config : {}) },
+    config: { access, ...(costly ? COSTLY : {}) },
     ...(bodyBytesMax === undefined ? {} : { bodyLimit: bodyBytesMax }),
     handler: async (request, reply) => {
       const checked = checkRequest(route, request);
-      const outcome = checked instanceof Refusal ? checked : await handle(checked, reply);
+      if (checked instanceof Refusal) return sendRefusal(reply, checked);
+      const outcome = await Promise.try(handle, checked, reply).catch(refusalOf);
       if (outcome instanceof Refusal) return sendRefusal(reply, outcome);
       return reply.type("application/json; charset=utf-8").send(outcome);
     },

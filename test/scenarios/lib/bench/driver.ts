@@ -110,13 +110,15 @@ export class Driver {
       if (this.#stopped) return;
       // A batch has a status for each vote, and is parsed only when one of them is a refusal.
       const isMixed = answer.status === 200 && answer.body.includes('"error"');
-      const results: readonly { httpStatus: number }[] = isMixed
+      const results: readonly { httpStatus: number; error?: { code: string } }[] = isMixed
         ? JSON.parse(answer.body).results
         : [];
       open = open.filter((_, i) => {
         const status = results[i]?.httpStatus ?? answer.status;
         if (status === 0 || status === 429 || status === 503) return true;
-        if (status < 300) this.votes.cast++;
+        // A vote on an aborted transaction is recorded too.
+        const said = results[i]?.error?.code ?? answer.body;
+        if (status < 300 || said.includes("TX_ABORTED")) this.votes.cast++;
         else this.refusal ??= `a node refused a vote: ${status} ${answer.body.slice(0, 300)}`;
         return false;
       });

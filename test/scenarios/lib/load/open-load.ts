@@ -180,7 +180,8 @@ export class OpenLoad {
 
   #take(ballot: Ballot, due: Due, answer: Answer | undefined): void {
     const { txId, value } = due.tx;
-    if (answer?.outcome === "RECORDED") {
+    // A vote on an aborted transaction is recorded too.
+    if (answer?.outcome === "RECORDED" || answer?.error?.code === "TX_ABORTED") {
       this.accepted.set(`${txId}/${ballot.name}`, value);
       return;
     }

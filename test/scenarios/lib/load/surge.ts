@@ -90,7 +90,9 @@ export class Surge {
       const body = (await response.json()) as Result & { readonly results?: readonly Result[] };
       const pauseMs = 1_000 * Number(response.headers.get("retry-after"));
       const again = txIds.filter((txId, i) => {
-        const { outcome, error } = body.results?.[i] ?? body;
+        const { outcome: told, error } = body.results?.[i] ?? body;
+        // A vote on an aborted transaction is recorded too.
+        const outcome = error?.code === "TX_ABORTED" ? "RECORDED" : told;
         if (error?.code !== "OVERLOADED") this.taken.add(txId);
         else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
         if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);

@@ -95,7 +95,8 @@ it("a ban for a minority vote ends with the same charter, which the banned trust
   await traitor.stop();
   traitor = await startMisbehavingPeer(cluster, node(5).nodeId);
   await traitor.publish(txIdOf("tx-m"), valueOf(7));
-  for (const number of [1, 2, 3]) await api(number).vote("tx-m", number === 3 ? "8" : "7");
+  for (const number of [1, 2]) await api(number).vote("tx-m", "7");
+  await expect(api(3).vote("tx-m", "8")).rejects.toMatchObject({ code: "TX_ABORTED" });
   await banOf("trustee-3").toMatchObject({ reason: "MINORITY_VOTE" });
   const proposed = await done("ban", "lift", "trustee-3", ...as(3));
   expect(proposed).toMatch(/changes +only bans\nunbans +trustee-3\n/);
