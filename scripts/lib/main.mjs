@@ -14,6 +14,8 @@ Commands:
   setup     fetch what is needed into this checkout (packages, servers) and stop
   demo      run the whole system on this machine and show it working
   build     bundle node, submitter and command line into dist/, for an installation
+  pack:client
+            pack the TypeScript client into one file, for npm install FILE
   check     check format, types and lint only
   test      check format, types and lint, run the unit tests, the contract suites on real
             servers, and one cluster end to end; with arguments, only vitest with them:
@@ -51,6 +53,7 @@ const COMMANDS = {
   demo: (args) => runCommandLine(["demo", ...args], { serversOptional: false }),
   quorate: (args) => runCommandLine(args, { serversOptional: true }),
   build: () => runSource("scripts/bundle.mjs", [], { serversOptional: true }),
+  "pack:client": (args) => runSource("scripts/pack-client.mjs", args, { serversOptional: true }),
   fuzz: (args) => runSource("test/fuzz/main.ts", args, { serversOptional: true }),
   scenarios: playScenarios,
   attacks: (args) => playScenarios(["--group", "attacks", ...args]),

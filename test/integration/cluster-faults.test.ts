@@ -29,13 +29,12 @@ const recorded = new Set<string>();
 /** One vote, once. @returns whether the node said that it is recorded. */
 async function voteOnce(node: LocalNode, txId: string): Promise<boolean> {
   try {
-    if ((await createNodeClient(node).vote(txId, "7")).outcome !== "RECORDED") return false;
+    await createNodeClient(node).vote(txId, "7", { retryMs: 0 });
     recorded.add(`${txId}/${node.nodeId}`);
     return true;
   } catch (error) {
     // A dead node, or one that can't do it now; anything else is a finding.
-    if (error instanceof ApiError && (error.retryable || error.code === "UNREACHABLE"))
-      return false;
+    if (error instanceof ApiError && error.retryable) return false;
     throw error;
   }
 }

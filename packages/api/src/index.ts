@@ -6,6 +6,7 @@ export type {
   EvidenceDetail,
   EvidencePage,
   EvidenceSummary,
+  FeedMessage,
   NodeStatus,
   ReceiptList,
   SubmitterOverview,
@@ -32,6 +33,7 @@ export {
   type Api,
   type Checked,
   checkRequest,
+  EVENT_STREAM,
   type ReadyReport,
   type Route,
 } from "./route.ts";
@@ -43,5 +45,5 @@ export type {
   SubmissionView,
   SubmitterStatusView,
 } from "./submitter-answers.ts";
-export { type OperatorRequest, SUBMITTER_API } from "./submitter-api.ts";
+export { SUBMITTER_API } from "./submitter-api.ts";
 export { createSubmitterClient, type SubmitterClient } from "./submitter-client.ts";

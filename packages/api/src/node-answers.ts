@@ -169,18 +169,18 @@ export type ReceiptList = Json<typeof receiptList>;
 /** A transaction in an event. A node that has it in part tells that part only. */
 export type TransactionUpdate = Pick<TransactionView, "txId" | "status"> & Partial<TransactionView>;
 
-/** A transaction of which the node has no status, such as one that was purged. */
-interface UnknownTransaction {
-  readonly txId: string;
-  readonly status: null;
-  readonly final: boolean;
-}
+/** A message of `/v1/events`. Its `position` is the place to resume from, at the same node. */
+export type FeedMessage = { readonly position: string; readonly revision: string } & (
+  | { readonly type: "hello"; readonly resumed: boolean }
+  | { readonly type: "revision"; readonly events: readonly CommittedEvent[] }
+);
 
-/** One change in a message of the WebSocket `/v1/events`. */
+/** One change in such a message. */
 export type CommittedEvent =
   | {
       readonly type: "transaction";
-      readonly transaction: TransactionUpdate | UnknownTransaction;
+      /** The status is null where the node has none, as after a purge. */
+      readonly transaction: TransactionUpdate | { txId: string; status: null; final: boolean };
       /** How many of its votes this revision has recorded. */
       readonly newVotes: number;
     }

@@ -17,7 +17,7 @@ import {
 import * as answers from "./node-answers.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
-import { type Api, OPERATIONS_ROUTES } from "./route.ts";
+import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
 import { submissionDetail } from "./submitter-answers.ts";
 
 /** Described here and checked by the node: a malformed vote gets a receipt, and spoils no other vote. */
@@ -38,11 +38,10 @@ const batch = z.object(
   { error: "must have votes" },
 );
 
-const VOTE = { method: "POST", access: "vote", tag: "Votes" } as const;
+const VOTE = { method: "POST", access: "vote" } as const;
 const READ = { method: "GET", access: "read" } as const;
 const ONE_VIOLATION = {
   ...READ,
-  tag: "Violations",
   costly: true,
   params: z.object({ tx: txId, peer: peerId, type: violationType }),
   refusals: ["EVIDENCE_UNKNOWN", "STORE_UNAVAILABLE"],
@@ -51,8 +50,7 @@ const ONE_VIOLATION = {
 /** A node's HTTP API. */
 export const NODE_API = {
   title: "Quorate node",
-  description:
-    "One trustee's node. `/v1/events` is a WebSocket of what is committed: first `{type: hello, revision, …}`, then `{type: revision, revision, events: […]}` with events of the types transaction, ban, unban, violation, presence and epoch. A listener that is too slow is cut off (1013) and should read the present state and connect again. A browser offers its token as the subprotocol `quorate.token.<token>` beside `quorate.events.v1`.",
+  description: "One trustee's node.",
   routes: {
     ...OPERATIONS_ROUTES,
     vote: {
@@ -81,7 +79,6 @@ export const NODE_API = {
     transactions: {
       ...READ,
       path: "/v1/transactions",
-      tag: "Transactions",
       summary: "The transactions in this node's memory, the last opened first",
       costly: true,
       // Half a kilobyte each, and 50 bytes a vote.
@@ -91,7 +88,6 @@ export const NODE_API = {
     transaction: {
       ...READ,
       path: "/v1/transactions/:txId",
-      tag: "Transactions",
       summary: "One transaction",
       params: z.object({ txId }),
       query: z.object({
@@ -106,7 +102,6 @@ export const NODE_API = {
     status: {
       ...READ,
       path: "/v1/status",
-      tag: "Operations",
       summary: "This node and its cluster",
       answer: answers.nodeStatus,
     },
@@ -120,30 +115,37 @@ export const NODE_API = {
     submitter: {
       ...READ,
       path: "/v1/submitter",
-      tag: "Operations",
       summary: "What the configured submitter answers, for the web page",
       answer: answers.submitterOverview,
     },
     submission: {
       ...READ,
       path: "/v1/submitter/submissions/:txId",
-      tag: "Operations",
       summary: "What the configured submitter answers on one submission",
       params: z.object({ txId }),
       answer: submissionDetail,
       refusals: ["NO_SUBMITTER", "NEVER_QUEUED", "SUBMITTER_UNAVAILABLE"],
     },
+    events: {
+      ...READ,
+      path: "/v1/events",
+      summary: "What is committed, as server-sent events or over a WebSocket",
+      description:
+        "First `{type: hello, position, resumed}`, then `{type: revision, position, events}`. When `resumed` is false, nothing is replayed: read the present state.",
+      query: z.object({ after: text.optional().describe("The last message's `position`.") }),
+      answer: text,
+      mediaType: EVENT_STREAM,
+      refusals: ["TOO_MANY_LISTENERS"],
+    },
     bans: {
       ...READ,
       path: "/v1/bans",
-      tag: "Violations",
       summary: "Who is banned, and by what evidence",
       answer: answers.banList,
     },
     evidence: {
       ...READ,
       path: "/v1/evidence",
-      tag: "Violations",
       summary: "Recorded violations",
       description: "A page may be short or even empty: only `next: null` is the end.",
       costly: true,
@@ -173,7 +175,6 @@ export const NODE_API = {
     receipts: {
       ...READ,
       path: "/v1/receipts",
-      tag: "Violations",
       summary: "What all nodes have refused in the last hour",
       costly: true,
       query: z.object({

@@ -47,13 +47,17 @@ test("a refusal keeps the node's code, message and HTTP status, and a receipt th
   }
 });
 
+const refusal = (code: string) => ({ error: { code, message: "" } });
 test.each([
-  [503, "OVERLOADED"],
-  [429, "RATE_LIMITED"],
+  [503, "OVERLOADED", refusal("OVERLOADED")],
+  [503, "STARTING", refusal("STARTING")],
+  [429, "RATE_LIMITED", refusal("RATE_LIMITED")],
+  [502, "NOT_A_NODE", "<html>"],
+  [202, "PENDING", { txId: "tx", nodeId: "n", value: "7", outcome: "PENDING", status: null }],
 ])(
   "after %d %s a vote is sent again each second, until time or the caller ends it",
-  async (status, code) => {
-    const { client, asked } = await answering(status, { error: { code, message: "" } });
+  async (status, code, body) => {
+    const { client, asked } = await answering(status, body);
     const refused = { code, retryable: true };
     await expect(client.vote("tx", "7", { retryMs: 999 })).rejects.toMatchObject(refused);
     expect(asked).toHaveLength(1);

@@ -1,5 +1,5 @@
 import { WAIT_MS_MAX } from "./fields.ts";
-import type { TransactionView } from "./node-answers.ts";
+import type { FeedMessage, TransactionView } from "./node-answers.ts";
 import { NODE_API } from "./node-api.ts";
 import { RETRY_AFTER_SECONDS } from "./refusals.ts";
 import { type ApiAccess, ApiError, type CallOptions, connect, type Query } from "./request.ts";
@@ -10,6 +10,8 @@ const { routes } = NODE_API;
 const TIMEOUT_MS = 15_000;
 /** Four default deadlines: a trustee that gives up before the others may miss the id. */
 const RETRY_MS = 120_000;
+/** A stream of events is opened anew after so long, for a dead connection looks like a quiet one. */
+const LISTEN_MS = 45_000;
 
 export type NodeClient = ReturnType<typeof createNodeClient>;
 
@@ -19,22 +21,46 @@ interface WaitOptions extends CallOptions {
   readonly timeoutMs?: number;
 }
 
-interface VoteOptions extends CallOptions {
-  /** How long to retry after OVERLOADED, in ms. Default 120,000. With 0 the first refusal is final. */
+interface RetryOptions extends CallOptions {
+  /** How long to retry a `retryable` error, in ms. Default 120,000. With 0 the first refusal is final. */
   readonly retryMs?: number;
   /** Called before each pause. An abort takes effect after the pause. */
   readonly onRetry?: (refusal: ApiError) => void;
 }
 
+interface EventOptions extends RetryOptions {
+  /** The `position` of the last message that was handled. */
+  readonly after?: string | undefined;
+}
+
 /** A client of a node. Every call may reject with an ApiError. @throws TypeError when the URL is none */
-export function createNodeClient({ url: given, token }: ApiAccess) {
-  const { url, ask, askText } = connect({ kind: "node", url: given, token, timeoutMs: TIMEOUT_MS });
+export function createNodeClient(access: ApiAccess) {
+  const { url, ask, askText, open } = connect({ ...access, kind: "node", timeoutMs: TIMEOUT_MS });
   return {
     url,
-    token,
-    /** Casts the node's own vote. Idempotent for the same value, so it retries while the node is overloaded. */
-    vote: (txId: string, value: string, options: VoteOptions = {}) =>
-      retryOverloaded(() => ask(routes.vote, { ...options, body: { txId, value } }), options),
+    token: access.token,
+    /** Casts the node's own vote, and repeats it until it is recorded. The same value twice counts once. */
+    vote: (txId: string, value: string, options: RetryOptions = {}) =>
+      retry(options, async () => {
+        const taken = await ask(routes.vote, { ...options, body: { txId, value } });
+        if (taken.outcome === "RECORDED") return taken;
+        const why = `the vote on ${txId} is signed, but etcd has not recorded it yet; repeat it`;
+        throw new ApiError("PENDING", why, { httpStatus: 202 });
+      }),
+    /**
+     * Each committed change once and in order, over broken connections.
+     * A `hello` says that earlier changes are not replayed: read the present state then.
+     */
+    async *events({ after, ...options }: EventOptions = {}): AsyncGenerator<FeedMessage, void> {
+      for (; ; await sleep(100)) {
+        const call = { ...options, query: { after }, waitMs: LISTEN_MS };
+        for await (const data of dataOf(await retry(options, () => open(routes.events, call)))) {
+          const message: FeedMessage = JSON.parse(data);
+          after = message.position;
+          if (message.type !== "hello" || !message.resumed) yield message;
+        }
+      }
+    },
     /** A transaction's present state. Null when nobody has voted on it. */
     transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
       const wait = until && {
@@ -71,23 +97,34 @@ export function createNodeClient({ url: given, token }: ApiAccess) {
   };
 }
 
-async function retryOverloaded<Answer>(
-  call: () => Promise<Answer>,
-  { retryMs = RETRY_MS, onRetry }: VoteOptions,
-): Promise<Answer> {
+const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** The data of server-sent events, until the stream ends or breaks. */
+async function* dataOf({ body }: Response): AsyncGenerator<string> {
+  let rest = "";
+  try {
+    for await (const chunk of body?.pipeThrough(new TextDecoderStream()) ?? []) {
+      const lines = (rest + chunk).split("\n");
+      rest = lines.pop() ?? "";
+      for (const line of lines) if (line.startsWith("data: ")) yield line.slice("data: ".length);
+    }
+  } catch {
+    // The next connection tells what is wrong.
+  }
+}
+
+async function retry<T>({ retryMs = RETRY_MS, onRetry }: RetryOptions, call: () => Promise<T>) {
   const untilMs = performance.now() + retryMs;
   for (;;) {
     try {
       return await call();
     } catch (error) {
-      // Many retries can use up the token's rate.
-      if (!(error instanceof ApiError) || !/^(OVERLOADED|RATE_LIMITED)$/.test(error.code))
-        throw error;
+      if (!(error instanceof ApiError && error.retryable)) throw error;
       // No back-off: other trustees may open the id at any time, and then its deadline runs.
       const pauseMs = 1_000 * RETRY_AFTER_SECONDS * (1 + Math.random() / 2);
       if (performance.now() + pauseMs > untilMs) throw error;
       onRetry?.(error);
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+      await sleep(pauseMs);
     }
   }
 }

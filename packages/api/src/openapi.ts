@@ -35,10 +35,10 @@ export function openApiDocument({ title, description, routes }: Api, version: st
 }
 
 function operation(operationId: string, route: Route): object {
-  const { summary, description, tag, access, params, query, body } = route;
+  const { summary, description, access, params, query, body } = route;
   const responses: Record<string, object> = {};
   for (const [status, schema] of Object.entries({ 200: route.answer, ...route.otherAnswers }))
-    responses[status] = { description: summary, content: content(schema) };
+    responses[status] = { description: summary, content: content(schema, route.mediaType) };
   const own = route.refusals ?? [];
   for (const status of new Set(own.map((name) => REFUSALS[name].status)))
     responses[status] = refusalResponse(own.filter((name) => REFUSALS[name].status === status));
@@ -48,7 +48,7 @@ function operation(operationId: string, route: Route): object {
     operationId,
     summary,
     description,
-    tags: [tag],
+    tags: [/^\/v1\/(\w+)/.exec(route.path)?.[1] ?? "process"],
     security: access === "open" ? [] : [{ token: [access] }],
     parameters: [...parameters("path", params), ...parameters("query", query)],
     requestBody: body && { required: true, content: content(body) },
@@ -72,8 +72,7 @@ function refusalResponse(names: readonly RefusalName[]): object {
   return { description: lines.join("\n"), content: { "application/json": { schema } } };
 }
 
-function content(schema: z.ZodType): object {
-  const type = schema instanceof z.ZodString ? "text/plain" : "application/json";
+function content(schema: z.ZodType, type = "application/json"): object {
   return { [type]: { schema: jsonSchema(schema) } };
 }
 

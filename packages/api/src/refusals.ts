@@ -108,6 +108,7 @@ const NODE = {
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },
+  TOO_MANY_LISTENERS: { status: 503, message: "too many listen to events; close one of them" },
   SUBMITTER_UNAVAILABLE: detailed(503, "the submitter does not answer this node, or refuses it"),
 } as const satisfies Record<string, Row>;
 

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { text } from "./fields.ts";
 import { type Receipt, receipt } from "./refusals.ts";
-import { type Answer, fits, type Route } from "./route.ts";
+import { type Answer, EVENT_STREAM, fits, type Route } from "./route.ts";
 
 /** Where an API is, and the token for it. */
 export interface ApiAccess {
@@ -16,9 +16,10 @@ export interface CallOptions {
 /** A node or the submitter refused, or could not be asked. */
 export class ApiError extends Error {
   override readonly name = "ApiError";
-  /** The server's code, or UNREACHABLE. NOT_A_NODE or NOT_A_SUBMITTER when something else answers there. */
+  /** The server's code, UNREACHABLE or PENDING. NOT_A_NODE or NOT_A_SUBMITTER when something else answers there. */
   readonly code: string;
   readonly httpStatus: number | null;
+  /** The same call may succeed later. */
   readonly retryable: boolean;
   /** The node's receipt for a refused vote. Its signature has not been verified. */
   readonly receipt: Receipt | null;
@@ -31,7 +32,8 @@ export class ApiError extends Error {
     this.code = code;
     this.httpStatus = options.httpStatus ?? null;
     this.receipt = options.receipt ?? null;
-    this.retryable = code === "UNREACHABLE" || [429, 503].includes(options.httpStatus ?? 0);
+    // 502 and 504 come from a proxy whose server is away.
+    this.retryable = [null, 202, 429, 502, 503, 504].includes(this.httpStatus);
   }
 }
 
@@ -81,9 +83,11 @@ export function connect(given: Server) {
   return {
     url: server.url,
     ask: async <R extends Route>(route: R, call?: Call) =>
-      (await request(server, route, call)).answer,
+      (await request(server, route, call)).answer as Answer<R>,
     /** The answer, byte for byte. */
     askText: async (route: Route, call?: Call) => (await request(server, route, call)).text,
+    /** A stream of events, which is cut when the call's time is over. */
+    open: async (route: Route, call?: Call) => (await request(server, route, call)).response,
   };
 }
 
@@ -92,16 +96,13 @@ const refused = z.object({
 });
 
 /** Calls a route and checks the answer by its schema. @throws ApiError, or the reason of the caller's signal */
-async function request<R extends Route>(
-  server: Server,
-  route: R,
-  call: Call = {},
-): Promise<{ readonly answer: Answer<R>; readonly text: string }> {
+async function request<R extends Route>(server: Server, route: R, call: Call = {}) {
   const { kind, url } = server;
   const { response, body } = await exchange(server, pathOf(route, call), call);
   const httpStatus = response.status;
-  const answer = parseJson(body);
-  if (response.ok && fits<R["answer"]>(route.answer, answer)) return { answer, text: body };
+  const answer = isStream(response) ? body : parseJson(body);
+  if (response.ok && fits<R["answer"]>(route.answer, answer))
+    return { answer, text: body, response };
   if (!response.ok && fits(refused, answer) && answer.error.code !== "NOT_FOUND") {
     const { code, message = code, receipt: signed } = answer.error;
     throw new ApiError(code, message, {
@@ -126,7 +127,7 @@ async function exchange(server: Server, path: string, { signal, body, waitMs = 0
       body,
       signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]),
     });
-    return { response, body: await response.text() };
+    return { response, body: isStream(response) ? "" : await response.text() };
   } catch (cause) {
     signal?.throwIfAborted();
     const advice = server.advice === undefined ? "" : ` (${server.advice})`;
@@ -134,6 +135,8 @@ async function exchange(server: Server, path: string, { signal, body, waitMs = 0
     throw new ApiError("UNREACHABLE", message, { cause });
   }
 }
+
+const isStream = ({ headers }: Response) => headers.get("content-type") === EVENT_STREAM;
 
 function pathOf(route: Route, { params = {}, query = {} }: Call): string {
   const path = route.path.replace(/:(\w+)/g, (_, name: string) =>

@@ -7,7 +7,6 @@ export interface Route {
   readonly method: "GET" | "POST";
   /** With `:name` for each of `params`. */
   readonly path: string;
-  readonly tag: string;
   readonly summary: string;
   readonly description?: string;
   /** The role that a token needs. Any role may `read`. */
@@ -21,11 +20,15 @@ export interface Route {
   readonly bodyBytesMax?: number;
   /** The body of HTTP 200. */
   readonly answer: z.ZodType;
+  /** Of `answer`, where it is no JSON. */
+  readonly mediaType?: string;
   /** Answers with another status that are no refusals. */
   readonly otherAnswers?: Readonly<Record<number, z.ZodType>>;
   /** Besides those that any route may answer with. */
   readonly refusals?: readonly RefusalName[];
 }
+
+export const EVENT_STREAM = "text/event-stream";
 
 export interface Api {
   readonly title: string;
@@ -80,7 +83,7 @@ const notReady = z.object({
 });
 export type ReadyReport = Json<typeof ready> | Json<typeof notReady>;
 
-const OPEN = { method: "GET", tag: "Operations", access: "open" } as const;
+const OPEN = { method: "GET", access: "open" } as const;
 
 /** The routes that both servers have. */
 export const OPERATIONS_ROUTES = {
@@ -92,5 +95,11 @@ export const OPERATIONS_ROUTES = {
     answer: ready,
     otherAnswers: { 503: notReady },
   },
-  metrics: { ...OPEN, path: "/metrics", summary: "Metrics for Prometheus, as text", answer: text },
+  metrics: {
+    ...OPEN,
+    path: "/metrics",
+    summary: "For Prometheus",
+    answer: text,
+    mediaType: "text/plain",
+  },
 } as const satisfies Api["routes"];

@@ -22,8 +22,10 @@ const order = z
   .describe("Who orders it, and why. Both are kept for ever.");
 export type OperatorRequest = Json<typeof order>;
 
+const UNKNOWN = ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS] as const;
 const READ = { method: "GET", access: "read", refusals: POSTGRES_REFUSALS } as const;
 const ORDER = { method: "POST", access: "operate", costly: true, body: order } as const;
+const SENDER_ORDER = { ...ORDER, answer: answers.sender, refusals: UNKNOWN } as const;
 const params = z.object({ txId });
 
 /** The submitter's HTTP API. */
@@ -35,7 +37,6 @@ export const SUBMITTER_API = {
     status: {
       ...READ,
       path: "/v1/status",
-      tag: "Operations",
       summary: "This submitter",
       answer: answers.submitterStatus,
       refusals: [],
@@ -51,7 +52,6 @@ export const SUBMITTER_API = {
     reputations: {
       ...READ,
       path: "/v1/reputations",
-      tag: "Trustees",
       summary: "What history makes of each peer, the worst first",
       costly: true,
       answer: z.object({ reputations: z.array(answers.reputation) }),
@@ -59,7 +59,6 @@ export const SUBMITTER_API = {
     submissions: {
       ...READ,
       path: "/v1/submissions",
-      tag: "Submissions",
       summary: "Submissions, a page at a time",
       query: z.object({
         state: listOf(submissionState).optional(),
@@ -72,7 +71,6 @@ export const SUBMITTER_API = {
     submission: {
       ...READ,
       path: "/v1/submissions/:txId",
-      tag: "Submissions",
       summary: "One submission, with every nonce and every signed transaction it had",
       params,
       answer: answers.submissionDetail,
@@ -81,7 +79,6 @@ export const SUBMITTER_API = {
     certificate: {
       ...READ,
       path: "/v1/submissions/:txId/certificate",
-      tag: "Submissions",
       summary: "What trustees have signed about it: anybody may bring a result to the contract",
       params,
       answer: answers.certificate,
@@ -90,7 +87,6 @@ export const SUBMITTER_API = {
     retry: {
       ...ORDER,
       path: "/v1/submissions/:txId/retry",
-      tag: "Submissions",
       summary: "Queue a quarantined submission again",
       params,
       answer: answers.released,
@@ -99,40 +95,25 @@ export const SUBMITTER_API = {
     sender: {
       ...READ,
       path: "/v1/sender",
-      tag: "Sender",
       summary: "The account that writes to the chain",
       answer: answers.sender,
     },
     freeze: {
-      ...ORDER,
+      ...SENDER_ORDER,
       path: "/v1/sender/freeze",
-      tag: "Sender",
       summary: "Sign nothing new with the account until it is unfrozen",
-      answer: answers.sender,
-      refusals: ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS],
     },
     unfreeze: {
-      ...ORDER,
+      ...SENDER_ORDER,
       path: "/v1/sender/unfreeze",
-      tag: "Sender",
       summary: "Let the account sign again",
-      answer: answers.sender,
-      refusals: ["SENDER_UNKNOWN", ...POSTGRES_REFUSALS],
     },
     lowerNonce: {
-      ...ORDER,
+      ...SENDER_ORDER,
       path: "/v1/sender/lower-nonce",
-      tag: "Sender",
       summary:
         "Take the next nonce back to what endpoints agree on, after one has put it out of reach",
-      answer: answers.sender,
-      refusals: [
-        "SENDER_UNKNOWN",
-        "NOT_FROZEN",
-        "NONCE_USED",
-        "CHAIN_UNSURE",
-        ...POSTGRES_REFUSALS,
-      ],
+      refusals: ["NOT_FROZEN", "NONCE_USED", "CHAIN_UNSURE", ...UNKNOWN],
     },
   },
 } as const satisfies Api;

@@ -20,14 +20,8 @@ interface Page {
  * @param advice what to tell a person when nothing answers
  * @throws TypeError when the URL is none
  */
-export function createSubmitterClient({ url: given, token }: ApiAccess, advice?: string) {
-  const { url, ask } = connect({
-    kind: "submitter",
-    url: given,
-    token,
-    timeoutMs: TIMEOUT_MS,
-    advice,
-  });
+export function createSubmitterClient(access: ApiAccess, advice?: string) {
+  const { url, ask } = connect({ ...access, kind: "submitter", timeoutMs: TIMEOUT_MS, advice });
   return {
     url,
     status: (options?: CallOptions) => ask(routes.status, options),

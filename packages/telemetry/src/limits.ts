@@ -40,6 +40,10 @@ export const TELEMETRY_LIMITS = {
   feedClientsMax: 50,
   /** Bytes that may wait for one listener: some seconds at full load. Beyond it, it is cut off. */
   feedBufferBytesMax: 1_048_576,
+  /** Messages kept for listeners that resume, in bytes: some thousand transactions of five trustees. */
+  feedKeptBytesMax: 16 * 1_048_576,
+  /** How long messages are kept after the last listener left, in ms: time to restart a program. */
+  feedKeptMs: 600_000,
   /** How often a listener is asked whether it is still there, in ms; one that has not answered by the next time is dropped. */
   feedPingIntervalMs: 30_000,
   /** A message of a listener, in bytes: none is expected. */

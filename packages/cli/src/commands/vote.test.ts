@@ -11,6 +11,6 @@ it("a vote is retried while the node is overloaded, and the command says so", as
   expect(await quorate("vote", "tx", "7", "--node", url)).toMatchObject({
     code: 0,
     stdout: expect.stringContaining("RECORDED"),
-    stderr: expect.stringContaining("is overloaded; retrying for up to 120 s"),
+    stderr: expect.stringContaining("OVERLOADED; retrying for up to 120 s"),
   });
 });

@@ -2,7 +2,6 @@ import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
 import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
 import { nodeClientFrom } from "../clients.ts";
 import { argument, command, flag, flagOr, toggle } from "../command.ts";
-import { COMMAND } from "../command-name.ts";
 import { CliError, exitCodeIf, usageErrors } from "../failure.ts";
 import { httpUrl, wholeNumber } from "../options.ts";
 import { receiptLine } from "../render/receipts.ts";
@@ -22,7 +21,7 @@ const vote = command({
     timeout: flagOr(
       120,
       "-t, --timeout <seconds>",
-      "how long to retry an overloaded node, and how long --wait waits",
+      "how long to retry a busy node, and how long --wait waits",
       wholeNumber(1, 86_400),
     ),
   },
@@ -35,24 +34,21 @@ const vote = command({
     const { txId, value } = checkVote(tx, number);
     const client = nodeClientFrom(node);
     let retries = 0;
-    const onRetry = (): void => {
-      if (retries++ === 0) out.note(`${client.url} is overloaded; retrying for up to ${timeout} s`);
+    const onRetry = (error: ApiError): void => {
+      // A person who has mistyped the URL must not wait for that.
+      if (error.code === "UNREACHABLE") throw error;
+      if (retries++ === 0)
+        out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
     };
     const retry = { retryMs: timeout * 1_000, onRetry };
     const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
-      if (!(cause instanceof ApiError) || cause.code === "UNREACHABLE") throw cause;
+      if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
       if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
       const refused = `the vote was refused (${cause.code}) by ${client.url}`;
       throw new CliError(`${refused}: ${cause.message}`, { cause });
     });
     const line = `${receipt.nodeId} voted ${receipt.value} on ${receipt.txId}: ${receipt.outcome}`;
-    if (!wait)
-      return out.answer(
-        receipt,
-        receipt.outcome === "PENDING"
-          ? `${line} (published, not recorded yet; ask again with: ${COMMAND} tx ${txId})`
-          : `${line}, status ${receipt.status ?? "unknown"}`,
-      );
+    if (!wait) return out.answer(receipt, `${line}, status ${receipt.status ?? "unknown"}`);
     out.note(line);
     const end = await follow(client, txId, {
       timeoutMs: timeout * 1_000,

@@ -1,4 +1,5 @@
 import { NODE_API, openApiDocument } from "@quorate/api";
+import { addEventRoute, type EventFeed } from "@quorate/telemetry";
 import { expect, it } from "vitest";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
@@ -13,6 +14,7 @@ it("the node serves the routes of its contract and no others, and tells that con
   });
   // Nothing is asked of it: only which routes there are is looked at.
   server.addRoutes((app) => {
+    addEventRoute(app, {} as EventFeed);
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     addProblemRoute(app, {} as RouteContext & SubmitterLinkContext);

@@ -1,16 +1,12 @@
 import type { CommittedEvent } from "@quorate/api";
-import { isoTime, type NodeId, type PeerId, type TxId } from "@quorate/core";
+import { isoTime, type PeerId, type TxId } from "@quorate/core";
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { BanEntry, ChangeSet } from "@quorate/ports";
 import type { EventFeed } from "@quorate/telemetry";
-import { knownIn, transactionJson } from "./views.ts";
+import { knownIn, type StatusContext, transactionJson } from "./views.ts";
 
-export interface EventContext {
-  readonly node: Pick<TrusteeNode, "view" | "set" | "committed" | "standingOf">;
-  readonly clusterId: string;
-  readonly nodeId: NodeId;
-  readonly version: string;
-}
+type EventNode = Pick<TrusteeNode, "view" | "set" | "standingOf">;
+type EventContext = StatusContext & { readonly node: EventNode & Pick<TrusteeNode, "committed"> };
 
 /** What a listener is told first: everything up to this revision is in what `GET` answers. */
 export function helloOf({ node, clusterId, nodeId, version }: EventContext): object {
@@ -22,7 +18,7 @@ export function helloOf({ node, clusterId, nodeId, version }: EventContext): obj
 /** Tells the feed of each revision as soon as it is committed and folded in. @returns ends it */
 export function feedEvents({ node }: EventContext, feed: EventFeed): () => void {
   return node.committed.subscribe((set, touched) => {
-    if (!feed.listening) return;
+    if (!feed.isWanted()) return;
     const events = eventsOf(set, touched, node);
     if (events.length > 0)
       feed.publish({ type: "revision", revision: set.revision.toString(), events });
@@ -30,11 +26,7 @@ export function feedEvents({ node }: EventContext, feed: EventFeed): () => void 
 }
 
 /** What a revision changed, each thing as it is now, in the words of the HTTP API. */
-export function eventsOf(
-  set: ChangeSet,
-  touched: ReadonlySet<TxId>,
-  node: Pick<TrusteeNode, "view" | "set" | "standingOf">,
-): readonly CommittedEvent[] {
+export function eventsOf(set: ChangeSet, touched: ReadonlySet<TxId>, node: EventNode) {
   const { view, set: trustees } = node;
   const events: CommittedEvent[] = [];
   const votes = Map.groupBy(set.changes, (change) => (change.kind === "vote" ? change.txId : null));

@@ -31,6 +31,7 @@ import {
   type VoteSigner,
 } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
+import { inTime, storeRefusal } from "./store-reads.ts";
 
 const { routes } = NODE_API;
 
@@ -41,8 +42,6 @@ type Violation = StandaloneViolation["violation"];
 const SCANNED_MAX = 10_000;
 /** Violations read at a time when only one trustee's are wanted. */
 const FILTERED_PAGE = 500;
-/** The longest a read of etcd may take, in ms. */
-const READ_TIMEOUT_MS = 5_000;
 
 export interface EvidenceContext {
   readonly store: Pick<TallyStore, "listViolations" | "readViolations" | "read">;
@@ -74,15 +73,6 @@ function banJson({ peerId, nodeId, reason, grade, bannedAtMs, evidence }: BanEnt
   return { peerId, nodeId, reason, grade, bannedAt: isoTime(bannedAtMs), evidenceId };
 }
 
-/** A store that can't be reached is no bug of ours, and the caller may try again. */
-export function storeRefusal(error: unknown): Refusal {
-  const timedOut = error instanceof Error && error.name === "TimeoutError";
-  if (!timedOut && !(error instanceof StoreError && error.retryable)) throw error;
-  return refuse("STORE_UNAVAILABLE");
-}
-
-const signal = (): AbortSignal => AbortSignal.timeout(READ_TIMEOUT_MS);
-
 /** The store refuses a place that it has never given out. */
 function listRefusal(error: unknown): Refusal {
   const isRefused = error instanceof StoreError && error.code === "REFUSED";
@@ -111,20 +101,17 @@ async function listed(
   const wanted = (v: Violation): boolean =>
     node === undefined || v.nodeId === node || v.peerId === node;
   if (tx !== undefined) {
-    const violations = await store.readViolations(unwrap(parseTxId(tx)), { signal: signal() });
+    const violations = await store.readViolations(unwrap(parseTxId(tx)), inTime());
     return { evidence: violations.filter(wanted).map(summaryOf), next: null };
   }
   // One deadline for all pages, and pages that are worth their round trip: with a filter most of each is left out.
-  const deadline = signal();
-  const pageSize = node === undefined ? limit : Math.max(limit, FILTERED_PAGE);
+  const deadline = inTime();
   const found: Violation[] = [];
   let next = after ?? null;
   let scanned = 0;
   do {
-    const page = await store.listViolations(
-      { after: next, limit: node === undefined ? pageSize - found.length : pageSize },
-      { signal: deadline },
-    );
+    const wish = node === undefined ? limit - found.length : Math.max(limit, FILTERED_PAGE);
+    const page = await store.listViolations({ after: next, limit: wish }, deadline);
     found.push(...page.violations.filter(wanted));
     scanned += Math.max(1, page.violations.length);
     next = page.next;
@@ -144,9 +131,7 @@ async function withOne<T>(
   { tx, peer, type }: Checked<typeof routes.evidenceOf>["params"],
   answer: (context: EvidenceContext, violation: Violation) => Promise<T>,
 ): Promise<T | Refusal> {
-  const violations = await context.store.readViolations(unwrap(parseTxId(tx)), {
-    signal: signal(),
-  });
+  const violations = await context.store.readViolations(unwrap(parseTxId(tx)), inTime());
   const violation = violations.find((v) => v.peerId === peer && v.type === type);
   if (violation === undefined) return refuse("EVIDENCE_UNKNOWN", { id: `${tx}/${peer}/${type}` });
   return answer(context, violation);
@@ -162,7 +147,7 @@ async function exported(context: EvidenceContext, violation: Violation) {
   const { node, store, signer, verify, clock, peerId: exporter } = context;
   const { clusterId } = node.config.set;
   const sets = everyCharter(node.config);
-  const tally = await store.read(violation.txId, { signal: signal() });
+  const tally = await store.read(violation.txId, inTime());
   const input = { violation, clusterId, sets, tally, exporter, exportedAtMs: clock.nowMs() };
   return makeEvidenceFile(input, (message) => signer.sign(message), verify);
 }

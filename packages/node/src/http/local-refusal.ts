@@ -1,15 +1,8 @@
-import { type Refusal, refuse } from "@quorate/api";
-import {
-  assert,
-  LIMITS,
-  type NodeId,
-  type PeerId,
-  type Receipt,
-  type RefusalReason,
-  type TxId,
-  utf8,
-} from "@quorate/core";
+import { Refusal, refuse } from "@quorate/api";
+import { assert, LIMITS, type NodeId, type PeerId, type TxId, utf8 } from "@quorate/core";
 import type { CastOutcome, ReceiptBook } from "@quorate/engine";
+
+type Refuser = { node: { receipts: ReceiptBook }; nodeId: NodeId; peerId: PeerId };
 
 /** The refusal of a vote that was not recorded. @param whyNoSay explains it when this node is no trustee for it */
 export function refusalOf(outcome: CastOutcome, txId: TxId, whyNoSay: string): Refusal {
@@ -19,18 +12,18 @@ export function refusalOf(outcome: CastOutcome, txId: TxId, whyNoSay: string): R
 }
 
 /**
- * The receipt of a request to vote that was refused: over the request's JSON, for it is not signed. A vote
- * that was signed and then refused by the rules has one more, over its own bytes.
- * @returns null when it is counted into an aggregated one.
+ * Adds the receipt of a request to vote: over the request's JSON, for it is not signed. A vote that was signed and
+ * then refused by the rules has one more, over its own bytes. It is null when it is counted into an aggregated one.
  */
-export function refuseRequest(
-  receipts: Pick<ReceiptBook, "refuse">,
-  reason: RefusalReason,
+export function withReceipt(
+  { node, nodeId: voter, peerId: author }: Refuser,
+  { status, body, reason }: Refusal,
   request: unknown,
-  who: { readonly txId: TxId | null; readonly nodeId: NodeId; readonly peerId: PeerId },
-): Receipt | null {
-  const { txId, nodeId, peerId } = who;
+  txId: TxId | null,
+): Refusal {
+  assert(reason !== undefined, "each refusal of a vote has a reason for its receipt");
   // Of a body that is missing there is nothing to hash.
   const bytes = utf8(JSON.stringify(request) ?? "");
-  return receipts.refuse({ reason, bytes, txId, voter: nodeId, author: peerId, forwarder: null });
+  const receipt = node.receipts.refuse({ reason, bytes, txId, voter, author, forwarder: null });
+  return new Refusal(status, { error: { ...body.error, receipt } });
 }

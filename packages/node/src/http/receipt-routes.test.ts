@@ -1,4 +1,11 @@
-import { type Receipt, type RefusalReason, refusedMessageHash, utf8 } from "@quorate/core";
+import * as api from "@quorate/api";
+import {
+  type Receipt,
+  type TxId,
+  type RefusalReason,
+  refusedMessageHash,
+  utf8,
+} from "@quorate/core";
 import { ReceiptBook } from "@quorate/engine";
 import {
   onlySet,
@@ -11,7 +18,7 @@ import {
 } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { refused, testServer, testTally } from "../testing/test-server.ts";
-import { refusalOf, refuseRequest } from "./local-refusal.ts";
+import { refusalOf, withReceipt } from "./local-refusal.ts";
 import { addReceiptRoutes } from "./receipt-routes.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
@@ -97,21 +104,24 @@ describe("GET /v1/receipts", () => {
 
 describe("a refused request to vote", () => {
   const { nodeId, peerId } = nodeAt(cluster, 0);
-  const who = { txId: null, nodeId, peerId };
+  const malformed = api.refuse("VALUE_INVALID", { why: "" });
+  const receiptOf = (receipts: ReceiptBook, ...request: [api.Refusal, unknown, TxId | null]) =>
+    withReceipt({ node: { receipts }, nodeId, peerId }, ...request).body.error.receipt;
 
   it("has a receipt over its own JSON, in the name of the node that was asked", async () => {
     const { own } = await begin();
     const [txId, reason] = [txIdOf("tx"), "already_voted"] as const;
     const messageHash = refusedMessageHash(utf8('{"txId":"tx","value":"7"}'));
+    const again = api.refuse("ALREADY_VOTED", { txId, value: 1 });
     const said = { reason, txId, voter: nodeId, author: peerId, forwarder: null, messageHash };
-    expect(refuseRequest(own, reason, { txId, value: "7" }, { ...who, txId })).toMatchObject(said);
+    expect(receiptOf(own, again, { txId, value: "7" }, txId)).toMatchObject(said);
     const empty = { txId: null, messageHash: refusedMessageHash(new Uint8Array()) };
-    expect(refuseRequest(own, "malformed", undefined, who)).toMatchObject(empty);
+    expect(receiptOf(own, malformed, undefined, null)).toMatchObject(empty);
   });
 
   it("has none of its own beyond the budget", async () => {
     const { own } = await begin();
-    const all = Array.from({ length: 30 }, () => refuseRequest(own, "malformed", "x", who));
+    const all = Array.from({ length: 30 }, () => receiptOf(own, malformed, "x", null));
     expect(all.filter((r) => r !== null)).toHaveLength(20);
   });
 

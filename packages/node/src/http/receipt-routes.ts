@@ -1,13 +1,12 @@
 import { type Checked, NODE_API, type ReceiptList } from "@quorate/api";
 import { type Receipt, verifyReceipt, type Verify } from "@quorate/core";
 import type { ReceiptBook } from "@quorate/engine";
-import { type ClusterConfig, StoreError, type TallyStore } from "@quorate/ports";
+import type { ClusterConfig, TallyStore } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
+import { inTime, nullWhenAway } from "./store-reads.ts";
 
 /** Receipts looked through when only some are wanted, 3 MB. */
 const SCANNED_MAX = 5_000;
-/** The longest a read of etcd may take, in ms. */
-const READ_TIMEOUT_MS = 5_000;
 
 export interface ReceiptContext {
   readonly node: {
@@ -30,40 +29,26 @@ export function addReceiptRoutes(app: OpsServer["app"], context: ReceiptContext)
 type Query = Checked<typeof NODE_API.routes.receipts>["query"];
 
 async function answer(context: ReceiptContext, query: Query): Promise<ReceiptList> {
-  const { node, verify } = context;
+  const { node, store, verify } = context;
   const filtered = (query.tx ?? query.reason ?? query.node) !== undefined;
-  const stored = await readStored(context, filtered ? SCANNED_MAX : query.limit);
-  const receipts = merge(node.receipts.recent(), stored.receipts)
+  // While etcd is away this node still tells its own.
+  const stored = await store
+    .readReceipts(filtered ? SCANNED_MAX : query.limit, inTime())
+    .catch(nullWhenAway);
+  const receipts = distinct([...node.receipts.recent(), ...(stored ?? [])])
     .filter((receipt) => isWanted(receipt, query))
     .slice(0, query.limit)
     .map((receipt) => ({
       ...receipt,
       verified: verifyReceipt(receipt, node.config.sets, verify).ok,
     }));
-  const all = !filtered || stored.receipts.length < SCANNED_MAX;
-  return { receipts, complete: stored.answered && (all || receipts.length === query.limit) };
+  const all = !filtered || (stored?.length ?? 0) < SCANNED_MAX;
+  return { receipts, complete: stored !== null && (all || receipts.length === query.limit) };
 }
 
-/** While etcd is away this node still tells its own. */
-async function readStored(
-  { store }: ReceiptContext,
-  limit: number,
-): Promise<{ readonly answered: boolean; readonly receipts: readonly Receipt[] }> {
-  const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
-  try {
-    return { answered: true, receipts: await store.readReceipts(limit, { signal }) };
-  } catch (error) {
-    const away = signal.aborted || (error instanceof StoreError && error.retryable);
-    if (!away) throw error;
-    return { answered: false, receipts: [] };
-  }
-}
-
-/** Both lists, newest first. Two that differ in anything are two: a forged one must not hide the real one. */
-function merge(own: readonly Receipt[], stored: readonly Receipt[]): readonly Receipt[] {
-  const byContent = new Map<string, Receipt>();
-  for (const receipt of [...own, ...stored])
-    byContent.set(JSON.stringify(receipt, Object.keys(receipt).sort()), receipt);
+/** Newest first. Two that differ in anything are two: a forged one must not hide the real one. */
+function distinct(receipts: readonly Receipt[]): readonly Receipt[] {
+  const byContent = new Map(receipts.map((r) => [JSON.stringify(r, Object.keys(r).sort()), r]));
   return [...byContent.values()].sort(
     (a, b) => b.issuedAtMs - a.issuedAtMs || b.sequence - a.sequence,
   );

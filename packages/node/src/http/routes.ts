@@ -7,7 +7,6 @@ import {
   refuse,
 } from "@quorate/api";
 import {
-  assert,
   type FinalDecision,
   isArchived,
   isRecord,
@@ -22,9 +21,10 @@ import {
 import type { Standing, TrusteeNode } from "@quorate/engine";
 import type { TallyStore } from "@quorate/ports";
 import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
-import { addEvidenceRoutes, type EvidenceContext, storeRefusal } from "./evidence-routes.ts";
-import { refusalOf, refuseRequest } from "./local-refusal.ts";
+import { addEvidenceRoutes, type EvidenceContext } from "./evidence-routes.ts";
+import { refusalOf, withReceipt } from "./local-refusal.ts";
 import { addReceiptRoutes, type ReceiptContext } from "./receipt-routes.ts";
+import { inTime, storeRefusal } from "./store-reads.ts";
 import { type StatusContext, statusJson, transactionJson, transactionPage } from "./views.ts";
 
 const { routes } = NODE_API;
@@ -93,22 +93,9 @@ const isOverloaded = (result: CastVote | Refusal): boolean =>
 
 /** One refusal and one receipt for all votes, by their ids alone. Null when a vote needs its own answer. */
 function refuseWholeBatch(context: RouteContext, votes: readonly unknown[]): Refusal | null {
-  const txIds: TxId[] = [];
-  for (const vote of votes) {
-    const txId = parseTxId(isRecord(vote) ? vote["txId"] : undefined);
-    if (!txId.ok) return null;
-    txIds.push(txId.value);
-  }
-  if (!context.node.refuses(txIds)) return null;
+  const parsed = votes.map((vote) => parseTxId(isRecord(vote) ? vote["txId"] : undefined));
+  if (!parsed.every((one) => one.ok) || !context.node.refuses(parsed.map(unwrap))) return null;
   return withReceipt(context, refuse("OVERLOADED"), { votes }, null);
-}
-
-function withReceipt(context: RouteContext, refusal: Refusal, request: unknown, txId: TxId | null) {
-  const { node, nodeId, peerId } = context;
-  const { status, body, reason } = refusal;
-  assert(reason !== undefined, "each refusal of a vote has a reason for its receipt");
-  const receipt = refuseRequest(node.receipts, reason, request, { txId, nodeId, peerId });
-  return new Refusal(status, { error: { ...body.error, receipt } });
 }
 
 /** Casts one vote of a request. One bad vote of a batch spoils none of the others. */
@@ -204,5 +191,5 @@ async function standingOf({ node }: RouteContext, snapshot: TxSnapshot): Promise
 async function snapshotOf(context: RouteContext, txId: TxId): Promise<TxSnapshot> {
   const known = context.node.view.snapshot(txId);
   if (known !== null && known.snapshot.status !== null) return known.snapshot;
-  return (await context.store.read(txId, { signal: AbortSignal.timeout(5_000) })).snapshot;
+  return (await context.store.read(txId, inTime())).snapshot;
 }

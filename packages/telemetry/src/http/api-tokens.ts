@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { err, isExposed, ok, type Result } from "@quorate/core";
+import { err, isExposed, isRecord, ok, type Result } from "@quorate/core";
 import { systemErrorCode, TelemetryError } from "../errors.ts";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
@@ -18,19 +18,12 @@ export interface ApiToken {
   readonly sha256: string;
 }
 
-/** A token that has just been made. It is told once; only its hash is kept. */
-export interface NewApiToken {
-  readonly token: string;
-  readonly entry: ApiToken;
-}
-
-const TOKEN_PREFIX = "qrt_";
 const TOKEN_BYTES = 32;
 
-/** @param name who it is for: 1 to 80 of `A-Z a-z 0-9 . _ -` */
-export function createApiToken(name: string, role: ApiRole): NewApiToken {
+/** The token is told once, and only the entry is kept. @param name who it is for: 1 to 80 of `A-Z a-z 0-9 . _ -` */
+export function createApiToken(name: string, role: ApiRole): { token: string; entry: ApiToken } {
   // Base64url, so that it fits a header and a WebSocket's subprotocol as it is.
-  const token = `${TOKEN_PREFIX}${role}_${randomBytes(TOKEN_BYTES).toString("base64url")}`;
+  const token = `qrt_${role}_${randomBytes(TOKEN_BYTES).toString("base64url")}`;
   return { token, entry: { name, role, sha256: hashOf(token).toString("hex") } };
 }
 
@@ -78,12 +71,10 @@ export function parseTokenList(text: string): Result<readonly ApiToken[], string
 }
 
 function readEntry(item: unknown): ApiToken | string {
-  const fields = typeof item === "object" && item !== null ? (item as Record<string, unknown>) : {};
-  const { name, role, sha256, ...rest } = fields;
+  const { name, role, sha256, ...rest } = isRecord(item) ? item : {};
   if (Object.hasOwn(rest, "token"))
     return "holds a token itself: only its sha256 belongs here (quorate token create prints the line)";
-  const unknown = Object.keys(rest)[0];
-  if (unknown !== undefined) return "has fields other than name, role and sha256";
+  if (Object.keys(rest).length > 0) return "has fields other than name, role and sha256";
   if (!isTokenName(name)) return "name must be 1 to 80 of A-Z a-z 0-9 . _ -";
   if (!isApiRole(role)) return `role must be one of ${API_ROLES.join(", ")}`;
   if (typeof sha256 !== "string" || !/^[0-9a-f]{64}$/.test(sha256))

@@ -1,10 +1,12 @@
+import { randomBytes } from "node:crypto";
+import type { ServerResponse } from "node:http";
+import { EVENT_STREAM, NODE_API, refuse } from "@quorate/api";
 import type { Logger } from "@quorate/ports";
 import type { FastifyInstance } from "fastify";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
 /** One listener, as much of a WebSocket as is used. */
-export interface FeedSocket {
-  readonly readyState: number;
+interface FeedSocket {
   /** Bytes that wait for the other side to take them. */
   readonly bufferedAmount: number;
   send(text: string): void;
@@ -16,71 +18,69 @@ export interface FeedSocket {
 
 export type EventFeed = ReturnType<typeof createEventFeed>;
 
-export interface EventFeedOptions {
-  /** What a new listener is told first: where the feed begins. */
-  readonly hello: () => object;
-  readonly logger: Logger;
-}
-
-const OPEN = 1;
 /** WebSocket close codes (RFC 6455): going away, not acceptable, try again later. */
 const GOING_AWAY = 1001;
 const POLICY = 1008;
 const TRY_LATER = 1013;
 
-/** Events for many listeners at once. */
-export function createEventFeed({ hello, logger }: EventFeedOptions) {
+/** Events for many listeners at once. Each message has a position, after which a listener can resume. */
+export function createEventFeed({ hello, logger }: { hello: () => object; logger: Logger }) {
   const answered = new Map<FeedSocket, boolean>();
+  /** No position of an earlier process is valid. */
+  const run = randomBytes(6).toString("hex");
+  let count = 0;
+  /** The newest messages, without a gap. Empty when no listener was here for long. */
+  let kept: { readonly position: string; readonly text: string }[] = [];
+  let keptBytes = 0;
+  let idleMs = 0;
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
     answered.delete(socket);
     socket.close(code, reason);
   };
   const send = (socket: FeedSocket, text: string): void => {
-    if (socket.readyState !== OPEN) return;
-    if (socket.bufferedAmount + text.length > TELEMETRY_LIMITS.feedBufferBytesMax) {
-      logger.warn("an event listener is too slow and is cut off", {
-        waitingBytes: socket.bufferedAmount,
-      });
-      drop(socket, TRY_LATER, "too slow: read the present state and connect again");
-    } else socket.send(text);
+    if (!answered.has(socket)) return;
+    if (socket.bufferedAmount <= TELEMETRY_LIMITS.feedBufferBytesMax) return socket.send(text);
+    logger.warn("an event listener is too slow and is cut off");
+    drop(socket, TRY_LATER, "too slow: connect again with the last position");
+  };
+  /** Sends to all. A listener that does not read is disconnected, so that it slows no other and fills no memory. */
+  const publish = (message: object): void => {
+    const position = `${run}-${count++}`;
+    const text = JSON.stringify({ position, ...message });
+    keptBytes = text.length + (kept.length === 0 ? 0 : keptBytes);
+    kept.push({ position, text });
+    if (keptBytes > TELEMETRY_LIMITS.feedKeptBytesMax)
+      for (const old of kept.splice(0, Math.floor(kept.length / 2))) keptBytes -= old.text.length;
+    for (const socket of answered.keys()) send(socket, text);
   };
   const timer = setInterval(() => {
+    idleMs = answered.size > 0 ? 0 : idleMs + TELEMETRY_LIMITS.feedPingIntervalMs;
+    if (idleMs > TELEMETRY_LIMITS.feedKeptMs) kept = [];
     for (const [socket, isAlive] of answered) {
-      if (isAlive) {
-        answered.set(socket, false);
-        socket.ping();
-      } else {
-        answered.delete(socket);
-        socket.terminate();
-      }
+      answered.set(socket, false);
+      if (isAlive) socket.ping();
+      else socket.terminate();
     }
-  }, TELEMETRY_LIMITS.feedPingIntervalMs);
-  timer.unref();
+  }, TELEMETRY_LIMITS.feedPingIntervalMs).unref();
   return {
-    /** Whether anybody listens: without, nothing need be made into text. */
-    get listening() {
-      return answered.size > 0;
-    },
-    /** Sends to all. A listener that does not read is disconnected, so that it slows no other and fills no memory. */
-    publish: (message: object) => {
-      if (answered.size === 0) return;
-      const text = JSON.stringify(message);
-      for (const socket of answered.keys()) send(socket, text);
-    },
-    /** Takes a listener in, and sends it `hello`. */
-    add: (socket: FeedSocket) => {
+    /** Whether a listener is here or may come back: without, nothing need be published. */
+    isWanted: () => kept.length > 0,
+    isFull: () => answered.size >= TELEMETRY_LIMITS.feedClientsMax,
+    publish,
+    /** Takes a listener in. Sends it `hello`, and what came after its position if all of that is kept. */
+    add: (socket: FeedSocket, after?: unknown) => {
+      // The first listener needs a position too. This message is never sent.
+      if (kept.length === 0) publish({});
       socket.on("error", () => undefined);
-      if (answered.size >= TELEMETRY_LIMITS.feedClientsMax) {
-        socket.close(TRY_LATER, "too many listeners");
-        return;
-      }
       socket.on("close", () => answered.delete(socket));
-      socket.on("pong", () => {
-        if (answered.has(socket)) answered.set(socket, true);
-      });
+      socket.on("pong", () => answered.has(socket) && answered.set(socket, true));
       socket.on("message", () => drop(socket, POLICY, "nothing is heard here"));
       answered.set(socket, true);
-      send(socket, JSON.stringify(hello()));
+      idleMs = 0;
+      const at = kept.findIndex(({ position }) => position === after);
+      const [last, ...missed] = kept.slice(at);
+      send(socket, JSON.stringify({ position: last?.position, ...hello(), resumed: at >= 0 }));
+      for (const { text } of missed) send(socket, text);
     },
     /** Idempotent. */
     close: () => {
@@ -90,7 +90,37 @@ export function createEventFeed({ hello, logger }: EventFeedOptions) {
   };
 }
 
-/** `GET /v1/events`: the feed as a WebSocket. Needs the role `read`. */
+/** `GET /v1/events`: the feed as a WebSocket, or else as server-sent events. Needs the role `read`. */
 export function addEventRoute(app: FastifyInstance, feed: EventFeed): void {
-  app.get("/v1/events", { websocket: true }, (socket) => feed.add(socket));
+  app.route<{ Querystring: { after?: string } }>({
+    method: "GET",
+    url: NODE_API.routes.events.path,
+    exposeHeadRoute: false,
+    preHandler: async () => {
+      if (feed.isFull()) throw refuse("TOO_MANY_LISTENERS");
+    },
+    wsHandler: (socket, { query }) => feed.add(socket, query.after),
+    // An EventSource connects again with its first URL, and its last position in the header.
+    handler: ({ headers, query }, reply) =>
+      feed.add(streamOf(reply.hijack().raw), headers["last-event-id"] ?? query.after),
+  });
+}
+
+function streamOf(response: ServerResponse): FeedSocket {
+  // nginx would hold events back without the last header.
+  const live = { "cache-control": "no-store", connection: "close", "x-accel-buffering": "no" };
+  response.writeHead(200, { "content-type": EVENT_STREAM, ...live });
+  return {
+    get bufferedAmount() {
+      return response.writableLength;
+    },
+    send: (text) =>
+      response.write(`id: ${/"position":"(.*?)"/.exec(text)?.[1]}\ndata: ${text}\n\n`),
+    // A stream has no answers. A listener is alive while it takes what is written.
+    ping: () => response.write(":\n\n", () => response.emit("pong")),
+    close: (_code, why) =>
+      response.setTimeout(TELEMETRY_LIMITS.feedPingIntervalMs).end(`: ${why}\n\n`),
+    terminate: () => response.destroy(),
+    on: (event, listener) => response.on(event, listener),
+  };
 }

@@ -1,7 +1,14 @@
 import { addAbortListener } from "node:events";
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Api, type Check, openApiDocument, type ReadyReport, refuse } from "@quorate/api";
+import {
+  type Api,
+  type Check,
+  openApiDocument,
+  type ReadyReport,
+  Refusal,
+  refuse,
+} from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { type FastifyInstance, fastify } from "fastify";
@@ -89,14 +96,10 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   shapeErrors(app, options);
   guardRoutes(app, options.tokens);
   const connections = limitConnections(app);
-  drainWhen(app, () => stopping);
-  waitWhile(app, options.starting ?? (() => null));
+  refuseWhen(app, options, () => stopping);
   refuseOddShapes(app);
   addApiPlugins(app);
-  const addAfterPlugins = (add: (app: FastifyInstance) => void): void => {
-    app.register(async (scope) => add(scope));
-  };
-  addAfterPlugins((scope) => addRoutes(scope, options));
+  app.register(async (scope) => addRoutes(scope, options));
 
   const close = async (): Promise<void> => {
     await started?.catch(() => undefined);
@@ -116,7 +119,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   };
   return {
     app,
-    addRoutes: addAfterPlugins,
+    addRoutes: (add) => void app.register(async (scope) => add(scope)),
     // Given to Fastify, the signal would stop the server whenever it aborts later.
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
@@ -199,7 +202,7 @@ function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
   app.setNotFoundHandler((_request, reply) => sendRefusal(reply, refuse("NOT_FOUND")));
   app.setErrorHandler((error, request, reply) => {
     const { status, body } = refusalOf(error, request.routeOptions.bodyLimit);
-    if (status >= 500) {
+    if (status >= 500 && !(error instanceof Refusal)) {
       // The route's pattern, not the URL: what a client sends does not belong in the log.
       const route = request.routeOptions.url ?? "none";
       options.logger.error("request failed", { method: request.method, route, status, error });
@@ -208,22 +211,18 @@ function shapeErrors(app: FastifyInstance, options: OpsServerOptions): void {
   });
 }
 
-/** While stopping, a kept-alive connection brings no new work and ends with the answer it waits for. */
-function drainWhen(app: FastifyInstance, stopping: () => boolean): void {
-  app.addHook("onRequest", async (_request, reply) => {
+/**
+ * What is open to all answers from the beginning: a supervisor's questions, and pages.
+ * While stopping, a kept-alive connection brings no new work and ends with the answer it waits for.
+ */
+function refuseWhen(app: FastifyInstance, { starting }: OpsServerOptions, stopping: () => boolean) {
+  app.addHook("onRequest", async (request, reply) => {
+    const why = request.routeOptions.config.access === "open" ? null : (starting?.() ?? null);
     if (stopping()) await sendRefusal(reply, refuse("STOPPING"));
+    else if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });
   app.addHook("onSend", async (_request, reply) => {
     if (stopping()) reply.header("connection", "close");
-  });
-}
-
-/** What is open to all answers from the beginning: a supervisor's questions, and pages. */
-function waitWhile(app: FastifyInstance, starting: () => string | null): void {
-  app.addHook("onRequest", async (request, reply) => {
-    if (request.routeOptions.config.access === "open") return;
-    const why = starting();
-    if (why !== null) await sendRefusal(reply, refuse("STARTING", { why }));
   });
 }
 
