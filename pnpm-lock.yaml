@@ -303,9 +303,6 @@ importers:
       preact:
         specifier: 11.2.0
         version: 11.2.0
-      uplot:
-        specifier: 1.6.32
-        version: 1.6.32
 
   packages/devkit:
     dependencies:
@@ -2821,9 +2818,6 @@ packages:
     resolution: {integrity: sha512-D4g+mxFeQGQHzCfnvij+R35ukJ0658Zzudw7j16p4tBBbNasKkKM4SocYxqhwT5xA7a9JYWDzKkEFyMlRi5sng==}
     engines: {node: '>=20'}
 
-  uplot@1.6.32:
-    resolution: {integrity: sha512-KIMVnG68zvu5XXUbC4LQEPnhwOxBuLyW1AHtpm6IKTXImkbLgkMy+jabjLgSLMasNuGGzQm/ep3tOkyTxpiQIw==}
-
   utf8-codec@1.0.0:
     resolution: {integrity: sha512-S/QSLezp3qvG4ld5PUfXiH7mCFxLKjSVZRFkB3DOjgwHuJPFDkInAXc/anf7BAbHt/D38ozDzL+QMZ6/7gsI6w==}
 
@@ -5134,8 +5128,6 @@ snapshots:
   undici-types@7.24.6: {}
 
   unlimited-timeout@0.1.0: {}
-
-  uplot@1.6.32: {}
 
   utf8-codec@1.0.0: {}
 

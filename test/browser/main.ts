@@ -104,7 +104,6 @@ try {
   await picture("1-transaction");
   await page.keyboard.press("Escape");
   await dialog.waitFor({ state: "detached" });
-  await page.waitForTimeout(4_500);
   await picture("2-overview-light");
 
   say("the keys: j, Enter, Escape and the filter");

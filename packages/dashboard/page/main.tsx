@@ -1,7 +1,6 @@
 import { render } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { type ApiError, takeLinkedToken, token } from "./api.ts";
-import { Chart } from "./chart.tsx";
 import { EvidenceDetail, TransactionDetail } from "./details.tsx";
 import { clockTime } from "./format.ts";
 import { Badge, Dialog, Facts, Section, Tile } from "./parts.tsx";
@@ -9,14 +8,6 @@ import { Bans, Submissions, Submitter, Transactions, Trustees } from "./sections
 import { onTheWay, type State, useCluster } from "./state.ts";
 import "./page.css";
 
-const RATE_LINES = [
-  { label: "votes/s", field: "votesPerSecond", color: "busy" },
-  { label: "decided/s", field: "decidedPerSecond", color: "good" },
-] as const;
-const OPEN_LINES = [
-  { label: "awaiting votes", field: "open", color: "busy" },
-  { label: "on the way to the chain", field: "toChain", color: "warn" },
-] as const;
 const THEMES = ["auto", "light", "dark"] as const;
 const THEME_KEY = "quorate-theme";
 const KEYS = [
@@ -76,7 +67,7 @@ function Page() {
     return () => window.removeEventListener("keydown", onKey);
   }, [shown, selected, selectedId, open, nextTheme]);
 
-  const { status, problem, submitter, samples } = state;
+  const { status, problem, submitter } = state;
   const needsToken = problem !== null && problem.status === 401;
   const close = (): void => setOpen(null);
   return (
@@ -101,10 +92,6 @@ function Page() {
             </div>
             <div>
               <Bans bans={state.bans} onEvidence={(id) => setOpen({ kind: "evidence", id })} />
-              <Section id="charts" title="Last ten minutes" aside="since this page was opened">
-                <Chart title="Votes and decisions a second" lines={RATE_LINES} samples={samples} theme={theme} />
-                <Chart title="Transactions under way" lines={OPEN_LINES} samples={samples} theme={theme} />
-              </Section>
               {submitter !== null && <Submitter view={submitter} />}
             </div>
           </div>

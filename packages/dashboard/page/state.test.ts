@@ -1,30 +1,14 @@
-import type { CommittedEvent, NodeStatus } from "@quorate/api";
+import type { CommittedEvent } from "@quorate/api";
 import { expect, test } from "vitest";
 import { merged, onTheWay } from "./state.ts";
 
-type Step = readonly [status: string, votes: number, newVotes: number];
-
-test.each<[string, readonly Step[], { votes: number; decided: number }]>([
-  ["an old transaction is confirmed", [["CONFIRMED", 4, 0]], { votes: 0, decided: 0 }],
-  ["an old one gets a late vote", [["THRESHOLD_REACHED", 4, 1]], { votes: 1, decided: 0 }],
-  ["an old one gets the vote it lacked", [["THRESHOLD_REACHED", 3, 1]], { votes: 1, decided: 1 }],
-  [
-    "a new one goes all the way",
-    [
-      ["COLLECTING", 2, 2],
-      ["THRESHOLD_REACHED", 3, 1],
-      ["CONFIRMED", 3, 0],
-    ],
-    { votes: 3, decided: 1 },
-  ],
-])("the chart counts only what is new when %s", (_, steps, counted) => {
-  const events = steps.map(([status, length, newVotes]) => {
-    const transaction = { txId: "tx", status, votes: Array.from({ length }) };
-    return { type: "transaction", transaction, newVotes } as CommittedEvent;
-  });
-  const status = { threshold: 3 } as NodeStatus;
-  const before = { transactions: [], counted: { votes: 0, decided: 0 }, status };
-  expect(merged(before, events).counted).toEqual(counted);
+test("what changed moves to the top and keeps what was known, and what was purged leaves", () => {
+  const before = ["a", "b", "c"].map((txId) => ({ txId, status: "COLLECTING", epoch: 1 }) as const);
+  const events = [
+    { type: "transaction", transaction: { txId: "c", status: "CONFIRMED" } },
+    { type: "transaction", transaction: { txId: "b", status: null } },
+  ] as CommittedEvent[];
+  expect(merged(before, events)).toEqual([{ txId: "c", status: "CONFIRMED", epoch: 1 }, before[0]]);
 });
 
 test("an unknown queue is never counted as 0", () => {

@@ -23,18 +23,6 @@ const SUBMITTER_INTERVAL_MS = 3_000;
 const BANS_INTERVAL_MS = 10_000;
 /** How often what has come is drawn, however much it is. */
 const DRAW_INTERVAL_MS = 150;
-/** One point of the charts, and how many are kept: ten minutes. */
-const SAMPLE_INTERVAL_MS = 2_000;
-const SAMPLES_MAX = 300;
-
-export interface Sample {
-  readonly atSeconds: number;
-  readonly votesPerSecond: number;
-  readonly decidedPerSecond: number;
-  readonly open: number;
-  /** Null while nobody can tell. */
-  readonly toChain: number | null;
-}
 
 export interface State {
   readonly kind: "unknown" | "node" | "submitter";
@@ -46,9 +34,6 @@ export interface State {
   readonly transactions: readonly TransactionUpdate[];
   readonly bans: readonly Ban[];
   readonly submitter: SubmitterView | null;
-  readonly samples: readonly Sample[];
-  /** Since the last sample. */
-  readonly counted: { readonly votes: number; readonly decided: number };
   readonly nowMs: number;
 }
 
@@ -61,8 +46,6 @@ const EMPTY: State = {
   transactions: [],
   bans: [],
   submitter: null,
-  samples: [],
-  counted: { votes: 0, decided: 0 },
   nowMs: Date.now(),
 };
 
@@ -156,57 +139,33 @@ function watchNode(change: Change, signal: AbortSignal): void {
     if (events.length === 0) return;
     if (events.some((e) => e.type === "ban" || e.type === "unban")) readBans();
     if (events.some((e) => e.type !== "transaction" && e.type !== "violation")) readStatus();
-    change((before) => ({ ...merged(before, events), bans: events.reduce(withBan, before.bans) }));
-  });
-  every(SAMPLE_INTERVAL_MS, signal, () =>
     change((before) => ({
-      samples: [...before.samples.slice(1 - SAMPLES_MAX), sampleOf(before)],
-      counted: EMPTY.counted,
-    })),
-  );
+      transactions: merged(before.transactions, events),
+      bans: events.reduce(withBan, before.bans),
+    }));
+  });
 }
 
 /** The newest first; what changed moves to the top. */
 export function merged(
-  before: Pick<State, "transactions" | "counted" | "status">,
+  before: State["transactions"],
   events: readonly CommittedEvent[],
-): Pick<State, "transactions" | "counted"> {
-  const byId = new Map(before.transactions.toReversed().map((tx) => [tx.txId, tx]));
-  let { votes, decided } = before.counted;
+): State["transactions"] {
+  const byId = new Map(before.toReversed().map((tx) => [tx.txId, tx]));
   for (const event of events) {
     if (event.type !== "transaction") continue;
-    const { transaction: tx, newVotes } = event;
+    const { transaction: tx } = event;
     const known = byId.get(tx.txId);
     byId.delete(tx.txId);
-    if (tx.status === null) continue;
-    votes += newVotes;
-    // One that is not in the feed may be old. It was decided now only if the new votes completed the threshold.
-    const oldVotes = (tx.votes?.length ?? Number.POSITIVE_INFINITY) - newVotes;
-    const isCompleted =
-      tx.status === "THRESHOLD_REACHED" && oldVotes < (before.status?.threshold ?? 0);
-    if (known ? known.status === "COLLECTING" && tx.status !== "COLLECTING" : isCompleted)
-      decided++;
-    byId.set(tx.txId, { ...known, ...tx });
+    if (tx.status !== null) byId.set(tx.txId, { ...known, ...tx });
   }
-  const transactions = [...byId.values()].slice(-FEED_MAX).reverse();
-  return { transactions, counted: { votes, decided } };
+  return [...byId.values()].slice(-FEED_MAX).reverse();
 }
 
 function withBan(bans: readonly Ban[], event: CommittedEvent): readonly Ban[] {
   if (event.type !== "ban" && event.type !== "unban") return bans;
   const others = bans.filter(({ peerId }) => peerId !== event.peerId);
   return event.type === "ban" ? [event, ...others] : others;
-}
-
-function sampleOf({ status, submitter, counted: { votes, decided } }: State): Sample {
-  const seconds = SAMPLE_INTERVAL_MS / 1_000;
-  return {
-    atSeconds: Date.now() / 1_000,
-    votesPerSecond: votes / seconds,
-    decidedPerSecond: decided / seconds,
-    open: status?.openTransactions ?? 0,
-    toChain: onTheWay(submitter?.status?.counts ?? null),
-  };
 }
 
 const ON_THE_WAY = ["QUEUED", "CERTIFIED", "ASSIGNED", "INCLUDED"] as const;
