@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
 import { parseClusterId, parseNodeId, parseTxId, parseValue, unwrap } from "@quorate/core";
 import { startCluster, startLocalServers, startMisbehavingPeer } from "@quorate/localcluster";
+import axe from "axe-core";
 import { chromium } from "playwright-core";
 import { CHROMIUM } from "../lib/chromium.ts";
 
@@ -17,6 +18,24 @@ const STEP_MS = 40_000;
 const NOT_RUN = 3;
 const DESKTOP = { width: 1_280, height: 900 };
 const PHONE = { width: 390, height: 844 };
+const WIDEST_VALUE = "18446744073709551615";
+/** Runs in the page: numbers that are broken over lines, and text that leaves its panel. */
+const MISPLACED = `(() => {
+  const found = [];
+  const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
+  while (texts.nextNode()) {
+    const { data, parentElement } = texts.currentNode;
+    const panel = parentElement.closest(".facts > div, section, .tile, .banner, .dialog");
+    if (panel === null || parentElement.closest("thead, pre")) continue;
+    const range = document.createRange();
+    range.selectNode(texts.currentNode);
+    if (/^\\d+$/.test(data) && range.getClientRects().length > 1) found.push("broken: " + data);
+    if (range.getBoundingClientRect().right > panel.getBoundingClientRect().right + 1)
+      found.push("sticks out: " + data);
+  }
+  const { scrollWidth, clientWidth } = document.documentElement;
+  return scrollWidth > clientWidth ? [...found, "the page is too wide"] : found;
+})()`;
 
 const startedMs = performance.now();
 const say = (text: string): void => {
@@ -51,7 +70,8 @@ try {
   undo.push(() => cluster.stop());
   const browser = await chromium.launch(CHROMIUM);
   undo.push(() => browser.close());
-  const page = await browser.newPage({ viewport: DESKTOP, colorScheme: "light" });
+  const reader = { colorScheme: "light", locale: "en-GB", timezoneId: "Asia/Tokyo" } as const;
+  const page = await browser.newPage({ viewport: DESKTOP, ...reader });
   page.setDefaultTimeout(STEP_MS);
   /** What the page itself complained about, besides requests that failed. */
   const complaints: string[] = [];
@@ -64,6 +84,26 @@ try {
   const picture = (name: string, fullPage = false) =>
     page.screenshot({ path: join(ARTIFACTS, `${name}.png`), fullPage });
   onFailure = () => picture("failed").catch(() => {});
+  /** What is shown now fits, and passes axe's checks: at both widths, in both colour schemes. */
+  const inspect = async (name: string): Promise<void> => {
+    await page.evaluate(axe.source);
+    for (const [device, viewport] of Object.entries({ phone: PHONE, desktop: DESKTOP }))
+      for (const colorScheme of ["dark", "light"] as const) {
+        await page.setViewportSize(viewport);
+        await page.emulateMedia({ colorScheme });
+        const view = `${name}-${device}-${colorScheme}`;
+        const { violations, passes } = await page.evaluate<axe.AxeResults>("axe.run()");
+        const faults = violations.flatMap(({ id, nodes }) =>
+          nodes.map(({ html, failureSummary }) => `${id}: ${html} ${failureSummary}`),
+        );
+        assert.deepEqual([...faults, ...(await page.evaluate<string[]>(MISPLACED))], [], view);
+        assert.ok(
+          passes.some(({ id }) => id === "color-contrast"),
+          "axe has seen the text",
+        );
+        if (colorScheme === "dark") await picture(view, true);
+      }
+  };
   const node = cluster.nodes[0]!;
   const client = (index: number) => createNodeClient(cluster.nodes[index]!);
   const voteAll = async (txId: string, value: string): Promise<void> => {
@@ -88,6 +128,7 @@ try {
   const row = page.locator("[data-tx=tx-live]");
   assert.equal(await row.count(), 0);
   for (let i = 0; i < 6; i++) await voteAll(`tx-before-${i}`, `${100 + i}`);
+  await voteAll("an-id-that-is-as-long-as-a-uuid-is-0001", WIDEST_VALUE);
   await client(0).vote("tx-live", "42");
   await row.getByText("collecting").waitFor();
   await row.getByText("1/5").waitFor();
@@ -101,7 +142,7 @@ try {
   const dialog = page.locator("dialog");
   await dialog.getByText("trustee-3 voted 42").waitFor();
   await dialog.getByText(/in block \d+/).waitFor();
-  await picture("1-transaction");
+  await inspect("1-transaction");
   await page.keyboard.press("Escape");
   await dialog.waitFor({ state: "detached" });
   await picture("2-overview-light");
@@ -125,6 +166,8 @@ try {
   say("since when a trustee is absent, and what to do");
   await page.locator("[data-trustee=trustee-5]").getByText("absent since").waitFor();
   await page.getByText(/trustee-5 is absent, since .*\d:\d\d.* start it/).waitFor();
+  await row.getByText("silent failure of trustee-5").waitFor();
+  await row.getByText(/\d:\d\d:\d\d GMT\+9/).waitFor();
   await picture("2-absent", true);
 
   say("who votes twice is banned, and the evidence is shown");
@@ -139,25 +182,18 @@ try {
   await ban.getByRole("button", { name: "Show" }).click();
   await page.locator("dialog .finding").waitFor();
   await page.locator("dialog").getByText("tx-evil", { exact: true }).waitFor();
-  await picture("3-evidence");
+  await page.getByText("As stored").click();
+  await inspect("3-evidence");
   await page.keyboard.press("Escape");
   await page.locator("dialog").waitFor({ state: "detached" });
   await peer.stop();
 
   say("it fits a phone and the dark");
-  await page.keyboard.press("t");
-  await page.keyboard.press("t");
-  assert.equal(await page.locator("html").getAttribute("data-theme"), "dark");
-  await page.waitForTimeout(500);
-  await picture("4-overview-dark");
-  await page.setViewportSize(PHONE);
-  await page.waitForTimeout(500);
-  const overflow = await page.evaluate(
-    "document.documentElement.scrollWidth - document.documentElement.clientWidth",
-  );
-  assert.equal(overflow, 0, "nothing is wider than the phone");
-  await picture("5-phone", true);
-  await page.setViewportSize(DESKTOP);
+  await inspect("4-overview");
+  for (const theme of ["light", "dark", null]) {
+    await page.keyboard.press("t");
+    await page.locator(theme ? `html[data-theme=${theme}]` : "html:not([data-theme])").waitFor();
+  }
 
   say("why the node is not ready while etcd is away, and that it is again");
   // A leader ends when etcd stays away for longer than its lease, and nothing here starts it again.
@@ -180,7 +216,7 @@ try {
   await page.getByLabel("Token").fill("qrt_wrong");
   await page.keyboard.press("Enter");
   await page.getByText("not known here").waitFor();
-  await picture("8-token");
+  await inspect("8-token");
   await page.getByLabel("Token").fill(node.token);
   await page.keyboard.press("Enter");
   await page.locator("[data-trustee]").nth(4).waitFor();
@@ -191,7 +227,11 @@ try {
   say("the submitter's own page");
   await page.goto(cluster.submitter.pageUrl);
   await page.locator("#submissions").getByText("tx-live").waitFor();
-  await picture("7-submitter");
+  const ids = await page.locator("#submissions tbody th").allTextContents();
+  assert.ok(ids.indexOf("tx-live") < ids.indexOf("tx-before-0"), "the newest come first");
+  // Whole, for it is the one to be funded.
+  await page.locator("#submitter .facts").getByText(cluster.submitterAddress).waitFor();
+  await inspect("7-submitter");
 
   say("the page itself had nothing to complain about");
   assert.deepEqual(complaints, []);

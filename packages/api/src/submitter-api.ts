@@ -63,6 +63,7 @@ export const SUBMITTER_API = {
       query: z.object({
         state: listOf(submissionState).optional(),
         after: cursor(/^[0-9]{1,18}$/),
+        order: z.enum(["oldest", "newest"]).optional().describe("The oldest first by default."),
         // Half a kilobyte each.
         limit: limit(100, 500),
       }),

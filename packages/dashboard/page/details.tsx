@@ -175,7 +175,7 @@ export function EvidenceDetail({ id, onClose }: { id: string; onClose: () => voi
           />
           <details>
             <summary>As stored</summary>
-            <pre>{JSON.stringify(answer.evidence, null, 2)}</pre>
+            <pre tabIndex={0}>{JSON.stringify(answer.evidence, null, 2)}</pre>
           </details>
           <p class="note">
             To check it without this node: <code>quorate evidence export {id}</code>, then{" "}

@@ -1,11 +1,10 @@
-/** Times of day in the reader's zone; the date too when it is not today. */
-export function clockTime(iso: string | null | undefined): string {
-  if (iso === null || iso === undefined) return "–";
-  const at = new Date(iso);
-  const time = at.toLocaleTimeString(undefined, { hour12: false });
-  return at.toDateString() === new Date().toDateString()
-    ? time
-    : `${at.toLocaleDateString(undefined, { month: "short", day: "numeric" })} ${time}`;
+/** A time of day in the reader's zone, which it names; the date too when it is not today. */
+export function clockTime(when: string | number | null | undefined): string {
+  if (when === null || when === undefined) return "–";
+  const at = new Date(when);
+  const isToday = at.toDateString() === new Date().toDateString();
+  const date = isToday ? {} : ({ month: "short", day: "numeric" } as const);
+  return at.toLocaleTimeString(undefined, { ...date, hourCycle: "h23", timeZoneName: "short" });
 }
 
 export function ago(iso: string | null | undefined, nowMs: number): string {

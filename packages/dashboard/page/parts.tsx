@@ -38,7 +38,7 @@ export function Section(props: {
   );
 }
 
-/** On a phone, `cards` shows each row as a card, and `feed` leaves out the last column. */
+/** On a phone each row is a card. A `feed` has numbers in its third and fourth column. */
 export function Table<Row>(props: {
   kind: "cards" | "feed";
   rows: readonly Row[];

@@ -88,9 +88,12 @@ export function Transactions(props: {
         })}
         columns={{
           Transaction: ({ txId }) => <button type="button" class="link" title={txId}>{short(txId, 14)}</button>,
-          Status: ({ status, violations }) => (
+          Status: ({ status, violations = [] }) => (
             <>
-              <Status code={status} /> <small class="bad">{words(violations?.[0]?.type ?? "")}</small>
+              <Status code={status} />
+              {violations.map(({ type, nodeId }) => (
+                <small key={type + nodeId} class={type === "SILENT_FAILURE" ? "" : "bad"}> {words(type)} of {nodeId}</small>
+              ))}
             </>
           ),
           Value: ({ value }) => value ?? "–",
@@ -160,7 +163,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
       </ol>
       <Facts
         facts={[
-          ["Account", <code title={status.address}>{short(status.address, 8)}</code>],
+          ["Account", <code>{status.address}</code>],
           ["Chain", `${status.chainId}`],
           ["Next nonce", sender?.nextNonce ?? "–"],
           ["Chain's nonce", `${chain?.latestNonce ?? "–"} (pending ${chain?.pendingNonce ?? "–"})`],
@@ -177,7 +180,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
 
 /** On the submitter's own page, where there is no feed of transactions. */
 export function Submissions({ submissions, total }: { submissions: readonly SubmissionView[]; total: number }) {
-  const aside = total > submissions.length ? `the ${submissions.length} oldest of ${total}; quorate submissions list has all` : "";
+  const aside = total > submissions.length ? `the ${submissions.length} newest of ${total}; quorate submissions list has all` : "";
   return (
     <Section id="submissions" title="Submissions" aside={aside}>
       <Table

@@ -184,7 +184,7 @@ async function readSubmitter(change: Change): Promise<void> {
     part<SubmitterView["status"]>("/v1/status"),
     part<SubmitterView["sender"]>("/v1/sender"),
     part<Pick<SubmitterView, "reputations">>("/v1/reputations"),
-    part<Pick<SubmitterView, "submissions">>("/v1/submissions?limit=50"),
+    part<Pick<SubmitterView, "submissions">>("/v1/submissions?limit=50&order=newest"),
   ]);
   const problem = status === null ? "the submitter does not answer" : null;
   const lists = { reputations: scores?.reputations ?? [], submissions: page?.submissions ?? [] };

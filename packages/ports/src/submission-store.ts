@@ -345,10 +345,11 @@ export interface SubmissionStore {
   freeze(sender: Sender, reason: string, options?: AbortOptions): Promise<boolean>;
   /** Kept in the operator's log. @returns false when there is no such sender */
   unfreeze(sender: Sender, by: string, options?: AbortOptions): Promise<boolean>;
-  /** Active submissions of the sender's chain, oldest first. @param page `after` is the `next` of the page before */
+  /** Active submissions of the sender's chain, by default oldest first. @param page `after` is the `next` of the page before */
   list(
     page: {
       readonly states?: readonly SubmissionState[];
+      readonly order?: "oldest" | "newest" | undefined;
       readonly after: string | null;
       readonly limit: number;
     },

@@ -95,6 +95,8 @@ it("submissions come in pages, oldest first, and by the states asked for", async
   expect(body.submissions).toMatchObject([{ txId: "a" }, { txId: "b" }]);
   const rest = await ask(`/v1/submissions?limit=2&after=${body.next}`);
   expect(rest.body).toMatchObject({ submissions: [{ txId: "c" }], next: null });
+  const newest = await ask("/v1/submissions?limit=2&order=newest");
+  expect(newest.body.submissions).toMatchObject([{ txId: "c" }, { txId: "b" }]);
   await store.quarantine(lease, txIdOf("b"), "another value stands");
   expect((await ask("/v1/submissions?state=QUARANTINED")).body.submissions).toMatchObject([
     { txId: "b", state: "QUARANTINED", reason: "another value stands", value: "7" },

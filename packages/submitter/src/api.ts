@@ -113,9 +113,9 @@ async function problemsOf({ submissions, service, chain, address }: SubmitterApi
 }
 
 function addSubmissionRoutes(add: Add, { submissions }: SubmitterApiContext): void {
-  add(routes.submissions, async ({ query: { state, after = null, limit } }) => {
+  add(routes.submissions, async ({ query: { state, after = null, ...query } }) => {
     const page = await submissions.list(
-      { ...(state && { states: state }), after, limit },
+      { ...(state && { states: state }), after, ...query },
       within(),
     );
     return { submissions: page.submissions.map(submissionJson), next: page.next };

@@ -29,15 +29,16 @@ const UNCONFIRMED = `
   ORDER BY s.finalized_at, s.seq LIMIT $1`;
 
 // State by state, each from where the page begins: no state that is asked for is read past the limit.
-const LIST = `
+const listOf = (beyond: ">" | "<", direction: "ASC" | "DESC") => `
   SELECT ${SUBMISSION_COLUMNS}, NULL::timestamptz AS archived_at
   FROM unnest($1::text[]) AS wanted (state)
   CROSS JOIN LATERAL (
     SELECT * FROM submission
-    WHERE submission.state = wanted.state AND submission.seq > $2
-    ORDER BY submission.seq LIMIT $3
+    WHERE submission.state = wanted.state AND submission.seq ${beyond} $2
+    ORDER BY submission.seq ${direction} LIMIT $3
   ) s ${JOIN_SLOT}
-  ORDER BY s.seq LIMIT $3`;
+  ORDER BY s.seq ${direction} LIMIT $3`;
+const LIST = { oldest: listOf(">", "ASC"), newest: listOf("<", "DESC") };
 
 /** The slots that the submission $1 has or had. */
 const HELD = `
@@ -86,11 +87,11 @@ export function readCalls(db: Calls) {
         submissionOf,
       ),
 
-    list: async ({ states, after, limit }, options) => {
+    list: async ({ states, order = "oldest", after, limit }, options) => {
       const wanted = [...new Set(states ?? Object.keys(SUBMISSION_MOVES))];
       // One more, which tells whether there is another page.
-      const parameters = [wanted, positionOf(after), limit + 1];
-      const rows = await db.rows(options, "listing submissions", LIST, parameters);
+      const parameters = [wanted, positionOf(after, order), limit + 1];
+      const rows = await db.rows(options, "listing submissions", LIST[order], parameters);
       const page = rows.slice(0, limit);
       const last = rows.length > limit ? page.at(-1) : undefined;
       const next = last === undefined ? null : bigintOf(last, "seq").toString();
@@ -122,8 +123,8 @@ export function readCalls(db: Calls) {
 }
 
 /** Where a page begins: after this number of arrival. */
-function positionOf(after: string | null): bigint {
-  if (after === null) return 0n;
+function positionOf(after: string | null, order: keyof typeof LIST): bigint {
+  if (after === null) return order === "oldest" ? 0n : 2n ** 63n - 1n;
   // Within a bigint of PostgreSQL.
   if (!/^[0-9]{1,18}$/.test(after)) throw refused(`"${after}" is where no page begins`);
   return BigInt(after);

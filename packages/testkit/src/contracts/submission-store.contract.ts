@@ -505,10 +505,13 @@ function viewLaws(): void {
   const listed = async (...query: Parameters<typeof list>) =>
     (await list(...query)).map((page) => page.submissions.map(({ txId }) => txId));
 
-  test("pages of submissions, oldest first, each once", async () => {
+  test("pages of submissions, oldest or newest first, each once", async () => {
     expect(await list(5)).toEqual([{ submissions: [], next: null }]);
     await enqueue(C, A, "tx-e", B, D);
     expect(await listed(2)).toEqual([[C, A], ["tx-e", B], [D]]);
+    const newest = await pagesOf((after) => store.list({ order: "newest", after, limit: 3 }));
+    const ids = newest.map((page) => page.submissions.map(({ txId }) => txId).join());
+    expect(ids).toEqual([`${D},${B},tx-e`, `${A},${C}`]);
     // A page that ends where the list does says so.
     expect(await list(5)).toHaveLength(1);
     for (const after of ["x", "", "-1", "1".repeat(19)])

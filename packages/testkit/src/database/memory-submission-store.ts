@@ -289,10 +289,14 @@ export function createMemorySubmissionStore(
           if (row?.state === "FINALIZED") row.confirmedAtMs ??= nowMs();
       }),
 
-    list: ({ states = SUBMISSION_STATES, after, limit }, options) =>
+    list: ({ states = SUBMISSION_STATES, order, after, limit }, options) =>
       run("list", options, () => {
         if (!/^[0-9]{1,18}$/.test(after ?? "0")) throw refused(`no page begins at "${after}"`);
-        const rows = tables.inState(states).filter(({ seq }) => seq > Number(after));
+        const all = tables.inState(states);
+        const rows =
+          order === "newest"
+            ? all.filter(({ seq }) => after === null || seq < Number(after)).toReversed()
+            : all.filter(({ seq }) => seq > Number(after));
         const next = rows.length > limit ? `${rows[limit - 1]?.seq}` : null;
         return { submissions: rows.slice(0, limit).map(submissionOf), next };
       }),
