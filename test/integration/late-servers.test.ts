@@ -39,7 +39,7 @@ test("processes that start before their servers wait for each of them, say so, a
   await untilWaitingFor(submitter, `127.0.0.1:${anvil.port}`);
   expect((await fetchApi(nodes[0]!, "/v1/status")).status).toBe(503);
 
-  await started(startAnvil({ ...chain, port: anvil.port }));
+  await anvil.restart();
   await untilWaitingFor(submitter, `127.0.0.1:${postgres.port}`);
   await postgres.restart();
   await untilWaitingFor(submitter, endpoint);

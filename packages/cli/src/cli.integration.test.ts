@@ -1,5 +1,5 @@
 import { readdir, readFile, writeFile } from "node:fs/promises";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { isAlive } from "./dev/process-ref.ts";
 import { readState } from "./dev/state.ts";
 import { failure, quorateProgram, runProcess, useScratch } from "./testing/fixtures.ts";
@@ -8,6 +8,7 @@ const at = useScratch("test");
 const quorate = (...argv: string[]) => runProcess([...quorateProgram(), ...argv], at());
 // Whatever a failed test left running.
 afterEach(() => quorate("dev", "down"));
+afterEach(() => vi.unstubAllEnvs());
 
 async function done(...argv: string[]): Promise<string> {
   const { code, stdout, stderr } = await quorate(...argv);
@@ -75,6 +76,56 @@ describe("quorate dev", () => {
     expect(log).toContain("trustee-3 ended by itself");
   });
 
+  it("does what it says to try next and what --help shows, and every part comes back", async () => {
+    expect(await quorate("vote", "tx-1", "42", "--all")).toEqual(failure(1, "dev up"));
+    const said = await done("dev", "up", "--detach", "--trustees=3", "--threshold=2");
+    const { summary, controlUrl = "" } = (await readState(at(".quorate/dev"))) ?? {};
+    const [one = "", two = ""] = summary?.nodes.map(({ url }) => url) ?? [];
+    const next = said.slice(said.indexOf("Try next"));
+    // The usual ports may belong to another test.
+    vi.stubEnv("QUORATE_NODE", /export QUORATE_NODE=(.*)/.exec(next)?.[1]);
+    const linesIn = (text: string) =>
+      [...text.matchAll(/^ {2}(?:npm run -s quorate --|quorate) (.*)/gm)].map(([, line = ""]) =>
+        line.replace("http://127.0.0.1:7701", one).replace("http://127.0.0.1:7702", two).split(" "),
+      );
+    const lines = linesIn(next);
+    expect(lines.pop()).toEqual(["dev", "down"]);
+    expect(lines.length).toBeGreaterThan(3);
+    // `status` may well fail: PostgreSQL is stopped then.
+    for (const line of lines) await (line[0] === "status" ? quorate(...line) : done(...line));
+    for (const name of ["vote", "healthcheck"]) {
+      const examples = linesIn(await done(name, "--help"));
+      expect(examples.length).toBeGreaterThan(1);
+      for (const example of examples) await done(...example);
+    }
+    const alone =
+      /tx-2 is not decided: 1 more of the trustees .*\n.*no deadline yet.* 30 s.*aborted/;
+    expect((await quorate("vote", "tx-2", "42")).stderr).toMatch(alone);
+    expect((await quorate("tx", "tx-2")).stderr).toMatch(alone);
+
+    expect(await quorate("dev", "stop", "redis")).toEqual(failure(2, "postgres, chain, trustee-1"));
+    const guessed = await fetch(new URL("/secret/stop/etcd", controlUrl), { method: "POST" });
+    expect(guessed.status).toBe(404);
+    expect(await done("dev", "stop", "trustee-1")).toMatch(/trustee-1 +not ok.*restart trustee-1/);
+    const without = await quorate("vote", "tx-4", "4", "--all", "--json");
+    expect(without).toMatchObject({ code: 1, stderr: expect.stringContaining(one) });
+    expect(JSON.parse(without.stdout).votes).toHaveLength(2);
+    expect(await done("dev", "stop", "chain")).toMatch(/chain +not ok/);
+    for (const part of ["chain", "etcd", "trustee-1", "submitter"])
+      await done("dev", "restart", part);
+    // The contract is still there.
+    expect(await done("vote", "tx-5", "5", "--all", "--wait")).toContain("CONFIRMED");
+    await expect
+      .poll(async () => (await quorate("dev", "status")).code, { timeout: 30_000 })
+      .toBe(0);
+
+    const { components = [] } = (await readState(at(".quorate/dev"))) ?? {};
+    await done("dev", "down");
+    for (const { name, process: ref } of components) expect(await isAlive(ref), name).toBe(false);
+    const log = await readFile(at(".quorate/dev/supervisor.log"), "utf8");
+    expect(log).not.toMatch(/(postgres|chain|etcd-1|trustee-1) ended by itself/);
+  });
+
   it("a lost supervisor's children are gone with it, and a number given to another is left alone", async () => {
     const { state } = await up("1", "1");
     process.kill(state.supervisor.pid, "SIGKILL");
@@ -92,6 +143,8 @@ describe("quorate dev", () => {
     await writeFile(at("precious.txt"), "mine");
     expect(await quorate("dev", "up", "--dir", at())).toEqual(failure(1, "precious.txt"));
     expect(await readdir(at())).toEqual(["precious.txt"]);
+    const detached = await quorate("dev", "up", "--detach", "--dir", at());
+    expect(detached).toEqual(failure(1, "precious.txt"));
   });
 });
 

@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import {
   type ApiAccess,
   createNodeClient,
@@ -16,6 +17,13 @@ const ROLES = { node: "vote", submitter: "operate" } as const;
 /** The node that is meant, with its token. @throws CliError when the token's file can't be used */
 export function nodeClientFrom(flag: string | undefined): NodeClient {
   return createNodeClient(accessTo("node", flag, process.env));
+}
+
+/** The nodes of the first cluster whose directory is found. Two clusters never get the same vote. */
+export function localNodeUrls(): readonly string[] {
+  const found = clusterTokens("node", process.env).filter(({ role }) => role === "vote");
+  const homes = found.map(({ file }) => dirname(dirname(file)));
+  return found.filter((_, i) => homes[i] === homes[0]).map(({ url }) => url);
 }
 
 /** The submitter that is meant, likewise. @throws CliError */

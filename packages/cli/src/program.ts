@@ -88,7 +88,7 @@ export async function buildProgram(
       `
 Examples:
   quorate dev up --detach            a whole cluster on this machine
-  quorate vote tx-1 42               vote through its first node
+  quorate vote tx-1 42 --all --wait  all its trustees vote, and the value goes to the chain
   quorate tx tx-1                    what became of it
   quorate demo                       seven scenarios, honest and Byzantine
   quorate cluster create cards/*.json --threshold 4 --out my-cluster

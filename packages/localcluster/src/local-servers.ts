@@ -15,6 +15,8 @@ export interface StartLocalServersParameters {
   /** Data and logs of all three. */
   readonly directory: string;
   readonly etcdMembers: 1 | 3;
+  /** Where the chain is kept while Anvil is stopped. */
+  readonly chainFile?: string;
   /** Told as each one is up. */
   readonly onStarted?: (message: string) => void;
   /** Cancels the start-up only. */
@@ -37,19 +39,19 @@ export interface LocalServers {
 export async function startLocalServers(
   parameters: StartLocalServersParameters,
 ): Promise<LocalServers> {
-  const { directory, etcdMembers, onStarted } = parameters;
+  const { directory, etcdMembers, chainFile, onStarted } = parameters;
   const told = async <T>(what: string, starting: Promise<T>): Promise<T> => {
     const server = await starting;
     onStarted?.(`${what} is up`);
     return server;
   };
   const at = (name: string): string => join(directory, name);
+  const chain = { blockTimeSeconds: 1, logFile: at("anvil.log"), stateFile: chainFile };
   const [etcd, postgres, anvil] = await startTogether<[EtcdCluster, PostgresServer, AnvilServer]>(
     [
       (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
       (signal) => told("PostgreSQL", startPostgres({ dataDir: at("postgres"), signal })),
-      (signal) =>
-        told("Anvil", startAnvil({ blockTimeSeconds: 1, logFile: at("anvil.log"), signal })),
+      (signal) => told("Anvil", startAnvil({ ...chain, signal })),
     ],
     parameters,
   );

@@ -2,18 +2,20 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { hostOf, signingDigest, thresholdProblems } from "@quorate/core";
 import { askRpc, isEtcdHealthy } from "@quorate/devkit";
-import { InvalidArgumentError, Option } from "commander";
-import { argument, command, flag, flagOr, group, option, toggle } from "../command.ts";
+import { InvalidArgumentError } from "commander";
+import { argument, command, flag, flagOr, group, toggle } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
+import { type Action, order } from "../dev/control.ts";
 import { startDetached } from "../dev/detach.ts";
 import { endsWithin, isAlive, signalProcess } from "../dev/process-ref.ts";
-import { type DevComponent, readState, runningState } from "../dev/state.ts";
-import { renderSummary } from "../dev/summary.ts";
+import { type DevComponent, isNamed, readState, runningState } from "../dev/state.ts";
+import { type DevSummary, renderSummary } from "../dev/summary.ts";
 import { supervise } from "../dev/supervise.ts";
 import { canDial } from "../doctor/network.ts";
 import { CliError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
 import { anyNumber, DEV_DIRECTORY_DEFAULT } from "../options.ts";
 import { table } from "../render/table.ts";
+import type { Output } from "../terminal.ts";
 import { runAttached } from "./app.ts";
 import { askHealth } from "./healthcheck.ts";
 
@@ -40,34 +42,26 @@ const up = command({
       "--dir <dir>",
       "where data, keys and logs go; begins anew each time",
     ),
-    supervised: option<true | undefined>(
-      new Option("--supervised", "is the process behind --detach").hideHelp(),
-    ),
   },
   json: "print one JSON document once all is ready",
-  examples: [
-    "quorate dev up",
-    "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
-    "quorate vote tx-1 42 --node http://127.0.0.1:7702",
-  ],
-  run: async ({ detach, dir, supervised, ...size }, out) => {
+  examples: ["quorate dev up", "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach"],
+  run: async ({ detach, dir, ...size }, out) => {
     const problems = thresholdProblems(size.trustees, size.threshold);
     if (problems.length > 0) throw usageErrors(problems);
-    const options = { ...size, directory: resolve(dir) };
-    const stopIt = `stop it with: ${COMMAND} dev down --dir ${dir}`;
-    const running = await runningState(options.directory);
+    const options = { ...size, dir: resolve(dir) };
+    const running = await runningState(options.dir);
     if (running !== null)
       throw new CliError(
-        `a cluster runs in ${options.directory} already (${running.phase}, supervisor ${running.supervisor.pid}); ${stopIt}`,
+        `a cluster runs in ${options.dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down --dir ${dir}`,
       );
-    if (detach) {
-      const summary = await startDetached(options, out);
+    const tell = (summary: DevSummary) =>
       out.answer(summary, renderSummary(summary, out.dataStyle));
-      return out.note(out.style.dim(`\n${stopIt}`));
-    }
+    if (detach) return tell(await startDetached(options, out));
     await supervise(options, out, (summary) => {
-      out.answer(summary, renderSummary(summary, out.dataStyle));
-      if (!supervised) out.note(out.style.dim("\nrunning; Ctrl-C stops everything"));
+      tell(summary);
+      // Behind --detach there is a parent that waits for it.
+      if (process.connected) process.send?.(summary);
+      else out.note(out.style.dim("\nrunning; use a second terminal. Ctrl-C stops everything"));
     });
   },
 });
@@ -109,33 +103,35 @@ const status = command({
   about: "show the health of each part; exit code 1 when one is not well",
   inputs: { dir: DIR },
   examples: ["quorate dev status --json | jq .ok"],
-  run: async ({ dir }, out) => {
-    const directory = resolve(dir);
-    const state = await runningState(directory);
-    if (state === null) throw noCluster(directory);
-    const { phase, supervisor } = state;
-    const components = await Promise.all(
-      state.components.map(async (component) => {
-        const { name, kind, url } = component;
-        return { name, kind, url, pid: component.process.pid, ...(await healthOfPart(component)) };
-      }),
-    );
-    const ok = phase === "ready" && components.every((component) => component.ok);
-    const { good, bad, dim } = out.dataStyle;
-    const rows = components.map((part) => [
-      part.name,
-      part.ok ? good("ok") : bad("not ok"),
-      String(part.pid),
-      part.kind === "postgres" ? hostOf(part.url) : part.url,
-      part.detail,
-    ]);
-    out.answer(
-      { ok, phase, directory, supervisorPid: supervisor.pid, components },
-      `${directory}: ${phase}\n${table(["PART", "", "PID", "URL", "DETAIL"], rows, dim)}`,
-    );
-    return exitCodeIf(ok);
-  },
+  run: async ({ dir }, out) => exitCodeIf((await showParts(dir, out)).ok),
 });
+
+const PART = "trustee-1, trustee-2, …, submitter, etcd or one member (etcd-1), postgres, chain";
+
+/** Ends with the health of all parts: a submitter, for one, ends when etcd stays away. */
+const partCommand = (action: Action, about: string, examples: readonly string[]) =>
+  command({
+    about,
+    inputs: { name: argument("<part>", PART), dir: DIR },
+    examples,
+    run: async ({ name, dir }, out) => {
+      const { controlUrl, components = [] } = (await runningState(resolve(dir))) ?? {};
+      if (controlUrl === undefined) throw noCluster(resolve(dir));
+      const names = components.map((part) => part.name).join(", ");
+      if (!components.some((part) => isNamed(part, name)))
+        throw usageError(`no part is called ${JSON.stringify(name)}; there are ${names}`);
+      await order(controlUrl, action, name);
+      const named = (await showParts(dir, out)).components.filter((part) => isNamed(part, name));
+      return exitCodeIf(action === "stop" || named.every(({ ok }) => ok));
+    },
+  });
+const stop = partCommand("stop", "stop one part, to see what happens; its data stays", [
+  "quorate dev stop trustee-2",
+  "quorate dev stop postgres",
+]);
+const restart = partCommand("restart", "start a part again; exit code 1 when it is not well", [
+  "quorate dev restart trustee-2",
+]);
 
 const approve = command({
   about: "approve a proposal to the trustees with all keys of the local cluster",
@@ -216,19 +212,48 @@ silent, split. Exit code 0 only if each ended as it must.`,
     (await import("../demo/run-demo.ts")).runDemo({ ...options, json: out.json }, out),
 });
 
-export const COMMANDS = { dev: group({ up, down, status, approve, attack }), demo };
+export const COMMANDS = { dev: group({ up, down, status, stop, restart, approve, attack }), demo };
 
 const noCluster = (directory: string) =>
   new CliError(`no cluster runs in ${directory}; start one with: ${COMMAND} dev up`);
 
-async function healthOfPart({ kind, url, process: ref, logFile }: DevComponent) {
-  if (!(await isAlive(ref))) return { ok: false, detail: `its process is gone; see ${logFile}` };
+async function showParts(dir: string, out: Output) {
+  const directory = resolve(dir);
+  const state = await runningState(directory);
+  if (state === null) throw noCluster(directory);
+  const { phase, supervisor } = state;
+  const components = await Promise.all(
+    state.components.map(async (part) => {
+      const { name, kind, url } = part;
+      return { name, kind, url, pid: part.process.pid, ...(await healthOfPart(part, dir)) };
+    }),
+  );
+  const ok = phase === "ready" && components.every((part) => part.ok);
+  const { good, bad, dim } = out.dataStyle;
+  const rows = components.map((part) => [
+    part.name,
+    part.ok ? good("ok") : bad("not ok"),
+    String(part.pid),
+    part.kind === "postgres" ? hostOf(part.url) : part.url,
+    part.detail,
+  ]);
+  out.answer(
+    { ok, phase, directory, supervisorPid: supervisor.pid, components },
+    `${directory}: ${phase}\n${table(["PART", "", "PID", "URL", "DETAIL"], rows, dim)}`,
+  );
+  return { ok, components };
+}
+
+async function healthOfPart({ name, kind, url, process: ref, logFile }: DevComponent, dir: string) {
+  const start = `${COMMAND} dev restart ${name}${dir === DEV_DIRECTORY_DEFAULT ? "" : ` --dir ${dir}`}`;
+  if (!(await isAlive(ref)))
+    return { ok: false, detail: `does not run (log: ${logFile}); start it with: ${start}` };
   if (kind === "node" || kind === "submitter") return await askHealth(url, "/ready");
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
   const { hostname: host, port } = new URL(url);
   const ok = await {
     etcd: () => isEtcdHealthy(url, signal),
-    anvil: async () => (await askRpc(url, "eth_blockNumber", [], signal))?.result !== undefined,
+    chain: async () => (await askRpc(url, "eth_blockNumber", [], signal))?.result !== undefined,
     postgres: () => canDial({ host, port: Number(port) }),
   }[kind]();
   return { ok, detail: ok ? "answers" : "does not answer, or is not healthy" };

@@ -1,25 +1,24 @@
-import { command, flag, toggle } from "../command.ts";
-import { exitCodeIf } from "../failure.ts";
+import { command, toggle } from "../command.ts";
+import { exitCodeIf, usageError } from "../failure.ts";
 import { peekConfig } from "../find-tokens.ts";
-import { apiUrlFrom, type Env, httpUrl } from "../options.ts";
+import { apiUrlFrom, type Env, NODE, SUBMITTER } from "../options.ts";
 
 const TIMEOUT_MS = 5_000;
 
 /** One question, answered by the exit code. For containers, which have no curl. [spec §12.3] */
 const healthcheck = command({
   inputs: {
-    url: flag(
-      "--url <url>",
-      "its API; else the one of QUORATE_CONFIG's file on this machine",
-      httpUrl,
-    ),
+    node: NODE,
+    submitter: SUBMITTER,
     ready: toggle("--ready", "ask whether work may be sent to it, and say why not"),
   },
-  examples: ["quorate healthcheck", "quorate healthcheck --url http://127.0.0.1:7701 --ready"],
-  notes: `In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and
+  examples: ["quorate healthcheck", "quorate healthcheck --node http://127.0.0.1:7701 --ready"],
+  notes: `Without a URL it asks the process of QUORATE_CONFIG's file on this machine.
+In a Dockerfile: HEALTHCHECK CMD ["quorate", "healthcheck"]. A process that waits for etcd serves and
 is not ready; to start it again would not help it, so a container's check asks without --ready.`,
-  run: async ({ url, ready }, out) => {
-    const base = (url ?? configuredUrl(process.env)).replace(/\/+$/, "");
+  run: async ({ node, submitter, ready }, out) => {
+    if (node && submitter) throw usageError("give --node or --submitter, not both");
+    const base = (node ?? submitter ?? configuredUrl(process.env)).replace(/\/+$/, "");
     const { ok, detail } = await askHealth(base, ready ? "/ready" : "/health");
     out.answer({ ok, url: base, detail }, ok ? `ok: ${detail}` : null);
     if (!ok && !out.json) out.note(`${out.style.bad("not ok:")} ${detail}`);

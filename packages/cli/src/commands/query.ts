@@ -8,6 +8,7 @@ import { renderStatus } from "../render/status.ts";
 import { table } from "../render/table.ts";
 import { paintGrade, renderTransaction } from "../render/transaction.ts";
 import { healthFromNode } from "../submitter-health.ts";
+import { sayMissing } from "./vote.ts";
 
 // What a node knows.
 
@@ -21,6 +22,7 @@ const tx = command({
     // What is final needs no submitter any more.
     const health = found.final || out.json ? null : await healthFromNode(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));
+    if (found.status === "COLLECTING" && !out.json) await sayMissing(client, txId, out);
   },
 });
 

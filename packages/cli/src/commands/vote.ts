@@ -1,11 +1,13 @@
 import { ApiError, type NodeClient, type TransactionView } from "@quorate/api";
 import { parseTxId, parseValue, TX_STATUSES, type TxStatus } from "@quorate/core";
-import { nodeClientFrom } from "../clients.ts";
+import { localNodeUrls, nodeClientFrom } from "../clients.ts";
 import { argument, command, flag, flagOr, toggle } from "../command.ts";
-import { CliError, exitCodeIf, usageErrors } from "../failure.ts";
+import { COMMAND } from "../command-name.ts";
+import { CliError, describeError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
 import { httpUrl, wholeNumber } from "../options.ts";
 import { receiptLine } from "../render/receipts.ts";
-import { isLone, paintStatus, renderTransaction } from "../render/transaction.ts";
+import { isLone, missingVotes, paintStatus, renderTransaction } from "../render/transaction.ts";
+import type { Output } from "../terminal.ts";
 
 const LONG_POLL_MS = 10_000;
 
@@ -17,6 +19,7 @@ const vote = command({
     tx: argument("<tx>", "transaction id: 1 to 128 of A-Z a-z 0-9 . _ : -"),
     number: argument("<value>", "whole number from 0 to 18446744073709551615"),
     node: flag("-n, --node <url>", "node to vote through [QUORATE_NODE]", httpUrl),
+    all: toggle("-a, --all", "vote through every node of the local cluster that `dev up` started"),
     wait: toggle("-w, --wait", "follow the transaction to its end; exit code 1 if it is aborted"),
     timeout: flagOr(
       120,
@@ -26,41 +29,76 @@ const vote = command({
     ),
   },
   examples: [
-    "quorate vote tx-1 42",
-    "quorate vote tx-1 42 --node http://127.0.0.1:7702 --wait",
-    "quorate vote tx-1 42 --json",
+    "quorate vote tx-1 42 --all --wait",
+    "quorate vote tx-2 42",
+    "quorate vote tx-3 42 --node http://127.0.0.1:7702 --json",
   ],
-  run: async ({ tx, number, node, wait, timeout }, out) => {
-    const { txId, value } = checkVote(tx, number);
-    const client = nodeClientFrom(node);
-    let retries = 0;
-    const onRetry = (error: ApiError): void => {
-      // A person who has mistyped the URL must not wait for that.
-      if (error.code === "UNREACHABLE") throw error;
-      if (retries++ === 0)
-        out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
-    };
-    const retry = { retryMs: timeout * 1_000, onRetry };
-    const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
-      if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
-      if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
-      const refused = `the vote was refused (${cause.code}) by ${client.url}`;
-      throw new CliError(`${refused}: ${cause.message}`, { cause });
-    });
-    const line = `${receipt.nodeId} voted ${receipt.value} on ${receipt.txId}: ${receipt.outcome}`;
-    if (!wait) return out.answer(receipt, `${line}, status ${receipt.status ?? "unknown"}`);
-    out.note(line);
+  notes: "One vote decides nothing: each trustee votes through its own node. An id is used once.",
+  run: async ({ tx, number, node, all, wait, timeout }, out) => {
+    const ballot = { ...checkVote(tx, number), timeout };
+    const { txId } = ballot;
+    if (all && node !== undefined) throw usageError("give --all or --node, not both");
+    const clients = (all ? localNodeUrls() : [node]).map(nodeClientFrom);
+    const casts = await Promise.allSettled(clients.map((client) => cast(client, ballot, out)));
+    const taken = casts.flatMap((one) => (one.status === "fulfilled" ? [one.value] : []));
+    const failures = casts.flatMap((one) => (one.status === "rejected" ? [one.reason] : []));
+    if (taken[0] === undefined)
+      throw (
+        failures[0] ??
+        new CliError(`no local cluster is found; set QUORATE_CLUSTER_DIR, or: ${COMMAND} dev up`)
+      );
+    for (const failure of failures) out.warn(describeError(failure));
+    const { client, receipt } = taken[0];
+    const answer = all ? { votes: taken.map((one) => one.receipt) } : receipt;
+    const lines = taken.map((one) => one.line).join("\n");
+    if (wait) out.note(lines);
+    else out.answer(answer, lines);
+    if (!out.json && taken.every((one) => one.receipt.status === "COLLECTING"))
+      await sayMissing(client, txId, out);
+    if (!wait) return exitCodeIf(failures.length === 0);
     const end = await follow(client, txId, {
       timeoutMs: timeout * 1_000,
-      onStatus: (now) =>
-        out.note(`${txId} is ${paintStatus(now.status, out.style)}${loneNote(now)}`),
+      onStatus: (now) => out.note(`${txId} is ${paintStatus(now.status, out.style)}`),
     });
-    out.answer({ ...receipt, transaction: end }, renderTransaction(end, out.dataStyle));
+    out.answer({ ...answer, transaction: end }, renderTransaction(end, out.dataStyle));
     return exitCodeIf(end.status === "CONFIRMED");
   },
 });
 
 export const COMMANDS = { vote };
+
+async function cast(
+  client: NodeClient,
+  { txId, value, timeout }: { txId: string; value: string; timeout: number },
+  out: Output,
+) {
+  let retries = 0;
+  const onRetry = (error: ApiError): void => {
+    // A person who has mistyped the URL must not wait for that.
+    if (error.code === "UNREACHABLE") throw error;
+    if (retries++ === 0) out.note(`${client.url}: ${error.code}; retrying for up to ${timeout} s`);
+  };
+  const retry = { retryMs: timeout * 1_000, onRetry };
+  const receipt = await client.vote(txId, value, retry).catch((cause: unknown) => {
+    if (!(cause instanceof ApiError) || /^(UNREACHABLE|PENDING)$/.test(cause.code)) throw cause;
+    if (cause.receipt !== null) out.note(receiptLine(cause.receipt));
+    const refused = `the vote was refused (${cause.code}) by ${client.url}`;
+    throw new CliError(`${refused}: ${cause.message}`, { cause });
+  });
+  const state = `, status ${receipt.status ?? "unknown"}`;
+  const line = `${receipt.nodeId} voted ${value} on ${txId}: ${receipt.outcome}${state}`;
+  return { client, receipt, line };
+}
+
+/** Says how many more must vote, and what happens otherwise. Never rejects. */
+export async function sayMissing(client: NodeClient, txId: string, out: Output): Promise<void> {
+  try {
+    const [tx, status] = await Promise.all([client.transaction(txId), client.status()]);
+    if (tx?.status === "COLLECTING") out.note(missingVotes(tx, status));
+  } catch (error) {
+    out.warn(`${txId} needs more votes, and how many is unknown: ${describeError(error)}`);
+  }
+}
 
 const loneNote = (tx: TransactionView): string =>
   isLone(tx) ? "; it waits for more votes and has no deadline yet" : "";

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
 import type { StartClusterParameters } from "@quorate/localcluster";
+import { COMMAND } from "../command-name.ts";
 import { withPlayground } from "../dev/playground.ts";
 import { CliError, exitCodeIf, usageError } from "../failure.ts";
 import { table } from "../render/table.ts";
@@ -83,6 +84,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
         const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
+        say(`\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach`);
         return exitCodeIf(ok);
       });
     } catch (error) {

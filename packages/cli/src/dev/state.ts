@@ -9,7 +9,7 @@ import type { DevSummary } from "./summary.ts";
 /** One process of the local cluster. */
 export interface DevComponent {
   readonly name: string;
-  readonly kind: "etcd" | "postgres" | "anvil" | "node" | "submitter";
+  readonly kind: "etcd" | "postgres" | "chain" | "node" | "submitter";
   readonly url: string;
   readonly process: ProcessRef;
   readonly logFile: string;
@@ -17,12 +17,12 @@ export interface DevComponent {
 
 /** The state file of a local cluster: who runs it, and what belongs to it. */
 export interface DevState {
-  readonly version: 1;
-  readonly phase: "starting" | "ready" | "stopping" | "stopped" | "failed";
-  readonly error: string | null;
+  readonly phase: "starting" | "ready" | "stopping";
   readonly supervisor: ProcessRef;
   readonly components: readonly DevComponent[];
-  readonly summary: DevSummary | null;
+  /** These two come when it is ready. */
+  readonly summary?: DevSummary;
+  readonly controlUrl?: string;
 }
 
 const stateFileOf = (directory: string): string => join(directory, "state.json");
@@ -40,7 +40,7 @@ export async function readState(directory: string): Promise<DevState | null> {
 
 /** Replaces the state file, whole or not at all. */
 export async function writeState(directory: string, state: DevState): Promise<void> {
-  // It holds the local database's password.
+  // It holds the local database's password, and the secret of `controlUrl`.
   await replaceFile(stateFileOf(directory), `${JSON.stringify(state, null, 2)}\n`);
 }
 
@@ -51,7 +51,11 @@ export async function runningState(directory: string): Promise<DevState | null> 
 }
 
 function isState(json: unknown): json is DevState {
-  const { version, phase, components, supervisor }: Partial<DevState> = Object(json);
+  const { phase, components, supervisor }: Partial<DevState> = Object(json);
   const isRef = typeof supervisor?.pid === "number" && typeof supervisor.startedAt === "string";
-  return version === 1 && typeof phase === "string" && Array.isArray(components) && isRef;
+  return typeof phase === "string" && Array.isArray(components) && isRef;
 }
+
+/** A part is called by its own name, or with all of its kind. */
+export const isNamed = (part: Pick<DevComponent, "name" | "kind">, name: string): boolean =>
+  part.name === name || part.kind === name;

@@ -3,7 +3,7 @@ import { locateEtcd } from "@quorate/devkit";
 import type { LocalCluster, LocalServers } from "@quorate/localcluster";
 import { schemaOf } from "@quorate/store-postgres";
 import { COMMAND } from "../command-name.ts";
-import { DEV_DIRECTORY_DEFAULT } from "../options.ts";
+import { apiUrlFrom, DEV_DIRECTORY_DEFAULT } from "../options.ts";
 import { fields } from "../render/table.ts";
 import type { Style } from "../terminal.ts";
 
@@ -20,6 +20,7 @@ export async function summaryOf(
   return {
     clusterId: cluster.clusterId,
     directory,
+    supervisorPid: process.pid,
     threshold: cluster.set.threshold,
     // With a token that only reads.
     pageUrl: (cluster.nodes[0] ?? submitter).pageUrl,
@@ -40,7 +41,10 @@ export async function summaryOf(
 export function renderSummary(summary: DevSummary, style: Style): string {
   const { clusterId, nodes, threshold, etcd, postgres, chain } = summary;
   const search = encodeURIComponent(`-csearch_path=${postgres.schema}`);
-  const urls = nodes.map((node) => node.url).join(" ");
+  const home = join(summary.directory, "cluster");
+  const { nodeId: first = "", url } = nodes[0] ?? {};
+  const isUsual = dirname(summary.directory) === resolve(DEV_DIRECTORY_DEFAULT);
+  const dir = isUsual ? "" : `--dir '${dirname(summary.directory)}'`;
   const lines = [
     style.bold(`cluster ${clusterId} is ready: ${nodes.length} trustees, threshold ${threshold}`),
     "",
@@ -55,15 +59,19 @@ export function renderSummary(summary: DevSummary, style: Style): string {
       ["files", summary.directory],
     ]),
     "",
-    style.bold("Try:"),
-    ...(dirname(summary.directory) === resolve(DEV_DIRECTORY_DEFAULT)
-      ? []
-      : [`  export QUORATE_CLUSTER_DIR='${join(summary.directory, "cluster")}'`]),
-    `  for node in ${urls}; do ${COMMAND} vote tx-1 42 --node $node; done`,
-    `  ${COMMAND} tx tx-1 --node ${nodes[0]?.url}`,
-    `  ${COMMAND} trustee list --config ${join(summary.directory, "cluster", nodes[0]?.nodeId ?? "", "node.json")}`,
+    style.bold("Look inside:"),
+    `  ${COMMAND} trustee list --config ${join(home, first, "node.json")}`,
     `  ETCDCTL_API=3 ${etcd.etcdctl ?? "etcdctl"} --endpoints=${etcd.endpoints.join(",")} get --prefix /quorate/${clusterId}/`,
     `  ${postgres.psql ?? "psql"} '${postgres.url}?options=${search}' -c 'SELECT * FROM blockchain_submissions'`,
+    "",
+    style.bold("Try next, with the web page open:"),
+    ...(isUsual ? [] : [`  export QUORATE_CLUSTER_DIR='${home}'`]),
+    ...(url === apiUrlFrom("node", undefined, process.env) ? [] : [`  export QUORATE_NODE=${url}`]),
+    `  ${COMMAND} vote tx-1 42 --all --wait`,
+    `  ${COMMAND} dev stop postgres ${dir}`,
+    `  ${COMMAND} status`,
+    `  ${COMMAND} dev restart postgres ${dir}`,
+    `  ${COMMAND} dev down ${dir}`,
   ];
-  return lines.join("\n");
+  return lines.map((line) => line.trimEnd()).join("\n");
 }

@@ -2,23 +2,26 @@ import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseClusterId, unwrap } from "@quorate/core";
-import { listenProblem, type ProcessExit } from "@quorate/devkit";
+import { listenProblem, type ProcessExit, stopEach } from "@quorate/devkit";
 import {
   BASE_PORT_DEFAULT,
   type LocalApp,
+  type LocalCluster,
   type LocalServers,
   portsFrom,
 } from "@quorate/localcluster";
-import { CliError, describeError } from "../failure.ts";
+import { CliError } from "../failure.ts";
 import { interruptible } from "../signals.ts";
 import type { Terminal } from "../terminal.ts";
+import { takeOrders } from "./control.ts";
 import { withPlayground } from "./playground.ts";
-import { isAlive, processRef } from "./process-ref.ts";
-import { type DevComponent, type DevState, readState, writeState } from "./state.ts";
+import { processRef } from "./process-ref.ts";
+import { type DevComponent, type DevState, isNamed, readState, writeState } from "./state.ts";
 import { type DevSummary, summaryOf } from "./summary.ts";
 
+/** The flags of `dev up`. */
 export interface SuperviseOptions {
-  readonly directory: string;
+  readonly dir: string;
   readonly trustees: number;
   readonly threshold: number;
   readonly etcd: 1 | 3;
@@ -27,6 +30,10 @@ export interface SuperviseOptions {
 const CLUSTER_ID = unwrap(parseClusterId("dev"));
 const RUN_PREFIX = "run-";
 const WATCH_INTERVAL_MS = 1_000;
+/** An app that is not ready by then waits for another part. It keeps running. */
+const RESTART_WAIT_MS = 20_000;
+
+type Part = ReturnType<typeof partsOf>[number];
 
 /** Runs a whole cluster until a signal comes, then stops it in order. */
 export function supervise(
@@ -39,55 +46,50 @@ export function supervise(
     return new Error("stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
-    const { directory, trustees, threshold } = options;
-    const self = await processRef(process.pid);
-    if (self === null) throw new CliError("this system does not tell when a process started");
-    const runDirectory = await prepareDirectory(directory);
-    let state: DevState = {
-      version: 1,
-      phase: "starting",
-      error: null,
-      supervisor: self,
-      components: [],
-      summary: null,
-    };
-    const update = async (change: Partial<DevState>): Promise<void> => {
-      state = { ...state, ...change };
-      await writeState(directory, state);
-    };
+    const { dir, trustees, threshold, etcd: etcdMembers } = options;
+    const supervisor = await processRef(process.pid);
+    if (supervisor === null) throw new CliError("this system does not tell when a process started");
+    const directory = await prepareDirectory(dir);
+    let state: DevState = { phase: "starting", supervisor, components: [] };
+    const update = (now: Partial<DevState>) => writeState(dir, (state = { ...state, ...now }));
     await update({});
-    try {
-      await withPlayground(
-        { directory: runDirectory, etcdMembers: options.etcd, signal, onStarted: terminal.note },
-        terminal,
-        async (servers, start) => {
-          const own = await serverComponents(servers);
-          await update({ components: own });
-          const cluster = await start({
-            directory: join(runDirectory, "cluster"),
-            clusterId: CLUSTER_ID,
-            trustees,
-            threshold,
-            ...(await usualPorts(trustees, terminal)),
-            onProgress: terminal.note,
-            onDeath: (app, exit) => void reportDeath(app, exit, terminal),
-          });
-          const summary = await summaryOf(runDirectory, servers, cluster);
-          const apps = await Promise.all([
-            ...cluster.nodes.map((node) => component("node", node)),
-            component("submitter", cluster.submitter),
-          ]);
-          await update({ phase: "ready", summary, components: [...own, ...apps] });
-          onReady(summary);
-          await watchServers(own, terminal, signal);
-          await update({ phase: "stopping" });
-        },
-      );
-      await update({ phase: "stopped" });
-    } catch (error) {
-      await update({ phase: signal.aborted ? "stopped" : "failed", error: describeError(error) });
+    const chainFile = join(directory, "chain.json");
+    const place = { directory, etcdMembers, chainFile, signal, onStarted: terminal.note };
+    await withPlayground(place, terminal, async (servers, start) => {
+      const cluster = await start({
+        directory: join(directory, "cluster"),
+        clusterId: CLUSTER_ID,
+        trustees,
+        threshold,
+        ...(await usualPorts(trustees, terminal)),
+        onProgress: terminal.note,
+        onDeath: (app, exit) => void reportDeath(app, exit, terminal),
+      });
+      const parts = partsOf(servers, cluster);
+      const components = await Promise.all(parts.map(componentOf));
+      const running = new Set(parts);
+      await using control = await takeOrders(async (action, name) => {
+        const named = parts.filter((part) => isNamed(part, name));
+        for (const part of named) running.delete(part);
+        await stopEach(named.map(({ own }) => own));
+        if (action === "stop") return;
+        // Side by side: members of etcd, and nodes, wait for each other.
+        const starts = named.map(async (part) => {
+          components[parts.indexOf(part)] = await startAgain(part, signal);
+          running.add(part);
+        });
+        await Promise.allSettled(starts);
+        await update({ components });
+        await Promise.all(starts);
+      });
+      const summary = await summaryOf(directory, servers, cluster);
+      await update({ phase: "ready", summary, components, controlUrl: control.url });
+      onReady(summary);
+      await watchServers(running, terminal, signal);
+      await update({ phase: "stopping" });
+    }).catch((error: unknown) => {
       if (!signal.aborted) throw error;
-    }
+    });
   });
 }
 
@@ -124,29 +126,40 @@ async function usualPorts(trustees: number, terminal: Terminal) {
 }
 
 /** Until the signal: says when a server's process is gone. The apps say so themselves. */
-async function watchServers(servers: DevComponent[], out: Terminal, signal: AbortSignal) {
-  const alive = new Set(servers);
+async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSignal) {
   while (await sleep(WATCH_INTERVAL_MS, true, { signal }).catch(() => false))
-    for (const server of alive) {
-      if (await isAlive(server.process)) continue;
-      alive.delete(server);
-      out.note(`${out.style.bad(`${server.name} ended by itself`)}; its log is ${server.logFile}`);
+    for (const part of running) {
+      const { name, own } = part;
+      if ("restart" in own && (await processRef(own.pid)) === null && running.delete(part))
+        out.note(`${out.style.bad(`${name} ended by itself`)}; its log is ${own.logFile}`);
     }
 }
 
-function serverComponents({ etcd, postgres, anvil }: LocalServers): Promise<DevComponent[]> {
-  return Promise.all([
-    ...etcd.members.map((member) => component("etcd", { ...member, url: member.clientUrl })),
-    component("postgres", { ...postgres, name: "postgres" }),
-    component("anvil", { ...anvil, url: anvil.rpcUrl, name: "anvil" }),
-  ]);
+function partsOf({ etcd, postgres, anvil }: LocalServers, { nodes, submitter }: LocalCluster) {
+  return [
+    ...etcd.members.map(
+      (own) => ({ kind: "etcd", name: own.name, url: own.clientUrl, own }) as const,
+    ),
+    { kind: "postgres", name: "postgres", url: postgres.url, own: postgres },
+    { kind: "chain", name: "chain", url: anvil.rpcUrl, own: anvil },
+    ...nodes.map((own) => ({ kind: "node", name: own.name, url: own.url, own }) as const),
+    { kind: "submitter", name: "submitter", url: submitter.url, own: submitter },
+  ] as const;
 }
 
-async function component(
-  kind: DevComponent["kind"],
-  { name, url, pid, logFile }: Pick<LocalApp, "name" | "url" | "pid" | "logFile">,
-): Promise<DevComponent> {
+async function startAgain(part: Part, signal: AbortSignal): Promise<DevComponent> {
+  const { own } = part;
+  const patience = AbortSignal.any([signal, AbortSignal.timeout(RESTART_WAIT_MS)]);
+  if ("restart" in own) await own.restart({ signal });
+  else
+    await own.start({ signal: patience }).catch((error: unknown) => {
+      if (!own.running) throw error;
+    });
+  return await componentOf(part);
+}
+
+async function componentOf({ own: { pid, logFile }, ...part }: Part): Promise<DevComponent> {
   const ref = await processRef(pid ?? -1);
-  if (ref === null) throw new CliError(`${name} ended just after it was ready; see ${logFile}`);
-  return { name, kind, url, process: ref, logFile };
+  if (ref === null) throw new CliError(`${part.name} ended just after its start; see ${logFile}`);
+  return { ...part, process: ref, logFile };
 }

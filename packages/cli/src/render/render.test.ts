@@ -4,7 +4,7 @@ import { healthOf } from "../submitter-health.ts";
 import { PLAIN } from "../testing/test-terminal.ts";
 import { renderStatus } from "./status.ts";
 import { fields, table } from "./table.ts";
-import { renderTransaction } from "./transaction.ts";
+import { missingVotes, renderTransaction } from "./transaction.ts";
 
 const ESCAPE = String.fromCharCode(27);
 
@@ -54,6 +54,14 @@ const TX: TransactionView = {
 };
 
 describe("a transaction", () => {
+  it("that collects votes says how many are missing, and gives no number that it does not know", () => {
+    const status = { epoch: 1, threshold: 4, rules: { deadlineMs: 30_000 } } as NodeStatus;
+    const open = { ...TX, status: "COLLECTING", offenders: [] } as const;
+    // Its two votes differ.
+    expect(missingVotes(open, status)).toMatch(/3 more of the .*\n.*00:00:30.*aborted/);
+    expect(missingVotes({ ...open, epoch: 0 }, status)).toContain("decided: more trustees");
+  });
+
   it("shows status, reason, every vote in full and every violation", () => {
     expect(renderTransaction(TX, PLAIN)).toBe(
       [

@@ -1,4 +1,4 @@
-import type { TransactionView } from "@quorate/api";
+import type { NodeStatus, TransactionView } from "@quorate/api";
 import type { TxStatus } from "@quorate/core";
 import type { SubmitterHealth } from "../submitter-health.ts";
 import type { Style } from "../terminal.ts";
@@ -18,6 +18,20 @@ export const paintGrade = (grade: string, style: Style): string =>
 /** Too few trustees have voted to start its clock. */
 export const isLone = (tx: TransactionView): boolean =>
   tx.status === "COLLECTING" && tx.deadlineAt === null;
+
+/** What a transaction that still collects votes lacks, and what becomes of it otherwise. */
+export function missingVotes(tx: TransactionView, { epoch, threshold, rules }: NodeStatus): string {
+  const alike = Map.groupBy(tx.votes, ({ value }) => value).values();
+  const missing = threshold - Math.max(0, ...alike.map((votes) => votes.length));
+  // An older charter has another threshold, and a banned trustee's vote may not count.
+  const isKnown = tx.epoch === epoch && tx.offenders.length === 0;
+  const need = isKnown ? `${missing} more of the trustees` : "more trustees";
+  const deadline = isLone(tx)
+    ? `It has no deadline yet. Further votes start one of ${rules.deadlineMs / 1_000} s.`
+    : `Its deadline is ${tx.deadlineAt}.`;
+  return `${tx.txId} is not decided: ${need} must vote the same value, each through its own node.
+${deadline} With too few votes by then it is aborted, and its id is used up.`;
+}
 
 /** A transaction for a person. @param submitter who brings it to the chain; null when that is done */
 export function renderTransaction(

@@ -1,5 +1,4 @@
 import { expect, test } from "vitest";
-import { freePort } from "../free-port.ts";
 import { serverVersions } from "../locate.ts";
 import { askRpc } from "../server.ts";
 import { squat, useScratch } from "../testing/scratch.ts";
@@ -24,8 +23,10 @@ test("the chain is written to its state file on stop and read from it at start",
   const { address } = first.accounts[1]!;
   await rpc(first, "anvil_setBalance", address, "0x7b");
   await first.stop();
-  const second = await startAnvil({ stateFile: at("state.json") });
-  expect(await rpc(second, "eth_getBalance", address, "latest")).toBe("0x7b");
+  const { pid } = first;
+  await first.restart();
+  expect(first.pid).not.toBe(pid);
+  expect(await rpc(first, "eth_getBalance", address, "latest")).toBe("0x7b");
 });
 
 test("the pid is the server's own: paused it answers nothing, and killed it frees the port", async () => {
@@ -39,10 +40,12 @@ test("the pid is the server's own: paused it answers nothing, and killed it free
   await squat(chain.port);
 });
 
-test("a fixed port that is taken is an error that says so", async () => {
-  const port = await freePort();
-  await squat(port);
-  await expect(startAnvil({ port })).rejects.toMatchObject({ code: "PORT_TAKEN" });
+test("a restart whose port is taken is an error that says so", async () => {
+  const chain = await startAnvil();
+  await chain.stop();
+  await squat(chain.port);
+  await expect(chain.restart()).rejects.toMatchObject({ code: "PORT_TAKEN" });
+  await chain.stop();
 });
 
 test("every server reports its real version", async () => {

@@ -1,11 +1,13 @@
+import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { freePort, onFreePorts } from "../free-port.ts";
 import { locateAnvil } from "../locate.ts";
 import { environmentWithout } from "../run-program.ts";
 import { askRpc, type Server, startServer } from "../server.ts";
+import type { Cancellable } from "../wait-until.ts";
 
 // Anvil's own well-known phrase, stated so that addresses never change under us. Worthless elsewhere.
 const MNEMONIC = "test test test test test test test test test test test junk";
@@ -16,18 +18,15 @@ type StartAnvilParameters = {
   /** Mines one block in this interval; without it, one block per transaction, at once. */
   readonly blockTimeSeconds?: number;
   readonly chainId?: number;
-
-  /** Chain state is loaded from here and written back on `stop` (not on `kill`). */
-  readonly stateFile?: string;
-  /** Fixed port; default a free one. */
-  readonly port?: number;
+  /** Chain state is loaded from here and written back on `stop`. Without it `restart` begins a new chain. */
+  readonly stateFile?: string | undefined;
   /** Default: a temporary file, removed on `stop` and `kill`. */
   readonly logFile?: string;
   /** Cancels the start-up only. */
   readonly signal?: AbortSignal | undefined;
 };
 
-export type AnvilServer = Omit<Server, "restart"> & {
+export type AnvilServer = Server & {
   readonly rpcUrl: string;
   readonly port: number;
   readonly chainId: number;
@@ -39,13 +38,13 @@ export type AnvilServer = Omit<Server, "restart"> & {
 export async function startAnvil(parameters: StartAnvilParameters = {}): Promise<AnvilServer> {
   const { signal, chainId = 31_337, blockTimeSeconds, stateFile } = parameters;
   const command = await locateAnvil();
-  const scratch = await mkdtemp(join(tmpdir(), "quorate-anvil-"));
+  const scratch = join(tmpdir(), `quorate-anvil-${randomUUID()}`);
   const cleanUp = (): Promise<void> => rm(scratch, { recursive: true, force: true });
   const logFile = resolve(parameters.logFile ?? join(scratch, "anvil.log"));
   const start = async (): Promise<AnvilServer> => {
-    const port = parameters.port ?? (await freePort({ signal }));
+    const port = await freePort({ signal });
     const rpcUrl = `http://127.0.0.1:${port}`;
-    const configFile = join(scratch, `${port}.json`);
+    const configFile = join(dirname(logFile), `anvil-${port}.json`);
     const args = [
       ["--host", "127.0.0.1"],
       ["--port", String(port)],
@@ -67,25 +66,22 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       signal,
     });
     const config = JSON.parse(await readFile(configFile, "utf8"));
-    if (parameters.logFile !== undefined) await cleanUp();
     const accounts = config.available_accounts.map((address: Hex, i: number) => ({
       address,
       privateKey: config.private_keys[i],
     }));
-    return {
-      ...server,
+    const { stop, kill } = server;
+    return Object.assign(server, {
       rpcUrl,
       port,
       chainId,
       accounts,
-      stop: (options) => server.stop(options).then(cleanUp),
-      kill: (options) => server.kill(options).then(cleanUp),
-    };
+      stop: (options?: Cancellable) => stop(options).then(cleanUp),
+      kill: (options?: Cancellable) => kill(options).then(cleanUp),
+    });
   };
-  return await onFreePorts(start, { isFixed: parameters.port !== undefined }).catch(
-    async (error: unknown) => {
-      await cleanUp();
-      throw error;
-    },
-  );
+  return await onFreePorts(start).catch(async (error: unknown) => {
+    await cleanUp();
+    throw error;
+  });
 }
