@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -23,6 +24,15 @@ test("keys and configurations can be read by their owner alone", async () => {
     expect(mode & 0o077, file.path).toBe(file.secret ? 0 : 0o044);
     expect(await readFile(join(target, file.path), "utf8")).toBe(file.content);
   }
+});
+
+test("git ignores all that is written into a checkout", async () => {
+  const git = (...words: string[]) =>
+    execFileSync("git", words, { cwd: scratch, encoding: "utf8" });
+  git("init", "--quiet");
+  await writeFile(join(scratch, "mine"), "");
+  await writeCluster(plan, join(scratch, "frida"));
+  expect(git("ls-files", "--others", "--exclude-standard")).toBe("mine\n");
 });
 
 test("an empty directory is taken, one that holds anything is refused and left as it was", async () => {

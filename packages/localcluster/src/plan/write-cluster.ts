@@ -6,6 +6,9 @@ import type { AbortOptions } from "@quorate/ports";
 import { LocalClusterError } from "../errors.ts";
 import type { PlannedFile } from "./planned-file.ts";
 
+/** The directory may lie in any checkout, under any name. */
+const IGNORE_ALL: PlannedFile = { path: ".gitignore", content: "*\n", secret: false };
+
 /**
  * Writes a planned cluster, or a planned node, into a directory that does not exist or is empty. All of it or
  * nothing: it is built beside its place and renamed into it.
@@ -23,7 +26,7 @@ export async function writeCluster(
   if (existsSync(target) && (await readdir(target)).length > 0) throw notEmpty;
   const unfinished = `${target}.new-${randomBytes(4).toString("hex")}`;
   try {
-    for (const file of plan.files) {
+    for (const file of [...plan.files, IGNORE_ALL]) {
       signal?.throwIfAborted();
       const path = join(unfinished, file.path);
       await mkdir(dirname(path), { recursive: true });

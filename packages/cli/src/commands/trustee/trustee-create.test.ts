@@ -110,7 +110,7 @@ describe("cluster create", () => {
     expect(JSON.parse(made.stdout)).toMatchObject({ clusterId: "quorate", threshold: 1 });
     const inside = async (path: string) => (await readdir(at("ours", path))).toSorted().join(" ");
     expect(await Promise.all([".", "anna", "submitter"].map(inside))).toEqual([
-      "anna charter.json submitter",
+      ".gitignore anna charter.json submitter",
       "node.json submitter.token",
       "operate.token read.token submitter.json submitter.key tokens.json",
     ]);

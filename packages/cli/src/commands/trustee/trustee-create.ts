@@ -113,18 +113,14 @@ function etcdLike({ etcd }: NodeSettings, userName: NodeId): ClusterPlace["etcd"
 }
 
 /** What all processes of a cluster are told alike, as it is written in their files. */
-function placeOf(
-  { clusterId, charter, etcd, chain }: NodeSettings,
-  rpcUrls: readonly string[] = chain.rpcUrls,
-): ClusterPlace {
+function placeOf({ clusterId, charter, chain }: NodeSettings, rpc?: readonly string[]) {
   const { finality, timeoutMs: _own, ...place } = chain;
   return {
     clusterId,
     charter,
-    etcd: { hosts: etcd.hosts },
     chain: {
       ...place,
-      rpcUrls,
+      rpcUrls: rpc ?? chain.rpcUrls,
       finality: finality.kind === "confirmations" ? finality.blocks : finality.kind,
     },
   };
