@@ -145,7 +145,7 @@ describe("a node that can't work says so and ends", () => {
 
   test.each<[what: string, code: number, mistake: Mistake, words: string[]]>([
     ["an unknown flag", 2, { args: ["--api-prot"] }, ["unknown option '--api-prot'", "--api-port"]],
-    ["no file", 2, { args: ["--config", nowhere] }, [nowhere, "there is no such file"]],
+    ["no file", 2, { args: ["--config", nowhere] }, [nowhere, "does not exist"]],
     ["no endpoint", 2, { chain: { rpcUrls: [] } }, [rpcUrls]],
     ["another cluster's charter", 1, { settings: { charter: OTHER_CHARTER } }, wrongCharter],
     ["another cluster's contract", 1, otherContract, [OTHER_ADDRESS, contractAddress]],

@@ -152,7 +152,7 @@ export {
   type TxId,
   type Value,
 } from "./ids.ts";
-export { isExposed } from "./is-exposed.ts";
+export { isExposed, whyUnreadable } from "./is-exposed.ts";
 export { LIMITS } from "./limits.ts";
 export { LogPace } from "./log-pace.ts";
 export { assert, AssertionError, assertNever, err, ok, type Result, unwrap } from "./result.ts";

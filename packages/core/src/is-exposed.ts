@@ -11,3 +11,11 @@ export function isExposed(
   const forOthers = uid === 0 && ownUid !== 0 ? 0o037 : 0o077;
   return (mode & forOthers) !== 0;
 }
+
+/** Ends a sentence that begins with a file's name: why it could not be opened, and the remedy. */
+export function whyUnreadable(error: unknown, ownUid: number | undefined): string {
+  const code = error instanceof Error && "code" in error ? String(error.code) : "unknown";
+  if (code === "ENOENT") return "does not exist";
+  const remedy = `: this process runs as uid ${ownUid}. Run it as the file's owner, or run chown ${ownUid} on the file and its directory`;
+  return `can't be read (${code})${code === "EACCES" ? remedy : ""}`;
+}

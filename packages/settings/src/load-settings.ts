@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { err, isRecord, ok, type Result } from "@quorate/core";
+import { err, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
 import type { z } from "zod";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
@@ -89,8 +89,7 @@ function readTree(file: string, problems: Problem[]): Tree {
   } catch (error) {
     if (error instanceof SyntaxError)
       return problem(`is not valid JSON, near line ${lineOf(error, text)}`);
-    const why = error instanceof Error && "code" in error ? String(error.code) : String(error);
-    return problem(`can't be read: ${why === "ENOENT" ? "there is no such file" : why}`);
+    return problem(whyUnreadable(error, process.getuid?.()));
   }
 }
 

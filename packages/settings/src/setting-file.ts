@@ -1,5 +1,5 @@
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { isExposed } from "@quorate/core";
+import { isExposed, whyUnreadable } from "@quorate/core";
 
 /** A file that the settings name could not be used. Its message never holds any of its content. */
 export class SettingFileError extends Error {
@@ -32,9 +32,6 @@ export function readSettingFile(
       closeSync(file);
     }
   } catch (error) {
-    const why = error instanceof Error && "code" in error ? String(error.code) : "unknown";
-    throw new SettingFileError(
-      `${what} ${path} ${why === "ENOENT" ? "does not exist" : `can't be read (${why})`}`,
-    );
+    throw new SettingFileError(`${what} ${path} ${whyUnreadable(error, process.getuid?.())}`);
   }
 }

@@ -146,7 +146,7 @@ describe("what is wrong", () => {
       expect(node(text).problems).toEqual(like(/must hold one JSON object/));
     expect(node(`\uFEFF${JSON.stringify(NODE)}`).problems).toEqual([]);
     const file = scratchFile("nowhere.json");
-    const missing = `(file) | ${file} | can't be read: there is no such file`;
+    const missing = `(file) | ${file} | does not exist`;
     expect(node(null, { file }).problems).toEqual([missing]);
   });
 
@@ -193,7 +193,7 @@ describe("the command line", () => {
     for (const word of ["has 3 problems", "nodeId", "keyFile", "etcd.hosts", "--etcd", file])
       expect(printed).toContain(word);
     const folder = dirname(file);
-    expect(printedBy(2, "--config", folder)).toContain(`can't be read: EISDIR (from ${folder})`);
+    expect(printedBy(2, "--config", folder)).toContain(`can't be read (EISDIR) (from ${folder})`);
   });
 
   test("help and version end with 0, and help names every setting", () => {

@@ -1,6 +1,6 @@
 import { constants } from "node:fs";
 import { open } from "node:fs/promises";
-import { isExposed } from "@quorate/core";
+import { isExposed, whyUnreadable } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
 import { KeyError, parsePrivateKey } from "./local-signer.ts";
 
@@ -27,8 +27,8 @@ export async function readSecretFile(
   bytesMax: number,
 ): Promise<string> {
   await using file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
-    const code = error instanceof Error && "code" in error ? String(error.code) : "unknown error";
-    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} cannot be opened: ${code}`);
+    const why = whyUnreadable(error, process.getuid?.());
+    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} ${why}`);
   });
   // Asked of the open file, not of the path: nobody can swap it in between.
   const status = await file.stat();

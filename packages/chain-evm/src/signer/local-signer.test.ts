@@ -98,7 +98,11 @@ describe("a key file", () => {
   });
 
   test("that is not there, or is a directory, is named with the reason", async () => {
-    await failure(loadKeyFile(`${await file("")}.none`), { code: "KEY_FILE_UNREADABLE" }, "ENOENT");
+    await failure(
+      loadKeyFile(`${await file("")}.none`),
+      { code: "KEY_FILE_UNREADABLE" },
+      "does not exist",
+    );
     await failure(loadKeyFile(tmpdir()), { code: "KEY_FILE_UNREADABLE" });
   });
 });

@@ -2,7 +2,7 @@ import { constants, createReadStream } from "node:fs";
 import { access, readFile, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { hexToBytes, isExposed } from "@quorate/core";
+import { hexToBytes, isExposed, whyUnreadable } from "@quorate/core";
 import { type NodeSettings, readSecret } from "@quorate/settings";
 import { readTokensFile, roleOfToken } from "@quorate/telemetry/api-tokens";
 import { codeOf, messageOf } from "../failure.ts";
@@ -11,14 +11,12 @@ import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts
 /** Whether a file with a secret is there, readable by this user and closed to all others. Nothing of it is shown. */
 export async function checkSecretFile(name: string, path: string): Promise<DoctorCheck> {
   const { ok, fail } = verdicts(name);
-  const closed = await accessProblem(path, constants.R_OK);
-  if (closed === "ENOENT")
-    return fail(`${path} does not exist`, "put the key there, or name its place");
-  if (closed !== null)
-    return fail(
-      `${path} can't be read (${closed})`,
-      "run this as the user that the process runs as; that user must own the file",
-    );
+  try {
+    await access(path, constants.R_OK);
+  } catch (error) {
+    const advice = "put the key there, and run this as the user that the process runs as";
+    return fail(`${path} ${whyUnreadable(error, process.getuid?.())}`, advice);
+  }
   const file = await stat(path);
   const octal = (file.mode & 0o777).toString(8).padStart(4, "0");
   if (!isExposed(file, process.getuid?.())) return ok(`${path}, permissions ${octal}`);
@@ -29,15 +27,12 @@ export async function checkSecretFile(name: string, path: string): Promise<Docto
 }
 
 /** A node's seed; a problem never holds any of it. */
-export async function readSeedFile(path: string): Promise<Probe<Uint8Array>> {
-  try {
+export const readSeedFile = (path: string): Promise<Probe<Uint8Array>> =>
+  probe(async () => {
     const text = (await readFile(path, "utf8")).trim();
-    if (/^[0-9a-fA-F]{64}$/.test(text)) return { ok: true, value: hexToBytes(text) };
-    return { ok: false, problem: `${path} must hold 64 hexadecimal digits (not shown)` };
-  } catch (error) {
-    return { ok: false, problem: `${path} can't be read (${codeOf(error)})` };
-  }
-}
+    if (/^[0-9a-fA-F]{64}$/.test(text)) return hexToBytes(text);
+    throw new Error(`${path} must hold 64 hexadecimal digits (not shown)`);
+  });
 
 /** Whether a journal can be written, or made where there is none yet. */
 export async function checkJournal(name: string, path: string): Promise<DoctorCheck> {

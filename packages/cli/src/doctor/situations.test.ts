@@ -154,6 +154,6 @@ test("servers are looked at although the contract's address is missing", async (
 });
 
 test("a file that is not there is the only thing that is told", async () => {
-  const said = expect.stringContaining("fail config: (file): can't be read: there is no such file");
+  const said = expect.stringContaining("fail config: (file): does not exist");
   expect(await doctor("nowhere.json")).toEqual([said]);
 });

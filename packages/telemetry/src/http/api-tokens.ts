@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { err, isExposed, isRecord, ok, type Result } from "@quorate/core";
+import { err, isExposed, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
 import { systemErrorCode, TelemetryError } from "../errors.ts";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
@@ -93,9 +93,9 @@ export function readTokensFile(path: string): readonly ApiToken[] {
   try {
     file = openSync(path, "r");
   } catch (cause) {
-    const code = systemErrorCode(cause) ?? "unknown";
-    const missing = `does not exist: set api.tokensFile, or make it with quorate token create --file ${path}`;
-    throw refuse(code === "ENOENT" ? missing : `can't be read (${code})`, cause);
+    const make = `: set api.tokensFile, or make it with quorate token create --file ${path}`;
+    const remedy = systemErrorCode(cause) === "ENOENT" ? make : "";
+    throw refuse(whyUnreadable(cause, process.getuid?.()) + remedy, cause);
   }
   try {
     if (isExposed(fstatSync(file), process.getuid?.()))

@@ -70,7 +70,7 @@ describe("quorate evidence verify", () => {
   });
 
   it("names a charter file that is missing or no JSON", async () => {
-    expect(await under(["none.json"])).toEqual(failure(1, "none.json can't be read (ENOENT)"));
+    expect(await under(["none.json"])).toEqual(failure(1, "none.json does not exist"));
     await writeFile(at("cut.json"), "{");
     expect(await under(["cut.json"])).toEqual(failure(1, "cut.json is not JSON"));
   });
