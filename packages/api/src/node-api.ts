@@ -108,7 +108,6 @@ export const NODE_API = {
     problems: {
       ...READ,
       path: "/v1/problems",
-      tag: "Operations",
       summary: "What does not work, and what to do",
       answer: problemList,
     },

@@ -104,7 +104,10 @@ const NODE = {
   TX_UNKNOWN: { status: 404, message: "nobody has voted on {txId}" },
   EVIDENCE_UNKNOWN: { status: 404, message: "no violation {id} is recorded" },
   NO_SUBMITTER: { status: 404, message: "no submitter is configured here" },
-  TX_ABORTED: { status: 409, message: "{txId} is aborted ({why}); start again with a new id" },
+  TX_ABORTED: {
+    status: 409,
+    message: "{txId} is aborted ({why}); once that is final, use a new id",
+  },
   EVIDENCE_UNPROVEN: { status: 409, message: "{id} can't be exported: {why}" },
   TX_ARCHIVED: { status: 410, message: "{txId} is archived; {outcome}" },
   STORE_UNAVAILABLE: { status: 503, message: "etcd does not answer; try again later" },

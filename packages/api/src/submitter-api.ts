@@ -44,7 +44,6 @@ export const SUBMITTER_API = {
     problems: {
       ...READ,
       path: "/v1/problems",
-      tag: "Operations",
       summary: "What does not work, and what to do",
       answer: problemList,
       refusals: [],

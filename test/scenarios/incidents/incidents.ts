@@ -78,7 +78,7 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "double-vote",
-    alert: "HighByzantineRate",
+    alert: "TrusteeBanned",
     cause: /^trustee-5 is banned for DOUBLE_VOTING$/,
     begin: async (cluster) => {
       await fifth(cluster).stop();
@@ -188,9 +188,7 @@ async function openViews(node: LocalApp, context: ScenarioContext) {
   const env = { ...process.env, NO_COLOR: "1" };
   return async () => {
     const { stdout } = await run(process.execPath, command, { env });
-    const parts = await page
-      .locator("#attention li > :is(.badge, a, b, .remedy)")
-      .allTextContents();
+    const parts = await page.locator("#attention li > :is(a, b, .remedy)").allTextContents();
     return {
       status: saidBy(stdout, /^(\w+): (.+?)(?:, since \S+)?\n {2}(.+)$/gm),
       page: saidBy(parts.join("\n"), /(.+)\n(.+)\n(.+)/g),

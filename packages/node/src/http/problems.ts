@@ -69,7 +69,7 @@ function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Pr
   ];
   if (trustee.banned)
     return warn(
-      "HighByzantineRate",
+      "TrusteeBanned",
       `is banned for ${trustee.banReason}`,
       "Verify the evidence (quorate bans). Then replace its key, remove it, or lift the ban.",
     );
