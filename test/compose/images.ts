@@ -47,8 +47,7 @@ export async function buildImages(request: ImageRequest): Promise<Record<string,
     await makeContext(context, signal);
     await standIn("node");
   }
-  const base = pull ? [] : ["--build-arg", `NODE_IMAGE=${images["NODE_IMAGE"]}`];
-  const words = ["-f", "deploy/Dockerfile", ...base, ...(await npmSecrets(signal))];
+  const words = ["-f", "deploy/Dockerfile", ...(await buildFlags(images, signal))];
   const ours = build("quorate", "test", words, ".").then(() => build("anvil", "test", words, "."));
   const servers = async (): Promise<void> => {
     for (const name of pull ? [] : SERVERS) await standIn(name);
@@ -57,6 +56,13 @@ export async function buildImages(request: ImageRequest): Promise<Record<string,
   for (const end of await Promise.allSettled([ours, servers()]))
     if (end.status === "rejected") throw end.reason;
   return images;
+}
+
+/** What deploy/Dockerfile needs on this machine: the stand-in for its base, if there is one, and npm's settings. */
+export async function buildFlags(images: Readonly<Record<string, string>>, signal: AbortSignal) {
+  const node = images["NODE_IMAGE"];
+  const base = node === undefined ? [] : ["--build-arg", `NODE_IMAGE=${node}`];
+  return [...base, ...(await npmSecrets(signal))];
 }
 
 async function importDebian({ engine, directory, signal }: ImageRequest, name: string) {

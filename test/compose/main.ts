@@ -1,13 +1,19 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { stopAll } from "@quorate/devkit";
 import { Command } from "commander";
 import { printReport, runCommandLine, say } from "../lib/command-line.ts";
 import { type ComposeOptions, runCompose } from "./run-compose.ts";
+import type { Stack } from "./stack.ts";
 
 /** Not a failure of what is tested: there is nothing to test it with. */
 const NO_ENGINE = 3;
 const INTERRUPTED = 130;
+/** The longest that a timer can wait: 24 days. */
+const KEEP_MS = 2 ** 31 - 1;
 
-async function run(options: ComposeOptions & { readonly json?: true }): Promise<number> {
+type Flags = Omit<ComposeOptions, "hold"> & { readonly keep?: true; readonly json?: true };
+
+async function run(options: Flags): Promise<number> {
   const stopped = new AbortController();
   // However often it is asked: containers and mounts that are left would be somebody's to find and remove.
   for (const name of ["SIGINT", "SIGTERM"] as const)
@@ -15,8 +21,12 @@ async function run(options: ComposeOptions & { readonly json?: true }): Promise<
       say(`${name}: stopping what was started`);
       stopped.abort(new Error(name));
     });
+  const keep = async (stack: Stack): Promise<void> => {
+    say(`The stack runs until you press Ctrl-C. In another terminal:\n  ${stack.command} ps`);
+    await sleep(KEEP_MS, undefined, { signal: stopped.signal }).catch(() => {});
+  };
   try {
-    const outcome = await runCompose(options, stopped.signal);
+    const outcome = await runCompose({ ...options, hold: options.keep && keep }, stopped.signal);
     if (outcome.kind === "unavailable") {
       say(`Nothing was tested: ${outcome.reason}`);
       if (options.json === true) console.log(JSON.stringify(outcome, null, 2));
@@ -39,7 +49,7 @@ async function run(options: ComposeOptions & { readonly json?: true }): Promise<
     say(`The run failed: ${error instanceof Error ? error.message : String(error)}`);
     return 1;
   } finally {
-    if (options.keep !== true) await stopAll();
+    await stopAll();
   }
 }
 
@@ -47,7 +57,11 @@ const program = new Command("test:compose")
   .description(
     "Builds the images, runs docker-compose.yml on a real engine, breaks it, stops it, and looks at it.",
   )
-  .option("--keep", "leave the stack, and an engine that was started for it, running")
+  .option("--keep", "leave the stack running after the checks, until Ctrl-C")
+  .option(
+    "--all-recipes",
+    "type all container recipes of docs/TRUSTEE.md, not only join and upgrade",
+  )
   .option("--pull", "use the official images, pulled, instead of stand-ins from Debian's packages")
   .option("--no-install", "install no engine where there is none (root on Debian)")
   .option("--json", "print one JSON document")
@@ -57,7 +71,7 @@ const program = new Command("test:compose")
 Uses the container engine that runs on this machine, else starts one for itself (root on Linux), and ends only what it
 started. Progress goes to stderr. Exit code 0: all holds, 1: something does not, 2: wrong usage, 3: no engine can run here.`,
   )
-  .action(async (options: ComposeOptions) => {
+  .action(async (options: Flags) => {
     process.exitCode = await run(options);
   });
 

@@ -145,7 +145,7 @@ function wantsCertificate(isAdmitted: Readonly<Record<string, boolean>>): Probe 
   };
 }
 
-async function speaksNoise(target: Target): Promise<void> {
+export async function speaksNoise(target: Target): Promise<void> {
   const said = await exchange(connect(target), "\x13/multistream/1.0.0\n\x07/noise\n", "/noise");
   assert(said.includes("/noise"), "it does not offer libp2p's handshake");
 }

@@ -7,12 +7,16 @@ import { say } from "../lib/command-line.ts";
 import { findEngine } from "./engine.ts";
 import { buildImages } from "./images.ts";
 import { must, ROOT, run } from "./program.ts";
-import { CLUSTER_ID, STEPS, TRUSTEES } from "./scenario.ts";
+import { removeNewcomer } from "./newcomer.ts";
+import { MORE_RECIPE_STEPS, RECIPE_STEPS } from "./recipe-steps.ts";
+import { CLUSTER_ID, STEPS, STOP_STEP, type Steps, TRUSTEES } from "./scenario.ts";
 import { openStack, type Stack } from "./stack.ts";
 
 /** The options of `npm run test:compose`. */
 export interface ComposeOptions {
-  readonly keep?: boolean;
+  /** Is called while the stack still runs, also after a failed step. The stack is stopped when it resolves. */
+  readonly hold?: ((stack: Stack) => Promise<void>) | undefined;
+  readonly allRecipes?: boolean;
   readonly pull?: boolean;
   readonly install: boolean;
 }
@@ -39,10 +43,10 @@ const secondsSince = (ms: number): number => Math.round((performance.now() - ms)
 
 /** Builds, starts, breaks and stops the whole of docker-compose.yml, once. Whatever happens, what it started is ended. */
 export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
-  const { keep = false, pull = false, install } = options;
+  const { hold, pull = false, install } = options;
   const directory = await mkdtemp(join(tmpdir(), "quorate-compose-"));
   // Builds write and sync gigabytes of small files. Only root can mount; others use the disk.
-  if (!keep && process.availableMemory() > TMPFS_NEEDS_BYTES)
+  if (process.availableMemory() > TMPFS_NEEDS_BYTES)
     await run("mount", ["-t", "tmpfs", "-o", "size=75%,mode=700", "tmpfs", directory]);
   const remove = () =>
     run("umount", ["--lazy", directory]).then(() => rm(directory, { recursive: true }));
@@ -87,31 +91,37 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
     await stack.up();
     const urlOf = (service: string): string =>
       `http://127.0.0.1:${variables[`${service.toUpperCase().replace("-", "_")}_PORT`]}`;
+    const scene = { stack, engine, project, variables, clusterDirectory, urlOf, signal };
     // Until one fails: each step needs what those before it left.
-    for (const [name, step] of Object.entries(STEPS)) {
-      const sinceMs = performance.now();
-      try {
-        record(name, true, await step({ stack, clusterDirectory, urlOf, signal }), sinceMs);
-      } catch (error) {
-        signal.throwIfAborted();
-        record(name, false, error instanceof Error ? error.message : String(error), sinceMs);
-        note(await stack.complaints().catch(String));
-        break;
+    const play = async (list: Steps): Promise<boolean> => {
+      for (const [name, step] of Object.entries(list)) {
+        const sinceMs = performance.now();
+        try {
+          record(name, true, await step(scene), sinceMs);
+        } catch (error) {
+          signal.throwIfAborted();
+          record(name, false, error instanceof Error ? error.message : String(error), sinceMs);
+          note(await scene.stack.complaints().catch(String));
+          return false;
+        }
       }
-    }
-    const via = engine.env["DOCKER_HOST"] ? `DOCKER_HOST=${engine.env["DOCKER_HOST"]} ` : "";
-    if (keep)
-      note(`kept, until it is ended by hand: ${via}docker ps; everything is in ${directory}`);
+      return true;
+    };
+    const more = options.allRecipes === true ? MORE_RECIPE_STEPS : {};
+    const isSound = await play({ ...STEPS, ...RECIPE_STEPS, ...more });
+    await hold?.(stack);
+    // Its connections would delay the stop of etcd.
+    await removeNewcomer(engine, project);
+    if (isSound && !signal.aborted) await play(STOP_STEP);
   } finally {
-    if (!keep) {
-      const left = (await stack?.down()) ?? [];
-      if (!engine.startedHere)
-        for (const name of Object.values(images).toReversed())
-          await engine.docker(["rmi", "-f", name]).catch(() => "");
-      await engine.stop();
-      await remove();
-      record(LAST_STEP, left.length === 0, left.join(", ") || "no container, volume or network");
-    }
+    // First: a network with a container in it can't be removed.
+    const left = [...(await removeNewcomer(engine, project)), ...((await stack?.down()) ?? [])];
+    if (!engine.startedHere)
+      for (const name of Object.values(images).toReversed())
+        await engine.docker(["rmi", "-f", name]).catch(() => "");
+    await engine.stop();
+    await remove();
+    record(LAST_STEP, left.length === 0, left.join(", ") || "no container, volume or network");
   }
   const report = {
     ok: steps.every(({ ok }) => ok),

@@ -7,12 +7,17 @@ import { parseClusterId, parseTxId, recordKeyOf, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import { decodeFunctionResult, encodeFunctionData, isHex } from "viem";
 import { describeState, ONE_SHOT } from "./container-state.ts";
+import type { Engine } from "./engine.ts";
 import { scanPorts } from "./port-scan.ts";
 import type { Stack } from "./stack.ts";
 
 /** What the steps are given. */
-interface Scene {
+export interface Scene {
   readonly stack: Stack;
+  readonly engine: Engine;
+  readonly project: string;
+  /** Images, ports and intervals, by the variables of docker-compose.yml. */
+  readonly variables: Readonly<Record<string, string>>;
   readonly clusterDirectory: string;
   /** Where a service's HTTP port is published. */
   readonly urlOf: (service: string) => string;
@@ -31,7 +36,9 @@ const WAIT_MS = 120_000;
 const SCRAPED = 10;
 
 /** What has to hold, in order. A step throws when it does not, and says in a line what it saw. */
-export const STEPS: Readonly<Record<string, (scene: Scene) => Promise<string>>> = {
+export type Steps = Readonly<Record<string, (scene: Scene) => Promise<string>>>;
+
+export const STEPS: Steps = {
   "every service comes up and is healthy": async (scene) => {
     const states = await scene.stack.untilWell();
     for (const app of APPS) await until(scene, `${app} to be ready`, () => isReady(scene, app));
@@ -130,6 +137,9 @@ export const STEPS: Readonly<Record<string, (scene: Scene) => Promise<string>>> 
     await comesBack(scene, "trustee-3");
     return "trustee-4 was started again once; trustee-3 went unhealthy, and healthy when it went on";
   },
+};
+
+export const STOP_STEP: Steps = {
   "a stop ends every process in good order within its grace": async ({ stack }) => {
     await stack.untilWell();
     const startedMs = performance.now();
@@ -150,14 +160,19 @@ export const STEPS: Readonly<Record<string, (scene: Scene) => Promise<string>>> 
 const read = ({ clusterDirectory }: Scene, path: string): string =>
   readFileSync(join(clusterDirectory, path), "utf8").trim();
 
-const until = ({ signal }: Scene, what: string, holds: () => Promise<boolean>): Promise<void> =>
-  waitUntil(holds, { timeoutMs: WAIT_MS, what, pollMs: 500, signal });
+export const until = (
+  { signal }: Scene,
+  what: string,
+  holds: () => Promise<boolean>,
+): Promise<void> => waitUntil(holds, { timeoutMs: WAIT_MS, what, pollMs: 500, signal });
 
 const isReady = async ({ urlOf }: Scene, app: string) =>
   (await statusOf(`${urlOf(app)}/ready`)) === 200;
 
-const firstNode = (scene: Scene) =>
-  createNodeClient({ url: scene.urlOf("trustee-1"), token: read(scene, "trustee-1/read.token") });
+export const clientOf = (scene: Scene, name: string) =>
+  createNodeClient({ url: scene.urlOf(name), token: read(scene, `${name}/vote.token`) });
+
+const firstNode = (scene: Scene) => clientOf(scene, "trustee-1");
 
 /** Votes through the command line in each container, waits for the end, and asks the chain itself. */
 async function decide(scene: Scene, txId: string, value: string, voters: readonly string[]) {
@@ -179,7 +194,7 @@ async function decide(scene: Scene, txId: string, value: string, voters: readonl
 }
 
 /** `eth_call` on the contract, from inside the stack's network. */
-async function recordOnChain(scene: Scene, txId: string) {
+export async function recordOnChain(scene: Scene, txId: string) {
   const to = JSON.parse(read(scene, "submitter/submitter.json")).chain.contractAddress;
   const key = recordKeyOf(unwrap(parseClusterId(CLUSTER_ID)), unwrap(parseTxId(txId)));
   const call = { abi: recorderAbi, functionName: "recordsOf" } as const;

@@ -1,4 +1,4 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { waitUntil } from "@quorate/devkit";
 import { parse } from "yaml";
@@ -33,11 +33,8 @@ export function openStack(request: StackRequest) {
   const [program, ...first] = engine.compose;
   const file = join(ROOT, "docker-compose.yml");
   const override = join(clusterDirectory, "compose.override.json");
-  const files = [
-    `--file=${file}`,
-    `--file=${override}`,
-    `--env-file=${join(clusterDirectory, "compose.env")}`,
-  ];
+  const envFile = join(clusterDirectory, "compose.env");
+  const files = [`--file=${file}`, `--file=${override}`, `--env-file=${envFile}`];
   const ours = [...first, "-p", project, ...files, "--profile=anvil"];
   const compose = (args: readonly string[], timeoutMs = COMMAND_MS): Promise<string> =>
     must(program, [...ours, ...args], { ...options, cwd: ROOT, timeoutMs });
@@ -74,10 +71,19 @@ export function openStack(request: StackRequest) {
     return ["exec", "-i", id, ...words];
   };
 
+  const host = engine.env["DOCKER_HOST"];
+
   return {
+    /** What a person types for `docker compose` on this stack. */
+    command: [...(host ? [`DOCKER_HOST=${host}`] : []), program, ...ours].join(" "),
     states,
     stateOf,
     compose,
+    /** A line of the docs that begins with `docker compose --env-file FILE`, on this stack. */
+    async type(line: string, cwd: string): Promise<void> {
+      const typed = line.replace(/^docker compose --env-file \S+/, '"$@"');
+      await must("bash", ["-c", typed, "bash", program, ...ours], { ...options, cwd });
+    },
     /** A command in a service's container, as its user. Its failure is a value. */
     exec: async (service: string, words: readonly string[]) =>
       await run(engine.dockerProgram, await inside(service, words), options),
@@ -92,6 +98,9 @@ export function openStack(request: StackRequest) {
         .filter((service) => service !== "volume-owner")
         .map((service) => [service, { dns: ["127.0.0.1"] }]);
       await writeFile(override, JSON.stringify({ services: Object.fromEntries(alone) }));
+      // For `command`.
+      const lines = Object.entries(variables).map(([name, value]) => `${name}=${value}\n`);
+      await appendFile(envFile, lines.join(""));
       await compose(["up", "-d", ...services], UP_MS);
     },
     async until<Key extends keyof ContainerState>(

@@ -114,7 +114,7 @@ async function checkMembership(
   if (named !== undefined)
     return fail(
       `the charter has another key for ${nodeId}: ${named.peerId}, not ${peerId}`,
-      "see keyFile; to change a trustee's key see docs/OPERATIONS.md#keys",
+      "see keyFile; to change a trustee's key see docs/TRUSTEE.md#replace-the-keys",
     );
   return warn(
     `${nodeId} is no trustee: it has no connections and no vote`,

@@ -1,0 +1,33 @@
+# One trustee's node. docs/TRUSTEE.md has the recipes.
+# Keep this file outside ./node: a node that could change it could take over the machine.
+
+services:
+  node:
+    image: ${QUORATE_IMAGE:-quorate:local}
+    command: ["node"]
+    # The owner of ./node. No other user can read the keys.
+    user: "${TRUSTEE_USER:?write TRUSTEE_USER=UID:GID of the owner of ./node into .env}"
+    volumes:
+      # Keys, configuration and journals stay together. In this form Docker refuses a missing directory.
+      - { type: bind, source: ./node, target: /data }
+    ports:
+      # For the other trustees: the port of `--address`.
+      - "${GOSSIP_PORT:-4001}:4001"
+      # The API and the web page. They have no TLS.
+      - "127.0.0.1:${API_PORT:-7701}:7701"
+    environment:
+      QUORATE_CONFIG: /data/node.json
+      QUORATE_NETWORK_LISTEN: /ip4/0.0.0.0/tcp/4001
+      QUORATE_API_HOST: 0.0.0.0
+      QUORATE_API_PORT: "7701"
+      # With `dns_opt`: one etcd member whose name does not resolve must not block the others.
+      UV_THREADPOOL_SIZE: "16"
+    dns_opt: ["timeout:1", "attempts:2"]
+    init: true
+    read_only: true
+    tmpfs: [/tmp]
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    restart: unless-stopped
+    stop_grace_period: 30s
+    mem_limit: 512m

@@ -1,0 +1,154 @@
+import { strict as assert } from "node:assert";
+import { existsSync } from "node:fs";
+import { chown, copyFile, cp, readFile, rename } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { createNodeClient } from "@quorate/api";
+import { parseInspect } from "./container-state.ts";
+import { containersOf, IS_ROOT, type Machine, openMachine, twoBlocks, USERS } from "./newcomer.ts";
+import { speaksNoise } from "./port-scan.ts";
+import { countCommands, recipe } from "./recipes.ts";
+import { clientOf, recordOnChain, type Scene, type Steps, TRUSTEES, until } from "./scenario.ts";
+
+/** One fewer than the threshold: their votes and their signatures need one more. */
+const THREE = TRUSTEES.slice(0, 3);
+
+/** The recipes of docs/TRUSTEE.md for containers, typed in as a sixth trustee of the running stack. */
+export const RECIPE_STEPS: Steps = {
+  "a trustee joins by the quick start, and its vote decides": async (scene) => {
+    const [prepare, start] = twoBlocks("Quick start");
+    const machine = await openMachine(scene, "first");
+    const { clusterDirectory, stack } = scene;
+    const other = join(machine.directory, "other.json");
+    await copyFile(join(clusterDirectory, "trustee-1", "node.json"), other);
+    if (IS_ROOT) await chown(other, USERS.first, USERS.first);
+    await machine.type(prepare);
+    const operator = recipe("Rehearse").flat().join("\n");
+    await stack.type(operator, dirname(clusterDirectory));
+    await cp(join(clusterDirectory, "frida"), join(machine.directory, "received"), {
+      recursive: true,
+    });
+    // She starts before she is admitted, as the page allows.
+    const waits = start.findIndex((line) => line.includes("# repeat until"));
+    await machine.type(start.slice(0, waits));
+    await admit(scene, machine);
+    await voteByThree(scene, "tx-1");
+    await machine.type(start.slice(waits));
+    assert.equal((await recordOnChain(scene, "tx-1")).value, 42n);
+    await speaksNoise({ host: "127.0.0.1", port: machine.ports.gossip });
+    const { readOnlyRoot, capabilitiesDropped, hasInit } = await containerOf(scene);
+    assert.deepEqual([readOnlyRoot, capabilitiesDropped, hasInit], [true, ["ALL"], true]);
+    return `${countCommands([...prepare, ...start])} commands; tx-1 is on the chain`;
+  },
+  "its container is exchanged while an id waits for its vote": async (scene) => {
+    const machine = await openMachine(scene, "first");
+    const before = await containerOf(scene);
+    await voteByThree(scene, "upgraded");
+    await machine.type(recipe("Upgrade").flat());
+    assert.notEqual((await containerOf(scene)).id, before.id, "it is another container");
+    return await decides(scene, machine, "upgraded");
+  },
+};
+
+/** The other recipes. They take too long for `npm run test:all`, so `--all-recipes` asks for them. */
+export const MORE_RECIPE_STEPS: Steps = {
+  "it moves to another directory and user, with its journals": async (scene) => {
+    const [pack, unpack] = twoBlocks("Move");
+    const [old, next] = [await openMachine(scene, "first"), await openMachine(scene, "second")];
+    await next.type(twoBlocks("Quick start")[0].slice(0, 4));
+    await old.type(pack);
+    assert(!existsSync(join(old.directory, "node")), "the old machine keeps no node");
+    await rename(join(old.directory, "node.tgz"), join(next.directory, "node.tgz"));
+    await next.type(unpack);
+    await voteByThree(scene, "moved");
+    return await decides(scene, next, "moved");
+  },
+  "a key of another user ends the node with the remedy": async (scene) => {
+    if (!IS_ROOT) return "not tried: only root can give a file away";
+    const machine = await openMachine(scene, "second");
+    const key = join(machine.directory, "node", "node.key");
+    await chown(key, USERS.first, USERS.first);
+    const { code, stdout, stderr } = await machine.attempt("docker compose run --rm node node");
+    await chown(key, USERS.second, USERS.second);
+    const said = `${stdout}${stderr}`;
+    assert.equal(code, 1, said);
+    assert.match(said, new RegExp(`node.key can't be read .*chown ${USERS.second} `));
+    return "it names the file and the user";
+  },
+  "it runs by the line for docker run": async (scene) => {
+    const [start, stop] = twoBlocks("Without compose");
+    const machine = await openMachine(scene, "second");
+    await machine.type(["docker compose down", ...start]);
+    await speaksNoise({ host: "127.0.0.1", port: machine.ports.gossip });
+    await voteByThree(scene, "plain");
+    const decided = await decides(scene, machine, "plain");
+    await machine.type(stop);
+    return decided;
+  },
+  "it leaves, and comes back with new keys": async (scene) => {
+    const [propose, drain] = twoBlocks("Leave");
+    const machine = await openMachine(scene, "second");
+    await machine.type(["docker compose up -d", ...propose]);
+    await approve(scene, { isTrustee: false });
+    await machine.type(drain);
+    assert.deepEqual(await containersOf(scene.engine, scene.project), []);
+    await machine.type(recipe("Replace the keys").flat());
+    await admit(scene, machine);
+    await machine.type(["docker compose exec node quorate healthcheck --ready # repeat until"]);
+    await voteByThree(scene, "new-keys");
+    return await decides(scene, machine, "new-keys");
+  },
+};
+
+async function containerOf({ engine, project }: Scene) {
+  const ids = await containersOf(engine, project);
+  const [only, ...more] = parseInspect(await engine.docker(["inspect", ...ids]));
+  assert(only !== undefined && more.length === 0, "the newcomer has one container");
+  return only;
+}
+
+/** A trustee proposes the card on this machine, and three more approve. */
+async function admit(scene: Scene, { directory }: Machine): Promise<void> {
+  const card = await readFile(join(directory, "node", "card.json"), "utf8");
+  const add = "cat > /tmp/card.json && quorate trustee add /tmp/card.json";
+  await scene.stack.mustExec("trustee-4", ["sh", "-c", add], card);
+  await approve(scene, { isTrustee: true });
+}
+
+/** Three approve the open proposal. Waits until every node of the stack follows it. */
+async function approve(scene: Scene, { isTrustee }: { readonly isTrustee: boolean }) {
+  const quorate = (name: string, ...words: string[]) =>
+    scene.stack.mustExec(name, ["quorate", ...words, "--json"]);
+  const { proposals } = JSON.parse(await quorate("trustee-1", "proposals"));
+  const { fingerprint } = proposals.find(({ problem }: { problem: unknown }) => problem === null);
+  // In turn: the last one must see the other signatures.
+  for (const name of THREE) await quorate(name, "approve", fingerprint);
+  const follows = ({ trustees }: { readonly trustees: readonly { readonly nodeId: string }[] }) =>
+    trustees.some(({ nodeId }) => nodeId === "frida") === isTrustee;
+  // This command notes a final charter in etcd. An idle node would look at the contract a minute later.
+  await until(scene, "the new charter to be final", async () =>
+    follows(JSON.parse(await quorate("trustee-1", "trustee", "list"))),
+  );
+  for (const name of TRUSTEES)
+    await until(scene, `${name} to follow it`, async () =>
+      follows(await clientOf(scene, name).status()),
+    );
+}
+
+async function voteByThree(scene: Scene, txId: string): Promise<void> {
+  await Promise.all(THREE.map((name) => clientOf(scene, name).vote(txId, "42")));
+}
+
+/** Casts the fourth vote as the newcomer's program does, through the published port. */
+async function decides(scene: Scene, { directory, ports }: Machine, txId: string) {
+  const token = (await readFile(join(directory, "node", "vote.token"), "utf8")).trim();
+  await createNodeClient({ url: `http://127.0.0.1:${ports.api}`, token }).vote(txId, "42");
+  const witness = clientOf(scene, "trustee-1");
+  await until(scene, `${txId} to reach the threshold`, async () => {
+    const status = (await witness.transaction(txId))?.status ?? "COLLECTING";
+    assert.notEqual(status, "ABORTED_BYZANTINE");
+    return status !== "COLLECTING";
+  });
+  const frida = (await witness.status()).trustees.find(({ nodeId }) => nodeId === "frida");
+  assert.equal(frida?.banned, false);
+  return `its vote decided the id ${txId}, and it is not banned`;
+}

@@ -1,0 +1,21 @@
+import { strict as assert } from "node:assert";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ROOT } from "./program.ts";
+
+/** One line of a recipe, with its continuations and its comment. */
+export type Line = string;
+
+/** The shell blocks under a heading of docs/TRUSTEE.md, each as its lines. */
+export function recipe(heading: string): readonly (readonly Line[])[] {
+  const sections = readFileSync(join(ROOT, "docs", "TRUSTEE.md"), "utf8").split(/^## /m);
+  const section = sections.find((text) => text.startsWith(`${heading}\n`));
+  assert(section !== undefined, `docs/TRUSTEE.md has no section "${heading}"`);
+  return [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].map(([, block = ""]) =>
+    block.replaceAll(/\\\n\s*/g, "").split("\n"),
+  );
+}
+
+/** A line that chains commands counts as several. */
+export const countCommands = (lines: readonly Line[]): number =>
+  lines.flatMap((line) => line.replace(/\s#.*/, "").split(/&&|\|\||[;|]/)).length;
