@@ -31,12 +31,9 @@ const status = command({
   examples: ["quorate status", "quorate status --node http://127.0.0.1:7702 --json | jq .ready"],
   run: async ({ node }, out) => {
     const client = nodeClientFrom(node);
-    const asked = [
-      client.status(),
-      client.problems(),
-      out.json ? null : healthFromNode(client),
-    ] as const;
-    const [own, { problems }, health] = await Promise.all(asked);
+    const submitter = out.json ? null : healthFromNode(client);
+    const [own, { problems }] = await Promise.all([client.status(), client.problems()]);
+    const health = await submitter;
     const found = { ...own, problems };
     out.answer(found, health && renderStatus(found, health, out.dataStyle));
   },
