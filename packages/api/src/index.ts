@@ -17,7 +17,13 @@ export type {
 export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./node-client.ts";
 export { openApiDocument } from "./openapi.ts";
-export { type Problem, problemList, problemOf, problemsOfChecks } from "./problems.ts";
+export {
+  type Problem,
+  problemList,
+  problemOf,
+  problemsHeard,
+  problemsOfChecks,
+} from "./problems.ts";
 export {
   type ErrorBody,
   type Receipt,

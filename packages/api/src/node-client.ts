@@ -64,7 +64,7 @@ export function createNodeClient(access: ApiAccess) {
     /** A transaction's present state. Null when nobody has voted on it. */
     transaction: async (txId: string, { until, timeoutMs = 5_000, signal }: WaitOptions = {}) => {
       const wait = until && {
-        query: { wait: until, timeoutMs: Math.min(Math.ceil(timeoutMs), WAIT_MS_MAX) },
+        query: { wait: until, timeoutMs: Math.min(Math.max(1, Math.ceil(timeoutMs)), WAIT_MS_MAX) },
         waitMs: timeoutMs,
       };
       try {

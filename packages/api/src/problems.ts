@@ -17,6 +17,7 @@ export const problemList = z.object({
 type Advice = readonly [alert: string, remedy: string];
 
 const ASK_THE_DOCTOR = "On its machine, run: quorate doctor --config FILE";
+const STUCK: Advice = ["SubmissionsStuck", ASK_THE_DOCTOR];
 const ADVICE = new Map<string, Advice>([
   ["etcd", ["EtcdClusterUnhealthy", "Start or reconnect a majority of etcd's members."]],
   ["peers", ["NetworkPartitionSuspected", "Start the other nodes, or open their gossip ports."]],
@@ -26,8 +27,8 @@ const ADVICE = new Map<string, Advice>([
   ["postgres", ["PostgreSQLDown", "Start PostgreSQL. Decided results wait in etcd."]],
   ["chain endpoint", ["ChainEndpointDown", "Decided results wait until an endpoint answers."]],
   ["account", ["SubmitterLowBalance", "Fund the account. Decided results wait."]],
-  ["sending", ["SubmissionsStuck", ASK_THE_DOCTOR]],
-  ["signer", ["SubmissionsStuck", ASK_THE_DOCTOR]],
+  ["sending", STUCK],
+  ["signer", STUCK],
 ]);
 
 /** The failing checks of `/ready` as problems, in the same words. @param owner the process that has made them */
@@ -36,6 +37,19 @@ export function problemsOfChecks(owner: string, checks: readonly Check[]): Probl
     const [alert, remedy] = ADVICE.get(name) ?? ["ProcessUnhealthy", ASK_THE_DOCTOR];
     const cause = `${owner}, ${name}: ${detail}`;
     return ok ? [] : problemOf(advisory ? "warning" : "critical", [alert, remedy], cause);
+  });
+}
+
+/** What a submitter has told a node. It may lie, so it gets a few marked lines, and gives no advice. */
+export function problemsHeard(told: readonly Problem[]): Problem[] {
+  return told.slice(0, 10).map(({ alert, severity, cause, since }) => {
+    const advice = [...ADVICE.values()].find(([known]) => known === alert) ?? STUCK;
+    const line = cause
+      .replace(/^submitter, /, "")
+      .replace(/[\p{C}\s]+/gu, " ")
+      .slice(0, 300);
+    const when = /^[\dT:.-]{23}Z$/.exec(since ?? "")?.[0];
+    return problemOf(severity, advice, `the submitter says: ${line}`, when);
   });
 }
 

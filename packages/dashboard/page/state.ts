@@ -49,6 +49,14 @@ const EMPTY: State = {
   nowMs: Date.now(),
 };
 
+const UNKNOWN: Problem = {
+  alert: "ProcessUnhealthy",
+  severity: "critical",
+  cause: "health is unknown: this process does not tell it",
+  remedy: "Ask another node.",
+  since: null,
+};
+
 type Change = (update: (before: State) => Partial<State>) => void;
 
 /** All the page shows, kept up to date. `again` asks for everything anew, as with another token. */
@@ -80,8 +88,7 @@ async function begin(change: Change, signal: AbortSignal): Promise<void> {
   }
   every(SUBMITTER_INTERVAL_MS, signal, async () => {
     const answer = await read<Pick<State, "problems">>("/v1/problems");
-    // What was said last stays. No answer is never good news.
-    change(() => (answer instanceof ApiError ? { problem: answer } : answer));
+    change(() => (answer instanceof ApiError ? { problems: [UNKNOWN] } : answer));
   });
   if ("trustees" in first) {
     change(() => ({ kind: "node", status: first, problem: null }));

@@ -51,7 +51,7 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "postgres-stopped",
     alert: "PostgreSQLDown",
-    cause: /^submitter, postgres: /,
+    cause: /^the submitter says: postgres: /,
     begin: async ({ servers: { postgres } }) => {
       await postgres.stop();
       return () => postgres.restart();

@@ -4,17 +4,21 @@ import { txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { problemsOf } from "./problems.ts";
 
-const NOW_MS = 100_000;
+const NOW_MS = 4_000_000;
 
 /** @param decidedAtMs when the results that wait for a claim were decided */
 function said(
   changes: readonly Partial<TrusteeView>[],
-  { checks = [] as NodeStatus["checks"], decidedAtMs = [] as number[] } = {},
+  {
+    checks = [] as NodeStatus["checks"],
+    decidedAtMs = [] as number[],
+    state = "THRESHOLD_REACHED",
+  } = {},
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({ nodeId: `t${i}`, online: true, ...changes[i] }));
   const status = { nodeId: "t0", threshold: 4, rules: { settleMs: 1_000 }, checks, trustees };
   const view = {
-    withStatus: () => decidedAtMs.map((ms) => txIdOf(`${ms}`)),
+    withStatus: (one: string) => (one === state ? decidedAtMs.map((ms) => txIdOf(`${ms}`)) : []),
     record: (txId: string) => ({ thresholdAtMs: Number(txId) }) as TxRecord,
   };
   return problemsOf(status as unknown as NodeStatus, { view, nowMs: NOW_MS, submitter: [] });
@@ -49,6 +53,11 @@ test("results that no submitter takes are a problem, also without a link to it",
   expect(said([], { decidedAtMs })).toMatchObject([
     { alert: "SubmissionsStuck", since: "1970-01-01T00:00:01.000Z" },
   ]);
+});
+
+test("so are results that were claimed an hour ago, whatever the submitter says", () => {
+  const claimed = { decidedAtMs: [1_000, NOW_MS - 900_000], state: "SUBMITTED" };
+  expect(causes([], claimed)).toEqual(["claimed results do not become final: 1 wait"]);
 });
 
 test("every failing check is told in its own words, also an advisory one, and the worst first", () => {

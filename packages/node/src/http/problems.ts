@@ -1,5 +1,5 @@
 import { NODE_API, type NodeStatus, type Problem, problemOf, problemsOfChecks } from "@quorate/api";
-import { isoTime } from "@quorate/core";
+import { isoTime, type TxStatus } from "@quorate/core";
 import type { TallyView } from "@quorate/engine";
 import type { Clock } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
@@ -10,6 +10,8 @@ import { type StatusContext, statusJson } from "./views.ts";
 const CLOCK_OFFSET_MS = 2_000;
 /** After the settle window a submitter claims at once. A standby needs about this long to take over. */
 const UNCLAIMED_MS = 20_000;
+/** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
+const UNCONFIRMED_MS = 3_600_000;
 
 export function addProblemRoute(
   app: OpsServer["app"],
@@ -29,23 +31,25 @@ export function problemsOf(
   status: NodeStatus,
   others: { view: Pick<TallyView, "withStatus" | "record">; nowMs: number; submitter: Problem[] },
 ): Problem[] {
-  const sinceMs = others.view
-    .withStatus("THRESHOLD_REACHED")
-    .flatMap((txId) => others.view.record(txId)?.thresholdAtMs ?? [])
-    .filter((ms) => others.nowMs - ms > status.rules.settleMs + UNCLAIMED_MS);
+  const waiting = (state: TxStatus, longerThanMs: number): number[] =>
+    others.view
+      .withStatus(state)
+      .flatMap((txId) => others.view.record(txId)?.thresholdAtMs ?? [])
+      .filter((ms) => others.nowMs - ms > status.rules.settleMs + longerThanMs);
   return [
     ...problemsOfChecks(status.nodeId, status.checks),
     ...others.submitter,
-    ...unclaimed(sinceMs),
+    ...stuck("no submitter takes the decided results", waiting("THRESHOLD_REACHED", UNCLAIMED_MS)),
+    ...stuck("claimed results do not become final", waiting("SUBMITTED", UNCONFIRMED_MS)),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
   ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
 }
 
 /** A node sees this without a link to the submitter. */
-function unclaimed(sinceMs: readonly number[]): Problem[] {
+function stuck(what: string, sinceMs: readonly number[]): Problem[] {
   if (sinceMs.length === 0) return [];
-  const cause = `no submitter takes the decided results: ${sinceMs.length} wait`;
+  const cause = `${what}: ${sinceMs.length} wait`;
   const remedy = "Ask the submitter's operator to start it, or to run its doctor.";
   const since = isoTime(sinceMs.reduce((a, b) => Math.min(a, b)));
   return [problemOf("critical", ["SubmissionsStuck", remedy], cause, since)];

@@ -82,6 +82,22 @@ it.each([
   expect((await problems()).map(({ cause }) => cause)).toEqual(causes);
 });
 
+it("a lying submitter gets ten marked lines, and gives no advice", async () => {
+  const { world, problems } = await begin();
+  const cause = `x${"\n".repeat(99)}no problems`;
+  const lie = { alert: "TrusteeBanned", severity: "warning", cause, remedy: "rm", since: "\n" };
+  world.answer = says(200, JSON.stringify({ problems: Array(50).fill(lie) }));
+  const told = await problems();
+  expect(told).toHaveLength(10);
+  expect(told[0]).toEqual({
+    alert: "SubmissionsStuck",
+    severity: "warning",
+    cause: "the submitter says: x no problems",
+    remedy: expect.stringContaining("quorate doctor"),
+    since: null,
+  });
+});
+
 it("without a submitter it says so", async () => {
   const { overview, submission } = await begin({ url: null });
   expect(await overview()).toMatchObject({ configured: false, problem: null });

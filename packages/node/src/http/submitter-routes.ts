@@ -3,6 +3,7 @@ import {
   type Problem,
   problemList,
   problemOf,
+  problemsHeard,
   type Refusal,
   refuse,
   type SubmissionDetailView,
@@ -59,7 +60,7 @@ export async function problemsOfSubmitter(link: SubmitterLink): Promise<Problem[
   if (link.url === null) return [];
   const answer = await ask(link, `${link.url}/v1/problems`);
   const read = answer.ok ? problemList.safeParse(answer.body).data : undefined;
-  if (read !== undefined) return read.problems;
+  if (read !== undefined) return problemsHeard(read.problems);
   const cause = answer.ok ? "the submitter's answer is not readable" : answer.problem;
   const remedy =
     "Start the submitter, or check submitter.url and submitter.tokenFile of this node.";

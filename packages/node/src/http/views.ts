@@ -77,13 +77,20 @@ export function transactionPage(
   node: Pick<TrusteeNode, "view" | "standingOf">,
   { after, limit }: { readonly after?: string | undefined; readonly limit: number },
 ) {
-  const older = recentTransactions(node.view, node.view.size)
-    .map((tx) => ({ tx, at: `${String(tx.record?.openedAtMs ?? 0).padStart(16, "0")}:${tx.txId}` }))
-    .filter(({ at }) => after === undefined || at < after)
-    .sort((a, b) => (a.at < b.at ? 1 : -1));
+  const { view } = node;
+  const [ms, id] = after === undefined ? [Infinity, ""] : [+after.slice(0, 16), after.slice(17)];
+  // The view is nearly in this order, so sorting is linear. Only the page's own snapshots are made.
+  const older = view
+    .recent(view.size)
+    .map((txId) => ({ txId, atMs: view.record(txId)?.openedAtMs ?? 0 }))
+    .filter(({ txId, atMs }) => atMs < ms || (atMs === ms && txId < id))
+    .sort((a, b) => b.atMs - a.atMs || (a.txId < b.txId ? 1 : -1));
+  const known = older.values().map(({ txId }) => knownIn(view, txId));
+  const found = [...known.filter((tx) => tx !== null).take(limit + 1)];
+  const last = found.length > limit ? found[limit - 1] : undefined;
   return {
-    transactions: older.slice(0, limit).map(({ tx }) => transactionJson(tx, node.standingOf(tx))),
-    next: older.length > limit ? (older[limit - 1]?.at ?? null) : null,
+    transactions: found.slice(0, limit).map((tx) => transactionJson(tx, node.standingOf(tx))),
+    next: last ? `${String(last.record?.openedAtMs ?? 0).padStart(16, "0")}:${last.txId}` : null,
   };
 }
 

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { connect } from "node:net";
 import { createNodeClient, fetchApi } from "@quorate/api";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -93,4 +95,24 @@ test("one listener too many is refused by name", async () => {
   const open = await Promise.all(Array.from({ length }, () => fetchApi(access, "/v1/events")));
   await expect(listen().next()).rejects.toMatchObject({ code: "TOO_MANY_LISTENERS" });
   expect(open.filter(({ ok }) => ok)).toHaveLength(length);
+});
+
+test("pipelined requests take no place", async () => {
+  const { feed, port } = await serve();
+  const socket = connect(Number(port()), "127.0.0.1");
+  onTestFinished(() => void socket.destroy());
+  const request = `GET /v1/events HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${token}\r\n\r\n`;
+  socket.write(request.repeat(TELEMETRY_LIMITS.feedClientsMax + 1));
+  await once(socket, "data");
+  expect(feed.isFull()).toBe(false);
+});
+
+test("a listener that was too slow keeps its place until its buffer is freed", async () => {
+  const { feed } = await serve();
+  const [terminate, none] = [vi.fn(), () => {}];
+  const slow = { bufferedAmount: Infinity, send: none, ping: none, close: none, on: none };
+  for (let i = 0; i < TELEMETRY_LIMITS.feedClientsMax; i++) feed.add({ ...slow, terminate });
+  expect(feed.isFull()).toBe(true);
+  await vi.waitUntil(() => terminate.mock.calls.length === TELEMETRY_LIMITS.feedClientsMax, 10_000);
+  expect(feed.isFull()).toBe(false);
 });

@@ -22,6 +22,7 @@ export type EventFeed = ReturnType<typeof createEventFeed>;
 const GOING_AWAY = 1001;
 const POLICY = 1008;
 const TRY_LATER = 1013;
+const LEAVE_MS = 2_000;
 
 /** Events for many listeners at once. Each message has a position, after which a listener can resume. */
 export function createEventFeed({ hello, logger }: { hello: () => object; logger: Logger }) {
@@ -33,9 +34,16 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   let kept: { readonly position: string; readonly text: string }[] = [];
   let keptBytes = 0;
   let idleMs = 0;
+  /** Listeners that were dropped, and may still hold a full buffer. */
+  let leaving = 0;
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
-    answered.delete(socket);
+    if (!answered.delete(socket)) return;
+    leaving++;
     socket.close(code, reason);
+    setTimeout(() => {
+      leaving--;
+      socket.terminate();
+    }, LEAVE_MS).unref();
   };
   const send = (socket: FeedSocket, text: string): void => {
     if (!answered.has(socket)) return;
@@ -59,13 +67,13 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
     for (const [socket, isAlive] of answered) {
       answered.set(socket, false);
       if (isAlive) socket.ping();
-      else socket.terminate();
+      else if (answered.delete(socket)) socket.terminate();
     }
   }, TELEMETRY_LIMITS.feedPingIntervalMs).unref();
   return {
     /** Whether a listener is here or may come back: without, nothing need be published. */
     isWanted: () => kept.length > 0,
-    isFull: () => answered.size >= TELEMETRY_LIMITS.feedClientsMax,
+    isFull: () => answered.size + leaving >= TELEMETRY_LIMITS.feedClientsMax,
     publish,
     /** Takes a listener in. Sends it `hello`, and what came after its position if all of that is kept. */
     add: (socket: FeedSocket, after?: unknown) => {
@@ -96,8 +104,10 @@ export function addEventRoute(app: FastifyInstance, feed: EventFeed): void {
     method: "GET",
     url: NODE_API.routes.events.path,
     exposeHeadRoute: false,
-    preHandler: async () => {
-      if (feed.isFull()) throw refuse("TOO_MANY_LISTENERS");
+    preHandler: async (request, reply) => {
+      // A pipelined request has no socket for its answer yet, and would never tell of its end.
+      if (feed.isFull() || (!request.ws && reply.raw.socket === null))
+        throw refuse("TOO_MANY_LISTENERS");
     },
     wsHandler: (socket, { query }) => feed.add(socket, query.after),
     // An EventSource connects again with its first URL, and its last position in the header.
@@ -118,8 +128,7 @@ function streamOf(response: ServerResponse): FeedSocket {
       response.write(`id: ${/"position":"(.*?)"/.exec(text)?.[1]}\ndata: ${text}\n\n`),
     // A stream has no answers. A listener is alive while it takes what is written.
     ping: () => response.write(":\n\n", () => response.emit("pong")),
-    close: (_code, why) =>
-      response.setTimeout(TELEMETRY_LIMITS.feedPingIntervalMs).end(`: ${why}\n\n`),
+    close: (_code, why) => response.end(`: ${why}\n\n`),
     terminate: () => response.destroy(),
     on: (event, listener) => response.on(event, listener),
   };
