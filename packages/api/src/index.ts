@@ -18,11 +18,14 @@ export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./node-client.ts";
 export { openApiDocument } from "./openapi.ts";
 export {
+  BANNED,
+  oneLine,
   type Problem,
   problemList,
   problemOf,
   problemsHeard,
   problemsOfChecks,
+  QUARANTINED,
 } from "./problems.ts";
 export {
   type ErrorBody,

@@ -22,7 +22,7 @@ const MODULES = [
   words(() => import("./commands/vote.ts"), { vote: "cast the vote of a node's trustee" }),
   words(() => import("./commands/query.ts"), {
     tx: "show a transaction: status, votes, violations, place on the chain",
-    status: "show a node and its cluster: trustees, bans, readiness",
+    status: "show a node and its cluster: trustees, bans, and what is wrong",
     receipts: "show what was refused in the last hour: by which node, why, how often",
     bans: "who is banned: since when, why, how sure, and the evidence",
   }),

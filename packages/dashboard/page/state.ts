@@ -49,13 +49,13 @@ const EMPTY: State = {
   nowMs: Date.now(),
 };
 
-const UNKNOWN: Problem = {
+const unknown = ({ message }: ApiError): Problem => ({
   alert: "ProcessUnhealthy",
   severity: "critical",
-  cause: "health is unknown: this process does not tell it",
+  cause: `health is unknown: ${message}`,
   remedy: "Ask another node.",
   since: null,
-};
+});
 
 type Change = (update: (before: State) => Partial<State>) => void;
 
@@ -88,7 +88,7 @@ async function begin(change: Change, signal: AbortSignal): Promise<void> {
   }
   every(SUBMITTER_INTERVAL_MS, signal, async () => {
     const answer = await read<Pick<State, "problems">>("/v1/problems");
-    change(() => (answer instanceof ApiError ? { problems: [UNKNOWN] } : answer));
+    change(() => (answer instanceof ApiError ? { problems: [unknown(answer)] } : answer));
   });
   if ("trustees" in first) {
     change(() => ({ kind: "node", status: first, problem: null }));

@@ -191,6 +191,10 @@ export class TrusteeNode {
     return this.#board.clockOffsetMs(nodeId);
   }
 
+  get missingConfirmations(): number {
+    return this.#confirmations.missing;
+  }
+
   get pendingVotes(): number {
     return this.#parts?.pipeline.pendingVotes ?? 0;
   }

@@ -2,6 +2,7 @@ import {
   type Check,
   problemOf,
   problemsOfChecks,
+  QUARANTINED,
   type Refusal,
   type Route,
   refuse,
@@ -96,18 +97,17 @@ async function problemsOf({ submissions, service, chain, address }: SubmitterApi
   ]);
   const checks = service.checks();
   const problems = problemsOfChecks("submitter", checks);
-  const add = (alert: string, cause: string, remedy: string, since?: string) =>
-    problems.push(problemOf("critical", [alert, remedy], cause, since));
   const away = { name: "postgres", ok: false, detail: "it does not answer" };
   if (counts === null && !checks.some(({ name, ok }) => name === away.name && !ok))
     problems.push(...problemsOfChecks("submitter", [away]));
   if (counts !== null && counts.QUARANTINED > 0) {
     const cause = `${counts.QUARANTINED} submissions are quarantined`;
-    add("SubmissionsQuarantined", cause, "See why: quorate submissions list --state QUARANTINED");
+    problems.push(problemOf("critical", QUARANTINED, cause));
   }
   if (state?.frozen) {
     const [cause, since] = [`nothing new is signed: ${state.frozen.reason}`, state.frozen.sinceMs];
-    add("SubmissionsStuck", cause, "When it is safe: quorate submissions unfreeze", isoTime(since));
+    const remedy = "When it is safe: quorate submissions unfreeze";
+    problems.push(problemOf("critical", ["SubmissionsStuck", remedy], cause, isoTime(since)));
   }
   return problems;
 }

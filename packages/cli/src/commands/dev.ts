@@ -122,6 +122,7 @@ const partCommand = (action: Action, about: string, examples: readonly string[])
         throw usageError(`no part is called ${JSON.stringify(name)}; there are ${names}`);
       await order(controlUrl, action, name);
       const named = (await showParts(dir, out)).components.filter((part) => isNamed(part, name));
+      if (action === "restart" && !out.json) out.note("The other parts reconnect within 30 s.");
       return exitCodeIf(action === "stop" || named.every(({ ok }) => ok));
     },
   });

@@ -1,3 +1,4 @@
+import { type NodeClient, oneLine } from "@quorate/api";
 import { parseTxId, REFUSAL_REASONS } from "@quorate/core";
 import { nodeClientFrom } from "../clients.ts";
 import { choice, command, flag, flagOr } from "../command.ts";
@@ -12,6 +13,10 @@ import { sayMissing } from "./vote.ts";
 
 // What a node knows.
 
+/** The submitter's words reach the terminal as one line. */
+const submitterOf = (client: NodeClient) =>
+  healthFromNode(client).then(({ state, text }) => ({ state, text: oneLine(text) }));
+
 const tx = command({
   inputs: { txId: TX, node: NODE },
   examples: ["quorate tx tx-1", "quorate tx tx-1 --json | jq -r .status"],
@@ -20,7 +25,7 @@ const tx = command({
     const found = await client.transaction(txId);
     if (found === null) throw new CliError(`nobody has voted on ${txId} (${client.url})`);
     // What is final needs no submitter any more.
-    const health = found.final || out.json ? null : await healthFromNode(client);
+    const health = found.final || out.json ? null : await submitterOf(client);
     out.answer(found, renderTransaction(found, out.dataStyle, health));
     if (found.status === "COLLECTING" && !out.json) await sayMissing(client, txId, out);
   },
@@ -29,13 +34,17 @@ const tx = command({
 const status = command({
   inputs: { node: NODE },
   examples: ["quorate status", "quorate status --node http://127.0.0.1:7702 --json | jq .ready"],
+  notes:
+    "It ends with what is wrong, and what to do. The exit code is 0 whenever the node answers.",
   run: async ({ node }, out) => {
     const client = nodeClientFrom(node);
-    const submitter = out.json ? null : healthFromNode(client);
+    const submitter = out.json ? null : submitterOf(client);
     const [own, { problems }] = await Promise.all([client.status(), client.problems()]);
     const health = await submitter;
     const found = { ...own, problems };
     out.answer(found, health && renderStatus(found, health, out.dataStyle));
+    if (!out.json && problems[0])
+      out.note(`\nRunbooks: ${client.url}/runbooks#${problems[0].alert}`);
   },
 });
 

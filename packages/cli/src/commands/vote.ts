@@ -30,10 +30,11 @@ const vote = command({
   },
   examples: [
     "quorate vote tx-1 42 --all --wait",
-    "quorate vote tx-2 42",
+    "quorate vote tx-2 7",
     "quorate vote tx-3 42 --node http://127.0.0.1:7702 --json",
   ],
-  notes: "One vote decides nothing: each trustee votes through its own node. An id is used once.",
+  notes:
+    "One vote decides nothing: each trustee votes through its own node. An id is used once.\nWith --all, the exit code is 1 when a node did not take its vote.",
   run: async ({ tx, number, node, all, wait, timeout }, out) => {
     const ballot = { ...checkVote(tx, number), timeout };
     const { txId } = ballot;

@@ -64,6 +64,8 @@ const NEAR = 80n;
  * voted, and goes on saying so: it is asked again and again, and nothing is final.
  */
 export class Confirmations {
+  /** How many ids etcd has called confirmed for a minute, while the contract lacks them. */
+  missing = 0;
   readonly #options: ConfirmationOptions;
   readonly #deps: ConfirmationDependencies;
   /** Oldest first. */
@@ -233,6 +235,7 @@ export class Confirmations {
   #reportMissing(nowMs: number): void {
     const { metrics, logger } = this.#deps;
     const lasting = [...this.#missing].filter(([, sinceMs]) => nowMs - sinceMs >= MISSING_MS);
+    this.missing = lasting.length;
     metrics.confirmationsMissing.set({}, lasting.length);
     const [first] = lasting;
     if (first === undefined || !this.#pace.isDue("missing", nowMs)) return;

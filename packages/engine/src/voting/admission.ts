@@ -203,8 +203,8 @@ export class Admission {
         seen[at < 0 ? seen.length : at] = verified.vote;
       } else isFull = true;
     }
-    const surplus = Math.max(0, this.#seen.size - LIMITS.viewTransactionsMax);
-    for (const txId of this.#seen.keys().take(surplus)) this.#seen.delete(txId);
+    while (this.#seen.size > LIMITS.viewTransactionsMax)
+      for (const txId of this.#seen.keys().take(this.#seen.size / 100)) this.#seen.delete(txId);
     return isFull ? "queue_full" : held === votes.length ? "quota" : null;
   }
 

@@ -12,6 +12,7 @@ function said(
   {
     checks = [] as NodeStatus["checks"],
     decidedAtMs = [] as number[],
+    missing = 0,
     state = "THRESHOLD_REACHED",
   } = {},
 ) {
@@ -21,7 +22,12 @@ function said(
     withStatus: (one: string) => (one === state ? decidedAtMs.map((ms) => txIdOf(`${ms}`)) : []),
     record: (txId: string) => ({ thresholdAtMs: Number(txId) }) as TxRecord,
   };
-  return problemsOf(status as unknown as NodeStatus, { view, nowMs: NOW_MS, submitter: [] });
+  return problemsOf(status as unknown as NodeStatus, {
+    view,
+    nowMs: NOW_MS,
+    submitter: [],
+    missing,
+  });
 }
 
 const causes = (...args: Parameters<typeof said>) => said(...args).map(({ cause }) => cause);
@@ -55,9 +61,10 @@ test("results that no submitter takes are a problem, also without a link to it",
   ]);
 });
 
-test("so are results that were claimed an hour ago, whatever the submitter says", () => {
+test("so are results that were claimed an hour ago, or are falsely called confirmed", () => {
   const claimed = { decidedAtMs: [1_000, NOW_MS - 900_000], state: "SUBMITTED" };
   expect(causes([], claimed)).toEqual(["claimed results do not become final: 1 wait"]);
+  expect(said([], { missing: 2 })).toMatchObject([{ alert: "StoreTampered" }]);
 });
 
 test("every failing check is told in its own words, also an advisory one, and the worst first", () => {

@@ -1,6 +1,13 @@
-import { NODE_API, type NodeStatus, type Problem, problemOf, problemsOfChecks } from "@quorate/api";
+import {
+  BANNED,
+  NODE_API,
+  type NodeStatus,
+  type Problem,
+  problemOf,
+  problemsOfChecks,
+} from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
-import type { TallyView } from "@quorate/engine";
+import type { TallyView, TrusteeNode } from "@quorate/engine";
 import type { Clock } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 import { problemsOfSubmitter, type SubmitterLinkContext, shared } from "./submitter-routes.ts";
@@ -12,35 +19,44 @@ const CLOCK_OFFSET_MS = 2_000;
 const UNCLAIMED_MS = 20_000;
 /** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
 const UNCONFIRMED_MS = 3_600_000;
+const DELIVER = ["StoreTampered", "This node's log names one, and how to deliver it."] as const;
 
 export function addProblemRoute(
   app: OpsServer["app"],
-  context: StatusContext & SubmitterLinkContext & { readonly clock: Pick<Clock, "nowMs"> },
+  context: StatusContext &
+    SubmitterLinkContext & { readonly clock: Clock; readonly node: TrusteeNode },
 ): void {
   const ofSubmitter = shared(context, problemsOfSubmitter);
   serve(app, NODE_API.routes.problems, async () => {
-    const others = { submitter: await ofSubmitter(), view: context.node.view };
-    return {
-      problems: problemsOf(statusJson(context), { ...others, nowMs: context.clock.nowMs() }),
-    };
+    const submitter = await ofSubmitter();
+    const { view, missingConfirmations: missing } = context.node;
+    const others = { submitter, view, missing, nowMs: context.clock.nowMs() };
+    return { problems: problemsOf(statusJson(context), others) };
   });
 }
 
 /** The one summary of health. The page and `quorate status` show it as it is. */
 export function problemsOf(
   status: NodeStatus,
-  others: { view: Pick<TallyView, "withStatus" | "record">; nowMs: number; submitter: Problem[] },
+  others: {
+    view: Pick<TallyView, "withStatus" | "record">;
+    nowMs: number;
+    submitter: Problem[];
+    missing: number;
+  },
 ): Problem[] {
   const waiting = (state: TxStatus, longerThanMs: number): number[] =>
     others.view
       .withStatus(state)
       .flatMap((txId) => others.view.record(txId)?.thresholdAtMs ?? [])
       .filter((ms) => others.nowMs - ms > status.rules.settleMs + longerThanMs);
+  const falsely = `etcd calls ${others.missing} results confirmed that the contract lacks`;
   return [
     ...problemsOfChecks(status.nodeId, status.checks),
     ...others.submitter,
     ...stuck("no submitter takes the decided results", waiting("THRESHOLD_REACHED", UNCLAIMED_MS)),
     ...stuck("claimed results do not become final", waiting("SUBMITTED", UNCONFIRMED_MS)),
+    ...(others.missing > 0 ? [problemOf("critical", DELIVER, falsely)] : []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
   ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
@@ -72,11 +88,7 @@ function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Pr
     problemOf("warning", [alert, remedy], `${nodeId} ${what}`, since),
   ];
   if (trustee.banned)
-    return warn(
-      "TrusteeBanned",
-      `is banned for ${trustee.banReason}`,
-      "Verify the evidence (quorate bans). Then replace its key, remove it, or lift the ban.",
-    );
+    return [problemOf("critical", BANNED, `${nodeId} is banned for ${trustee.banReason}`)];
   if (absence) return warn("TrusteeAbsent", "is absent", absence.advice, absence.since);
   if (!trustee.online)
     return warn("ProcessUnhealthy", "is offline", "Ask its operator to start its node.");

@@ -76,10 +76,21 @@ it.each([
   [200, '{"problems":[]}', []],
   [200, '{"problems":"none"}', ["the submitter's answer is not readable"]],
   [502, "", ["the submitter answers HTTP 502"]],
+  [500, '{"error":{"message":"a\\n\\nb"}}', ["the submitter answers HTTP 500: a b"]],
 ])("only a readable answer makes the submitter look well: %i %s", async (status, body, causes) => {
   const { world, problems } = await begin();
   world.answer = says(status, body);
   expect((await problems()).map(({ cause }) => cause)).toEqual(causes);
+});
+
+it.each([
+  ["ProcessUnhealthy", "quorate doctor"],
+  ["SubmissionsQuarantined", "--state QUARANTINED"],
+])("an honest submitter's %s keeps its runbook and its remedy", async (alert, remedy) => {
+  const { world, problems } = await begin();
+  const told = { alert, severity: "critical", cause: "x", remedy, since: null };
+  world.answer = says(200, JSON.stringify({ problems: [told] }));
+  expect(await problems()).toMatchObject([{ alert, remedy: expect.stringContaining(remedy) }]);
 });
 
 it("a lying submitter gets ten marked lines, and gives no advice", async () => {

@@ -1,5 +1,6 @@
 import {
   NODE_API,
+  oneLine,
   type Problem,
   problemList,
   problemOf,
@@ -130,7 +131,7 @@ async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
 function reasonIn(text: string): string {
   const read = parseJson(text, "the answer", ok);
   const message: unknown = read.ok ? Object(read.value).error?.message : null;
-  return typeof message === "string" ? `: ${message}` : "";
+  return typeof message === "string" ? `: ${oneLine(message)}` : "";
 }
 
 async function bounded(response: Response): Promise<string> {

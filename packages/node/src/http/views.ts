@@ -79,7 +79,7 @@ export function transactionPage(
 ) {
   const { view } = node;
   const [ms, id] = after === undefined ? [Infinity, ""] : [+after.slice(0, 16), after.slice(17)];
-  // The view is nearly in this order, so sorting is linear. Only the page's own snapshots are made.
+  // All ids in view are sorted, but only the page's own snapshots are made.
   const older = view
     .recent(view.size)
     .map((txId) => ({ txId, atMs: view.record(txId)?.openedAtMs ?? 0 }))

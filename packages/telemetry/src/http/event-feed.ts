@@ -35,15 +35,12 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   let keptBytes = 0;
   let idleMs = 0;
   /** Listeners that were dropped, and may still hold a full buffer. */
-  let leaving = 0;
+  const leaving = new Set<FeedSocket>();
   const drop = (socket: FeedSocket, code: number, reason: string): void => {
     if (!answered.delete(socket)) return;
-    leaving++;
+    leaving.add(socket);
     socket.close(code, reason);
-    setTimeout(() => {
-      leaving--;
-      socket.terminate();
-    }, LEAVE_MS).unref();
+    setTimeout(() => leaving.delete(socket) && socket.terminate(), LEAVE_MS).unref();
   };
   const send = (socket: FeedSocket, text: string): void => {
     if (!answered.has(socket)) return;
@@ -73,14 +70,14 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   return {
     /** Whether a listener is here or may come back: without, nothing need be published. */
     isWanted: () => kept.length > 0,
-    isFull: () => answered.size + leaving >= TELEMETRY_LIMITS.feedClientsMax,
+    isFull: () => answered.size + leaving.size >= TELEMETRY_LIMITS.feedClientsMax,
     publish,
     /** Takes a listener in. Sends it `hello`, and what came after its position if all of that is kept. */
     add: (socket: FeedSocket, after?: unknown) => {
       // The first listener needs a position too. This message is never sent.
       if (kept.length === 0) publish({});
       socket.on("error", () => undefined);
-      socket.on("close", () => answered.delete(socket));
+      socket.on("close", () => answered.delete(socket) || leaving.delete(socket));
       socket.on("pong", () => answered.has(socket) && answered.set(socket, true));
       socket.on("message", () => drop(socket, POLICY, "nothing is heard here"));
       answered.set(socket, true);
