@@ -100,7 +100,7 @@ describe("quorate dev", () => {
     }
     const alone =
       /tx-2 is not decided: 1 more of the trustees .*\n.*no deadline yet.* 30 s.*aborted/;
-    expect((await quorate("vote", "tx-2", "42")).stderr).toMatch(alone);
+    expect((await quorate("vote", "tx-2", "7")).stderr).toMatch(alone);
     expect((await quorate("tx", "tx-2")).stderr).toMatch(alone);
 
     expect(await quorate("dev", "stop", "redis")).toEqual(failure(2, "postgres, chain, trustee-1"));
