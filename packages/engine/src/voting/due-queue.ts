@@ -1,3 +1,6 @@
+/** Half of the default deadline: a vote that only the last rank has must still count. */
+const DELAY_MS_MAX = 15_000;
+
 /** A place in a rank's queue. */
 interface Place<Item> {
   readonly item: Item;
@@ -12,7 +15,7 @@ interface Place<Item> {
 export class DueQueue<Item extends { readonly rank: number; readonly dueMs: number }> {
   readonly #ranks: Place<Item>[][] = [];
   readonly #urgent: Item[] = [];
-  /** All ranks but the first come due so much later. */
+  /** Each rank comes due so much later than the one before it. */
   backupDelayMs = 0;
 
   /** Puts an item at the end of its rank. */
@@ -38,7 +41,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     for (let item; batch.length < max && (item = this.#urgent.shift()); )
       if (accept(item)) batch.push(item);
     for (const [rank, queue] of this.#ranks.entries()) {
-      const delayMs = rank === 0 ? 0 : this.backupDelayMs;
+      const delayMs = this.#delayMs(rank);
       let taken = 0;
       for (const { item, dueMs } of queue) {
         if (batch.length >= max || dueMs + delayMs > nowMs) break;
@@ -57,7 +60,11 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     if (this.#urgent.length > 0) return Number.NEGATIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
     for (const [rank, [first]] of this.#ranks.entries())
-      if (first) next = Math.min(next, first.dueMs + (rank === 0 ? 0 : this.backupDelayMs));
+      if (first) next = Math.min(next, first.dueMs + this.#delayMs(rank));
     return next;
+  }
+
+  #delayMs(rank: number): number {
+    return Math.min(rank * this.backupDelayMs, DELAY_MS_MAX);
   }
 }

@@ -12,6 +12,8 @@ const STEP_MS = 100;
 export class ViewLag {
   /** Oldest first. The revision is null until the store has answered. */
   readonly #commits: { readonly sentMs: number; revision: bigint | null }[] = [];
+  /** Between two own commits no lag shows. So the highest one is kept, and falls at half the speed of time. */
+  #peak = { ms: 0, atMs: 0 };
 
   follow(committing: Promise<readonly CommitOutcome[]>, sentMs: number): void {
     const commit = { sentMs, revision: null as bigint | null };
@@ -22,12 +24,19 @@ export class ViewLag {
     );
   }
 
-  /** The age of the oldest commit that a view at this revision lacks. */
   ms(viewRevision: bigint, nowMs: number): number {
+    const keptMs = this.#peak.ms - (nowMs - this.#peak.atMs) / 2;
+    const ms = Math.max(keptMs, this.#ageMs(viewRevision, nowMs));
+    this.#peak = { ms, atMs: nowMs };
+    return ms - (ms % STEP_MS);
+  }
+
+  /** The age of the oldest commit that a view at this revision lacks. */
+  #ageMs(viewRevision: bigint, nowMs: number): number {
     for (let first = this.#commits[0]; first !== undefined; first = this.#commits[0]) {
       const ageMs = nowMs - first.sentMs;
       const isSeen = first.revision !== null && first.revision <= viewRevision;
-      if (!isSeen && ageMs < LAG_MS_MAX) return ageMs - (ageMs % STEP_MS);
+      if (!isSeen && ageMs < LAG_MS_MAX) return ageMs;
       this.#commits.shift();
     }
     return 0;

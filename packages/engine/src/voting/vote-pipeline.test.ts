@@ -230,6 +230,19 @@ describe("races", () => {
     expect([commitsOf(node), recorded()]).toEqual([2, 2]);
   });
 
+  test("while the watch lags, each rank waits that much longer than the one before", async () => {
+    const node = await open({});
+    node.fault = faultAt("watch", { delayMs: 3_000 });
+    for (const rank of [0, 1, 2]) node.hear(idOfRank(node, rank), [0]);
+    await world.pass(4_000);
+    expect(commitsOf(node)).toBe(2);
+    // The lag is remembered while no commit is under way.
+    await world.pass(1_500);
+    expect(commitsOf(node)).toBe(2);
+    await world.pass(2_000);
+    expect([commitsOf(node), recorded()]).toEqual([3, 3]);
+  });
+
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
     await world.votes(id, "...7", 80);

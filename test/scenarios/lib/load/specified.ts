@@ -39,6 +39,7 @@ export function specifiedLoad(load: SpecifiedLoad & { name: string; short?: bool
       etcdMembers: 3,
       lingerMs: 100,
       warmSeconds: 45,
+      stallSeconds: 0,
     },
     minutesMax: 2 * DAY_MINUTES,
     play: (context) => {
@@ -105,6 +106,7 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       const endYardstick = sampleYardstick();
       load.start();
       for (const name of evil) measured.abortsMs.push(await commitCrime(stage, name));
+      await stallEtcd(stage, 1_000 * (context.settings["stallSeconds"] ?? 0));
       await stage.rest(untilMs - performance.now());
       load.endOffers();
       stage.figures["verification under load, µs"] = endYardstick();
@@ -145,6 +147,15 @@ async function play(context: ScenarioContext, plan: ReturnType<typeof planOf>) {
       );
     },
   );
+}
+
+/** Shows whether the cluster catches up after a stall. The latency criterion then fails, as it should. */
+async function stallEtcd(stage: Stage, ms: number): Promise<void> {
+  if (ms === 0) return;
+  const { members } = stage.cluster.servers.etcd;
+  await stage.rest(ms);
+  await Promise.all(members.map((member) => member.pause()));
+  await stage.rest(ms).finally(() => Promise.all(members.map((member) => member.resume())));
 }
 
 /** Other work on the machine shows here. Of the last minute. */
