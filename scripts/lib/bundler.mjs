@@ -96,7 +96,13 @@ async function bundle({ entry, directory, name, installed, sources }) {
   };
   const load = (file) => {
     if (!file.startsWith(ROOT)) return null;
-    if (file.includes("/node_modules/")) return adaptLibrary(file, directory);
+    if (file.includes("/node_modules/")) {
+      const text = adaptLibrary(file, directory);
+      // Most of the peer store's files have nothing to change.
+      if (text !== null && text === read(file) && !file.includes("/@libp2p/peer-store/"))
+        throw new Error(`${file} has changed: see adaptLibrary in bundler.mjs`);
+      return text;
+    }
     // An installation must not look for programs beside its folder: other users may write there.
     const place = installed ? join("source", relative(ROOT, file)) : relative(directory, file);
     return adaptSource(file, readSource, place);
