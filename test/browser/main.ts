@@ -165,7 +165,9 @@ try {
 
   say("since when a trustee is absent, and what to do");
   await page.locator("[data-trustee=trustee-5]").getByText("absent since").waitFor();
-  await page.getByText(/trustee-5 is absent, since .*\d:\d\d.* start it/).waitFor();
+  await page
+    .getByText(/trustee-5 is absent: its node is offline, since .*\d:\d\d.* check its node/)
+    .waitFor();
   await row.getByText("silent failure of trustee-5").waitFor();
   await row.getByText(/\d:\d\d:\d\d GMT\+9/).waitFor();
   await picture("2-absent", true);

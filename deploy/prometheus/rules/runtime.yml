@@ -10,7 +10,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} {{ if $labels.check }}fails its check {{ $labels.check }}{{ else }}does not answer{{ end }}"
-          description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer."
+          description: "A node or a submitter is down, or a node is not ready. The cluster survives one failure fewer. Start it. If it runs, check its machine: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ProcessUnhealthy"
       # All nodes watch the same etcd, so each must see the same votes.
       - alert: NodeBehind
@@ -31,7 +31,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} is overloaded"
-          description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough."
+          description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough. Send fewer votes, or give the nodes more CPU."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeOverloaded"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
@@ -41,5 +41,5 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk left ({{ $labels.volume }})"
-          description: "A node that can't write its journal signs no vote: it refuses them as journal_failed."
+          description: "A node that can't write its journal signs no vote: it refuses them as journal_failed. Free some space. Never delete a journal."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#DiskNearlyFull"

@@ -14,7 +14,7 @@ groups:
           severity: critical
         annotations:
           summary: "etcd{{ with $labels.instance }} {{ . }}{{ end }}: {{ $labels.cause }}"
-          description: "One member of three may be lost. With two down, or with the alarm NOSPACE, no vote is recorded."
+          description: "One member of three may be lost. With two down, or with the alarm NOSPACE, no vote is recorded. Start or reconnect a majority of etcd's members."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#EtcdClusterUnhealthy"
       - alert: EtcdQuotaNearlyFull
         expr: |
@@ -35,7 +35,7 @@ groups:
           severity: critical
         annotations:
           summary: "A submitter cannot reach PostgreSQL"
-          description: "Nothing is submitted and no history is written. Votes go on being decided: what is decided waits in etcd."
+          description: "Nothing is submitted and no history is written. Start PostgreSQL. Decided results wait in etcd."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#PostgreSQLDown"
       - alert: ProjectorStuck
         expr: |
@@ -78,5 +78,5 @@ groups:
           severity: critical
         annotations:
           summary: "etcd holds a {{ $labels.cause }} that does not verify"
-          description: "A writer of etcd forged or removed it, or a store was restored."
+          description: "A writer of etcd forged or removed it, or a store was restored. Read the logs of a node and of the submitter. They name the id."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#StoreTampered"

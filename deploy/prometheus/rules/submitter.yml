@@ -26,7 +26,7 @@ groups:
           severity: critical
         annotations:
           summary: "Values do not reach the chain: {{ $labels.cause }}"
-          description: "Decided values wait. None is lost."
+          description: "Decided values wait. None is lost. Start or unfreeze the submitter, or check it: quorate doctor --config FILE"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsStuck"
       # A new process may count before its first scrape, which `increase` does not see.
       - alert: SubmitterKeyUsedElsewhere
@@ -46,7 +46,7 @@ groups:
           severity: warning
         annotations:
           summary: "The submitter's account has {{ $value }} ether left"
-          description: "Refill it before it is empty."
+          description: "Soon it pays for no transaction. Fund the account. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmitterLowBalance"
       - alert: SubmissionsQuarantined
         expr: max(submissions{state="QUARANTINED"}) > 0
@@ -54,7 +54,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} submissions are quarantined"
-          description: "They are not sent until a person decides."
+          description: "They are not sent until a person decides. See why: quorate submissions list --state QUARANTINED"
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#SubmissionsQuarantined"
       - alert: ChainEndpointDown
         expr: min(chain_endpoints_up) < max(chain_endpoints)
@@ -63,5 +63,5 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $value }} RPC endpoints are left"
-          description: "What decides for good needs two that agree, where there are two."
+          description: "What decides for good needs two that agree, where there are two. Start the endpoint, or add another. Decided results wait."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ChainEndpointDown"

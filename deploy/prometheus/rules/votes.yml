@@ -18,7 +18,7 @@ groups:
           severity: critical
         annotations:
           summary: "A transaction was aborted: {{ $labels.reason }}"
-          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}. An abort is final."
+          description: "{{ $value | printf \"%.0f\" }} transactions were aborted within 5 minutes for {{ $labels.reason }}."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TransactionAborted"
       # [spec §13.3]
       - alert: LowReputationNodes
@@ -41,7 +41,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} hears less than half the votes it did"
-          description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work."
+          description: "The rate of votes from other trustees fell by more than half against the 30 minutes before. A partition, or simply less work. Start the other nodes, or open their gossip ports."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NetworkPartitionSuspected"
       - alert: QuorumAtRisk
         expr: max(quorum_trustees_voting) <= max(quorum_threshold) and max(quorum_trustees) > max(quorum_threshold)
@@ -50,7 +50,7 @@ groups:
           severity: warning
         annotations:
           summary: "No trustee may fail any more"
-          description: "Only {{ $value }} trustees are online, not banned and not absent: as many as the threshold needs. One more lost and nothing is decided."
+          description: "Only {{ $value }} trustees are online, not banned and not absent: as many as the threshold needs. One more lost and nothing is decided. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumAtRisk"
       - alert: QuorumLost
         expr: |
@@ -61,7 +61,7 @@ groups:
           severity: critical
         annotations:
           summary: "Too few trustees to decide anything"
-          description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted."
+          description: "{{ $value }} trustees are online, not banned and not absent, fewer than the threshold (0 also when no node answers at all). Transactions run into their deadline and are aborted. Bring back the trustees that are offline, absent or banned."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#QuorumLost"
       - alert: TrusteeAbsent
         expr: floor(min by (node) (trustee_absent_since_timestamp_seconds > 0))
@@ -69,7 +69,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.node }} is absent since {{ $value | humanizeTimestamp }}"
-          description: "It missed a deadline and has not voted since. Ask its operator to check its node and the program that casts its votes. Its next vote ends the absence."
+          description: "It missed a deadline and has not voted since. Its next vote ends the absence. Ask its operator to check its node, and that its program repeats each vote."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeAbsent"
       # A double vote need not abort a transaction, and one violation is no high rate.
       - alert: TrusteeBanned
@@ -79,7 +79,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.node }} is banned"
-          description: "Its votes count no more. Read the evidence with `quorate bans`. Then lift the ban, or replace or remove the trustee."
+          description: "Its votes count no more. Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#TrusteeBanned"
       - alert: ClockSkew
         expr: max by (node) (abs(trustee_clock_offset_seconds)) > 2
@@ -88,5 +88,5 @@ groups:
           severity: warning
         annotations:
           summary: "The clock of {{ $labels.node }} is off"
-          description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later."
+          description: "Votes of {{ $labels.node }} differ by {{ $value | printf \"%.1f\" }} s from the clock of a node that heard them. Beyond 30 s its gossip is refused, and its votes count later. Check the time service on both machines."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#ClockSkew"

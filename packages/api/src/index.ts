@@ -18,14 +18,16 @@ export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./node-client.ts";
 export { openApiDocument } from "./openapi.ts";
 export {
-  BANNED,
+  type AlertName,
   oneLine,
   type Problem,
   problemList,
   problemOf,
   problemsHeard,
   problemsOfChecks,
-  QUARANTINED,
+  REMEDIES,
+  unknownProblems,
+  worstFirst,
 } from "./problems.ts";
 export {
   type ErrorBody,

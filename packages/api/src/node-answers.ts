@@ -66,7 +66,7 @@ const trustee = z.object({
   version: text.nullable(),
   apiUrl: text.nullable(),
   absence: z
-    .object({ since: time, advice: text })
+    .object({ since: time })
     .nullable()
     .describe("It missed a deadline and has not voted since."),
   upSince: time.nullable(),

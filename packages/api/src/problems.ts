@@ -4,9 +4,9 @@ import { type Check, type Json, text, time } from "./fields.ts";
 const problem = z.object({
   alert: text.describe("The alert that follows if it lasts. Its runbook has the same name."),
   severity: z.enum(["critical", "warning"]),
-  cause: text.describe("What does not work, and where."),
+  cause: text.describe("What does not work, and where. What may change follows a colon."),
   remedy: text,
-  since: time.nullable().describe("Null where the beginning is not known."),
+  since: time.nullable().describe("Its beginning, or when this process first saw it."),
 });
 export type Problem = Json<typeof problem>;
 
@@ -14,38 +14,47 @@ export const problemList = z.object({
   problems: z.array(problem).describe("Critical ones first. Empty when all is well."),
 });
 
-type Advice = readonly [alert: string, remedy: string];
+/** What to do, by alert. The description of each of these Prometheus rules ends with the same words. */
+export const REMEDIES = {
+  ChainEndpointDown: "Start the endpoint, or add another. Decided results wait.",
+  ClockSkew: "Check the time service on both machines.",
+  DiskNearlyFull: "Free some space. Never delete a journal.",
+  EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
+  NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
+  NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
+  PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",
+  ProcessUnhealthy: "Start it. If it runs, check its machine: quorate doctor --config FILE",
+  QuorumAtRisk: "Bring back the trustees that are offline, absent or banned.",
+  QuorumLost: "Bring back the trustees that are offline, absent or banned.",
+  StoreTampered: "Read the logs of a node and of the submitter. They name the id.",
+  SubmissionsQuarantined: "See why: quorate submissions list --state QUARANTINED",
+  SubmissionsStuck: "Start or unfreeze the submitter, or check it: quorate doctor --config FILE",
+  SubmitterLowBalance: "Fund the account. Decided results wait.",
+  TrusteeAbsent: "Ask its operator to check its node, and that its program repeats each vote.",
+  TrusteeBanned:
+    "Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban.",
+} as const;
+export type AlertName = keyof typeof REMEDIES;
 
-const ASK_THE_DOCTOR = "On its machine, run: quorate doctor --config FILE";
-const STUCK: Advice = ["SubmissionsStuck", ASK_THE_DOCTOR];
-const UNHEALTHY: Advice = ["ProcessUnhealthy", ASK_THE_DOCTOR];
-export const BANNED: Advice = [
-  "TrusteeBanned",
-  "Verify the evidence (quorate bans). Then replace the key, remove it, or lift the ban.",
-];
-export const QUARANTINED: Advice = [
-  "SubmissionsQuarantined",
-  "See why: quorate submissions list --state QUARANTINED",
-];
-const ADVICE = new Map<string, Advice>([
-  ["etcd", ["EtcdClusterUnhealthy", "Start or reconnect a majority of etcd's members."]],
-  ["peers", ["NetworkPartitionSuspected", "Start the other nodes, or open their gossip ports."]],
-  ["standing", BANNED],
-  ["load", ["NodeOverloaded", "Send fewer votes, or give the nodes more CPU."]],
-  ["disk", ["DiskNearlyFull", "Free some space. Never delete a journal."]],
-  ["postgres", ["PostgreSQLDown", "Start PostgreSQL. Decided results wait in etcd."]],
-  ["chain endpoint", ["ChainEndpointDown", "Decided results wait until an endpoint answers."]],
-  ["account", ["SubmitterLowBalance", "Fund the account. Decided results wait."]],
-  ["sending", STUCK],
-  ["signer", STUCK],
+const ALERT_OF_CHECK = new Map<string, AlertName>([
+  ["etcd", "EtcdClusterUnhealthy"],
+  ["peers", "NetworkPartitionSuspected"],
+  ["standing", "TrusteeBanned"],
+  ["load", "NodeOverloaded"],
+  ["disk", "DiskNearlyFull"],
+  ["postgres", "PostgreSQLDown"],
+  ["chain endpoint", "ChainEndpointDown"],
+  ["account", "SubmitterLowBalance"],
+  ["sending", "SubmissionsStuck"],
+  ["signer", "SubmissionsStuck"],
 ]);
 
 /** The failing checks of `/ready` as problems, in the same words. @param owner the process that has made them */
 export function problemsOfChecks(owner: string, checks: readonly Check[]): Problem[] {
   return checks.flatMap(({ name, ok, detail, advisory }) => {
-    const [alert, remedy] = ADVICE.get(name) ?? UNHEALTHY;
+    const alert = ALERT_OF_CHECK.get(name) ?? "ProcessUnhealthy";
     const cause = `${owner}, ${name}: ${detail}`;
-    return ok ? [] : problemOf(advisory ? "warning" : "critical", [alert, remedy], cause);
+    return ok ? [] : problemOf(advisory ? "warning" : "critical", alert, cause);
   });
 }
 
@@ -54,21 +63,31 @@ export const oneLine = (words: string): string => words.replace(/[\p{C}\s]+/gu, 
 
 /** What a submitter has told a node. It may lie, so it gets a few marked lines, and gives no advice. */
 export function problemsHeard(told: readonly Problem[]): Problem[] {
+  const own = ["ProcessUnhealthy", "SubmissionsQuarantined", ...ALERT_OF_CHECK.values()] as const;
   return told.slice(0, 10).map(({ alert, severity, cause, since }) => {
-    const known = [UNHEALTHY, QUARANTINED, ...ADVICE.values()].filter((one) => one !== BANNED);
-    const advice = known.find(([name]) => name === alert) ?? STUCK;
-    const line = oneLine(cause.replace(/^submitter, /, ""));
+    const known = own.find((name) => name === alert && name !== "TrusteeBanned");
+    const line = `the submitter says: ${oneLine(cause.replace(/^submitter, /, ""))}`;
     const when = /^[\dT:.-]{23}Z$/.exec(since ?? "")?.[0];
-    return problemOf(severity, advice, `the submitter says: ${line}`, when);
+    return problemOf(severity, known ?? "SubmissionsStuck", line, when);
   });
 }
+
+/** A summary that could not be had must not look calm. */
+export const unknownProblems = ({ message }: Error): Problem[] => [
+  problemOf("critical", "ProcessUnhealthy", `health is unknown: ${oneLine(message)}`),
+];
+
+export const worstFirst = (problems: readonly Problem[]): Problem[] =>
+  problems.toSorted(
+    (a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"),
+  );
 
 /** @param since in ISO 8601 */
 export function problemOf(
   severity: Problem["severity"],
-  [alert, remedy]: Advice,
+  alert: AlertName,
   cause: string,
   since: string | null = null,
 ): Problem {
-  return { alert, severity, cause, remedy, since };
+  return { alert, severity, cause, remedy: REMEDIES[alert], since };
 }

@@ -1,5 +1,6 @@
 import { z } from "zod";
 import { check, type Json, text } from "./fields.ts";
+import { problemList } from "./problems.ts";
 import { type Refusal, type RefusalName, refuse } from "./refusals.ts";
 
 /** One operation of an API. Its server, its client and its OpenAPI entry are made from this. */
@@ -75,12 +76,8 @@ export function fits<Schema extends z.ZodType>(
 }
 
 const health = z.object({ status: z.literal("ok"), uptimeSeconds: z.number(), version: text });
-const ready = z.object({ ready: z.literal(true), checks: z.array(check) });
-const notReady = z.object({
-  ready: z.literal(false),
-  reasons: z.array(text),
-  checks: z.array(check),
-});
+const ready = problemList.extend({ ready: z.literal(true), checks: z.array(check) });
+const notReady = ready.extend({ ready: z.literal(false), reasons: z.array(text) });
 export type ReadyReport = Json<typeof ready> | Json<typeof notReady>;
 
 const OPEN = { method: "GET", access: "open" } as const;

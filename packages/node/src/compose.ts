@@ -44,9 +44,10 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
-import { addProblemRoute } from "./http/problems.ts";
+import { addProblemRoute, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
+import { statusJson } from "./http/views.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
 
 /** Lower bounds: the engine widens the waits under load. */
@@ -154,6 +155,10 @@ export function composeNode(
     version,
     starting: () => startUp.problem,
     checks: () => node.checks(),
+    problems: () => {
+      const { view, missingConfirmations: missing } = node;
+      return problemsOf(statusJson(routes), { view, missing, nowMs: clock.nowMs() });
+    },
   });
   const routes = { ...self, ...keys, node, store: node.store, peerId: gossip.localPeerId, clock };
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
@@ -162,7 +167,7 @@ export function composeNode(
     addRoutes(app, routes);
     const link = { submitter, nowMs: () => clock.monotonicMs() };
     addSubmitterRoutes(app, link);
-    addProblemRoute(app, { ...routes, ...link });
+    addProblemRoute({ app, problems: server.problems }, link);
     addEventRoute(app, feed);
     addStaticPage(app, dashboardAssets());
   });

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { REMEDIES } from "@quorate/api";
 import { parse } from "yaml";
 import type { AlertRule } from "./alert-rules.ts";
 import { catalogue, processMetricNames, seriesNames } from "./catalogue.ts";
@@ -81,12 +82,18 @@ function lintAlerts(root: string, alerts: readonly AlertRule[]): readonly string
   const faults: string[] = [];
   const seen = new Set<string>();
   const tests = testsOf(root);
+  const remedies = new Map<string, string>(Object.entries(REMEDIES));
+  for (const name of remedies.keys())
+    if (!alerts.some(({ alert }) => alert === name))
+      faults.push(`no alert follows problem ${name}`);
   for (const { alert, severity, annotations } of alerts) {
     if (seen.has(alert)) faults.push(`alert ${alert} is there twice`);
     seen.add(alert);
     if (!SEVERITIES.includes(severity)) faults.push(`alert ${alert} has no severity`);
     for (const name of ["summary", "description"])
       if (!annotations[name]) faults.push(`alert ${alert} has no ${name}`);
+    if (!annotations["description"]?.endsWith(remedies.get(alert) ?? ""))
+      faults.push(`alert ${alert} does not end with the remedy that the page and status give`);
     if (!tests.fires.has(alert)) faults.push(`alert ${alert} has no test in which it fires`);
     if (!tests.quiet.has(alert)) faults.push(`alert ${alert} has no test in which it is quiet`);
   }

@@ -73,6 +73,17 @@ test.each([
   expect(await lintObservability(ROOT, all, dashboards)).toEqual([expect.stringContaining(fault)]);
 });
 
+test("an alert gives the same remedy as the page", async () => {
+  const all = alerts.map((one) =>
+    one.alert === "ClockSkew"
+      ? { ...one, annotations: { ...one.annotations, description: "Wait." } }
+      : one,
+  );
+  expect(await lintObservability(ROOT, all, dashboards)).toEqual([
+    "alert ClockSkew does not end with the remedy that the page and status give",
+  ]);
+});
+
 test("a runbook may not name a dashboard that is gone", async () => {
   const renamed = dashboards.map((one) => ({ ...one, title: "Other" }));
   expect(await lintObservability(ROOT, alerts, renamed)).toContain(

@@ -42,13 +42,13 @@ function standby() {
   const store = createMemorySubmissionStore({ nowMs: () => clock.nowMs(), faults: { before } });
   const own = { version: "0", checks: () => [], logger: memoryLogger(), metrics: createMetrics() };
   const access = { host: "127.0.0.1", port: 0, tokens: () => [caller.entry] };
-  const { app, addRoutes } = createOpsServer({ ...own, ...access, api: SUBMITTER_API });
+  const { app, addRoutes, problems } = createOpsServer({ ...own, ...access, api: SUBMITTER_API });
   const reputation = { ...PEER, state: STANDING, violationsCount: 1, lastSeenMs: 0 };
   const sources = { submissions: store, history: { reputations: async () => [reputation] }, chain };
   const service = { ...own, leading: true, projectedRevision: 7n };
   const finality = { kind: "confirmations", blocks: 1 } as const;
   const context = { ...own, ...sources, clusterId, schema: "s", address, finality, service, clock };
-  addRoutes((scope) => addSubmitterRoutes(scope, context));
+  addRoutes((scope) => addSubmitterRoutes(scope, { ...context, problems }));
   const ask = async (url: string, payload?: object) => {
     const method = payload === undefined ? "GET" : "POST";
     const response = await app.inject({ method, url, headers, ...(payload && { payload }) });

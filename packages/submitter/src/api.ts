@@ -1,12 +1,13 @@
 import {
   type Check,
+  type Problem,
   problemOf,
   problemsOfChecks,
-  QUARANTINED,
   type Refusal,
   type Route,
   refuse,
   SUBMITTER_API,
+  worstFirst,
 } from "@quorate/api";
 import {
   certificateToJson,
@@ -26,7 +27,7 @@ import {
   type Submission,
   type SubmissionStore,
 } from "@quorate/ports";
-import { type Handler, type OpsServer, serve } from "@quorate/telemetry";
+import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { jsonOf } from "./json-of.ts";
 
 const { routes } = SUBMITTER_API;
@@ -48,6 +49,8 @@ export interface SubmitterApiContext {
   readonly chain: Chain;
   readonly history: Pick<AuditLog, "reputations">;
   readonly clock: Clock;
+  /** Those of `/ready`. */
+  readonly problems: () => readonly Problem[];
   readonly service: {
     readonly leading: boolean;
     readonly projectedRevision: bigint | null;
@@ -71,7 +74,8 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
     projectorRevision: jsonOf(service.projectedRevision),
     checks: service.checks(),
   }));
-  add(routes.problems, async () => ({ problems: await problemsOf(context) }));
+  const dated = createOnsets();
+  add(routes.problems, async () => ({ problems: worstFirst(dated(await problemsOf(context))) }));
   add(routes.reputations, async () => {
     const rows = await history.reputations(within());
     const reputations = rows.map(({ state, violationsCount: violations, lastSeenMs, ...peer }) =>
@@ -89,25 +93,24 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
 }
 
 /** A standby has no check for what PostgreSQL says of the sender and the queue. */
-async function problemsOf({ submissions, service, chain, address }: SubmitterApiContext) {
+async function problemsOf(context: SubmitterApiContext) {
+  const { submissions, chain, address } = context;
   const soon = within(PART_TIMEOUT_MS);
   const [counts, state] = await Promise.all([
     submissions.counts(soon).catch(nullWhenAway),
     submissions.senderState({ chainId: chain.chainId, address }, soon).catch(nullWhenAway),
   ]);
-  const checks = service.checks();
-  const problems = problemsOfChecks("submitter", checks);
+  const problems = [...context.problems()];
   const away = { name: "postgres", ok: false, detail: "it does not answer" };
-  if (counts === null && !checks.some(({ name, ok }) => name === away.name && !ok))
+  if (counts === null && !problems.some(({ alert }) => alert === "PostgreSQLDown"))
     problems.push(...problemsOfChecks("submitter", [away]));
   if (counts !== null && counts.QUARANTINED > 0) {
-    const cause = `${counts.QUARANTINED} submissions are quarantined`;
-    problems.push(problemOf("critical", QUARANTINED, cause));
+    const cause = `submissions are quarantined: ${counts.QUARANTINED}`;
+    problems.push(problemOf("critical", "SubmissionsQuarantined", cause));
   }
   if (state?.frozen) {
-    const [cause, since] = [`nothing new is signed: ${state.frozen.reason}`, state.frozen.sinceMs];
-    const remedy = "When it is safe: quorate submissions unfreeze";
-    problems.push(problemOf("critical", ["SubmissionsStuck", remedy], cause, isoTime(since)));
+    const cause = `the sender is frozen, and signs nothing new: ${state.frozen.reason}`;
+    problems.push(problemOf("critical", "SubmissionsStuck", cause, isoTime(state.frozen.sinceMs)));
   }
   return problems;
 }

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
-import { SUBMITTER_API } from "@quorate/api";
+import { problemsOfChecks, SUBMITTER_API } from "@quorate/api";
 import { createEvmChain, openSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
 import { DEFAULT_RETENTION } from "@quorate/core";
 import { verifyEd25519 } from "@quorate/crypto-sodium";
@@ -178,10 +178,12 @@ export async function composeSubmitter(
     version,
     starting: () => startUp.problem,
     checks: () => service.checks(),
+    problems: () => problemsOfChecks("submitter", service.checks()),
   });
   server.addRoutes((app) => {
     const sources = { submissions: apiSubmissions, history: audit, chain, service, clock };
-    addSubmitterRoutes(app, { ...self, ...sources, schema, address: signer.address, finality });
+    const account = { schema, address: signer.address, finality };
+    addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
     addStaticPage(app, dashboardAssets());
   });
   return {

@@ -1,4 +1,5 @@
 export { diskMetrics, watchDisks } from "./disk-space.ts";
+export { createOnsets } from "./http/onsets.ts";
 export { tokensOf } from "./http/api-access.ts";
 export { createApiToken, parseTokenList, roleOfToken } from "./http/api-tokens.ts";
 export { addEventRoute, createEventFeed, type EventFeed } from "./http/event-feed.ts";

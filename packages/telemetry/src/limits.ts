@@ -20,6 +20,8 @@ export const TELEMETRY_LIMITS = {
   httpBodyDepthMax: 8,
   /** Pause between two renderings of the metrics, in ms. One takes a few ms, and needs no token. */
   metricsPauseMs: 50,
+  /** A summary of health serves for a second, for anyone may ask. It is made every 5 s, so that its problems get their beginning. */
+  problemsMs: { fresh: 1_000, look: 5_000 },
   /** Time to receive one whole request, in ms. A client that dribbles bytes must not hold a connection. */
   httpRequestTimeoutMs: 10_000,
   /** Idle life of a kept-alive connection, in ms. */

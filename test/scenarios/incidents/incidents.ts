@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { isDeepStrictEqual, promisify } from "node:util";
-import { createNodeClient, type Problem } from "@quorate/api";
+import { type AlertName, createNodeClient, type Problem, REMEDIES } from "@quorate/api";
 import { parseNodeId, parseTxId, parseValue, removeTrustee, unwrap } from "@quorate/core";
 import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/localcluster";
 import { chromium } from "playwright-core";
@@ -20,8 +20,10 @@ const run = promisify(execFile);
 
 interface Incident {
   readonly name: string;
-  readonly alert: string;
+  readonly alert: AlertName;
   readonly cause: RegExp;
+  /** Whose `doctor` names it too. Default: the first node's. A submitter that is gone can't tell. */
+  readonly doctor?: "submitter" | null;
   /** @returns ends it */
   begin(cluster: Cluster, disk: string): Promise<() => Promise<unknown>>;
 }
@@ -51,6 +53,7 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "postgres-stopped",
     alert: "PostgreSQLDown",
+    doctor: "submitter",
     cause: /^the submitter says: postgres: /,
     begin: async ({ servers: { postgres } }) => {
       await postgres.stop();
@@ -59,8 +62,9 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "submitter-gone",
+    doctor: null,
     alert: "ProcessUnhealthy",
-    cause: /^the submitter does not answer$/,
+    cause: /^the submitter does not answer /,
     begin: async ({ submitter }) => {
       await submitter.kill();
       return () => submitter.start();
@@ -69,6 +73,7 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "account-empty",
     alert: "SubmitterLowBalance",
+    doctor: "submitter",
     cause: /pays for no transaction: fund 0x/,
     begin: async ({ places: { rpcUrl, senderAddress } }) => {
       const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
@@ -95,7 +100,7 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "node-behind",
     alert: "TrusteeAbsent",
-    cause: /^trustee-5 is absent$/,
+    cause: /^trustee-5 is absent: /,
     begin: async ({ nodes }) => {
       const vote = (txId: string, voters: readonly LocalApp[]) =>
         Promise.all(voters.map((node) => createNodeClient(node).vote(txId, "7")));
@@ -151,18 +156,32 @@ async function play(incident: Incident, context: ScenarioContext) {
   };
   const isCalm = (said: readonly Said[]): boolean => said.length === 0;
   const isNamed = ({ alert, cause, remedy }: Said): boolean =>
-    alert === incident.alert && incident.cause.test(cause) && remedy !== "";
+    alert === incident.alert && incident.cause.test(cause) && remedy === REMEDIES[incident.alert];
   await comes("calm before", isCalm, performance.now());
   const end = await incident.begin(cluster, disk);
   let endedMs: number;
   try {
     await comes("named", (said) => said.some(isNamed), performance.now());
+    const asked = incident.doctor === "submitter" ? cluster.submitter : cluster.nodes[0]!;
+    const checks = incident.doctor === null ? null : await doctorOf(asked);
+    const isTold = ({ name, advice, detail: text }: DoctorSaid): boolean =>
+      name === incident.alert && advice === REMEDIES[incident.alert] && text.includes(", since ");
+    if (checks?.some(isTold) === false) problems.push(`not in doctor: ${JSON.stringify(checks)}`);
   } finally {
     endedMs = performance.now();
     await end();
   }
   await comes("calm again", isCalm, endedMs);
   return { problems, detail };
+}
+
+type DoctorSaid = Readonly<Record<"name" | "detail" | "advice", string>>;
+
+async function doctorOf({ configFile }: LocalApp): Promise<readonly DoctorSaid[]> {
+  const command = [...appCommand("@quorate/cli"), "doctor", "--config", configFile, "--json"];
+  // It ends with 1 when a check fails.
+  const { stdout } = await run(process.execPath, command).catch((ended) => ended);
+  return JSON.parse(stdout).checks;
 }
 
 type Said = Pick<Problem, "alert" | "cause" | "remedy">;
@@ -190,7 +209,7 @@ async function openViews(node: LocalApp, context: ScenarioContext) {
     const { stdout } = await run(process.execPath, command, { env });
     const parts = await page.locator("#attention li > :is(a, b, .remedy)").allTextContents();
     return {
-      status: saidBy(stdout, /^(\w+): (.+?)(?:, since \S+)?\n {2}(.+)$/gm),
+      status: saidBy(stdout, /^(\w+): (.+?), since \S+\n {2}(.+)$/gm),
       page: saidBy(parts.join("\n"), /(.+)\n(.+)\n(.+)/g),
     };
   };

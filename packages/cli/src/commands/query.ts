@@ -1,4 +1,4 @@
-import { type NodeClient, oneLine } from "@quorate/api";
+import { type NodeClient, oneLine, unknownProblems } from "@quorate/api";
 import { parseTxId, REFUSAL_REASONS } from "@quorate/core";
 import { nodeClientFrom } from "../clients.ts";
 import { choice, command, flag, flagOr } from "../command.ts";
@@ -39,7 +39,8 @@ const status = command({
   run: async ({ node }, out) => {
     const client = nodeClientFrom(node);
     const submitter = out.json ? null : submitterOf(client);
-    const [own, { problems }] = await Promise.all([client.status(), client.problems()]);
+    const told = client.problems().then(({ problems }) => problems, unknownProblems);
+    const [own, problems] = await Promise.all([client.status(), told]);
     const health = await submitter;
     const found = { ...own, problems };
     out.answer(found, health && renderStatus(found, health, out.dataStyle));

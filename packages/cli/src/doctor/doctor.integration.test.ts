@@ -17,8 +17,11 @@ const within = (timeout: number) => ({ timeout, interval: 200 });
 
 async function doctor(file: string, set: readonly string[], clock = systemClock()) {
   const lines = (await diagnose({ file, set, env: {} }, clock)).map(lineOf);
-  const at = (level: string) => lines.filter((one) => one.startsWith(level));
-  return { failed: at("fail"), warned: at("warn"), text: lines.join("\n") };
+  // The running process's own problems are named after alerts. They may lag the doctor's checks by seconds.
+  const told = lines.filter((line) => /^\w+ [A-Z][a-z]/.test(line));
+  const at = (level: string) =>
+    lines.filter((line) => line.startsWith(level) && !told.includes(line));
+  return { failed: at("fail"), warned: at("warn"), told, text: lines.join("\n") };
 }
 const ofNode = (...set: string[]) => doctor(node(1).configFile, set);
 const ofSubmitter = (...set: string[]) => doctor(submitter.configFile, set);
@@ -29,10 +32,12 @@ const submissions = (...argv: string[]) =>
 
 it("finds nothing wrong with a running node, nor with a running submitter", async () => {
   const healthy = await ofNode();
-  expect(healthy).toMatchObject({ failed: [], warned: [] });
+  expect(healthy).toMatchObject({ failed: [], warned: [], told: [] });
+  expect(healthy.text).toContain("ok problems: the process reports none");
   expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
   // A leader just elected, and the history of the start, take a moment.
-  await expect.poll(() => ofSubmitter(), within(30_000)).toMatchObject({ failed: [], warned: [] });
+  const calm = { failed: [], warned: [], told: [] };
+  await expect.poll(() => ofSubmitter(), within(30_000)).toMatchObject(calm);
   const printed = await quorate("doctor", "--config", submitter.configFile, "--json");
   expect(printed).toMatchObject({ code: 0, stderr: "" });
   expect(JSON.parse(printed.stdout).ok).toBe(true);
@@ -121,6 +126,9 @@ it("freeze holds a queued value back and the doctor says so; unfreeze lets it th
   const certified = async () => (await submissions("list", "--state", "CERTIFIED")).stdout;
   await expect.poll(certified, within(30_000)).toMatch(/^tx-0 +7 +CERTIFIED/m);
   expect((await ofSubmitter()).failed).toEqual(only(/^fail frozen/));
+  await expect
+    .poll(async () => (await ofSubmitter()).told, within(30_000))
+    .toEqual(only(/^fail SubmissionsStuck: .*frozen.*, since .* → Start or unfreeze/));
   expect((await submissions("show", "tx-0")).stdout).toContain("nothing is signed for it");
   expect(await submissions("retry", "tx-0", "-r", "haste")).toEqual(failure(1, "NOT_QUARANTINED"));
 

@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { connect } from "node:net";
+import { oneLine, problemList, unknownProblems } from "@quorate/api";
 import { listenProblem } from "@quorate/devkit";
 import type { Presence } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
-import { type DoctorCheck, probe, verdicts } from "./check.ts";
+import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
 
 const TIMEOUT_MS = 3_000;
 const MULTIADDR = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/;
@@ -100,9 +101,26 @@ export async function lookAtPorts(api: NodeSettings["api"], listen: readonly str
   return { runsHere, ports: fail(said.join(", "), advice ?? `change ${first.setting}`) };
 }
 
+const ownUrl = ({ host, port }: NodeSettings["api"]): string =>
+  httpAt(host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host, port);
+
+/** The running process's summary of health, in its own words. */
+export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck[]> {
+  const answer = await probe(async (signal) =>
+    problemList.parse(await (await fetch(`${ownUrl(api)}/ready`, { signal })).json()),
+  );
+  const problems = answer.ok ? answer.value.problems : unknownProblems(new Error(answer.problem));
+  if (problems.length === 0) return [check("problems", "ok", "the process reports none")];
+  return problems.map(({ alert, severity, cause, remedy, since }) => {
+    const detail = since === null ? cause : `${cause}, since ${since}`;
+    const level = severity === "critical" ? "fail" : "warn";
+    return check(oneLine(alert), level, oneLine(detail), oneLine(remedy));
+  });
+}
+
 /** It is asked without a token, for another program may hold the port. */
-async function isQuorateAt({ host, port }: NodeSettings["api"]): Promise<boolean> {
-  const url = `${httpAt(host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host, port)}/v1/status`;
+async function isQuorateAt(api: NodeSettings["api"]): Promise<boolean> {
+  const url = `${ownUrl(api)}/v1/status`;
   const answer = await probe((signal) => fetch(url, { method: "HEAD", signal }));
   return answer.ok && answer.value.headers.get("www-authenticate") === 'Bearer realm="quorate"';
 }

@@ -22,7 +22,7 @@ import {
   checkVoteJournal,
   readSeedFile,
 } from "./key-file.ts";
-import { checkPeers, lookAtPorts, reach } from "./network.ts";
+import { askProblems, checkPeers, lookAtPorts, reach } from "./network.ts";
 
 /** Looks at every part that a node needs. */
 export async function lookAtNode(
@@ -55,6 +55,7 @@ export async function lookAtNode(
     look.clock,
     checkPeers(await Promise.all(look.others.map(reach))),
     look.versions,
+    ...(runsHere ? await askProblems(api) : []),
   ];
 }
 

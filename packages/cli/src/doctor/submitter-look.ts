@@ -13,7 +13,7 @@ import { type DoctorCheck, notChecked } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";
-import { lookAtPorts } from "./network.ts";
+import { askProblems, lookAtPorts } from "./network.ts";
 import { checkProjector } from "./projector.ts";
 import { lookAtSender } from "./sender-look.ts";
 
@@ -69,11 +69,12 @@ export async function lookAtSubmitter(
       endpoints,
       clock,
     });
+    const { ports, runsHere } = await lookAtPorts(api);
     const missing = look.config.ok ? "PostgreSQL is not ready" : "the cluster is not known";
     return [
       ...(await Promise.all(checkSecrets(settings))),
       checkTokens(api.tokensFile),
-      (await lookAtPorts(api)).ports,
+      ports,
       look.etcd,
       look.cluster,
       await checkContract(settings, look.config, chain),
@@ -83,6 +84,7 @@ export async function lookAtSubmitter(
         : notChecked("projector", missing),
       look.clock,
       look.versions,
+      ...(runsHere ? await askProblems(api) : []),
     ];
   } finally {
     await Promise.allSettled([pool.end(), ...[chain, ...endpoints].map((one) => one.stop())]);

@@ -114,7 +114,7 @@ const trustee = (nodeId: string, rest: Partial<TrusteeView> = {}): TrusteeView =
 
 describe("a node's status", () => {
   it("tells banned, online and offline trustees apart, and repeats the warnings", () => {
-    const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Start it." };
+    const absence = { since: "2026-01-01T00:00:00.000Z" };
     const status: NodeStatus = {
       clusterId: "demo",
       nodeId: "trustee-1",
@@ -139,13 +139,13 @@ describe("a node's status", () => {
     };
     const submitter = healthOf([{ name: "account", ok: false, detail: "holds 0 wei" }]);
     const { since } = absence;
-    const problems = [problemOf("warning", ["TrusteeAbsent", "Start it."], "6 is absent", since)];
+    const problems = [problemOf("warning", "TrusteeAbsent", "6 is absent", since)];
     const shown = renderStatus({ ...status, problems }, submitter, PLAIN);
     expect(shown).toMatch(/^trustee-1 +online +- +http:\/\/x:1/m);
     expect(shown).toMatch(/^trustee-2 +offline/m);
     expect(shown).toMatch(/^trustee-3 +banned: DOUBLE_VOTING/m);
     expect(shown).toMatch(/^trustee-6 +absent/m);
-    expect(shown).toContain(`TrusteeAbsent: 6 is absent, since ${since}\n  Start it.`);
+    expect(shown).toContain(`TrusteeAbsent: 6 is absent, since ${since}\n  Ask its operator`);
     expect(shown).toMatch(/^etcd +not ok +gone$/m);
     expect(shown).toMatch(/^this node +not ready$/m);
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);

@@ -51,8 +51,10 @@ test("a server that is away is one problem, hides nothing of the other, and leav
   expect(world.metrics.value("submitter_balance_ether")).toBeNaN();
   world.storeFault = () => expect.fail("connect ECONNREFUSED");
   await expectGauges({ postgres_up: 0, submitter_balance_ether: 1 });
+  await expectGauges({ submissions_oldest_pending_seconds: NaN, submitter_nonce_gap: NaN });
   world.chainFault = () => ({ fail: true });
-  await expectGauges({ chain_endpoints_up: 0, submitter_balance_ether: NaN });
+  const unknown = { submitter_balance_ether: NaN, chain_head_age_seconds: NaN };
+  await expectGauges({ chain_endpoints_up: 0, ...unknown });
   expect([failures("chain"), problems()]).toEqual([1, ["chain endpoint", "postgres"]]);
   world.chainFault = () => null;
   world.storeFault = () => {};

@@ -116,12 +116,14 @@ export class SubmitterGauges {
     ]);
     this.#metrics.postgresUp.set({}, nextNonce === null ? 0 : 1);
     this.#metrics.lastBackup.set({}, lastBackup ?? Number.NaN);
+    // An old figure would look like a present one.
+    if (nextNonce === null) this.#metrics.oldestPending.set({}, Number.NaN);
     if (mined === null) {
       this.#metrics.endpointsUp.set({}, 0);
-      // An old balance would look like a present one.
-      this.#metrics.balance.set({}, Number.NaN);
-    } else if (nextNonce !== null)
-      this.#metrics.nonceGap.set({}, nextNonce > mined ? Number(nextNonce - mined) : 0);
+      for (const gauge of [this.#metrics.balance, this.#metrics.headAge]) gauge.set({}, Number.NaN);
+    }
+    const gap = mined === null || nextNonce === null ? Number.NaN : Number(nextNonce - mined);
+    this.#metrics.nonceGap.set({}, Math.max(0, gap));
   }
 
   /** @returns the sender's next nonce; 0 when it never led */

@@ -78,6 +78,14 @@ test("the board shows who is connected, how far away, and how many could vote", 
   expect(["etcd", "peers"].map((check) => metrics.value("node_check", { check }))).toEqual([1, 0]);
 });
 
+test("without etcd it is unknown how many could vote", () => {
+  apply(present(0), present(1));
+  const status = { listening: [], mesh: [], subscribers: [], connections: [] };
+  const self = nodeAt(CLUSTER, 0).peerId;
+  board.refresh(CLUSTER.set, view, { ...status, self }, [{ name: "etcd", ok: false }]);
+  expect([metrics.value("quorum_trustees_voting"), refresh()]).toEqual([Number.NaN, 2]);
+});
+
 test("an absent trustee counts as not voting, online or not, and no banned one is absent", () => {
   apply(present(0), present(1));
   absent = [nodeId(1), nodeId(2)];

@@ -137,7 +137,9 @@ export class TrusteeBoard {
     }
     metrics.threshold.set({}, set.threshold);
     metrics.trustees.set({}, set.trustees.length);
-    metrics.voting.set({}, voting);
+    // Without etcd the view of who is online is old.
+    const isBlind = checks.some(({ name, ok }) => name === "etcd" && !ok);
+    metrics.voting.set({}, isBlind ? Number.NaN : voting);
     for (const { name, ok } of checks) metrics.check.set({ check: name }, ok ? 1 : 0);
   }
 

@@ -25,7 +25,6 @@ function said(
   return problemsOf(status as unknown as NodeStatus, {
     view,
     nowMs: NOW_MS,
-    submitter: [],
     missing,
   });
 }
@@ -37,11 +36,11 @@ test("a healthy cluster has no problems", () => {
 });
 
 test("an absent trustee does not count for the threshold, though its node is online", () => {
-  const absence = { since: "2026-01-01T00:00:00.000Z", advice: "Ask it." };
+  const absence = { since: "2026-01-01T00:00:00.000Z" };
   expect(said([{}, { banned: true, banReason: "DOUBLE_VOTING" }, { absence }])).toMatchObject([
     { severity: "critical", cause: "3 trustees vote, and 4 are needed: nothing is decided" },
     { cause: "t1 is banned for DOUBLE_VOTING" },
-    { cause: "t2 is absent", remedy: "Ask it.", since: absence.since },
+    { cause: "t2 is absent: its node is online", since: absence.since },
   ]);
 });
 
@@ -49,7 +48,7 @@ test("an offline trustee and a wrong clock are named", () => {
   expect(causes([{ clockOffsetMs: 9_000 }, { online: false }, { clockOffsetMs: -3_000 }])).toEqual([
     "4 trustees vote, and 4 are needed: none may fail",
     "t1 is offline",
-    "t2 and t0 have clocks that are 3 s apart",
+    "t2 and t0 have different clocks: 3 s apart",
   ]);
 });
 

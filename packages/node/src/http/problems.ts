@@ -1,17 +1,16 @@
 import {
-  BANNED,
+  type AlertName,
   NODE_API,
   type NodeStatus,
   type Problem,
   problemOf,
   problemsOfChecks,
+  worstFirst,
 } from "@quorate/api";
 import { isoTime, type TxStatus } from "@quorate/core";
-import type { TallyView, TrusteeNode } from "@quorate/engine";
-import type { Clock } from "@quorate/ports";
-import { type OpsServer, serve } from "@quorate/telemetry";
+import type { TallyView } from "@quorate/engine";
+import { createOnsets, type OpsServer, serve } from "@quorate/telemetry";
 import { problemsOfSubmitter, type SubmitterLinkContext, shared } from "./submitter-routes.ts";
-import { type StatusContext, statusJson } from "./views.ts";
 
 /** As the alert ClockSkew has it. */
 const CLOCK_OFFSET_MS = 2_000;
@@ -19,29 +18,26 @@ const CLOCK_OFFSET_MS = 2_000;
 const UNCLAIMED_MS = 20_000;
 /** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
 const UNCONFIRMED_MS = 3_600_000;
-const DELIVER = ["StoreTampered", "This node's log names one, and how to deliver it."] as const;
 
+/** `GET /v1/problems`: the node's own problems, and the submitter's. */
 export function addProblemRoute(
-  app: OpsServer["app"],
-  context: StatusContext &
-    SubmitterLinkContext & { readonly clock: Clock; readonly node: TrusteeNode },
+  { app, problems }: Pick<OpsServer, "app" | "problems">,
+  link: SubmitterLinkContext,
 ): void {
-  const ofSubmitter = shared(context, problemsOfSubmitter);
+  const dated = createOnsets();
+  const ofSubmitter = shared(link, (to) => problemsOfSubmitter(to).then(dated));
   serve(app, NODE_API.routes.problems, async () => {
-    const submitter = await ofSubmitter();
-    const { view, missingConfirmations: missing } = context.node;
-    const others = { submitter, view, missing, nowMs: context.clock.nowMs() };
-    return { problems: problemsOf(statusJson(context), others) };
+    const heard = await ofSubmitter();
+    return { problems: worstFirst([...problems(), ...heard]) };
   });
 }
 
-/** The one summary of health. The page and `quorate status` show it as it is. */
+/** The one summary of health. `/ready`, the page, `status` and `doctor` show it as it is. */
 export function problemsOf(
   status: NodeStatus,
   others: {
     view: Pick<TallyView, "withStatus" | "record">;
     nowMs: number;
-    submitter: Problem[];
     missing: number;
   },
 ): Problem[] {
@@ -50,50 +46,47 @@ export function problemsOf(
       .withStatus(state)
       .flatMap((txId) => others.view.record(txId)?.thresholdAtMs ?? [])
       .filter((ms) => others.nowMs - ms > status.rules.settleMs + longerThanMs);
-  const falsely = `etcd calls ${others.missing} results confirmed that the contract lacks`;
-  return [
+  const falsely = `etcd calls results confirmed that the contract lacks: ${others.missing}`;
+  return worstFirst([
     ...problemsOfChecks(status.nodeId, status.checks),
-    ...others.submitter,
     ...stuck("no submitter takes the decided results", waiting("THRESHOLD_REACHED", UNCLAIMED_MS)),
     ...stuck("claimed results do not become final", waiting("SUBMITTED", UNCONFIRMED_MS)),
-    ...(others.missing > 0 ? [problemOf("critical", DELIVER, falsely)] : []),
+    ...(others.missing > 0 ? [problemOf("critical", "StoreTampered", falsely)] : []),
     ...quorum(status),
     ...status.trustees.flatMap((trustee) => ofTrustee(trustee, status)),
-  ].toSorted((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"));
+  ]);
 }
 
 /** A node sees this without a link to the submitter. */
 function stuck(what: string, sinceMs: readonly number[]): Problem[] {
   if (sinceMs.length === 0) return [];
   const cause = `${what}: ${sinceMs.length} wait`;
-  const remedy = "Ask the submitter's operator to start it, or to run its doctor.";
   const since = isoTime(sinceMs.reduce((a, b) => Math.min(a, b)));
-  return [problemOf("critical", ["SubmissionsStuck", remedy], cause, since)];
+  return [problemOf("critical", "SubmissionsStuck", cause, since)];
 }
 
 function quorum({ trustees, threshold }: NodeStatus): Problem[] {
   // An absent trustee's node may be online, and still it gives no vote.
   const voting = trustees.filter((t) => t.online && !t.banned && !t.absence).length;
-  const remedy = "Bring back the trustees that are offline, absent or banned.";
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)
-    return [problemOf("critical", ["QuorumLost", remedy], `${cause}: nothing is decided`)];
+    return [problemOf("critical", "QuorumLost", `${cause}: nothing is decided`)];
   if (voting > threshold || voting === trustees.length) return [];
-  return [problemOf("warning", ["QuorumAtRisk", remedy], `${cause}: none may fail`)];
+  return [problemOf("warning", "QuorumAtRisk", `${cause}: none may fail`)];
 }
 
 function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Problem[] {
   const { nodeId, absence, clockOffsetMs } = trustee;
-  const warn = (alert: string, what: string, remedy: string, since?: string) => [
-    problemOf("warning", [alert, remedy], `${nodeId} ${what}`, since),
+  const warn = (alert: AlertName, what: string, since?: string) => [
+    problemOf("warning", alert, `${nodeId} ${what}`, since),
   ];
   if (trustee.banned)
-    return [problemOf("critical", BANNED, `${nodeId} is banned for ${trustee.banReason}`)];
-  if (absence) return warn("TrusteeAbsent", "is absent", absence.advice, absence.since);
-  if (!trustee.online)
-    return warn("ProcessUnhealthy", "is offline", "Ask its operator to start its node.");
+    return [problemOf("critical", "TrusteeBanned", `${nodeId} is banned for ${trustee.banReason}`)];
+  const node = `its node is ${trustee.online ? "online" : "offline"}`;
+  if (absence) return warn("TrusteeAbsent", `is absent: ${node}`, absence.since);
+  if (!trustee.online) return warn("ProcessUnhealthy", "is offline");
   const offMs = nodeId === own.nodeId ? 0 : Math.abs(clockOffsetMs ?? 0);
   if (offMs <= CLOCK_OFFSET_MS) return [];
-  const what = `and ${own.nodeId} have clocks that are ${Math.round(offMs / 1_000)} s apart`;
-  return warn("ClockSkew", what, "Check the time service on both machines.");
+  const what = `and ${own.nodeId} have different clocks: ${Math.round(offMs / 1_000)} s apart`;
+  return warn("ClockSkew", what);
 }

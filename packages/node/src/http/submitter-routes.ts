@@ -63,9 +63,7 @@ export async function problemsOfSubmitter(link: SubmitterLink): Promise<Problem[
   const read = answer.ok ? problemList.safeParse(answer.body).data : undefined;
   if (read !== undefined) return problemsHeard(read.problems);
   const cause = answer.ok ? "the submitter's answer is not readable" : answer.problem;
-  const remedy =
-    "Start the submitter, or check submitter.url and submitter.tokenFile of this node.";
-  return [problemOf("critical", ["ProcessUnhealthy", remedy], cause)];
+  return [problemOf("critical", "ProcessUnhealthy", cause)];
 }
 
 async function view(link: SubmitterLink): Promise<SubmitterOverview> {
@@ -123,7 +121,11 @@ async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
         : `the submitter answers HTTP ${httpStatus}${reasonIn(text)}`;
     return { ok: false, httpStatus, problem };
   } catch {
-    return { ok: false, httpStatus: null, problem: "the submitter does not answer" };
+    return {
+      ok: false,
+      httpStatus: null,
+      problem: "the submitter does not answer at submitter.url",
+    };
   }
 }
 

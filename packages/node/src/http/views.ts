@@ -115,13 +115,8 @@ function participationOf(view: TallyView) {
   return { voted, transactions: decided.length };
 }
 
-function absenceJson(sinceMs: number | null, isOnline: boolean): TrusteeView["absence"] {
-  if (sinceMs === null) return null;
-  const step = isOnline
-    ? "Its node is online: ask its operator to check the program that casts its votes."
-    : "Its node is offline: ask its operator to start it.";
-  return { since: isoTime(sinceMs), advice: `${step} Its next vote ends the absence.` };
-}
+const absenceJson = (sinceMs: number | null): TrusteeView["absence"] =>
+  sinceMs === null ? null : { since: isoTime(sinceMs) };
 
 export function statusJson(context: StatusContext): NodeStatus {
   const { node, clusterId, nodeId, peerId, version } = context;
@@ -151,7 +146,7 @@ export function statusJson(context: StatusContext): NodeStatus {
         online: presence !== undefined,
         banned: node.view.bans.has(t.peerId),
         banReason: ban?.reason ?? null,
-        absence: ban ? null : absenceJson(node.absences.sinceMs(t.nodeId), presence !== undefined),
+        absence: ban ? null : absenceJson(node.absences.sinceMs(t.nodeId)),
         version: presence?.version ?? null,
         apiUrl: presence?.apiUrl ?? null,
         upSince: presence === undefined ? null : isoTime(presence.startedAtMs),

@@ -46,13 +46,15 @@ test("ready means started, and that every check passes; otherwise 503 names each
     const response = await app.inject("/ready");
     return [response.statusCode, response.json()];
   };
-  expect(await ask([good])).toEqual([200, { ready: true, checks: [good] }]);
+  expect(await ask([good])).toEqual([200, { ready: true, checks: [good], problems: [] }]);
+  const [cause, since] = ["this process, peers: 1 of 3", expect.any(String)];
+  const problems = [expect.objectContaining({ alert: "NetworkPartitionSuspected", cause, since })];
   expect(await ask([good, bad])).toEqual([
     503,
-    { ready: false, reasons: ["peers: 1 of 3"], checks: [good, bad] },
+    { ready: false, reasons: ["peers: 1 of 3"], checks: [good, bad], problems },
   ]);
   const advisory = { ...bad, advisory: true };
-  expect(await ask([advisory])).toEqual([200, { ready: true, checks: [advisory] }]);
+  expect(await ask([advisory])).toEqual([200, { ready: true, checks: [advisory], problems }]);
   expect(await ask([good], "waiting")).toMatchObject([503, { reasons: ["started: waiting"] }]);
 });
 
@@ -63,7 +65,11 @@ test("a readiness check that throws means not ready, and is logged", async () =>
   const { app, logger } = makeServer({ checks: failing });
   const response = await app.inject("/ready");
   expect(response.statusCode).toBe(503);
-  expect(response.json()).toMatchObject({ ready: false, checks: [] });
+  expect(response.json()).toMatchObject({
+    ready: false,
+    checks: [],
+    problems: [{ severity: "critical" }],
+  });
   expect(response.body).not.toContain("inner detail");
   expect(logger.records).toHaveLength(1);
 });

@@ -5,9 +5,12 @@ import {
   type Api,
   type Check,
   openApiDocument,
+  type Problem,
+  problemsOfChecks,
   type ReadyReport,
   Refusal,
   refuse,
+  unknownProblems,
 } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
@@ -19,6 +22,7 @@ import { systemErrorCode, TelemetryError } from "../errors.ts";
 import { refusalOf } from "./http-errors.ts";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 import type { MetricsText } from "../metrics.ts";
+import { createOnsets } from "./onsets.ts";
 import { refuseOddShapes } from "./request-shape.ts";
 import { sendRefusal } from "./serve-route.ts";
 
@@ -32,6 +36,8 @@ export interface OpsServerOptions {
   readonly version: string;
   /** The conditions of GET /ready. It answers 503 while one fails that is not advisory. */
   readonly checks: () => readonly Check[];
+  /** What this process sees wrong without asking another. Default: its failing checks. */
+  readonly problems?: () => readonly Problem[];
   /** Why nothing else can be served yet; null once it can, which is the default. */
   readonly starting?: () => string | null;
   /** Who may do what. */
@@ -45,6 +51,8 @@ export interface OpsServer {
   readonly app: FastifyInstance;
   /** Adds routes that also have rate limits and WebSockets. Before `start`. */
   readonly addRoutes: (add: (app: FastifyInstance) => void) => void;
+  /** The problems of GET /ready, each with its beginning. They are at most a second old. */
+  readonly problems: () => Problem[];
   /** Listens. Idempotent. @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop` */
   start(options?: AbortOptions): Promise<void>;
   /**
@@ -99,7 +107,9 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   refuseWhen(app, options, () => stopping);
   refuseOddShapes(app);
   addApiPlugins(app);
-  app.register(async (scope) => addRoutes(scope, options));
+  const problems = summaryOf(options);
+  let looking: NodeJS.Timeout | undefined;
+  app.register(async (scope) => addRoutes(scope, options, problems));
 
   const close = async (): Promise<void> => {
     await started?.catch(() => undefined);
@@ -108,6 +118,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   };
   const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
     stopping = true;
+    clearInterval(looking);
     closed ??= close();
     const aborted = Promise.withResolvers<never>();
     const cut = (): void => {
@@ -119,11 +130,13 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   };
   return {
     app,
+    problems,
     addRoutes: (add) => void app.register(async (scope) => add(scope)),
     // Given to Fastify, the signal would stop the server whenever it aborts later.
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
       if (stopping) throw new TelemetryError("STOPPED", "a stopped server is not started again");
+      looking ??= setInterval(problems, TELEMETRY_LIMITS.problemsMs.look).unref();
       started ??= listen(app, options);
       await started;
     },
@@ -153,12 +166,37 @@ function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]
   return { host: address.address, port: address.port };
 }
 
-function addRoutes(app: FastifyInstance, options: OpsServerOptions): void {
+function summaryOf({ starting, checks, problems }: OpsServerOptions): () => Problem[] {
+  const dated = createOnsets();
+  let last = { atMs: Number.NEGATIVE_INFINITY, problems: [] as Problem[] };
+  const look = (): readonly Problem[] => {
+    try {
+      const waiting = startCheck(starting);
+      return (!waiting && problems?.()) || problemsOfChecks("this process", waiting ?? checks());
+    } catch {
+      // `/ready` logs a check that throws. This answer is open to all.
+      return unknownProblems(new Error("the check itself failed"));
+    }
+  };
+  return () => {
+    const atMs = performance.now();
+    if (atMs - last.atMs > TELEMETRY_LIMITS.problemsMs.fresh)
+      last = { atMs, problems: dated(look()) };
+    return last.problems;
+  };
+}
+
+function startCheck(starting: OpsServerOptions["starting"]): Check[] | null {
+  const detail = starting?.() ?? null;
+  return detail === null ? null : [{ name: "started", ok: false, detail }];
+}
+
+function addRoutes(app: FastifyInstance, options: OpsServerOptions, problems: () => Problem[]) {
   const { api, version } = options;
   const open = { config: { access: "open", rateLimit: false } } as const;
   app.get("/health", open, () => ({ status: "ok", uptimeSeconds: process.uptime(), version }));
   app.get("/ready", open, (_request, reply) => {
-    const report = readyReport(options);
+    const report: ReadyReport = { ...readyReport(options), problems: problems() };
     return reply.code(report.ready ? 200 : 503).send(report);
   });
   const render = sharedRendering(options.metrics);
@@ -186,15 +224,15 @@ function sharedRendering(metrics: MetricsText): () => Promise<Buffer> {
 }
 
 /** A check that cannot even be made is a reason not to be ready. */
-function readyReport({ starting, checks: check, logger }: OpsServerOptions): ReadyReport {
+function readyReport({ starting, checks: check, logger }: OpsServerOptions) {
   try {
-    const detail = starting?.() ?? null;
-    const checks = detail === null ? check() : [{ name: "started", ok: false, detail }];
+    const checks = startCheck(starting) ?? check();
     const reasons = checks.filter((c) => !c.ok && !c.advisory).map((c) => `${c.name}: ${c.detail}`);
-    return reasons.length === 0 ? { ready: true, checks } : { ready: false, reasons, checks };
+    if (reasons.length === 0) return { ready: true, checks } as const;
+    return { ready: false, reasons, checks } as const;
   } catch (error) {
     logger.error("readiness check failed", { error });
-    return { ready: false, reasons: ["the readiness check itself failed"], checks: [] };
+    return { ready: false, reasons: ["the readiness check itself failed"], checks: [] } as const;
   }
 }
 
