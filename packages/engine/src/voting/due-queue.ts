@@ -1,6 +1,3 @@
-/** Half of the default deadline: a vote that only the last rank has must still count. */
-const DELAY_MS_MAX = 15_000;
-
 /** A place in a rank's queue. */
 interface Place<Item> {
   readonly item: Item;
@@ -17,6 +14,8 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   readonly #urgent: Item[] = [];
   /** Each rank comes due so much later than the one before it. */
   backupDelayMs = 0;
+  /** But none more than this. */
+  delayMsMax = Number.POSITIVE_INFINITY;
 
   /** Puts an item at the end of its rank. */
   push(item: Item): void {
@@ -65,6 +64,6 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   }
 
   #delayMs(rank: number): number {
-    return Math.min(rank * this.backupDelayMs, DELAY_MS_MAX);
+    return Math.min(rank * this.backupDelayMs, this.delayMsMax);
   }
 }

@@ -12,7 +12,7 @@ const STEP_MS = 100;
 export class ViewLag {
   /** Oldest first. The revision is null until the store has answered. */
   readonly #commits: { readonly sentMs: number; revision: bigint | null }[] = [];
-  /** Between two own commits no lag shows. So the highest one is kept, and falls at half the speed of time. */
+  /** Between two own commits no lag shows. So the highest one is kept, and falls by a tenth of the time since. */
   #peak = { ms: 0, atMs: 0 };
 
   follow(committing: Promise<readonly CommitOutcome[]>, sentMs: number): void {
@@ -25,7 +25,7 @@ export class ViewLag {
   }
 
   ms(viewRevision: bigint, nowMs: number): number {
-    const keptMs = this.#peak.ms - (nowMs - this.#peak.atMs) / 2;
+    const keptMs = this.#peak.ms - (nowMs - this.#peak.atMs) / 10;
     const ms = Math.max(keptMs, this.#ageMs(viewRevision, nowMs));
     this.#peak = { ms, atMs: nowMs };
     return ms - (ms % STEP_MS);

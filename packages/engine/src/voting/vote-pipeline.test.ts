@@ -243,6 +243,14 @@ describe("races", () => {
     expect([commitsOf(node), recorded()]).toEqual([3, 3]);
   });
 
+  test("the last rank writes before the deadline, however slow all is", async () => {
+    const node = await open({ rules: { deadlineMs: 3_000 }, pipeline: { staggerMs: 2_000 } });
+    node.fault = faultAt("watch", { delayMs: 60_000 });
+    for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
+    await world.pass(2_600);
+    expect(recorded()).toBe(2);
+  });
+
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
     await world.votes(id, "...7", 80);

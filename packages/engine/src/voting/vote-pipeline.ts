@@ -26,6 +26,8 @@ import { hasWork, type PendingTx, type PendingVote, type Waiter } from "./pendin
 import { News } from "../util/news.ts";
 import { CommitPace } from "./commit-pace.ts";
 
+const LOOK_AGAIN_MS = 500;
+
 /** One transaction's part in one round trip. */
 interface Turn {
   readonly tx: PendingTx;
@@ -137,7 +139,7 @@ export class VotePipeline {
     const sinceMs = this.#deps.clock.monotonicMs();
     // A backup gives each trustee's vote its time: the owner may be at work on the earlier ones.
     // A second value of the same trustee gets none, or an equivocator could put it off for ever.
-    if (tx.rank > 0 && named.length === 0) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
+    if (tx.rank > 0 && named.length === 0) tx.dueMs = sinceMs + this.#waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
@@ -217,13 +219,18 @@ export class VotePipeline {
     const rank = this.#rank(txId);
     const nowMs = this.#deps.clock.monotonicMs();
     this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
-    const dueMs = nowMs + this.#pace.waitMs(rank);
+    const dueMs = nowMs + this.#waitMs(rank);
     const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
     const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
     this.#pending.set(txId, tx);
     this.#queue.push(tx);
     this.#arm(dueMs);
     return tx;
+  }
+
+  /** A vote that only the last rank has must still count. So half of the deadline may pass here, and a third for the lag. */
+  #waitMs(rank: number): number {
+    return Math.min(this.#pace.waitMs(rank), this.#config.set.rules.deadlineMs / 2);
   }
 
   #rank(txId: TxId): number {
@@ -250,6 +257,7 @@ export class VotePipeline {
     const now = this.#deps.clock.monotonicMs();
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
+    this.#queue.delayMsMax = this.#config.set.rules.deadlineMs / 3;
     for (const underWay = this.#underWay; ; ) {
       const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
@@ -269,7 +277,9 @@ export class VotePipeline {
       });
     }
     const nextMs = this.#queue.nextMs();
-    if (nextMs < Number.POSITIVE_INFINITY) this.#arm(Math.max(nextMs, now));
+    // The lag falls with time, and then backups are due sooner.
+    const lookMs = this.#queue.backupDelayMs > 0 ? now + LOOK_AGAIN_MS : nextMs;
+    if (nextMs < Number.POSITIVE_INFINITY) this.#arm(Math.max(Math.min(nextMs, lookMs), now));
   }
 
   /** A transaction may wait in two places, and a place is stale when somebody else has recorded it. */
