@@ -20,7 +20,7 @@ groups:
           or label_replace(min(submitter_balance_ether) < 0.005 or sum(increase(submission_sends_total{outcome="insufficient-funds"}[5m])) > 0, "cause", "no money", "", "")
           or label_replace(max(submitter_frozen) == 1, "cause", "frozen", "", "")
           or label_replace(max(submitter_head_of_line_seconds) > 300, "cause", "unmined nonce", "", "")
-          or label_replace(max(submissions_oldest_pending_seconds) > 600, "cause", "old value", "", "")
+          or label_replace(max(max_over_time(submissions_oldest_pending_seconds[1m])) > 600, "cause", "old value", "", "")
         for: 1m
         labels:
           severity: critical

@@ -17,8 +17,8 @@ tests:
       - { series: 'submitter_balance_ether', values: '0.05x60' }
       # SubmissionsStuck, unmined nonce
       - { series: 'submitter_head_of_line_seconds', values: '400+15x40' }
-      # SubmissionsStuck, old value
-      - { series: 'submissions_oldest_pending_seconds', values: '700+15x60' }
+      # SubmissionsStuck, old value: also while a look at PostgreSQL fails now and then
+      - { series: 'submissions_oldest_pending_seconds', values: '700+15x38 NaN 1300+15x20' }
       # SubmissionsStuck, frozen
       - { series: 'submitter_frozen', values: '1x40' }
       # SubmissionsQuarantined

@@ -6,7 +6,7 @@ const problem = z.object({
   severity: z.enum(["critical", "warning"]),
   cause: text.describe("What does not work, and where. What may change follows a colon."),
   remedy: text,
-  since: time.nullable().describe("Its beginning, or when this process first saw it."),
+  since: time.nullable().describe("Null where this process has not seen its beginning."),
 });
 export type Problem = Json<typeof problem>;
 

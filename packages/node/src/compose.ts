@@ -44,7 +44,7 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
-import { addProblemRoute, problemsOf } from "./http/problems.ts";
+import { addProblemRoute, createWaits, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
@@ -147,6 +147,7 @@ export function composeNode(
     },
   );
   const watching = new AbortController();
+  const waitsMs = createWaits(node.view, clock);
   const server = createOpsServer({
     ...api,
     ...shared,
@@ -156,8 +157,8 @@ export function composeNode(
     starting: () => startUp.problem,
     checks: () => node.checks(),
     problems: () => {
-      const { view, missingConfirmations: missing } = node;
-      return problemsOf(statusJson(routes), { view, missing, nowMs: clock.nowMs() });
+      const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
+      return problemsOf(statusJson(routes), others);
     },
   });
   const routes = { ...self, ...keys, node, store: node.store, peerId: gossip.localPeerId, clock };

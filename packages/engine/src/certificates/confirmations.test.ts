@@ -140,15 +140,18 @@ describe("a transaction", () => {
   });
 });
 
-test("what etcd calls confirmed and the contract lacks for a minute is an alarm", async () => {
-  const { tally, logger } = await start();
+test("what etcd calls confirmed and the contract lacks for a minute is an alarm, until it is aborted", async () => {
+  const { tally, logger, aborted, confirmations } = await start();
   await tally.confirm("a");
   await tally.decide("b");
   await tally.pass(55_000);
   expect(logged(logger, "error")).toEqual([]);
   await tally.pass(25_000);
   const alarm = expect.stringContaining("etcd says that a is confirmed");
-  expect(logged(logger, "error")).toEqual([alarm]);
+  expect([logged(logger, "error"), confirmations.missing]).toEqual([[alarm], 1]);
+  aborted.add("a");
+  await tally.pass(30_000);
+  expect(confirmations.missing).toBe(0);
 });
 
 describe("endpoints", () => {

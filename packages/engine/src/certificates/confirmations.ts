@@ -178,6 +178,9 @@ export class Confirmations {
     const options = { signal, agreed: true };
     // A claim that nobody can pay any more is taken back.
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
+    for (const txId of this.#missing.keys())
+      if (!this.#awaited.has(txId)) this.#missing.delete(txId);
+    this.#reportMissing(clock.monotonicMs());
     const final = await chain.finalizedHead(this.#options.finality, options);
     if (final === null) return;
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;

@@ -1,8 +1,7 @@
 import type { NodeStatus, TrusteeView } from "@quorate/api";
-import type { TxRecord } from "@quorate/core";
 import { txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { problemsOf } from "./problems.ts";
+import { createWaits, problemsOf } from "./problems.ts";
 
 const NOW_MS = 4_000_000;
 
@@ -18,15 +17,8 @@ function said(
 ) {
   const trustees = [0, 1, 2, 3, 4].map((i) => ({ nodeId: `t${i}`, online: true, ...changes[i] }));
   const status = { nodeId: "t0", threshold: 4, rules: { settleMs: 1_000 }, checks, trustees };
-  const view = {
-    withStatus: (one: string) => (one === state ? decidedAtMs.map((ms) => txIdOf(`${ms}`)) : []),
-    record: (txId: string) => ({ thresholdAtMs: Number(txId) }) as TxRecord,
-  };
-  return problemsOf(status as unknown as NodeStatus, {
-    view,
-    nowMs: NOW_MS,
-    missing,
-  });
+  const waitsMs = (one: string) => (one === state ? decidedAtMs.map((ms) => NOW_MS - ms) : []);
+  return problemsOf(status as unknown as NodeStatus, { waitsMs, nowMs: NOW_MS, missing });
 }
 
 const causes = (...args: Parameters<typeof said>) => said(...args).map(({ cause }) => cause);
@@ -38,7 +30,7 @@ test("a healthy cluster has no problems", () => {
 test("an absent trustee does not count for the threshold, though its node is online", () => {
   const absence = { since: "2026-01-01T00:00:00.000Z" };
   expect(said([{}, { banned: true, banReason: "DOUBLE_VOTING" }, { absence }])).toMatchObject([
-    { severity: "critical", cause: "3 trustees vote, and 4 are needed: nothing is decided" },
+    { severity: "critical", cause: "nothing is decided: 3 trustees vote, and 4 are needed" },
     { cause: "t1 is banned for DOUBLE_VOTING" },
     { cause: "t2 is absent: its node is online", since: absence.since },
   ]);
@@ -46,7 +38,7 @@ test("an absent trustee does not count for the threshold, though its node is onl
 
 test("an offline trustee and a wrong clock are named", () => {
   expect(causes([{ clockOffsetMs: 9_000 }, { online: false }, { clockOffsetMs: -3_000 }])).toEqual([
-    "4 trustees vote, and 4 are needed: none may fail",
+    "no trustee may fail: 4 trustees vote, and 4 are needed",
     "t1 is offline",
     "t2 and t0 have different clocks: 3 s apart",
   ]);
@@ -57,6 +49,22 @@ test("results that no submitter takes are a problem, also without a link to it",
   expect(causes([], { decidedAtMs })).toEqual(["no submitter takes the decided results: 2 wait"]);
   expect(said([], { decidedAtMs })).toMatchObject([
     { alert: "SubmissionsStuck", since: "1970-01-01T00:00:01.000Z" },
+  ]);
+});
+
+test("a result waits from when this node first saw it, and anew after it was gone", () => {
+  const world = { ids: ["a"], nowMs: 0 };
+  const view = { withStatus: () => world.ids.map(txIdOf) };
+  const waitsMs = createWaits(view, { monotonicMs: () => world.nowMs });
+  const at = (nowMs: number, ...ids: string[]) => {
+    Object.assign(world, { nowMs, ids });
+    return waitsMs("SUBMITTED");
+  };
+  expect([at(5, "a"), at(9, "a", "b"), at(10, "b"), at(20, "a", "b")]).toEqual([
+    [0],
+    [4, 0],
+    [1],
+    [0, 11],
   ]);
 });
 

@@ -7,8 +7,9 @@ import {
   problemsOfChecks,
   worstFirst,
 } from "@quorate/api";
-import { isoTime, type TxStatus } from "@quorate/core";
+import { isoTime, type TxId, type TxStatus } from "@quorate/core";
 import type { TallyView } from "@quorate/engine";
+import type { Clock } from "@quorate/ports";
 import { createOnsets, type OpsServer, serve } from "@quorate/telemetry";
 import { problemsOfSubmitter, type SubmitterLinkContext, shared } from "./submitter-routes.ts";
 
@@ -32,20 +33,30 @@ export function addProblemRoute(
   });
 }
 
+/** Tells for how many ms each id has had a status, by the looks taken here. The times in etcd are anybody's word. */
+export function createWaits(
+  view: Pick<TallyView, "withStatus">,
+  clock: Pick<Clock, "monotonicMs">,
+) {
+  const seen = new Map<TxStatus, Map<TxId, number>>();
+  return (state: TxStatus): number[] => {
+    const [before, nowMs] = [seen.get(state), clock.monotonicMs()];
+    const ids = new Map(view.withStatus(state).map((id) => [id, before?.get(id) ?? nowMs]));
+    seen.set(state, ids);
+    return Array.from(ids.values(), (sinceMs) => nowMs - sinceMs);
+  };
+}
+
 /** The one summary of health. `/ready`, the page, `status` and `doctor` show it as it is. */
 export function problemsOf(
   status: NodeStatus,
-  others: {
-    view: Pick<TallyView, "withStatus" | "record">;
-    nowMs: number;
-    missing: number;
-  },
+  others: { waitsMs: (state: TxStatus) => number[]; nowMs: number; missing: number },
 ): Problem[] {
   const waiting = (state: TxStatus, longerThanMs: number): number[] =>
-    others.view
-      .withStatus(state)
-      .flatMap((txId) => others.view.record(txId)?.thresholdAtMs ?? [])
-      .filter((ms) => others.nowMs - ms > status.rules.settleMs + longerThanMs);
+    others
+      .waitsMs(state)
+      .filter((ms) => ms > status.rules.settleMs + longerThanMs)
+      .map((ms) => Math.round(others.nowMs - ms));
   const falsely = `etcd calls results confirmed that the contract lacks: ${others.missing}`;
   return worstFirst([
     ...problemsOfChecks(status.nodeId, status.checks),
@@ -70,9 +81,9 @@ function quorum({ trustees, threshold }: NodeStatus): Problem[] {
   const voting = trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)
-    return [problemOf("critical", "QuorumLost", `${cause}: nothing is decided`)];
+    return [problemOf("critical", "QuorumLost", `nothing is decided: ${cause}`)];
   if (voting > threshold || voting === trustees.length) return [];
-  return [problemOf("warning", "QuorumAtRisk", `${cause}: none may fail`)];
+  return [problemOf("warning", "QuorumAtRisk", `no trustee may fail: ${cause}`)];
 }
 
 function ofTrustee(trustee: NodeStatus["trustees"][number], own: NodeStatus): Problem[] {

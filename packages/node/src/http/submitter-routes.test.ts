@@ -10,10 +10,25 @@ const says =
   (_request, response) =>
     response.writeHead(status, { location: "/elsewhere" }).end(body);
 
+const ACCOUNT = {
+  chainId: 1,
+  address: `0x${"a".repeat(40)}`,
+  contractAddress: `0x${"b".repeat(40)}`,
+};
+const STATUS = {
+  ...ACCOUNT,
+  clusterId: "c",
+  version: "0",
+  schema: "s",
+  leading: true,
+  counts: null,
+  projectorRevision: null,
+  checks: [],
+};
+
 /** A node whose submitter answers by `world.answer`. */
 async function begin(link: Partial<SubmitterLink> = {}) {
-  const answer: RequestListener = ({ url }, response) =>
-    response.end(JSON.stringify({ reputations: [{ url }] }));
+  const answer = says(200, JSON.stringify(STATUS));
   const world = { answer, asked: [] as string[], nowMs: 0 };
   const { url } = await loopbackServer((request, response) => {
     world.asked.push(`${request.url} ${request.headers.authorization}`);
@@ -36,10 +51,14 @@ async function begin(link: Partial<SubmitterLink> = {}) {
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
   const { world, overview } = await begin();
-  const reputations = [{ url: "/v1/reputations" }];
-  expect(await overview()).toMatchObject({ configured: true, problem: null, reputations });
+  expect(await overview()).toMatchObject({
+    configured: true,
+    problem: null,
+    status: STATUS,
+    sender: null,
+  });
   await overview();
-  const paths = ["reputations", "sender", "status", "submissions?limit=50"];
+  const paths = ["reputations", "sender", "status", "submissions?limit=50&order=newest"];
   expect(world.asked.sort()).toEqual(paths.map((path) => `/v1/${path} Bearer qrt_x`));
   world.nowMs = 1_500;
   await overview();
@@ -50,6 +69,7 @@ it.each([
   [401, /needs a token/, "{}"],
   [503, /^the submitter answers HTTP 503: waiting: db$/, '{"error":{"message":"waiting: db"}}'],
   [502, /^the submitter answers HTTP 502$/, "<html>"],
+  [200, /is not readable/, "{}"],
   [302, /does not answer/, ""],
   [200, /does not answer/, JSON.stringify("x".repeat(2_000_000))],
 ])(

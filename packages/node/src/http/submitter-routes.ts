@@ -2,16 +2,18 @@ import {
   NODE_API,
   oneLine,
   type Problem,
-  problemList,
   problemOf,
   problemsHeard,
   type Refusal,
   refuse,
+  SUBMITTER_API,
   type SubmissionDetailView,
   type SubmitterOverview,
 } from "@quorate/api";
 import { ok, parseJson } from "@quorate/core";
 import { type OpsServer, serve } from "@quorate/telemetry";
+
+const { routes } = SUBMITTER_API;
 
 /** The longest that the submitter is waited for, in ms: a web page waits for the answer. */
 const TIMEOUT_MS = 4_000;
@@ -36,7 +38,7 @@ export interface SubmitterLinkContext {
 /**
  * `GET /v1/submitter` and `/v1/submitter/submissions/{tx}`: what the submitter answers, for the web page, which may ask no
  * other server than the one it came from. Only these paths, only reading.
- * The answers are passed on as they came: the node's own clients check them.
+ * An answer that does not fit the submitter's contract is not passed on: it could break the page.
  */
 export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterLinkContext): void {
   serve(app, NODE_API.routes.submitter, shared(context, view));
@@ -59,31 +61,30 @@ export function shared<T>(context: SubmitterLinkContext, read: (link: SubmitterL
 /** The submitter's own problems, or that it does not tell them. None when this node has no link to it. */
 export async function problemsOfSubmitter(link: SubmitterLink): Promise<Problem[]> {
   if (link.url === null) return [];
-  const answer = await ask(link, `${link.url}/v1/problems`);
-  const read = answer.ok ? problemList.safeParse(answer.body).data : undefined;
-  if (read !== undefined) return problemsHeard(read.problems);
-  const cause = answer.ok ? "the submitter's answer is not readable" : answer.problem;
-  return [problemOf("critical", "ProcessUnhealthy", cause)];
+  const answer = await ask(link, "/v1/problems", routes.problems.answer);
+  if (answer.ok) return problemsHeard(answer.body.problems);
+  return [problemOf("critical", "ProcessUnhealthy", answer.problem)];
 }
 
 async function view(link: SubmitterLink): Promise<SubmitterOverview> {
-  const { url, explorerUrl } = link;
-  const paths = ["/v1/status", "/v1/sender", "/v1/reputations", "/v1/submissions?limit=50"];
-  const [status, sender, reputations, submissions] =
-    url === null ? [] : await Promise.all(paths.map((path) => ask(link, url + path)));
-  const part = (answer: Answered | undefined): unknown =>
-    answer?.ok === true ? answer.body : null;
-  const rows = (answer: Answered | undefined, name: string): unknown =>
-    Object(part(answer))[name] ?? [];
+  const [status, sender, scores, page] =
+    link.url === null
+      ? []
+      : await Promise.all([
+          ask(link, "/v1/status", routes.status.answer),
+          ask(link, "/v1/sender", routes.sender.answer),
+          ask(link, "/v1/reputations", routes.reputations.answer),
+          ask(link, "/v1/submissions?limit=50&order=newest", routes.submissions.answer),
+        ]);
   return {
-    configured: url !== null,
+    configured: link.url !== null,
     problem: status === undefined || status.ok ? null : status.problem,
-    explorerUrl,
-    status: part(status),
-    sender: part(sender),
-    reputations: rows(reputations, "reputations"),
-    submissions: rows(submissions, "submissions"),
-  } as SubmitterOverview;
+    explorerUrl: link.explorerUrl,
+    status: status?.ok ? status.body : null,
+    sender: sender?.ok ? sender.body : null,
+    reputations: scores?.ok ? scores.body.reputations : [],
+    submissions: page?.ok ? page.body.submissions : [],
+  };
 }
 
 async function submission(
@@ -92,21 +93,23 @@ async function submission(
 ): Promise<SubmissionDetailView | Refusal> {
   if (link.url === null) return refuse("NO_SUBMITTER");
   const path = `/v1/submissions/${encodeURIComponent(name)}`;
-  const answer = await ask(link, link.url + path);
-  if (answer.ok && typeof answer.body === "object" && answer.body !== null)
-    return answer.body as SubmissionDetailView;
+  const answer = await ask(link, path, routes.submission.answer);
+  if (answer.ok) return answer.body;
   if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
-  const why = answer.ok ? "it is no submitter" : answer.problem;
-  return refuse("SUBMITTER_UNAVAILABLE", { why });
+  return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
 }
 
-type Answered =
-  | { readonly ok: true; readonly httpStatus: number; readonly body: unknown }
+type Answered<Body> =
+  | { readonly ok: true; readonly body: Body }
   | { readonly ok: false; readonly httpStatus: number | null; readonly problem: string };
 
-async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
+async function ask<Body>(
+  { url, token }: SubmitterLink,
+  path: string,
+  schema: { safeParse(json: unknown): { readonly data?: Body | undefined } },
+): Promise<Answered<Body>> {
   try {
-    const response = await fetch(url, {
+    const response = await fetch(`${url}${path}`, {
       headers: token === null ? {} : { authorization: `Bearer ${token}` },
       // Not to be led elsewhere, with a token.
       redirect: "error",
@@ -114,7 +117,10 @@ async function ask({ token }: SubmitterLink, url: string): Promise<Answered> {
     });
     const { status: httpStatus } = response;
     const text = await bounded(response);
-    if (response.ok) return { ok: true, httpStatus, body: JSON.parse(text) };
+    const body = response.ok ? schema.safeParse(JSON.parse(text)).data : undefined;
+    if (body !== undefined) return { ok: true, body };
+    if (response.ok)
+      return { ok: false, httpStatus, problem: "the submitter's answer is not readable" };
     const problem =
       httpStatus === 401 || httpStatus === 403
         ? `the submitter refuses this node (HTTP ${httpStatus}): it needs a token with the role read`

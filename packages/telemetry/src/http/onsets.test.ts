@@ -10,12 +10,14 @@ test("a problem keeps its beginning while it is seen, whatever its figures say",
     const problems = causes.map((cause) => problemOf("warning", "ClockSkew", cause));
     return dated(problems).map(({ since }) => Date.parse(since ?? "") / 1_000);
   };
+  expect(secondsAt(95)).toEqual([]);
   expect(secondsAt(100, "a: 1")).toEqual([100]);
   expect(secondsAt(105, "a: 2", "b: 2")).toEqual([100, 105]);
   expect(secondsAt(110, "b: 3")).toEqual([105]);
   expect(secondsAt(115, "a: 1", "b: 3")).toEqual([115, 105]);
   // It was not watched in between.
-  expect(secondsAt(900, "b: 3")).toEqual([900]);
+  expect(secondsAt(900, "b: 3")).toEqual([Number.NaN]);
+  expect(secondsAt(905, "b: 3", "a: 1")).toEqual([Number.NaN, 905]);
   expect(dated([problemOf("warning", "ClockSkew", "b", "then")])).toMatchObject([
     { since: "then" },
   ]);

@@ -47,8 +47,8 @@ test("ready means started, and that every check passes; otherwise 503 names each
     return [response.statusCode, response.json()];
   };
   expect(await ask([good])).toEqual([200, { ready: true, checks: [good], problems: [] }]);
-  const [cause, since] = ["this process, peers: 1 of 3", expect.any(String)];
-  const problems = [expect.objectContaining({ alert: "NetworkPartitionSuspected", cause, since })];
+  const cause = "this process, peers: 1 of 3";
+  const problems = [expect.objectContaining({ alert: "NetworkPartitionSuspected", cause })];
   expect(await ask([good, bad])).toEqual([
     503,
     { ready: false, reasons: ["peers: 1 of 3"], checks: [good, bad], problems },
