@@ -24,7 +24,7 @@ export function Trustees({ state }: { state: State }) {
           Reputation: ({ peerId, banned }) => {
             const score = scores.get(peerId)?.score ?? (banned ? 0 : null);
             if (score !== null) return <Bar share={score} label={score.toFixed(2)} />;
-            return <span class="note">{submitter === null ? "not known here" : "no history yet"}</span>;
+            return <span class="note">{scores.size === 0 ? "not known here" : "no history yet"}</span>;
           },
           Participation: ({ participation: { votes, transactions } }) =>
             transactions === 0 ? "–" : <Bar share={votes / transactions} label={`${votes}/${transactions}`} />,
@@ -168,7 +168,7 @@ export function Submitter({ view }: { view: SubmitterView }) {
           ["Next nonce", sender?.nextNonce ?? "–"],
           ["Chain's nonce", `${chain?.latestNonce ?? "–"} (pending ${chain?.pendingNonce ?? "–"})`],
           ["Live nonces", `${sender?.liveNonces.length ?? "–"}`],
-          ["Gaps", sender === null || sender.gaps.length === 0 ? "none" : sender.gaps.join(", ")],
+          ["Gaps", sender === null ? "–" : sender.gaps.join(", ") || "none"],
           ["Final block", chain?.finalizedBlock ?? "–"],
           ["History at", `revision ${status.projectorRevision ?? "–"}`],
         ]}

@@ -154,6 +154,15 @@ test("what etcd calls confirmed and the contract lacks for a minute is an alarm,
   expect(confirmations.missing).toBe(0);
 });
 
+test("an endpoint that lagged once and then went away raises no such alarm", async () => {
+  const { tally, confirmations, calls } = await start();
+  await tally.confirm("a");
+  await tally.pass(10_000);
+  calls.fault = { fail: true };
+  await tally.pass(120_000);
+  expect(confirmations.missing).toBe(0);
+});
+
 describe("endpoints", () => {
   test("that disagree confirm nothing", async () => {
     const { tally, plant, after, calls } = await start();

@@ -180,7 +180,9 @@ export class Confirmations {
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
     for (const txId of this.#missing.keys())
       if (!this.#awaited.has(txId)) this.#missing.delete(txId);
-    this.#reportMissing(clock.monotonicMs());
+    // Only a look at the contract may raise the count.
+    this.missing = Math.min(this.missing, this.#missing.size);
+    metrics.confirmationsMissing.set({}, this.missing);
     const final = await chain.finalizedHead(this.#options.finality, options);
     if (final === null) return;
     const isDue = this.#looked.isAwaited || clock.monotonicMs() >= this.#readAgainMs;

@@ -4,6 +4,8 @@ import type { CommitOutcome } from "@quorate/ports";
 const LAG_MS_MAX = 5_000;
 /** A shorter lag is normal. Whole steps also keep a timer that follows the lag from firing all the time. */
 const STEP_MS = 100;
+/** How fast a lag is forgotten, in ms a ms. Faster, and a backup would write before it sees the one before it. */
+const FALL = 0.1;
 
 /**
  * How long this node's own commits take to come back through the watch. An owner's commits take as
@@ -12,7 +14,7 @@ const STEP_MS = 100;
 export class ViewLag {
   /** Oldest first. The revision is null until the store has answered. */
   readonly #commits: { readonly sentMs: number; revision: bigint | null }[] = [];
-  /** Between two own commits no lag shows. So the highest one is kept, and falls by a tenth of the time since. */
+  /** Between two own commits no lag shows. So the highest one is kept, and falls slowly. */
   #peak = { ms: 0, atMs: 0 };
 
   follow(committing: Promise<readonly CommitOutcome[]>, sentMs: number): void {
@@ -25,7 +27,7 @@ export class ViewLag {
   }
 
   ms(viewRevision: bigint, nowMs: number): number {
-    const keptMs = this.#peak.ms - (nowMs - this.#peak.atMs) / 10;
+    const keptMs = this.#peak.ms - FALL * (nowMs - this.#peak.atMs);
     const ms = Math.max(keptMs, this.#ageMs(viewRevision, nowMs));
     this.#peak = { ms, atMs: nowMs };
     return ms - (ms % STEP_MS);

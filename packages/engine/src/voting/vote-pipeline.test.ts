@@ -247,7 +247,18 @@ describe("races", () => {
     const node = await open({ rules: { deadlineMs: 3_000 }, pipeline: { staggerMs: 2_000 } });
     node.fault = faultAt("watch", { delayMs: 60_000 });
     for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
-    await world.pass(2_600);
+    await world.pass(1_000);
+    node.hear(idOfRank(node, 4), [1]);
+    await world.pass(1_600);
+    expect(recorded()).toBe(3);
+  });
+
+  test("a waiting backup writes sooner as the lag falls", async () => {
+    const node = await open({});
+    node.fault = faultAt("watch", { delayMs: 2_000 });
+    for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
+    // Four lags of 2 s would end after 8 s.
+    await world.pass(7_200);
     expect(recorded()).toBe(2);
   });
 

@@ -1,4 +1,5 @@
 import type { RequestListener } from "node:http";
+import { SUBMISSION_STATES } from "@quorate/core";
 import { addStaticPage } from "@quorate/telemetry";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, it } from "vitest";
@@ -26,9 +27,41 @@ const STATUS = {
   checks: [],
 };
 
+const AT = "2026-01-01T00:00:00.000Z";
+const nulls = (names: string) => Object.fromEntries(names.split(" ").map((name) => [name, null]));
+const SENDER = {
+  ...ACCOUNT,
+  ...nulls("leaderEpoch nextNonce frozen"),
+  leading: true,
+  known: true,
+  liveNonces: [],
+  gaps: ["3"],
+  counts: Object.fromEntries(SUBMISSION_STATES.map((state) => [state, 0])),
+  chain: nulls("latestNonce pendingNonce finalizedBlock problem"),
+};
+const SCORE = { peerId: "p", nodeId: null, score: 1, totalVotes: 1, violations: 0, lastSeenAt: AT };
+const ROW = {
+  ...nulls("nonce txHash blockNumber reason finalizedAt confirmedAt archivedAt"),
+  txId: "tx",
+  key: "k",
+  value: "7",
+  state: "QUEUED",
+  epoch: 1,
+  decisionRevision: "1",
+  tries: 0,
+  queuedAt: AT,
+};
+const PARTS: Readonly<Record<string, object>> = {
+  status: STATUS,
+  sender: SENDER,
+  reputations: { reputations: [SCORE] },
+  submissions: { submissions: [ROW], next: null },
+};
+
 /** A node whose submitter answers by `world.answer`. */
 async function begin(link: Partial<SubmitterLink> = {}) {
-  const answer = says(200, JSON.stringify(STATUS));
+  const answer: RequestListener = ({ url = "" }, response) =>
+    response.end(JSON.stringify(PARTS[url.split(/\W/)[2] ?? ""]));
   const world = { answer, asked: [] as string[], nowMs: 0 };
   const { url } = await loopbackServer((request, response) => {
     world.asked.push(`${request.url} ${request.headers.authorization}`);
@@ -55,7 +88,9 @@ it("passes on what the submitter says, with the token, and asks it once a second
     configured: true,
     problem: null,
     status: STATUS,
-    sender: null,
+    sender: SENDER,
+    reputations: [SCORE],
+    submissions: [ROW],
   });
   await overview();
   const paths = ["reputations", "sender", "status", "submissions?limit=50&order=newest"];
@@ -70,6 +105,7 @@ it.each([
   [503, /^the submitter answers HTTP 503: waiting: db$/, '{"error":{"message":"waiting: db"}}'],
   [502, /^the submitter answers HTTP 502$/, "<html>"],
   [200, /is not readable/, "{}"],
+  [200, /is not readable/, "<html>"],
   [302, /does not answer/, ""],
   [200, /does not answer/, JSON.stringify("x".repeat(2_000_000))],
 ])(

@@ -116,29 +116,26 @@ async function ask<Body>(
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     const { status: httpStatus } = response;
-    const text = await bounded(response);
-    const body = response.ok ? schema.safeParse(JSON.parse(text)).data : undefined;
+    const read = parseJson(await bounded(response), "the answer", ok);
+    const json = read.ok ? read.value : null;
+    const body = response.ok ? schema.safeParse(json).data : undefined;
     if (body !== undefined) return { ok: true, body };
     if (response.ok)
       return { ok: false, httpStatus, problem: "the submitter's answer is not readable" };
     const problem =
       httpStatus === 401 || httpStatus === 403
         ? `the submitter refuses this node (HTTP ${httpStatus}): it needs a token with the role read`
-        : `the submitter answers HTTP ${httpStatus}${reasonIn(text)}`;
+        : `the submitter answers HTTP ${httpStatus}${reasonIn(json)}`;
     return { ok: false, httpStatus, problem };
   } catch {
-    return {
-      ok: false,
-      httpStatus: null,
-      problem: "the submitter does not answer at submitter.url",
-    };
+    const problem = "the submitter does not answer at submitter.url";
+    return { ok: false, httpStatus: null, problem };
   }
 }
 
 /** What an error of our own API says; one that is still starting says what it waits for. */
-function reasonIn(text: string): string {
-  const read = parseJson(text, "the answer", ok);
-  const message: unknown = read.ok ? Object(read.value).error?.message : null;
+function reasonIn(json: unknown): string {
+  const message: unknown = Object(json).error?.message;
   return typeof message === "string" ? `: ${oneLine(message)}` : "";
 }
 

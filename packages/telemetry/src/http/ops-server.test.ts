@@ -71,6 +71,15 @@ test("a readiness check that throws means not ready, and is logged", async () =>
     problems: [{ severity: "critical" }],
   });
   expect(response.body).not.toContain("inner detail");
+  // Once for the checks, and once for the summary.
+  expect(logger.records).toHaveLength(2);
+});
+
+test("a summary of health that throws is a problem, and is logged", async () => {
+  const { app, logger } = makeServer({ problems: () => expect.fail("inner detail") });
+  const { body } = await app.inject("/ready");
+  expect(body).toContain("health is unknown");
+  expect(body).not.toContain("inner detail");
   expect(logger.records).toHaveLength(1);
 });
 

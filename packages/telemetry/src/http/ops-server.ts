@@ -12,7 +12,7 @@ import {
   refuse,
   unknownProblems,
 } from "@quorate/api";
-import { LIMITS } from "@quorate/core";
+import { LIMITS, LogPace } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
@@ -166,15 +166,15 @@ function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]
   return { host: address.address, port: address.port };
 }
 
-function summaryOf({ starting, checks, problems }: OpsServerOptions): () => Problem[] {
-  const dated = createOnsets();
+function summaryOf({ starting, checks, problems, logger }: OpsServerOptions): () => Problem[] {
+  const [dated, pace] = [createOnsets(), new LogPace()];
   let last = { atMs: Number.NEGATIVE_INFINITY, problems: [] as Problem[] };
   const look = (): readonly Problem[] => {
     try {
       const waiting = startCheck(starting);
       return (!waiting && problems?.()) || problemsOfChecks("this process", waiting ?? checks());
-    } catch {
-      // `/ready` logs a check that throws. This answer is open to all.
+    } catch (error) {
+      if (pace.isDue("failed", performance.now())) logger.error("no summary of health", { error });
       return unknownProblems(new Error("the check itself failed"));
     }
   };
