@@ -69,7 +69,7 @@ export const NODE_API = {
       path: "/v1/votes/batch",
       summary: "Cast many votes",
       description:
-        "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. An answer with OVERLOADED anywhere has the header Retry-After. It comes within about a second, so its other votes may be PENDING.",
+        "Each vote has its own result, in order, as if it had come alone. After a 503 for the whole batch, send all of it again. An answer with OVERLOADED anywhere has the header Retry-After.",
       body: batch,
       // 256 votes with the longest ids are under 50 KiB.
       bodyBytesMax: 65_536,

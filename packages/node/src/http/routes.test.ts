@@ -1,4 +1,3 @@
-import { setImmediate } from "node:timers/promises";
 import { NODE_API } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
@@ -102,17 +101,6 @@ test("a vote that an overloaded node has taken is not refused with the rest of i
   const results = [{ httpStatus: 503, ...OVERLOADED }, { outcome: "RECORDED" }];
   expect(await answer).toMatchObject([200, "1", { results }]);
   expect(await ask("/v1/votes/batch", batchOf("taken-1"))).toMatchObject([200, undefined, {}]);
-});
-
-test("a batch's refusals do not wait for its votes that are slow", async () => {
-  const { ask } = await fullNode();
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  onTestFinished(() => void vi.useRealTimers());
-  const answer = ask("/v1/votes/batch", batchOf("a", "taken-0"));
-  while (vi.getTimerCount() < 2) await setImmediate();
-  vi.advanceTimersByTime(1_000);
-  const results = [{ httpStatus: 503, ...OVERLOADED }, { outcome: "PENDING" }];
-  expect(await answer).toMatchObject([200, "1", { results }]);
 });
 
 const refused = (status: number, code: string) => [status, undefined, { error: { code } }];

@@ -56,15 +56,8 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
     const whole = refuseWholeBatch(context, body.votes);
     if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (whole !== null) return whole;
-    const cast = await withTimeout((timeout, hurry) =>
-      Promise.all(
-        body.votes.map(async (vote) => {
-          const result = await castOne(context, vote, timeout);
-          // Other trustees may open a refused id at any time. Then they wait for the client to repeat it.
-          if (isOverloaded(result)) hurry();
-          return result;
-        }),
-      ),
+    const cast = await withTimeout((timeout) =>
+      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout))),
     );
     if (cast.some(isOverloaded)) reply.header("retry-after", RETRY_AFTER_SECONDS);
     const results = cast.map((result) =>
@@ -133,12 +126,11 @@ async function castOne(
   return refuse("TX_ABORTED", { ...cast, why: snapshot.record?.reason ?? "signed by trustees" });
 }
 
-/** One timer serves all votes of a request, and ends with it. `hurry` shortens it to the pause of a refused client. */
-async function withTimeout<T>(cast: (timeout: Promise<null>, hurry: () => void) => Promise<T>) {
+/** One timer serves all votes of a request, and ends with it. */
+async function withTimeout<T>(cast: (timeout: Promise<null>) => Promise<T>): Promise<T> {
   const { promise, resolve } = Promise.withResolvers<null>();
-  const timers = [setTimeout(resolve, VOTE_WAIT_MS, null).unref()];
-  const hurry = () => (timers[1] ??= setTimeout(resolve, 1_000 * RETRY_AFTER_SECONDS, null));
-  return cast(promise, hurry).finally(() => timers.forEach(clearTimeout));
+  const timer = setTimeout(resolve, VOTE_WAIT_MS, null).unref();
+  return cast(promise).finally(() => clearTimeout(timer));
 }
 
 /** A transaction keeps the trustees it opened under, which may not be those in force. */

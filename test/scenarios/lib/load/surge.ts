@@ -7,8 +7,6 @@ const BATCH = 250;
 const CLOSED_LOOP_BATCHES = 4;
 const POLL_MS = 50;
 const REQUEST_TIMEOUT_MS = 60_000;
-/** A vote that a node has taken must be recorded within this time. */
-const LATE_MS = 10_000;
 
 interface Result {
   readonly outcome?: "RECORDED" | "PENDING";
@@ -28,8 +26,6 @@ export class Surge {
   readonly faults = new Set<string>();
   offered = 0;
   #hasEnded = false;
-  /** By `txId/nodeId`, when the first request was sent that was answered PENDING. A batch with refusals waits only a second. */
-  readonly #pendingSinceMs = new Map<string, number>();
   readonly #ballots: readonly Ballot[];
   readonly #signal: AbortSignal;
   readonly #batches: Promise<unknown>[] = [];
@@ -84,7 +80,6 @@ export class Surge {
   }
 
   async #ask({ name, url, token }: Ballot, txIds: readonly string[]) {
-    const sentMs = performance.now();
     try {
       const response = await fetch(`${url}/v1/votes/batch`, {
         method: "POST",
@@ -100,13 +95,9 @@ export class Surge {
         const outcome = error?.code === "TX_ABORTED" ? "RECORDED" : told;
         if (error?.code !== "OVERLOADED") this.taken.add(txId);
         else if (pauseMs === 0) throw new Error("OVERLOADED has no Retry-After");
-        const place = `${txId}/${name}`;
-        const sinceMs = this.#pendingSinceMs.get(place) ?? sentMs;
-        const isLate = outcome !== undefined && performance.now() - sinceMs >= LATE_MS;
-        if (isLate) this.faults.add(`${name} took more than 10 s to record a vote`);
-        if (outcome === "RECORDED") this.accepted.set(place, SURGE_VALUE);
-        else if (outcome === "PENDING") this.#pendingSinceMs.set(place, sinceMs);
-        else if (error?.code !== "OVERLOADED") this.faults.add(`${name} answered ${error?.code}`);
+        if (outcome === "RECORDED") this.accepted.set(`${txId}/${name}`, SURGE_VALUE);
+        else if (error?.code !== "OVERLOADED")
+          this.faults.add(`${name} answered ${outcome ?? error?.code}`);
         return outcome !== "RECORDED";
       });
       return { again, pauseMs: Math.max(pauseMs, 1_000) };
