@@ -24,7 +24,6 @@ export function dashboardAssets(): readonly Asset[] {
     { path: "/dashboard/page.js", contentType: "text/javascript; charset=utf-8", body: script },
     { path: "/dashboard/page.css", contentType: "text/css; charset=utf-8", body: style },
     { path: "/runbooks", contentType: "text/html; charset=utf-8", body: runbooks },
-    { path: "/runbooks/", contentType: "text/html; charset=utf-8", body: runbooks },
     { path: "/runbooks.css", contentType: "text/css; charset=utf-8", body: prose },
   ];
 }
