@@ -12,10 +12,8 @@ interface Place<Item> {
 export class DueQueue<Item extends { readonly rank: number; readonly dueMs: number }> {
   readonly #ranks: Place<Item>[][] = [];
   readonly #urgent: Item[] = [];
-  /** Each rank comes due so much later than the one before it. */
+  /** All ranks but the first come due so much later. */
   backupDelayMs = 0;
-  /** But none more than this. */
-  delayMsMax = Number.POSITIVE_INFINITY;
 
   /** Puts an item at the end of its rank. */
   push(item: Item): void {
@@ -40,7 +38,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     for (let item; batch.length < max && (item = this.#urgent.shift()); )
       if (accept(item)) batch.push(item);
     for (const [rank, queue] of this.#ranks.entries()) {
-      const delayMs = this.#delayMs(rank);
+      const delayMs = rank === 0 ? 0 : this.backupDelayMs;
       let taken = 0;
       for (const { item, dueMs } of queue) {
         if (batch.length >= max || dueMs + delayMs > nowMs) break;
@@ -59,11 +57,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     if (this.#urgent.length > 0) return Number.NEGATIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
     for (const [rank, [first]] of this.#ranks.entries())
-      if (first) next = Math.min(next, first.dueMs + this.#delayMs(rank));
+      if (first) next = Math.min(next, first.dueMs + (rank === 0 ? 0 : this.backupDelayMs));
     return next;
-  }
-
-  #delayMs(rank: number): number {
-    return Math.min(rank * this.backupDelayMs, this.delayMsMax);
   }
 }

@@ -4,8 +4,6 @@ import type { CommitOutcome } from "@quorate/ports";
 const LAG_MS_MAX = 5_000;
 /** A shorter lag is normal. Whole steps also keep a timer that follows the lag from firing all the time. */
 const STEP_MS = 100;
-/** How fast a lag is forgotten, in ms a ms. Faster, and a backup would write before it sees the one before it. */
-const FALL = 0.1;
 
 /**
  * How long this node's own commits take to come back through the watch. An owner's commits take as
@@ -14,8 +12,6 @@ const FALL = 0.1;
 export class ViewLag {
   /** Oldest first. The revision is null until the store has answered. */
   readonly #commits: { readonly sentMs: number; revision: bigint | null }[] = [];
-  /** Between two own commits no lag shows. So the highest one is kept, and falls slowly. */
-  #peak = { ms: 0, atMs: 0 };
 
   follow(committing: Promise<readonly CommitOutcome[]>, sentMs: number): void {
     const commit = { sentMs, revision: null as bigint | null };
@@ -26,19 +22,12 @@ export class ViewLag {
     );
   }
 
-  ms(viewRevision: bigint, nowMs: number): number {
-    const keptMs = this.#peak.ms - FALL * (nowMs - this.#peak.atMs);
-    const ms = Math.max(keptMs, this.#ageMs(viewRevision, nowMs));
-    this.#peak = { ms, atMs: nowMs };
-    return ms - (ms % STEP_MS);
-  }
-
   /** The age of the oldest commit that a view at this revision lacks. */
-  #ageMs(viewRevision: bigint, nowMs: number): number {
+  ms(viewRevision: bigint, nowMs: number): number {
     for (let first = this.#commits[0]; first !== undefined; first = this.#commits[0]) {
       const ageMs = nowMs - first.sentMs;
       const isSeen = first.revision !== null && first.revision <= viewRevision;
-      if (!isSeen && ageMs < LAG_MS_MAX) return ageMs;
+      if (!isSeen && ageMs < LAG_MS_MAX) return ageMs - (ageMs % STEP_MS);
       this.#commits.shift();
     }
     return 0;

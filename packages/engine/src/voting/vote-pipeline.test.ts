@@ -230,38 +230,6 @@ describe("races", () => {
     expect([commitsOf(node), recorded()]).toEqual([2, 2]);
   });
 
-  test("while the watch lags, each rank waits that much longer than the one before", async () => {
-    const node = await open({});
-    node.fault = faultAt("watch", { delayMs: 3_000 });
-    for (const rank of [0, 1, 2]) node.hear(idOfRank(node, rank), [0]);
-    await world.pass(4_000);
-    expect(commitsOf(node)).toBe(2);
-    // The lag is remembered while no commit is under way.
-    await world.pass(1_500);
-    expect(commitsOf(node)).toBe(2);
-    await world.pass(2_000);
-    expect([commitsOf(node), recorded()]).toEqual([3, 3]);
-  });
-
-  test("the last rank writes before the deadline, however slow all is", async () => {
-    const node = await open({ rules: { deadlineMs: 3_000 }, pipeline: { staggerMs: 2_000 } });
-    node.fault = faultAt("watch", { delayMs: 60_000 });
-    for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
-    await world.pass(1_000);
-    node.hear(idOfRank(node, 4), [1]);
-    await world.pass(1_600);
-    expect(recorded()).toBe(3);
-  });
-
-  test("a waiting backup writes sooner as the lag falls", async () => {
-    const node = await open({});
-    node.fault = faultAt("watch", { delayMs: 2_000 });
-    for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
-    // Four lags of 2 s would end after 8 s.
-    await world.pass(7_200);
-    expect(recorded()).toBe(2);
-  });
-
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
     await world.votes(id, "...7", 80);

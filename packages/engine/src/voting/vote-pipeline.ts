@@ -26,11 +26,6 @@ import { hasWork, type PendingTx, type PendingVote, type Waiter } from "./pendin
 import { News } from "../util/news.ts";
 import { CommitPace } from "./commit-pace.ts";
 
-/** How often waiting backups look whether the lag has fallen, in ms. */
-const LOOK_AGAIN_MS = 500;
-/** Shares of the deadline that a backup may wait. Together less than all: a vote that only the last rank has must still count. */
-const DEADLINE_SHARE = { turn: 1 / 2, lag: 1 / 3 } as const;
-
 /** One transaction's part in one round trip. */
 interface Turn {
   readonly tx: PendingTx;
@@ -142,7 +137,7 @@ export class VotePipeline {
     const sinceMs = this.#deps.clock.monotonicMs();
     // A backup gives each trustee's vote its time: the owner may be at work on the earlier ones.
     // A second value of the same trustee gets none, or an equivocator could put it off for ever.
-    if (tx.rank > 0 && named.length === 0) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
+    if (tx.rank > 0 && named.length === 0) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
@@ -222,18 +217,13 @@ export class VotePipeline {
     const rank = this.#rank(txId);
     const nowMs = this.#deps.clock.monotonicMs();
     this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
-    const dueMs = this.#dueMs(rank, nowMs);
+    const dueMs = nowMs + this.#pace.waitMs(rank);
     const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
     const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
     this.#pending.set(txId, tx);
     this.#queue.push(tx);
     this.#arm(dueMs);
     return tx;
-  }
-
-  #dueMs(rank: number, nowMs: number, oldest?: PendingVote): number {
-    const mostMs = DEADLINE_SHARE.turn * this.#config.set.rules.deadlineMs;
-    return Math.min(nowMs + this.#pace.waitMs(rank), (oldest?.sinceMs ?? nowMs) + mostMs);
   }
 
   #rank(txId: TxId): number {
@@ -260,7 +250,6 @@ export class VotePipeline {
     const now = this.#deps.clock.monotonicMs();
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
-    this.#queue.delayMsMax = DEADLINE_SHARE.lag * this.#config.set.rules.deadlineMs;
     for (const underWay = this.#underWay; ; ) {
       const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
@@ -280,8 +269,7 @@ export class VotePipeline {
       });
     }
     const nextMs = this.#queue.nextMs();
-    const lookMs = this.#queue.backupDelayMs > 0 ? now + LOOK_AGAIN_MS : nextMs;
-    if (nextMs < Number.POSITIVE_INFINITY) this.#arm(Math.max(Math.min(nextMs, lookMs), now));
+    if (nextMs < Number.POSITIVE_INFINITY) this.#arm(Math.max(nextMs, now));
   }
 
   /** A transaction may wait in two places, and a place is stale when somebody else has recorded it. */
