@@ -58,6 +58,15 @@ test("ready means started, and that every check passes; otherwise 503 names each
   expect(await ask([good], "waiting")).toMatchObject([503, { reasons: ["started: waiting"] }]);
 });
 
+test("the problems of an answer are never older than its checks", async () => {
+  let why: string | null = "still starting";
+  const { app } = makeServer({ starting: () => why });
+  const ask = async () => (await app.inject("/ready")).json();
+  expect(await ask()).toMatchObject({ ready: false, problems: [{ alert: "ProcessUnhealthy" }] });
+  why = null;
+  expect(await ask()).toMatchObject({ ready: true, problems: [] });
+});
+
 test("a readiness check that throws means not ready, and is logged", async () => {
   const failing = (): never => {
     throw new Error("inner detail");

@@ -166,9 +166,14 @@ function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]
   return { host: address.address, port: address.port };
 }
 
-function summaryOf({ starting, checks, problems, logger }: OpsServerOptions): () => Problem[] {
+/** Who shows checks beside the summary passes them. It is made anew when others fail than before. */
+function summaryOf({ starting, checks, problems, logger }: OpsServerOptions) {
   const [dated, pace] = [createOnsets(), new LogPace()];
-  let last = { atMs: Number.NEGATIVE_INFINITY, problems: [] as Problem[] };
+  let last = {
+    atMs: Number.NEGATIVE_INFINITY,
+    failing: null as string | null,
+    problems: [] as Problem[],
+  };
   const look = (): readonly Problem[] => {
     try {
       const waiting = startCheck(starting);
@@ -178,25 +183,30 @@ function summaryOf({ starting, checks, problems, logger }: OpsServerOptions): ()
       return unknownProblems(new Error("the check itself failed"));
     }
   };
-  return () => {
+  return (shown?: readonly Check[]): Problem[] => {
     const atMs = performance.now();
-    if (atMs - last.atMs > TELEMETRY_LIMITS.problemsMs.fresh)
-      last = { atMs, problems: dated(look()) };
+    const failing = shown?.flatMap(({ ok, name }) => (ok ? [] : name)).join() ?? null;
+    const isOld = atMs - last.atMs > TELEMETRY_LIMITS.problemsMs.fresh;
+    if (isOld || (failing !== null && failing !== last.failing))
+      last = { atMs, failing, problems: dated(look()) };
     return last.problems;
   };
 }
+
+type Summary = ReturnType<typeof summaryOf>;
 
 function startCheck(starting: OpsServerOptions["starting"]): Check[] | null {
   const detail = starting?.() ?? null;
   return detail === null ? null : [{ name: "started", ok: false, detail }];
 }
 
-function addRoutes(app: FastifyInstance, options: OpsServerOptions, problems: () => Problem[]) {
+function addRoutes(app: FastifyInstance, options: OpsServerOptions, problems: Summary) {
   const { api, version } = options;
   const open = { config: { access: "open", rateLimit: false } } as const;
   app.get("/health", open, () => ({ status: "ok", uptimeSeconds: process.uptime(), version }));
   app.get("/ready", open, (_request, reply) => {
-    const report: ReadyReport = { ...readyReport(options), problems: problems() };
+    const checked = readyReport(options);
+    const report: ReadyReport = { ...checked, problems: problems(checked.checks) };
     return reply.code(report.ready ? 200 : 503).send(report);
   });
   const render = sharedRendering(options.metrics);
