@@ -6,6 +6,8 @@ import type { PipelineOptions } from "./vote-pipeline-options.ts";
 const WINDOW_MS_MAX = { calm: 100, busy: 1_500 } as const;
 /** Transactions under way after a timeout. */
 const ROOM_MIN = 8;
+/** Other owners' transactions under way, while those turn out to be written already. */
+const BACKUP_ROOM_MIN = 2;
 /** Beyond it an owner counts as gone, however slow everything is. Backups that write too soon make a slow cluster slower. */
 const FIRST_BACKUP_MS_MAX = 5_000;
 /** Between two backups. */
@@ -24,6 +26,8 @@ export class CommitPace {
   #spreadMs = 0;
   /** How many transactions may be under way, like TCP's congestion window. */
   room = Number.POSITIVE_INFINITY;
+  /** The same for other owners' transactions. In a backlog every rank's time has come, and all nodes would write everything. */
+  backupRoom = BACKUP_ROOM_MIN;
 
   constructor(least: PipelineOptions) {
     this.#least = least;
@@ -39,6 +43,12 @@ export class CommitPace {
   committed(transactions: number, tookMs: number): void {
     this.commitMs.add(tookMs);
     this.room += transactions;
+  }
+
+  /** The room doubles with each round trip while backups are needed, and halves with each lost race. */
+  backedUp(hasWon: boolean): void {
+    const room = hasWon ? this.backupRoom + 1 : Math.floor(this.backupRoom / 2);
+    this.backupRoom = Math.max(room, BACKUP_ROOM_MIN);
   }
 
   /** etcd still carries out a call that timed out. Full batches sent again would keep its queue longer than the timeout for good. */

@@ -14,6 +14,8 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   readonly #urgent: Item[] = [];
   /** All ranks but the first come due so much later. */
   backupDelayMs = 0;
+  /** How many more items may be taken from all ranks but the first. */
+  backupRoom = Number.POSITIVE_INFINITY;
 
   /** Puts an item at the end of its rank. */
   push(item: Item): void {
@@ -41,11 +43,14 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
       const delayMs = rank === 0 ? 0 : this.backupDelayMs;
       let taken = 0;
       for (const { item, dueMs } of queue) {
-        if (batch.length >= max || dueMs + delayMs > nowMs) break;
+        if (batch.length >= max || !this.#isOpen(rank) || dueMs + delayMs > nowMs) break;
         taken++;
         // Back to its own rank: put off in the owner's queue it would hold up what is due there.
         if (item.dueMs + delayMs > nowMs) this.push(item);
-        else if (accept(item)) batch.push(item);
+        else if (accept(item)) {
+          batch.push(item);
+          if (rank > 0) this.backupRoom--;
+        }
       }
       if (taken > 0) queue.splice(0, taken);
     }
@@ -57,7 +62,12 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
     if (this.#urgent.length > 0) return Number.NEGATIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
     for (const [rank, [first]] of this.#ranks.entries())
-      if (first) next = Math.min(next, first.dueMs + (rank === 0 ? 0 : this.backupDelayMs));
+      if (first && this.#isOpen(rank))
+        next = Math.min(next, first.dueMs + (rank === 0 ? 0 : this.backupDelayMs));
     return next;
+  }
+
+  #isOpen(rank: number): boolean {
+    return rank === 0 || this.backupRoom > 0;
   }
 }

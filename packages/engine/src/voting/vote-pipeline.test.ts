@@ -230,6 +230,29 @@ describe("races", () => {
     expect([commitsOf(node), recorded()]).toEqual([2, 2]);
   });
 
+  /** The sizes of a first backup's commits of 60 ids. Its watch shows nothing, so it goes by its timers. */
+  async function backupCommits(ownersWriteFrom: number): Promise<number[]> {
+    const node = await open({});
+    node.fault = (operation) => ({ delayMs: operation === "watch" ? 60_000 : 20 });
+    const commit = vi.spyOn(node.store, "commit");
+    const ids = names(1_000).filter((id) => world.byRank(id)[1] === node);
+    for (const [i, id] of ids.slice(0, 60).entries()) {
+      node.hear(id, [0]);
+      if (i >= ownersWriteFrom) world.byRank(id)[0]?.hear(id, [0]);
+    }
+    await world.pass(59_000);
+    expect([recorded(), node.pipeline.pendingVotes]).toEqual([60, 0]);
+    return commit.mock.calls.map(([commits]) => commits.length);
+  }
+
+  test("a backup that is needed writes twice as many after each answer", async () => {
+    expect(await backupCommits(60)).toEqual([2, 4, 8, 16, 30]);
+  });
+
+  test("a backup that loses its races tries two at a time again", async () => {
+    expect(await backupCommits(14)).toEqual([2, 4, 8, 16, ...Array(15).fill(2)]);
+  });
+
   test("an equivocator can't put a backup off again and again", async () => {
     const id = idOfRank(await open({}), 1);
     await world.votes(id, "...7", 80);

@@ -60,7 +60,7 @@ export class VotePipeline {
   #troubleAtMs = Number.NEGATIVE_INFINITY;
   #votes = 0;
   /** A batch that is not full leaves no work. So the next waits for its answer, but no longer than `holdsUntilMs` (Nagle's algorithm). */
-  readonly #underWay = { batches: 0, transactions: 0, holdsUntilMs: 0 };
+  readonly #underWay = { batches: 0, transactions: 0, backups: 0, holdsUntilMs: 0 };
   /** Transactions with dissent at the head of the queue. */
   readonly #dissents = new Set<PendingTx>();
   #cancelTimer: (() => void) | null = null;
@@ -250,6 +250,7 @@ export class VotePipeline {
     const now = this.#deps.clock.monotonicMs();
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
     this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
+    this.#queue.backupRoom = this.#pace.backupRoom - this.#underWay.backups;
     for (const underWay = this.#underWay; ; ) {
       const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
@@ -260,9 +261,12 @@ export class VotePipeline {
       const batch = this.#queue.take(now, room, (tx) => this.#accept(tx));
       if (batch.length === 0) break;
       underWay.holdsUntilMs = now + (batch.length < room ? this.#pace.holdMs : 0);
+      const backups = batch.filter(({ rank }) => rank > 0).length;
+      underWay.backups += backups;
       underWay.batches++;
       underWay.transactions += batch.length;
       void this.#run(batch).finally(() => {
+        underWay.backups -= backups;
         underWay.batches--;
         underWay.transactions -= batch.length;
         this.#flush();
@@ -337,6 +341,7 @@ export class VotePipeline {
     const again: PendingTx[] = [];
     for (const [i, entry] of sent.entries()) {
       const outcome = outcomes[i] as CommitOutcome;
+      if (entry.tx.rank > 0) this.#pace.backedUp(outcome.kind === "committed");
       if (outcome.kind === "committed") {
         const writes = entry.decision.writes as TxWrites;
         view.adoptCommit(entry.base, writes, outcome.revision);
