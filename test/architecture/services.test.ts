@@ -10,6 +10,12 @@ it.each(units)("systemd never gives up on %s, however long an outage lasts", (na
   expect(settings).toContain("Restart=always");
 });
 
+it.each(units)("%s looks up names as the containers do", (name) => {
+  const { node } = parse(read("deploy/trustee/compose.yml")).services;
+  expect(read(name)).toContain(`UV_THREADPOOL_SIZE=${node.environment.UV_THREADPOOL_SIZE} `);
+  expect(read(name)).toContain(`"RES_OPTIONS=${node.dns_opt.join(" ")}"`);
+});
+
 it("compose starts every service again that is meant to run, and every task that failed", () => {
   const { services } = parse(read("docker-compose.yml"), { merge: true });
   const isAwaited = (name: string): boolean =>

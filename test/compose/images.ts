@@ -19,7 +19,7 @@ interface ImageRequest {
 
 const SUITE = "bookworm";
 const SERVERS = ["etcd", "postgres", "prometheus", "alertmanager", "nginx"] as const;
-const BUILD_MS = 600_000;
+export const BUILD_MS = 600_000;
 
 /**
  * Builds our images, and stand-ins for the others unless those are to be pulled.

@@ -58,10 +58,7 @@ const program = new Command("test:compose")
     "Builds the images, runs docker-compose.yml on a real engine, breaks it, stops it, and looks at it.",
   )
   .option("--keep", "leave the stack running after the checks, until Ctrl-C")
-  .option(
-    "--all-recipes",
-    "type all container recipes of docs/TRUSTEE.md, not only join and upgrade",
-  )
+  .option("--all-recipes", "type all recipes of docs/TRUSTEE.md, for containers and for systemd")
   .option("--pull", "use the official images, pulled, instead of stand-ins from Debian's packages")
   .option("--no-install", "install no engine where there is none (root on Debian)")
   .option("--json", "print one JSON document")

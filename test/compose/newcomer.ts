@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
-import { chown, copyFile, mkdir } from "node:fs/promises";
+import { chown, copyFile, mkdir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { createNodeClient } from "@quorate/api";
 import { freePort } from "@quorate/devkit";
 import type { Engine } from "./engine.ts";
 import { buildFlags } from "./images.ts";
@@ -8,15 +9,19 @@ import { ROOT, run } from "./program.ts";
 import { type Line, recipe } from "./recipes.ts";
 import { type Scene, until } from "./scenario.ts";
 
-export type Machine = Awaited<ReturnType<typeof openMachine>>;
+/** What the other trustees see of a newcomer, in a container or under systemd. */
+export interface Newcomer {
+  readCard(): Promise<string>;
+  vote(txId: string): Promise<unknown>;
+}
 
 /** Neither is the image's own user. */
 export const USERS = { first: 4_242, second: 4_343 } as const;
 export const IS_ROOT = process.getuid?.() === 0;
-const COMMAND_MS = 180_000;
+export const COMMAND_MS = 180_000;
 
 /** The start of the names of the newcomer's containers and image. */
-const nameOf = (project: string): string => `${project}-frida`;
+export const nameOf = (project: string): string => `${project}-frida`;
 
 /**
  * A newcomer's machine: a directory, a user and a shell. Lines are typed as the page has them, except for:
@@ -86,8 +91,20 @@ export async function openMachine(scene: Scene, which: keyof typeof USERS) {
     return run(program, [...words, `${script}\n${typed}`], options);
   };
 
-  /** Each line has to work: at once, or in the end where its comment says "repeat until". */
-  async function type(lines: readonly Line[]): Promise<void> {
+  const read = async (file: string) => await readFile(join(directory, "node", file), "utf8");
+  /** As the newcomer's program does, through the published port. */
+  async function vote(txId: string): Promise<void> {
+    const token = (await read("vote.token")).trim();
+    await createNodeClient({ url: `http://127.0.0.1:${ports.api}`, token }).vote(txId, "42");
+  }
+
+  const type = typist(scene, attempt);
+  return { directory, ports, attempt, type, vote, readCard: () => read("card.json") };
+}
+
+/** Each line has to work: at once, or in the end where its comment says "repeat until". */
+export function typist(scene: Scene, attempt: (line: Line) => ReturnType<typeof run>) {
+  return async (lines: readonly Line[]): Promise<void> => {
     for (const line of lines) {
       let said = "";
       const works = async (): Promise<boolean> => {
@@ -101,9 +118,7 @@ export async function openMachine(scene: Scene, which: keyof typeof USERS) {
           throw new Error(said, { cause });
         });
     }
-  }
-
-  return { directory, ports, attempt, type };
+  };
 }
 
 /** A recipe of two blocks. No block of the page may stay untyped. */

@@ -1,13 +1,13 @@
 import { strict as assert } from "node:assert";
 import { existsSync } from "node:fs";
-import { chown, copyFile, cp, readFile, rename } from "node:fs/promises";
+import { chown, copyFile, cp, rename } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { createNodeClient } from "@quorate/api";
 import { parseInspect } from "./container-state.ts";
-import { containersOf, IS_ROOT, type Machine, openMachine, twoBlocks, USERS } from "./newcomer.ts";
+import { containersOf, IS_ROOT, type Newcomer, openMachine, twoBlocks, USERS } from "./newcomer.ts";
 import { speaksNoise } from "./port-scan.ts";
-import { countCommands, recipe } from "./recipes.ts";
+import { countCommands, recipe, systemdRecipe } from "./recipes.ts";
 import { clientOf, recordOnChain, type Scene, type Steps, TRUSTEES, until } from "./scenario.ts";
+import { COMMIT, installHost, openHost, REPOSITORY } from "./systemd-host.ts";
 
 /** One fewer than the threshold: their votes and their signatures need one more. */
 const THREE = TRUSTEES.slice(0, 3);
@@ -85,12 +85,9 @@ export const MORE_RECIPE_STEPS: Steps = {
     return decided;
   },
   "it leaves, and comes back with new keys": async (scene) => {
-    const [propose, drain] = twoBlocks("Leave");
     const machine = await openMachine(scene, "second");
-    await machine.type(["docker compose up -d", ...propose]);
-    await approve(scene, { isTrustee: false });
-    await machine.type(drain);
-    assert.deepEqual(await containersOf(scene.engine, scene.project), []);
+    await machine.type(["docker compose up -d"]);
+    await leaveContainer(scene);
     await machine.type(recipe("Replace the keys").flat());
     await admit(scene, machine);
     await machine.type(["docker compose exec node quorate healthcheck --ready # repeat until"]);
@@ -98,6 +95,90 @@ export const MORE_RECIPE_STEPS: Steps = {
     return await decides(scene, machine, "new-keys");
   },
 };
+
+const UNIT = "quorate-node@frida";
+const PROCESS = `/proc/$(systemctl show -P MainPID ${UNIT})`;
+const STATE = `systemctl show -P ActiveState ${UNIT}; systemctl show -P UnitFileState ${UNIT}`;
+
+/** The recipes for systemd, after those for containers. Each ends when the node is ready. */
+export const SYSTEMD_STEPS: Steps = {
+  "systemd: Quorate is installed from a clone": async (scene) => {
+    await installHost(scene);
+    return `${countCommands(systemdRecipe("Install"))} commands`;
+  },
+  "systemd: a trustee joins, and its node runs in the unit's sandbox": async (scene) => {
+    await leaveContainer(scene);
+    const host = openHost(scene, "old");
+    await host.boot();
+    await host.put(join(scene.clusterDirectory, "trustee-1", "node.json"), "other.json");
+    await host.put(join(scene.clusterDirectory, "frida"), "received");
+    await typeAround(host, "Join", () => admit(scene, host));
+    // In a container, systemd silently omits a sandbox that it can't make.
+    assert.match(await host.ask(`cat ${PROCESS}/mounts`), /^\S+ \S+\/frida\/node.key \S+ ro,/m);
+    assert.equal(await host.ask(`stat -c %U ${PROCESS}`), "quorate");
+    return await unitDecides(scene, host, "unit-joined");
+  },
+  "systemd: an upgrade runs the new program under the new unit": async (scene) => {
+    const host = openHost(scene, "old");
+    await host.ask(`set -e; cd ${REPOSITORY}
+      echo 'process.title = "upgraded";' >> packages/node/src/main.ts
+      sed -i 's/^LimitNOFILE=.*/LimitNOFILE=4321/' deploy/systemd/quorate-node@.service
+      ${COMMIT}`);
+    await host.type(systemdRecipe("Upgrade"));
+    assert.equal(await host.ask(`cat ${PROCESS}/comm`), "upgraded");
+    assert.match(await host.ask(`cat ${PROCESS}/limits`), /open files +4321 /);
+    return await unitDecides(scene, host, "unit-upgraded");
+  },
+  "systemd: it moves to another machine": async (scene) => {
+    const [old, next] = [openHost(scene, "old"), openHost(scene, "new")];
+    const lines = systemdRecipe("Move");
+    const there = lines.indexOf("# On the new machine:");
+    await old.type(lines.slice(0, there));
+    assert.equal(await old.ask(`${STATE}; ls /var/lib/quorate`), "inactive\ndisabled");
+    const archive = join(dirname(scene.clusterDirectory), "frida.tgz");
+    await old.get("frida.tgz", archive);
+    await old.remove();
+    await next.boot();
+    await next.put(archive, "frida.tgz");
+    await next.type(lines.slice(there));
+    return await unitDecides(scene, next, "unit-moved");
+  },
+  "systemd: it leaves, and comes back with new keys": async (scene) => {
+    const host = openHost(scene, "new");
+    const before = await host.readCard();
+    await typeAround(host, "Leave", () => approve(scene, { isTrustee: false }));
+    assert.equal(await host.ask(STATE), "inactive\ndisabled");
+    await typeAround(host, "Replace the keys", () => admit(scene, host));
+    assert.notEqual(JSON.parse(await host.readCard()).publicKey, JSON.parse(before).publicKey);
+    return await unitDecides(scene, host, "unit-new-keys");
+  },
+};
+
+type Host = ReturnType<typeof openHost>;
+
+/** Types a recipe for systemd. The others act before the line that waits for them. */
+async function typeAround(host: Host, name: string, others: () => Promise<void>): Promise<void> {
+  const lines = systemdRecipe(name);
+  const waits = lines.findIndex((line) => line.includes("# repeat until the others"));
+  await host.type(lines.slice(0, waits));
+  await others();
+  await host.type(lines.slice(waits));
+}
+
+async function unitDecides(scene: Scene, host: Host, txId: string): Promise<string> {
+  assert.equal(await host.ask(STATE), "active\nenabled");
+  await voteByThree(scene, txId);
+  return await decides(scene, host, txId);
+}
+
+async function leaveContainer(scene: Scene): Promise<void> {
+  const [propose, drain] = twoBlocks("Leave");
+  const machine = await openMachine(scene, "second");
+  await machine.type(propose);
+  await approve(scene, { isTrustee: false });
+  await machine.type(drain);
+  assert.deepEqual(await containersOf(scene.engine, scene.project), []);
+}
 
 async function containerOf({ engine, project }: Scene) {
   const ids = await containersOf(engine, project);
@@ -107,8 +188,8 @@ async function containerOf({ engine, project }: Scene) {
 }
 
 /** A trustee proposes the card on this machine, and three more approve. */
-async function admit(scene: Scene, { directory }: Machine): Promise<void> {
-  const card = await readFile(join(directory, "node", "card.json"), "utf8");
+async function admit(scene: Scene, newcomer: Newcomer): Promise<void> {
+  const card = await newcomer.readCard();
   const add = "cat > /tmp/card.json && quorate trustee add /tmp/card.json";
   await scene.stack.mustExec("trustee-4", ["sh", "-c", add], card);
   await approve(scene, { isTrustee: true });
@@ -138,10 +219,9 @@ async function voteByThree(scene: Scene, txId: string): Promise<void> {
   await Promise.all(THREE.map((name) => clientOf(scene, name).vote(txId, "42")));
 }
 
-/** Casts the fourth vote as the newcomer's program does, through the published port. */
-async function decides(scene: Scene, { directory, ports }: Machine, txId: string) {
-  const token = (await readFile(join(directory, "node", "vote.token"), "utf8")).trim();
-  await createNodeClient({ url: `http://127.0.0.1:${ports.api}`, token }).vote(txId, "42");
+/** The newcomer casts the fourth vote. */
+async function decides(scene: Scene, newcomer: Newcomer, txId: string) {
+  await newcomer.vote(txId);
   const witness = clientOf(scene, "trustee-1");
   await until(scene, `${txId} to reach the threshold`, async () => {
     const status = (await witness.transaction(txId))?.status ?? "COLLECTING";

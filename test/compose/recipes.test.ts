@@ -21,7 +21,7 @@ describe("docs/TRUSTEE.md", () => {
     expect(node.image).toBe(`\${QUORATE_IMAGE:-${tag}}`);
   });
 
-  it("has valid shell in the recipes for systemd, which no test types", () => {
+  it("has valid shell in the recipes for systemd, which only --all-recipes types", () => {
     const input = recipe("systemd").flat().join("\n");
     expect(input).toContain("systemctl");
     execFileSync("bash", ["-n"], { input });

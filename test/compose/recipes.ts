@@ -6,11 +6,24 @@ import { ROOT } from "./program.ts";
 /** One line of a recipe, with its continuations and its comment. */
 export type Line = string;
 
-/** The shell blocks under a heading of docs/TRUSTEE.md, each as its lines. */
-export function recipe(heading: string): readonly (readonly Line[])[] {
+function sectionOf(heading: string): string {
   const sections = readFileSync(join(ROOT, "docs", "TRUSTEE.md"), "utf8").split(/^## /m);
   const section = sections.find((text) => text.startsWith(`${heading}\n`));
   assert(section !== undefined, `docs/TRUSTEE.md has no section "${heading}"`);
+  return section;
+}
+
+/** The shell blocks under a heading of docs/TRUSTEE.md, each as its lines. */
+export const recipe = (heading: string) => blocksOf(sectionOf(heading));
+
+/** The block under "systemd" whose paragraph begins with this name. */
+export function systemdRecipe(name: string): readonly Line[] {
+  const [block] = blocksOf(sectionOf("systemd").split(`\n\n${name}`)[1] ?? "");
+  assert(block !== undefined, `docs/TRUSTEE.md has no recipe "${name}" for systemd`);
+  return block;
+}
+
+function blocksOf(section: string): readonly (readonly Line[])[] {
   return [...section.matchAll(/^```sh\n([^]*?)\n```/gm)].map(([, block = ""]) =>
     block.replaceAll(/\\\n\s*/g, "").split("\n"),
   );

@@ -8,7 +8,7 @@ import { findEngine } from "./engine.ts";
 import { buildImages } from "./images.ts";
 import { must, ROOT, run } from "./program.ts";
 import { removeNewcomer } from "./newcomer.ts";
-import { MORE_RECIPE_STEPS, RECIPE_STEPS } from "./recipe-steps.ts";
+import { MORE_RECIPE_STEPS, RECIPE_STEPS, SYSTEMD_STEPS } from "./recipe-steps.ts";
 import { CLUSTER_ID, STEPS, STOP_STEP, type Steps, TRUSTEES } from "./scenario.ts";
 import { openStack, type Stack } from "./stack.ts";
 
@@ -107,7 +107,7 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
       }
       return true;
     };
-    const more = options.allRecipes === true ? MORE_RECIPE_STEPS : {};
+    const more = options.allRecipes === true ? { ...MORE_RECIPE_STEPS, ...SYSTEMD_STEPS } : {};
     const isSound = await play({ ...STEPS, ...RECIPE_STEPS, ...more });
     await hold?.(stack);
     // Its connections would delay the stop of etcd.
