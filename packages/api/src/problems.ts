@@ -77,10 +77,12 @@ export const unknownProblems = ({ message }: Error): Problem[] => [
   problemOf("critical", "ProcessUnhealthy", `health is unknown: ${oneLine(message)}`),
 ];
 
+/** Stuck results follow from most other problems, whose remedies come first. */
+const placeOf = ({ severity, alert }: Problem): number =>
+  severity === "critical" ? Number(alert === "SubmissionsStuck") : 2;
+
 export const worstFirst = (problems: readonly Problem[]): Problem[] =>
-  problems.toSorted(
-    (a, b) => Number(b.severity === "critical") - Number(a.severity === "critical"),
-  );
+  problems.toSorted((a, b) => placeOf(a) - placeOf(b));
 
 /** @param since in ISO 8601 */
 export function problemOf(

@@ -91,7 +91,7 @@ function Page() {
               />
             </div>
             <div>
-              <Bans bans={state.bans} onEvidence={(id) => setOpen({ kind: "evidence", id })} />
+              <Bans bans={state.bans} isBlind={isBlind(state)} onEvidence={(id) => setOpen({ kind: "evidence", id })} />
               {submitter !== null && <Submitter view={submitter} />}
             </div>
           </div>
@@ -219,12 +219,16 @@ function Attention({ state }: { state: State }) {
   );
 }
 
+/** Without etcd a node knows only what it saw before. */
+const isBlind = ({ status }: State): boolean => status?.checks.some(({ name, ok }) => name === "etcd" && !ok) ?? true;
+
 function Tiles({ state }: { state: State }) {
   const { status, submitter, bans } = state;
   if (status === null) return null;
   const fit = status.trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const spare = fit - status.threshold;
   const counts = submitter?.status?.counts ?? null;
+  const known = (count: number) => (count === 0 && isBlind(state) ? "–" : count);
   const quarantined = counts?.["QUARANTINED"] ?? 0;
   const failing = submitter?.status?.checks.filter(({ ok }) => !ok) ?? [];
   return (
@@ -235,8 +239,8 @@ function Tiles({ state }: { state: State }) {
         note={spare < 0 ? `${-spare} too few for a decision` : `${status.threshold} needed, ${spare} to spare`}
         tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"}
       />
-      <Tile label="Awaiting a vote or their deadline" value={status.openTransactions} note={`votes not recorded yet: ${status.pendingVotes}`} />
-      <Tile label="Bans" value={bans.length} tone={bans.length > 0 ? "bad" : "good"} />
+      <Tile label="Awaiting a vote or their deadline" value={known(status.openTransactions)} note={`votes not recorded yet: ${status.pendingVotes}`} />
+      <Tile label="Bans" value={known(bans.length)} tone={bans.length > 0 ? "bad" : isBlind(state) ? "warn" : "good"} />
       <Tile
         label="On chain"
         value={counts?.["FINALIZED"] ?? "–"}

@@ -105,13 +105,13 @@ export function Transactions(props: {
   );
 }
 
-export function Bans({ bans, onEvidence }: { bans: readonly Ban[]; onEvidence: (id: string) => void }) {
+export function Bans({ bans, isBlind, onEvidence }: { bans: readonly Ban[]; isBlind: boolean; onEvidence: (id: string) => void }) {
   return (
     <Section id="bans" title="Bans" aside={bans.length === 0 ? "" : `${bans.length}`}>
       <Table
         kind="cards"
         rows={bans}
-        empty="Nobody is banned."
+        empty={isBlind ? "Unknown while etcd is away." : "Nobody is banned."}
         attributesOf={({ peerId, nodeId }) => ({ key: peerId, "data-ban": nodeId ?? peerId })}
         columns={{
           Who: ({ peerId, nodeId }) => <span title={peerId}>{nodeId ?? short(peerId)}</span>,

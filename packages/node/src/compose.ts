@@ -44,7 +44,7 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
-import { addProblemRoute, createWaits, problemsOf } from "./http/problems.ts";
+import { addProblemRoute, createWaits, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
@@ -148,6 +148,8 @@ export function composeNode(
   );
   const watching = new AbortController();
   const waitsMs = createWaits(node.view, clock);
+  const link = { submitter, nowMs: () => clock.monotonicMs() };
+  const heard = hearSubmitter(link);
   const server = createOpsServer({
     ...api,
     ...shared,
@@ -156,6 +158,7 @@ export function composeNode(
     version,
     starting: () => startUp.problem,
     checks: () => node.checks(),
+    heard: heard.soon,
     problems: () => {
       const others = { waitsMs, missing: node.missingConfirmations, nowMs: clock.nowMs() };
       return problemsOf(statusJson(routes), others);
@@ -166,9 +169,8 @@ export function composeNode(
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
     addRoutes(app, routes);
-    const link = { submitter, nowMs: () => clock.monotonicMs() };
     addSubmitterRoutes(app, link);
-    addProblemRoute({ app, problems: server.problems }, link);
+    addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
     addStaticPage(app, dashboardAssets());
   });

@@ -108,7 +108,7 @@ async function problemsOf(context: SubmitterApiContext) {
     const cause = `submissions are quarantined: ${counts.QUARANTINED}`;
     problems.push(problemOf("critical", "SubmissionsQuarantined", cause));
   }
-  if (state?.frozen) {
+  if (state?.frozen && !problems.some(({ cause }) => cause.includes("the sender is frozen"))) {
     const cause = `the sender is frozen, and signs nothing new: ${state.frozen.reason}`;
     problems.push(problemOf("critical", "SubmissionsStuck", cause, isoTime(state.frozen.sinceMs)));
   }

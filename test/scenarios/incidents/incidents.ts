@@ -22,8 +22,10 @@ interface Incident {
   readonly name: string;
   readonly alert: AlertName;
   readonly cause: RegExp;
-  /** Whose `doctor` names it too. Default: the first node's. A submitter that is gone can't tell. */
-  readonly doctor?: "submitter" | null;
+  /** What the page must not claim to know meanwhile. */
+  readonly unknown?: RegExp;
+  /** So long it can't be told from normal life, in ms. */
+  readonly patienceMs?: number;
   /** @returns ends it */
   begin(cluster: Cluster, disk: string): Promise<() => Promise<unknown>>;
 }
@@ -44,6 +46,7 @@ const INCIDENTS: readonly Incident[] = [
     name: "etcd-frozen",
     alert: "EtcdClusterUnhealthy",
     cause: /^trustee-1, etcd: /,
+    unknown: /Nobody is banned|Bans\s*0/,
     begin: async ({ servers }) => {
       const member = servers.etcd.members[0]!;
       await member.pause();
@@ -53,7 +56,6 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "postgres-stopped",
     alert: "PostgreSQLDown",
-    doctor: "submitter",
     cause: /^the submitter says: postgres: /,
     begin: async ({ servers: { postgres } }) => {
       await postgres.stop();
@@ -62,7 +64,6 @@ const INCIDENTS: readonly Incident[] = [
   },
   {
     name: "submitter-gone",
-    doctor: null,
     alert: "ProcessUnhealthy",
     cause: /^the submitter does not answer /,
     begin: async ({ submitter }) => {
@@ -73,12 +74,22 @@ const INCIDENTS: readonly Incident[] = [
   {
     name: "account-empty",
     alert: "SubmitterLowBalance",
-    doctor: "submitter",
     cause: /pays for no transaction: fund 0x/,
     begin: async ({ places: { rpcUrl, senderAddress } }) => {
       const had = await jsonRpc(rpcUrl, "eth_getBalance", [senderAddress, "latest"]);
       await jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, "0x0"]);
       return () => jsonRpc(rpcUrl, "anvil_setBalance", [senderAddress, had]);
+    },
+  },
+  {
+    name: "chain-halted",
+    alert: "SubmissionsStuck",
+    cause: /the chain stands still/,
+    patienceMs: 45_000,
+    begin: async ({ nodes, places: { rpcUrl } }) => {
+      await jsonRpc(rpcUrl, "evm_setIntervalMining", [0]);
+      await Promise.all(nodes.map((node) => createNodeClient(node).vote("waits", "7")));
+      return () => jsonRpc(rpcUrl, "evm_setIntervalMining", [1]);
     },
   },
   {
@@ -139,10 +150,15 @@ async function play(incident: Incident, context: ScenarioContext) {
     stepsDirectory: null,
     placeOf: (name) => (name === "trustee-1" ? { settings } : {}),
   });
-  const look = await openViews(cluster.nodes[0]!, context);
+  const { look, page } = await openViews(cluster.nodes[0]!, context);
   const problems: string[] = [];
   const detail: Record<string, unknown> = {};
-  const comes = async (what: string, holds: (said: readonly Said[]) => boolean, fromMs: number) => {
+  const comes = async (
+    what: string,
+    holds: (said: readonly Said[]) => boolean,
+    fromMs: number,
+    moreMs = 0,
+  ) => {
     let views = { page: [] as Said[], status: [] as Said[] };
     const isSo = async () => {
       // As a supervisor would: a submitter that has lost its lease ends.
@@ -150,9 +166,11 @@ async function play(incident: Incident, context: ScenarioContext) {
       views = await look();
       return holds(views.status) && isDeepStrictEqual(views.page, views.status);
     };
-    const came = await within(fromMs + WITHIN_MS - performance.now(), isSo, { pollMs: 1_000 });
+    const came = await within(fromMs + moreMs + WITHIN_MS - performance.now(), isSo, {
+      pollMs: 1_000,
+    });
     detail[what] = { afterMs: Math.round(performance.now() - fromMs), ...views };
-    if (!came) problems.push(`not ${what} within 30 s: ${JSON.stringify(views)}`);
+    if (!came) problems.push(`not ${what} in time: ${JSON.stringify(views)}`);
   };
   const isCalm = (said: readonly Said[]): boolean => said.length === 0;
   const isNamed = ({ alert, cause, remedy }: Said): boolean =>
@@ -161,12 +179,16 @@ async function play(incident: Incident, context: ScenarioContext) {
   const end = await incident.begin(cluster, disk);
   let endedMs: number;
   try {
-    await comes("named", (said) => said.some(isNamed), performance.now());
-    const asked = incident.doctor === "submitter" ? cluster.submitter : cluster.nodes[0]!;
-    const checks = incident.doctor === null ? null : await doctorOf(asked);
+    await comes("named", (said) => said.some(isNamed), performance.now(), incident.patienceMs);
+    const { unknown } = incident;
+    const isHonest = async () =>
+      (await page.locator("body").textContent())?.match(unknown!) === null;
+    if (unknown && !(await within(5_000, isHonest))) problems.push(`the page says ${unknown}`);
+    // It prints what `/ready` says.
+    const checks = await doctorOf(cluster.nodes[0]!);
     const isTold = ({ name, advice, detail: text }: DoctorSaid): boolean =>
       name === incident.alert && advice === REMEDIES[incident.alert] && text.includes(", since ");
-    if (checks?.some(isTold) === false) problems.push(`not in doctor: ${JSON.stringify(checks)}`);
+    if (!checks.some(isTold)) problems.push(`not in doctor: ${JSON.stringify(checks)}`);
   } finally {
     endedMs = performance.now();
     await end();
@@ -205,7 +227,7 @@ async function openViews(node: LocalApp, context: ScenarioContext) {
   const access = ["--node", node.url, "--token-file", join(node.configFile, "../vote.token")];
   const command = [...appCommand("@quorate/cli"), "status", ...access];
   const env = { ...process.env, NO_COLOR: "1" };
-  return async () => {
+  const look = async () => {
     const { stdout } = await run(process.execPath, command, { env });
     const parts = await page.locator("#attention li > :is(a, b, .remedy)").allTextContents();
     return {
@@ -213,6 +235,7 @@ async function openViews(node: LocalApp, context: ScenarioContext) {
       page: saidBy(parts.join("\n"), /(.+)\n(.+)\n(.+)/g),
     };
   };
+  return { look, page };
 }
 
 /** A folder for a journal. Where it is to fill up, it is a small file system. */

@@ -19,8 +19,8 @@ const doctor = command({
     `quorate doctor --config node.json --json | jq '.checks[] | select(.level != "ok")'`,
   ],
   notes: `Run it as the user, and on the machine, that the process runs as and on. It changes nothing and
-sends nothing. Exit code 1 when a check failed; a warning alone is 0. It ends with the running
-process's own problems. For those of the whole cluster, run quorate status.`,
+sends nothing. Exit code 1 when a check failed; a warning alone is 0. It ends with the problems
+that the running process reports. A node reports those of its submitter too.`,
   run: async ({ config, set }, out) => {
     const file = config || (process.env["QUORATE_CONFIG"] ?? null);
     if (file === null && set.length === 0 && process.env["QUORATE_CLUSTER_ID"] === undefined)

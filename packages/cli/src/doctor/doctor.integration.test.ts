@@ -31,13 +31,14 @@ const submissions = (...argv: string[]) =>
   quorate("submissions", ...argv, "--submitter", submitter.url);
 
 it("finds nothing wrong with a running node, nor with a running submitter", async () => {
-  const healthy = await ofNode();
-  expect(healthy).toMatchObject({ failed: [], warned: [], told: [] });
-  expect(healthy.text).toContain("ok problems: the process reports none");
-  expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
   // A leader just elected, and the history of the start, take a moment.
   const calm = { failed: [], warned: [], told: [] };
   await expect.poll(() => ofSubmitter(), within(30_000)).toMatchObject(calm);
+  // A node tells what its submitter said up to a second ago.
+  await expect.poll(() => ofNode(), within(5_000)).toMatchObject(calm);
+  const healthy = await ofNode();
+  expect(healthy.text).toContain("ok problems: the process reports none");
+  expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);
   const printed = await quorate("doctor", "--config", submitter.configFile, "--json");
   expect(printed).toMatchObject({ code: 0, stderr: "" });
   expect(JSON.parse(printed.stdout).ok).toBe(true);
@@ -64,6 +65,7 @@ it("names an etcd that can't be reached, and what could not be checked without i
   expect(text).toContain("node.json, --set etcd.hosts)");
   const names = ["cluster", "contract", "membership", "clock", "peers", "versions"];
   expect(warned).toEqual(only(...names.map((name) => new RegExp(`^warn ${name}:`))));
+  expect(text).not.toContain("no other node is up");
 });
 
 const { url } = servers.postgres;
@@ -129,6 +131,9 @@ it("freeze holds a queued value back and the doctor says so; unfreeze lets it th
   await expect
     .poll(async () => (await ofSubmitter()).told, within(30_000))
     .toEqual(only(/^fail SubmissionsStuck: .*frozen.*, since .* → Start or unfreeze/));
+  await expect
+    .poll(async () => (await ofNode()).told, within(30_000))
+    .toEqual(only(/^fail SubmissionsStuck: the submitter says: .*frozen/));
   expect((await submissions("show", "tx-0")).stdout).toContain("nothing is signed for it");
   expect(await submissions("retry", "tx-0", "-r", "haste")).toEqual(failure(1, "NOT_QUARANTINED"));
 

@@ -68,7 +68,7 @@ export async function lookAtEtcd(
     clock: checkClock(readings.flatMap((reading) => (reading.ok ? [reading.value] : []))),
     versions: presence.ok ? checkVersions(others) : notChecked("versions", presence.problem),
     config,
-    others,
+    others: presence.ok ? { ...presence, value: others } : presence,
     own: live.find(({ peerId }) => peerId === self),
   };
 }

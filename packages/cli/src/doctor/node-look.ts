@@ -11,7 +11,7 @@ import {
   type TallyStore,
 } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
-import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
+import { check, type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import {
@@ -53,7 +53,9 @@ export async function lookAtNode(
     await checkContract(settings, look.config, chain).finally(() => chain.stop()),
     await checkMembership(settings.nodeId, peerId, look.config, tally),
     look.clock,
-    checkPeers(await Promise.all(look.others.map(reach))),
+    look.others.ok
+      ? checkPeers(await Promise.all(look.others.value.map(reach)))
+      : notChecked("peers", look.others.problem),
     look.versions,
     ...(runsHere ? await askProblems(api) : []),
   ];

@@ -17,7 +17,7 @@ it("the node serves the routes of its contract and no others, and tells that con
     addEventRoute(app, {} as EventFeed);
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
-    addProblemRoute({ app, problems: () => [] }, {} as SubmitterLinkContext);
+    addProblemRoute({ app, problems: () => [] }, async () => []);
   });
   const document = await server.app.inject({ url: "/v1/openapi.json", headers: server.headers });
   expect(document.json()).toEqual(openApiDocument(NODE_API, "0"));

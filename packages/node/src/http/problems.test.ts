@@ -52,6 +52,11 @@ test("results that no submitter takes are a problem, also without a link to it",
   ]);
 });
 
+test("the cause of stuck results comes before them", () => {
+  const alerts = said([], { decidedAtMs: [0], missing: 1 }).map(({ alert }) => alert);
+  expect(alerts).toEqual(["StoreTampered", "SubmissionsStuck"]);
+});
+
 test("a result waits from when this node first saw it, and anew after it was gone", () => {
   const world = { ids: ["a"], nowMs: 0 };
   const view = { withStatus: () => world.ids.map(txIdOf) };

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   type AlertName,
   NODE_API,
@@ -11,7 +12,12 @@ import { isoTime, type TxId, type TxStatus } from "@quorate/core";
 import type { TallyView } from "@quorate/engine";
 import type { Clock } from "@quorate/ports";
 import { createOnsets, type OpsServer, serve } from "@quorate/telemetry";
-import { problemsOfSubmitter, type SubmitterLinkContext, shared } from "./submitter-routes.ts";
+import {
+  problemsOfSubmitter,
+  type SubmitterLink,
+  type SubmitterLinkContext,
+  shared,
+} from "./submitter-routes.ts";
 
 /** As the alert ClockSkew has it. */
 const CLOCK_OFFSET_MS = 2_000;
@@ -20,13 +26,23 @@ const UNCLAIMED_MS = 20_000;
 /** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
 const UNCONFIRMED_MS = 3_600_000;
 
+/** A probe of `/ready` waits no longer for the submitter, in ms. Then it gets the answer before. */
+const PROBE_MS = 200;
+
+/** The submitter's problems, each with its beginning. */
+export function hearSubmitter(link: SubmitterLinkContext) {
+  const dated = createOnsets();
+  let last: readonly Problem[] = [];
+  const ask = async (to: SubmitterLink) => (last = dated(await problemsOfSubmitter(to)));
+  const probe = shared(link, (to) => Promise.race([ask(to), sleep(PROBE_MS)]));
+  return { fresh: shared(link, ask), soon: () => probe().then(() => last) };
+}
+
 /** `GET /v1/problems`: the node's own problems, and the submitter's. */
 export function addProblemRoute(
   { app, problems }: Pick<OpsServer, "app" | "problems">,
-  link: SubmitterLinkContext,
+  ofSubmitter: () => Promise<readonly Problem[]>,
 ): void {
-  const dated = createOnsets();
-  const ofSubmitter = shared(link, (to) => problemsOfSubmitter(to).then(dated));
   serve(app, NODE_API.routes.problems, async () => {
     const heard = await ofSubmitter();
     return { problems: worstFirst([...problems(), ...heard]) };

@@ -4,6 +4,7 @@ import { addStaticPage } from "@quorate/telemetry";
 import { loopbackServer } from "@quorate/testkit";
 import { expect, it } from "vitest";
 import { testServer } from "../testing/test-server.ts";
+import { hearSubmitter } from "./problems.ts";
 import { addSubmitterRoutes, problemsOfSubmitter, type SubmitterLink } from "./submitter-routes.ts";
 
 const says =
@@ -68,9 +69,10 @@ async function begin(link: Partial<SubmitterLink> = {}) {
     world.answer(request, response);
   });
   const { app, headers, addRoutes } = testServer();
+  const submitter = { url, token: "qrt_x", explorerUrl: null, ...link };
+  const context = { submitter, nowMs: () => world.nowMs };
   addRoutes((scope) => {
-    const submitter = { url, token: "qrt_x", explorerUrl: null, ...link };
-    addSubmitterRoutes(scope, { submitter, nowMs: () => world.nowMs });
+    addSubmitterRoutes(scope, context);
     addStaticPage(scope, [{ path: "/", contentType: "text/html", body: "<p>page</p>" }]);
   });
   const overview = async () => (await app.inject({ url: "/v1/submitter", headers })).json();
@@ -79,7 +81,7 @@ async function begin(link: Partial<SubmitterLink> = {}) {
     return [response.statusCode, response.json().error?.code];
   };
   const problems = () => problemsOfSubmitter({ url, token: null, explorerUrl: null });
-  return { app, problems, world, overview, submission };
+  return { app, problems, world, overview, submission, heard: hearSubmitter(context) };
 }
 
 it("passes on what the submitter says, with the token, and asks it once a second however many pages ask", async () => {
@@ -106,7 +108,7 @@ it.each([
   [502, /^the submitter answers HTTP 502$/, "<html>"],
   [200, /is not readable/, "{}"],
   [200, /is not readable/, "<html>"],
-  [302, /does not answer/, ""],
+  [302, /answers HTTP 302/, ""],
   [200, /does not answer/, JSON.stringify("x".repeat(2_000_000))],
 ])(
   "of HTTP %i it says %s, and is led nowhere else with the token",
@@ -163,6 +165,15 @@ it("a lying submitter gets ten marked lines, and gives no advice", async () => {
     remedy: expect.stringContaining("quorate doctor"),
     since: null,
   });
+});
+
+it("a probe does not wait for a submitter that hangs, and gets the answer before", async () => {
+  const { world, heard } = await begin();
+  world.answer = says(500, "");
+  const before = await heard.fresh();
+  expect(before).toMatchObject([{ cause: "the submitter answers HTTP 500" }]);
+  world.answer = () => {};
+  expect(await heard.soon()).toEqual(before);
 });
 
 it("without a submitter it says so", async () => {

@@ -1,3 +1,5 @@
+import { get as getHttp, type IncomingMessage } from "node:http";
+import { get as getHttps } from "node:https";
 import {
   NODE_API,
   oneLine,
@@ -109,18 +111,13 @@ async function ask<Body>(
   schema: { safeParse(json: unknown): { readonly data?: Body | undefined } },
 ): Promise<Answered<Body>> {
   try {
-    const response = await fetch(`${url}${path}`, {
-      headers: token === null ? {} : { authorization: `Bearer ${token}` },
-      // Not to be led elsewhere, with a token.
-      redirect: "error",
-      signal: AbortSignal.timeout(TIMEOUT_MS),
-    });
-    const { status: httpStatus } = response;
+    const response = await get(`${url}${path}`, token);
+    const httpStatus = response.statusCode ?? 0;
     const read = parseJson(await bounded(response), "the answer", ok);
     const json = read.ok ? read.value : null;
-    const body = response.ok ? schema.safeParse(json).data : undefined;
+    const body = httpStatus === 200 ? schema.safeParse(json).data : undefined;
     if (body !== undefined) return { ok: true, body };
-    if (response.ok)
+    if (httpStatus === 200)
       return { ok: false, httpStatus, problem: "the submitter's answer is not readable" };
     const problem =
       httpStatus === 401 || httpStatus === 403
@@ -139,11 +136,22 @@ function reasonIn(json: unknown): string {
   return typeof message === "string" ? `: ${oneLine(message)}` : "";
 }
 
-async function bounded(response: Response): Promise<string> {
-  const decoder = new TextDecoder();
+/** It follows no redirect. Not by fetch, which would cost every idle node time and memory. */
+function get(url: string, token: string | null): Promise<IncomingMessage> {
+  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+  const send = /^https:/i.test(url) ? getHttps : getHttp;
+  return new Promise((resolve, reject) => {
+    send(url, { headers, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) }, resolve)
+      .on("error", reject)
+      // After "101 Switching Protocols" there is neither a response nor an error.
+      .on("close", () => reject(new Error("no answer")));
+  });
+}
+
+async function bounded(response: IncomingMessage): Promise<string> {
   let text = "";
-  for await (const chunk of response.body ?? []) {
-    text += decoder.decode(chunk, { stream: true });
+  for await (const chunk of response.setEncoding("utf8")) {
+    text += chunk;
     if (text.length > BYTES_MAX) throw new Error("the answer is too large");
   }
   return text;

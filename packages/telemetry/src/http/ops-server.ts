@@ -11,6 +11,7 @@ import {
   Refusal,
   refuse,
   unknownProblems,
+  worstFirst,
 } from "@quorate/api";
 import { LIMITS, LogPace } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
@@ -38,6 +39,8 @@ export interface OpsServerOptions {
   readonly checks: () => readonly Check[];
   /** What this process sees wrong without asking another. Default: its failing checks. */
   readonly problems?: () => readonly Problem[];
+  /** What other processes last told of themselves, for GET /ready. It must not reject, nor take long. */
+  readonly heard?: () => Promise<readonly Problem[]>;
   /** Why nothing else can be served yet; null once it can, which is the default. */
   readonly starting?: () => string | null;
   /** Who may do what. */
@@ -136,7 +139,8 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
       if (stopping) throw new TelemetryError("STOPPED", "a stopped server is not started again");
-      looking ??= setInterval(problems, TELEMETRY_LIMITS.problemsMs.look).unref();
+      const look = () => [problems(), options.heard?.()];
+      looking ??= setInterval(look, TELEMETRY_LIMITS.problemsMs.look).unref();
       started ??= listen(app, options);
       await started;
     },
@@ -204,9 +208,11 @@ function addRoutes(app: FastifyInstance, options: OpsServerOptions, problems: Su
   const { api, version } = options;
   const open = { config: { access: "open", rateLimit: false } } as const;
   app.get("/health", open, () => ({ status: "ok", uptimeSeconds: process.uptime(), version }));
-  app.get("/ready", open, (_request, reply) => {
+  app.get("/ready", open, async (_request, reply) => {
+    const heard = (await options.heard?.()) ?? [];
     const checked = readyReport(options);
-    const report: ReadyReport = { ...checked, problems: problems(checked.checks) };
+    const all = worstFirst([...problems(checked.checks), ...heard]);
+    const report: ReadyReport = { ...checked, problems: all };
     return reply.code(report.ready ? 200 : 503).send(report);
   });
   const render = sharedRendering(options.metrics);
