@@ -45,9 +45,9 @@ export class CommitPace {
     this.room += transactions;
   }
 
-  /** The room doubles with each round trip while backups are needed, and halves with each lost race. */
-  backedUp(hasWon: boolean): void {
-    const room = hasWon ? this.backupRoom + 1 : Math.floor(this.backupRoom / 2);
+  /** The room doubles with each round trip while backups are needed. A lost race is in vain only if it leaves nothing to write. */
+  recordBackup(was: "needed" | "in vain"): void {
+    const room = was === "needed" ? this.backupRoom + 1 : Math.floor(this.backupRoom / 2);
     this.backupRoom = Math.max(room, BACKUP_ROOM_MIN);
   }
 

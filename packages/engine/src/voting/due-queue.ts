@@ -15,7 +15,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   /** All ranks but the first come due so much later. */
   backupDelayMs = 0;
   /** How many more items may be taken from all ranks but the first. */
-  backupRoom = Number.POSITIVE_INFINITY;
+  backupsLeft = Number.POSITIVE_INFINITY;
 
   /** Puts an item at the end of its rank. */
   push(item: Item): void {
@@ -49,7 +49,7 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
         if (item.dueMs + delayMs > nowMs) this.push(item);
         else if (accept(item)) {
           batch.push(item);
-          if (rank > 0) this.backupRoom--;
+          if (rank > 0) this.backupsLeft--;
         }
       }
       if (taken > 0) queue.splice(0, taken);
@@ -68,6 +68,6 @@ export class DueQueue<Item extends { readonly rank: number; readonly dueMs: numb
   }
 
   #isOpen(rank: number): boolean {
-    return rank === 0 || this.backupRoom > 0;
+    return rank === 0 || this.backupsLeft > 0;
   }
 }

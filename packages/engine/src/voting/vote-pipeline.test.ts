@@ -231,17 +231,17 @@ describe("races", () => {
   });
 
   /** The sizes of a first backup's commits of 60 ids. Its watch shows nothing, so it goes by its timers. */
-  async function backupCommits(ownersWriteFrom: number): Promise<number[]> {
+  async function backupCommits(ownersWriteFrom: number, voter = 0): Promise<number[]> {
     const node = await open({});
     node.fault = (operation) => ({ delayMs: operation === "watch" ? 60_000 : 20 });
     const commit = vi.spyOn(node.store, "commit");
     const ids = names(1_000).filter((id) => world.byRank(id)[1] === node);
     for (const [i, id] of ids.slice(0, 60).entries()) {
       node.hear(id, [0]);
-      if (i >= ownersWriteFrom) world.byRank(id)[0]?.hear(id, [0]);
+      if (i >= ownersWriteFrom) world.byRank(id)[0]?.hear(id, [voter]);
     }
     await world.pass(59_000);
-    expect([recorded(), node.pipeline.pendingVotes]).toEqual([60, 0]);
+    expect([recorded(), node.pipeline.pendingVotes]).toEqual([voter === 0 ? 60 : 120, 0]);
     return commit.mock.calls.map(([commits]) => commits.length);
   }
 
@@ -251,6 +251,20 @@ describe("races", () => {
 
   test("a backup that loses its races tries two at a time again", async () => {
     expect(await backupCommits(14)).toEqual([2, 4, 8, 16, ...Array(15).fill(2)]);
+  });
+
+  test("a backup that loses its races is still needed for a vote that only it has", async () => {
+    expect(await backupCommits(0, 1)).toEqual([2, 2, 4, 4, 8, 8, 16, 16, 30, 30]);
+  });
+
+  test("the last rank writes before the deadline, however slow all is", async () => {
+    const node = await open({ rules: { deadlineMs: 3_000 }, pipeline: { staggerMs: 2_000 } });
+    node.fault = faultAt("watch", { delayMs: 60_000 });
+    for (const rank of [0, 4]) node.hear(idOfRank(node, rank), [0]);
+    await world.pass(1_000);
+    node.hear(idOfRank(node, 4), [1]);
+    await world.pass(1_600);
+    expect(recorded()).toBe(3);
   });
 
   test("an equivocator can't put a backup off again and again", async () => {

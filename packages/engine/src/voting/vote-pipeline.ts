@@ -137,7 +137,7 @@ export class VotePipeline {
     const sinceMs = this.#deps.clock.monotonicMs();
     // A backup gives each trustee's vote its time: the owner may be at work on the earlier ones.
     // A second value of the same trustee gets none, or an equivocator could put it off for ever.
-    if (tx.rank > 0 && named.length === 0) tx.dueMs = sinceMs + this.#pace.waitMs(tx.rank);
+    if (tx.rank > 0 && named.length === 0) tx.dueMs = this.#dueMs(tx.rank, sinceMs, tx.votes[0]);
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
@@ -217,13 +217,19 @@ export class VotePipeline {
     const rank = this.#rank(txId);
     const nowMs = this.#deps.clock.monotonicMs();
     this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
-    const dueMs = nowMs + this.#pace.waitMs(rank);
+    const dueMs = this.#dueMs(rank, nowMs);
     const work = { votes: [], overdueSinceMs: null, hasDissenters: false };
     const tx: PendingTx = { txId, rank, state: "WAITING", dueMs, failures: 0, ...work };
     this.#pending.set(txId, tx);
     this.#queue.push(tx);
     this.#arm(dueMs);
     return tx;
+  }
+
+  /** Half of the deadline, and a third for the watch's lag: a vote that only the last rank has must still count. */
+  #dueMs(rank: number, nowMs: number, oldest?: PendingVote): number {
+    const latestMs = (oldest?.sinceMs ?? nowMs) + this.#config.set.rules.deadlineMs / 2;
+    return Math.min(nowMs + this.#pace.waitMs(rank), latestMs);
   }
 
   #rank(txId: TxId): number {
@@ -249,8 +255,9 @@ export class VotePipeline {
   #flush(): void {
     const now = this.#deps.clock.monotonicMs();
     this.#deps.metrics.pendingVotes.set({}, this.#votes);
-    this.#queue.backupDelayMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
-    this.#queue.backupRoom = this.#pace.backupRoom - this.#underWay.backups;
+    const lagMs = this.#pace.viewLag.ms(this.#deps.view.revision, now);
+    this.#queue.backupDelayMs = Math.min(lagMs, this.#config.set.rules.deadlineMs / 3);
+    this.#queue.backupsLeft = this.#pace.backupRoom - this.#underWay.backups;
     for (const underWay = this.#underWay; ; ) {
       const free = Math.max(this.#pace.room - underWay.transactions, this.#dissents.size);
       const room = Math.min(this.#options.batchMax, free);
@@ -289,7 +296,8 @@ export class VotePipeline {
     let open = batch;
     try {
       // A lost race comes back with the fresh state, so a few turns settle it even when all nodes write at once.
-      for (let turn = 0; open.length > 0 && turn < 8; turn++) open = await this.#commitOnce(open);
+      for (let turn = 0; open.length > 0 && turn < 8; turn++)
+        open = await this.#commitOnce(open, turn > 0);
       this.#failingSinceMs = null;
       for (const tx of open) this.#retryLater(tx, "too many conflicts");
     } catch (error) {
@@ -307,7 +315,7 @@ export class VotePipeline {
   }
 
   /** One round trip. @returns the transactions that must be decided again. */
-  async #commitOnce(batch: readonly PendingTx[]): Promise<readonly PendingTx[]> {
+  async #commitOnce(batch: readonly PendingTx[], hasLost: boolean): Promise<readonly PendingTx[]> {
     const { store, view, metrics, spans, clock } = this.#deps;
     const commits: TxCommit[] = [];
     const sent: Turn[] = [];
@@ -322,6 +330,7 @@ export class VotePipeline {
       spanned?.decided(decision, base.snapshot);
       if (decision.writes === null) {
         spanned?.ended("nothing_to_write");
+        if (hasLost && tx.rank > 0) this.#pace.recordBackup("in vain");
         this.#finish(entry);
       } else {
         const seen = { bansSeen: view.revision, votesSeen: base.revision };
@@ -341,8 +350,8 @@ export class VotePipeline {
     const again: PendingTx[] = [];
     for (const [i, entry] of sent.entries()) {
       const outcome = outcomes[i] as CommitOutcome;
-      if (entry.tx.rank > 0) this.#pace.backedUp(outcome.kind === "committed");
       if (outcome.kind === "committed") {
+        if (entry.tx.rank > 0) this.#pace.recordBackup("needed");
         const writes = entry.decision.writes as TxWrites;
         view.adoptCommit(entry.base, writes, outcome.revision);
         entry.spanned?.ended("committed", outcome.revision);
