@@ -24,7 +24,7 @@ const SOURCES = [
 const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
 
 /** Writes dist/, which needs nothing but Node and can be packed by `npm pack`. Resolves to its path. */
-export async function bundleRelease() {
+export async function bundleRelease(release = join(ROOT, "dist")) {
   // A service may run from dist/, so that is replaced only at the end.
   const directory = join(CACHE, "release");
   fs.rmSync(directory, { recursive: true, force: true });
@@ -39,7 +39,6 @@ export async function bundleRelease() {
   // The native addon is this machine's.
   const needs = { engines: { node: ">=24" }, os: [process.platform], cpu: [process.arch] };
   fs.writeFileSync(join(directory, "package.json"), JSON.stringify({ ...manifest, ...needs }));
-  const release = join(ROOT, "dist");
   fs.rmSync(release, { recursive: true, force: true });
   fs.renameSync(directory, release);
   return release;

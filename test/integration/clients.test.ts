@@ -3,15 +3,22 @@ import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { createNodeClient } from "@quorate/api";
-import { beforeAll, expect, onTestFinished, test } from "vitest";
-import { soon, startWorld } from "./world.ts";
+import { appCommand } from "@quorate/localcluster";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
+import { newDirectory, soon } from "./world.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 const page = await readFile(join(ROOT, "docs/CLIENTS.md"), "utf8");
-const { directory, cluster, nodeAt } = await startWorld("clients", { trustees: 2, threshold: 2 });
+const directory = await newDirectory();
 const project = join(directory, "project");
 const run = (file: string, ...args: string[]) => promisify(execFile)(file, args, { cwd: project });
+const dev = (...argv: string[]) =>
+  run(process.execPath, ...appCommand("@quorate/cli"), "dev", ...argv);
+let urls: string[] = [];
+
+/** The second trustee votes with the packed command line. */
+const vote = (txId: string, value: string) =>
+  run(process.execPath, "node_modules/.bin/quorate", "vote", txId, value, "--node", urls[1]!);
 
 const exampleIn = (language: string): string =>
   new RegExp(`^\`\`\`${language}\n([^]*?)^\`\`\``, "m").exec(page)?.[1] ?? expect.fail(language);
@@ -22,7 +29,16 @@ beforeAll(async () => {
   const packed = await run(process.execPath, join(ROOT, "scripts/pack-client.mjs"));
   const offline = ["--offline", "--no-audit", "--cache", join(directory, "npm")];
   await run("npm", "install", ...offline, packed.stdout.trim());
-});
+  // Not into dist/, from which a service may run.
+  const release = join(ROOT, ".cache/test-release");
+  const build = `import { bundleRelease } from "${ROOT}/scripts/lib/bundler.mjs"; await bundleRelease("${release}")`;
+  await run(process.execPath, "--input-type=module", "--eval", build);
+  const file = (await run("npm", "pack", ...offline, release)).stdout.trim();
+  await run("npm", "install", ...offline, `./${file}`);
+  const { stdout } = await dev("up", "--detach", "--json", "--trustees=2", "--threshold=2");
+  urls = JSON.parse(stdout).nodes.map(({ url }: { url: string }) => url);
+}, 240_000);
+afterAll(() => dev("down"));
 
 test("the packed client has types, which the example fits and a number as value does not", async () => {
   await writeFile(join(project, "good.ts"), exampleIn("ts"));
@@ -42,14 +58,15 @@ test.for([
   "the %s example outlasts a node that is down, votes, sees the end, and follows events",
   async ([language, program, needed = program], { skip }) => {
     await run(needed, "--version").catch(() => skip(`${needed} is not installed`));
-    const [own, other] = [nodeAt(0), createNodeClient(nodeAt(1))];
     const file = join(project, `example.${language}`);
     await writeFile(file, exampleIn(language).replaceAll("tx-1", `tx-${language}`));
-    await own.stop();
-    const tokenFile = join(cluster.directory, own.nodeId, "vote.token");
-    const env = { PATH: process.env["PATH"], QUORATE_NODE: own.url, QUORATE_TOKEN_FILE: tokenFile };
+    await dev("stop", "trustee-1");
+    // The usual port may belong to another test.
+    const exports = exampleIn("sh").replace("http://127.0.0.1:7701", urls[0]!);
+    const words = ["-c", `${exports}exec "$@"`, "sh", program, file];
+    const env = { PATH: process.env["PATH"] };
     // In a group of its own, so that curl ends with its shell.
-    const child = spawn(program, [file], { env, detached: true });
+    const child = spawn("sh", words, { env, cwd: project, detached: true });
     const ended = once(child, "close");
     onTestFinished(async () => {
       if (child.exitCode === null) process.kill(-Number(child.pid), "SIGKILL");
@@ -57,10 +74,10 @@ test.for([
     });
     let printed = "";
     for (const out of [child.stdout, child.stderr]) out.on("data", (text) => (printed += text));
-    await own.start();
-    await other.vote(`tx-${language}`, "42");
+    await dev("restart", "trustee-1");
+    await vote(`tx-${language}`, "42");
     await soon(() => printed, 90_000).toMatch(/CONFIRMED.*42[^]*hello/);
-    await other.vote(`later-${language}`, "7");
+    await vote(`later-${language}`, "7");
     await soon(() => printed).toContain(`later-${language}`);
   },
 );

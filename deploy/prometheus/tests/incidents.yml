@@ -148,6 +148,19 @@ tests:
         exp_samples:
           - { labels: '{alertname="NodeBehind", severity="warning", instance="b"}', value: 1 }
       - { expr: *firing, eval_time: 10m, exp_samples: [] }
+  - name: a node is so far behind that it misses a deadline
+    interval: 15s
+    input_series:
+      - { series: 'up{job="quorate-node",instance="a"}', values: '1x64' }
+      - { series: 'submitter_leader{instance="s"}', values: '1x64' }
+      - { series: 'trustee_absent_since_timestamp_seconds{instance="a",node="t5"}', values: '0x7 120x31 0x24' }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 1m45s, exp_samples: [] }
+      - expr: *firing
+        eval_time: 2m
+        exp_samples:
+          - { labels: '{alertname="TrusteeAbsent", severity="warning", node="t5"}', value: 1 }
+      - { expr: *firing, eval_time: 10m, exp_samples: [] }
   - name: a node is behind the charter
     interval: 15s
     input_series:

@@ -78,8 +78,10 @@ export const unknownProblems = ({ message }: Error): Problem[] => [
 ];
 
 /** Stuck results follow from most other problems, whose remedies come first. */
-const placeOf = ({ severity, alert }: Problem): number =>
-  severity === "critical" ? Number(alert === "SubmissionsStuck") : 2;
+function placeOf({ severity, alert }: Problem): number {
+  if (severity === "warning") return 2;
+  return alert === "SubmissionsStuck" ? 1 : 0;
+}
 
 export const worstFirst = (problems: readonly Problem[]): Problem[] =>
   problems.toSorted((a, b) => placeOf(a) - placeOf(b));

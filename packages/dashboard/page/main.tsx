@@ -236,8 +236,8 @@ function Tiles({ state }: { state: State }) {
       <Tile
         label="Trustees that vote"
         value={`${fit} of ${status.totalNodes}`}
-        note={spare < 0 ? `${-spare} too few for a decision` : `${status.threshold} needed, ${spare} to spare`}
-        tone={spare < 0 ? "bad" : spare === 0 ? "warn" : "good"}
+        note={isBlind(state) ? "as last seen in etcd" : spare < 0 ? `${-spare} too few for a decision` : `${status.threshold} needed, ${spare} to spare`}
+        tone={spare < 0 ? "bad" : spare === 0 || isBlind(state) ? "warn" : "good"}
       />
       <Tile label="Awaiting a vote or their deadline" value={known(status.openTransactions)} note={`votes not recorded yet: ${status.pendingVotes}`} />
       <Tile label="Bans" value={known(bans.length)} tone={bans.length > 0 ? "bad" : isBlind(state) ? "warn" : "good"} />

@@ -217,7 +217,7 @@ export const nodeSchema = z.strictObject({
   submitter: z
     .strictObject({
       url: urlWithoutPassword.optional().meta({
-        help: "the submitter's HTTP API, for the web page; without it the page tells nothing of the chain",
+        help: "the submitter's HTTP API; without it the page, status and doctor tell nothing of its health",
       }),
       tokenFile: path.optional().meta({ help: "file with a token that may read there" }),
       explorerUrl: urlWithoutPassword

@@ -108,9 +108,11 @@ async function problemsOf(context: SubmitterApiContext) {
     const cause = `submissions are quarantined: ${counts.QUARANTINED}`;
     problems.push(problemOf("critical", "SubmissionsQuarantined", cause));
   }
-  if (state?.frozen && !problems.some(({ cause }) => cause.includes("the sender is frozen"))) {
-    const cause = `the sender is frozen, and signs nothing new: ${state.frozen.reason}`;
-    problems.push(problemOf("critical", "SubmissionsStuck", cause, isoTime(state.frozen.sinceMs)));
+  const { frozen = null } = state ?? {};
+  // A leader's own check tells the reason a moment later.
+  if (frozen !== null && !problems.some(({ cause }) => cause.includes(`: ${frozen.reason}`))) {
+    const cause = `the sender is frozen, and signs nothing new: ${frozen.reason}`;
+    problems.push(problemOf("critical", "SubmissionsStuck", cause, isoTime(frozen.sinceMs)));
   }
   return problems;
 }

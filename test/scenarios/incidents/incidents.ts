@@ -22,7 +22,7 @@ interface Incident {
   readonly name: string;
   readonly alert: AlertName;
   readonly cause: RegExp;
-  /** What the page must not claim to know meanwhile. */
+  /** What the page and `bans` must not claim to know meanwhile. */
   readonly unknown?: RegExp;
   /** So long it can't be told from normal life, in ms. */
   readonly patienceMs?: number;
@@ -46,7 +46,7 @@ const INCIDENTS: readonly Incident[] = [
     name: "etcd-frozen",
     alert: "EtcdClusterUnhealthy",
     cause: /^trustee-1, etcd: /,
-    unknown: /Nobody is banned|Bans\s*0/,
+    unknown: /[Nn]obody is banned|Bans\s*0|to spare/,
     begin: async ({ servers }) => {
       const member = servers.etcd.members[0]!;
       await member.pause();
@@ -135,10 +135,13 @@ const INCIDENTS: readonly Incident[] = [
   },
 ];
 
+/** One that the node sees, and one that it hears of. */
+const SHORT = ["etcd-frozen", "account-empty"];
+
 export const scenarios: readonly Scenario[] = INCIDENTS.map((incident) => ({
   name: `incident-${incident.name}`,
   summary: `the page and \`status\` report ${incident.alert} in the same words, and are calm after the end`,
-  short: false,
+  short: SHORT.includes(incident.name),
   play: (context) => play(incident, context),
 }));
 
@@ -150,7 +153,7 @@ async function play(incident: Incident, context: ScenarioContext) {
     stepsDirectory: null,
     placeOf: (name) => (name === "trustee-1" ? { settings } : {}),
   });
-  const { look, page } = await openViews(cluster.nodes[0]!, context);
+  const { look, claims } = await openViews(cluster.nodes[0]!, context);
   const problems: string[] = [];
   const detail: Record<string, unknown> = {};
   const comes = async (
@@ -181,9 +184,8 @@ async function play(incident: Incident, context: ScenarioContext) {
   try {
     await comes("named", (said) => said.some(isNamed), performance.now(), incident.patienceMs);
     const { unknown } = incident;
-    const isHonest = async () =>
-      (await page.locator("body").textContent())?.match(unknown!) === null;
-    if (unknown && !(await within(5_000, isHonest))) problems.push(`the page says ${unknown}`);
+    const isHonest = async () => unknown?.test(await claims()) !== true;
+    if (!(await within(5_000, isHonest))) problems.push(`it is said: ${unknown}`);
     // It prints what `/ready` says.
     const checks = await doctorOf(cluster.nodes[0]!);
     const isTold = ({ name, advice, detail: text }: DoctorSaid): boolean =>
@@ -235,7 +237,12 @@ async function openViews(node: LocalApp, context: ScenarioContext) {
       page: saidBy(parts.join("\n"), /(.+)\n(.+)\n(.+)/g),
     };
   };
-  return { look, page };
+  const claims = async (): Promise<string> => {
+    const words = [...appCommand("@quorate/cli"), "bans", ...access];
+    const { stdout } = await run(process.execPath, words).catch((ended) => ended);
+    return `${await page.locator("body").textContent()}\n${stdout}`;
+  };
+  return { look, claims };
 }
 
 /** A folder for a journal. Where it is to fill up, it is a small file system. */

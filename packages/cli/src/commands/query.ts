@@ -5,7 +5,7 @@ import { choice, command, flag, flagOr } from "../command.ts";
 import { CliError } from "../failure.ts";
 import { NODE, parsedBy, TX, wholeNumber } from "../options.ts";
 import { renderReceipts } from "../render/receipts.ts";
-import { renderStatus } from "../render/status.ts";
+import { isBlind, renderStatus } from "../render/status.ts";
 import { table } from "../render/table.ts";
 import { paintGrade, renderTransaction } from "../render/transaction.ts";
 import { healthFromNode } from "../submitter-health.ts";
@@ -86,7 +86,10 @@ const bans = command({
     `quorate bans --json | jq -r '.bans[] | select(.grade == "OPINION") | .nodeId'`,
   ],
   run: async ({ node }, out) => {
-    const list = await nodeClientFrom(node).bans();
+    const client = nodeClientFrom(node);
+    const list = await client.bans();
+    if (list.bans.length === 0 && isBlind(await client.status()))
+      throw new CliError(`${client.url} does not reach etcd, and may lack a ban: ask another node`);
     const rows = list.bans.map((ban) => [
       ban.nodeId ?? "-",
       ban.bannedAt,

@@ -1,6 +1,6 @@
 import { type NodeStatus, problemOf, type TransactionView, type TrusteeView } from "@quorate/api";
 import { describe, expect, it } from "vitest";
-import { healthOf } from "../submitter-health.ts";
+import { healthOf, unknownHealth } from "../submitter-health.ts";
 import { PLAIN } from "../testing/test-terminal.ts";
 import { renderStatus } from "./status.ts";
 import { fields, table } from "./table.ts";
@@ -151,5 +151,9 @@ describe("a node's status", () => {
     expect(shown).toMatch(/^submitter +not ready: account: holds 0 wei$/m);
     expect(shown).toContain("warning: two could win");
     expect(shown).not.toContain("no problems");
+    expect(shown).toContain("as last seen in etcd");
+    const quiet = { ...status, checks: [], problems: [] };
+    expect(renderStatus(quiet, healthOf([]), PLAIN)).toMatch(/could win\n\nno problems$/);
+    expect(renderStatus(quiet, unknownHealth("no link"), PLAIN)).toMatch(/may not: no link$/);
   });
 });

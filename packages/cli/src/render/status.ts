@@ -16,6 +16,10 @@ export function paintTrustee(trustee: Partial<TrusteeView>, style: Style): strin
   return trustee.online ? style.good("online") : style.warn("offline");
 }
 
+/** Without etcd a node knows only what it saw before. */
+export const isBlind = ({ checks }: Pick<NodeStatus, "checks">): boolean =>
+  checks.some(({ name, ok }) => name === "etcd" && !ok);
+
 /** A node and its cluster for a person. */
 export function renderStatus(
   status: NodeStatus & { readonly problems: readonly Problem[] },
@@ -55,6 +59,12 @@ export function renderStatus(
     const paint = severity === "critical" ? style.bad : style.warn;
     return `${paint(`${alert}: ${cause}${since === null ? "" : `, since ${since}`}`)}\n  ${remedy}`;
   });
+  if (isBlind(status))
+    warnings.push(style.warn("warning: trustees and transactions are as last seen in etcd"));
+  const calm =
+    submitter.state === "unknown"
+      ? style.warn(`this node works, but the submitter may not: ${submitter.text}`)
+      : "no problems";
   // Last, where the eye is after the command.
-  return [head, checks, trustees, ...warnings, said.join("\n") || "no problems"].join("\n\n");
+  return [head, checks, trustees, ...warnings, said.join("\n") || calm].join("\n\n");
 }

@@ -32,10 +32,16 @@ const PROBE_MS = 200;
 /** The submitter's problems, each with its beginning. */
 export function hearSubmitter(link: SubmitterLinkContext) {
   const dated = createOnsets();
-  let last: readonly Problem[] = [];
-  const ask = async (to: SubmitterLink) => (last = dated(await problemsOfSubmitter(to)));
+  let last = { askedMs: Number.NEGATIVE_INFINITY, problems: [] as readonly Problem[] };
+  async function ask(to: SubmitterLink): Promise<readonly Problem[]> {
+    const askedMs = link.nowMs();
+    const told = await problemsOfSubmitter(to);
+    // A timeout may end after the answers to later questions.
+    if (askedMs >= last.askedMs) last = { askedMs, problems: dated(told) };
+    return last.problems;
+  }
   const probe = shared(link, (to) => Promise.race([ask(to), sleep(PROBE_MS)]));
-  return { fresh: shared(link, ask), soon: () => probe().then(() => last) };
+  return { fresh: shared(link, ask), soon: () => probe().then(() => last.problems) };
 }
 
 /** `GET /v1/problems`: the node's own problems, and the submitter's. */

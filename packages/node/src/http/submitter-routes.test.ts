@@ -1,4 +1,4 @@
-import type { RequestListener } from "node:http";
+import type { RequestListener, ServerResponse } from "node:http";
 import { SUBMISSION_STATES } from "@quorate/core";
 import { addStaticPage } from "@quorate/telemetry";
 import { loopbackServer } from "@quorate/testkit";
@@ -174,6 +174,17 @@ it("a probe does not wait for a submitter that hangs, and gets the answer before
   expect(before).toMatchObject([{ cause: "the submitter answers HTTP 500" }]);
   world.answer = () => {};
   expect(await heard.soon()).toEqual(before);
+});
+
+it("a failure that comes late does not replace a newer answer", async () => {
+  const { world, heard } = await begin();
+  const held = new Promise<ServerResponse>((hold) => (world.answer = (_, one) => hold(one)));
+  const early = heard.fresh();
+  const response = await held;
+  Object.assign(world, { answer: says(200, '{"problems":[]}'), nowMs: 2_000 });
+  expect(await heard.fresh()).toEqual([]);
+  response.destroy();
+  expect(await early).toEqual([]);
 });
 
 it("without a submitter it says so", async () => {

@@ -54,7 +54,7 @@ export interface OpsServer {
   readonly app: FastifyInstance;
   /** Adds routes that also have rate limits and WebSockets. Before `start`. */
   readonly addRoutes: (add: (app: FastifyInstance) => void) => void;
-  /** The problems of GET /ready, each with its beginning. They are at most a second old. */
+  /** Its own problems, each with its beginning. They are at most a second old. */
   readonly problems: () => Problem[];
   /** Listens. Idempotent. @throws TelemetryError ADDRESS_IN_USE, LISTEN_FAILED, or STOPPED after `stop` */
   start(options?: AbortOptions): Promise<void>;
@@ -139,7 +139,10 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     start: async ({ signal } = {}) => {
       signal?.throwIfAborted();
       if (stopping) throw new TelemetryError("STOPPED", "a stopped server is not started again");
-      const look = () => [problems(), options.heard?.()];
+      const look = () => {
+        problems();
+        void options.heard?.();
+      };
       looking ??= setInterval(look, TELEMETRY_LIMITS.problemsMs.look).unref();
       started ??= listen(app, options);
       await started;
@@ -170,7 +173,7 @@ function addressOf({ server }: FastifyInstance): ReturnType<OpsServer["address"]
   return { host: address.address, port: address.port };
 }
 
-/** Who shows checks beside the summary passes them. It is made anew when others fail than before. */
+/** The summary is kept for a second, but never contradicts the checks that are `shown` beside it. */
 function summaryOf({ starting, checks, problems, logger }: OpsServerOptions) {
   const [dated, pace] = [createOnsets(), new LogPace()];
   let last = {
