@@ -25,8 +25,9 @@ const SERVERS = [
   "packages/*/src/**/*.contract.integration.test.ts",
   "packages/localcluster/src/local-cluster.integration.test.ts",
 ];
-/** Clusters under load, and the compose stack: each has the machine to itself. */
+/** Clusters under load, the compose stack, and a second `dev` on the usual ports: each has the machine to itself. */
 const ALONE = [
+  "test/integration/clients.test.ts",
   "test/scenarios/scenarios.integration.test.ts",
   "test/compose/**/*.integration.test.ts",
 ];

@@ -38,9 +38,11 @@ beforeAll(async () => {
   const { stdout } = await dev("up", "--detach", "--json", "--trustees=2", "--threshold=2");
   urls = JSON.parse(stdout).nodes.map(({ url }: { url: string }) => url);
 }, 240_000);
-afterAll(() => dev("down"));
+afterAll(() => dev("down"), 60_000);
 
-test("the packed client has types, which the example fits and a number as value does not", async () => {
+test("the packed client has types, which the example fits and a number as value does not", {
+  timeout: 60_000,
+}, async () => {
   await writeFile(join(project, "good.ts"), exampleIn("ts"));
   await writeFile(join(project, "bad.ts"), exampleIn("ts").replace('"42"', "42"));
   const types = ["--types", "node", "--typeRoots", join(ROOT, "node_modules/@types")];
@@ -56,6 +58,7 @@ test.for([
   ["bash", "bash", "curl"],
 ] as const)(
   "the %s example outlasts a node that is down, votes, sees the end, and follows events",
+  { timeout: 180_000 },
   async ([language, program, needed = program], { skip }) => {
     await run(needed, "--version").catch(() => skip(`${needed} is not installed`));
     const file = join(project, `example.${language}`);

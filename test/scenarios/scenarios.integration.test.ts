@@ -2,6 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { CHROMIUM } from "../lib/chromium.ts";
 import { say } from "../lib/command-line.ts";
 import { findScenarios } from "./lib/find-scenarios.ts";
 import type { ScenarioResult } from "./lib/report.ts";
@@ -27,8 +28,9 @@ beforeAll(async () => {
 
 afterAll(() => rm(directory, { recursive: true, force: true }));
 
-test.for(short)("$group $scenario.name: $scenario.summary", ({ scenario }) => {
+test.for(short)("$group $scenario.name: $scenario.summary", ({ scenario }, { skip }) => {
   const result = results.find(({ name }) => name === scenario.name);
   expect(result?.problems).toEqual([]);
+  if (CHROMIUM === null && scenario.name.startsWith("incident-")) skip("Chromium is not installed");
   expect(result?.ok).toBe(true);
 });

@@ -146,6 +146,7 @@ export const scenarios: readonly Scenario[] = INCIDENTS.map((incident) => ({
 }));
 
 async function play(incident: Incident, context: ScenarioContext) {
+  await context.servers({ etcdMembers: 1 });
   const disk = await diskOf(incident, context);
   const settings = [{ journalFile: join(disk, "votes.journal") }];
   const cluster = await context.cluster({
@@ -164,8 +165,8 @@ async function play(incident: Incident, context: ScenarioContext) {
   ) => {
     let views = { page: [] as Said[], status: [] as Said[] };
     const isSo = async () => {
-      // As a supervisor would: a submitter that has lost its lease ends.
-      await Promise.all(cluster.deaths.splice(0).map((app) => app.start()));
+      // As a supervisor would: a submitter that has lost its lease ends. It can't be ready before the end.
+      if (what !== "named") await Promise.all(cluster.deaths.splice(0).map((app) => app.start()));
       views = await look();
       return holds(views.status) && isDeepStrictEqual(views.page, views.status);
     };

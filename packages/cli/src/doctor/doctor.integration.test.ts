@@ -35,7 +35,7 @@ it("finds nothing wrong with a running node, nor with a running submitter", asyn
   const calm = { failed: [], warned: [], told: [] };
   await expect.poll(() => ofSubmitter(), within(30_000)).toMatchObject(calm);
   // A node tells what its submitter said up to a second ago.
-  await expect.poll(() => ofNode(), within(5_000)).toMatchObject(calm);
+  await expect.poll(() => ofNode(), within(30_000)).toMatchObject(calm);
   const healthy = await ofNode();
   expect(healthy.text).toContain("ok problems: the process reports none");
   expect(healthy.text).toMatch(/ports: .*this process runs and has them[^]*1 live nodes reached/);

@@ -226,7 +226,10 @@ export class VotePipeline {
     return tx;
   }
 
-  /** Half of the deadline, and a third for the watch's lag: a vote that only the last rank has must still count. */
+  /**
+   * At most half of the deadline, and a third for the watch's lag: a vote that only the last rank has is to count.
+   * That is no bound, for what was put off queues behind newer transactions.
+   */
   #dueMs(rank: number, nowMs: number, oldest?: PendingVote): number {
     const latestMs = (oldest?.sinceMs ?? nowMs) + this.#config.set.rules.deadlineMs / 2;
     return Math.min(nowMs + this.#pace.waitMs(rank), latestMs);
