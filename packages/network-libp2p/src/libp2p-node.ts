@@ -1,5 +1,6 @@
+import { hkdfSync } from "node:crypto";
 import { gossipsub } from "@chainsafe/libp2p-gossipsub";
-import { noise } from "@chainsafe/libp2p-noise";
+import { type ICryptoInterface, noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { type Identify, identify } from "@libp2p/identify";
 import {
@@ -169,7 +170,12 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
 /** Noise's option `crypto` would replace its key exchange too. */
 function withCipher<Noise extends object>(encrypter: Noise, cipher: Cipher | undefined): Noise {
   if (cipher === undefined) return encrypter;
-  const crypto = Reflect.get(encrypter, "crypto") as Cipher;
+  const crypto = Reflect.get(encrypter, "crypto") as Cipher & { hkdf: ICryptoInterface["getHKDF"] };
+  // Its own is JavaScript, and was half of a handshake.
+  crypto.hkdf = (chainingKey, material) => {
+    const keys = new Uint8Array(hkdfSync("sha256", material, chainingKey, "", 96));
+    return [keys.subarray(0, 32), keys.subarray(32, 64), keys.subarray(64)];
+  };
   // The text may be a list of chunks, which `subarray` joins.
   for (const name of ["encrypt", "decrypt"] as const)
     crypto[name] = (text, nonce, data, key) => cipher[name](text.subarray(), nonce, data, key);

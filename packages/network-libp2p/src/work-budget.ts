@@ -15,7 +15,10 @@ export class WorkBudget {
   readonly #share: WorkShare;
   readonly #clock: Pick<Clock, "monotonicMs">;
   /** When all that was charged is paid off. */
-  readonly #paidAtMs = new LRUCache<string, number>({ max: PARTIES_MAX });
+  readonly #paidAtMs = new LRUCache<string, number>({
+    maxSize: PARTIES_MAX,
+    sizeCalculation: () => 1,
+  });
 
   constructor(share: WorkShare, clock: Pick<Clock, "monotonicMs">) {
     this.#share = share;

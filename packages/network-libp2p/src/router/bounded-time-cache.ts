@@ -12,8 +12,10 @@ export class BoundedTimeCache<T extends NonNullable<unknown>> {
 
   /** @param onHit called when `get` finds an entry. */
   constructor(bounds: { readonly max: number; readonly ttl: number }, onHit = () => {}) {
+    // With `max`, the cache would allocate all of its entries at once.
+    const size = { maxSize: bounds.max, sizeCalculation: () => 1, ttl: bounds.ttl };
     // A duplicate does not prolong an entry's life: 60 s counts from the first sight.
-    this.#entries = new LRUCache({ ...bounds, updateAgeOnGet: false, updateAgeOnHas: false });
+    this.#entries = new LRUCache({ ...size, updateAgeOnGet: false, updateAgeOnHas: false });
     this.#onHit = onHit;
   }
 
