@@ -53,7 +53,7 @@ export function loadSettings<Schema extends z.ZodType>({
     if (found !== undefined) sources.set(path, found[0]);
     put(tree, path, meaningOf(setting, found?.[1]));
   }
-  const parsed = schema.safeParse(tree);
+  const parsed = schema.safeParse(tree, { jitless: true });
   if (!parsed.success)
     for (const issue of parsed.error.issues)
       for (const { path, message } of problemsOf(issue, settings)) {

@@ -82,6 +82,7 @@ const CHANNEL_OPTIONS = {
   "grpc.max_receive_message_length": REPLY_BYTES_MAX,
   "grpc.max_send_message_length": REPLY_BYTES_MAX,
   "grpc.enable_retries": 0,
+  "grpc.enable_channelz": 0,
   // A machine's http_proxy is for the web, and its errors would not name it.
   "grpc.enable_http_proxy": 0,
 };

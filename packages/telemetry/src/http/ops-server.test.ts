@@ -105,7 +105,8 @@ test("a request that is at fault is told why, in JSON and without a stack", asyn
   const { app } = makeServer();
   app.post("/echo", async ({ body }) => body);
   // Fastify refuses this one for a reason of its own.
-  app.get("/strict", { schema: { querystring: { type: "object", required: ["n"] } } }, () => "");
+  const validatorCompiler = () => () => ({ error: new Error("n is required") });
+  app.get("/strict", { schema: { querystring: {} }, validatorCompiler }, () => "");
   const json = { "content-type": "application/json" };
   const post = (payload: string, type = json) =>
     app.inject({ method: "POST", url: "/echo", payload, headers: { ...headers, ...type } });

@@ -86,6 +86,9 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     forceCloseConnections: "idle",
     // Fastify's own 503 has another error shape; the hook below answers instead.
     return503OnClosing: false,
+    schemaController: {
+      compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas },
+    },
     trustProxy: false,
     onProtoPoisoning: "error",
     onConstructorPoisoning: "error",
@@ -150,6 +153,11 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     stop,
     address: () => addressOf(app),
   };
+}
+
+/** Takes the place of Fastify's schema compilers, so that they are neither loaded nor bundled. */
+function noSchemas(): never {
+  throw new Error("a route has no JSON schema: `serve` checks requests by their contract");
 }
 
 async function listen(
