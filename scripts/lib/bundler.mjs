@@ -1,9 +1,9 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import * as fs from "node:fs";
-import { createRequire } from "node:module";
 import { basename, dirname, join, relative, resolve } from "node:path";
 
+import { compileServices } from "./grpc-services.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
 const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
@@ -18,10 +18,16 @@ const SOURCES = [
   "packages/dashboard/dist-assets/*",
   "sql/*.sql",
   "test/hooks/**/*.ts",
-  "scripts/lib/{bundler.mjs,launcher.cjs}",
+  "scripts/lib/{bundler.mjs,grpc-services.mjs,launcher.cjs}",
 ];
 /** Libraries try these and do without them. */
 const OPTIONAL = ["pg-native", "bufferutil", "utf-8-validate"];
+/** Fastify loads these only for JSON schemas and for `inject`. The programs use neither. */
+const UNUSED = [
+  "@fastify/ajv-compiler",
+  "@fastify/fast-json-stringify-compiler",
+  "light-my-request",
+];
 
 /** Writes dist/, which needs nothing but Node and can be packed by `npm pack`. Resolves to its path. */
 export async function bundleRelease(release = join(ROOT, "dist")) {
@@ -112,9 +118,19 @@ async function bundle({ entry, directory, name, installed, sources }) {
     cwd: ROOT,
     platform: "node",
     tsconfig: false,
-    external: [...OPTIONAL, /\.node$/],
+    external: [...OPTIONAL, ...UNUSED, /\.node$/],
     makeAbsoluteExternalsRelative: false,
-    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+    resolve: {
+      conditionNames: ["@quorate/source", "node", "default"],
+      // Its main file brings all of its twenty algorithms.
+      alias: { "hash-wasm": "hash-wasm/dist/index.esm.js" },
+    },
+    // A module of ours is left out unless a program uses one of its exports.
+    treeshake: {
+      moduleSideEffects: [{ test: /\/packages\/[\w-]+\/src\/.*\.ts$/, sideEffects: false }],
+    },
+    // V8 would compile the modules that are never loaded too, and each start would read them from the cache.
+    optimization: { pifeForModuleWrappers: false },
     transform: { define: { INSTALLED_IN: installed ? "__dirname" : "undefined" } },
     plugins: [{ name: "quorate", load, generateBundle: escapeComments }],
     onLog: (level, log, report) => {
@@ -157,7 +173,7 @@ function adaptSource(file, readSource, place) {
     .replaceAll("import.meta.url", `require("node:url").pathToFileURL(${path}).href`);
 }
 
-/** Two libraries load files from their own folders: the addon goes beside the bundle, and the parsed protocol into it. */
+/** Two libraries load files from their own folders: the addon goes beside the bundle, and the compiled protocol into it. */
 function adaptLibrary(file, directory) {
   if (file.endsWith("/sodium-native/binding.js")) {
     const platform = `${process.platform}-${process.arch}`;
@@ -165,22 +181,13 @@ function adaptLibrary(file, directory) {
     fs.copyFileSync(addon, join(directory, "sodium-native.node"));
     return 'module.exports = require("./sodium-native.node");';
   }
-  if (file.endsWith("/etcd3/lib/connection-pool.js")) {
-    const loader = createRequire(file).resolve("@grpc/proto-loader");
-    const { loadProtosWithOptionsSync } = createRequire(loader)("./util.js");
-    const root = loadProtosWithOptionsSync(join(file, "../../proto/rpc.proto"), { keepCase: true });
-    const parsed = `fromJSON)(JSON.parse(${JSON.stringify(JSON.stringify(root))})`;
-    return read(file).replace("loadSync)(`${__dirname}/../proto/rpc.proto`", () => parsed);
-  }
-  // Descriptors serve only gRPC's reflection, and take 5 % of a node's start.
-  if (file.endsWith("/@grpc/proto-loader/build/src/index.js"))
-    return read(file)
-      .replace('require("protobufjs/ext/descriptor")', "null")
-      .replace("root.toDescriptor('proto3').file", "[]")
-      .replaceAll(
-        /.*const \w+Descriptor = \w+\.toDescriptor.*|.*type: \w+Descriptor\.\$type.*/g,
-        "",
-      );
+  if (file.endsWith("/etcd3/lib/connection-pool.js"))
+    return read(file).replace(
+      /const proto_loader_1 = .*([^]*)\(0, proto_loader_1\.loadSync\)\(`.*`,/,
+      (_, between) => `${between}${compileServices(join(file, "../../proto/rpc.proto"))}(`,
+    );
+  // Only pino's transports need the callers' files. To name them, V8 would index all lines of the bundle.
+  if (file.endsWith("/pino/lib/caller.js")) return "module.exports = () => [];";
   // Any order will do there, and the first `localeCompare` loads ICU's tables.
   if (file.includes("/@libp2p/peer-store/dist/"))
     return read(file).replaceAll(
