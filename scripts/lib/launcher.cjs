@@ -10,6 +10,8 @@ const { crc32 } = require("node:zlib");
 const STARTED_MS = { usual: 3_000, first: 15_000 };
 /** A process is busy when it has used this share of a core in this time. */
 const BUSY = { share: 0.05, everyMs: 20_000 };
+/** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
+const BUILTINS = "assert child_process cluster dns fs/promises http2 https perf_hooks worker_threads";
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
 const cacheFile = __filename.replace(/\.cjs$/, ".v8cache");
 
@@ -61,11 +63,14 @@ function saveLater(script, seed) {
 }
 
 const { run, isCached } = load();
-run(exports, require, module, __filename, __dirname);
 
-// A cache, Node's own too, is valid only for the flags that it was made under. So they stay until the modules are loaded,
+// A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
 // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
-if (isCached) setFlagsFromString("--no-maglev --no-turbofan");
+if (isCached) {
+  for (const name of BUILTINS.split(" ")) require(`node:${name}`);
+  setFlagsFromString("--no-maglev --no-turbofan");
+}
+run(exports, require, module, __filename, __dirname);
 setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 
 function tuneV8() {
