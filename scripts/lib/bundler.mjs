@@ -200,11 +200,12 @@ function adaptLibrary(file, directory) {
       /([^]*throw )(RangeError\(.*\))/,
       "const TOO_SHORT = $2;\n$1TOO_SHORT",
     );
-  // Two views of each input took as long as its hash.
-  if (file.endsWith("/hash-wasm/dist/index.esm.js"))
+  // Two views of each input, and the getter `exports` at each call, took longer than the hash.
+  if (file.includes("/hash-wasm/dist/"))
     return read(file).replace(
-      "const Uint8Buffer = getUInt8Buffer(data);\n            updateUInt8Array(",
-      "if (data instanceof Uint8Array && data.length <= MAX_HEAP) { memoryView.set(data); return void wasmInstance.exports.Hash_Update(data.length); }\n$&",
+      /(?=const arrayOffset = .*\n.*\n.*MAX_HEAP)([^]*?)(?=const Uint8Buffer = getUInt8Buffer)/,
+      "wasmInstance = { exports: { ...wasmInstance.exports } };\n$1" +
+        "if (data instanceof Uint8Array && data.length <= MAX_HEAP) { memoryView.set(data); return void wasmInstance.exports.Hash_Update(data.length); }\n",
     );
   return null;
 }

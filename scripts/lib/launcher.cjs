@@ -68,7 +68,8 @@ const { run, isCached } = load();
 // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
 if (isCached) {
   for (const name of BUILTINS.split(" ")) require(`node:${name}`);
-  setFlagsFromString("--no-maglev --no-turbofan");
+  // The count is Maglev's own. With the default, what runs now would wait eight times as long for Maglev later.
+  setFlagsFromString("--no-maglev --no-turbofan --invocation-count-for-turbofan=400");
 }
 run(exports, require, module, __filename, __dirname);
 setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
@@ -76,7 +77,7 @@ setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 function tuneV8() {
   if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
-  setFlagsFromString("--invocation-count-for-turbofan=100000");
+  setFlagsFromString("--invocation-count-for-turbofan=10000");
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
   // That stalls the process, and processes that share a load do it at the same moment.
   // Not by `--memory-reducer-gc-count`: V8 aborts when that is lowered between two of its collections.
