@@ -9,7 +9,6 @@ import { LIMITS } from "@quorate/core";
  * must fill every cache many times over, or nothing would be seen of one that has no bound.
  */
 const TIGHTENED = {
-  heardVotesMax: 600,
   refusedVotesMax: 300,
   pendingVotesMax: 600,
   viewTransactionsMax: 300,

@@ -10,6 +10,7 @@ import {
   type VoteJson,
   verifyFrame,
   verifyVote,
+  votedUnder,
   voteFromJson,
   voteToJson,
 } from "@quorate/core";
@@ -20,12 +21,14 @@ import {
   signedFrame,
   tamper,
   testCluster,
+  txIdOf,
   unsignedVote,
+  valueOf,
   vote,
   votes,
 } from "@quorate/testkit";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { forAll } from "./budget.ts";
 
 const cluster = testCluster({ trustees: 4, threshold: 3 });
@@ -189,5 +192,37 @@ describe("a vote's JSON", () => {
         const read = unwrap(voteFromJson({ ...json, index, size }));
         expect(verifyVote(read, set, verify).ok).toBe(false);
       }
+  });
+});
+
+describe("a verified vote", () => {
+  const three = testCluster({ trustees: 3, threshold: 2 });
+  const counting = vi.fn(three.verify);
+  const heard = [0, 1].map((i) => unwrap(verifyVote(vote(three, i, "a", 7), three.set, counting)));
+  const under = (txId: string, names: readonly number[], charter = three.set) => {
+    const placed = new Map(heard.map((one, i) => [nodeAt(three, names[i] ?? 0).nodeId, one]));
+    return votedUnder({ txId: txIdOf(txId), votes: placed }, valueOf(7), [charter], counting);
+  };
+
+  it("is not verified again by the same function", () => {
+    counting.mockClear();
+    expect(under("a", [0, 1])).toBe(three.set);
+    expect(counting).not.toHaveBeenCalled();
+  });
+
+  it("counts for no other name, id or charter", () => {
+    const other = testCluster({ trustees: 3, threshold: 2, clusterId: "other" }).set;
+    expect([under("a", [0, 2]), under("b", [0, 1]), under("a", [0, 1], other)]).toEqual([
+      null,
+      null,
+      null,
+    ]);
+  });
+
+  it("is verified again by another function, and so is a copy", () => {
+    const one = heard[0]!;
+    expect(verifyVote(one, three.set, () => false).ok).toBe(false);
+    const copy = { ...one, proof: { ...one.proof, signature: tamper(one.proof.signature, 5) } };
+    expect(verifyVote(copy, three.set, counting).ok).toBe(false);
   });
 });

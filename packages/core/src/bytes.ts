@@ -54,59 +54,25 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true;
 }
 
-const BASE64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-const DIGITS = utf8(BASE64);
-const PADDING = 61;
+/** All that core takes from the runtime. `Uint8Array.prototype.toBase64` replaces it from Node 25 on. */
+declare const Buffer: {
+  alloc(size: number): Uint8Array & { toString(as: "base64", from: number, to: number): string };
+  from(text: string, as: "base64"): Uint8Array;
+};
 /** Enough for a vote's leaf or path. */
-const scratch = new Uint8Array(1_024);
-/** A standard of all runtimes, which TypeScript files under the DOM. */
-declare const TextDecoder: new () => { decode(bytes: Uint8Array): string };
-const decoder = new TextDecoder();
+const scratch = Buffer.alloc(1_024);
 
-/** Standard base64 with padding. Written here because core may use neither Node's Buffer nor the DOM's btoa. */
+/** Standard base64 with padding. @param length of the first bytes only */
 export function toBase64(bytes: Uint8Array, length = bytes.length): string {
-  const size = 4 * Math.ceil(length / 3);
-  const out = size <= scratch.length ? scratch : new Uint8Array(size);
-  for (let i = 0, at = 0; i < length; i += 3, at += 4) {
-    const b = i + 1 < length ? (bytes[i + 1] ?? 0) : 0;
-    const c = i + 2 < length ? (bytes[i + 2] ?? 0) : 0;
-    const n = ((bytes[i] ?? 0) << 16) | (b << 8) | c;
-    out[at] = DIGITS[n >> 18] ?? 0;
-    out[at + 1] = DIGITS[(n >> 12) & 63] ?? 0;
-    out[at + 2] = i + 1 < length ? (DIGITS[(n >> 6) & 63] ?? 0) : PADDING;
-    out[at + 3] = i + 2 < length ? (DIGITS[n & 63] ?? 0) : PADDING;
-  }
-  return decoder.decode(out.subarray(0, size));
+  const copy = bytes.length <= scratch.length ? scratch : Buffer.alloc(bytes.length);
+  copy.set(bytes);
+  return copy.toString("base64", 0, Math.min(length, bytes.length));
 }
-
-// By character code; 255 is no base64 digit. A table of bytes, for every stored vote is read through it.
-const BASE64_VALUES = new Uint8Array(128).fill(255);
-for (let i = 0; i < BASE64.length; i++) BASE64_VALUES[BASE64.charCodeAt(i)] = i;
 
 /** Reads canonical base64; anything else (wrong padding, stray bits) is null. */
 export function fromBase64(text: string): Uint8Array | null {
-  const length = text.length;
-  if (length % 4 !== 0) return null;
-  const padding = text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0;
-  const digits = length - padding;
-  const out = new Uint8Array((length / 4) * 3 - padding);
-  let bits = 0;
-  let accumulator = 0;
-  let at = 0;
-  for (let i = 0; i < digits; i++) {
-    const value = BASE64_VALUES[text.charCodeAt(i)] ?? 255;
-    if (value === 255) return null;
-    accumulator = ((accumulator << 6) | value) & 0xffffff;
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      out[at++] = (accumulator >> bits) & 0xff;
-    }
-  }
-  // Bits left over must be zero, or two texts would decode to the same bytes.
-  if ((accumulator & ((1 << bits) - 1)) !== 0) return null;
-  return out;
+  const bytes = new Uint8Array(Buffer.from(text, "base64"));
+  return toBase64(bytes) === text ? bytes : null;
 }
 
 const BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";

@@ -175,7 +175,6 @@ export {
   type ClaimDecision,
   decideClaim,
   decideConfirm,
-  type HeardVote,
   validVotes,
   votedUnder,
 } from "./tally/claim.ts";
@@ -235,6 +234,7 @@ export {
   type Verify,
   verifyFrame,
   verifyOpenedFrame,
+  isVerifiedBy,
   verifyVote,
   type Vote,
   type VoteFrame,

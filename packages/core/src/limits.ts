@@ -37,8 +37,6 @@ export const LIMITS = {
   /** GossipSub duplicate cache: entries and their life in ms. */
   gossipSeenMax: 10_000,
   gossipSeenTtlMs: 60_000,
-  /** Verified votes that a node remembers: some seconds of five trustees at full load, until they are signed for. Each has about 1 kB, and is shared with the view. */
-  heardVotesMax: 50_000,
   /** Valid frame signatures that a process remembers: 25 s of a busy cluster of ten, and 2 MB. */
   validSignaturesMax: 2_500,
   /** Votes waiting in a node's memory to be committed. Beyond it new votes are refused with a receipt. */

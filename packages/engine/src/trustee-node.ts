@@ -29,7 +29,6 @@ import {
 } from "./certificates/confirmations.ts";
 import { Cosigner } from "./certificates/cosigner.ts";
 import { viewOpenTransactions } from "./tally/current-snapshot.ts";
-import { HeardVotes } from "./voting/heard-votes.ts";
 import type { Membership } from "./health/membership.ts";
 import { Muted } from "./byzantine/muted.ts";
 import { completeJournal } from "./voting/own-votes.ts";
@@ -101,7 +100,6 @@ export class TrusteeNode {
   #streaming = false;
   readonly #announcer: Announcer;
   readonly #authors: Authors;
-  readonly #heard = new HeardVotes();
   readonly #finished = new FinishedIds();
   readonly #cosigner: Cosigner;
   readonly #confirmations: Confirmations;
@@ -135,8 +133,7 @@ export class TrusteeNode {
       metrics: this.#metrics,
     });
     const { chain, charters, certifier, outcomes, recover } = dependencies;
-    const heard = this.#heard.find;
-    const common = { ...own, store, chain, clock, logger, heard, metrics: this.#metrics };
+    const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
     this.#cosigner = new Cosigner(options.chain, {
       ...common,
@@ -224,7 +221,7 @@ export class TrusteeNode {
     gossip.onRefused((refusal) => this.receipts.refuse(refusalByNetwork(refusal)));
     gossip.setValidator((message) => parts.admission.validate(message));
     await parts.accusations.load();
-    this.#run("watch", this.#watch(revision));
+    this.#run("watch", this.#watch(revision, parts));
     this.#run(
       "charters",
       charters.run((config) => this.#reconfigure(config), this.#untilStopped),
@@ -315,7 +312,6 @@ export class TrusteeNode {
       metrics: this.#metrics,
       receipts: this.receipts,
       absences: this.absences,
-      heardVotes: this.#heard,
       // Left out altogether where nothing is traced: then not even a call is made.
       spans: tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined,
       isAuthor: (peer) => this.#authors.has(peer),
@@ -328,10 +324,10 @@ export class TrusteeNode {
     return parts;
   }
 
-  async #watch(after: bigint): Promise<void> {
+  async #watch(after: bigint, { pipeline }: NodeParts): Promise<void> {
     this.#streaming = true;
     try {
-      const options = { ...this.#untilStopped, expected: this.#heard.at };
+      const options = { ...this.#untilStopped, expected: pipeline.expected };
       await this.#deps.store.watch(after, (set) => this.#onChanges(set), options);
     } finally {
       this.#streaming = false;
@@ -363,7 +359,7 @@ export class TrusteeNode {
       if (this.view.status(txId) === "SUBMITTED" || this.#parts?.deadlines.isOpen(txId))
         this.#finished.add([txId], nowMs);
       else if (this.view.status(txId) === "CONFIRMED")
-        for (const part of [this.view, this.#heard, this.#cosigner.seen]) part.forget(txId);
+        for (const part of [this.view, this.#cosigner.seen]) part.forget(txId);
   }
 
   #reconfigure(config: ClusterConfig): void {

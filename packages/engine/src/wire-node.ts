@@ -4,7 +4,6 @@ import type { Absences } from "./byzantine/absences.ts";
 import { type AccusationDependencies, Accusations } from "./byzantine/accusations.ts";
 import { Admission, type AdmissionDependencies } from "./voting/admission.ts";
 import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-monitor.ts";
-import type { HeardVotes } from "./voting/heard-votes.ts";
 import { Intake } from "./voting/intake.ts";
 import { LoneTransactions } from "./voting/lone-transactions.ts";
 import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
@@ -24,13 +23,12 @@ export interface WiringOptions {
 
 /** What the parts need, without what they give each other. */
 type Dependencies = Omit<PublisherDependencies, "record"> &
-  Omit<AdmissionDependencies, "offer" | "lone" | "onBadSignature" | "onRefusedVote"> &
-  Omit<DeadlineDependencies, "pipeline" | "heard"> &
+  Omit<AdmissionDependencies, "offer" | "onVoter" | "lone" | "onBadSignature" | "onRefusedVote"> &
+  Omit<DeadlineDependencies, "pipeline"> &
   Pick<AccusationDependencies, "onBan"> & {
     readonly store: TallyStore;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
-    readonly heardVotes: HeardVotes;
   };
 
 export type NodeParts = ReturnType<typeof wireNode>;
@@ -47,7 +45,7 @@ export type NodeParts = ReturnType<typeof wireNode>;
  */
 export function wireNode(config: ClusterConfig, options: WiringOptions, deps: Dependencies) {
   const { nodeId } = options;
-  const { absences, heardVotes, receipts } = deps;
+  const { absences, receipts } = deps;
   const publishing = { nodeId, ...options.publisher };
   const recording = { nodeId, ...options.pipeline };
   const pipeline = new VotePipeline(config, recording, {
@@ -61,7 +59,7 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     journal: deps.accusations,
     record: (vote) => pipeline.record(vote),
   });
-  const timed = { ...deps, pipeline, heard: heardVotes.find };
+  const timed = { ...deps, pipeline };
   const lone = new LoneTransactions(timed);
   const deadlines = new DeadlineMonitor({ nodeId, staggerMs: 250, intervalMs: 200 }, timed);
   const publisher = new VotePublisher(publishing, { ...deps, record: onOwnVote });
@@ -70,21 +68,19 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     ...deps,
     lone,
     offer: onPeerVote,
+    onVoter: (nodeId) => absences.noteVote(nodeId),
     onBadSignature: (entry) => accusations.badSignature(entry),
     onRefusedVote: (vote) => accusations.refused(vote),
   });
   return { intake, publisher, admission, lone, pipeline, deadlines, accusations };
 
   function onOwnVote(vote: VerifiedVote): Promise<CastOutcome> {
-    heardVotes.note(vote);
     if (!lone.take(vote)) return Promise.resolve({ kind: "QUOTA" });
     return pipeline.record(vote);
   }
 
   function onPeerVote(vote: VerifiedVote): boolean {
     accusations.taken(vote);
-    absences.noteVote(vote.vote.nodeId);
-    heardVotes.note(vote);
     return lone.offer(vote);
   }
 

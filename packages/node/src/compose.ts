@@ -6,7 +6,7 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { hexToBytes } from "@quorate/core";
+import { hexToBytes, type TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
@@ -44,7 +44,7 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
-import { addProblemRoute, createWaits, hearSubmitter, problemsOf } from "./http/problems.ts";
+import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
@@ -147,7 +147,7 @@ export function composeNode(
     },
   );
   const watching = new AbortController();
-  const waitsMs = createWaits(node.view, clock);
+  const waitsMs = (status: TxStatus) => node.view.waitsMs(status, clock.monotonicMs());
   const link = { submitter, nowMs: () => clock.monotonicMs() };
   const heard = hearSubmitter(link);
   const server = createOpsServer({

@@ -218,7 +218,7 @@ export interface OpenTransaction {
 
 export interface WatchOptions extends AbortOptions {
   /** The vote that the caller expects in this place. If exactly that is stored, the store may hand it back undecoded. It may leave out counts. */
-  readonly expected?: ((txId: string, nodeId: string) => VerifiedVote | undefined) | undefined;
+  readonly expected?: ((txId: TxId, nodeId: NodeId) => VerifiedVote | undefined) | undefined;
 }
 
 /** Reads the shared tally and follows its changes. Every answer is a claim: the store verifies no signature. */

@@ -41,7 +41,7 @@ export const scenarios = [
       {
         rule: "a trustee verifies the votes for which it signs",
         module: "engine/src/certificates/cosigner.ts",
-        text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
+        text: "if (votedUnder(snapshot, value, counting, verify) === null)",
         instead: "if (votedUnder(snapshot, value, counting, () => true) === null)",
       },
     ],
@@ -103,7 +103,7 @@ export const scenarios = [
       {
         rule: "a trustee signs only what t trustees have voted",
         module: "engine/src/certificates/cosigner.ts",
-        text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
+        text: "if (votedUnder(snapshot, value, counting, verify) === null)",
         instead: "if (false)",
       },
     ],
@@ -141,9 +141,9 @@ export const scenarios = [
       {
         rule: "who has signed an abort signs no result",
         module: "engine/src/certificates/cosigner.ts",
-        text: "const { journal, verify, heard } = this.#deps;",
+        text: "const { journal, verify } = this.#deps;",
         instead: `
-        const { verify, heard } = this.#deps;
+        const { verify } = this.#deps;
         const isResult = (outcome) => outcome?.kind === "result";
         const journal = {
           get: (txId) => [this.#deps.journal.get(txId)].find(isResult),

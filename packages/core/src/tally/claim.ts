@@ -1,8 +1,7 @@
 import type { Charter } from "../charter/charter.ts";
 import type { Value } from "../ids.ts";
-import { ok } from "../result.ts";
 import { countVotes, statusWrites, type TxSnapshot, type TxWrites, withClaim } from "./tally.ts";
-import { type SignedVote, type Verify, type Vote, verifyVote } from "../vote/vote.ts";
+import { type Verify, type Vote, verifyVote } from "../vote/vote.ts";
 import { transition } from "./vote-fsm.ts";
 
 /** What the stored votes themselves say, whatever the status key claims. */
@@ -13,25 +12,14 @@ export type Backing =
   /** Somebody voted against it under strict-abort, or a vote that it needs is by one who signed another value too. */
   | { readonly kind: "dissent" };
 
-/**
- * The vote that the signed bytes are, if their signature was verified before, under the charter that they name: it holds
- * for ever, whatever proof stands beside them now. Undefined when it must be verified.
- */
-export type HeardVote = (stored: SignedVote) => Vote | undefined;
-
 /** The votes of this transaction that trustees of the charter really cast under it. */
 export function validVotes(
   { txId, votes }: Pick<TxSnapshot, "txId" | "votes">,
   charter: Charter,
   verify: Verify,
-  heard?: HeardVote,
 ): readonly { readonly vote: Vote }[] {
   return [...votes].flatMap(([nodeId, stored]) => {
-    const known = heard?.(stored);
-    const read =
-      known?.charter === charter.fingerprint
-        ? ok({ vote: known })
-        : verifyVote(stored, charter, verify);
+    const read = verifyVote(stored, charter, verify);
     // From here on only what was read from the signed bytes: the stored reading of them proves nothing.
     const own = read.ok && read.value.vote.txId === txId && read.value.vote.nodeId === nodeId;
     return own ? [read.value] : [];
@@ -43,17 +31,15 @@ export function validVotes(
  * charters are never added up: who founded a cluster as its only trustee would else decide for ever. Votes against the value
  * change nothing, so that nobody can stop what is claimed.
  * @param counting the charter in force first
- * @param heard spares the verification of votes that were heard before
  */
 export function votedUnder(
   snapshot: Pick<TxSnapshot, "txId" | "votes">,
   value: Value,
   counting: readonly Charter[],
   verify: Verify,
-  heard?: HeardVote,
 ): Charter | null {
   const voted = (charter: Charter): number =>
-    countVotes(validVotes(snapshot, charter, verify, heard)).get(value) ?? 0;
+    countVotes(validVotes(snapshot, charter, verify)).get(value) ?? 0;
   return counting.find((charter) => voted(charter) >= charter.threshold) ?? null;
 }
 

@@ -1,5 +1,5 @@
 import type { Charter } from "../charter/charter.ts";
-import { type HeardVote, validVotes } from "./claim.ts";
+import { validVotes } from "./claim.ts";
 import type { NodeId } from "../ids.ts";
 import type { TxRecord, TxSnapshot } from "./tally.ts";
 import type { Verify } from "../vote/vote.ts";
@@ -16,21 +16,20 @@ export function clockVoters(
   { txId, votes }: Votes,
   charter: Charter,
   verify: Verify,
-  heard?: HeardVote,
 ): readonly NodeId[] {
   const voters: NodeId[] = [];
   for (const [nodeId, vote] of votes) {
     if (voters.length === votersForClock(charter)) break;
     const one = { txId, votes: new Map([[nodeId, vote]]) };
-    if (validVotes(one, charter, verify, heard).length > 0) voters.push(nodeId);
+    if (validVotes(one, charter, verify).length > 0) voters.push(nodeId);
   }
   return voters;
 }
 
 /** Whether the id's deadline runs. Until then it is lone: it waits for votes, and the lack of them does not abort it. */
-export function hasClock(tx: Votes, charter: Charter, verify: Verify, heard?: HeardVote): boolean {
+export function hasClock(tx: Votes, charter: Charter, verify: Verify): boolean {
   const needed = votersForClock(charter);
-  return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;
+  return tx.votes.size >= needed && clockVoters(tx, charter, verify).length === needed;
 }
 
 /** Notes in the record when the deadline ends. Pages and commands read that; no outcome depends on it. */

@@ -87,6 +87,17 @@ const refuse = (code: VoteRefusal, message: string): Result<never, VoteError> =>
  * another charter.
  */
 export function encodeVote(vote: Vote): Uint8Array {
+  return writeVote(vote, new Uint8Array(leafBytesOf(vote)));
+}
+
+/** In one buffer: each further one would be allocated outside the heap. */
+function encodeVotes(votes: readonly Vote[]): Uint8Array[] {
+  const all = new Uint8Array(votes.reduce((sum, vote) => sum + leafBytesOf(vote), 0));
+  let at = 0;
+  return votes.map((vote) => writeVote(vote, all.subarray(at, (at += leafBytesOf(vote)))));
+}
+
+function writeVote(vote: Vote, leaf: Uint8Array): Uint8Array {
   assert(
     Number.isInteger(vote.issuedAtMs) &&
       vote.issuedAtMs >= 0 &&
@@ -94,7 +105,6 @@ export function encodeVote(vote: Vote): Uint8Array {
     "issuedAtMs is a time",
   );
   const { charter, epoch, txId, value, nodeId, issuedAtMs } = vote;
-  const leaf = new Uint8Array(leafBytesOf(vote));
   assert(leaf.length <= LIMITS.voteLeafBytesMax, "ids are bounded, so the leaf is");
   if (written.charter !== charter || written.epoch !== epoch) {
     const fields = [utf8(VOTE_DOMAIN), wordOfHash(charter), u64(BigInt(epoch))];
@@ -118,6 +128,7 @@ const HEAD_BYTES = 2 + VOTE_DOMAIN.length + 2 + 32 + U64_FIELD_BYTES;
 let written: Partial<Head> & Pick<Head, "bytes"> = { bytes: new Uint8Array() };
 let lastRead: Head | null = null;
 let lastNodeId = parseNodeId("");
+const codesByLength: number[][] = [];
 const number = new DataView(new ArrayBuffer(8));
 
 const leafBytesOf = ({ txId, nodeId }: Vote): number =>
@@ -144,8 +155,9 @@ const fieldEnd = (bytes: Uint8Array, at: number): number =>
 
 /** One character a byte. The parsers of ids refuse all but ASCII. */
 function textAt(leaf: Uint8Array, at: number): string {
-  const codes: number[] = [];
-  for (let i = at + 2, end = fieldEnd(leaf, at); i < end; i++) codes.push(leaf[i] ?? 0);
+  const length = fieldEnd(leaf, at) - at - 2;
+  const codes = (codesByLength[length] ??= []);
+  for (let i = 0; i < length; i++) codes[i] = leaf[at + 2 + i] ?? 0;
   return String.fromCharCode(...codes);
 }
 
@@ -240,7 +252,7 @@ export function signFrame(
   sign: (message: Uint8Array) => Uint8Array,
 ): VoteFrame {
   assert(votes.length >= 1 && votes.length <= LIMITS.votesPerFrameMax, "1 to 256 votes a frame");
-  const leaves = votes.map(encodeVote);
+  const leaves = encodeVotes(votes);
   const { root } = merkleTree(leaves.map(leafHash));
   const signature = sign(rootSigningBytes(leaves.length, root));
   assert(signature.length === SIGNATURE_BYTES, "an Ed25519 signature is 64 bytes");
@@ -307,8 +319,10 @@ export function openFrame(
 
 const joined = new Uint8Array(32 * Math.log2(LIMITS.votesPerFrameMax));
 
-function pathText(path: readonly Uint8Array[]): string {
-  path.forEach((sibling, level) => joined.set(sibling, 32 * level));
+/** @param before the path that `joined` holds. Neighbours share most of theirs. */
+function pathText(path: readonly Uint8Array[], before: readonly Uint8Array[]): string {
+  for (let level = 0; level < path.length; level++)
+    if (path[level] !== before[level]) joined.set(path[level] as Uint8Array, 32 * level);
   return toBase64(joined, 32 * path.length);
 }
 
@@ -318,11 +332,11 @@ function withProofs(
   signatureOver: (root: Uint8Array) => Uint8Array,
 ): OpenedFrame {
   const { root, paths } = merkleTree(leaves.map(leafHash));
-  const signature = signatureOver(root);
+  const [signature, size] = [signatureOver(root), leaves.length];
   const votes = leaves.map((leaf, index) => {
     const vote = read[index];
     assert(vote !== undefined, "each leaf was read");
-    const [path, size] = [pathText(paths[index] ?? []), leaves.length];
+    const path = pathText(paths[index] ?? [], index === 0 ? [] : (paths[index - 1] ?? []));
     return { vote, proof: { leaf: toBase64(leaf), index, size, path, signature } };
   });
   return { signature, root, votes };
@@ -343,7 +357,7 @@ export function signOwnVotes(
     votes.every(({ nodeId }) => nodeId === votes[0]?.nodeId),
     "a frame is one trustee's",
   );
-  const leaves = votes.map(encodeVote);
+  const leaves = encodeVotes(votes);
   const opened = withProofs(votes, leaves, (root) => sign(rootSigningBytes(leaves.length, root)));
   const verified = verifyOpenedFrame(opened, set, verify);
   return verified.ok
@@ -364,8 +378,29 @@ function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
   return ok(trustee);
 }
 
-const brand = ({ vote, proof }: SignedVote, peerId: PeerId): VerifiedVote =>
-  ({ vote, proof, peerId }) as VerifiedVote;
+/** Remembers which function verified it. A copy lacks the private field, and so is verified again. */
+class Verified implements SignedVote {
+  readonly vote: Vote;
+  readonly proof: VoteProof;
+  readonly peerId: PeerId;
+  readonly #verify: Verify;
+
+  constructor({ vote, proof }: SignedVote, peerId: PeerId, verify: Verify) {
+    this.vote = vote;
+    this.proof = proof;
+    this.peerId = peerId;
+    this.#verify = verify;
+  }
+
+  static readonly isBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
+    #verify in signed && signed.#verify === verify;
+}
+
+const brand = (signed: SignedVote, peerId: PeerId, verify: Verify): VerifiedVote =>
+  new Verified(signed, peerId, verify) as SignedVote as VerifiedVote;
+
+/** Whether this very object came out of a verification by this function, under the charter that it names. */
+export const isVerifiedBy = Verified.isBy;
 
 /** Checks one vote with its own proof. The key comes from the charter, never from the message. */
 export function verifyVote(
@@ -373,6 +408,10 @@ export function verifyVote(
   set: Charter,
   verify: Verify,
 ): Result<VerifiedVote, VoteError> {
+  if (isVerifiedBy(signed, verify)) {
+    const known = checkMembership(signed.vote, set);
+    if (known.ok && known.value.peerId === signed.peerId) return ok(signed);
+  }
   // The fields are read from the signed bytes again: what was decoded elsewhere proves nothing.
   const [leaf, siblings] = [fromBase64(signed.proof.leaf), fromBase64(signed.proof.path)];
   if (leaf === null || siblings === null) return refuse("MALFORMED", "the proof is not base64");
@@ -388,7 +427,7 @@ export function verifyVote(
     return refuse("MALFORMED", "inclusion path does not fit");
   if (!verify(member.value.publicKey, rootSigningBytes(size, root), signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${vote.value.nodeId}`);
-  return ok(brand({ vote: vote.value, proof: signed.proof }, member.value.peerId));
+  return ok(brand({ vote: vote.value, proof: signed.proof }, member.value.peerId, verify));
 }
 
 /** Checks all votes of a frame with one signature check. */
@@ -418,5 +457,5 @@ export function verifyOpenedFrame(
   const signedBytes = rootSigningBytes(opened.votes.length, opened.root);
   if (!verify(trustee.publicKey, signedBytes, opened.signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${trustee.nodeId}`);
-  return ok(opened.votes.map((signed) => brand(signed, trustee.peerId)));
+  return ok(opened.votes.map((signed) => brand(signed, trustee.peerId, verify)));
 }

@@ -5,7 +5,6 @@ import {
   hasClock,
   isGenuine,
   isSameVote,
-  LIMITS,
   type NodeId,
   type SignedVote,
   type TxId,
@@ -13,7 +12,7 @@ import {
   votersForClock,
 } from "@quorate/core";
 import type { ClusterConfig } from "@quorate/ports";
-import { growingLru } from "../util/lru.ts";
+import { forgetOldest } from "../util/lru.ts";
 import type { Uses } from "../dependencies/uses.ts";
 import type { Muted } from "./muted.ts";
 import type { TallyView } from "../tally/tally-view.ts";
@@ -41,7 +40,7 @@ interface SeenVotesDependencies extends Uses<"clock" | "verify"> {
  */
 export class SeenVotes {
   readonly #deps: SeenVotesDependencies;
-  readonly #seen = growingLru<TxId, Seen>(LIMITS.viewTransactionsMax);
+  readonly #seen = new Map<TxId, Seen>();
 
   constructor(dependencies: SeenVotesDependencies) {
     this.#deps = dependencies;
@@ -54,22 +53,30 @@ export class SeenVotes {
       const votes = view.votes(txId);
       if (view.status(txId) === null) this.#forgetLone(txId);
       if (votes.size === 0) continue;
-      const seen = this.#seen.get(txId) ?? { votes: [], cameMs: [], reachedMs: [], whileOpen: 0 };
-      const before = byName(seen.votes);
-      const news = [...votes.values()].filter((one) =>
-        this.#isBetter(one, before.get(one.vote.nodeId)),
-      );
-      if (news.length > 0) {
-        const replaced = byName(seen.votes.length === 0 ? [] : news);
-        const stays = seen.votes.map(({ vote }) => !replaced.has(vote.nodeId));
-        seen.votes = seen.votes.filter((_, i) => stays[i]).concat(news);
-        seen.cameMs = seen.cameMs.filter((_, i) => stays[i]).concat(news.map(() => nowMs));
-        const more = Math.max(...countVotes(seen.votes).values()) - seen.reachedMs.length;
-        seen.reachedMs = seen.reachedMs.concat(Array(Math.max(0, more)).fill(nowMs));
+      const known = this.#seen.get(txId);
+      const seen = known ?? firstSeen([...votes.values()], nowMs);
+      if (known !== undefined) {
+        this.#addNews(known, votes, nowMs);
+        // Put again, at the end: what has been quiet longest is forgotten first.
+        this.#seen.delete(txId);
       }
-      if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
       this.#seen.set(txId, seen);
+      if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
     }
+    forgetOldest(this.#seen);
+  }
+
+  #addNews(seen: Seen, votes: TxSnapshot["votes"], nowMs: number): void {
+    const others = [...votes.values()].filter((one) => !seen.votes.includes(one));
+    if (others.length === 0) return;
+    const before = byName(seen.votes);
+    const news = others.filter((one) => this.#isBetter(one, before.get(one.vote.nodeId)));
+    const replaced = byName(news);
+    const stays = seen.votes.map(({ vote }) => !replaced.has(vote.nodeId));
+    seen.votes = seen.votes.filter((_, i) => stays[i]).concat(news);
+    seen.cameMs = seen.cameMs.filter((_, i) => stays[i]).concat(news.map(() => nowMs));
+    const more = Math.max(...countVotes(seen.votes).values()) - seen.reachedMs.length;
+    seen.reachedMs = seen.reachedMs.concat(Array(Math.max(0, more)).fill(nowMs));
   }
 
   /** Only for an id that the contract holds: no abort of it is signed anyway. */
@@ -92,7 +99,7 @@ export class SeenVotes {
   /** A lone id that has left etcd may open again, under another charter too. */
   #forgetLone(txId: TxId): void {
     const { config, verify } = this.#deps;
-    const seen = this.#seen.peek(txId);
+    const seen = this.#seen.get(txId);
     if (seen === undefined) return;
     const votes = byName(seen.votes);
     const charters = [...config().sets.values()];
@@ -131,6 +138,13 @@ export class SeenVotes {
     const last = voters[votersForClock(charter) - 1];
     return seen.cameMs[seen.votes.findIndex(({ vote }) => vote.nodeId === last)] ?? null;
   }
+}
+
+function firstSeen(votes: readonly SignedVote[], nowMs: number): Seen {
+  const cameMs = votes.map(() => nowMs);
+  const agree = votes.every(({ vote }) => vote.value === votes[0]?.vote.value);
+  const reachedMs = agree ? cameMs : cameMs.slice(0, Math.max(...countVotes(votes).values()));
+  return { votes, cameMs, reachedMs, whileOpen: 0 };
 }
 
 function byName(votes: readonly SignedVote[]): Map<NodeId, SignedVote> {

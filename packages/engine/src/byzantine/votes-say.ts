@@ -5,7 +5,6 @@ import {
   type Charter,
   clockVoters,
   countVotes,
-  type HeardVote,
   hasClock,
   type NodeId,
   type TxRecord,
@@ -86,14 +85,10 @@ export async function votesSay(
 /** Whether a trustee of any charter has voted on it at all: nothing else tells an id from a made-up one. */
 export function isVotedOn(
   snapshot: Pick<TxSnapshot, "txId" | "votes">,
-  {
-    config,
-    verify,
-    heard,
-  }: Pick<VotesSayDependencies, "config" | "verify"> & { readonly heard?: HeardVote | undefined },
+  { config, verify }: Pick<VotesSayDependencies, "config" | "verify">,
 ): boolean {
   const charters = [...config().sets.values()];
-  return charters.some((charter) => clockVoters(snapshot, charter, verify, heard).length > 0);
+  return charters.some((charter) => clockVoters(snapshot, charter, verify).length > 0);
 }
 
 /** Backed before disputed before unbacked, and then by the number of votes; of equals one that may end, then the newer charter. */

@@ -13,6 +13,7 @@ import type { BlockRef, Chain, FinalityMode, TallyFeed } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
+import { forgetOldest } from "../util/lru.ts";
 import { News } from "../util/news.ts";
 import { Problems } from "../util/problems.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
@@ -24,7 +25,7 @@ export interface ConfirmationOptions {
 }
 
 export interface ConfirmationDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics" | "heard"> {
+  extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics"> {
   readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
   readonly store: Pick<TallyFeed, "read">;
   readonly charters: () => Charters;
@@ -253,15 +254,8 @@ export class Confirmations {
 
   async #isCredible(txId: TxId, value: Value, signal: AbortSignal): Promise<boolean> {
     if (this.#options.endpoints > 1) return true;
-    const { charters, verify, heard } = this.#deps;
+    const { charters, verify } = this.#deps;
     const { snapshot } = await currentSnapshot(txId, this.#deps, { signal });
-    return votedUnder(snapshot, value, [...charters().values()], verify, heard) !== null;
+    return votedUnder(snapshot, value, [...charters().values()], verify) !== null;
   }
-}
-
-/** Keeps as many as the view does. */
-function forgetOldest(kept: Set<TxId> | Map<TxId, unknown>): void {
-  if (kept.size <= LIMITS.viewTransactionsMax) return;
-  // Many at once: to find the first key, V8 walks over all that were deleted.
-  for (const oldest of kept.keys().take(LIMITS.chainBatchMax)) kept.delete(oldest);
 }

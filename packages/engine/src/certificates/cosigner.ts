@@ -50,9 +50,7 @@ export interface CosignerOptions {
 }
 
 export interface CosignerDependencies
-  extends NodeUses<
-    "clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics" | "heard"
-  > {
+  extends NodeUses<"clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics"> {
   readonly store: SignatureExchange & Pick<TallyFeed, "read" | "readViolations">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
@@ -286,7 +284,7 @@ export class Cosigner {
     counting: readonly Charter[],
     options: Call,
   ): Promise<Judgement> {
-    const { journal, verify, heard } = this.#deps;
+    const { journal, verify } = this.#deps;
     const unsigned = items.map(({ txId }) => txId).filter((id) => journal.get(id) === undefined);
     const snapshots = await this.#snapshotsOf(unsigned, options);
     const entries: OutcomeEntry[] = [];
@@ -296,7 +294,7 @@ export class Cosigner {
       if (signed === undefined) {
         const snapshot = snapshots.get(txId);
         if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);
-        if (votedUnder(snapshot, value, counting, verify, heard) === null)
+        if (votedUnder(snapshot, value, counting, verify) === null)
           return err(`${txId} has too few valid votes for this value`);
       } else if (signed.value !== value)
         return err(`this trustee has signed another value for ${txId}`);

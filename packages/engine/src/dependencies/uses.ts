@@ -1,4 +1,4 @@
-import type { Charters, ClusterId, HeardVote, Recover, Verify } from "@quorate/core";
+import type { Charters, ClusterId, Recover, Verify } from "@quorate/core";
 import type {
   AuditLog,
   Chain,
@@ -39,8 +39,6 @@ interface OfNode extends Common {
   readonly signer: VoteSigner;
   readonly gossip: Gossip;
   readonly sets: () => Charters;
-  /** Votes that this node has verified before. */
-  readonly heard?: HeardVote | undefined;
   readonly spans?: VoteSpans | undefined;
 }
 

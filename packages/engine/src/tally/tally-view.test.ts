@@ -262,3 +262,17 @@ describe("single steps", () => {
     expect(() => view.apply({ revision: 2n, changes: [] })).toThrow("revisions come in order");
   });
 });
+
+test("an id waits from when it was first seen in a status, and anew after it had another", () => {
+  const view = new TallyView();
+  const at = (nowMs: number, ...submitted: string[]) => {
+    const changes = ["a", "b"].map((id) => {
+      const status = submitted.includes(id) ? "SUBMITTED" : "COLLECTING";
+      return { kind: "status", txId: tx(id), status, created: false } as const;
+    });
+    view.apply({ revision: BigInt(nowMs), changes });
+    return view.waitsMs("SUBMITTED", nowMs);
+  };
+  const waits = [at(5, "a"), at(9, "a", "b"), at(10, "b"), at(20, "a", "b")];
+  expect(waits).toEqual([[0], [4, 0], [1], [0, 11]]);
+});

@@ -37,6 +37,8 @@ interface Entry {
   asOf: bigint;
   /** False when the view joined in the middle: then it must not be decided upon. */
   complete: boolean;
+  /** When `waitsMs` first saw its status. */
+  since: { readonly status: TxStatus; readonly atMs: number } | undefined;
 }
 
 /**
@@ -51,6 +53,9 @@ export class TallyView {
   readonly #presence = new Map<PeerId, Presence>();
   readonly #entriesMax: number;
   #revision = 0n;
+  /** The last lookup. Callers ask several things of one id, and a large map misses the CPU's cache. */
+  #lastId = "";
+  #last: Entry | undefined;
 
   constructor(options: { readonly entriesMax?: number } = {}) {
     this.#entriesMax = options.entriesMax ?? LIMITS.viewTransactionsMax;
@@ -83,6 +88,17 @@ export class TallyView {
     return txIds;
   }
 
+  /** For how many ms each id has had this status, since the call that first saw it so. The times in etcd are anybody's word. */
+  waitsMs(status: TxStatus, nowMs: number): number[] {
+    const [waits, look] = [[] as number[], { status, atMs: nowMs }];
+    for (const entry of this.#entries.values())
+      if (entry.status === status) {
+        if (entry.since?.status !== status) entry.since = look;
+        waits.push(nowMs - entry.since.atMs);
+      } else if (entry.since?.status === status) entry.since = undefined;
+    return waits;
+  }
+
   /** The last `limit` transactions that changed, newest first. */
   recent(limit: number): TxId[] {
     return [...this.#entries.keys()].slice(-limit).reverse();
@@ -100,31 +116,31 @@ export class TallyView {
   }
 
   status(txId: TxId): TxStatus | null {
-    const entry = this.#entries.get(txId);
+    const entry = this.#get(txId);
     return entry === undefined ? null : withClaim(entry).status;
   }
 
   /** Whether another value has reached the threshold and is not claimed yet. Such a vote must be recorded within the settle window. */
   isDissent(txId: TxId, value: Value): boolean {
-    const entry = this.#entries.get(txId);
+    const entry = this.#get(txId);
     return entry?.status === "THRESHOLD_REACHED" && entry.record?.value !== value;
   }
 
   record(txId: TxId): TxRecord | null {
-    return this.#entries.get(txId)?.record ?? null;
+    return this.#get(txId)?.record ?? null;
   }
 
   votes(txId: TxId): ReadonlyMap<NodeId, SignedVote> {
-    return this.#entries.get(txId)?.votes ?? NONE;
+    return this.#get(txId)?.votes ?? NONE;
   }
 
   violations(txId: TxId): ReadonlyMap<NodeId, ReadonlySet<ViolationType>> {
-    return this.#entries.get(txId)?.violations ?? NONE;
+    return this.#get(txId)?.violations ?? NONE;
   }
 
   /** Whether it is known here that the transaction's votes are archived. */
   isArchived(txId: TxId): boolean {
-    const entry = this.#entries.get(txId);
+    const entry = this.#get(txId);
     return entry !== undefined && entry.complete && isArchived(entry);
   }
 
@@ -133,7 +149,7 @@ export class TallyView {
    * was never seen, or null when the store must be asked.
    */
   snapshot(txId: TxId): VersionedSnapshot | null {
-    const entry = this.#entries.get(txId);
+    const entry = this.#get(txId);
     if (entry === undefined)
       return { snapshot: emptySnapshot(txId), version: 0n, revision: this.#revision };
     if (!entry.complete) return null;
@@ -148,7 +164,7 @@ export class TallyView {
   /** Takes over a state that was read or written directly, if it is newer than what is in view. */
   adopt(fresh: VersionedSnapshot): void {
     const { txId } = fresh.snapshot;
-    const entry = this.#entries.get(txId);
+    const entry = this.#get(txId);
     // A read that was overtaken by the stream would hide what the stream has brought since.
     if (entry !== undefined && entry.asOf > fresh.revision) return;
     // Of an archived one there is nothing but its decision, and that must be known: it would look like a new one.
@@ -164,11 +180,13 @@ export class TallyView {
       version: fresh.version,
       asOf: fresh.revision,
       complete: true,
+      since: entry?.since,
     });
   }
 
   /** As if it had been pushed out by newer ones. */
   forget(txId: TxId): void {
+    this.#lastId = "";
     this.#entries.delete(txId);
   }
 
@@ -215,7 +233,7 @@ export class TallyView {
         const { txId, nodeId, type } = change.violation;
         if (nodeId === null || skip.has(txId)) continue;
         // Not open yet, or not in view: whoever decides on it asks the store.
-        const entry = this.#entries.get(txId) ?? { ...newEntry(), complete: false };
+        const entry = this.#get(txId) ?? { ...newEntry(), complete: false };
         accuse(entry, nodeId, type);
         if (!this.#entries.has(txId)) this.#put(txId, entry);
         else {
@@ -231,7 +249,7 @@ export class TallyView {
 
   /** @returns false when the entry already holds this revision. */
   #openOrAdvance(change: Extract<Change, { kind: "status" }>, revision: bigint): boolean {
-    const entry = this.#entries.get(change.txId);
+    const entry = this.#get(change.txId);
     if (entry !== undefined && entry.complete && entry.asOf >= revision) return false;
     if (change.status === null) {
       // Purged. Kept as what it is now, so that no read that is on its way brings back what it was.
@@ -251,7 +269,7 @@ export class TallyView {
   }
 
   #applyToEntry(change: Extract<Change, { txId: TxId }>): void {
-    const entry = this.#entries.get(change.txId);
+    const entry = this.#get(change.txId);
     if (entry === undefined) return;
     if (change.kind === "status") entry.status = change.status;
     else if (change.kind === "record") entry.record = change.record;
@@ -265,8 +283,14 @@ export class TallyView {
     }
   }
 
+  #get(txId: TxId): Entry | undefined {
+    if (txId !== this.#lastId) this.#last = this.#entries.get(txId);
+    this.#lastId = txId;
+    return this.#last;
+  }
+
   #put(txId: TxId, entry: Entry): void {
-    this.#entries.delete(txId);
+    this.forget(txId);
     this.#entries.set(txId, entry);
     if (this.#entries.size <= this.#entriesMax) return;
     // Many at once: to find the first entry, V8 walks over all that were deleted.
@@ -303,6 +327,7 @@ function newEntry(): Entry {
     version: 0n,
     asOf: 0n,
     complete: true,
+    since: undefined,
   };
 }
 

@@ -16,6 +16,7 @@ import {
   type TxId,
   toBase64,
   unwrap,
+  type Value,
   type VerifiedVote,
   type Vote,
   verifyOpenedFrame,
@@ -30,6 +31,7 @@ import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { LoneTransactions } from "./lone-transactions.ts";
 import type { RefusalSink } from "../receipts/refusal.ts";
+import { forgetOldest } from "../util/lru.ts";
 import { TokenBucket } from "../util/token-bucket.ts";
 import { provenOffence } from "../byzantine/verify-violation.ts";
 
@@ -50,6 +52,8 @@ export interface AdmissionDependencies
   readonly onRefusedVote: (vote: VerifiedVote) => void;
   /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
   readonly onHeard?: ((vote: SignedVote) => void) | undefined;
+  /** Told once for each frame of which a vote was offered. */
+  readonly onVoter?: ((nodeId: NodeId) => void) | undefined;
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
 }
 
@@ -129,13 +133,12 @@ export class Admission {
     if (!frame.ok || !read.ok) return this.#refuse("REJECT", "malformed", message);
     const votes = read.value;
     const refuse: Refuse = (verdict, reason) => this.#refuse(verdict, reason, message, votes);
-    const news = votes.filter((vote) => !this.#isRepeated(vote));
-    if (news.length === 0) return refuse("IGNORE", "duplicate");
+    if (votes.every((vote) => this.#isRepeated(vote))) return refuse("IGNORE", "duplicate");
     // A vote that comes too late to count is still its trustee's word, and worth a few signatures.
     const timeMs = clock.nowMs();
     const stale = votes.some((v) => Math.abs(timeMs - v.issuedAtMs) > LIMITS.clockSkewRejectedMs);
     if (stale && !allowance.stale.take(cost, nowMs)) return refuse("IGNORE", "stale");
-    const isBeyond = !stale && !news.some((vote) => lone.allows(vote));
+    const isBeyond = !stale && !votes.some((vote) => !this.#isRepeated(vote) && lone.allows(vote));
     if (isBeyond && !allowance.held.take(votes.length, nowMs)) return refuse("IGNORE", "quota");
     // A flood is not passed on either.
     if (!stale && !allowance.votes.take(cost, nowMs)) return refuse("IGNORE", "rate_limited");
@@ -180,6 +183,7 @@ export class Admission {
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
     }
     const reason = this.#take(verified.value);
+    if (reason !== "quota") this.#deps.onVoter?.(named.nodeId);
     const accepted = reason === null;
     spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
     return accepted ? "ACCEPT" : refuse("IGNORE", reason);
@@ -192,19 +196,19 @@ export class Admission {
     let isFull = false;
     metrics.votesReceived.inc({ source: "gossip" }, votes.length);
     for (const verified of votes) {
+      const seen = this.#seen.get(verified.vote.txId) ?? [];
+      if (seen[0] !== undefined) share(verified.vote, seen[0]);
       const { txId, nodeId } = verified.vote;
       if (!lone.take(verified)) {
         held++;
         onRefusedVote(verified);
       } else if (offer(verified)) {
-        const seen = this.#seen.get(txId) ?? [];
         if (seen.length === 0) this.#seen.set(txId, seen);
         const at = seen.findIndex((one) => one.nodeId === nodeId);
         seen[at < 0 ? seen.length : at] = verified.vote;
       } else isFull = true;
     }
-    while (this.#seen.size > LIMITS.viewTransactionsMax)
-      for (const txId of this.#seen.keys().take(this.#seen.size / 100)) this.#seen.delete(txId);
+    forgetOldest(this.#seen);
     return isFull ? "queue_full" : held === votes.length ? "quota" : null;
   }
 
@@ -246,6 +250,12 @@ export class Admission {
     this.#deps.receipts.refuse({ reason, bytes: data, txId, voter, author, forwarder });
     return verdict;
   }
+}
+
+/** Keeps equal fields of two votes on one id once: fewer objects to collect, and maps find the id by identity. */
+function share(vote: { txId: TxId; value: Value }, first: Vote): void {
+  vote.txId = first.txId;
+  if (vote.value === first.value) vote.value = first.value;
 }
 
 function envelopeJson(envelope: GossipEnvelope): EnvelopeJson {

@@ -22,8 +22,7 @@ export interface DeadlineOptions {
   readonly intervalMs: number;
 }
 
-export interface DeadlineDependencies
-  extends NodeUses<"clock" | "logger" | "verify" | "view" | "heard"> {
+export interface DeadlineDependencies extends NodeUses<"clock" | "logger" | "verify" | "view"> {
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly store: TallyFeed;
   readonly muted?: Muted | undefined;
@@ -96,7 +95,7 @@ export class DeadlineMonitor {
   }
 
   #startClock(txId: TxId): void {
-    const { view, sets, verify, heard, clock, muted } = this.#deps;
+    const { view, sets, verify, clock, muted } = this.#deps;
     const snapshot = view.snapshot(txId)?.snapshot;
     if (snapshot === undefined) return void this.#unread.add(txId);
     if (snapshot.record === null) return;
@@ -104,7 +103,7 @@ export class DeadlineMonitor {
     const named = Array.from(snapshot.votes.values(), ({ vote }) => vote.epoch);
     const charter = [...new Set([snapshot.record.epoch, ...named])]
       .flatMap((epoch) => sets().get(epoch) ?? [])
-      .find((one) => hasClock(muted?.sift(snapshot, one) ?? snapshot, one, verify, heard));
+      .find((one) => hasClock(muted?.sift(snapshot, one) ?? snapshot, one, verify));
     if (charter === undefined) return;
     const sinceMs = clock.monotonicMs();
     const dueMs = sinceMs + charter.rules.deadlineMs;
@@ -178,15 +177,16 @@ export class DeadlineMonitor {
   }
 
   /** Whether dissent or equivocations that were written past the rules may keep the submitter from claiming it: only a decision ends it then. */
-  #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, trustees }: Charter): boolean {
+  #isForbidden(txId: TxId, { value }: TxRecord, { rules, threshold, byNodeId }: Charter): boolean {
     const { view } = this.#deps;
+    let isDisputed = false;
+    for (const [nodeId, { vote }] of view.votes(txId))
+      isDisputed ||= vote.value !== value && byNodeId.has(nodeId);
+    if (!isDisputed && view.violations(txId).size === 0) return false;
     const guilty = new Set(
       [...view.violations(txId)].flatMap(([node, types]) =>
         types.has("DOUBLE_VOTING") ? [node] : [],
       ),
-    );
-    const isDisputed = trustees.some(
-      ({ nodeId }) => (view.votes(txId).get(nodeId)?.vote.value ?? value) !== value,
     );
     if (guilty.size === 0 && !isDisputed) return false;
     if (rules.policy === "strict-abort") return true;

@@ -11,7 +11,7 @@ import type { NodeUses } from "../dependencies/uses.ts";
 import { TokenBucket } from "../util/token-bucket.ts";
 import type { VotePipeline } from "./vote-pipeline.ts";
 
-export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" | "sets" | "heard"> {
+export interface LoneDependencies extends NodeUses<"clock" | "verify" | "view" | "sets"> {
   readonly pipeline: Pick<VotePipeline, "offer" | "isPending">;
 }
 
@@ -83,7 +83,9 @@ export class LoneTransactions {
       this.#open(txId, account);
       unrecorded.add(txId);
     }
-    this.#addVoters(txId, [nodeId, ...this.#offerHeld(txId)], this.#needed(verified.vote));
+    const others = this.#offerHeld(txId);
+    if (this.#lone.has(txId))
+      this.#addVoters(txId, [nodeId, ...others], this.#needed(verified.vote));
     return true;
   }
 
@@ -126,13 +128,13 @@ export class LoneTransactions {
   }
 
   #countRecorded(txId: TxId): void {
-    const { view, sets, verify, heard } = this.#deps;
+    const { view, sets, verify } = this.#deps;
     const votes = view.votes(txId);
     const [some] = votes.values();
     const epoch = view.record(txId)?.epoch ?? some?.vote.epoch;
     const charter = epoch === undefined ? undefined : sets().get(epoch);
     if (charter === undefined) return;
-    const voters = clockVoters({ txId, votes }, charter, verify, heard);
+    const voters = clockVoters({ txId, votes }, charter, verify);
     const [first] = voters;
     const opener = this.#lone.get(txId)?.opener;
     opener?.unrecorded.delete(txId);

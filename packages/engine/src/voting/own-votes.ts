@@ -1,4 +1,4 @@
-import { type NodeId, peerIdOf, type SignedVote, type Vote, verifyVote } from "@quorate/core";
+import { equalBytes, type NodeId, type SignedVote, type Vote, verifyVote } from "@quorate/core";
 import type { AbortOptions, OpenTransaction, TallyFeed, VoteJournal } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 
@@ -15,7 +15,8 @@ export function ownVote(
   const charter = stored === undefined ? undefined : sets().get(stored.vote.epoch);
   if (stored === undefined || charter === undefined) return undefined;
   const read = verifyVote(stored, charter, verify);
-  if (!read.ok || read.value.peerId !== peerIdOf(signer.publicKey)) return undefined;
+  const key = read.ok && charter.byPeerId.get(read.value.peerId)?.publicKey;
+  if (!read.ok || !key || !equalBytes(key, signer.publicKey)) return undefined;
   return read.value.vote.txId === stored.vote.txId ? read.value.vote : undefined;
 }
 

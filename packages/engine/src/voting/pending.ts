@@ -1,4 +1,6 @@
-import type { TxId, VerifiedVote } from "@quorate/core";
+import type { Decision, TxId, VerifiedVote } from "@quorate/core";
+import type { VersionedSnapshot } from "@quorate/ports";
+import type { VoteTurn } from "../telemetry/vote-turn.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 
 /**
@@ -40,6 +42,18 @@ export interface PendingVote {
   readonly vote: VerifiedVote;
   readonly sinceMs: number;
   readonly waiters: Waiter[];
+}
+
+/** One transaction's part in one round trip. */
+export interface Turn {
+  readonly tx: PendingTx;
+  readonly base: VersionedSnapshot;
+  readonly decision: Decision;
+  readonly votes: readonly PendingVote[];
+  /** Whether this decision judged the deadline. */
+  readonly judged: boolean;
+  /** Null unless one of the votes is traced. */
+  readonly spanned: VoteTurn | null;
 }
 
 export const hasWork = (work: Work): boolean =>

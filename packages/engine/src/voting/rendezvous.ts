@@ -1,4 +1,11 @@
-import type { NodeId, TxId } from "@quorate/core";
+import type { Charter, NodeId, TxId } from "@quorate/core";
+import type { TallyView } from "../tally/tally-view.ts";
+
+/** The trustees that may own a transaction: online and not banned. */
+export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyView): NodeId[] {
+  const live = trustees.filter(({ peerId }) => presence.has(peerId) && !bans.has(peerId));
+  return live.map(({ nodeId }) => nodeId);
+}
 
 /**
  * Highest-random-weight order: which live node owns a transaction, who is next,
@@ -10,7 +17,7 @@ import type { NodeId, TxId } from "@quorate/core";
  * @returns this node's place in the order, 0 for the owner; the last place when it is not in the live set.
  */
 export function rendezvousRank(txId: TxId, self: NodeId, live: Iterable<NodeId>): number {
-  const start = fnv(0x811c9dc5, `${txId}\0`);
+  const start = fnv(fnv(0x811c9dc5, txId), "\0");
   const own = weight(start, self);
   let rank = 0;
   for (const node of live) {

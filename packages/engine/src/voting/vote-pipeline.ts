@@ -1,8 +1,9 @@
 import {
   backoffMs,
-  type Decision,
   isSameVote,
+  isVerifiedBy,
   LIMITS,
+  type NodeId,
   type TxId,
   type TxWrites,
   type VerifiedVote,
@@ -17,26 +18,14 @@ import {
 } from "@quorate/ports";
 import { DueQueue } from "./due-queue.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
-import { rendezvousRank } from "./rendezvous.ts";
+import { liveTrustees, rendezvousRank } from "./rendezvous.ts";
 import type { PipelineDependencies, PipelineOptions } from "./vote-pipeline-options.ts";
 import type { VoteTurn } from "../telemetry/vote-turn.ts";
 import { decideTurn } from "./decide-turn.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
-import { hasWork, type PendingTx, type PendingVote, type Waiter } from "./pending.ts";
+import { hasWork, type PendingTx, type PendingVote, type Turn, type Waiter } from "./pending.ts";
 import { News } from "../util/news.ts";
 import { CommitPace } from "./commit-pace.ts";
-
-/** One transaction's part in one round trip. */
-interface Turn {
-  readonly tx: PendingTx;
-  readonly base: VersionedSnapshot;
-  readonly decision: Decision;
-  readonly votes: readonly PendingVote[];
-  /** Whether this decision judged the deadline. */
-  readonly judged: boolean;
-  /** Null unless one of the votes is traced. */
-  readonly spanned: VoteTurn | null;
-}
 
 /**
  * Brings votes into etcd: waits a moment so that a transaction's votes meet, decides
@@ -89,6 +78,13 @@ export class VotePipeline {
   isPending(txId: TxId): boolean {
     return this.#pending.has(txId);
   }
+
+  /** The vote that etcd is about to show: one that waits here, or that this node has just committed. */
+  readonly expected = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined => {
+    const waiting = this.#pending.get(txId)?.votes.find((p) => p.vote.vote.nodeId === nodeId);
+    const one = waiting?.vote ?? this.#deps.view.votes(txId).get(nodeId);
+    return one && isVerifiedBy(one, this.#deps.verify) ? one : undefined;
+  };
 
   setConfig(config: ClusterConfig): void {
     this.#config = config;
@@ -214,7 +210,8 @@ export class VotePipeline {
   #pendingTx(txId: TxId): PendingTx {
     const existing = this.#pending.get(txId);
     if (existing !== undefined) return existing;
-    const rank = this.#rank(txId);
+    const live = liveTrustees(this.#config.set, this.#deps.view);
+    const rank = rendezvousRank(txId, this.#options.nodeId, live);
     const nowMs = this.#deps.clock.monotonicMs();
     this.#pace.opened(nowMs, this.#deps.frameIntervalMs?.() ?? 0);
     const dueMs = this.#dueMs(rank, nowMs);
@@ -233,14 +230,6 @@ export class VotePipeline {
   #dueMs(rank: number, nowMs: number, oldest?: PendingVote): number {
     const latestMs = (oldest?.sinceMs ?? nowMs) + this.#config.set.rules.deadlineMs / 2;
     return Math.min(nowMs + this.#pace.waitMs(rank), latestMs);
-  }
-
-  #rank(txId: TxId): number {
-    const { presence, bans } = this.#deps.view;
-    const live = [...presence.values()]
-      .filter(({ peerId }) => this.#config.set.byPeerId.has(peerId) && !bans.has(peerId))
-      .map(({ nodeId }) => nodeId);
-    return rendezvousRank(txId, this.#options.nodeId, live);
   }
 
   #arm(atMs: number): void {
@@ -322,14 +311,15 @@ export class VotePipeline {
     const { store, view, metrics, spans, clock } = this.#deps;
     const commits: TxCommit[] = [];
     const sent: Turn[] = [];
-    const signal = this.#stopping.signal;
     const startMs = spans?.now() ?? 0;
     const bases = await Promise.all(batch.map((tx) => this.#base(tx)));
+    const nowMs = clock.nowMs();
     for (const [i, tx] of batch.entries()) {
       const base = bases[i] as VersionedSnapshot;
-      const entry = this.#decide(tx, base, spans?.turn(tx.votes, startMs, batch.length) ?? null);
+      const spanned = spans?.turn(tx.votes, startMs, batch.length) ?? null;
+      const entry = this.#decide(tx, base, nowMs, spanned);
       if (entry === null) continue;
-      const { decision, spanned } = entry;
+      const { decision } = entry;
       spanned?.decided(decision, base.snapshot);
       if (decision.writes === null) {
         spanned?.ended("nothing_to_write");
@@ -342,7 +332,7 @@ export class VotePipeline {
       }
     }
     if (commits.length === 0) return [];
-    const sentMs = clock.monotonicMs();
+    const [sentMs, { signal }] = [clock.monotonicMs(), this.#stopping];
     const committing = store.commit(commits, this.#config.epochVersion, { signal });
     this.#pace.viewLag.follow(committing, sentMs);
     const outcomes = await committing.catch((error: unknown) => {
@@ -375,16 +365,17 @@ export class VotePipeline {
   }
 
   /** @returns null when what is stored breaks the rules' own assumptions: that transaction waits, its batch goes on. */
-  #decide(tx: PendingTx, base: VersionedSnapshot, spanned: VoteTurn | null): Turn | null {
+  #decide(
+    tx: PendingTx,
+    base: VersionedSnapshot,
+    nowMs: number,
+    spanned: VoteTurn | null,
+  ): Turn | null {
     const votes = [...tx.votes];
     const judged = tx.overdueSinceMs !== null;
-    const input = {
-      votes: votes.map((p) => p.vote),
-      nowMs: this.#deps.clock.nowMs(),
-      deadlinePassed: judged,
-      storeTrouble: tx.overdueSinceMs !== null && this.#troubleAtMs >= tx.overdueSinceMs,
-      onStep: spanned?.onStep,
-    };
+    const storeTrouble = tx.overdueSinceMs !== null && this.#troubleAtMs >= tx.overdueSinceMs;
+    const [cast, onStep] = [votes.map((p) => p.vote), spanned?.onStep];
+    const input = { votes: cast, nowMs, deadlinePassed: judged, storeTrouble, onStep };
     try {
       const decision = decideTurn(base.snapshot, input, this.#config, this.#deps);
       return { tx, base, decision, votes, judged, spanned };
@@ -467,11 +458,12 @@ export class VotePipeline {
   }
 
   #dropRecorded(tx: PendingTx, nowMs: number): void {
-    for (const pending of tx.votes.slice()) {
-      if (!this.#isRecorded(pending.vote, pending.waiters.length > 0)) continue;
-      if (tx.rank > 0) this.#pace.othersMs.add(nowMs - pending.sinceMs);
-      this.#settle(tx, pending, { kind: "RECORDED" });
-    }
+    for (const pending of tx.votes.splice(0))
+      if (this.#isRecorded(pending.vote, pending.waiters.length > 0)) {
+        if (tx.rank > 0) this.#pace.othersMs.add(nowMs - pending.sinceMs);
+        this.#votes--;
+        for (const waiter of pending.waiters) waiter({ kind: "RECORDED" });
+      } else tx.votes.push(pending);
     if (!hasWork(tx)) this.#end(tx);
   }
 

@@ -5,7 +5,6 @@ import {
   FRAME_OVERHEAD_BYTES,
   frameBytesOf,
   isArchived,
-  isSameVote,
   LIMITS,
   type NodeId,
   signOwnVotes,
@@ -15,7 +14,6 @@ import {
   type VerifiedVote,
   type Vote,
 } from "@quorate/core";
-import { LRUCache } from "lru-cache";
 import type { NodeUses } from "../dependencies/uses.ts";
 import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
 import { MovingAverage } from "../util/moving-average.ts";
@@ -80,8 +78,7 @@ export class VotePublisher {
   readonly #deps: PublisherDependencies;
   /** Votes whose fate is not known yet. All others are in the journal alone. */
   readonly #underWay = new Map<TxId, UnderWay>();
-  /** Own votes on transactions that still collect: what etcd shows is compared with them, which spares a verification. */
-  readonly #signed = new LRUCache<TxId, VerifiedVote>({ max: LIMITS.authorLoneTransactionsMax });
+  readonly #publicKey: Uint8Array;
   #waiting: Waiting[] = [];
   #cancelTimer: (() => void) | null = null;
   #stopped = false;
@@ -94,6 +91,7 @@ export class VotePublisher {
   constructor(options: PublisherOptions, dependencies: PublisherDependencies) {
     this.#options = options;
     this.#deps = dependencies;
+    this.#publicKey = dependencies.signer.publicKey;
   }
 
   /**
@@ -125,7 +123,7 @@ export class VotePublisher {
     const bound = (earlier ?? recorded)?.value ?? value;
     if (bound !== value) return { kind: "ALREADY_VOTED", value: bound };
     if (recorded?.value === value && recorded.epoch === set.epoch) return { kind: "RECORDED" };
-    return this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value);
+    return await (this.#underWay.get(txId)?.outcome ?? this.#enqueue(txId, value));
   }
 
   /** Casts an old vote again where its transaction is open without it, under the same charter. Under another the client must ask. */
@@ -136,8 +134,7 @@ export class VotePublisher {
       const underWay = this.#underWay.get(txId);
       if (underWay !== undefined && view.isDissent(txId, underWay.value)) this.#hurry();
       const isCollecting = view.status(txId) === "COLLECTING";
-      if (!isCollecting) this.#signed.delete(txId);
-      if (!isCollecting || this.#underWay.has(txId) || this.#stands(txId)) continue;
+      if (!isCollecting || underWay !== undefined || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
       if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
       const set = this.#setFor(txId);
@@ -150,8 +147,6 @@ export class VotePublisher {
     const { view } = this.#deps;
     const stored = view.votes(txId).get(this.#options.nodeId);
     if (stored === undefined || stored.vote.epoch !== view.record(txId)?.epoch) return false;
-    const signed = this.#signed.get(txId);
-    if (signed !== undefined && isSameVote(stored, signed)) return true;
     return ownVote(stored, this.#deps) !== undefined;
   }
 
@@ -182,7 +177,7 @@ export class VotePublisher {
   /** The name alone is not enough: what another key signs in its name verifies nowhere. */
   #isMember(set: Charter): boolean {
     const member = set.byNodeId.get(this.#options.nodeId);
-    return member !== undefined && equalBytes(member.publicKey, this.#deps.signer.publicKey);
+    return member !== undefined && equalBytes(member.publicKey, this.#publicKey);
   }
 
   /** Publishes what waits and takes no more. */
@@ -250,7 +245,8 @@ export class VotePublisher {
   async #publishAll(waiting: readonly Waiting[]): Promise<void> {
     const entries = waiting.map((one) => {
       const set = one.onlyUnder ?? this.#setFor(one.txId);
-      return { ...one, set, epoch: set.epoch };
+      const { txId, value, onlyUnder, resolve } = one;
+      return { txId, value, onlyUnder, resolve, set, epoch: set.epoch };
     });
     try {
       await this.#deps.journal.append(entries);
@@ -278,9 +274,9 @@ export class VotePublisher {
 
   /** The transaction may have opened under another epoch just then: the same value is signed for that one. */
   #settle(vote: Vote, outcome: CastOutcome, waiting: Waiting): void {
-    const moved = outcome.kind === "WRONG_EPOCH";
+    if (outcome.kind !== "WRONG_EPOCH") return waiting.resolve(outcome);
     const set = waiting.onlyUnder ?? this.#setFor(vote.txId);
-    if (moved && set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
+    if (set.epoch !== vote.epoch && this.#isMember(set) && !this.#stopped) {
       this.#waiting.push(waiting);
       this.#arm();
     } else waiting.resolve(outcome);
@@ -320,7 +316,6 @@ export class VotePublisher {
     spans?.published(frame.value.votes, checkingAtMs);
     for (const [i, vote] of frame.value.votes.entries()) {
       const resolve = waiting[i]?.resolve;
-      this.#signed.set(vote.vote.txId, vote);
       void this.#deps.record(vote).then((outcome) => resolve?.(outcome));
     }
     gossip.publish(encodeFrame(frame.value)).catch((error: unknown) => {

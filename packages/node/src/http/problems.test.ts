@@ -1,7 +1,6 @@
 import type { NodeStatus, TrusteeView } from "@quorate/api";
-import { txIdOf } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { createWaits, problemsOf } from "./problems.ts";
+import { problemsOf } from "./problems.ts";
 
 const NOW_MS = 4_000_000;
 
@@ -55,22 +54,6 @@ test("results that no submitter takes are a problem, also without a link to it",
 test("the cause of stuck results comes before them", () => {
   const alerts = said([], { decidedAtMs: [0], missing: 1 }).map(({ alert }) => alert);
   expect(alerts).toEqual(["StoreTampered", "SubmissionsStuck"]);
-});
-
-test("a result waits from when this node first saw it, and anew after it was gone", () => {
-  const world = { ids: ["a"], nowMs: 0 };
-  const view = { withStatus: () => world.ids.map(txIdOf) };
-  const waitsMs = createWaits(view, { monotonicMs: () => world.nowMs });
-  const at = (nowMs: number, ...ids: string[]) => {
-    Object.assign(world, { nowMs, ids });
-    return waitsMs("SUBMITTED");
-  };
-  expect([at(5, "a"), at(9, "a", "b"), at(10, "b"), at(20, "a", "b")]).toEqual([
-    [0],
-    [4, 0],
-    [1],
-    [0, 11],
-  ]);
 });
 
 test("so are results that were claimed an hour ago, or are falsely called confirmed", () => {

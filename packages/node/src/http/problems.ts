@@ -8,9 +8,7 @@ import {
   problemsOfChecks,
   worstFirst,
 } from "@quorate/api";
-import { isoTime, type TxId, type TxStatus } from "@quorate/core";
-import type { TallyView } from "@quorate/engine";
-import type { Clock } from "@quorate/ports";
+import { isoTime, type TxStatus } from "@quorate/core";
 import { createOnsets, type OpsServer, serve } from "@quorate/telemetry";
 import {
   problemsOfSubmitter,
@@ -53,20 +51,6 @@ export function addProblemRoute(
     const heard = await ofSubmitter();
     return { problems: worstFirst([...problems(), ...heard]) };
   });
-}
-
-/** Tells for how many ms each id has had a status, by the looks taken here. The times in etcd are anybody's word. */
-export function createWaits(
-  view: Pick<TallyView, "withStatus">,
-  clock: Pick<Clock, "monotonicMs">,
-) {
-  const seen = new Map<TxStatus, Map<TxId, number>>();
-  return (state: TxStatus): number[] => {
-    const [before, nowMs] = [seen.get(state), clock.monotonicMs()];
-    const ids = new Map(view.withStatus(state).map((id) => [id, before?.get(id) ?? nowMs]));
-    seen.set(state, ids);
-    return Array.from(ids.values(), (sinceMs) => nowMs - sinceMs);
-  };
 }
 
 /** The one summary of health. `/ready`, the page, `status` and `doctor` show it as it is. */

@@ -118,7 +118,7 @@ async function castOne(
   const seen = statusOf(context.node, cast.txId);
   if (outcome === null) return { ...cast, outcome: "PENDING", status: seen };
   if (seen !== null && seen !== "ABORTED_BYZANTINE")
-    return { ...cast, outcome: "RECORDED", status: seen };
+    return { txId: cast.txId, value: cast.value, outcome: "RECORDED", status: seen };
   // A vote may be repeated long after its transaction has left the view.
   const snapshot = await snapshotOf(context, cast.txId);
   const { status } = context.node.standingOf(snapshot);

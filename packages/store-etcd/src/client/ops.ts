@@ -65,13 +65,15 @@ export const unchanged = (key: string, revision: bigint): ICompare => ({
   key: keyBytes(key),
   target: "Mod",
   result: "Equal",
-  mod_revision: revision.toString(),
+  mod_revision: Number(revision),
 });
 
 /** That the key was not written after `revision`; holds when there is none. */
 export const notAfter = (key: string, revision: bigint): ICompare => ({
-  ...unchanged(key, revision + 1n),
+  key: keyBytes(key),
+  target: "Mod",
   result: "Less",
+  mod_revision: Number(revision) + 1,
 });
 
 /** The same of all keys that begin with `prefix`. */

@@ -4,7 +4,7 @@ import type { IKeyValue } from "etcd3";
 import type { EtcdHosts } from "../client/etcd-hosts.ts";
 import { textOf } from "../client/ops.ts";
 import type { WatchEvent } from "../client/watch-response.ts";
-import { type Keys, parseKey, txIdOf } from "./keys.ts";
+import { type Keys, parseKey } from "./keys.ts";
 import * as values from "./values.ts";
 import { isWritten } from "./vote-value.ts";
 
@@ -19,7 +19,8 @@ export interface Etcd {
 
 /** What a key with its value means; null for a lock. Total: anybody may have written it. */
 export function changeOf(keys: Keys, kv: IKeyValue): Change | null {
-  return putOf(keys, textOf(kv.key), textOf(kv.value), kv.version === "1");
+  const path = textOf(kv.key);
+  return putOf(parseKey(keys, path), path, textOf(kv.value), kv.version === "1");
 }
 
 /** What an event of the watch means; null where it concerns only the store. */
@@ -29,17 +30,22 @@ export function changeOfEvent(
   { expected }: WatchOptions,
 ): Change | null {
   if (isDelete) return deletionOf(keys, key);
-  const slash = expected && key.startsWith(keys.votes) ? key.indexOf("/", keys.votes.length) : -1;
-  const txId = slash < 0 ? null : txIdOf(key.slice(keys.votes.length, slash));
-  const vote = txId === null ? undefined : expected?.(txId, key.slice(slash + 1));
-  if (txId !== null && vote !== undefined && isWritten(vote, value))
-    return { kind: "vote", txId, vote, peerId: vote.peerId };
-  if (expected && key.startsWith(keys.voteCounts)) return null;
-  return putOf(keys, key, value.toString(), version === 1);
+  const named = parseKey(keys, key);
+  if (expected && named.kind === "vote-count") return null;
+  if (named.kind === "vote") {
+    const vote = expected?.(named.txId, named.nodeId);
+    if (vote !== undefined && isWritten(vote, value))
+      return { kind: "vote", txId: named.txId, vote, peerId: vote.peerId };
+  }
+  return putOf(named, key, value.toString(), version === 1);
 }
 
-function putOf(keys: Keys, path: string, text: string, created: boolean): Change | null {
-  const key = parseKey(keys, path);
+function putOf(
+  key: ReturnType<typeof parseKey>,
+  path: string,
+  text: string,
+  created: boolean,
+): Change | null {
   const change = <T>(read: values.Read<T>, make: (value: T) => Change): Change =>
     read.ok ? make(read.value) : { kind: "unreadable", key: path, problem: read.error };
   const { kind } = key;

@@ -31,6 +31,8 @@ export function keysOf(clusterId: ClusterId) {
   const candidates = (name: string): string => `${elections}${encodeURIComponent(name)}/`;
   return {
     root,
+    /** Finds a key's section, three parts and the rest. A cluster's id needs no escaping. */
+    parts: new RegExp(`^${root}([^/]*)(?:/([^/]*))?(?:/([^/]*))?(?:/([^/]*))?(/)?`),
     voteCount: (txId: TxId, value: Value) => `${root}vote_counts/${txId}/${value}`,
     voteCounts: `${root}vote_counts/`,
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
@@ -94,8 +96,8 @@ const padded = (sequence: number): string => String(sequence).padStart(SEQUENCE_
 
 /** What a key names. Total: whatever is not this cluster's is "unreadable". */
 export function parseKey(keys: Keys, key: string) {
-  const [section, ...parts] = key.slice(keys.root.length).split("/");
-  const parsed = key.startsWith(keys.root) ? parseParts(section, parts) : null;
+  const parts = keys.parts.exec(key);
+  const parsed = parts && parseParts(parts);
   return parsed ?? ({ kind: "unreadable", problem: "no process writes such a key" } as const);
 }
 
@@ -104,54 +106,60 @@ const valueOr = <T>(result: Result<T, unknown>): T | null => (result.ok ? result
 let lastTxId = parseTxId("");
 
 /** The keys of a commit name one id. As one string it is checked and hashed once, and maps compare it by identity. */
-export function txIdOf(part = ""): TxId | null {
+function txIdOf(part = ""): TxId | null {
   // A copy: V8 keeps the whole key for a part of it, and a forged key may be huge.
   if (!lastTxId.ok || lastTxId.value !== part) lastTxId = parseTxId(String(Buffer.from(part)));
   return valueOr(lastTxId);
 }
 
-function parseParts(section: string | undefined, parts: readonly string[]) {
-  const [first, second, third] = parts;
+/** How many parts follow a section, where it is not one. */
+const PARTS = new Map(
+  Object.entries({ votes: 2, vote_counts: 2, signatures: 2, violations: 3, receipts: 3 }),
+);
+
+function parseParts({ 1: section = "", 2: first, 3: second, 4: third, 5: rest }: RegExpExecArray) {
   if (section === "config") return { kind: "config" } as const;
   if (section === "locks") return { kind: "lock" } as const;
   const txId = txIdOf(first);
-  switch (`${section}/${parts.length}`) {
-    case "vote_counts/2": {
+  const count = rest ? 4 : third !== undefined ? 3 : second !== undefined ? 2 : 1;
+  if (count !== (PARTS.get(section) ?? 1)) return null;
+  switch (section) {
+    case "vote_counts": {
       const value = valueOr(parseValue(second));
       return value === null ? null : txId && ({ kind: "vote-count", txId, value } as const);
     }
-    case "votes/2": {
+    case "votes": {
       const nodeId = valueOr(parseNodeId(second));
       return txId && nodeId && ({ kind: "vote", txId, nodeId } as const);
     }
-    case "transaction_status/1":
+    case "transaction_status":
       return txId && ({ kind: "status", txId } as const);
-    case "transactions/1":
+    case "transactions":
       return txId && ({ kind: "record", txId } as const);
-    case "claims/1":
+    case "claims":
       return txId && ({ kind: "claim", txId } as const);
-    case "decisions/1":
+    case "decisions":
       return txId && ({ kind: "decision", txId } as const);
-    case "batches/1": {
+    case "batches": {
       const id = valueOr(parseBytes32(first));
       return id && ({ kind: "batch", id } as const);
     }
-    case "signatures/2": {
+    case "signatures": {
       const [batchId, signer] = [valueOr(parseBytes32(first)), signerOf(second)];
       return batchId && signer && ({ kind: "signature", batchId, signer } as const);
     }
-    case "violations/3": {
+    case "violations": {
       const peerId = valueOr(parsePeerId(second));
       const type = VIOLATION_TYPES.find((word) => word === third);
       return txId && peerId && type && ({ kind: "violation", txId, peerId, type } as const);
     }
-    case "banned/1":
-    case "nodes/1": {
+    case "banned":
+    case "nodes": {
       const peerId = valueOr(parsePeerId(first));
       if (section === "banned") return peerId && ({ kind: "ban", peerId } as const);
       return peerId && ({ kind: "presence", peerId } as const);
     }
-    case "receipts/3": {
+    case "receipts": {
       const nodeId = valueOr(parseNodeId(first));
       const [runStartedAtMs, sequence] = [Number(second), Number(third)];
       const areWhole = [runStartedAtMs, sequence].every((n) => Number.isSafeInteger(n) && n >= 0);

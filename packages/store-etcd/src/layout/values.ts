@@ -102,7 +102,14 @@ export function writeRecord(record: TxRecord): string {
   return JSON.stringify(recordToJson(record));
 }
 
-export const readRecord = (text: string) => parseJson(text, "record", recordFromJson);
+let lastRecord: { readonly text: string; readonly read: Read<TxRecord> } | undefined;
+
+/** The ids of one commit mostly have equal records, and then share one object. */
+export function readRecord(text: string): Read<TxRecord> {
+  if (lastRecord?.text !== text)
+    lastRecord = { text, read: parseJson(text, "record", recordFromJson) };
+  return lastRecord.read;
+}
 
 /** A stored vote that belongs where it lies: its signed bytes name the same transaction and node as its key. */
 export function readVote(

@@ -2,32 +2,28 @@ import { isoTime, type PeerId, type SignedVote, toBase64, type VerifiedVote } fr
 
 /** What the votes of one frame share, by its signature. */
 const shared = new WeakMap<Uint8Array, { ms: number; peerId: PeerId; text: string }>();
+
 /** Twice the longest vote. */
 const scratch = Buffer.alloc(2_048);
 
 /** The text of core's `voteToJson`, which states the format. It is ASCII, and nothing in it needs escaping. */
-export const writeVote = (vote: SignedVote, peerId: PeerId): string =>
-  piecesOf(vote, peerId).join("");
-
-/** Whether the bytes are those of `writeVote`. Every node asks this of every stored vote, so no text is made. */
-export function isWritten(vote: VerifiedVote, bytes: Buffer): boolean {
-  let end = 0;
-  for (const piece of piecesOf(vote, vote.peerId)) end += scratch.write(piece, end, "latin1");
-  return end === bytes.length && scratch.compare(bytes, 0, end, 0, end) === 0;
-}
-
-function piecesOf({ vote, proof }: SignedVote, peerId: PeerId): readonly string[] {
+export function writeVote({ vote, proof }: SignedVote, peerId: PeerId): string {
   const { leaf, index, size, path, signature } = proof;
   const frame = sharedText(vote.issuedAtMs, signature, peerId);
-  const place = `","index":${index},"size":${size},"path":"`;
-  return [`{"value":"${vote.value}`, frame, leaf, place, path, '"}'];
+  return `{"value":"${vote.value}${frame}${leaf}","index":${index},"size":${size},"path":"${path}"}`;
+}
+
+/** Whether the bytes are those of `writeVote`. */
+export function isWritten(vote: VerifiedVote, bytes: Buffer): boolean {
+  const end = scratch.write(writeVote(vote, vote.peerId), "latin1");
+  return end === bytes.length && scratch.compare(bytes, 0, end, 0, end) === 0;
 }
 
 function sharedText(ms: number, signature: Uint8Array, peerId: PeerId): string {
   const known = shared.get(signature);
   if (known?.ms === ms && known.peerId === peerId) return known.text;
   const fields = { timestamp: isoTime(ms), signature: toBase64(signature), peer_id: peerId };
-  const text = `",${JSON.stringify(fields).slice(1, -1)},"leaf":"`;
+  const text = ['",', JSON.stringify(fields).slice(1, -1), ',"leaf":"'].join("");
   shared.set(signature, { ms, peerId, text });
   return text;
 }
