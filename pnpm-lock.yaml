@@ -276,6 +276,9 @@ importers:
       '@noble/hashes':
         specifier: 2.4.0
         version: 2.4.0
+      '@scure/base':
+        specifier: 1.2.6
+        version: 1.2.6
       hash-wasm:
         specifier: 4.13.0
         version: 4.13.0

@@ -44,7 +44,7 @@ export const LAUNCHERS = ["cli", "localcluster"];
 
 /** Vendors of the packages whose purity is a rule of its own. The others' are what their package.json says. */
 export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
-  core: ["@noble/hashes", "hash-wasm"],
+  core: ["@noble/hashes", "@scure/base", "hash-wasm"],
   ports: [],
   api: ["zod"],
 };

@@ -1,6 +1,7 @@
 import fc from "fast-check";
+import { base58 } from "@scure/base";
 import { describe, expect, it } from "vitest";
-import { bytesToHex, equalBytes, fromBase64, hash, toBase58, toBase64, utf8 } from "./bytes.ts";
+import { bytesToHex, equalBytes, fromBase64, hash, toBase64, utf8 } from "./bytes.ts";
 import { forAll } from "./testing/fixtures.ts";
 
 const bytes = fc.uint8Array({ maxLength: 200 });
@@ -45,7 +46,7 @@ describe("base64", () => {
   );
 });
 
-describe("toBase58", () => {
+describe("base58.encode", () => {
   it.each([
     [[], ""],
     [[0], "1"],
@@ -55,7 +56,7 @@ describe("toBase58", () => {
     [[0x51, 0x6b, 0x6f, 0xcd, 0x0f], "ABnLTmg"],
     [[0, 0, 0, 0, 0, 0, 0, 0, 0, 0], "1111111111"],
   ])("agrees with the Bitcoin vectors on %j", (input, text) => {
-    expect(toBase58(Uint8Array.from(input))).toBe(text);
+    expect(base58.encode(Uint8Array.from(input))).toBe(text);
   });
 });
 

@@ -74,34 +74,3 @@ export function fromBase64(text: string): Uint8Array | null {
   const bytes = new Uint8Array(Buffer.from(text, "base64"));
   return toBase64(bytes) === text ? bytes : null;
 }
-
-const BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
-
-/** Base58btc text. @param bytes short input (a peer id); the cost is quadratic. */
-export function toBase58(bytes: Uint8Array): string {
-  let zeros = 0;
-  while (zeros < bytes.length && bytes[zeros] === 0) zeros++;
-  let n = 0n;
-  for (const byte of bytes) n = n * 256n + BigInt(byte);
-  let out = "";
-  while (n > 0n) {
-    out = BASE58.charAt(Number(n % 58n)) + out;
-    n /= 58n;
-  }
-  return "1".repeat(zeros) + out;
-}
-
-/** Reads base58btc text; a character of another alphabet makes it null. @param text short, as for `toBase58`. */
-export function fromBase58(text: string): Uint8Array | null {
-  let zeros = 0;
-  while (zeros < text.length && text[zeros] === "1") zeros++;
-  let n = 0n;
-  for (const digit of text) {
-    const value = BASE58.indexOf(digit);
-    if (value < 0) return null;
-    n = n * 58n + BigInt(value);
-  }
-  const bytes: number[] = [];
-  for (; n > 0n; n /= 256n) bytes.push(Number(n % 256n));
-  return concatBytes(new Uint8Array(zeros), Uint8Array.from(bytes.reverse()));
-}

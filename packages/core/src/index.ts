@@ -8,6 +8,7 @@ export {
   hexToBytes,
   keccak256,
   toBase64,
+  u64,
   utf8,
 } from "./bytes.ts";
 export {

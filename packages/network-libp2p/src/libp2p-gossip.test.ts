@@ -6,7 +6,7 @@ import { memoryMetrics, nodeVerify } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { peerIdFromSeed } from "./identity.ts";
 import { GossipError, voteTopic } from "./options.ts";
-import { messageId, sequenceNumberBytes } from "./router/envelope.ts";
+import { messageId } from "./router/envelope.ts";
 import { withLength } from "./testing/raw-peer.ts";
 import {
   addressOf,
@@ -127,7 +127,8 @@ describe("metrics", () => {
 describe("message id", () => {
   it("is BLAKE3 of the data and the sequence number", () => {
     const number = 0x0102030405060708n;
-    expect(sequenceNumberBytes(number)).toEqual(Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8));
+    const signed = { type: "signed", data: utf8("data"), sequenceNumber: number } as never;
+    expect(messageId(signed)).toEqual(hash(utf8("data"), Uint8Array.of(1, 2, 3, 4, 5, 6, 7, 8)));
     const message = { type: "unsigned" as const, topic: "t", data: utf8("data") };
     expect(messageId(message)).toEqual(hash(utf8("data")));
   });

@@ -167,7 +167,7 @@ function networkOptions(init: NodeInit): Libp2pOptions<NodeServices> {
   };
 }
 
-/** Noise's option `crypto` would replace its key exchange too. */
+/** Makes Noise's cipher and HKDF native. Its option `crypto` would replace its key exchange too. */
 function withCipher<Noise extends object>(encrypter: Noise, cipher: Cipher | undefined): Noise {
   if (cipher === undefined) return encrypter;
   const crypto = Reflect.get(encrypter, "crypto") as Cipher & { hkdf: ICryptoInterface["getHKDF"] };

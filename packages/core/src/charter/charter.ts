@@ -1,12 +1,5 @@
-import {
-  bytesToHex,
-  concatBytes,
-  equalBytes,
-  fromBase58,
-  keccak256,
-  toBase58,
-  utf8,
-} from "../bytes.ts";
+import { base58 } from "@scure/base";
+import { bytesToHex, concatBytes, equalBytes, keccak256, utf8 } from "../bytes.ts";
 import type { Bytes32, ClusterId, Epoch, EvmAddress, NodeId, PeerId } from "../ids.ts";
 import { parsePeerId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
@@ -71,14 +64,14 @@ const PEER_ID_PREFIX = Uint8Array.of(0x00, 0x24, 0x08, 0x01, 0x12, 0x20);
 
 /** The peer id that belongs to an Ed25519 public key. @param publicKey 32 bytes. */
 export function peerIdOf(publicKey: Uint8Array): PeerId {
-  return unwrap(parsePeerId(toBase58(peerIdBytesOf(publicKey))));
+  return unwrap(parsePeerId(base58.encode(peerIdBytesOf(publicKey))));
 }
 
 /** The Ed25519 public key (32 bytes) that lies inside a peer id; null when what lies there is none. */
 export function publicKeyOf(peerId: PeerId): Uint8Array | null {
-  const bytes = fromBase58(peerId);
+  const bytes = base58.decode(peerId);
   const prefix = PEER_ID_PREFIX.length;
-  if (bytes?.length !== prefix + 32) return null;
+  if (bytes.length !== prefix + 32) return null;
   return equalBytes(bytes.subarray(0, prefix), PEER_ID_PREFIX) ? bytes.slice(prefix) : null;
 }
 

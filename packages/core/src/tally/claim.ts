@@ -1,7 +1,7 @@
 import type { Charter } from "../charter/charter.ts";
 import type { Value } from "../ids.ts";
 import { countVotes, statusWrites, type TxSnapshot, type TxWrites, withClaim } from "./tally.ts";
-import { type Verify, type Vote, verifyVote } from "../vote/vote.ts";
+import { type VerifiedVote, type Verify, verifyVote } from "../vote/vote.ts";
 import { transition } from "./vote-fsm.ts";
 
 /** What the stored votes themselves say, whatever the status key claims. */
@@ -17,7 +17,7 @@ export function validVotes(
   { txId, votes }: Pick<TxSnapshot, "txId" | "votes">,
   charter: Charter,
   verify: Verify,
-): readonly { readonly vote: Vote }[] {
+): readonly VerifiedVote[] {
   return [...votes].flatMap(([nodeId, stored]) => {
     const read = verifyVote(stored, charter, verify);
     // From here on only what was read from the signed bytes: the stored reading of them proves nothing.

@@ -2,7 +2,7 @@ import { equalBytes } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
 import { type SignedVote, type Verify, verifyVote } from "./vote.ts";
 
-/** Whether two votes are the same, proof included. The copy of a verified vote needs no verification. */
+/** Whether two votes are the same, proof included. */
 export function isSameVote(one: SignedVote, other: SignedVote): boolean {
   const [a, b] = [one.proof, other.proof];
   if (one.vote.value !== other.vote.value) return false;

@@ -87,17 +87,17 @@ const refuse = (code: VoteRefusal, message: string): Result<never, VoteError> =>
  * another charter.
  */
 export function encodeVote(vote: Vote): Uint8Array {
-  return writeVote(vote, new Uint8Array(leafBytesOf(vote)));
+  return writeLeaf(vote, new Uint8Array(leafBytesOf(vote)));
 }
 
 /** In one buffer: each further one would be allocated outside the heap. */
 function encodeVotes(votes: readonly Vote[]): Uint8Array[] {
   const all = new Uint8Array(votes.reduce((sum, vote) => sum + leafBytesOf(vote), 0));
   let at = 0;
-  return votes.map((vote) => writeVote(vote, all.subarray(at, (at += leafBytesOf(vote)))));
+  return votes.map((vote) => writeLeaf(vote, all.subarray(at, (at += leafBytesOf(vote)))));
 }
 
-function writeVote(vote: Vote, leaf: Uint8Array): Uint8Array {
+function writeLeaf(vote: Vote, leaf: Uint8Array): Uint8Array {
   assert(
     Number.isInteger(vote.issuedAtMs) &&
       vote.issuedAtMs >= 0 &&
@@ -378,8 +378,9 @@ function checkMembership(vote: Vote, set: Charter): Result<Trustee, VoteError> {
   return ok(trustee);
 }
 
-/** Remembers which function verified it. A copy lacks the private field, and so is verified again. */
-class Verified implements SignedVote {
+/** Remembers which function verified it, so no field may change its meaning. A copy is verified again. */
+class Verified implements VerifiedVote {
+  declare readonly [verified]: true;
   readonly vote: Vote;
   readonly proof: VoteProof;
   readonly peerId: PeerId;
@@ -395,9 +396,6 @@ class Verified implements SignedVote {
   static readonly isBy = (signed: SignedVote, verify: Verify): signed is VerifiedVote =>
     #verify in signed && signed.#verify === verify;
 }
-
-const brand = (signed: SignedVote, peerId: PeerId, verify: Verify): VerifiedVote =>
-  new Verified(signed, peerId, verify) as SignedVote as VerifiedVote;
 
 /** Whether this very object came out of a verification by this function, under the charter that it names. */
 export const isVerifiedBy = Verified.isBy;
@@ -427,7 +425,7 @@ export function verifyVote(
     return refuse("MALFORMED", "inclusion path does not fit");
   if (!verify(member.value.publicKey, rootSigningBytes(size, root), signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${vote.value.nodeId}`);
-  return ok(brand({ vote: vote.value, proof: signed.proof }, member.value.peerId, verify));
+  return ok(new Verified({ vote: vote.value, proof: signed.proof }, member.value.peerId, verify));
 }
 
 /** Checks all votes of a frame with one signature check. */
@@ -457,5 +455,5 @@ export function verifyOpenedFrame(
   const signedBytes = rootSigningBytes(opened.votes.length, opened.root);
   if (!verify(trustee.publicKey, signedBytes, opened.signature))
     return refuse("BAD_SIGNATURE", `signature is not by ${trustee.nodeId}`);
-  return ok(opened.votes.map((signed) => brand(signed, trustee.peerId, verify)));
+  return ok(opened.votes.map((signed) => new Verified(signed, trustee.peerId, verify)));
 }

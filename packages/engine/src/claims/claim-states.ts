@@ -46,7 +46,8 @@ export class ClaimStates {
 
   /** The first `count` of a kind that are due, oldest first. */
   due(kind: Kind, nowMs: number, count: number): readonly TxId[] {
-    return firstOf(this.#ids[kind], count, (txId) => this.#dueMs(txId) <= nowMs);
+    const due = this.#ids[kind].values().filter((txId) => this.#dueMs(txId) <= nowMs);
+    return [...due.take(count)];
   }
 
   /** When the next one is due; null when none waits for the clock. */
@@ -61,17 +62,4 @@ export class ClaimStates {
     const state = this.get(txId);
     return state !== null && "dueMs" in state ? state.dueMs : Number.NEGATIVE_INFINITY;
   }
-}
-
-export function firstOf<T>(
-  items: Iterable<T>,
-  count: number,
-  isWanted: (item: T) => boolean = () => true,
-): readonly T[] {
-  const first: T[] = [];
-  for (const item of items) {
-    if (first.length === count) break;
-    if (isWanted(item)) first.push(item);
-  }
-  return first;
 }

@@ -25,7 +25,7 @@ import type {
 } from "@quorate/ports";
 import type { Options, SubmitterUses } from "../dependencies/uses.ts";
 import { BarredIds } from "./barred-ids.ts";
-import { ClaimStates, firstOf } from "./claim-states.ts";
+import { ClaimStates } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
 import { currentSnapshot } from "../tally/current-snapshot.ts";
 import { Job } from "../util/job.ts";
@@ -310,7 +310,7 @@ export class SubmissionClaims {
 
   async #readNews(options: Options): Promise<void> {
     while (this.#unread.size > 0) {
-      const some = firstOf(this.#unread, this.#options.batchMax);
+      const some = [...this.#unread.values().take(this.#options.batchMax)];
       const reads = await Promise.all(some.map((txId) => this.#deps.store.read(txId, options)));
       for (const { snapshot } of reads) {
         this.#unread.delete(snapshot.txId);

@@ -1,14 +1,7 @@
 import type { GossipsubMessage, Message } from "@chainsafe/libp2p-gossipsub";
-import { assert, hash } from "@quorate/core";
+import { assert, hash, u64 } from "@quorate/core";
 import type { GossipEnvelope, GossipMessage } from "@quorate/ports";
 import { peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
-
-/** A message's sequence number as it was on the wire: 8 bytes, big-endian. */
-export function sequenceNumberBytes(sequenceNumber: bigint): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, sequenceNumber);
-  return bytes;
-}
 
 /**
  * The gossip message id: BLAKE3(data ‖ sequence number), 32 bytes.
@@ -17,7 +10,7 @@ export function sequenceNumberBytes(sequenceNumber: bigint): Uint8Array {
 export function messageId(message: Message): Uint8Array {
   // StrictSign refuses unsigned messages before their id is asked for.
   if (message.type === "unsigned") return hash(message.data);
-  return hash(message.data, sequenceNumberBytes(message.sequenceNumber));
+  return hash(message.data, u64(message.sequenceNumber));
 }
 
 /** A message as the validator gets it: StrictSign and the router's guard let no other through. */
@@ -28,7 +21,7 @@ export function messageOf({ msg, propagationSource }: GossipsubMessage): GossipM
   const envelope: GossipEnvelope = {
     from: Uint8Array.from(msg.from.toMultihash().bytes),
     data: new Uint8Array(msg.data),
-    sequenceNumber: sequenceNumberBytes(msg.sequenceNumber),
+    sequenceNumber: u64(msg.sequenceNumber),
     topic: msg.topic,
     signature: Uint8Array.from(msg.signature),
   };
