@@ -173,7 +173,7 @@ function adaptSource(file, readSource, place) {
     .replaceAll("import.meta.url", `require("node:url").pathToFileURL(${path}).href`);
 }
 
-/** Two libraries load files from their own folders: the addon goes beside the bundle, and the compiled protocol into it. */
+/** Patches libraries that load files from their own folders, or waste CPU. Null for all others. */
 function adaptLibrary(file, directory) {
   if (file.endsWith("/sodium-native/binding.js")) {
     const platform = `${process.platform}-${process.arch}`;

@@ -77,6 +77,7 @@ setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 function tuneV8() {
   if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
+  // This is three times the default. Thirty times kept the hot path waiting too.
   setFlagsFromString("--invocation-count-for-turbofan=10000");
   // V8 compacts and shrinks an idle heap. It also does so to a busy one, 100 s after each full collection.
   // That stalls the process, and processes that share a load do it at the same moment.

@@ -40,7 +40,8 @@ test("a bundle writes and reads each message of etcd as gRPC's own loader does",
     for (const method of root.lookupService(service).methodsArray) {
       const { requestSerialize, responseDeserialize, ...rest } = compiled[service][method.name];
       const original = loaded[service][method.name];
-      expect(original).toMatchObject(rest);
+      const { path, originalName, requestStream, responseStream } = original;
+      expect(rest).toEqual({ path, originalName, requestStream, responseStream });
       for (const depth of [0, 1, 2, 5]) {
         const request = sampleOf(method.resolvedRequestType, depth);
         expect(requestSerialize(request)).toEqual(original.requestSerialize(request));

@@ -23,7 +23,7 @@ export interface WiringOptions {
 
 /** What the parts need, without what they give each other. */
 type Dependencies = Omit<PublisherDependencies, "record"> &
-  Omit<AdmissionDependencies, "offer" | "onVoter" | "lone" | "onBadSignature" | "onRefusedVote"> &
+  Omit<AdmissionDependencies, "offer" | "onOffered" | "lone" | "onBadSignature" | "onRefusedVote"> &
   Omit<DeadlineDependencies, "pipeline"> &
   Pick<AccusationDependencies, "onBan"> & {
     readonly store: TallyStore;
@@ -68,7 +68,7 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
     ...deps,
     lone,
     offer: onPeerVote,
-    onVoter: (nodeId) => absences.noteVote(nodeId),
+    onOffered: (nodeId) => absences.noteVote(nodeId),
     onBadSignature: (entry) => accusations.badSignature(entry),
     onRefusedVote: (vote) => accusations.refused(vote),
   });

@@ -53,17 +53,20 @@ export class SeenVotes {
       const votes = view.votes(txId);
       if (view.status(txId) === null) this.#forgetLone(txId);
       if (votes.size === 0) continue;
-      const known = this.#seen.get(txId);
+      const known = this.#recall(txId);
       const seen = known ?? firstSeen([...votes.values()], nowMs);
-      if (known !== undefined) {
-        this.#addNews(known, votes, nowMs);
-        // Put again, at the end: what has been quiet longest is forgotten first.
-        this.#seen.delete(txId);
-      }
-      this.#seen.set(txId, seen);
+      if (known === undefined) this.#seen.set(txId, seen);
+      else this.#addNews(known, votes, nowMs);
       if (view.status(txId) !== "ABORTED_BYZANTINE") seen.whileOpen = seen.reachedMs.length;
     }
     forgetOldest(this.#seen);
+  }
+
+  /** Moves it to the end, so that an id under review outlasts the traffic of others. */
+  #recall(txId: TxId): Seen | undefined {
+    const seen = this.#seen.get(txId);
+    if (seen !== undefined && this.#seen.delete(txId)) this.#seen.set(txId, seen);
+    return seen;
   }
 
   #addNews(seen: Seen, votes: TxSnapshot["votes"], nowMs: number): void {
@@ -108,7 +111,7 @@ export class SeenVotes {
 
   /** The transaction with the votes that were there before. */
   complete(snapshot: TxSnapshot): TxSnapshot {
-    const seen = this.#seen.get(snapshot.txId);
+    const seen = this.#recall(snapshot.txId);
     if (seen === undefined) return snapshot;
     const votes = byName(seen.votes);
     for (const [nodeId, vote] of snapshot.votes)
@@ -130,7 +133,7 @@ export class SeenVotes {
 
   /** Since when the deadline runs; null when this process has not seen the votes come that start it. */
   calledMs(txId: TxId, charter: Charter): number | null {
-    const seen = this.#seen.get(txId);
+    const seen = this.#recall(txId);
     if (seen === undefined) return null;
     const muted = this.#deps.muted?.on(txId, charter);
     const votes = byName(seen.votes.filter(({ vote }) => muted?.has(vote.nodeId) !== true));

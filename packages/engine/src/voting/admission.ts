@@ -53,7 +53,7 @@ export interface AdmissionDependencies
   /** Told of each genuine frame that its own trustee published: when it was signed shows what its clock says. */
   readonly onHeard?: ((vote: SignedVote) => void) | undefined;
   /** Told once for each frame of which a vote was offered. */
-  readonly onVoter?: ((nodeId: NodeId) => void) | undefined;
+  readonly onOffered?: ((nodeId: NodeId) => void) | undefined;
   readonly lone: Pick<LoneTransactions, "allows" | "take">;
 }
 
@@ -183,7 +183,7 @@ export class Admission {
       return refuse("IGNORE", banned !== undefined ? "trustee_banned" : "stale");
     }
     const reason = this.#take(verified.value);
-    if (reason !== "quota") this.#deps.onVoter?.(named.nodeId);
+    if (reason !== "quota") this.#deps.onOffered?.(named.nodeId);
     const accepted = reason === null;
     spans?.heard(verified.value, { ...heard, author: message.author, checkingAtMs, accepted });
     return accepted ? "ACCEPT" : refuse("IGNORE", reason);
@@ -197,7 +197,7 @@ export class Admission {
     metrics.votesReceived.inc({ source: "gossip" }, votes.length);
     for (const verified of votes) {
       const seen = this.#seen.get(verified.vote.txId) ?? [];
-      if (seen[0] !== undefined) share(verified.vote, seen[0]);
+      if (seen[0] !== undefined) internFields(verified.vote, seen[0]);
       const { txId, nodeId } = verified.vote;
       if (!lone.take(verified)) {
         held++;
@@ -253,7 +253,7 @@ export class Admission {
 }
 
 /** Keeps equal fields of two votes on one id once: fewer objects to collect, and maps find the id by identity. */
-function share(vote: { txId: TxId; value: Value }, first: Vote): void {
+function internFields(vote: { txId: TxId; value: Value }, first: Vote): void {
   vote.txId = first.txId;
   if (vote.value === first.value) vote.value = first.value;
 }

@@ -79,7 +79,7 @@ export class VotePipeline {
     return this.#pending.has(txId);
   }
 
-  /** The vote that etcd is about to show: one that waits here, or that this node has just committed. */
+  /** The vote that etcd is about to show: one that waits here, or a verified one in view. */
   readonly expected = (txId: TxId, nodeId: NodeId): VerifiedVote | undefined => {
     const waiting = this.#pending.get(txId)?.votes.find((p) => p.vote.vote.nodeId === nodeId);
     const one = waiting?.vote ?? this.#deps.view.votes(txId).get(nodeId);

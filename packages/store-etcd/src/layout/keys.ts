@@ -31,13 +31,11 @@ export function keysOf(clusterId: ClusterId) {
   const candidates = (name: string): string => `${elections}${encodeURIComponent(name)}/`;
   return {
     root,
-    /** Finds a key's section, three parts and the rest. A cluster's id needs no escaping. */
+    /** Finds a key's section, three parts, and whether more follow. A cluster's id needs no escaping. */
     parts: new RegExp(`^${root}([^/]*)(?:/([^/]*))?(?:/([^/]*))?(?:/([^/]*))?(/)?`),
     voteCount: (txId: TxId, value: Value) => `${root}vote_counts/${txId}/${value}`,
-    voteCounts: `${root}vote_counts/`,
     voteCountsOf: (txId: TxId) => `${root}vote_counts/${txId}/`,
     vote: (txId: TxId, nodeId: NodeId) => `${root}votes/${txId}/${nodeId}`,
-    votes: `${root}votes/`,
     votesOf: (txId: TxId) => `${root}votes/${txId}/`,
     status: (txId: TxId) => `${root}transaction_status/${txId}`,
     statuses: `${root}transaction_status/`,

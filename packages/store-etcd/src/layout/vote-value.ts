@@ -23,6 +23,7 @@ function sharedText(ms: number, signature: Uint8Array, peerId: PeerId): string {
   const known = shared.get(signature);
   if (known?.ms === ms && known.peerId === peerId) return known.text;
   const fields = { timestamp: isoTime(ms), signature: toBase64(signature), peer_id: peerId };
+  // Joined, so that V8 keeps it flat.
   const text = ['",', JSON.stringify(fields).slice(1, -1), ',"leaf":"'].join("");
   shared.set(signature, { ms, peerId, text });
   return text;
