@@ -243,14 +243,14 @@ export class TrusteeNode {
   }
 
   /** Casts this trustee's vote and waits until its fate is known. */
-  cast(txId: TxId, value: Value): Promise<CastOutcome> {
+  cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
-    return this.#parts.intake.cast(txId, value);
+    return this.#parts.intake.cast(txId, value, hasRoom);
   }
 
-  /** Refuses all of these votes for overload, or none. It costs less than a refusal by `cast`. */
-  refuses(txIds: readonly TxId[]): boolean {
-    return this.#parts?.intake.refuses(txIds) ?? false;
+  /** Judges a batch as a whole, before `cast`. Undefined until the node has started. */
+  get intake(): Pick<NodeParts["intake"], "hasRoom" | "refuses"> | undefined {
+    return this.#parts?.intake;
   }
 
   /** Stops taking votes, lets those under way be recorded until the signal aborts, and leaves the network. */

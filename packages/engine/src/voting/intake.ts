@@ -45,23 +45,33 @@ export class Intake {
     return `it refuses votes on new ids: ${this.#waiting.size} own votes wait to be recorded`;
   }
 
-  /** Refuses all of these votes or none. A refusal is counted, and leaves nothing to cast later. */
-  refuses(txIds: readonly TxId[]): boolean {
-    const { clock, metrics } = this.#deps;
+  /**
+   * Whether a request of so many votes may open ids. It is judged as a whole. If each node took another part,
+   * each client would wait for its answer, and that answer for the other clients' retries.
+   */
+  hasRoom(votes: number): boolean {
+    const { clock } = this.#deps;
     const isSlow = clock.monotonicMs() - this.#slowAtMs < OVERLOADED_MS;
     const least =
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
-    const hasRoom = this.#waiting.size < Math.max(least, this.#recordedLately());
-    if (hasRoom || txIds.some((txId) => this.#isBegun(txId))) return false;
+    const limit = Math.max(least, this.#recordedLately());
+    // Half of it must fit: a full batch may be larger than the limit.
+    return this.#waiting.size + Math.min(votes, limit) / 2 < limit;
+  }
+
+  /** For votes without room: refuses all or none. A refusal is counted, and leaves nothing to cast later. */
+  refuses(txIds: readonly TxId[]): boolean {
+    const { clock, metrics } = this.#deps;
+    if (txIds.some((txId) => this.#isBegun(txId))) return false;
     this.#refusedAtMs = clock.monotonicMs();
     metrics.votesRefusedOverload.inc({}, txIds.length);
     return true;
   }
 
-  /** Casts the vote, unless it is refused. */
-  async cast(txId: TxId, value: Value): Promise<CastOutcome> {
+  /** Casts the vote, unless it is refused. @param hasRoom for its whole request */
+  async cast(txId: TxId, value: Value, hasRoom = this.hasRoom(1)): Promise<CastOutcome> {
     const { publisher, view, clock } = this.#deps;
-    if (this.refuses([txId])) return { kind: "OVERLOADED" };
+    if (!hasRoom && this.refuses([txId])) return { kind: "OVERLOADED" };
     // A repeated request is no new work, and its quick answer says nothing about the rate.
     if (this.#waiting.has(txId) || view.votes(txId).has(this.#nodeId))
       return await publisher.cast(txId, value);

@@ -78,9 +78,9 @@ async function startNode() {
 }
 
 /** All the votes that it has taken wait. */
-async function fullNode() {
+async function fullNode(room = 0) {
   const world = await startNode();
-  for (let i = 0; i < LIMITS.intakeVotesMin.calm; i++)
+  for (let i = 0; i < LIMITS.intakeVotesMin.calm - room; i++)
     void world.node.cast(kit.txIdOf(`taken-${i}`), kit.valueOf(7));
   return world;
 }
@@ -101,6 +101,19 @@ test("a vote that an overloaded node has taken is not refused with the rest of i
   const results = [{ httpStatus: 503, ...OVERLOADED }, { outcome: "RECORDED" }];
   expect(await answer).toMatchObject([200, "1", { results }]);
   expect(await ask("/v1/votes/batch", batchOf("taken-1"))).toMatchObject([200, undefined, {}]);
+});
+
+test("a nearly full node takes all new ids of a batch, or none", async () => {
+  const refusing = await fullNode(2);
+  const four = await refusing.ask("/v1/votes/batch", batchOf("a", "b", "c", "d"));
+  expect(four).toMatchObject([503, "1", OVERLOADED]);
+  const { clock, node, ask } = await fullNode(2);
+  const cast = vi.spyOn(node, "cast");
+  const three = ask("/v1/votes/batch", batchOf("a", "b", "c"));
+  await vi.waitUntil(() => cast.mock.calls.length === 3);
+  await clock.advance(1_000);
+  const results = Array(3).fill({ outcome: "RECORDED" });
+  expect(await three).toMatchObject([200, undefined, { results }]);
 });
 
 const refused = (status: number, code: string) => [status, undefined, { error: { code } }];

@@ -53,11 +53,12 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   });
 
   add(routes.voteBatch, async ({ body }, reply) => {
-    const whole = refuseWholeBatch(context, body.votes);
+    const hasRoom = node.intake?.hasRoom(body.votes.length);
+    const whole = hasRoom ? null : refuseWholeBatch(context, body.votes);
     if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (whole !== null) return whole;
     const cast = await withTimeout((timeout) =>
-      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout))),
+      Promise.all(body.votes.map((vote) => castOne(context, vote, timeout, hasRoom))),
     );
     if (cast.some(isOverloaded)) reply.header("retry-after", RETRY_AFTER_SECONDS);
     const results = cast.map((result) =>
@@ -94,7 +95,8 @@ const isOverloaded = (result: CastVote | Refusal): boolean =>
 /** One refusal and one receipt for all votes, by their ids alone. Null when a vote needs its own answer. */
 function refuseWholeBatch(context: RouteContext, votes: readonly unknown[]): Refusal | null {
   const parsed = votes.map((vote) => parseTxId(isRecord(vote) ? vote["txId"] : undefined));
-  if (!parsed.every((one) => one.ok) || !context.node.refuses(parsed.map(unwrap))) return null;
+  if (!parsed.every((one) => one.ok) || !context.node.intake?.refuses(parsed.map(unwrap)))
+    return null;
   return withReceipt(context, refuse("OVERLOADED"), { votes }, null);
 }
 
@@ -103,6 +105,7 @@ async function castOne(
   context: RouteContext,
   vote: unknown,
   timeout: Promise<null>,
+  hasRoom?: boolean,
 ): Promise<CastVote | Refusal> {
   const fields = isRecord(vote) ? vote : {};
   const txId = parseTxId(fields["txId"]);
@@ -111,7 +114,8 @@ async function castOne(
     withReceipt(context, refusal, vote, txId.ok ? txId.value : null);
   if (!txId.ok) return refused(refuse("TX_ID_INVALID", { why: txId.error.message }));
   if (!value.ok) return refused(refuse("VALUE_INVALID", { why: value.error.message }));
-  const outcome = await Promise.race([context.node.cast(txId.value, value.value), timeout]);
+  const casting = context.node.cast(txId.value, value.value, hasRoom);
+  const outcome = await Promise.race([casting, timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
     return refused(refusalOf(outcome, txId.value, whyNoSay(txId.value, context)));
   const cast = { txId: txId.value, value: value.value.toString() };
