@@ -7,13 +7,14 @@ import {
   type PeerId,
   statusWrites,
   type TxSnapshot,
+  type TxStatus,
   type TxWrites,
 } from "@quorate/core";
 import type { ChangeSet, PurgeLevel, VersionedSnapshot } from "@quorate/ports";
 import { nodeAt, testCluster, vote } from "@quorate/testkit";
 import fc from "fast-check";
 import { beforeEach, describe, expect, test } from "vitest";
-import { doubleOffence, tx } from "../testing/fixtures.ts";
+import { doubleOffence, names, tx } from "../testing/fixtures.ts";
 import { Tally } from "../testing/tally.ts";
 import { TallyView } from "./tally-view.ts";
 
@@ -263,16 +264,28 @@ describe("single steps", () => {
   });
 });
 
-test("an id waits from when it was first seen in a status, and anew after it had another", () => {
+test("an id waits from when it was first seen in a status, however often its key is made", () => {
   const view = new TallyView();
   const at = (nowMs: number, ...submitted: string[]) => {
     const changes = ["a", "b"].map((id) => {
       const status = submitted.includes(id) ? "SUBMITTED" : "COLLECTING";
-      return { kind: "status", txId: tx(id), status, created: false } as const;
+      return { kind: "status", txId: tx(id), status, created: true } as const;
     });
     view.apply({ revision: BigInt(nowMs), changes });
     return view.waitsMs("SUBMITTED", nowMs);
   };
   const waits = [at(5, "a"), at(9, "a", "b"), at(10, "b"), at(20, "a", "b")];
   expect(waits).toEqual([[0], [4, 0], [1], [0, 11]]);
+});
+
+test("a backlog stays in view while newer ids are confirmed", () => {
+  const view = new TallyView({ entriesMax: 100 });
+  const put = (id: string, status: TxStatus) => {
+    const changes = [{ kind: "status", txId: tx(id), status, created: true } as const];
+    view.apply({ revision: view.revision + 1n, changes });
+  };
+  for (const id of names(80)) put(`waiting-${id}`, "SUBMITTED");
+  for (const id of names(200)) put(id, "CONFIRMED");
+  expect(view.withStatus("SUBMITTED")).toHaveLength(80);
+  expect(view.withStatus("CONFIRMED")).toEqual(names(200).slice(-20));
 });

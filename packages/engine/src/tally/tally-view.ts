@@ -48,6 +48,8 @@ interface Entry {
  */
 export class TallyView {
   readonly #entries = new Map<TxId, Entry>();
+  /** Those of them that are CONFIRMED, oldest first. */
+  readonly #confirmed = new Set<TxId>();
   readonly #bans = new Map<PeerId, BanEntry>();
   readonly #grades = new Map<PeerId, EvidenceGrade>();
   readonly #presence = new Map<PeerId, Presence>();
@@ -180,13 +182,14 @@ export class TallyView {
       version: fresh.version,
       asOf: fresh.revision,
       complete: true,
-      since: entry?.since,
+      since: undefined,
     });
   }
 
   /** As if it had been pushed out by newer ones. */
   forget(txId: TxId): void {
     this.#lastId = "";
+    this.#confirmed.delete(txId);
     this.#entries.delete(txId);
   }
 
@@ -262,6 +265,7 @@ export class TallyView {
     const isAccused = entry !== undefined && entry.status === null && entry.violations.size > 0;
     const next = (change.created && !isAccused) || entry === undefined ? newEntry() : entry;
     if (next !== entry) next.complete = change.created;
+    next.status = change.status;
     next.version = next.asOf = revision;
     // Put again, at the end: eviction takes what has been quiet longest.
     this.#put(change.txId, next);
@@ -271,8 +275,7 @@ export class TallyView {
   #applyToEntry(change: Extract<Change, { txId: TxId }>): void {
     const entry = this.#get(change.txId);
     if (entry === undefined) return;
-    if (change.kind === "status") entry.status = change.status;
-    else if (change.kind === "record") entry.record = change.record;
+    if (change.kind === "record") entry.record = change.record;
     else if (change.kind === "vote") entry.votes.set(change.vote.vote.nodeId, change.vote);
     else if (change.kind === "claim") entry.claim = change.value;
     else if (change.kind === "decision") entry.decision = change.decision;
@@ -290,18 +293,25 @@ export class TallyView {
   }
 
   #put(txId: TxId, entry: Entry): void {
+    // A writer of etcd must not end a wait by making the status anew.
+    entry.since = this.#get(txId)?.since;
     this.forget(txId);
     this.#entries.set(txId, entry);
+    if (entry.status === "CONFIRMED") this.#confirmed.add(txId);
     if (this.#entries.size <= this.#entriesMax) return;
     // Many at once: to find the first entry, V8 walks over all that were deleted.
     const surplus = Math.ceil(this.#entriesMax / 100);
+    // A backlog is older than what is confirmed, and still has to be signed. The newest are yet to be seen in the contract.
+    if (this.#confirmed.size > 10 * surplus) {
+      for (const id of this.#confirmed.values().take(surplus)) this.forget(id);
+      return;
+    }
     const oldest = [...this.#entries.entries().take(surplus + 63)];
     // Settled ones go first. Without a status but decided it is what is left of a purged one.
     const rank = ([, e]: [TxId, Entry]): number =>
       isSettled(e.status) || (e.status === null && e.decision !== null) ? 0 : 1;
     // One may come back. It then looks like a new one, and the guard of its first commit says that it is not.
-    for (const [id] of oldest.sort((a, b) => rank(a) - rank(b)).slice(0, surplus))
-      this.#entries.delete(id);
+    for (const [id] of oldest.sort((a, b) => rank(a) - rank(b)).slice(0, surplus)) this.forget(id);
   }
 
   /** Only for bans that were verified. @param ban null when it has ended */

@@ -1,4 +1,4 @@
-import { assert, guardedPeers } from "@quorate/core";
+import { assert, guardedPeers, type TxId } from "@quorate/core";
 import type { AbortOptions, CommitOutcome, TallyStore, TxCommit } from "@quorate/ports";
 import type { ICompare } from "etcd3";
 import { nested, put, txnOf, unchanged, unchangedSince } from "../client/ops.ts";
@@ -10,9 +10,24 @@ import { type BanGuards, type PlannedCommit, planCommit, splitCommits } from "./
 const TXNS_IN_FLIGHT_MAX = 4;
 
 export function commitsIn(etcd: Etcd): Pick<TallyStore, "read" | "commit"> {
+  type Gathered = { readonly txIds: TxId[]; readonly all: ReturnType<typeof readSnapshots> };
+  const gathering = new Map<AbortSignal | undefined, Gathered>();
+  /** Reads that are asked for together share Txns, sent in turn. Hundreds at once would hold up all commits for seconds. */
+  const gather = (signal?: AbortSignal): Gathered => {
+    const txIds: TxId[] = [];
+    const all = Promise.resolve().then(() => {
+      gathering.delete(signal);
+      const wanted = txIds.map((txId) => ({ txId, unbanned: [] }));
+      return readSnapshots(etcd, wanted, { signal });
+    });
+    gathering.set(signal, { txIds, all });
+    return { txIds, all };
+  };
   return {
-    read: async (txId, options) => {
-      const read = (await readSnapshots(etcd, [{ txId, unbanned: [] }], options)).get(txId);
+    read: async (txId, { signal } = {}) => {
+      const { txIds, all } = gathering.get(signal) ?? gather(signal);
+      txIds.push(txId);
+      const read = (await all).get(txId);
       assert(read !== undefined, "every transaction has a snapshot");
       return read.fresh;
     },

@@ -1,7 +1,8 @@
 import { decide, emptySnapshot, type TxId, type VerifiedVote } from "@quorate/core";
 import type { TallyStore, TxCommit } from "@quorate/ports";
 import { prng, type TallyFixture, txIdOf, valueOf, Watched } from "@quorate/testkit";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { EtcdHosts } from "../client/etcd-hosts.ts";
 import { newCluster, storeAt, useEtcd } from "../testing/use-etcd.ts";
 
 const SEVEN = valueOf(7);
@@ -123,4 +124,20 @@ test("one vote delivered to five writers in the same instant counts once, 300 of
   const prefix = `${keys.root}vote_counts/`;
   const counts = Object.values(await raw.getAll().prefix(prefix).strings());
   expect(counts).toEqual(ids.map(() => "1"));
+});
+
+test("reads that are asked for together share Txns, and one caller's abort ends no other's", async () => {
+  const { store, cast } = await newCluster(endpoints, PATIENT);
+  await cast("tx-30");
+  const txn = vi.spyOn(EtcdHosts.prototype, "txn");
+  onTestFinished(() => txn.mockRestore());
+  const txIds = Array.from({ length: 42 }, (_, i) => txIdOf(`tx-${i}`));
+  const read = await Promise.all(txIds.map((txId) => store.read(txId)));
+  expect(txn).toHaveBeenCalledTimes(2);
+  expect(read.map(({ snapshot }) => [snapshot.txId, snapshot.votes.size])).toEqual(
+    txIds.map((txId, i) => [txId, i === 30 ? 1 : 0]),
+  );
+  const both = [{ signal: AbortSignal.abort() }, {}].map((one) => store.read(txIdOf("a"), one));
+  const ends = await Promise.allSettled(both);
+  expect(ends.map(({ status }) => status)).toEqual(["rejected", "fulfilled"]);
 });
