@@ -162,6 +162,11 @@ describe("batching", () => {
     expect(Math.max(...sizes())).toBeGreaterThan(20);
   });
 
+  test("a busy core does not hold back sparse votes", async () => {
+    const { cast } = await desk({ intervalMs: 50, lateMs: 100 });
+    for (const id of names(30)) expect(await cast([id], 200)).toEqual([RECORDED]);
+  });
+
   test("with batching off every vote has a message of its own", async () => {
     const { cast, sizes, recorded } = await desk({ frameVotesMax: 1 });
     await cast("abc");

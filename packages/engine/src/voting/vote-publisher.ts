@@ -85,7 +85,7 @@ export class VotePublisher {
   readonly #latenessMs = new MovingAverage();
   #publishing = false;
   #isUrgent = false;
-  #flushedAtMs = Number.NEGATIVE_INFINITY;
+  #busyUntilMs = Number.NEGATIVE_INFINITY;
   #lastFlush: Promise<void> = Promise.resolve();
 
   constructor(options: PublisherOptions, dependencies: PublisherDependencies) {
@@ -199,7 +199,7 @@ export class VotePublisher {
     const { clock } = this.#deps;
     const { intervalMs } = this;
     // Busy nodes publish at the same moments of the wall clock, so that the votes on an id arrive together.
-    const isBusy = clock.monotonicMs() - this.#flushedAtMs < intervalMs;
+    const isBusy = clock.monotonicMs() < this.#busyUntilMs;
     const delayMs = isBusy ? intervalMs - (clock.nowMs() % intervalMs) : this.#options.windowMs;
     const dueMs = clock.monotonicMs() + delayMs;
     this.#cancelTimer = clock.schedule(delayMs, () => {
@@ -215,10 +215,13 @@ export class VotePublisher {
    * It only doubles, so that nodes with different intervals still have moments in common.
    */
   get intervalMs(): number {
+    return this.#intervalMsAt(this.#latenessMs.value);
+  }
+
+  #intervalMsAt(latenessMs: number): number {
     const { intervalMs } = this.#options;
     const forPeers = (this.#deps.set().trustees.length - 1) / 4;
-    const forLoad =
-      (Math.max(1, forPeers) * LATENESS_FACTOR * this.#latenessMs.value) / (intervalMs || 1);
+    const forLoad = (Math.max(1, forPeers) * LATENESS_FACTOR * latenessMs) / (intervalMs || 1);
     const times = 2 ** Math.ceil(Math.log2(Math.max(1, forPeers, forLoad)));
     return intervalMs * Math.min(times, INTERVALS_MAX);
   }
@@ -233,7 +236,9 @@ export class VotePublisher {
     this.#waiting = [];
     this.#publishing = true;
     this.#isUrgent = false;
-    this.#flushedAtMs = this.#deps.clock.monotonicMs();
+    // Sparse votes are not held back for a busy core: they would only be late, and share next to nothing.
+    const busyMs = waiting.length > 2 ? this.intervalMs : this.#intervalMsAt(0);
+    this.#busyUntilMs = this.#deps.clock.monotonicMs() + busyMs;
     this.#lastFlush = this.#publishAll(waiting).finally(() => {
       this.#publishing = false;
       if (this.#stopped || this.#isUrgent) this.#flush();
