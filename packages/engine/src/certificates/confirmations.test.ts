@@ -72,20 +72,6 @@ test("a busy node reads what is only submitted every 15 s, and at once for a cli
   expect(await after(30_000, second)).toEqual(CONFIRMED);
 });
 
-test("a backlog is read in turns, and each id has one", async () => {
-  const { tally, chain, plant, after } = await start(2);
-  const [read, ids] = [vi.spyOn(chain, "recordsOf"), names(1_100)];
-  for (const id of ids) await tally.decide(id);
-  await tally.pass(60_000);
-  read.mockClear();
-  await tally.pass(15_000);
-  const asked = new Set<string>(read.mock.calls.flatMap(([txIds]) => txIds));
-  expect(asked.size).toBe(1_000);
-  const left = ids.find((id) => !asked.has(id)) ?? "";
-  plant(left, 2);
-  expect(await after(15_000, left)).toEqual(CONFIRMED);
-});
-
 describe("a transaction", () => {
   test.for([2, 1_000])(
     "is confirmed when the contract holds its value %i blocks deep, whatever etcd says, and without old state",

@@ -52,7 +52,6 @@ const WAIT_MS_MAX = 15_000;
 /** With more ids awaited than this, and no client waiting, the contract is read less often. */
 const BUSY_IDS = 100;
 const BUSY_WAIT_MS = 3_000;
-const TURN_IDS_MAX = 1_000;
 /** The pause after a full page of confirmed values was read again. */
 const AGAIN_MS = 5_000;
 /** How long the contract may lack what etcd calls confirmed, in ms: this node's endpoints may be behind. */
@@ -72,7 +71,7 @@ export class Confirmations {
   readonly #deps: ConfirmationDependencies;
   /** Oldest first. */
   readonly #confirmed = new Map<TxId, Value>();
-  /** Submitted, and not seen in the contract; the longest unread first. */
+  /** Submitted, and not seen in the contract; oldest first. */
   readonly #awaited = new Set<TxId>();
   /** Confirmed by etcd's word, and not in the contract: since when that is known, by the monotonic clock. */
   readonly #missing = new Map<TxId, number>();
@@ -84,7 +83,7 @@ export class Confirmations {
   #dueMs = 0;
   #waitMs = WAIT_MS_MIN;
   #readAgainMs = 0;
-  #turnMs = 0;
+  #readAllMs = 0;
 
   constructor(options: ConfirmationOptions, dependencies: ConfirmationDependencies) {
     this.#options = options;
@@ -154,16 +153,13 @@ export class Confirmations {
     return this.#awaited.size > BUSY_IDS && !this.#looked.isAwaited;
   }
 
-  /** Most of what is only SUBMITTED is not final yet. A busy node asks for it seldom, and for a backlog in turns. */
+  /** Most of what is only SUBMITTED is not final yet. A busy node asks for it seldom. */
   #dueIds(): TxId[] {
     const { view, clock } = this.#deps;
-    if (!this.#isBusy()) return [...this.#awaited];
-    const isTurn = clock.monotonicMs() >= this.#turnMs;
-    if (isTurn) this.#turnMs = clock.monotonicMs() + WAIT_MS_MAX;
-    let room = isTurn ? TURN_IDS_MAX : 0;
-    const due = [...this.#awaited].filter((id) => view.status(id) !== "SUBMITTED" || room-- > 0);
-    for (const txId of due) if (this.#awaited.delete(txId)) this.#awaited.add(txId);
-    return due;
+    if (this.#isBusy() && clock.monotonicMs() < this.#readAllMs)
+      return [...this.#awaited].filter((txId) => view.status(txId) !== "SUBMITTED");
+    this.#readAllMs = clock.monotonicMs() + WAIT_MS_MAX;
+    return [...this.#awaited];
   }
 
   async #readWhenDue({ signal }: { readonly signal: AbortSignal }): Promise<void> {
