@@ -72,6 +72,15 @@ test("a busy node reads what is only submitted every 15 s, and at once for a cli
   expect(await after(30_000, second)).toEqual(CONFIRMED);
 });
 
+test("a false confirmation is reported though the view has dropped its id", async () => {
+  const { tally, view, confirmations } = await start(2);
+  await tally.confirm("a");
+  await tally.pass(5_000);
+  view.forget(tx("a"));
+  await tally.pass(90_000);
+  expect(confirmations.missing).toBe(1);
+});
+
 describe("a transaction", () => {
   test.for([2, 1_000])(
     "is confirmed when the contract holds its value %i blocks deep, whatever etcd says, and without old state",

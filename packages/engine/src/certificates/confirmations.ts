@@ -175,7 +175,7 @@ export class Confirmations {
   }
 
   async #read(signal: AbortSignal): Promise<void> {
-    const { chain, clock, metrics, onConfirmed, isAborted } = this.#deps;
+    const { chain, view, clock, metrics, onConfirmed, isAborted } = this.#deps;
     const options = { signal, agreed: true };
     // A claim that nobody can pay any more is taken back.
     for (const txId of this.#awaited) if (isAborted(txId)) this.#awaited.delete(txId);
@@ -195,6 +195,9 @@ export class Confirmations {
       const found = new Set<TxId>();
       for (const [i, txId] of txIds.entries()) {
         const record = records[i] ?? null;
+        // A full view drops confirmed ids first. That must not end the alarm.
+        if (record === null && this.#missing.has(txId) && view.status(txId) === null)
+          await currentSnapshot(txId, this.#deps, { signal });
         this.#noteMissing(txId, record === null);
         if (record === null || record.blockNumber > final.number) continue;
         const { value } = record;
