@@ -46,15 +46,17 @@ export class Intake {
   }
 
   /**
-   * Whether a request may open ids. It is judged as a whole. If each node took another part,
+   * Whether a request of so many votes may open ids. It is judged as a whole. If each node took another part,
    * each client would wait for its answer, and that answer for the other clients' retries.
    */
-  hasRoom(): boolean {
+  hasRoom(votes: number): boolean {
     const { clock } = this.#deps;
     const isSlow = clock.monotonicMs() - this.#slowAtMs < OVERLOADED_MS;
     const least =
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
-    return this.#waiting.size < Math.max(least, this.#recordedLately());
+    const limit = Math.max(least, this.#recordedLately());
+    // Half of it must fit: a full batch may be larger than the limit.
+    return this.#waiting.size + Math.min(votes, limit) / 2 < limit;
   }
 
   /** For votes without room: refuses all or none. A refusal is counted, and leaves nothing to cast later. */
@@ -67,7 +69,7 @@ export class Intake {
   }
 
   /** Casts the vote, unless it is refused. @param hasRoom for its whole request */
-  async cast(txId: TxId, value: Value, hasRoom = this.hasRoom()): Promise<CastOutcome> {
+  async cast(txId: TxId, value: Value, hasRoom = this.hasRoom(1)): Promise<CastOutcome> {
     const { publisher, view, clock } = this.#deps;
     if (!hasRoom && this.refuses([txId])) return { kind: "OVERLOADED" };
     // A repeated request is no new work, and its quick answer says nothing about the rate.

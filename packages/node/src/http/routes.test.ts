@@ -103,8 +103,11 @@ test("a vote that an overloaded node has taken is not refused with the rest of i
   expect(await ask("/v1/votes/batch", batchOf("taken-1"))).toMatchObject([200, undefined, {}]);
 });
 
-test("a nearly full node takes all new ids of a batch", async () => {
-  const { clock, node, ask } = await fullNode(1);
+test("a nearly full node takes all new ids of a batch, or none", async () => {
+  const refusing = await fullNode(2);
+  const four = await refusing.ask("/v1/votes/batch", batchOf("a", "b", "c", "d"));
+  expect(four).toMatchObject([503, "1", OVERLOADED]);
+  const { clock, node, ask } = await fullNode(2);
   const cast = vi.spyOn(node, "cast");
   const three = ask("/v1/votes/batch", batchOf("a", "b", "c"));
   await vi.waitUntil(() => cast.mock.calls.length === 3);

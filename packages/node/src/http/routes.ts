@@ -53,7 +53,7 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
   });
 
   add(routes.voteBatch, async ({ body }, reply) => {
-    const hasRoom = node.intake?.hasRoom();
+    const hasRoom = node.intake?.hasRoom(body.votes.length);
     const whole = hasRoom ? null : refuseWholeBatch(context, body.votes);
     if (whole !== null) reply.header("retry-after", RETRY_AFTER_SECONDS);
     if (whole !== null) return whole;
