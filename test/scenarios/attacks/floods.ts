@@ -91,8 +91,8 @@ export const scenarios = [
       {
         rule: "a vote that repeats id, voter and value is a duplicate before any hashing",
         module: "engine/src/voting/admission.ts",
-        text: "votes.filter((vote) => !this.#isRepeated(vote))",
-        instead: "votes",
+        text: "#isRepeated(vote: Vote): boolean {",
+        instead: "#isRepeated(vote: Vote): boolean { return false;",
       },
     ],
     act: async (stage) => {

@@ -149,11 +149,11 @@ export const scenarios = [
       {
         rule: "a vote against what is claimed changes nothing",
         module: "engine/src/certificates/cosigner.ts",
-        text: "if (votedUnder(snapshot, value, counting, verify, heard) === null)",
+        text: "if (votedUnder(snapshot, value, counting, verify) === null)",
         instead: `
         const isAgainst = ({ vote }) => vote.value !== value;
         if (
-          votedUnder(snapshot, value, counting, verify, heard) === null ||
+          votedUnder(snapshot, value, counting, verify) === null ||
           [...snapshot.votes.values()].some(isAgainst)
         )
       `,
@@ -254,7 +254,7 @@ export const scenarios = [
       {
         rule: "an id has no clock until the votes of enough trustees verify",
         module: "core/src/tally/clock.ts",
-        text: "return tx.votes.size >= needed && clockVoters(tx, charter, verify, heard).length === needed;",
+        text: "return tx.votes.size >= needed && clockVoters(tx, charter, verify).length === needed;",
         instead: "return true;",
       },
     ],
