@@ -1,9 +1,9 @@
+import { VERSION } from "@quorate/settings/version";
 import { type Command, InvalidArgumentError } from "commander";
 import { describe, expect, it } from "vitest";
 import { buildProgram } from "./program.ts";
 import { failure, quorate } from "./testing/fixtures.ts";
 import { recordingTerminal } from "./testing/test-terminal.ts";
-import { VERSION } from "./version.ts";
 
 function leaves(command: Command): readonly Command[] {
   return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);

@@ -1,11 +1,11 @@
 import { tidyEnvironment, withoutValues } from "@quorate/settings/shell";
+import { VERSION } from "@quorate/settings/version";
 import { Command, CommanderError } from "commander";
 import type { CommandContext, Commands } from "./command.ts";
 import { appInvocation } from "./commands/app.ts";
 import { CliError, describeError, EXIT } from "./failure.ts";
 import { nameTokenFile } from "./find-tokens.ts";
 import type { Terminal } from "./terminal.ts";
-import { VERSION } from "./version.ts";
 
 type Load = () => Promise<{ readonly COMMANDS: Commands }>;
 const words = (load: Load, about: Readonly<Record<string, string>>) => ({ load, about });

@@ -6,7 +6,8 @@ import type {
   ReputationState,
   TxId,
   Value,
-  ViolationType,
+  Violation,
+  Vote,
 } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
 
@@ -15,28 +16,18 @@ interface Revised {
   readonly revision: bigint;
 }
 
-export interface VoteRow extends Revised {
+export interface VoteRow extends Revised, Omit<Vote, "charter"> {
   readonly kind: "vote";
-  readonly txId: TxId;
-  readonly nodeId: NodeId;
   readonly peerId: PeerId;
-  readonly epoch: Epoch;
-  readonly value: Value;
   readonly signature: Uint8Array;
   /** The self-contained proof (leaf, path, signature), as JSON text. */
   readonly proofJson: string;
-  readonly issuedAtMs: number;
 }
 
-export interface ViolationRow extends Revised {
+export interface ViolationRow extends Revised, Omit<Violation, "nodeId" | "evidence"> {
   readonly kind: "violation";
-  readonly txId: TxId;
-  readonly peerId: PeerId;
   readonly nodeId: NodeId | null;
-  readonly type: ViolationType;
-  readonly grade: "PROOF" | "OPINION";
   readonly evidenceJson: string;
-  readonly detectedAtMs: number;
   /** False: the evidence was verified and does not hold. It is kept, and lowers nobody's score. */
   readonly verified: boolean;
 }

@@ -20,6 +20,7 @@ import {
   loadSettings,
   securityOf,
   submitterSchema,
+  VERSION,
 } from "@quorate/settings";
 import { schemaOf } from "@quorate/store-postgres";
 import { InvalidArgumentError } from "commander";
@@ -29,7 +30,6 @@ import { httpUrl, httpUrls, parsedBy } from "../options.ts";
 import { fields } from "../render/table.ts";
 import { handlingSignals } from "../signals.ts";
 import type { Output } from "../terminal.ts";
-import { VERSION } from "../version.ts";
 
 const backup = command({
   inputs: {

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { findPackageJSON } from "node:module";
 import { join } from "node:path";
 import { serverVersions } from "@quorate/devkit";
-import { VERSION } from "../version.ts";
+import { VERSION } from "@quorate/settings/version";
 
 /** Each library's package of ours, and its name in npm. */
 const LIBRARIES = {

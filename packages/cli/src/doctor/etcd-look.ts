@@ -8,9 +8,8 @@ import {
   StoreError,
   type TallyStore,
 } from "@quorate/ports";
-import { type NodeSettings, securityOf } from "@quorate/settings";
+import { type NodeSettings, securityOf, VERSION } from "@quorate/settings";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
-import { VERSION } from "../version.ts";
 import { type DoctorCheck, notChecked, type Probe, probe, unasked, verdicts } from "./check.ts";
 import { checkClock, readClock } from "./clock.ts";
 import { apiFrom } from "./network.ts";

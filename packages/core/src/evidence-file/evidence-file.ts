@@ -50,11 +50,7 @@ const RULES: Readonly<Record<ViolationType, string>> = {
 };
 
 /** Which violation a piece of evidence is of: unique in a cluster. */
-export interface EvidenceId {
-  readonly txId: TxId;
-  readonly peerId: PeerId;
-  readonly type: ViolationType;
-}
+export type EvidenceId = Pick<Violation, "txId" | "peerId" | "type">;
 
 /** `txId/peerId/TYPE`. */
 export function evidenceIdText({ txId, peerId, type }: EvidenceId): string {

@@ -1,7 +1,6 @@
 import {
   type Charter,
   type ClaimDecision,
-  type ClusterId,
   decideClaim,
   type Epoch,
   isArchived,
@@ -19,11 +18,10 @@ import type {
   NewSubmission,
   OpenTransaction,
   Submission,
-  SubmissionStore,
   TxCommit,
   VersionedSnapshot,
 } from "@quorate/ports";
-import type { Options, SubmitterUses } from "../dependencies/uses.ts";
+import type { Options, SubmitterUses, Uses } from "../dependencies/uses.ts";
 import { BarredIds } from "./barred-ids.ts";
 import { ClaimStates } from "./claim-states.ts";
 import { confirmAll } from "./confirm-all.ts";
@@ -34,7 +32,6 @@ import type { Muted } from "../byzantine/muted.ts";
 import { PaidRows } from "./paid-rows.ts";
 import { type Refusal, reportRefusedClaim, reportRefusedRow } from "./refused-claims.ts";
 import type { SeenVotes } from "../byzantine/seen-votes.ts";
-import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
 import { isTaken, TallyRepair } from "./tally-repair.ts";
 import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
@@ -45,18 +42,14 @@ export interface ClaimsOptions {
 }
 
 export interface ClaimsDependencies
-  extends SubmitterUses<
-    "clock" | "logger" | "verify" | "config" | "view" | "store" | "metrics" | "problems" | "lease"
-  > {
-  readonly clusterId: ClusterId;
+  extends Uses<"clock" | "logger" | "verify" | "config" | "view" | "store">,
+    SubmitterUses<"metrics" | "problems" | "lease" | "clusterId" | "submissions" | "spans"> {
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "recordsOf">;
   readonly muted: Muted;
   readonly seen: SeenVotes;
-  readonly submissions: SubmissionStore;
   /** New rows are in the queue. */
   readonly onQueued: (txIds: readonly TxId[]) => void;
-  readonly spans?: SubmissionSpans | undefined;
 }
 
 type Decided = { readonly base: VersionedSnapshot; readonly claim: ClaimDecision | Refusal };

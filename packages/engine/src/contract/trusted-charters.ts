@@ -20,6 +20,7 @@ import {
   type Chain,
   ChainError,
   type CharterFile,
+  type CharterInForce,
   type CharterProposal,
   type CharterProposals,
   type Clock,
@@ -64,14 +65,10 @@ export class CharterError extends Error {
 }
 
 /** What the contract said at a final block. */
-interface Look {
+interface Look extends CharterInForce {
   readonly block: bigint;
   /** The block's own time, in seconds since the Unix epoch. */
   readonly blockSeconds: number;
-  /** The charter in force there, and since when. */
-  readonly epoch: Epoch;
-  readonly fingerprint: Bytes32;
-  readonly sinceSeconds: number;
   /** The block whose state told so: that one, or a newer one where its state is gone. */
   readonly readAt: bigint;
   /** What must be added to this process's monotonic clock, in seconds, for the time that a block of now would have. */

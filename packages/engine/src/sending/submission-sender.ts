@@ -1,6 +1,6 @@
 import type { TxId } from "@quorate/core";
-import type { BlockRef, SenderLease, Submission, SubmissionStore } from "@quorate/ports";
-import type { Options, SubmitterUses } from "../dependencies/uses.ts";
+import type { BlockRef, SenderLease, Submission } from "@quorate/ports";
+import type { Options, SubmitterUses, Uses } from "../dependencies/uses.ts";
 import { BatchSender, type BatchSenderOptions } from "./batch-sender.ts";
 import type { BatchSize } from "../certificates/batch-size.ts";
 import { Broadcaster } from "./broadcaster.ts";
@@ -11,8 +11,6 @@ import { Settlement } from "./settlement.ts";
 import { type ReconcilerOptions, SlotReconciler } from "./slot-reconciler.ts";
 import { SlotSigning } from "./slot-signing.ts";
 import { StageClock } from "./stage-clock.ts";
-import type { SubmissionSpans } from "../telemetry/submission-spans.ts";
-import type { TrustedCharters } from "../contract/trusted-charters.ts";
 
 export interface SenderOptions extends BatchSenderOptions, RepricerOptions, ReconcilerOptions {
   /** A transaction that is in no block is sent again after so long, in ms. */
@@ -20,14 +18,12 @@ export interface SenderOptions extends BatchSenderOptions, RepricerOptions, Reco
 }
 
 export interface SenderDependencies
-  extends SubmitterUses<
-    "clock" | "logger" | "recover" | "chain" | "metrics" | "problems" | "clusterId" | "signer"
-  > {
-  readonly submissions: SubmissionStore;
+  extends Uses<"clock" | "logger" | "recover" | "chain">,
+    SubmitterUses<
+      "metrics" | "problems" | "clusterId" | "signer" | "submissions" | "charters" | "spans"
+    > {
   readonly finality: Finality;
-  readonly charters: Pick<TrustedCharters, "counting">;
   readonly batchSize: BatchSize;
-  readonly spans?: SubmissionSpans | undefined;
   /** Results may be final. */
   readonly onProgress: () => void;
   /** Results are to be signed anew. */

@@ -67,12 +67,7 @@ export function transactionJson(snapshot: TxSnapshot, standing: Standing): Trans
   };
 }
 
-/** The newest transactions in view, newest first; those that are known in part only are left out. */
-function recentTransactions(view: TallyView, limit: number): readonly TxSnapshot[] {
-  return view.recent(limit).flatMap((txId) => knownIn(view, txId) ?? []);
-}
-
-/** A page of them by the time of opening. That never changes, so no page repeats or skips one. */
+/** A page of the transactions in view, by the time of opening. That never changes, so no page repeats or skips one. */
 export function transactionPage(
   node: Pick<TrusteeNode, "view" | "standingOf">,
   { after, limit }: { readonly after?: string | undefined; readonly limit: number },
@@ -103,7 +98,9 @@ export function knownIn(view: TallyView, txId: TxId): TxSnapshot | null {
 /** On how many of the newest decided transactions each trustee voted, and when it last did. */
 function participationOf(view: TallyView) {
   const voted = new Map<NodeId, { votes: number; lastVoteMs: number }>();
-  const decided = recentTransactions(view, 2 * PARTICIPATION_WINDOW)
+  const decided = view
+    .recent(2 * PARTICIPATION_WINDOW)
+    .flatMap((txId) => knownIn(view, txId) ?? [])
     .filter(({ status }) => status !== "COLLECTING")
     .slice(0, PARTICIPATION_WINDOW);
   for (const { votes } of decided)

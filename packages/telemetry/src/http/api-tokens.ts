@@ -1,6 +1,6 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { err, isExposed, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
+import { err, isExposed, isRecord, ok, parseJson, type Result, whyUnreadable } from "@quorate/core";
 import { systemErrorCode, TelemetryError } from "../errors.ts";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
@@ -48,12 +48,9 @@ export function isApiRole(text: unknown): text is ApiRole {
 
 /** Reads a token file's text: a JSON list of `{name, role, sha256}`. The error says which entry is wrong, and never quotes one. */
 export function parseTokenList(text: string): Result<readonly ApiToken[], string> {
-  let list: unknown;
-  try {
-    list = JSON.parse(text);
-  } catch {
-    return err("is not valid JSON");
-  }
+  const json = parseJson(text, "it", ok);
+  if (!json.ok) return err("is not valid JSON");
+  const list = json.value;
   if (!Array.isArray(list)) return err("must be a JSON list of {name, role, sha256}");
   if (list.length > TELEMETRY_LIMITS.apiTokensMax)
     return err(`has more than ${TELEMETRY_LIMITS.apiTokensMax} tokens`);
