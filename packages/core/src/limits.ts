@@ -45,6 +45,19 @@ export const LIMITS = {
   intakeWaitMs: 1_000,
   /** Own votes that may always wait: two full batches. One under overload, when each trustee may open other ids. Fewer where one takes seconds. */
   intakeVotesMin: { calm: 512, overloaded: 256, slow: 64 },
+  /** When a node refuses new ids because the submitter is behind. */
+  intakeBacklog: {
+    /** Ids that wait for the submitter: a few seconds of its work. */
+    max: 2_048,
+    /** Each vote of a request counts so often, so a full batch gets half of `max`. */
+    weight: 4,
+    /** A result that comes so soon after its settle window shows that none waits. */
+    promptMs: 3_000,
+    /** The submitter counts as working for so long a result. So it can't hold votes below ten a second. */
+    resultMs: 100,
+    /** At most so long after its last batch. */
+    awayMs: 10_000,
+  },
   /** Transactions that a node holds in its view of the tally, older finished ones dropped first: about 8 kB each with five votes, of the 512 MB a node has. */
   viewTransactionsMax: 20_000,
   /** Transactions that a node keeps in view though the contract holds them: more than its API lists. */

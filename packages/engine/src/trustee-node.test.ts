@@ -230,6 +230,88 @@ describe("overload", () => {
     expect(await taken(["open", "signed"])).toBe(2);
   });
 
+  describe("before a submitter that is behind", () => {
+    /** The node's client has voted on 1,024 ids, which wait for the submitter since five seconds. */
+    async function behind() {
+      const parts = await begin();
+      const { tally, store, taken } = parts;
+      for (const round of ["a", "b"]) {
+        expect(await taken(names(LEAST, round))).toBe(LEAST);
+        await tally.pass(2_500);
+      }
+      /** The submitter claims these, and the node signs them. */
+      const sign = async (ids: readonly string[]): Promise<void> => {
+        for (const id of ids) await tally.decide(id);
+        const items = ids.map((id) => ({ txId: tx(id), value: SEVEN }));
+        const batch = { kind: "results", charter: CLUSTER.set.fingerprint, items } as const;
+        await store.ask(batch);
+        await tally.pass(100);
+      };
+      const hasRoom = (votes: number) => parts.node.intake?.hasRoom(votes);
+      return { ...parts, sign, hasRoom };
+    }
+
+    test("each signed result makes room for one id, and small requests go first", async () => {
+      const { sign, hasRoom, taken, load, tally } = await behind();
+      await sign(names(100, "a"));
+      expect(hasRoom(256)).toBe(true);
+      await taken(names(100, "c"));
+      expect([hasRoom(256), hasRoom(1)]).toEqual([false, true]);
+      await tally.pass(100);
+      expect(await taken(names(LEAST, "d"))).toBe(LEAST);
+      await tally.pass(100);
+      // The backlog is three times `LEAST` now.
+      const { max, weight } = LIMITS.intakeBacklog;
+      const room = (max - 3 * LEAST) / weight;
+      expect([hasRoom(room - 1), hasRoom(room)]).toEqual([true, false]);
+      expect(await taken(names(LEAST, "e"))).toBe(max - 3 * LEAST - weight);
+      expect(load()?.detail).toContain("the submitter is behind");
+    });
+
+    test.each([
+      [50, 5_000],
+      [200, 10_000],
+    ])("%i signed results hold votes up for %i ms at most", async (results, ms) => {
+      const { sign, hasRoom, taken, tally } = await behind();
+      await sign(names(results, "a"));
+      await taken(names(results, "c"));
+      expect(hasRoom(256)).toBe(false);
+      await tally.pass(ms);
+      expect(hasRoom(256)).toBe(true);
+    });
+
+    test("what piled up while it was away does not count", async () => {
+      const { sign, hasRoom, taken, tally } = await behind();
+      for (const round of ["c", "d", "e"]) {
+        expect(await taken(names(LEAST, round))).toBe(LEAST);
+        await tally.pass(500);
+      }
+      await sign(names(100, "a"));
+      expect(hasRoom(256)).toBe(true);
+    });
+
+    test("a batch that is asked for again is no work", async () => {
+      const { sign, hasRoom, taken, tally, store } = await behind();
+      await sign(names(50, "a"));
+      await taken(names(100, "c"));
+      await tally.pass(5_000);
+      const [asked = expect.fail()] = await store.asked();
+      await store.withdraw([asked.id]);
+      await store.ask(asked.batch);
+      await tally.pass(100);
+      expect([(await store.asked())[0]?.signatures.size, hasRoom(256)]).toEqual([1, true]);
+    });
+
+    test("a result soon after its settle window shows that the others will never come", async () => {
+      const { sign, hasRoom, taken, tally } = await behind();
+      await taken(["prompt"]);
+      await tally.pass(LIMITS.intakeBacklog.promptMs + CLUSTER.set.rules.settleMs / 2);
+      await sign([...names(50, "a"), "prompt"]);
+      await taken(names(100, "c"));
+      expect(hasRoom(256)).toBe(true);
+    });
+  });
+
   test("votes on open ids take the place of new ones", async () => {
     const { tally, taken } = await begin();
     await tally.vote("open", ".7");

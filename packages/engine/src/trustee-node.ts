@@ -140,6 +140,7 @@ export class TrusteeNode {
       charters,
       signer: certifier,
       journal: outcomes,
+      onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
       recover,
     });
     this.#confirmations = new Confirmations(options.chain, {

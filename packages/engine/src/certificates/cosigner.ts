@@ -56,6 +56,8 @@ export interface CosignerDependencies
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: CertificateSigner;
   readonly journal: OutcomeJournal;
+  /** Told of the results of a batch that are new to the journal. */
+  readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
 }
 
 /** A batch that the submitter wants signed. */
@@ -275,6 +277,8 @@ export class Cosigner {
     await journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
     const signature = signer.sign(signingDigest(id, chain.domain));
     await store.answer(id, signer.address, signature, options);
+    const news = judged.value.map(({ txId }) => txId);
+    if (batch.kind === "results") this.#deps.onSigned?.(news, charter.rules.settleMs);
     return null;
   }
 

@@ -22,6 +22,9 @@ const SLOW_MS = 8 * LIMITS.intakeWaitMs;
  * As many own votes may wait as were recorded in the last `LIMITS.intakeWaitMs`. By Little's law a
  * vote then waits about that long, on any machine. The limit is at least `LIMITS.intakeVotesMin`.
  *
+ * A result costs more CPU than its votes. So new ids also wait for a submitter that works and falls
+ * behind: each signed result then makes room for one. Else its backlog would outlast the load by minutes.
+ *
  * Only a vote that would open an id is refused. Other trustees wait for a vote on an open id, and
  * its deadline may run. Such votes use up the limit too, so open ids are finished before new ones begin.
  */
@@ -31,6 +34,8 @@ export class Intake {
   readonly #waiting = new Set<TxId>();
   /** Recorded own votes. The count decays exponentially, so it is their rate times `intakeWaitMs`. */
   #recorded = { count: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** By how many ids the submitter has fallen behind, and until when it counts as working. */
+  readonly #backlog = { count: 0, untilMs: Number.NEGATIVE_INFINITY };
   #refusedAtMs = Number.NEGATIVE_INFINITY;
   #slowAtMs = Number.NEGATIVE_INFINITY;
 
@@ -42,7 +47,8 @@ export class Intake {
   /** Why this node is overloaded, for a person; null while it takes every vote. */
   get problem(): string | null {
     if (!this.#isOverloaded()) return null;
-    return `it refuses votes on new ids: ${this.#waiting.size} own votes wait to be recorded`;
+    const own = `${this.#waiting.size} own votes wait to be recorded`;
+    return `it refuses votes on new ids: ${own}${this.#isSubmitterBehind() ? ", and the submitter is behind" : ""}`;
   }
 
   /**
@@ -56,7 +62,24 @@ export class Intake {
       LIMITS.intakeVotesMin[isSlow ? "slow" : this.#isOverloaded() ? "overloaded" : "calm"];
     const limit = Math.max(least, this.#recordedLately());
     // Half of it must fit: a full batch may be larger than the limit.
-    return this.#waiting.size + Math.min(votes, limit) / 2 < limit;
+    return (
+      this.#waiting.size + Math.min(votes, limit) / 2 < limit && !this.#isSubmitterBehind(votes)
+    );
+  }
+
+  /** Tells of results that this node has signed for the first time, oldest first. */
+  noteSigned(txIds: readonly TxId[], settleMs: number): void {
+    const { clock, view } = this.#deps;
+    const { promptMs, resultMs, awayMs } = LIMITS.intakeBacklog;
+    const [backlog, nowMs] = [this.#backlog, clock.monotonicMs()];
+    // A prompt result ends the count. Else ids that settle, or never get a result, would add up.
+    const votes = txIds.slice(-1).flatMap((txId) => [...view.votes(txId).values()]);
+    const isPrompt = votes.some(
+      ({ vote }) => clock.nowMs() - vote.issuedAtMs < settleMs + promptMs,
+    );
+    backlog.count = isPrompt ? 0 : Math.max(0, backlog.count - txIds.length);
+    const untilMs = Math.max(backlog.untilMs, nowMs) + resultMs * txIds.length;
+    backlog.untilMs = Math.min(untilMs, nowMs + awayMs);
   }
 
   /** For votes without room: refuses all or none. A refusal is counted, and leaves nothing to cast later. */
@@ -80,12 +103,23 @@ export class Intake {
     try {
       const outcome = await publisher.cast(txId, value);
       if (clock.monotonicMs() - sinceMs > SLOW_MS) this.#slowAtMs = clock.monotonicMs();
-      if (outcome.kind === "RECORDED")
-        this.#recorded = { count: this.#recordedLately() + 1, atMs: clock.monotonicMs() };
+      if (outcome.kind !== "RECORDED") return outcome;
+      this.#recorded = { count: this.#recordedLately() + 1, atMs: clock.monotonicMs() };
+      // What piles up while the submitter is away does not count: its return must not stop the votes.
+      if (this.#isSubmitterBehind() || this.#backlog.count < LIMITS.intakeBacklog.max / 2)
+        this.#backlog.count++;
       return outcome;
     } finally {
       this.#waiting.delete(txId);
     }
+  }
+
+  /** A large request weighs more, for other nodes take one at the same moment. So small ones still find room. */
+  #isSubmitterBehind(votes: number = LIMITS.votesPerFrameMax): boolean {
+    const { count, untilMs } = this.#backlog;
+    const { max, weight } = LIMITS.intakeBacklog;
+    const isWorking = this.#deps.clock.monotonicMs() < untilMs;
+    return isWorking && count + this.#waiting.size + weight * votes >= max;
   }
 
   #isOverloaded(): boolean {
