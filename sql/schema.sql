@@ -421,13 +421,9 @@ CREATE FUNCTION guard_submission() RETURNS trigger
       IS DISTINCT FROM (OLD.finalized_at, OLD.finalized_block, OLD.finalized_tx) THEN
       RAISE EXCEPTION 'where submission % is final is written once', OLD.tx_id USING ERRCODE = 'QU002';
     END IF;
-    -- Also a row that somebody typed gets a nonce only with a certificate for its value.
     IF NEW.certificate IS DISTINCT FROM OLD.certificate AND NEW.state <> 'QUEUED'
-      AND (OLD.state <> 'QUEUED' OR NOT EXISTS (
-        SELECT 1 FROM certificate c, json_array_elements(c.body -> 'items') AS item
-        WHERE c.id = NEW.certificate AND c.body ->> 'kind' = 'results'
-          AND item ->> 0 = NEW.tx_id AND item ->> 1 = NEW.value::text)) THEN
-      RAISE EXCEPTION 'submission % with value % is not in the certificate', NEW.tx_id, NEW.value
+      AND (OLD.state, NEW.state) <> ('QUEUED', 'CERTIFIED') THEN
+      RAISE EXCEPTION 'submission % keeps its certificate until it is queued again', OLD.tx_id
         USING ERRCODE = 'QU002';
     END IF;
     IF OLD.nonce IS NULL AND NEW.nonce IS NOT NULL AND NEW.state <> 'ASSIGNED' THEN
@@ -443,6 +439,30 @@ CREATE FUNCTION guard_submission() RETURNS trigger
   END
   $$;
 
+-- Also a row that somebody typed gets a nonce only with a certificate for its value.
+-- Once a statement: each row would parse the whole certificate again.
+CREATE FUNCTION guard_certified() RETURNS trigger
+  LANGUAGE plpgsql SET search_path FROM CURRENT
+  AS $$
+  DECLARE
+    stranger record;
+  BEGIN
+    FOR stranger IN
+      SELECT certificate, tx_id, value::text FROM changed WHERE state = 'CERTIFIED'
+      EXCEPT SELECT c.id, item ->> 0, item ->> 1
+      FROM (SELECT DISTINCT certificate AS id FROM changed WHERE state = 'CERTIFIED') named,
+        -- OFFSET keeps the planner from parsing other certificates.
+        LATERAL (SELECT id, body FROM certificate WHERE id = named.id OFFSET 0) c,
+        json_array_elements(c.body -> 'items') AS item
+      WHERE c.body ->> 'kind' = 'results'
+    LOOP
+      RAISE EXCEPTION 'submission % with value % is not in the certificate',
+        stranger.tx_id, stranger.value USING ERRCODE = 'QU002';
+    END LOOP;
+    RETURN NULL;
+  END
+  $$;
+
 CREATE FUNCTION record_former_slot() RETURNS trigger
   LANGUAGE plpgsql SET search_path FROM CURRENT
   AS $$
@@ -455,6 +475,8 @@ CREATE FUNCTION record_former_slot() RETURNS trigger
 
 CREATE TRIGGER guard BEFORE INSERT OR UPDATE OR DELETE ON submission
   FOR EACH ROW EXECUTE FUNCTION guard_submission();
+CREATE TRIGGER certified AFTER UPDATE ON submission
+  REFERENCING NEW TABLE AS changed EXECUTE FUNCTION guard_certified();
 CREATE TRIGGER no_truncate BEFORE TRUNCATE ON submission EXECUTE FUNCTION refuse_change();
 CREATE TRIGGER former_slot AFTER UPDATE ON submission
   FOR EACH ROW WHEN (OLD.nonce IS NOT NULL AND NEW.nonce IS NULL)
