@@ -27,7 +27,10 @@ export function typeHash(definition: string): Uint8Array {
 export function wordOfNumber(value: bigint | number): Uint8Array {
   const number = BigInt(value);
   assert(number >= 0n && number < 2n ** 256n, "a word holds 0 to 2^256 - 1");
-  return hexToBytes(number.toString(16).padStart(2 * WORD_BYTES, "0"));
+  const word = new Uint8Array(WORD_BYTES);
+  for (let [at, rest] = [WORD_BYTES, number]; rest > 0n; rest >>= 8n)
+    word[--at] = Number(rest & 255n);
+  return word;
 }
 
 /** An address in one word. */

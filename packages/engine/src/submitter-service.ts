@@ -20,7 +20,7 @@ import { Finality } from "./sending/finality.ts";
 import { leadAccount, refreshAccount } from "./sending/account.ts";
 import { Job, runTogether, untilDone } from "./util/job.ts";
 import { Muted } from "./byzantine/muted.ts";
-import { verifyOnce } from "./util/verify-once.ts";
+import { recoverOnce, verifyOnce } from "./util/verify-once.ts";
 import { overriding } from "./util/port-overrides.ts";
 import { NEEDS, Problems } from "./util/problems.ts";
 import { Projector } from "./history/projector.ts";
@@ -89,7 +89,7 @@ export class SubmitterService {
   constructor(options: SubmitterOptions, dependencies: SubmitterDependencies) {
     this.#options = options;
     const verify = verifyOnce(dependencies.verify);
-    this.#deps = { ...dependencies, verify };
+    this.#deps = { ...dependencies, verify, recover: recoverOnce(dependencies.recover) };
     this.problems = new Problems(dependencies);
     this.#metrics = submitterMetrics(dependencies.metrics);
     const { charters, audit, clock, logger } = dependencies;

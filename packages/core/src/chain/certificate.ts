@@ -1,4 +1,4 @@
-import { concatBytes, keccak256, sha256, utf8 } from "../bytes.ts";
+import { keccak256, sha256, utf8 } from "../bytes.ts";
 import { type Charter, quorumOf } from "../charter/charter.ts";
 import type { SignedCharter } from "../charter/charter-file.ts";
 import {
@@ -34,26 +34,24 @@ import {
 } from "../typed-data.ts";
 
 const RECORD_DOMAIN = keccak256(utf8("quorate/record/v1"));
+const encoded = new Uint8Array(7 * 32 + LIMITS.clusterIdCharsMax + LIMITS.txIdCharsMax);
 
 /** keccak256(abi.encode(DOMAIN, clusterId, txId)): the contract's once-for-ever key. Two pairs can't share an encoding. */
-export function recordKeyOf(clusterId: ClusterId, txId: TxId): Bytes32 {
-  const text = (value: string): Uint8Array => {
-    const bytes = utf8(value);
-    const padded = new Uint8Array(32 * Math.ceil(bytes.length / 32));
-    padded.set(bytes);
-    return concatBytes(wordOfNumber(bytes.length), padded);
-  };
-  const cluster = text(clusterId);
-  const head = 3 * 32;
-  return bytes32Of(
-    keccak256(
-      RECORD_DOMAIN,
-      wordOfNumber(head),
-      wordOfNumber(head + cluster.length),
-      cluster,
-      text(txId),
-    ),
-  );
+export const recordKeyOf = (clusterId: ClusterId, txId: TxId): Bytes32 =>
+  bytes32Of(recordKeyWord(clusterId, txId));
+
+/** Every process computes it for every id. Ids are ASCII and short, so each offset and length is one byte. */
+function recordKeyWord(clusterId: ClusterId, txId: TxId): Uint8Array {
+  encoded.fill(0).set(RECORD_DOMAIN);
+  let at = 3 * 32;
+  for (const [field, id] of [clusterId, txId].entries()) {
+    // The last byte of each word: where the text begins, and its length.
+    encoded[32 * (field + 1) + 31] = at;
+    encoded[at + 31] = id.length;
+    for (let i = 0; i < id.length; i++) encoded[at + 32 + i] = id.charCodeAt(i);
+    at += 32 + 32 * Math.ceil(id.length / 32);
+  }
+  return keccak256(encoded.subarray(0, at));
 }
 
 export interface ResultItem {
@@ -91,7 +89,7 @@ export function txIdsOf(batch: Batch): readonly TxId[] {
 
 /** Names a batch: the hash of its struct by EIP-712. The same items in another order are another batch. */
 export function batchIdOf(batch: Batch, clusterId: ClusterId): Bytes32 {
-  const keys = hashOfWords(txIdsOf(batch).map((id) => wordOfHash(recordKeyOf(clusterId, id))));
+  const keys = hashOfWords(txIdsOf(batch).map((id) => recordKeyWord(clusterId, id)));
   return batch.kind === "results"
     ? structHash(
         RESULTS_TYPE,

@@ -6,7 +6,7 @@ import {
   memoryMetrics,
   testCluster,
 } from "@quorate/testkit";
-import { beforeEach, describe, expect, test } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { submitterMetrics } from "../telemetry/metrics.ts";
 import {
   ADDRESS,
@@ -101,6 +101,22 @@ describe("queued results", () => {
     expect(signed.signatures).toHaveLength(3);
     const checked = checkCertificate(signed, cluster.set, stage.chain.domain, cluster.recover);
     expect([checked.ok, await inEtcd(), stage.certified]).toEqual([true, [], 1]);
+  });
+
+  test("that follow each other closely share a batch, and one after a pause goes at once", async () => {
+    // As if each certificate were sent at once.
+    vi.spyOn(stage.submissions, "peekCertified").mockResolvedValue([]);
+    for (const id of ["a", "b", "c"]) await queue([id]);
+    await stage.pass(1_100);
+    await queue(["d"]);
+    const batches = await Promise.all(["a", "b", "d"].map(certificateOf));
+    expect(batches.map(({ batch }) => txIdsOf(batch))).toEqual([["a"], ["b", "c"], ["d"]]);
+  });
+
+  test("do not wait for an endpoint that does not answer", async () => {
+    vi.spyOn(stage.chain, "recordsOf").mockReturnValue(new Promise(() => {}));
+    await queue(["a"], 300);
+    await expectState("CERTIFIED", "a");
   });
 
   test("stay before the trustees for a minute after enough have signed, and no longer", async () => {

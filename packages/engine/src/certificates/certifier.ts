@@ -55,7 +55,7 @@ interface Asked {
   readonly batch: Batch;
   /** Null when no charter that counts is named. */
   readonly charter: Charter | null;
-  /** By trustees of that charter, each checked. */
+  /** By trustees of that charter. The first ones, which make the certificate, are verified. */
   readonly signatures: Map<EvmAddress, Signature>;
   /** When it is late, by the monotonic clock. */
   dueMs: number;
@@ -67,11 +67,13 @@ interface Asked {
 /** A job that gets no news runs so often, in ms. */
 const EVERY_MS = 10_000;
 const SOON_MS = 50;
+/** The contract is asked for so long, in ms. The sender asks again. */
+const LOOK_MS = 250;
 /** Trustees that run sign within so long, in ms. */
 const PATIENCE_MS = 10_000;
 /** What trustees do not sign though it is alone in its batch is shown to them again after so long, in ms. */
 const REFUSED_MS = 60_000;
-/** How long results wait for company while others are being signed, and while others wait for a nonce, in ms. */
+/** How long results wait for company while others are being signed or just were, and while others wait for a nonce, in ms. */
 const GATHER_MS = { signing: 500, sending: 5_000 } as const;
 /** Batches of one kind at once. */
 const ASKED_MAX = 8;
@@ -99,6 +101,7 @@ export class Certifier implements Running {
   /** Since when results wait for company. */
   #gatherSinceMs: number | null = null;
   #gatherMs = 0;
+  #certifiedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(lease: SenderLease, options: CertifierOptions, dependencies: CertifierDependencies) {
     this.#lease = lease;
@@ -155,7 +158,9 @@ export class Certifier implements Running {
     const asked = this.#asked.get(id);
     if (asked === undefined || asked.signatures.has(signer)) return;
     if (asked.charter?.signers.includes(signer) !== true) return;
-    if (recover(signingDigest(id, chain.domain), signature) !== signer) {
+    // A recovery takes 4 ms. A surplus signature is not stored: it only ends the wait for its trustee.
+    const isSurplus = asked.batch.kind === "results" && isSigned(asked);
+    if (!isSurplus && recover(signingDigest(id, chain.domain), signature) !== signer) {
       logger.warn("a signature in etcd is not by the trustee in whose name it stands", { signer });
       return;
     }
@@ -175,7 +180,8 @@ export class Certifier implements Running {
       throwIfFenced(await submissions.certify(this.#lease, certificate, options));
       asked.isStored = true;
       asked.isLate = false;
-      asked.dueMs = clock.monotonicMs() + STORED_MS;
+      this.#certifiedAtMs = clock.monotonicMs();
+      asked.dueMs = this.#certifiedAtMs + STORED_MS;
       metrics.certificates.inc({ kind: batch.kind });
       if (batch.kind === "results") onCertified();
     }
@@ -290,22 +296,25 @@ export class Certifier implements Running {
     if (rest.length === 0 || at >= room * batchSize.max) return;
     // Each batch is a transaction of its own: small ones wait for company while there is no hurry.
     const isSending = (await submissions.peekCertified(this.#lease, 1, options)).length > 0;
-    this.#gatherMs = isSending ? GATHER_MS.sending : asked > 0 || at > 0 ? GATHER_MS.signing : 0;
+    const isBusy =
+      asked > 0 || at > 0 || clock.monotonicMs() - this.#certifiedAtMs < GATHER_MS.signing;
+    this.#gatherMs = isSending ? GATHER_MS.sending : isBusy ? GATHER_MS.signing : 0;
     this.#gatherSinceMs ??= clock.monotonicMs();
     if (clock.monotonicMs() - this.#gatherSinceMs < this.#gatherMs) return;
     this.#gatherSinceMs = null;
     await this.#askUnrecorded(fingerprint, rest, options);
   }
 
-  /** Asks for what the contract does not hold already. An endpoint that is away holds up no signature. */
+  /** Asks for what the contract does not hold already. An endpoint that is away or slow holds up no signature. */
   async #askUnrecorded(
     charter: Bytes32,
     items: readonly ResultItem[],
     options: Options,
   ): Promise<void> {
-    const { chain, onRecorded } = this.#deps;
+    const { chain, clock, onRecorded } = this.#deps;
     const txIds = items.map(({ txId }) => txId);
-    const records = await newestRecords(chain, txIds, options).catch(() => []);
+    const looking = newestRecords(chain, txIds, options).catch(() => []);
+    const records = (await Promise.race([looking, clock.sleep(LOOK_MS, options)])) ?? [];
     const recorded = txIds.filter((_, i) => (records[i] ?? null) !== null);
     if (recorded.length > 0) onRecorded(recorded);
     this.#putOffFor(REFUSED_MS, recorded, false);

@@ -1,4 +1,11 @@
-import { equalBytes, LIMITS, type Verify } from "@quorate/core";
+import {
+  bytesToHex,
+  type EvmAddress,
+  equalBytes,
+  LIMITS,
+  type Recover,
+  type Verify,
+} from "@quorate/core";
 import { LRUCache } from "lru-cache";
 
 /** A frame's signed root is shorter. Longer messages are rare, and are not kept. */
@@ -16,5 +23,16 @@ export function verifyOnce(verify: Verify): Verify {
     const copies = (): Uint8Array[] => signed.map((bytes) => new Uint8Array(bytes));
     if (message.length <= MESSAGE_BYTES_MAX) valid.set(slot, copies());
     return true;
+  };
+}
+
+/** Remembers signers. A certificate is verified when it is made, and again before it is sent. */
+export function recoverOnce(recover: Recover): Recover {
+  const signers = new LRUCache<string, EvmAddress>({ max: LIMITS.validSignaturesMax });
+  return (digest, signature) => {
+    const key = signature + bytesToHex(digest);
+    const signer = signers.get(key) ?? recover(digest, signature);
+    if (signer !== null) signers.set(key, signer);
+    return signer;
   };
 }
