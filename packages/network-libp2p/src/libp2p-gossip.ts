@@ -242,6 +242,7 @@ export class Libp2pGossip implements Gossip {
     return {
       topic: this.#topic,
       self: this.localPeerId,
+      clock: this.#clock,
       isBanned: (peer) => this.#banned.has(peer),
       isShut: (peer) => !this.#admits(peer),
       isAuthor: (peer) => this.#authors.has(peer),

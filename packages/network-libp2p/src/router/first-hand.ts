@@ -5,6 +5,7 @@ import type { PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { envelopeSigningBytes, equalBytes } from "@quorate/core";
 import { latin1 } from "../identity.ts";
 import { messageId } from "./envelope.ts";
+import { ANNOUNCED_HEARTBEATS } from "./router-options.ts";
 
 type PeersByTopic = Map<string, Set<string>>;
 
@@ -18,12 +19,14 @@ interface Internals {
 }
 
 const METHODS = ["validateReceivedMessage", "forwardMessage", "handleIWant", "emitGossip"];
+/** So many peers hear an announcement at each heartbeat. */
+const ANNOUNCED_PEERS = 4;
 
 /**
  * Makes a message cheap that came straight from its author, as nearly all do.
  *
  * - Noise has authenticated the author. The outer signature is verified only before the message is passed on.
- * - The author sends to every trustee. So the message is only announced (IHAVE), and sent when a peer lacks it.
+ * - The author sends to every trustee. So the message is only announced (IHAVE), and sent when a peer lacks it for long.
  *
  * A message that came through another peer shows a missing link. It is verified and forwarded at once.
  * @param router from `hardenRouter`, which refuses incomplete envelopes
@@ -62,11 +65,16 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
       return false;
     });
 
-  // GossipSub announces only outside the mesh.
+  // GossipSub announces only outside the mesh. Many peers take turns: each still hears of every message.
   const announce = router.emitGossip.bind(router);
+  let heartbeats = 0;
   router.emitGossip = (peers) => {
-    for (const [topic, some] of peers)
-      for (const peer of router.mesh.get(topic) ?? []) some.add(peer);
+    for (const [topic, some] of peers) {
+      const all = [...some.union(router.mesh.get(topic) ?? new Set<string>())].sort();
+      const turns = Math.min(Math.ceil(all.length / ANNOUNCED_PEERS), ANNOUNCED_HEARTBEATS);
+      peers.set(topic, new Set(all.filter((_, i) => (i + heartbeats) % turns === 0)));
+    }
+    heartbeats++;
     announce(peers);
   };
   return router;

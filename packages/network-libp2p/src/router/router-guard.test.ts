@@ -1,6 +1,7 @@
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import { LIMITS, type PeerId } from "@quorate/core";
 import type { GossipRefusal } from "@quorate/ports";
+import { SimClock } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
 import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import {
@@ -49,7 +50,9 @@ function guarded({ banned = [], authors, gone = [] }: Rules = {}) {
     fastMsgIdCache: {},
     publishedMessageIds: {},
   });
+  const clock = new SimClock();
   const router = hardenRouter(fake, {
+    clock,
     topic: TOPIC,
     self,
     isBanned: (peer) => banned.includes(peer),
@@ -71,7 +74,12 @@ function guarded({ banned = [], authors, gone = [] }: Rules = {}) {
   };
   /** As GossipSub does with a message whose signature it verified. */
   const verified = (message: RPC.Message) => fake.fastMsgIdCache.put(fastMessageId(message), "id");
-  return { receive, verified, charged, rpcs };
+  /** The first bytes of the announced ids that GossipSub has been given, and would ask for. */
+  const offered = () =>
+    rpcs
+      .flatMap((rpc) => rpc.control?.ihave ?? [])
+      .flatMap((one) => one.messageIDs.map(([at]) => at));
+  return { receive, verified, charged, rpcs, clock, offered, fake };
 }
 
 describe("the guard before the signature check", () => {
@@ -141,12 +149,38 @@ describe("the guard before the signature check", () => {
   });
 
   it("lets no peer stay pruned beyond ten minutes, nor offer more than one answer can carry", async () => {
-    const { receive, rpcs } = guarded();
+    const { receive, rpcs, clock, offered } = guarded();
     const prune = [{ topicID: TOPIC, peers: [], backoff: Number.MAX_SAFE_INTEGER }];
     const messageIDs = Array.from({ length: 200 }, (_, i) => Uint8Array.of(i));
     await receive([], { prune, ihave: [{ topicID: TOPIC, messageIDs }] });
     expect(rpcs[0]?.control?.prune[0]?.backoff).toBe(600);
-    expect(rpcs[0]?.control?.ihave[0]?.messageIDs).toHaveLength(48);
+    await clock.advance(500);
+    expect(offered()).toHaveLength(48);
+  });
+
+  it("asks after half a second for what is announced and still missing, once at a time", async () => {
+    const { receive, clock, offered, fake } = guarded();
+    const announce = (...ids: number[]) =>
+      receive([], { ihave: [{ topicID: TOPIC, messageIDs: ids.map((id) => Uint8Array.of(id)) }] });
+    await announce(1, 2);
+    await announce(3);
+    await clock.advance(499);
+    expect(offered()).toEqual([]);
+    fake.seenCache.put("\x01");
+    await clock.advance(1);
+    expect(offered()).toEqual([2]);
+    await announce(3);
+    await clock.advance(500);
+    expect(offered()).toEqual([2, 3]);
+  });
+
+  it("asks nothing of a peer that is banned while its announcement waits", async () => {
+    const banned: string[] = [];
+    const { receive, clock, offered } = guarded({ banned });
+    await receive([], { ihave: [{ topicID: TOPIC, messageIDs: [Uint8Array.of(1)] }] });
+    banned.push(forwarder);
+    await clock.advance(500);
+    expect(offered()).toEqual([]);
   });
 
   it("refuses to run on a gossipsub that is built otherwise", () => {

@@ -2,7 +2,7 @@ import type { GossipSub, TopicValidatorResult } from "@chainsafe/libp2p-gossipsu
 import type { RPC } from "@chainsafe/libp2p-gossipsub/message";
 import type { Connection, PeerId as Libp2pPeerId, Stream } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
-import type { GossipRefusal, GossipRefusalReason } from "@quorate/ports";
+import type { Clock, GossipRefusal, GossipRefusalReason } from "@quorate/ports";
 import { BoundedTimeCache } from "./bounded-time-cache.ts";
 import { latin1, peerIdFromCanonicalMultihash, toPeerId } from "../identity.ts";
 import { COST_MS } from "../options.ts";
@@ -32,6 +32,7 @@ interface Internals {
 export interface GuardRules {
   readonly topic: string;
   readonly self: PeerId;
+  readonly clock: Pick<Clock, "schedule">;
   readonly isBanned: (peer: PeerId) => boolean;
   /** Banned, or no trustee: nothing at all is heard from it. */
   readonly isShut: (peer: PeerId) => boolean;
@@ -47,6 +48,9 @@ export interface GuardRules {
 
 /** Longest that a peer may ask not to be grafted again, in seconds; GossipSub's own default is 60. */
 const BACKOFF_SECONDS_MAX = 600;
+/** An announced message is asked for after so long. On a busy machine its author's copy is mostly still under way. */
+const ANNOUNCED_MS = 500;
+const NO_CONTROL = { iwant: [], graft: [], prune: [], idontwant: [] };
 
 /**
  * Puts our checks in front of GossipSub's: sizes, bans, known authors, canonical form,
@@ -65,6 +69,9 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
   router.publishedMessageIds = new BoundedTimeCache<true>(bounds);
   takeOverStreams(router, rules);
   const handle = router.handleReceivedRpc.bind(router);
+  const isSeen = (id: string): boolean => seen.has(id);
+  /** Peers with an announcement that waits. They repeat any other at their next heartbeat. */
+  const announcing = new Set<PeerId>();
   router.handleReceivedRpc = async (from, rpc) => {
     const forwarder = toPeerId(from);
     // Nothing at all is heard from a shut-out peer while its connection is closing, nor
@@ -86,7 +93,17 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
       if (BY_FORM.has(reason)) router.score.rejectInvalidMessage(forwarder, rules.topic);
       return false;
     });
-    trimIhave(rpc, (id) => seen.has(id));
+    const ihave = unseenOf(rpc.control?.ihave.splice(0) ?? [], isSeen);
+    if (ihave.length > 0 && !announcing.has(forwarder)) {
+      announcing.add(forwarder);
+      rules.clock.schedule(ANNOUNCED_MS, () => {
+        announcing.delete(forwarder);
+        if (rules.isShut(forwarder) || !router.peers.has(forwarder)) return;
+        const control = { ...NO_CONTROL, ihave: unseenOf(ihave, isSeen) };
+        // After a failure the peer's next announcement will do.
+        handle(from, { subscriptions: [], messages: [], control }).catch(() => {});
+      });
+    }
     trimBackoff(rpc);
     await handle(from, rpc);
   };
@@ -151,16 +168,14 @@ function trimBackoff(rpc: RPC): void {
       prune.backoff = Math.min(Number(prune.backoff), BACKOFF_SECONDS_MAX);
 }
 
-/** Leaves in an IHAVE only as many unseen ids as one RPC can answer. The rest is offered again next heartbeat. */
-function trimIhave(rpc: RPC, isSeen: (id: string) => boolean): void {
+/** Only as many unseen ids as one RPC can answer. The rest is offered again next heartbeat. */
+function unseenOf(ihave: readonly RPC.ControlIHave[], isSeen: (id: string) => boolean) {
   let room = IWANT_IDS_MAX;
-  for (const ihave of rpc.control?.ihave ?? []) {
-    ihave.messageIDs = ihave.messageIDs.filter((id) => {
-      if (room === 0 || isSeen(latin1(id))) return false;
-      room--;
-      return true;
-    });
-  }
+  return ihave.flatMap((one) => {
+    const unseen = one.messageIDs.filter((id) => room > 0 && !isSeen(latin1(id)) && room-- > 0);
+    // Copies: an id is a view of the whole RPC.
+    return unseen.length > 0 ? { ...one, messageIDs: unseen.map((id) => Uint8Array.from(id)) } : [];
+  });
 }
 
 function isRouter(router: GossipSub): router is Router & Internals {

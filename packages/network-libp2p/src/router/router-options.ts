@@ -4,6 +4,8 @@ import { LIMITS } from "@quorate/core";
 import { messageId } from "./envelope.ts";
 import { latin1 } from "../identity.ts";
 
+/** For so many heartbeats a message is announced. */
+export const ANNOUNCED_HEARTBEATS = 3;
 /** Messages asked for in one IWANT: their answer must still fit `RPC_BYTES_MAX`. */
 export const IWANT_IDS_MAX = 48;
 /**
@@ -49,7 +51,7 @@ export function routerOptions(topic: string): Partial<GossipsubOpts> {
     heartbeatInterval: SECOND_MS,
     // How many heartbeats a message is kept for IWANT and told of in IHAVE.
     mcacheLength: 5,
-    mcacheGossip: 3,
+    mcacheGossip: ANNOUNCED_HEARTBEATS,
     gossipFactor: 0.25,
     fanoutTTL: 60 * SECOND_MS,
     // The spec's duplicate window; the entry bound is put on in `hardenRouter`.

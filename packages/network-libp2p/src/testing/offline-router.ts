@@ -23,7 +23,7 @@ export interface OfflineRouter {
 /** @param seed of the node's own key, 32 bytes. */
 export function offlineRouter(
   seed: Uint8Array,
-  rules: Omit<GuardRules, "self" | "read" | "charge">,
+  rules: Omit<GuardRules, "self" | "clock" | "read" | "charge">,
 ): OfflineRouter {
   const self = peerIdFromSeed(seed);
   // It is never started, so it asks nothing of the parts that would reach other peers.
@@ -33,7 +33,9 @@ export function offlineRouter(
     logger: quietLogger,
   });
   const options = routerOptions(rules.topic);
-  const all = { ...rules, self, async *read() {}, charge: () => {} };
+  // What would wait is handled at once.
+  const clock = { schedule: (_ms: number, work: () => void) => (work(), () => {}) };
+  const all = { ...rules, self, clock, async *read() {}, charge: () => {} };
   const router = trustFirstHand(hardenRouter(gossipsub(options)(components), all));
   const peers: unknown = router.peers;
   const subscriptions: unknown = Reflect.get(router, "subscriptions");
