@@ -24,8 +24,8 @@ const UNCLAIMED_MS = 20_000;
 /** Finality takes a quarter of an hour on Ethereum, and longer on its rollups. */
 const UNCONFIRMED_MS = 3_600_000;
 
-/** A probe of `/ready` waits no longer for the submitter, in ms. Then it gets the answer before. */
-const PROBE_MS = 200;
+/** A probe of `/ready` waits so long for the submitter, and then gets the answer before. Anybody may probe, and each question costs PostgreSQL. */
+const PROBE_MS = { wait: 200, fresh: 4_000 };
 
 /** The submitter's problems, each with its beginning. */
 export function hearSubmitter(link: SubmitterLinkContext) {
@@ -38,7 +38,7 @@ export function hearSubmitter(link: SubmitterLinkContext) {
     if (askedMs >= last.askedMs) last = { askedMs, problems: dated(told) };
     return last.problems;
   }
-  const probe = shared(link, (to) => Promise.race([ask(to), sleep(PROBE_MS)]));
+  const probe = shared(link, (to) => Promise.race([ask(to), sleep(PROBE_MS.wait)]), PROBE_MS.fresh);
   return { fresh: shared(link, ask), soon: () => probe().then(() => last.problems) };
 }
 

@@ -49,12 +49,16 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterLink
   );
 }
 
-/** Asks the submitter at most once in `FRESH_MS`. */
-export function shared<T>(context: SubmitterLinkContext, read: (link: SubmitterLink) => T) {
+/** Asks the submitter at most once in `freshMs`. */
+export function shared<T>(
+  context: SubmitterLinkContext,
+  read: (link: SubmitterLink) => T,
+  freshMs = FRESH_MS,
+) {
   let last: { readonly atMs: number; readonly answer: T } | null = null;
   return (): T => {
     const atMs = context.nowMs();
-    if (last === null || atMs - last.atMs > FRESH_MS)
+    if (last === null || atMs - last.atMs > freshMs)
       last = { atMs, answer: read(context.submitter) };
     return last.answer;
   };
