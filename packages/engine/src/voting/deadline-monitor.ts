@@ -137,7 +137,7 @@ export class DeadlineMonitor {
   #sweep(): void {
     const { view, pipeline, clock } = this.#deps;
     const nowMs = clock.monotonicMs();
-    const live = [...view.presence.values()].map((p) => p.nodeId);
+    const live = [...view.presence.values()].map((p) => p.nodeId).sort();
     for (const [txId, open] of this.#open) {
       // A rank costs hashes, and most open transactions are not due.
       if (nowMs < open.dueMs) continue;

@@ -1,6 +1,9 @@
 import type { Charter, NodeId, TxId } from "@quorate/core";
 import type { TallyView } from "../tally/tally-view.ts";
 
+/** Every commit wakes every process. So a large cluster has no more owners than this, and their commits are larger. */
+const OWNERS_MAX = 5;
+
 /** The trustees that may own a transaction: online and not banned. */
 export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyView): NodeId[] {
   const live = trustees.filter(({ peerId }) => presence.has(peerId) && !bans.has(peerId));
@@ -14,13 +17,15 @@ export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyVie
  *
  * A performance hint and never a safety argument: two nodes that disagree about
  * who is alive both write, and the store's guards sort it out.
- * @returns this node's place in the order, 0 for the owner; the last place when it is not in the live set.
+ * @param live in the same order on every node
+ * @returns this node's place in the order, 0 for the owner
  */
-export function rendezvousRank(txId: TxId, self: NodeId, live: Iterable<NodeId>): number {
+export function rendezvousRank(txId: TxId, self: NodeId, live: readonly NodeId[]): number {
+  if (live.indexOf(self) >= OWNERS_MAX) return live.indexOf(self);
   const start = fnv(fnv(0x811c9dc5, txId), "\0");
   const own = weight(start, self);
   let rank = 0;
-  for (const node of live) {
+  for (const node of live.slice(0, OWNERS_MAX)) {
     if (node === self) continue;
     const other = weight(start, node);
     if (other > own || (other === own && node < self)) rank++;

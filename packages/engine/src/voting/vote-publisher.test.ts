@@ -13,6 +13,7 @@ import {
   MemoryNetwork,
   memoryVoteJournal,
   nodeAt,
+  testCluster,
   valueOf,
   vote,
 } from "@quorate/testkit";
@@ -161,6 +162,20 @@ describe("batching", () => {
     expect(sizes().length).toBeLessThan(4_000 / (lateMs + 100));
     expect(Math.max(...sizes())).toBeGreaterThan(20);
   });
+
+  test.each([
+    [5, 30_000, 50],
+    [6, 30_000, 100],
+    [10, 30_000, 400],
+    [40, 30_000, 400],
+    [10, 1_000, 250],
+  ])(
+    "%i trustees with a deadline of %i ms publish every %i ms",
+    async (trustees, deadlineMs, ms) => {
+      const charters = [testCluster({ trustees, threshold: 4, rules: { deadlineMs } }).set];
+      expect((await desk({ intervalMs: 50, charters })).publisher.intervalMs).toBe(ms);
+    },
+  );
 
   test("a busy core does not hold back sparse votes", async () => {
     const { cast } = await desk({ intervalMs: 50, lateMs: 100 });

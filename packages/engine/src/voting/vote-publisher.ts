@@ -220,10 +220,12 @@ export class VotePublisher {
 
   #intervalMsAt(latenessMs: number): number {
     const { intervalMs } = this.#options;
-    const forPeers = (this.#deps.set().trustees.length - 1) / 4;
+    const { trustees, rules } = this.#deps.set();
+    // Each frame crosses a link to every other trustee. Five trustees have twenty.
+    const forPeers = (trustees.length * (trustees.length - 1)) / 20;
     const forLoad = (Math.max(1, forPeers) * LATENESS_FACTOR * latenessMs) / (intervalMs || 1);
     const times = 2 ** Math.ceil(Math.log2(Math.max(1, forPeers, forLoad)));
-    return intervalMs * Math.min(times, INTERVALS_MAX);
+    return Math.min(intervalMs * Math.min(times, INTERVALS_MAX), rules.deadlineMs / 4);
   }
 
   /**
