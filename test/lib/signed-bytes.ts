@@ -126,6 +126,17 @@ export const heldProofOf = (raw: RawProof): HeldProof => ({
 // Merkle trees as in RFC 6962: a leaf is hashed behind a 0, an inner node behind a 1.
 const hash = (kind: number, ...parts: Uint8Array[]): Uint8Array =>
   blake3(Buffer.concat([Buffer.of(kind), ...parts]));
+/** The votes of a frame share their inner nodes, and a long load has a million paths' worth of them. */
+const inner = new Map<string, Uint8Array>();
+const INNER_MAX = 100_000;
+
+function parentOf(left: Uint8Array, right: Uint8Array): Uint8Array {
+  const children = Buffer.concat([left, right]).toString("latin1");
+  if (inner.size >= INNER_MAX) inner.clear();
+  if (!inner.has(children)) inner.set(children, hash(1, left, right));
+  return inner.get(children)!;
+}
+
 const leftOf = (size: number): number => 2 ** (Math.ceil(Math.log2(size)) - 1);
 const signed = (size: number, root: Uint8Array) => Buffer.concat([field(BATCH), u16(size), root]);
 
@@ -151,7 +162,7 @@ function climb({ leaf, index, size, path }: Omit<RawProof, "signature">): Uint8A
   const at = leftOf(size);
   const place = index < at ? { index, size: at } : { index: index - at, size: size - at };
   const own = climb({ leaf, ...place, path: path.slice(0, -1) });
-  return own && (index < at ? hash(1, own, sibling) : hash(1, sibling, own));
+  return own && (index < at ? parentOf(own, sibling) : parentOf(sibling, own));
 }
 
 /** What the signature of a frame covers. */

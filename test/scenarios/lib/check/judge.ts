@@ -85,13 +85,19 @@ const txIdIn = (place: string): string => place.split("/")[0] ?? "";
 function judgeVotes(truth: Truth, found: Found, broken: Broken): Spoken {
   const keys = new Map([...truth.trustees].map(([id, { key }]) => [id, keyOf(key)]));
   const spoken = new Map<string, string>();
+  /** The votes of a frame share one signature. */
+  const valid = new Set<string>();
+  const isSigned = (nodeId: string, message: Uint8Array, signature: Uint8Array): boolean => {
+    const [key, all] = [keys.get(nodeId), `${nodeId}/${message.join()}/${signature.join()}`];
+    if (key && !valid.has(all) && verify(null, message, key, signature)) valid.add(all);
+    return valid.has(all);
+  };
   for (const [place, json] of found.votes) {
     const [txId = "", nodeId = ""] = place.split("/");
     const stored: { readonly value: string } = JSON.parse(json);
-    const [key, proof] = [keys.get(nodeId), readProofJson(stored)];
+    const proof = readProofJson(stored);
     const message = messageBy(proof);
-    const vote =
-      key && message && verify(null, message, key, proof.signature) && readVote(proof.leaf);
+    const vote = message && isSigned(nodeId, message, proof.signature) && readVote(proof.leaf);
     if (!vote) {
       broken("votes are signed", `${place} is not signed by ${nodeId}`);
       continue;

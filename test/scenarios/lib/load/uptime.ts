@@ -2,7 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LocalApp } from "@quorate/localcluster";
 import { keepAliveAgent, post } from "./post.ts";
 
-const EVERY_MS = 100;
+/** Ten times as often as a supervisor asks. At 100 ms the probes were as many as the requests with votes. */
+const EVERY_MS = 1_000;
 const AGENT = keepAliveAgent();
 
 async function readReadiness(url: string): Promise<{ readonly ready: boolean }> {
@@ -15,7 +16,7 @@ async function readReadiness(url: string): Promise<{ readonly ready: boolean }> 
 /** A look is down unless t nodes and a submitter are ready. A probe asks one process, and fails after 2 s. */
 export type Uptime = Record<"looks" | "down" | "probes" | "failed", number>;
 
-/** Asks every process every 100 ms whether it is ready. @returns what ends it */
+/** Asks every process each second whether it is ready. @returns what ends it */
 export function probeUptime(
   nodes: readonly LocalApp[],
   submitters: readonly LocalApp[],
