@@ -92,6 +92,9 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:packages/testkit
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:packages/tlog
       '@types/node':
         specifier: 24.19.2
         version: 24.19.2
@@ -678,6 +681,12 @@ importers:
       vitest:
         specifier: 5.1.1
         version: 5.1.1(@opentelemetry/api@1.10.0)(@types/node@24.19.2)(vite@8.3.8(@types/node@24.19.2)(esbuild@0.28.2)(jiti@2.7.0)(yaml@2.9.1))
+
+  packages/tlog:
+    dependencies:
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
 
 packages:
 

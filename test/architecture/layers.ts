@@ -10,6 +10,7 @@ const MEASURED = ["engine", "network-libp2p", ...STORES, "telemetry"];
 export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
+  tlog: ["core"],
   engine: BASE,
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
@@ -46,12 +47,14 @@ export const LAUNCHERS = ["cli", "localcluster"];
 export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
   core: ["@noble/hashes", "@scure/base", "hash-wasm"],
   ports: [],
+  tlog: [],
   api: ["zod"],
 };
 
 /** Node's own modules: not at all, as types only, or freely (the rest). */
 export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   core: "none",
+  tlog: "none",
   ports: "types",
   engine: "none",
   api: "none",

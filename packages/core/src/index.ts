@@ -7,6 +7,8 @@ export {
   hash,
   hexToBytes,
   keccak256,
+  lengthPrefixed,
+  sha256,
   toBase64,
   u64,
   utf8,

@@ -1,0 +1,93 @@
+import {
+  assert,
+  equalBytes,
+  err,
+  fromBase64,
+  ok,
+  type Result,
+  toBase64,
+  type Verify,
+} from "@quorate/core";
+import { parseNote, type Signer, signersOf } from "./note.ts";
+import { meetsQuorum, type Policy } from "./policy.ts";
+import { HASH_BYTES, isSize, rootOf, type TreeHead } from "./tree.ts";
+
+/** A tree head, and the name of its log. @see c2sp.org/tlog-checkpoint */
+export interface Checkpoint extends TreeHead {
+  readonly origin: string;
+}
+
+/** The text that a log and its cosigners sign. */
+export function formatCheckpoint({ origin, size, root }: Checkpoint): string {
+  assert(/^[^\n]+$/.test(origin), "an origin is one line");
+  assert(isSize(size), "a tree's size is a natural number");
+  assert(root.length === HASH_BYTES, "a root is a hash");
+  return `${origin}\n${size}\n${toBase64(root)}\n`;
+}
+
+/** A decimal number below 2^53 without leading zeros, or null. */
+export function parseSize(text: string): number | null {
+  return /^(?:0|[1-9]\d*)$/.test(text) && isSize(Number(text)) ? Number(text) : null;
+}
+
+export function parseHash(text: string): Uint8Array | null {
+  const hash = fromBase64(text);
+  return hash?.length === HASH_BYTES ? hash : null;
+}
+
+/** Reads a note's text. It ignores extension lines. */
+export function parseCheckpoint(text: string): Result<Checkpoint, string> {
+  const lines = text.split("\n");
+  if (lines.pop() !== "" || lines.length < 3 || lines.includes(""))
+    return err("a checkpoint must have three or more lines, none of them empty");
+  const [origin = "", sizeLine = "", rootLine = ""] = lines;
+  const size = parseSize(sizeLine);
+  if (size === null) return err("the checkpoint's size must be a decimal number below 2^53");
+  const root = parseHash(rootLine);
+  if (root === null) return err("the checkpoint's root must be 32 bytes in base64");
+  if (size === 0 && !equalBytes(root, rootOf([])))
+    return err("the checkpoint's root is not that of the empty tree");
+  return ok({ origin, size, root });
+}
+
+/** A checkpoint that meets a policy. */
+export interface VerifiedCheckpoint extends Checkpoint {
+  readonly signers: readonly Signer[];
+}
+
+/** Why a note or a proof is refused. NO_QUORUM alone is no fault: more cosignatures may come. */
+export interface Refusal {
+  readonly kind: "MALFORMED" | "BAD_SIGNATURE" | "UNKNOWN_LOG" | "NO_QUORUM" | "NOT_INCLUDED";
+  readonly message: string;
+}
+
+export const refuse = (kind: Refusal["kind"], message: string) => err<Refusal>({ kind, message });
+
+/**
+ * Verifies a signed checkpoint: a log of the policy has signed it under its own name, and a quorum has cosigned it.
+ * That does not show that it is the newest. Compare it with the last one that you saw, and look at the signers' times.
+ * @param policy as `parsePolicy` returns it
+ */
+export function verifyCheckpoint(
+  signed: string,
+  policy: Policy,
+  verify: Verify,
+): Result<VerifiedCheckpoint, Refusal> {
+  const note = parseNote(signed);
+  if (!note.ok) return refuse("MALFORMED", note.error);
+  const checkpoint = parseCheckpoint(note.value.text);
+  if (!checkpoint.ok) return refuse("MALFORMED", checkpoint.error);
+  const { origin } = checkpoint.value;
+  const logs = policy.logs.filter(({ key }) => key.name === origin);
+  const keys = [...logs, ...policy.witnesses].map(({ key }) => key);
+  const signers = signersOf(note.value, keys, verify);
+  if (!signers.ok) return refuse("BAD_SIGNATURE", signers.error);
+  const hasSigned = ({ key }: Policy["logs"][number]): boolean =>
+    signers.value.some((signer) => signer.key === key);
+  if (!logs.some(hasSigned))
+    return refuse("UNKNOWN_LOG", `no key that the policy has for the log ${origin} has signed`);
+  const witnesses = policy.witnesses.filter(hasSigned).map(({ name }) => name);
+  if (meetsQuorum(policy, witnesses)) return ok({ ...checkpoint.value, signers: signers.value });
+  const names = witnesses.join(", ") || "no witness";
+  return refuse("NO_QUORUM", `cosigned by ${names}, which does not meet ${policy.quorum}`);
+}

@@ -1,0 +1,47 @@
+import { existsSync, readdirSync } from "node:fs";
+import { delimiter, join } from "node:path";
+
+import { fetchFromDebian } from "./debian.mjs";
+import { capture } from "./exec.mjs";
+import { SetupError } from "./log.mjs";
+import { CACHE } from "./paths.mjs";
+
+const PACKAGES = ["golang-go", "golang-golang-x-mod-dev"];
+
+/**
+ * Go with golang.org/x/mod: the system's, or else Debian's, unpacked into the project's cache.
+ * Resolves to `{command, env}`. With that environment Go needs no network and no C compiler.
+ */
+export async function findGo() {
+  const root = join(CACHE, "go");
+  if ((await whyNot(root)) === null) return goIn(root);
+  const reason = await fetchFromDebian({ packages: PACKAGES, name: "go", check: whyNot });
+  if (reason === null) return goIn(root);
+  throw new SetupError(
+    `Go could not be fetched (${reason}).\n` +
+      "Put go on PATH, and the source of golang.org/x/mod into $GOPATH/src/golang.org/x/mod.",
+  );
+}
+
+function goIn(root) {
+  const lib = join(root, "usr", "lib");
+  const unpacked = (existsSync(lib) ? readdirSync(lib) : [])
+    .map((name) => join(lib, name, "bin", "go"))
+    .find((file) => existsSync(file));
+  const paths = [join(root, "usr", "share", "gocode"), "/usr/share/gocode", process.env.GOPATH];
+  const env = {
+    ...process.env,
+    GO111MODULE: "off",
+    CGO_ENABLED: "0",
+    GOCACHE: join(CACHE, "go-build"),
+    GOPATH: paths.filter(Boolean).join(delimiter),
+  };
+  if (unpacked !== undefined) delete env.GOROOT;
+  return { command: unpacked ?? "go", env };
+}
+
+async function whyNot(root) {
+  const { command, env } = goIn(root);
+  const { code, output } = await capture(command, ["list", "golang.org/x/mod/sumdb/tlog"], { env });
+  return code === 0 ? null : `does not run: ${output.trim()}`;
+}
