@@ -12,8 +12,8 @@ export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyVie
 
 /**
  * Highest-random-weight order: which live node owns a transaction, who is next,
- * and so on (R4). All nodes that see the same live set agree without talking, and
- * a node that comes or goes moves only its own share.
+ * and so on (R4). All nodes that see the same live set agree without talking. The backups
+ * are drawn from all nodes. Else five bad owners would take the first five turns of every id.
  *
  * A performance hint and never a safety argument: two nodes that disagree about
  * who is alive both write, and the store's guards sort it out.
@@ -21,16 +21,14 @@ export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyVie
  * @returns this node's place in the order, 0 for the owner
  */
 export function rendezvousRank(txId: TxId, self: NodeId, live: readonly NodeId[]): number {
-  if (live.indexOf(self) >= OWNERS_MAX) return live.indexOf(self);
   const start = fnv(fnv(0x811c9dc5, txId), "\0");
   const own = weight(start, self);
-  let rank = 0;
-  for (const node of live.slice(0, OWNERS_MAX)) {
-    if (node === self) continue;
-    const other = weight(start, node);
-    if (other > own || (other === own && node < self)) rank++;
-  }
-  return rank;
+  const weights = live.map((node) => weight(start, node));
+  const owner = weights.indexOf(Math.max(...weights.slice(0, OWNERS_MAX)));
+  if (live[owner] === self) return 0;
+  const at = live.indexOf(self);
+  return weights.filter((other, i) => i === owner || other > own || (other === own && i < at))
+    .length;
 }
 
 /**
