@@ -201,6 +201,17 @@ describe("queued results", () => {
     await queue(["a", "b"]);
     expect([trustees.asked, stage.recorded]).toEqual([[["b"]], ["a"]]);
   });
+
+  test("that the contract holds are reported also when the endpoint answers late", async () => {
+    stage.chain.plant(tx("a"), SEVEN);
+    const late = Promise.withResolvers<void>();
+    const recordsOf = stage.chain.recordsOf.bind(stage.chain);
+    stage.chain.recordsOf = (...args) => late.promise.then(() => recordsOf(...args));
+    await queue(["a"], 300);
+    late.resolve();
+    await stage.pass(100);
+    expect([trustees.asked, stage.recorded]).toEqual([[["a"]], ["a"]]);
+  });
 });
 
 describe("a batch that waits for its trustees", () => {

@@ -313,12 +313,17 @@ export class Certifier implements Running {
   ): Promise<void> {
     const { chain, clock, onRecorded } = this.#deps;
     const txIds = items.map(({ txId }) => txId);
-    const looking = newestRecords(chain, txIds, options).catch(() => []);
-    const records = (await Promise.race([looking, clock.sleep(LOOK_MS, options)])) ?? [];
-    const recorded = txIds.filter((_, i) => (records[i] ?? null) !== null);
-    if (recorded.length > 0) onRecorded(recorded);
+    // A late answer still counts.
+    const looking = newestRecords(chain, txIds, options)
+      .then((records) => {
+        const found = txIds.filter((_, i) => (records[i] ?? null) !== null);
+        if (found.length > 0) onRecorded(found);
+        return found;
+      })
+      .catch((): TxId[] => []);
+    const recorded = (await Promise.race([looking, clock.sleep(LOOK_MS, options)])) ?? [];
     this.#putOffFor(REFUSED_MS, recorded, false);
-    const unrecorded = items.filter((_, i) => (records[i] ?? null) === null);
+    const unrecorded = items.filter(({ txId }) => !recorded.includes(txId));
     if (unrecorded.length > 0)
       await this.#askFor({ kind: "results", charter, items: unrecorded }, options);
   }
