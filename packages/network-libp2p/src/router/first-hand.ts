@@ -65,7 +65,7 @@ export function trustFirstHand<Router extends GossipSub>(router: Router): Router
       return false;
     });
 
-  // GossipSub announces only outside the mesh. Many peers take turns: each still hears of every message.
+  // GossipSub announces only outside the mesh. Many peers take turns, and GossipSub picks at most six of a turn.
   const announce = router.emitGossip.bind(router);
   let heartbeats = 0;
   router.emitGossip = (peers) => {

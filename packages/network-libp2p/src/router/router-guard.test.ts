@@ -174,6 +174,15 @@ describe("the guard before the signature check", () => {
     expect(offered()).toEqual([2, 3]);
   });
 
+  it("asks for a missing message behind a hundred that arrive meanwhile", async () => {
+    const { receive, clock, offered, fake } = guarded();
+    const messageIDs = Array.from({ length: 101 }, (_, i) => Uint8Array.of(i));
+    await receive([], { ihave: [{ topicID: TOPIC, messageIDs }] });
+    for (let id = 0; id < 100; id++) fake.seenCache.put(String.fromCharCode(id));
+    await clock.advance(500);
+    expect(offered()).toEqual([100]);
+  });
+
   it("asks nothing of a peer that is banned while its announcement waits", async () => {
     const banned: string[] = [];
     const { receive, clock, offered } = guarded({ banned });

@@ -70,7 +70,7 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
   takeOverStreams(router, rules);
   const handle = router.handleReceivedRpc.bind(router);
   const isSeen = (id: string): boolean => seen.has(id);
-  /** Peers with an announcement that waits. They repeat any other at their next heartbeat. */
+  /** Peers with an announcement that waits. Meanwhile their others are dropped: other peers announce the same. */
   const announcing = new Set<PeerId>();
   router.handleReceivedRpc = async (from, rpc) => {
     const forwarder = toPeerId(from);
@@ -93,13 +93,14 @@ export function hardenRouter(router: GossipSub, rules: GuardRules): Router {
       if (BY_FORM.has(reason)) router.score.rejectInvalidMessage(forwarder, rules.topic);
       return false;
     });
-    const ihave = unseenOf(rpc.control?.ihave.splice(0) ?? [], isSeen);
+    // More may wait than one answer can carry, for most of them are still under way.
+    const ihave = unseenOf(rpc.control?.ihave.splice(0) ?? [], isSeen, 8 * IWANT_IDS_MAX);
     if (ihave.length > 0 && !announcing.has(forwarder)) {
       announcing.add(forwarder);
       rules.clock.schedule(ANNOUNCED_MS, () => {
         announcing.delete(forwarder);
         if (rules.isShut(forwarder) || !router.peers.has(forwarder)) return;
-        const control = { ...NO_CONTROL, ihave: unseenOf(ihave, isSeen) };
+        const control = { ...NO_CONTROL, ihave: unseenOf(ihave, isSeen, IWANT_IDS_MAX) };
         // After a failure the peer's next announcement will do.
         handle(from, { subscriptions: [], messages: [], control }).catch(() => {});
       });
@@ -168,9 +169,12 @@ function trimBackoff(rpc: RPC): void {
       prune.backoff = Math.min(Number(prune.backoff), BACKOFF_SECONDS_MAX);
 }
 
-/** Only as many unseen ids as one RPC can answer. The rest is offered again next heartbeat. */
-function unseenOf(ihave: readonly RPC.ControlIHave[], isSeen: (id: string) => boolean) {
-  let room = IWANT_IDS_MAX;
+/** The first `room` ids that are not seen yet. */
+function unseenOf(
+  ihave: readonly RPC.ControlIHave[],
+  isSeen: (id: string) => boolean,
+  room: number,
+) {
   return ihave.flatMap((one) => {
     const unseen = one.messageIDs.filter((id) => room > 0 && !isSeen(latin1(id)) && room-- > 0);
     // Copies: an id is a view of the whole RPC.
