@@ -51,11 +51,11 @@ const LAST = "trustee-5";
 
 // Long enough to dissent in, on a busy machine too.
 const SETTLE = { settleMs: 1_500 };
-// The deadline plays a part in one scenario only; in the others it must not come into play.
+// Only the silent scenario waits for the deadline. The double vote shares its cluster, and ends sooner.
 const FAR_DEADLINE = { ...SETTLE, deadlineMs: 60_000 };
 // Who dissents after four have agreed must not be late: other clusters start meanwhile. Nobody waits for its end.
 const FAR_WINDOW = { settleMs: 20_000, deadlineMs: 60_000 };
-const NEAR_DEADLINE = { ...SETTLE, deadlineMs: 5_000 };
+const NEAR_DEADLINE = { ...SETTLE, deadlineMs: 7_000 };
 
 async function castAll(stage: Stage, nodeIds: readonly string[], value: string): Promise<void> {
   for (const nodeId of nodeIds) await stage.cast(nodeId, value);
@@ -110,7 +110,9 @@ export const SCENARIOS: readonly Scenario[] = [
   },
   {
     ...IMPOSTOR,
+    rules: NEAR_DEADLINE,
     name: "double-vote",
+    after: "silent",
     title: "one trustee signs two different values",
     expected: {
       ...ABORTED,
