@@ -41,7 +41,8 @@ export const growth: Part = {
       say(`${nodes} nodes, ${rate} tx/s for ${rounded(time)} s of virtual time`);
       rows.push(await costWith(nodes, rate, time, signal));
     }
-    const exponent = exponentOf(rows.map(({ nodes, cpuMsPerTx }) => [nodes, cpuMsPerTx]));
+    // Up to ten nodes, fewer frames hide the growth.
+    const exponent = exponentOf(rows.slice(1).map(({ nodes, cpuMsPerTx }) => [nodes, cpuMsPerTx]));
     const name = GROWTHS[Math.round(exponent)] ?? "unknown";
     return {
       figures: { growth: { name, exponent: rounded(exponent), rows } },
