@@ -42,7 +42,7 @@ export const growth: Part = {
       rows.push(await costWith(nodes, rate, time, signal));
     }
     // Up to ten nodes, fewer frames hide the growth.
-    const exponent = exponentOf(rows.slice(1).map(({ nodes, cpuMsPerTx }) => [nodes, cpuMsPerTx]));
+    const exponent = exponentOf(rows.slice(-3).map(({ nodes, cpuMsPerTx }) => [nodes, cpuMsPerTx]));
     const name = GROWTHS[Math.round(exponent)] ?? "unknown";
     return {
       figures: { growth: { name, exponent: rounded(exponent), rows } },
