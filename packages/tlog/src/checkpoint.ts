@@ -55,7 +55,7 @@ export interface VerifiedCheckpoint extends Checkpoint {
   readonly signers: readonly Signer[];
 }
 
-/** Why a note or a proof is refused. NO_QUORUM alone is no fault: more cosignatures may come. */
+/** Why a note or a proof is refused. After NO_QUORUM more cosignatures may come. It says nothing for the entry. */
 export interface Refusal {
   readonly kind: "MALFORMED" | "BAD_SIGNATURE" | "UNKNOWN_LOG" | "NO_QUORUM" | "NOT_INCLUDED";
   readonly message: string;

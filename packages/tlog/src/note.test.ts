@@ -74,6 +74,7 @@ describe("a note", () => {
     ["a wide space in a name", NOTE.replace("/foo", "\u2003foo")],
     ["stray bits in base64", NOTE.replace("QM=", "QN=")],
     ["only a key's id", "a\n\n— a AAAAAA==\n"],
+    ["a text of more than 65,536 characters", "a".repeat(65_536) + NOTE],
     ["201 signatures", `a\n\n${"— a AAAAAAAA\n".repeat(201)}`],
   ])("is refused with %s", (_, note) => expect(parseNote(note).ok).toBe(false));
 
@@ -116,7 +117,7 @@ describe("a checkpoint", () => {
 
   it("is refused for one wrong signature of a known key, although a quorum has signed", () => {
     const [good] = signedBy(C) as [NoteSignature];
-    const late = `cosignature/v1\ntime ${2n ** 63n}\n${TEXT}`;
+    const late = `cosignature/v1\ntime ${-(2n ** 63n)}\n${TEXT}`;
     const wrong = [
       flipped(good.bytes, 11),
       flipped(good.bytes, 12),
@@ -153,6 +154,11 @@ describe("a policy", () => {
   it("is written back as it was, and may have comments and blanks", () => {
     expect(formatPolicy(POLICY)).toBe(POLICY_TEXT);
     expect(parsePolicy(` # é\n\n${POLICY_TEXT.replaceAll(" ", " \t")}`)).toEqual(ok(POLICY));
+  });
+
+  it("is not written with a URL that would add a line", () => {
+    const logs = [{ key: LOG[0], url: `https://a.example\nlog ${formatKey(OTHER_LOG[0])}` }];
+    expect(() => formatPolicy({ ...POLICY, logs })).toThrow("no blank");
   });
 
   const WITNESSES = `witness A ${a}\nwitness B ${b}\nwitness C ${c}\n`;

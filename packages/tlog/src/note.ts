@@ -18,10 +18,12 @@ const TYPE_BYTES = { log: 0x01, cosigner: 0x04 } as const;
 const KEY_BYTES = 32;
 const ID_BYTES = 4;
 const TIME_BYTES = 8;
-/** Twice the most trustees. It bounds the work that one note can ask for. */
+/** Twice the most trustees. */
 const SIGNATURES_MAX = 200;
+/** Each signature hashes the text anew, so the two bound the work that one note can ask for. */
+const TEXT_LENGTH_MAX = 65_536;
 
-const NAME = /^[^\p{White_Space}\p{Cc}\p{Cs}+]+$/u;
+const NAME = /^(?:(?![\p{White_Space}\p{Cs}+])[!-\u{10ffff}])+$/u;
 /** Control characters of ASCII besides the newline, and halves of a character, which UTF-8 can't hold. */
 const FORBIDDEN = /[^\n -\u{d7ff}\u{e000}-\u{10ffff}]/u;
 
@@ -73,6 +75,7 @@ export function parseKey(text: string): Result<NoteKey, string> {
 }
 
 function assertText(text: string): void {
+  assert(text.length <= TEXT_LENGTH_MAX, "a note's text is short");
   assert(text.endsWith("\n"), "a note's text ends with a newline");
   assert(!FORBIDDEN.test(text), "a note has no control characters");
 }
@@ -117,6 +120,7 @@ export function formatNote({ text, signatures }: Note): string {
 export function parseNote(note: string): Result<Note, string> {
   if (FORBIDDEN.test(note)) return err("the note holds a control character");
   const split = note.lastIndexOf("\n\n");
+  if (split >= TEXT_LENGTH_MAX) return err(`the text has more than ${TEXT_LENGTH_MAX} characters`);
   const lines = note.slice(split + 2).split("\n", SIGNATURES_MAX + 2);
   if (lines.length > SIGNATURES_MAX + 1)
     return err(`the note has more than ${SIGNATURES_MAX} signatures`);

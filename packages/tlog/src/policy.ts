@@ -1,4 +1,4 @@
-import { bytesToHex, err, ok, type Result } from "@quorate/core";
+import { assert, bytesToHex, err, ok, type Result } from "@quorate/core";
 import { formatKey, type NoteKey, parseKey } from "./note.ts";
 
 /** Whose signatures make a checkpoint valid. @see c2sp.org/tlog-policy */
@@ -35,7 +35,11 @@ export function formatPolicy({ logs, witnesses, groups, quorum }: Policy): strin
     ...groups.map(({ name, threshold, members }) => ["group", name, threshold, ...members]),
     ["quorum", quorum],
   ];
-  return lines.map((words) => `${words.filter((word) => word !== undefined).join(" ")}\n`).join("");
+  const written = lines.map((words) => words.filter((word) => word !== undefined));
+  // Else a trustee's name or URL could add a line, and with it a trusted key.
+  for (const word of written.flat())
+    assert(/^[!-~\u0080-\uffff]+$/.test(String(word)), "a policy's word has no blank");
+  return written.map((words) => `${words.join(" ")}\n`).join("");
 }
 
 /** Reads a policy file. An error names its line. */
@@ -92,7 +96,9 @@ class PolicyParser {
     // A cosignature does not cover its signer's name: one key under two names would count twice.
     const identity = `${key.value.type} ${bytesToHex(key.value.publicKey)}`;
     if (this.#keys.has(identity)) return "an earlier line has the same public key";
-    this.#keys.add(identity);
+    const label = text.split("+", 2).join("+");
+    if (this.#keys.has(label)) return "an earlier key has the same name and id";
+    this.#keys.add(identity).add(label);
     const entry = { key: key.value, ...(url === undefined ? {} : { url }) };
     if (name === null) this.logs.push(entry);
     else this.witnesses.push({ name, ...entry });

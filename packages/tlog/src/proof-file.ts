@@ -11,6 +11,8 @@ import type { Policy } from "./policy.ts";
 import { isSize, leafHash, verifyInclusion } from "./tree.ts";
 
 const HEADER = "c2sp.org/tlog-proof@v1";
+/** The height of the largest tree. */
+const HASHES_MAX = 53;
 
 /** Shows without a network that a log holds an entry. @see c2sp.org/tlog-proof */
 export interface ProofFile {
@@ -41,6 +43,7 @@ export function parseProofFile(text: string): Result<ProofFile, string> {
   if (extra === null) return err("the proof's extra data must be base64");
   const index = parseSize(take("index ") ?? "");
   if (index === null) return err('the proof needs a line "index NUMBER"');
+  if (lines.length > HASHES_MAX) return err(`the proof has more than ${HASHES_MAX} hashes`);
   const proof = lines.map(parseHash).filter((hash) => hash !== null);
   if (proof.length < lines.length) return err("each hash of the proof must be 32 bytes in base64");
   return ok({ ...(extra && { extra }), index, proof, checkpoint: text.slice(split + 2) });

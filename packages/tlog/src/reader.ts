@@ -23,6 +23,7 @@ export interface Files {
 export interface ReadError {
   /** MISSING says nothing against the log: fetch the file, and ask again. WRONG is a file that contradicts the root. */
   readonly kind: "MISSING" | "WRONG";
+  /** It is "checkpoint" if the partial tiles together do not give the root. Any of them may be the wrong one. */
   readonly path: string;
   /** The entries that are in doubt. It is a single one where the hashes are right and that entry is not. */
   readonly entries: Range;
@@ -36,7 +37,7 @@ function levelsOf(size: number): readonly number[] {
 }
 
 /** The partial tiles of hashes, from the top. Together they cover the tree once. */
-export function edgeOf(size: number): readonly Tile[] {
+function edgeOf(size: number): readonly Tile[] {
   return levelsOf(size).flatMap((level) => tileAt(level, size, size) ?? []);
 }
 
@@ -66,7 +67,8 @@ type Items = readonly Uint8Array[];
 /**
  * Reads one tree from files that need not be trusted. Whatever it returns follows from the head's root.
  * It remembers the last verified tile of each level. So reading all entries in order hashes each
- * file once, and takes memory for a few tiles only.
+ * file once, and takes memory for a few tiles only. Do not change the bytes that it returns.
+ * An index or a size beyond the head's is a bug, and throws.
  */
 export class LogReader {
   readonly head: TreeHead;
@@ -189,7 +191,8 @@ export class LogReader {
     for (const stored of [tile, { ...tile, width: TILE_WIDTH }]) {
       const bytes = this.#files.get(tilePath(stored));
       if (bytes === undefined) continue;
-      const { items, isWhole } = decodeTile(stored, bytes);
+      // A copy, for the caller may use its buffer again.
+      const { items, isWhole } = decodeTile(stored, new Uint8Array(bytes));
       const start = range.start + firstWrong(items);
       if (start >= range.start) return fault("WRONG", stored, { start, end: start + 1 });
       return isWhole ? ok(items.slice(0, tile.width)) : fault("WRONG", stored, range);

@@ -131,6 +131,18 @@ describe("a reader", () => {
     expect(asked.toSorted()).toEqual([...LARGE.files.keys()].toSorted());
   });
 
+  it("may be given each file in the same buffer", () => {
+    const buffer = new Uint8Array(8_192);
+    const get = (path: string) => {
+      const bytes = SMALL.files.get(path)!;
+      buffer.set(bytes);
+      return buffer.subarray(0, bytes.length);
+    };
+    const reader = new LogReader(SMALL.head, { get });
+    const bundles = [0, 256, 512].flatMap((index) => unwrap(reader.bundleAt(index)));
+    expect(bundles).toEqual(ENTRIES.slice(0, 600));
+  });
+
   it("takes a full tile for a partial one that was deleted", () => {
     const files = new Map([...LARGE.files].filter(([path]) => !path.includes(".p/")));
     expect(unwrap(new LogReader(SMALL.head, files).bundleAt(599))).toEqual(ENTRIES.slice(512, 600));

@@ -90,7 +90,7 @@ export interface Path {
  * Walks from the root towards the entry `index`, and stops at the first node that `isGoal`.
  * Provers and verifiers share this walk, so the shape of a proof is decided here alone.
  */
-export function descend(size: number, index: number, isGoal: (node: Range) => boolean): Path {
+function descend(size: number, index: number, isGoal: (node: Range) => boolean): Path {
   assert(isSize(size) && isSize(index) && index < size, "the entry is in the tree");
   const siblings: Path["siblings"][number][] = [];
   let node: Range = { start: 0, end: size };
@@ -106,7 +106,7 @@ export function descend(size: number, index: number, isGoal: (node: Range) => bo
 }
 
 /** The root that a node's hash and those of its siblings lead to. Null if the hashes do not fit the siblings. */
-export function climb(
+function climb(
   { siblings }: Path,
   hash: Uint8Array,
   proof: readonly Uint8Array[],
@@ -119,7 +119,7 @@ export function climb(
   );
 }
 
-export const leadsTo = (root: Uint8Array | null, head: TreeHead): boolean =>
+const leadsTo = (root: Uint8Array | null, head: TreeHead): boolean =>
   root !== null && equalBytes(root, head.root);
 
 /** The way to one entry. @see RFC 6962 §2.1.1 */
