@@ -61,8 +61,9 @@ async function removeOrphans(): Promise<void> {
   for (const name of await readdir(tmpdir())) {
     if (!name.startsWith(MOVED_PREFIX)) continue;
     const moved = join(tmpdir(), name);
-    const origin = await readFile(join(moved, ORIGIN_FILE), "utf8").catch(() => null);
-    if (origin === null || existsSync(origin)) continue;
+    const origin = await readFile(join(moved, ORIGIN_FILE), "utf8").catch(() => "");
+    // It is empty while another process writes it.
+    if (origin === "" || existsSync(origin)) continue;
     await rm(moved, { recursive: true, force: true });
   }
 }
