@@ -2,6 +2,7 @@ import {
   addViolation,
   assert,
   claimOf,
+  countVotes,
   emptySnapshot,
   type EvidenceGrade,
   type FinalDecision,
@@ -17,6 +18,7 @@ import {
   type TxStatus,
   type TxWrites,
   type Value,
+  type Vote,
   type ViolationType,
   withClaim,
 } from "@quorate/core";
@@ -122,10 +124,18 @@ export class TallyView {
     return entry === undefined ? null : withClaim(entry).status;
   }
 
-  /** Whether another value has reached the threshold and is not claimed yet. Such a vote must be recorded within the settle window. */
-  isDissent(txId: TxId, value: Value): boolean {
+  /**
+   * Whether the vote completes a violation on an id that is not claimed yet. It is against the
+   * threshold, is a trustee's second value, or makes the threshold against a recorded vote.
+   * Such a vote must be recorded at once (spec §14.3), and within the settle window.
+   */
+  isDissent({ txId, nodeId, value }: Pick<Vote, "txId" | "nodeId" | "value">, t: number): boolean {
     const entry = this.#get(txId);
-    return entry?.status === "THRESHOLD_REACHED" && entry.record?.value !== value;
+    if (entry?.status !== "COLLECTING" && entry?.status !== "THRESHOLD_REACHED") return false;
+    if (entry.status === "THRESHOLD_REACHED") return entry.record?.value !== value;
+    const own = entry.votes.get(nodeId);
+    if (own !== undefined || entry.votes.size < t) return (own?.vote.value ?? value) !== value;
+    return (countVotes(entry.votes.values()).get(value) ?? 0) === t - 1;
   }
 
   record(txId: TxId): TxRecord | null {

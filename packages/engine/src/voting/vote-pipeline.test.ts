@@ -67,6 +67,20 @@ describe("counting", () => {
     }
   });
 
+  test.each([
+    ["a second value", 0, 8],
+    ["the vote that makes a minority", 3, 7],
+  ])("%s waits for no window and no owner", async (_, trustee, value) => {
+    await open({ running: 2, trustees: 7, pipeline: { windowMs: 600 } });
+    await world.votes("tx", "777", 700);
+    world.at(0).hear("tx", [5], 8);
+    await world.pass(2_000);
+    expect(await world.status("tx")).toBe("COLLECTING");
+    world.byRank("tx")[1]?.hear("tx", [trustee], value);
+    await world.pass(1);
+    expect(await world.status("tx")).toBe("ABORTED_BYZANTINE");
+  });
+
   test("what is complete during a slow commit shares the next one, but dissent goes at once", async () => {
     const node = await open({ running: 1, trustees: 7 });
     node.fault = faultAt("commit", { delayMs: 500 });

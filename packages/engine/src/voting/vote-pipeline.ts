@@ -137,18 +137,21 @@ export class VotePipeline {
     tx.votes.push({ vote, sinceMs, waiters: waiter === null ? [] : [waiter] });
     this.#votes++;
     const isComplete = tx.rank === 0 && this.#hasAllVotes(tx);
-    if (isComplete || this.#deps.view.isDissent(txId, value)) this.#hurry(tx, isComplete);
+    if (isComplete || this.#isDissent(vote)) this.#hurry(tx, isComplete);
     return true;
   }
 
   /** It waits neither for more votes nor for its owner. Dissent goes first, also past the hold and the congestion window. */
   #hurry(tx: PendingTx, isComplete = false): void {
-    const { view, clock } = this.#deps;
-    const dissents = tx.votes.some(({ vote }) => view.isDissent(tx.txId, vote.vote.value));
+    const dissents = tx.votes.some(({ vote }) => this.#isDissent(vote));
     if (tx.state !== "WAITING" || !(dissents || isComplete)) return;
     if (dissents) this.#dissents.add(tx);
     this.#queue.pushUrgent(tx, dissents ? "unshift" : "push");
-    this.#arm(clock.monotonicMs());
+    this.#arm(this.#deps.clock.monotonicMs());
+  }
+
+  #isDissent({ vote }: VerifiedVote): boolean {
+    return this.#deps.view.isDissent(vote, this.#config.set.threshold);
   }
 
   /**

@@ -132,7 +132,7 @@ export class VotePublisher {
     if (this.#stopped) return;
     for (const txId of touched) {
       const underWay = this.#underWay.get(txId);
-      if (underWay !== undefined && view.isDissent(txId, underWay.value)) this.#hurry();
+      if (underWay !== undefined && this.#isDissent(txId, underWay.value)) this.#hurry();
       const isCollecting = view.status(txId) === "COLLECTING";
       if (!isCollecting || underWay !== undefined || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
@@ -157,9 +157,14 @@ export class VotePublisher {
     this.#waiting.push({ txId, value, onlyUnder, resolve });
     this.#underWay.set(txId, { value, outcome });
     void outcome.then(() => this.#underWay.delete(txId));
-    if (this.#deps.view.isDissent(txId, value)) this.#hurry();
+    if (this.#isDissent(txId, value)) this.#hurry();
     else this.#arm();
     return outcome;
+  }
+
+  #isDissent(txId: TxId, value: Value): boolean {
+    const { view, set } = this.#deps;
+    return view.isDissent({ txId, nodeId: this.#options.nodeId, value }, set().threshold);
   }
 
   /** Dissent does not wait for the next frame. */
