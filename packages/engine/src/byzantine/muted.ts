@@ -17,7 +17,7 @@ import { everyCharter, isLifted, violationBehind } from "./verify-violation.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 
 interface MutedDependencies extends Uses<"verify" | "config"> {
-  readonly view: Pick<TallyView, "recent" | "size">;
+  readonly view: Pick<TallyView, "recent">;
 }
 
 /**
@@ -117,6 +117,6 @@ export class Muted {
     const offence = violationBehind(ban, everyCharter(config()), verify);
     if (offence === null) this.#unproven.set(ban.peerId, ban);
     else if (!isLifted(ban, config()))
-      this.#bans.set(key, { ban, before: new Set(view.recent(view.size)).add(offence.txId) });
+      this.#bans.set(key, { ban, before: new Set(view.recent()).add(offence.txId) });
   }
 }

@@ -159,7 +159,7 @@ test("whatever a view holds was the store's state at the version it names, or no
       else if (next.kind === "stream") for (const set of stream.splice(0, 1)) view.apply(set);
       else for (const read of reads.splice(0, 1)) view.adopt(read);
       stream.push(...tally.news());
-      expect(view.size).toBeLessThanOrEqual(entriesMax);
+      expect(view.recent().length).toBeLessThanOrEqual(entriesMax);
       for (const one of IDS) {
         const seen = view.snapshot(tx(one));
         if (seen === null || seen.version === 0n) continue;

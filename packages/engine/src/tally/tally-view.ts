@@ -81,10 +81,6 @@ export class TallyView {
     return this.#presence;
   }
 
-  get size(): number {
-    return this.#entries.size;
-  }
-
   /** Ids of the transactions in view with a given status. Linear; for status pages and start-up. */
   withStatus(status: TxStatus): TxId[] {
     const txIds: TxId[] = [];
@@ -103,8 +99,8 @@ export class TallyView {
     return waits;
   }
 
-  /** The last `limit` transactions that changed, newest first. */
-  recent(limit: number): TxId[] {
+  /** The transactions that changed last, newest first. Default: all in view. */
+  recent(limit = Infinity): TxId[] {
     return [...this.#entries.keys()].slice(-limit).reverse();
   }
 
@@ -131,8 +127,8 @@ export class TallyView {
    */
   isDissent({ txId, nodeId, value }: Pick<Vote, "txId" | "nodeId" | "value">, t: number): boolean {
     const entry = this.#get(txId);
-    if (entry?.status !== "COLLECTING" && entry?.status !== "THRESHOLD_REACHED") return false;
-    if (entry.status === "THRESHOLD_REACHED") return entry.record?.value !== value;
+    if (entry?.status === "THRESHOLD_REACHED") return entry.record?.value !== value;
+    if (entry?.status !== "COLLECTING") return false;
     const own = entry.votes.get(nodeId);
     if (own !== undefined || entry.votes.size < t) return (own?.vote.value ?? value) !== value;
     return (countVotes(entry.votes.values()).get(value) ?? 0) === t - 1;
@@ -166,22 +162,18 @@ export class TallyView {
       return { snapshot: emptySnapshot(txId), version: 0n, revision: this.#revision };
     if (!entry.complete) return null;
     const { status, record, votes, violations, claim, decision, version } = entry;
-    return {
-      snapshot: { txId, status, record, votes, violations, claim, decision },
-      version,
-      revision: this.#revision,
-    };
+    const snapshot = { txId, status, record, votes, violations, claim, decision };
+    return { snapshot, version, revision: this.#revision };
   }
 
   /** Takes over a state that was read or written directly, if it is newer than what is in view. */
   adopt(fresh: VersionedSnapshot): void {
-    const { txId } = fresh.snapshot;
+    const { txId, status, record, votes, violations, claim, decision } = fresh.snapshot;
     const entry = this.#get(txId);
     // A read that was overtaken by the stream would hide what the stream has brought since.
     if (entry !== undefined && entry.asOf > fresh.revision) return;
     // Of an archived one there is nothing but its decision, and that must be known: it would look like a new one.
     if (fresh.version === 0n && entry === undefined && !isArchived(fresh.snapshot)) return;
-    const { status, record, votes, violations, claim, decision } = fresh.snapshot;
     this.#put(txId, {
       status,
       record,
@@ -216,22 +208,18 @@ export class TallyView {
     const record = writes.record ?? base.snapshot.record;
     const claim = base.snapshot.claim ?? claimOf(writes);
     const decision = base.snapshot.decision ?? writes.decision;
-    this.adopt({
-      snapshot: { txId, status: writes.status, record, votes, violations, claim, decision },
-      version: revision,
-      revision,
-    });
+    const snapshot = { txId, status: writes.status, record, votes, violations, claim, decision };
+    this.adopt({ snapshot, version: revision, revision });
   }
 
   /** Folds one revision in. @returns the transactions that it touched. */
   apply(set: ChangeSet): ReadonlySet<TxId> {
     assert(set.revision > this.#revision, "revisions come in order");
     this.#revision = set.revision;
-    const touched = new Set<TxId>();
+    const [touched, skip] = [new Set<TxId>(), new Set<TxId>()];
     // Status first: it says whether the other changes of this revision are news.
     const statuses = set.changes.filter(({ kind }) => kind === "status");
     const changes = statuses.concat(set.changes.filter(({ kind }) => kind !== "status"));
-    const skip = new Set<TxId>();
     for (const change of changes) {
       if (change.kind === "ban") this.setBan(change.peerId, change.ban);
       else if (change.kind === "presence") {
@@ -247,7 +235,9 @@ export class TallyView {
         if (nodeId === null || skip.has(txId)) continue;
         // Not open yet, or not in view: whoever decides on it asks the store.
         const entry = this.#get(txId) ?? { ...newEntry(), complete: false };
-        accuse(entry, nodeId, type);
+        const violations = copyOf(entry.violations);
+        addViolation(violations, nodeId, type);
+        entry.violations = violations;
         if (!this.#entries.has(txId)) this.#put(txId, entry);
         else {
           // Nothing that was read before it may hide it.
@@ -268,8 +258,7 @@ export class TallyView {
       // Purged. Kept as what it is now, so that no read that is on its way brings back what it was.
       if (entry === undefined) return false;
       const { decision } = entry;
-      const complete = decision !== null;
-      this.#put(change.txId, { ...newEntry(), decision, complete, asOf: revision });
+      this.#put(change.txId, { ...newEntry(), decision, complete: !!decision, asOf: revision });
       return false;
     }
     const isAccused = entry !== undefined && entry.status === null && entry.violations.size > 0;
@@ -349,12 +338,6 @@ function newEntry(): Entry {
     complete: true,
     since: undefined,
   };
-}
-
-function accuse(entry: Entry, nodeId: NodeId, type: ViolationType): void {
-  const violations = copyOf(entry.violations);
-  addViolation(violations, nodeId, type);
-  entry.violations = violations;
 }
 
 const copyOf = (violations: TxSnapshot["violations"]): Map<NodeId, Set<ViolationType>> =>

@@ -133,8 +133,7 @@ export class VotePublisher {
     for (const txId of touched) {
       const underWay = this.#underWay.get(txId);
       if (underWay !== undefined && this.#isDissent(txId, underWay.value)) this.#hurry();
-      const isCollecting = view.status(txId) === "COLLECTING";
-      if (!isCollecting || underWay !== undefined || this.#stands(txId)) continue;
+      if (view.status(txId) !== "COLLECTING" || underWay || this.#stands(txId)) continue;
       const earlier = journal.get(txId);
       if (earlier === undefined || earlier.epoch !== view.record(txId)?.epoch) continue;
       const set = this.#setFor(txId);

@@ -76,7 +76,7 @@ export function transactionPage(
   const [ms, id] = after === undefined ? [Infinity, ""] : [+after.slice(0, 16), after.slice(17)];
   // All ids in view are sorted, but only the page's own snapshots are made.
   const older = view
-    .recent(view.size)
+    .recent()
     .map((txId) => ({ txId, atMs: view.record(txId)?.openedAtMs ?? 0 }))
     .filter(({ txId, atMs }) => atMs < ms || (atMs === ms && txId < id))
     .sort((a, b) => b.atMs - a.atMs || (a.txId < b.txId ? 1 : -1));
