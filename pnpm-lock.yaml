@@ -62,6 +62,12 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:packages/engine
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:packages/ledger
+      '@quorate/ledger-io':
+        specifier: workspace:*
+        version: link:packages/ledger-io
       '@quorate/localcluster':
         specifier: workspace:*
         version: link:packages/localcluster
@@ -242,6 +248,12 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
+      '@quorate/ledger-io':
+        specifier: workspace:*
+        version: link:../ledger-io
       '@quorate/localcluster':
         specifier: workspace:*
         version: link:../localcluster
@@ -266,6 +278,9 @@ importers:
       '@quorate/telemetry':
         specifier: workspace:*
         version: link:../telemetry
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
       commander:
         specifier: 15.1.0
         version: 15.1.0
@@ -327,9 +342,65 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
+      lru-cache:
+        specifier: 11.5.3
+        version: 11.5.3
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
+  packages/ledger:
+    dependencies:
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
+  packages/ledger-io:
+    dependencies:
+      '@fastify/websocket':
+        specifier: 11.3.6
+        version: 11.3.6
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/telemetry':
+        specifier: workspace:*
+        version: link:../telemetry
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
+      fastify:
+        specifier: 5.12.8
+        version: 5.12.8
       lru-cache:
         specifier: 11.5.3
         version: 11.5.3
@@ -450,6 +521,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/ledger-io':
+        specifier: workspace:*
+        version: link:../ledger-io
       '@quorate/network-libp2p':
         specifier: workspace:*
         version: link:../network-libp2p
@@ -564,9 +638,15 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
       pg:
         specifier: 8.23.1
         version: 8.23.1
@@ -601,6 +681,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/ledger-io':
+        specifier: workspace:*
+        version: link:../ledger-io
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports

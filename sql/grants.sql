@@ -23,6 +23,10 @@ GRANT UPDATE ON projector_position TO :"projector";
 GRANT INSERT ON vote_history, byzantine_violations, discard_receipts TO :"projector";
 GRANT INSERT ON history_restart, history_contradiction TO :"projector";
 GRANT INSERT, UPDATE ON banned_peers, transaction_history, node_reputation TO :"projector";
+GRANT UPDATE ON ledger_head TO :"projector";
+GRANT INSERT ON ledger_tile TO :"projector";
+GRANT INSERT, UPDATE ON ledger_document TO :"projector";
+GRANT INSERT, DELETE ON ledger_due TO :"projector";
 GRANT USAGE ON SEQUENCE byzantine_violations_id_seq TO :"projector";
 
 -- The collector: old submissions leave through the archive, old votes for good or into theirs.

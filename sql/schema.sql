@@ -753,6 +753,41 @@ CREATE TABLE node_reputation (
 CREATE INDEX node_reputation_score ON node_reputation (reputation_score);
 
 -- =================================================================================================
+-- The ledger (docs/LEDGER.md). It has no guards: its tree shows every change, and trustees have copies
+-- =================================================================================================
+
+-- One row. Its lock lets one writer append at a time. NULL while the ledger is empty.
+CREATE TABLE ledger_head (
+  only_row boolean PRIMARY KEY DEFAULT true CHECK (only_row),
+  head json
+);
+
+INSERT INTO ledger_head (head) VALUES (NULL);
+
+-- A tile is its parts joined. Each append adds one, so no byte is written twice.
+CREATE TABLE ledger_tile (
+  -- The full tile's path, as in 2027/tile/entries/000.
+  path text NOT NULL,
+  -- The number of the part's first item within the tile.
+  first smallint NOT NULL,
+  bytes bytea NOT NULL,
+  PRIMARY KEY (path, first)
+);
+
+-- Hashes and signatures do not compress.
+ALTER TABLE ledger_tile ALTER bytes SET STORAGE EXTERNAL;
+
+-- The certified checkpoint, the policy and the manifest.
+CREATE TABLE ledger_document (path text PRIMARY KEY, body text NOT NULL);
+
+-- Results that the ledger has decided, and does not call final yet.
+CREATE TABLE ledger_due (
+  tx_id text PRIMARY KEY,
+  value u64 NOT NULL,
+  decided_at timestamptz NOT NULL DEFAULT now()
+);
+
+-- =================================================================================================
 -- Backups [spec §16.3]
 -- =================================================================================================
 

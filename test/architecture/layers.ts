@@ -1,4 +1,5 @@
 const BASE = ["core", "ports"];
+const LEDGER = [...BASE, "tlog", "ledger"];
 const STORES = ["store-etcd", "store-postgres"];
 const SERVICE = [...BASE, "api", "chain-evm", "crypto-sodium", "store-etcd", "telemetry"];
 const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
@@ -11,7 +12,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
   tlog: ["core"],
-  engine: BASE,
+  ledger: [...BASE, "tlog"],
+  engine: LEDGER,
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
@@ -19,8 +21,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "crypto-sodium": BASE,
   "network-libp2p": BASE,
   "store-etcd": BASE,
-  "store-postgres": BASE,
+  "store-postgres": LEDGER,
   telemetry: [...BASE, "api"],
+  "ledger-io": [...LEDGER, "api", "telemetry"],
   settings: BASE,
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
@@ -33,9 +36,9 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // What operators watch. It reads the declarations of all that measures; no app needs it.
   observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
-  node: [...SERVICE, "engine", "network-libp2p", "settings", "dashboard"],
-  submitter: [...SERVICE, "engine", "store-postgres", "settings", "dashboard"],
-  cli: [...ADAPTERS, "engine", "settings", "backup", ...LOCAL_CLUSTERS],
+  node: [...SERVICE, "engine", "network-libp2p", "ledger-io", "settings", "dashboard"],
+  submitter: [...SERVICE, "engine", "store-postgres", "ledger-io", "settings", "dashboard"],
+  cli: [...ADAPTERS, ...LEDGER, "ledger-io", "engine", "settings", "backup", ...LOCAL_CLUSTERS],
 };
 
 export const APPS = ["node", "submitter", "cli"];
@@ -48,6 +51,7 @@ export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
   core: ["@noble/hashes", "@scure/base", "hash-wasm"],
   ports: [],
   tlog: [],
+  ledger: [],
   api: ["zod"],
 };
 
@@ -55,6 +59,7 @@ export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
 export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   core: "none",
   tlog: "none",
+  ledger: "none",
   ports: "types",
   engine: "none",
   api: "none",
@@ -80,4 +85,5 @@ export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   certificates: [...SHARED, "byzantine"],
   sending: [...SHARED, "certificates"],
   history: [...SHARED, "byzantine"],
+  ledger: [...SHARED, "health", "history"],
 };

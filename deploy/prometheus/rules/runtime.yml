@@ -4,7 +4,7 @@ groups:
     rules:
       - alert: ProcessUnhealthy
         expr: |
-          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk"} == 0
+          up{job=~"quorate-node|quorate-submitter"} == 0 or node_check{check!~"load|disk|ledger"} == 0
         for: 2m
         labels:
           severity: warning
@@ -33,6 +33,15 @@ groups:
           summary: "{{ $labels.instance }} is overloaded"
           description: "It refuses {{ $value | printf \"%.1f\" }} votes of its own clients a second, because the cluster does not record them fast enough. Send fewer votes, or give the nodes more CPU."
           runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#NodeOverloaded"
+      - alert: LedgerDegraded
+        expr: ledger_mode{mode="DEGRADED"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} certifies no new entries of the ledger"
+          description: "Auditors see only the last certified checkpoint. Read the cause in the log. It holds up no vote and no result."
+          runbook_url: "{{ or $externalLabels.quorate_url $externalURL }}/runbooks#LedgerDegraded"
       # Two bounds: 10 % of a large disk is plenty.
       - alert: DiskNearlyFull
         expr: disk_free_bytes / disk_size_bytes < 0.1 and disk_free_bytes < 5 * 1024 * 1024 * 1024

@@ -26,6 +26,19 @@ tests:
       - expr: min by (alertname, severity) (ALERTS{alertname="DiskNearlyFull", alertstate="firing"})
         eval_time: 10m
         exp_samples: []
+  - name: 'the ledger is degraded, and then on probation'
+    interval: 15s
+    input_series:
+      - { series: 'ledger_mode{instance="a",mode="DEGRADED"}', values: '1x20 0x20' }
+      - { series: 'ledger_mode{instance="a",mode="SYNC_FV"}', values: '0x20 1x20' }
+    promql_expr_test:
+      - expr: min by (alertname, severity) (ALERTS{alertname="LedgerDegraded", alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - { labels: '{alertname="LedgerDegraded", severity="warning"}', value: 1 }
+      - expr: min by (alertname, severity) (ALERTS{alertname="LedgerDegraded", alertstate="firing"})
+        eval_time: 9m
+        exp_samples: []
   - name: 'a node is down, a submitter is down, a node is not ready'
     interval: 15s
     input_series:

@@ -14,6 +14,7 @@ export type {
   TransactionView,
   TrusteeView,
 } from "./node-answers.ts";
+export { LEDGER_API } from "./ledger-api.ts";
 export { NODE_API } from "./node-api.ts";
 export { createNodeClient, type NodeClient } from "./node-client.ts";
 export { openApiDocument } from "./openapi.ts";

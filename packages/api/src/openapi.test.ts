@@ -1,5 +1,6 @@
 import { createConfig, lintFromString } from "@redocly/openapi-core";
 import { describe, expect, it } from "vitest";
+import { LEDGER_API } from "./ledger-api.ts";
 import { NODE_API } from "./node-api.ts";
 import { openApiDocument } from "./openapi.ts";
 import { codeOf, REFUSALS, type RefusalName } from "./refusals.ts";
@@ -8,6 +9,7 @@ import { SUBMITTER_API } from "./submitter-api.ts";
 const DOCUMENTS = [
   ["openapi.json", `${JSON.stringify(openApiDocument(NODE_API, "1"), null, 2)}\n`],
   ["openapi-submitter.json", `${JSON.stringify(openApiDocument(SUBMITTER_API, "1"), null, 2)}\n`],
+  ["openapi-ledger.json", `${JSON.stringify(openApiDocument(LEDGER_API, "1"), null, 2)}\n`],
 ] as const;
 
 describe.each(DOCUMENTS)("docs/%s", (file, source) => {

@@ -48,7 +48,7 @@ function operation(operationId: string, route: Route): object {
     operationId,
     summary,
     description,
-    tags: [/^\/v1\/(\w+)/.exec(route.path)?.[1] ?? "process"],
+    tags: [/\/v1\/(\w+)/.exec(route.path)?.[1] ?? "process"],
     security: access === "open" ? [] : [{ token: [access] }],
     parameters: [...parameters("path", params), ...parameters("query", query)],
     requestBody: body && { required: true, content: content(body) },

@@ -153,7 +153,12 @@ const POSTGRES = {
   POSTGRES_NO_SPACE: detailed(503, "PostgreSQL's disk is full"),
 } as const satisfies Record<string, Row>;
 
-const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...SUBMITTER, ...POSTGRES };
+const LEDGER = {
+  LEDGER_LACKS: { status: 404, message: "the ledger has no {what}" },
+  LEDGER_DAMAGED: { status: 500, message: "this copy of the ledger is damaged at entry {entry}" },
+} as const;
+
+const TABLE = { ...ANY_ROUTE, ...VOTES, ...NODE, ...SUBMITTER, ...POSTGRES, ...LEDGER };
 export type RefusalName = keyof typeof TABLE;
 
 /** Every refusal of both APIs. The servers answer from it, and the OpenAPI documents describe it. */

@@ -35,6 +35,9 @@ const MODULES = [
   words(() => import("./commands/evidence/evidence.ts"), {
     evidence: "violations: what is recorded, what it proves, and files that prove it offline",
   }),
+  words(() => import("./commands/audit.ts"), {
+    audit: "replay the ledger from its first entry, and trust no server: PASS or FAIL",
+  }),
   words(() => import("./commands/cluster/cluster.ts"), {
     cluster: "make a cluster and put it in place",
   }),

@@ -10,9 +10,9 @@ const TIMEOUT_MS = 5_000;
 
 export function healthOf(checks: readonly Check[]): SubmitterHealth {
   const failing = checks.filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`);
-  return failing.length === 0
-    ? { state: "ready", text: "" }
-    : { state: "not ready", text: failing.join("; ") };
+  // Results arrive without the ledger too.
+  const isReady = checks.every(({ ok, name }) => ok || name === "ledger");
+  return { state: isReady ? "ready" : "not ready", text: failing.join("; ") };
 }
 
 export const unknownHealth = (text: string): SubmitterHealth => ({ state: "unknown", text });

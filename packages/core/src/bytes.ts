@@ -1,11 +1,11 @@
 import { blake3 } from "@noble/hashes/blake3.js";
-import { sha256 } from "@noble/hashes/sha2.js";
+import { sha256 as plainSha256 } from "@noble/hashes/sha2.js";
 import { keccak_256 } from "@noble/hashes/sha3.js";
 import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { createBLAKE3, createKeccak, type IHasher } from "hash-wasm";
+import { createBLAKE3, createKeccak, createSHA256, type IHasher } from "hash-wasm";
 import { assert } from "./result.ts";
 
-export { bytesToHex, concatBytes, hexToBytes, sha256 };
+export { bytesToHex, concatBytes, hexToBytes };
 /** UTF-8 bytes of a text. */
 export const utf8: (text: string) => Uint8Array = utf8ToBytes;
 
@@ -28,6 +28,11 @@ export const hash: Hash = fastest(createBLAKE3(), blake3);
 /** The EVM's hash, of the parts joined. */
 export const keccak256: Hash = fastest(createKeccak(256), keccak_256);
 
+let sha256Of: Hash | null = null;
+/** SHA-256 of the parts joined. It is compiled at its first use, for a node without a ledger has none. */
+export const sha256: Hash = (...parts) =>
+  (sha256Of ??= fastest(createSHA256(), plainSha256))(...parts);
+
 /** A u64 in 8 bytes, big-endian. */
 export function u64(value: bigint): Uint8Array {
   assert(value >= 0n && value < 2n ** 64n, "u64 out of range");
@@ -47,16 +52,24 @@ export function lengthPrefixed(bytes: Uint8Array): Uint8Array {
   return concatBytes(u16(bytes.length), bytes);
 }
 
+/** Beyond this a call into the runtime is faster than a loop. */
+const NATIVE_BYTES = 64;
+
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;
+  if (a.length > NATIVE_BYTES) return Buffer.compare(a, b) === 0;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
   return true;
 }
 
 /** All that core takes from the runtime. `Uint8Array.prototype.toBase64` replaces it from Node 25 on. */
 declare const Buffer: {
-  alloc(size: number): Uint8Array & { toString(as: "base64", from: number, to: number): string };
+  alloc(size: number): Uint8Array & {
+    toString(as: "base64", from: number, to: number): string;
+    write(text: string, as: "base64"): number;
+  };
+  compare(a: Uint8Array, b: Uint8Array): number;
   from(text: string, as: "base64"): Uint8Array;
 };
 /** Enough for a vote's leaf or path. */
@@ -74,3 +87,7 @@ export function fromBase64(text: string): Uint8Array | null {
   const bytes = new Uint8Array(Buffer.from(text, "base64"));
   return toBase64(bytes) === text ? bytes : null;
 }
+
+/** Reads a short base64 text in any spelling, and allocates nothing for it. The bytes last until the next call of this file. */
+export const peekBase64 = (text: string): Uint8Array =>
+  scratch.subarray(0, scratch.write(text, "base64"));

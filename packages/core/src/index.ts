@@ -7,13 +7,13 @@ export {
   hash,
   hexToBytes,
   keccak256,
-  lengthPrefixed,
   sha256,
   toBase64,
   u64,
   utf8,
 } from "./bytes.ts";
 export {
+  anchorIdOf,
   type Batch,
   batchIdOf,
   type Certificate,
@@ -85,6 +85,7 @@ export {
   verifyEvidenceFile,
 } from "./evidence-file/evidence-file.ts";
 export {
+  convictsMinority,
   doubleVotingEvidence,
   type EnvelopeJson,
   envelopeSigningBytes,
@@ -167,9 +168,12 @@ export {
   nullable,
   parsedBy,
   parseJson,
+  type ReadBy,
   type Reader,
   textLike,
   timeMs,
+  trueOrFalse,
+  wholeNumber,
   wordOf,
 } from "./strict-json.ts";
 export {
@@ -217,7 +221,8 @@ export {
   withClaim,
 } from "./tally/tally.ts";
 export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
-export { signingDigest, type SigningDomain } from "./typed-data.ts";
+export { bytes32Of, signingDigest, type SigningDomain } from "./typed-data.ts";
+export { type FramePart, framePartsOf, isGenuinePart, votesOfPart } from "./vote/frame-part.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";
 export {

@@ -23,6 +23,11 @@ import { Muted } from "./byzantine/muted.ts";
 import { recoverOnce, verifyOnce } from "./util/verify-once.ts";
 import { overriding } from "./util/port-overrides.ts";
 import { NEEDS, Problems } from "./util/problems.ts";
+import {
+  LedgerWriter,
+  type WriterDependencies,
+  type WriterOptions,
+} from "./ledger/ledger-writer.ts";
 import { Projector } from "./history/projector.ts";
 import { type Check, checkOf } from "./health/readiness.ts";
 import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
@@ -56,6 +61,14 @@ export interface SubmitterDependencies
   readonly onFatal: (error: unknown) => void;
   /** Takes away what the retention rules let go; runs in every process and works in one. */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
+  /** Absent: no ledger is written. */
+  readonly ledger?:
+    | (Omit<WriterOptions, "finality"> &
+        Pick<
+          WriterDependencies,
+          "files" | "sources" | "exchange" | "past" | "logSigner" | "anchors" | "sendAnchor"
+        >)
+    | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -74,6 +87,7 @@ export class SubmitterService {
   readonly #untilStopped = { signal: this.#running.signal };
   readonly #tasks: Promise<unknown>[] = [];
   readonly #projector: Projector;
+  readonly #writer: LedgerWriter | undefined;
   readonly #probe: StoreProbe;
   readonly #reputationKeeper: ReputationKeeper;
   #config: ClusterConfig | null = null;
@@ -103,7 +117,11 @@ export class SubmitterService {
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });
     this.#probe = new StoreProbe({ store, clock });
-    this.#projector = new Projector({ ...shared, verify });
+    const { ledger } = dependencies;
+    this.#writer =
+      ledger &&
+      new LedgerWriter({ ...options, ...ledger }, { ...this.#deps, ...own, ...ledger, store });
+    this.#projector = new Projector({ ...shared, verify, ledger: this.#writer });
     this.#reputationKeeper = new ReputationKeeper(shared);
   }
 
@@ -171,6 +189,7 @@ export class SubmitterService {
       // A standby is ready too: it takes over when the leader's lease ends.
       checkOf("leader", null, this.#leading ? "this process leads" : "standing by"),
       checkOf("projector", null, this.#projecting ? position : "standing by"),
+      ...(this.#writer && this.#projecting ? [this.#writer.check()] : []),
     ];
   }
 
@@ -294,7 +313,14 @@ export class SubmitterService {
 
   async #project(signal: AbortSignal): Promise<void> {
     this.#projecting = true;
-    await runTogether([this.#projector, this.#reputationKeeper], { signal });
+    const writer = this.#writer;
+    const wake = (): void => this.#projector.wake();
+    const writing = writer ? [{ run: (options: Options) => writer.run(wake, options) }] : [];
+    await runTogether([this.#projector, this.#reputationKeeper, ...writing], { signal });
+  }
+
+  get ledger(): Pick<LedgerWriter, "recentTile" | "noteDamage"> | undefined {
+    return this.#writer;
   }
 
   #started(): ClusterConfig {

@@ -30,6 +30,7 @@ import {
 import { Cosigner } from "./certificates/cosigner.ts";
 import { viewOpenTransactions } from "./tally/current-snapshot.ts";
 import type { Membership } from "./health/membership.ts";
+import { Witness, type WitnessPorts } from "./ledger/witness.ts";
 import { Muted } from "./byzantine/muted.ts";
 import { completeJournal } from "./voting/own-votes.ts";
 import { type Check, readinessOf } from "./health/readiness.ts";
@@ -70,6 +71,8 @@ export interface TrusteeNodeDependencies
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
   readonly diskProblem?: () => string | null;
+  /** Absent: this trustee takes no part in the ledger. */
+  readonly ledger?: WitnessPorts | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -103,6 +106,7 @@ export class TrusteeNode {
   readonly #finished = new FinishedIds();
   readonly #cosigner: Cosigner;
   readonly #confirmations: Confirmations;
+  readonly witness: Witness | undefined;
   readonly #muted: Muted;
   readonly #response: ByzantineResponse;
   /** Every refusal of this node, signed (I9). */
@@ -153,6 +157,10 @@ export class TrusteeNode {
         this.#forgetFinished(txIds);
       },
     });
+    const { ledger } = dependencies;
+    const confirmed = (txId: TxId) =>
+      this.#confirmations.standingOf({ txId, status: null, claim: null }).value;
+    this.witness = ledger && new Witness(nodeId, { ...dependencies, ...own, ...ledger, confirmed });
     this.receipts = new ReceiptBook(
       { clusterId: options.clusterId, nodeId, peerId: gossip.localPeerId },
       { store, signer, clock, logger, metrics: dependencies.metrics },
@@ -231,6 +239,7 @@ export class TrusteeNode {
     this.#run("bans", this.#response.run(this.#untilStopped));
     this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
     this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
+    if (this.witness) this.#run("ledger", this.witness.run(this.#untilStopped));
     this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());
     this.#run("probe", this.#probe.run(this.#untilStopped));
@@ -279,7 +288,7 @@ export class TrusteeNode {
     const { gossip, certifier, charters } = this.#deps;
     if (this.#config === null) return [{ name: "started", ok: false, detail: "still starting" }];
     const peerId = gossip.localPeerId;
-    return readinessOf({
+    const checks = readinessOf({
       nodeId: this.#options.nodeId,
       peerId,
       evmAddress: certifier.address,
@@ -294,6 +303,7 @@ export class TrusteeNode {
       diskProblem: this.#deps.diskProblem?.() ?? null,
       loadProblem: this.#parts?.intake.problem ?? null,
     });
+    return this.witness ? [...checks, this.witness.check()] : checks;
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
@@ -348,6 +358,7 @@ export class TrusteeNode {
     this.#cosigner.onChanges(set, touched);
     this.#confirmations.onView(touched);
     this.absences.onChanges(set);
+    this.witness?.onChanges(all);
     this.#metrics.activeVotes.set({}, this.openTransactions);
     this.committed.tell(set, touched);
   }

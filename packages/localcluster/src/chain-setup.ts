@@ -16,19 +16,19 @@ const FUNDS_WEI = `0x${(10n ** 21n).toString(16)}`;
 const deployments = new WeakMap<AnvilServer, Promise<unknown>>();
 
 /**
- * Puts a cluster's contract on a local chain, and gives money to its submitter, and to its trustees, who pay for their own
+ * Puts a cluster's contract on a local chain, and gives money to the submitter's accounts, and to its trustees, who pay for their own
  * changes. One deployment a chain at a time: two at once would take the same nonce.
  */
 export async function deployOnAnvil(
   anvil: AnvilServer,
   first: Charter,
-  submitter: EvmAddress,
+  payers: readonly EvmAddress[],
   options: AbortOptions = {},
 ): Promise<Deployment> {
   const { accounts, rpcUrl, chainId } = anvil;
   const [payer] = accounts;
   if (payer === undefined) throw new LocalClusterError("Anvil has no account to deploy with");
-  for (const address of [submitter, ...first.signers]) {
+  for (const address of [...payers, ...first.signers]) {
     const answer = await askRpc(rpcUrl, "anvil_setBalance", [address, FUNDS_WEI], options.signal);
     if (answer === null || "error" in answer)
       throw new LocalClusterError(`${rpcUrl} did not fund ${address}: ${JSON.stringify(answer)}`);

@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -18,8 +19,9 @@ import { initCluster } from "./cluster-store.ts";
 import { LocalClusterError } from "./errors.ts";
 import type { LocalServers } from "./local-servers.ts";
 import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
-import { type ClusterPlace, type ClusterPlan, planCluster } from "./plan/cluster-plan.ts";
-import { configFile as configFileOf, type PlannedFile } from "./plan/planned-file.ts";
+import { type ClusterPlace, planCluster } from "./plan/cluster-plan.ts";
+import { makeEvmKey } from "./plan/member.ts";
+import { configFile as configFileOf, type PlannedFile, secretFile } from "./plan/planned-file.ts";
 import { writeCluster } from "./plan/write-cluster.ts";
 
 export interface StartOptions extends AbortOptions {
@@ -88,6 +90,8 @@ export interface StartClusterParameters {
   readonly submitters?: number;
   /** By an app's name: `trustee-1`, `submitter`, `submitter-2`. */
   readonly placeOf?: (name: string) => AppPlace;
+  /** Keeps a ledger, with an anchor so often, in ms. Default: no ledger. */
+  readonly ledger?: { readonly anchorMs: number } | undefined;
   /** Ports to use; free ones by default. */
   readonly ports?: Parameters<typeof loopbackAddresses>[0];
   /** Trustees whose process is not started; `start` on the node starts it later. */
@@ -150,9 +154,10 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   );
   if (!planned.ok) throw new LocalClusterError(`no such cluster: ${planned.error.join("; ")}`);
   const plan = planned.value;
+  const anchor = makeEvmKey();
   // Side by side: the contract waits for a block.
   const [recorder, outcome] = await Promise.all([
-    deployOnAnvil(servers.anvil, plan.charter, plan.submitterAddress, { signal }),
+    deployOnAnvil(servers.anvil, plan.charter, [plan.submitterAddress, anchor.address], { signal }),
     initCluster(plan.charter, servers.etcd.endpoints, { signal }),
   ]);
   if (outcome !== "created")
@@ -161,7 +166,13 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     );
   const apis = [ports.submitterApi];
   while (apis.length < (parameters.submitters ?? 1)) apis.push(await freePort({ signal }));
-  await writeCluster({ files: filesOf(plan, apis, placeOf) }, directory, { signal });
+  const urls = {
+    submitters: apis.map((port) => `http://127.0.0.1:${port}`),
+    nodes: addresses.map(({ api }) => `http://${api.host}:${api.port}`),
+  };
+  const { ledger } = parameters;
+  const files = ledger ? withLedger(plan.files, urls, { ...ledger, key: anchor.key }) : plan.files;
+  await writeCluster({ files: filesOf(files, apis, placeOf) }, directory, { signal });
   onProgress?.(`contract ${recorder.address} deployed, first charter written to etcd`);
 
   const byNumber = addresses.map(({ api, reachable }, i) => {
@@ -219,11 +230,11 @@ const submitterName = (index: number): string =>
 
 /** The planned files with the standbys, and what differs for each app. */
 function filesOf(
-  plan: ClusterPlan,
+  files: readonly PlannedFile[],
   apis: readonly number[],
   placeOf: (name: string) => AppPlace,
 ): readonly PlannedFile[] {
-  return plan.files.flatMap((file): readonly PlannedFile[] => {
+  return files.flatMap((file): readonly PlannedFile[] => {
     const [folder = "", name = ""] = file.path.split("/");
     if (name === "node.json") return [withSettings(file, placeOf(folder).settings)];
     if (folder !== "submitter") return [file];
@@ -234,6 +245,27 @@ function filesOf(
       return withSettings(own, [{ api: { port } }, ...settings]);
     });
   });
+}
+
+/** Each process fetches the ledger from all of the other kind. */
+function withLedger(
+  files: readonly PlannedFile[],
+  urls: Readonly<Record<"submitters" | "nodes", readonly string[]>>,
+  { anchorMs, key }: { readonly anchorMs: number; readonly key: string },
+): PlannedFile[] {
+  const writer = { keyFile: "ledger.key", anchorKeyFile: "anchor.key", anchorMs };
+  const ledgers = new Map<unknown, Settings>([
+    ["node.json", { sources: urls.submitters }],
+    ["submitter.json", { ...writer, sources: urls.nodes }],
+  ]);
+  return [
+    ...files.map((file) => {
+      const ledger = ledgers.get(file.path.split("/")[1]);
+      return ledger ? withSettings(file, [{ ledger }]) : file;
+    }),
+    secretFile("submitter/ledger.key", randomBytes(32).toString("hex")),
+    secretFile("submitter/anchor.key", key),
+  ];
 }
 
 /** A section that is there already is joined, anything else replaced. */

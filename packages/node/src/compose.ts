@@ -1,15 +1,17 @@
 import { existsSync } from "node:fs";
 import { NODE_API } from "@quorate/api";
 import {
+  createAnchorReader,
   createCertificateSigner,
   createEvmChain,
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { hexToBytes, type TxStatus } from "@quorate/core";
+import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import type {
   AccusationJournal,
@@ -22,6 +24,7 @@ import {
   createCharterFile,
   type NodeSettings,
   readSecret,
+  readSeed,
   SettingFileError,
   StartUp,
   securityOf,
@@ -96,8 +99,9 @@ export function composeNode(
       logger.error(`a line of ${what} is not readable`, { line }),
     );
   const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
+  const store = createEtcdTallyStore(etcd, shared);
   const ports = wrap({
-    store: createEtcdTallyStore(etcd, shared),
+    store,
     accusations: journalAt(settings.accusationsFile, "the accusation journal"),
   });
   const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
@@ -117,6 +121,16 @@ export function composeNode(
     { clusterId, privateKeySeed: seed, ...settings.network },
     { ...shared, cipher: chaCha20Poly1305 },
   );
+  const sources = settings.ledger.sources.map(ledgerAt);
+  const ledger =
+    sources.length === 0
+      ? undefined
+      : {
+          files: createLedgerDirectory(settings.ledger.directory),
+          sources,
+          exchange: store,
+          anchors: createAnchorReader(settings.chain, shared),
+        };
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
   const startUp = new StartUp(shared);
@@ -138,6 +152,7 @@ export function composeNode(
       charters,
       gossip,
       certifier,
+      ledger,
       journal: createVoteJournal(settings.journalFile, owner),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
@@ -172,6 +187,12 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
+    if (ledger)
+      addLedgerRoutes(app, {
+        ...ledger,
+        store,
+        onDamage: (error) => node.witness?.noteDamage(error),
+      });
     addStaticPage(app, dashboardAssets());
   });
   return {
@@ -200,15 +221,6 @@ export function composeNode(
       await tracing.shutdown();
     },
   };
-}
-
-/** The Ed25519 seed, from a file that only its owner may read. */
-function readSeed(file: string): Uint8Array {
-  const text = readSecret(file, "key file");
-  if (/^[0-9a-fA-F]{64}$/.test(text)) return hexToBytes(text);
-  throw new SettingFileError(
-    `key file ${file} must hold 64 hexadecimal digits (its content is not shown)`,
-  );
 }
 
 /** The token leaves this machine. A wrong file name must not send a key, or the token that votes. */

@@ -1,5 +1,6 @@
 import {
   garbageMetrics,
+  ledgerMetrics,
   nodeMetrics,
   receiptMetrics,
   submitterMetrics,
@@ -49,6 +50,7 @@ const SOURCES: readonly Source[] = [
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },
   { subject: "Account, chain and queue", apps: ["submitter"], declare: submitterWatchMetrics },
   { subject: "Retention", apps: ["submitter"], declare: garbageMetrics },
+  { subject: "Ledger, where it is kept", apps: ["node", "submitter"], declare: ledgerMetrics },
   { subject: "etcd, as seen by its clients", apps: ["node", "submitter"], declare: etcdMetrics },
   {
     subject: "PostgreSQL, as seen by its clients",

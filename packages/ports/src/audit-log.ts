@@ -9,6 +9,7 @@ import type {
   Violation,
   Vote,
 } from "@quorate/core";
+import type { LedgerAppend } from "./ledger.ts";
 import type { AbortOptions } from "./lifecycle.ts";
 
 interface Revised {
@@ -70,6 +71,8 @@ export interface AuditBatch {
   /** More of the same revision follows: the rows are recorded, and the position stays where it is. */
   readonly partial?: true;
   readonly rows: readonly AuditRow[];
+  /** Stored with the rows, or neither is. A stale one makes the batch stale. */
+  readonly ledger?: LedgerAppend | undefined;
 }
 
 /** What history makes of one peer. @see spec §7.3 node_reputation */

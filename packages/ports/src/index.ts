@@ -126,3 +126,20 @@ export {
   type StartSpanOptions,
   type Tracer,
 } from "./tracer.ts";
+export type {
+  Anchor,
+  AnchorReader,
+  CheckpointExchange,
+  ContractEvent,
+  ContractEvents,
+  DueResult,
+  LedgerAppend,
+  LedgerDatabase,
+  LedgerFiles,
+  LedgerHead,
+  LedgerPosition,
+  LedgerStore,
+  PastVotes,
+  RewindableLedgerStore,
+  SendAnchor,
+} from "./ledger.ts";

@@ -115,6 +115,8 @@ export type Change =
       readonly signature: Signature;
     }
   | { readonly kind: "presence"; readonly peerId: PeerId; readonly presence: Presence | null }
+  /** A trustee's reply about the ledger. Without a trustee it is the writer's request. */
+  | { readonly kind: "ledger"; readonly nodeId: NodeId | null; readonly text: string }
   | { readonly kind: "config" }
   /** A key under the cluster that is not readable: forged or from a newer version. */
   | { readonly kind: "unreadable"; readonly key: string; readonly problem: string };

@@ -14,7 +14,7 @@ export {
   submitterSchema,
 } from "./schemas.ts";
 export { securityOf } from "./server-security.ts";
-export { readSecret, SettingFileError } from "./setting-file.ts";
+export { readSecret, readSeed, SettingFileError } from "./setting-file.ts";
 export { type Setting, settingsOf } from "./settings-of.ts";
 export { StartUp } from "./start-up.ts";
 export { VERSION } from "./version.ts";

@@ -214,6 +214,14 @@ export const nodeSchema = z.strictObject({
         .meta({ help: "votes under one signature; 1 turns batching off" }),
     })
     .prefault({}),
+  ledger: z
+    .strictObject({
+      sources: z.array(urlWithoutPassword).default([]).meta({
+        help: "HTTP APIs of all submitters, where the ledger is fetched; without one this trustee cosigns nothing",
+      }),
+      directory: path.default("ledger").meta({ help: "this trustee's copy of the ledger" }),
+    })
+    .prefault({}),
   submitter: z
     .strictObject({
       url: urlWithoutPassword.optional().meta({
@@ -374,6 +382,22 @@ export const submitterSchema = z
       })
       .prefault({}),
     retention: retention.prefault({}),
+    ledger: z
+      .strictObject({
+        keyFile: path.optional().meta({
+          help: "file with the ledger's Ed25519 seed in hex, the same for all submitters; without it no ledger is written",
+        }),
+        sources: z.array(urlWithoutPassword).default([]).meta({
+          help: "HTTP APIs of nodes, where a restored database gets the entries that it lacks",
+        }),
+        anchorKeyFile: path.optional().meta({
+          help: "file with the private key of another account, which pays for anchors; without it there are none",
+        }),
+        anchorMs: whole(1_000, 365 * 86_400_000)
+          .default(3_600_000)
+          .meta({ help: "between two anchors" }),
+      })
+      .prefault({}),
     leaseTtlSeconds: whole(2, 3_600).default(10).meta({ help: "life of the leader's lease" }),
   })
   .refine(({ signer, keyFile }) => signer.kind !== "keyFile" || keyFile !== undefined, {

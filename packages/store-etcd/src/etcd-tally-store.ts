@@ -2,9 +2,11 @@ import type { ClusterId } from "@quorate/core";
 import {
   type AbortOptions,
   type CharterProposals,
+  type CheckpointExchange,
   type Clock,
   type Election,
   type Logger,
+  type PastVotes,
   type MetricsFactory,
   type SignatureExchange,
   StoreError,
@@ -30,7 +32,7 @@ import { commitsIn } from "./tally/commit.ts";
 import { listsIn } from "./tally/listing.ts";
 import { purgesIn } from "./tally/purge.ts";
 import { receiptsIn } from "./tally/receipts.ts";
-import { batchesIn, proposalsIn } from "./tally/signing.ts";
+import { batchesIn, ledgerIn, proposalsIn } from "./tally/signing.ts";
 import { violationsIn } from "./tally/violations.ts";
 
 export interface EtcdTallyStoreOptions extends HostsOptions {
@@ -51,6 +53,8 @@ export type EtcdTallyStore = TallyStore &
   Election &
   TallyMaintenance &
   CharterProposals &
+  CheckpointExchange &
+  PastVotes &
   SignatureExchange;
 
 const REDIAL_MS = 100;
@@ -88,6 +92,7 @@ export function createEtcdTallyStore(
     ...listsIn(etcd),
     ...violationsIn(etcd),
     ...batchesIn(etcd),
+    ...ledgerIn(etcd),
     ...purgesIn(etcd),
     ...maintenanceOf(etcd, settings.quotaBytes ?? null),
     ...receiptsIn(etcd),

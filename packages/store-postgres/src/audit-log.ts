@@ -4,6 +4,7 @@ import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
 import { insertReceipts, insertViolations, insertVotes, upsertBans } from "./audit/rows.ts";
 import { upsertTransactions } from "./audit/transactions.ts";
+import { appendLedger } from "./ledger-store.ts";
 import { bigintOf, bigintOrNull, numberOf, textOrNull } from "./row.ts";
 import { Database, type Queries, withSession } from "./session.ts";
 import { refused } from "./store-error.ts";
@@ -82,6 +83,7 @@ async function appendIn(
     throw refused(`a batch up to revision ${batch.revision} holds rows past it`);
   const { revision: position, offset } = await readPosition(tx, "FOR UPDATE");
   if (position !== expected) return "stale";
+  if (batch.ledger && (await appendLedger(tx, batch.ledger)) === "stale") return "stale";
   const rows: AuditRow[] = batch.rows.map((row) => ({ ...row, revision: row.revision + offset }));
   const votes = rows.filter((row) => row.kind === "vote");
   const violations = rows.filter((row) => row.kind === "violation");

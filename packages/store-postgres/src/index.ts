@@ -2,6 +2,7 @@ export { createAuditLog } from "./audit-log.ts";
 export { lastBackupSeconds, recordBackup } from "./backup/backup-log.ts";
 export { type DumpFacts, dumpPostgres } from "./backup/dump.ts";
 export { loadPostgres } from "./backup/load.ts";
+export { createLedgerDatabase } from "./ledger-store.ts";
 export { migrate, type SchemaState, schemaState } from "./migrate.ts";
 export { createPool, type PoolOptions } from "./pool.ts";
 export { postgresMetrics } from "./postgres-metrics.ts";

@@ -19,7 +19,7 @@ export interface MigrateParameters extends PostgresServer, AbortOptions {
 const TIMEOUT_MS = 60_000;
 
 /** The version of `sql/schema.sql`. A release works with this one only. */
-export const SCHEMA_VERSION = 3;
+export const SCHEMA_VERSION = 4;
 
 export type SchemaState =
   | { readonly kind: "current" }

@@ -1,17 +1,26 @@
 import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { problemsOfChecks, SUBMITTER_API } from "@quorate/api";
-import { createEvmChain, openSigner, recorderAddressOf, recoverSigner } from "@quorate/chain-evm";
+import {
+  createAnchorReader,
+  createAnchorSender,
+  createEvmChain,
+  openSigner,
+  recorderAddressOf,
+  recoverSigner,
+} from "@quorate/chain-evm";
 import { DEFAULT_RETENTION } from "@quorate/core";
-import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
   type CollectorDependencies,
   GarbageCollector,
   SubmitterGauges,
+  type SubmitterDependencies,
   SubmitterService,
   TrustedCharters,
 } from "@quorate/engine";
+import { addLedgerRoutes, ledgerAt } from "@quorate/ledger-io";
 import type {
   AuditLog,
   Chain,
@@ -24,6 +33,8 @@ import type {
 import {
   type App,
   createCharterFile,
+  readSecret,
+  readSeed,
   StartUp,
   type SubmitterSettings,
   securityOf,
@@ -32,6 +43,7 @@ import {
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
+  createLedgerDatabase,
   createPool,
   createRetentionStore,
   createSubmissionStore,
@@ -58,6 +70,7 @@ export interface SubmitterPorts {
   readonly audit: AuditLog;
   readonly chain: Chain;
   readonly signer: ChainSigner;
+  readonly ledger?: SubmitterDependencies["ledger"];
   /** The same etcd, as the garbage collector uses it. */
   readonly collectorStore: CollectorDependencies["store"];
   /** The same database, as an operator's requests use it. */
@@ -108,7 +121,25 @@ export async function composeSubmitter(
     shared,
   );
   const audit = createAuditLog(pool);
-  const bare = { store, submissions, audit, chain, signer };
+  const { keyFile, anchorKeyFile, anchorMs, sources } = settings.ledger;
+  const privateKey = anchorKeyFile && readSecret(anchorKeyFile, "anchor key file");
+  const writing =
+    keyFile === undefined
+      ? undefined
+      : {
+          anchorMs,
+          rollCall: randomUUID(),
+          files: createLedgerDatabase(pool),
+          sources: sources.map(ledgerAt),
+          exchange: store,
+          past: store,
+          logSigner: createVoteSigner(readSeed(keyFile)),
+          anchors: createAnchorReader(settings.chain, shared),
+          sendAnchor: privateKey
+            ? createAnchorSender({ ...settings.chain, privateKey }, shared)
+            : null,
+        };
+  const bare = { store, submissions, audit, chain, signer, ledger: writing };
   const { collectorStore, apiSubmissions, ...ports } = wrap({
     ...bare,
     collectorStore: store,
@@ -184,6 +215,13 @@ export async function composeSubmitter(
     const sources = { submissions: apiSubmissions, history: audit, chain, service, clock };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
+    if (writing)
+      addLedgerRoutes(app, {
+        ...writing,
+        store,
+        recent: (path) => service.ledger?.recentTile(path) ?? null,
+        onDamage: (error) => service.ledger?.noteDamage(error),
+      });
     addStaticPage(app, dashboardAssets());
   });
   return {

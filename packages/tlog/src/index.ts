@@ -23,7 +23,17 @@ export {
 export { formatPolicy, type Policy, parsePolicy } from "./policy.ts";
 export { formatProofFile, type ProofFile, parseProofFile, verifyProofFile } from "./proof-file.ts";
 export { type Files, LogReader, type ReadError, tilesFor } from "./reader.ts";
-export { ENTRY_BYTES_MAX, parseTilePath, TILE_WIDTH, type Tile, tilePath } from "./tiles.ts";
+export {
+  cutTile,
+  decodeTile,
+  ENTRY_BYTES_MAX,
+  newPartOf,
+  parseTilePath,
+  TILE_WIDTH,
+  type Tile,
+  tileAt,
+  tilePath,
+} from "./tiles.ts";
 export {
   appendLeaves,
   EMPTY_FRONTIER,

@@ -1,4 +1,4 @@
-import { assert, concatBytes, lengthPrefixed } from "@quorate/core";
+import { assert } from "@quorate/core";
 import { HASH_BYTES, isSize } from "./tree.ts";
 
 /** Hashes in a full tile, and entries in a full bundle. */
@@ -51,7 +51,15 @@ export function parseTilePath(path: string): Tile | null {
 }
 
 export function encodeTile({ level }: Tile, items: readonly Uint8Array[]): Uint8Array {
-  return concatBytes(...(level === "entries" ? items.map(lengthPrefixed) : items));
+  const prefix = level === "entries" ? 2 : 0;
+  const bytes = new Uint8Array(items.reduce((sum, { length }) => sum + prefix + length, 0));
+  let at = 0;
+  for (const item of items) {
+    if (prefix > 0) bytes.set([item.length >> 8, item.length & 0xff], at);
+    bytes.set(item, at + prefix);
+    at += prefix + item.length;
+  }
+  return bytes;
 }
 
 /**
@@ -73,4 +81,17 @@ export function decodeTile(
     items.push(bytes.subarray(start, end));
   }
   return { items, isWhole: end === bytes.length };
+}
+
+/** A tile from the bytes of a wider one. Null if they hold fewer items. */
+export function cutTile(tile: Tile, wider: Uint8Array): Uint8Array | null {
+  const { items } = decodeTile(tile, wider);
+  const last = items[tile.width - 1];
+  return last ? wider.subarray(0, last.byteOffset + last.length - wider.byteOffset) : null;
+}
+
+/** What a tile has gained since its tree had `oldSize` entries. A store can append that, and need not write the tile anew. */
+export function newPartOf(tile: Tile, bytes: Uint8Array, oldSize: number) {
+  const first = Math.max(0, Math.floor(oldSize / spanOf(tile.level)) - tile.index * TILE_WIDTH);
+  return { first, bytes: bytes.subarray(cutTile({ ...tile, width: first }, bytes)?.length ?? 0) };
 }

@@ -1,8 +1,10 @@
-import { assert, concatBytes, equalBytes, sha256 } from "@quorate/core";
+import { assert, equalBytes, sha256 } from "@quorate/core";
 
 // Sizes go up to 2^53 − 1. JavaScript's bit operators stop at 2^32, so this package uses none on them.
 
 export const HASH_BYTES = 32;
+const LEAF = Uint8Array.of(0);
+const NODE = Uint8Array.of(1);
 
 /** What a checkpoint says of a log: the number of entries, and the root over them. */
 export interface TreeHead {
@@ -28,12 +30,12 @@ export const isSize = (size: number): boolean => Number.isSafeInteger(size) && s
 
 /** @see RFC 6962 §2.1 */
 export function leafHash(entry: Uint8Array): Uint8Array {
-  return sha256(concatBytes(Uint8Array.of(0), entry));
+  return sha256(LEAF, entry);
 }
 
 function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   assert(left.length === HASH_BYTES && right.length === HASH_BYTES, "children are hashes");
-  return sha256(concatBytes(Uint8Array.of(1), left, right));
+  return sha256(NODE, left, right);
 }
 
 /** The frontier after more leaves. Each costs one hash on average. */

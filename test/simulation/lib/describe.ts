@@ -36,6 +36,7 @@ function describe(change: Change, nameOf: (peer: string) => string): string {
     case "signature":
       return `signature for ${change.batchId.slice(0, 10)} by ${change.signer.slice(0, 10)}`;
     case "config":
-      return "config";
+    case "ledger":
+      return change.kind;
   }
 }

@@ -1,10 +1,12 @@
 import type { EvmAddress, Value } from "@quorate/core";
-import type { AbortOptions, Clock, Hex } from "@quorate/ports";
-
+import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/ports";
+import { encodeEventTopics } from "viem";
 import { addressHex } from "../rpc/hex.ts";
-import { createRpcEndpoint } from "../rpc/json-rpc.ts";
-import { quantity, readLogs } from "../rpc/rpc-shapes.ts";
+import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
+import { isRateLimited } from "../rpc/rpc-errors.ts";
+import { quantity, readBlock, readLogs, readQuantity } from "../rpc/rpc-shapes.ts";
 import { decodeRecordEvent } from "./recorder-codec.ts";
+import { recorderAbi as abi } from "./recorder.generated.ts";
 
 export interface ReadRecordedEventsOptions {
   readonly rpcUrl: string;
@@ -33,4 +35,55 @@ export async function readRecordedEvents(
     if (event?.kind !== "recorded") return [];
     return [{ key: event.key, value: event.value, txHash: log.txHash }];
   });
+}
+
+const [ADVANCED] = encodeEventTopics({ abi, eventName: "Advanced" });
+const [ANCHORED] = encodeEventTopics({ abi, eventName: "Anchored" });
+/** Blocks in the first question. Providers allow from ten to all. */
+const RANGE_FIRST = 100_000n;
+const RETRIES_MAX = 5;
+
+/**
+ * All of a contract's events, for an auditor. It halves a range that the endpoint refuses, and widens it again.
+ * @param fromBlock not after the contract's deployment
+ */
+export function contractEventsAt(
+  { rpcUrl, fromBlock }: { readonly rpcUrl: string; readonly fromBlock: bigint },
+  dependencies: { readonly clock: Clock },
+): ContractEvents {
+  const { call } = createRpcEndpoint({ url: rpcUrl, timeoutMs: TIMEOUT_MS }, dependencies);
+  return {
+    look: async (options) => {
+      const block = readBlock(await call("eth_getBlockByNumber", ["latest", false], options));
+      if (block === null) throw new Error("the endpoint has no newest block");
+      const chainId = Number(readQuantity(await call("eth_chainId", [], options), "chain id"));
+      return { chainId, block: block.number, timeMs: 1_000 * Number(block.timestampSeconds) };
+    },
+    async *read(address, toBlock, options) {
+      for (let [from, range, failures] = [fromBlock, RANGE_FIRST, 0]; from <= toBlock; ) {
+        const to = from + range > toBlock ? toBlock : from + range - 1n;
+        const filter = { address, fromBlock: quantity(from), toBlock: quantity(to) };
+        const answer = await call("eth_getLogs", [filter], options).catch(async (error) => {
+          if (!(error instanceof RpcFailure)) throw error;
+          const mayPass = error.kind === "unreachable" || isRateLimited(error.words);
+          if (mayPass ? ++failures > RETRIES_MAX : to === from) throw error;
+          if (mayPass) await dependencies.clock.sleep(1_000 * failures, options);
+          range = (to - from + 2n) / 2n;
+        });
+        if (answer === undefined) continue;
+        yield* readLogs(answer).flatMap(eventOf);
+        [from, range, failures] = [to + 1n, range + range / 8n + 1n, 0];
+      }
+    },
+  };
+}
+
+function eventOf(log: ReturnType<typeof readLogs>[number]): ContractEvent[] {
+  const { block, txHash, topics, data } = log;
+  const [at, number] = [{ block, txHash }, Number(topics[1])];
+  if (topics[0] === ADVANCED)
+    return [{ ...at, kind: "advanced", epoch: number, fingerprint: data }];
+  if (topics[0] === ANCHORED) return [{ ...at, kind: "anchored", size: number, root: data }];
+  const event = decodeRecordEvent(log);
+  return event === null ? [] : [{ ...at, ...event }];
 }

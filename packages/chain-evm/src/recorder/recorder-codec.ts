@@ -184,7 +184,7 @@ function findRevertData(value: unknown, depth = 0): Hex | null {
   return findRevertData(value["data"] ?? value["originalError"], depth + 1);
 }
 
-function decoding<T>(what: string, decode: () => T): T {
+export function decoding<T>(what: string, decode: () => T): T {
   try {
     return decode();
   } catch (error) {

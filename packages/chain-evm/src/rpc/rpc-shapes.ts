@@ -85,6 +85,7 @@ export function readLogs(value: unknown) {
     if (!isRecord(log)) throw bad("log");
     return {
       ...readEvent(log),
+      block: readQuantity(log["blockNumber"], "log blockNumber"),
       txHash: readBytes(log["transactionHash"], 32, "log transactionHash"),
     };
   });

@@ -199,7 +199,7 @@ const demo = command({
   inputs: {
     etcd: ETCD,
     only: flag("--only <names>", "scenarios to run, separated by commas"),
-    keep: toggle("--keep", "keep the directory with keys, configurations, data and logs"),
+    keep: toggle("--keep", "keep the directory with keys, configurations, data, logs and a ledger"),
   },
   json: "print one JSON document on stdout; the story goes to stderr",
   examples: [

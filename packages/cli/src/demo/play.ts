@@ -1,6 +1,8 @@
 import { ApiError, createNodeClient } from "@quorate/api";
 import { parseNodeId, parseTxId, parseValue, type TxStatus, unwrap } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
+import { headIn, readText, Shard, txIdsOf } from "@quorate/ledger";
+import { ledgerAt } from "@quorate/ledger-io";
 import {
   type LocalCluster,
   type MisbehavingPeer,
@@ -21,6 +23,8 @@ export interface Theatre extends Pick<Place, "servers" | "waitsFor" | "paidBefor
   readonly signal: AbortSignal;
   readonly say: (text: string) => void;
   readonly style: Style;
+  /** A scenario ends only when its outcome is in the certified ledger. */
+  readonly awaitsLedger?: boolean | undefined;
 }
 
 const ENDS = {
@@ -154,6 +158,20 @@ async function perform(
     await untilKey(`the violation ${type}`, `violations/${txId}/`, type);
     say(`violation recorded: ${style.bad(type)}`);
   }
+  const lastEntry = scenario.expected.onChain === null ? "decisions" : "final";
+  // A busy node may answer late.
+  const isInLedger = () => isCertified(place, lastEntry).catch(() => false);
+  if (place.awaitsLedger) await until("the ledger", isInLedger);
   // Every scenario begins with a vote.
   return Math.round(endMs - zeroMs);
+}
+
+/** Whether the first trustee serves such an entry about the id. */
+async function isCertified({ cluster, txId }: Place, type: string): Promise<boolean> {
+  const files = ledgerAt(cluster.nodes[0]?.url ?? "");
+  const head = headIn((await readText(files, "checkpoint")) ?? "");
+  if (head === null) return false;
+  for await (const { entry } of new Shard(files, head).entries(0))
+    if (entry.claim.type === type && txIdsOf(entry.claim).includes(txId)) return true;
+  return false;
 }

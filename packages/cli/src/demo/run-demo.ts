@@ -73,17 +73,26 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
             threshold: THRESHOLD,
             rules,
             absent,
+            ledger: options.keep && { anchorMs: 3_600_000 },
             programOf: options.programOf,
             onDeath: (app, end) =>
               say(`  ${name}: ${app.name} ended by itself (${end.code ?? end.signal})`),
           });
-        const results = await playAll(scenarios, build, { servers, signal, say, style });
+        const results = await playAll(scenarios, build, {
+          servers,
+          signal,
+          say,
+          style,
+          awaitsLedger: options.keep,
+        });
         const good = results.filter((result) => result.ok).length;
         const ok = good === scenarios.length;
         out.answer({ components, scenarios: results, ok }, `\n${renderResults(results, style)}`);
         const seconds = ((performance.now() - startedMs) / 1_000).toFixed(0);
         const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
+        const ledger = join(directory, scenarios[0]?.name ?? "", "trustee-1", "ledger");
+        if (options.keep) say(`\nEach cluster has kept a ledger:\n  ${COMMAND} audit ${ledger}`);
         say(`\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach`);
         return exitCodeIf(ok);
       });

@@ -61,6 +61,7 @@ export function supervise(
         clusterId: CLUSTER_ID,
         trustees,
         threshold,
+        ledger: { anchorMs: 60_000 },
         ...(await usualPorts(trustees, terminal)),
         onProgress: terminal.note,
         onDeath: (app, exit) => void reportDeath(app, exit, terminal),

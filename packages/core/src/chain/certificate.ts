@@ -83,6 +83,13 @@ export type ResultCertificate = Certificate<ResultBatch>;
 const RESULTS_TYPE = typeHash("Results(bytes32 charter,bytes32[] keys,uint64[] values)");
 const ABORTS_TYPE = typeHash("Aborts(bytes32 charter,bytes32[] keys)");
 
+const ANCHOR_TYPE = typeHash("Anchor(bytes32 charter,uint64 size,bytes32 root)");
+
+/** Names a checkpoint of the ledger for the contract: the hash of its struct by EIP-712. */
+export function anchorIdOf(charter: Bytes32, size: number, root: Bytes32): Bytes32 {
+  return structHash(ANCHOR_TYPE, wordOfHash(charter), wordOfNumber(size), wordOfHash(root));
+}
+
 export function txIdsOf(batch: Batch): readonly TxId[] {
   return batch.kind === "results" ? batch.items.map(({ txId }) => txId) : batch.txIds;
 }

@@ -20,22 +20,76 @@ export function leafHash(leaf: Uint8Array): Uint8Array {
   return hash(LEAF, leaf);
 }
 
-/** Root and inclusion paths, one per leaf and bottom up. Split as in RFC 6962: the left part is the largest power of two below the size. */
-export function merkleTree(leafHashes: readonly Uint8Array[]): {
-  root: Uint8Array;
-  paths: Uint8Array[][];
-} {
-  assert(leafHashes.length > 0, "a Merkle tree has at least one leaf");
-  const paths = leafHashes.map((): Uint8Array[] => []);
-  const rootOf = (from: number, to: number): Uint8Array => {
-    if (to - from === 1) return leafHashes[from] as Uint8Array;
+/** A root, and an inclusion path for each leaf, bottom up. */
+interface Tree {
+  readonly root: Uint8Array;
+  readonly paths: Uint8Array[][];
+}
+
+/** Split as in RFC 6962: the left part is the largest power of two below the size. */
+export function merkleTree(leafHashes: readonly Uint8Array[]): Tree {
+  const tree = partialTree(leafHashes.length, [...leafHashes.keys()], leafHashes, []);
+  assert(tree !== null, "a Merkle tree has at least one leaf");
+  return tree;
+}
+
+const arePlaces = (size: number, indexes: readonly number[]): boolean =>
+  Number.isSafeInteger(size) &&
+  indexes.length > 0 &&
+  indexes.every((at, i) => Number.isInteger(at) && at > (indexes[i - 1] ?? -1) && at < size);
+
+/** Of `indexes`, the first one from `low` on that is not below `split`. */
+function firstFrom(indexes: readonly number[], low: number, split: number): number {
+  let at = low;
+  while ((indexes[at] ?? split) < split) at++;
+  return at;
+}
+
+/**
+ * The tree as far as some of its leaves and their multiproof show it. Null if those do not fit.
+ * @param others the roots of the largest subtrees without any of the leaves, from left to right
+ */
+export function partialTree(
+  size: number,
+  indexes: readonly number[],
+  leafHashes: readonly Uint8Array[],
+  others: readonly Uint8Array[],
+): Tree | null {
+  if (!arePlaces(size, indexes)) return null;
+  const paths = indexes.map((): Uint8Array[] => []);
+  let taken = 0;
+  const rootOf = (from: number, to: number, low: number, high: number): Uint8Array | undefined => {
+    if (low === high) return others[taken++];
+    if (to - from === 1) return leafHashes[low];
     const split = from + splitOf(to - from);
-    const left = rootOf(from, split);
-    const right = rootOf(split, to);
-    for (let at = from; at < to; at++) paths[at]?.push(at < split ? right : left);
+    const middle = firstFrom(indexes, low, split);
+    const [left, right] = [rootOf(from, split, low, middle), rootOf(split, to, middle, high)];
+    if (left === undefined || right === undefined) return undefined;
+    for (let at = low; at < high; at++) paths[at]?.push(at < middle ? right : left);
     return nodeHash(left, right);
   };
-  return { root: rootOf(0, leafHashes.length), paths };
+  const root = rootOf(0, size, 0, indexes.length);
+  return root !== undefined && taken === others.length ? { root, paths } : null;
+}
+
+/**
+ * Where the hashes of a multiproof stand in the leaves' own paths. So making one needs no hashing.
+ * @returns for each, a leaf by its place in `indexes`, and the depth of its sibling below the root
+ */
+export function multiproofPlaces(size: number, indexes: readonly number[]) {
+  if (!arePlaces(size, indexes)) return null;
+  const places: { readonly leaf: number; readonly depth: number }[] = [];
+  const pick = (from: number, to: number, low: number, high: number, depth: number): void => {
+    if (high - low === to - from) return;
+    const split = from + splitOf(to - from);
+    const middle = firstFrom(indexes, low, split);
+    if (middle === low) places.push({ leaf: low, depth });
+    else pick(from, split, low, middle, depth + 1);
+    if (middle === high) places.push({ leaf: high - 1, depth });
+    else pick(split, to, middle, high, depth + 1);
+  };
+  pick(0, size, 0, indexes.length, 1);
+  return places;
 }
 
 /** The root that a leaf and its path lead to; null when the path does not fit the index and size. */

@@ -91,7 +91,7 @@ export function encodeVote(vote: Vote): Uint8Array {
 }
 
 /** In one buffer: each further one would be allocated outside the heap. */
-function encodeVotes(votes: readonly Vote[]): Uint8Array[] {
+export function encodeVotes(votes: readonly Vote[]): Uint8Array[] {
   const all = new Uint8Array(votes.reduce((sum, vote) => sum + leafBytesOf(vote), 0));
   let at = 0;
   return votes.map((vote) => writeLeaf(vote, all.subarray(at, (at += leafBytesOf(vote)))));
@@ -320,7 +320,7 @@ export function openFrame(
 const joined = new Uint8Array(32 * Math.log2(LIMITS.votesPerFrameMax));
 
 /** @param before the path that `joined` holds. Neighbours share most of theirs. */
-function pathText(path: readonly Uint8Array[], before: readonly Uint8Array[]): string {
+export function pathText(path: readonly Uint8Array[], before: readonly Uint8Array[]): string {
   for (let level = 0; level < path.length; level++)
     if (path[level] !== before[level]) joined.set(path[level] as Uint8Array, 32 * level);
   return toBase64(joined, 32 * path.length);

@@ -4,6 +4,7 @@ import {
   type AuditBatch,
   type Change,
   type ChangeSet,
+  type LedgerAppend,
   StoreError,
   type TallyFeed,
 } from "@quorate/ports";
@@ -15,11 +16,32 @@ import { Rest } from "../util/rest.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
 
+export interface StagedEntries {
+  readonly append: LedgerAppend;
+  /** Called once they are committed. */
+  readonly stored: () => void;
+  /** Called instead if the rows go on without them. */
+  readonly refused: (error: Error) => void;
+}
+
+/** The ledger's writer, as the projector sees it. */
+export interface LedgerFollower {
+  /** A watch begins after this revision. Its change sets follow. */
+  onWatch(after: bigint): void;
+  onChanges(set: ChangeSet): void;
+  /** The entries to commit with the rows up to a revision. Rejects only when aborted. */
+  prepare(
+    revision: bigint,
+    options: { readonly signal: AbortSignal },
+  ): Promise<StagedEntries | null>;
+}
+
 export interface ProjectorDependencies
   extends SubmitterUses<"clock" | "logger" | "metrics" | "problems" | "audit"> {
   readonly store: TallyFeed;
   /** Checks the signatures behind violations, which anybody with access to etcd could have written. */
   readonly verify: Verify;
+  readonly ledger?: LedgerFollower | undefined;
 }
 
 /** As problems name it. */
@@ -51,6 +73,7 @@ export class Projector {
   /** This process may not have adopted their charter yet. They go with a later batch: bans fold in any order. */
   readonly #unproven = new LRUCache<PeerId, Change>({ max: LIMITS.trusteesMax });
   #rejudgeAtMs = 0;
+  #isWoken = false;
 
   constructor(dependencies: ProjectorDependencies) {
     this.#deps = dependencies;
@@ -59,6 +82,12 @@ export class Projector {
   /** The last revision in PostgreSQL; null before the first. */
   get position(): bigint | null {
     return this.#position;
+  }
+
+  /** Commits a batch soon, even without new rows. The ledger has entries of its own. */
+  wake(): void {
+    this.#isWoken = true;
+    this.#news.tell();
   }
 
   /** Runs until aborted. Rejects when etcd is replaced meanwhile. What was compacted away before it was projected is left out, loudly. */
@@ -119,6 +148,7 @@ export class Projector {
   async #follow(options: { readonly signal: AbortSignal }): Promise<void> {
     const stop = new AbortController();
     const signal = AbortSignal.any([options.signal, stop.signal]);
+    this.#deps.ledger?.onWatch(this.#position ?? 0n);
     const drain = this.#drain({ signal });
     const watch = this.#deps.store.watch(this.#position ?? 0n, (set) => this.#take(set, signal), {
       signal,
@@ -159,6 +189,7 @@ export class Projector {
   async #take(set: ChangeSet, signal: AbortSignal): Promise<void> {
     // What the watch still has in hand when this ends must not wait for room that nobody makes any more.
     if (signal.aborted) return;
+    this.#deps.ledger?.onChanges(set);
     this.#waiting.push(set);
     this.#news.tell();
     if (this.#waiting.length >= WAITING_MAX) await this.#room.next({ signal });
@@ -167,6 +198,9 @@ export class Projector {
   async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
     const rest = new Rest(this.#deps.clock);
     while (!options.signal.aborted) {
+      if (this.#isWoken && this.#waiting.length === 0 && this.#position !== null)
+        this.#waiting.push({ revision: this.#position, changes: [] });
+      this.#isWoken = false;
       if (this.#waiting.length === 0) {
         await this.#news.next(options);
         continue;
@@ -175,21 +209,33 @@ export class Projector {
       rest.begin();
       const waiting = this.#waiting.length;
       const { batch, taken } = await this.#nextBatch(options);
+      let staged = await this.#deps.ledger?.prepare(batch.revision, options);
       const expected = this.#position;
       let attempts = 0;
-      const outcome = await this.#retrying(() => {
+      const outcome = await this.#retrying(async () => {
+        const { audit } = this.#deps;
         attempts++;
-        return this.#deps.audit.append(expected, batch, options);
+        if (!staged) return await audit.append(expected, batch, options);
+        try {
+          return await audit.append(expected, { ...batch, ledger: staged.append }, options);
+        } catch (error) {
+          // History does not wait for a ledger that its tables refuse.
+          if (!(error instanceof StoreError) || error.retryable) throw error;
+          staged.refused(error);
+          staged = null;
+          return await audit.append(expected, batch, options);
+        }
       }, options);
       if (outcome === "stale") {
         const position = await this.#retrying(() => this.#deps.audit.position(options), options);
         // After a reply that was lost the batch is there. Anything else is another projector at work.
-        if (attempts === 1 || position !== batch.revision)
+        if (attempts === 1 || position !== batch.revision || position === expected)
           throw new Error(`another projector moved the position to ${String(position)}`);
       }
       if (taken >= waiting && taken < WAITING_MAX) rest.end();
       this.#waiting.splice(0, taken);
       this.#position = batch.revision;
+      staged?.stored();
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));
       this.#deps.metrics.projectorLag.set({}, this.#waiting.length);
       this.#room.tell();

@@ -55,8 +55,15 @@ const FOREIGN = ["/quorate/other/votes/x", "/else"];
 test.each([
   [
     NODE,
-    [...TALLY, KEYS.epoch, KEYS.totalNodes],
-    [CLAIM, BATCH, KEYS.dataVersion, KEYS.candidate("submitter/1/0xaa", "7"), ...FOREIGN],
+    [...TALLY, KEYS.epoch, KEYS.totalNodes, `${KEYS.root}cosignatures/x`],
+    [
+      CLAIM,
+      BATCH,
+      KEYS.ledgerRequest,
+      KEYS.dataVersion,
+      KEYS.candidate("submitter/1/0xaa", "7"),
+      ...FOREIGN,
+    ],
   ],
   [
     OPERATOR,

@@ -14,7 +14,7 @@ import { type Keys, keysOf } from "../layout/keys.ts";
 
 /** What a process may do. All read everything of the cluster. */
 export type EtcdRole =
-  /** Writes everything but claims, batches, elections and the data version. */
+  /** Writes everything but claims, batches, elections, the ledger's request and the data version. */
   | "node"
   /** Has etcd's own role `root`: compacting and defragmenting take no less. */
   | "submitter"
@@ -130,6 +130,7 @@ function permissionsOf(keys: Keys, role: "node" | "operator"): readonly IPermiss
     [keyBytes(keys.batches), rangeEnd(keys.batches)],
     [keyBytes(keys.claims), rangeEnd(keys.claims)],
     [keyBytes(keys.dataVersion), keyBytes(`${keys.dataVersion}\0`)],
+    [keyBytes(keys.ledgerRequest), keyBytes(`${keys.ledgerRequest}\0`)],
     [keyBytes(keys.elections), rangeEnd(keys.elections)],
   ];
   const starts = [keyBytes(keys.root), ...withheld.map(([, after]) => after)];

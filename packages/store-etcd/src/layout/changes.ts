@@ -84,6 +84,8 @@ function putOf(
       return change(values.readReceiptsValue(text, key), (receipts) => ({ kind, receipts }));
     case "presence":
       return change(values.readPresence(text, key.peerId), (presence) => ({ ...key, presence }));
+    case "ledger":
+      return { ...key, text };
     case "config":
       return key;
     case "lock":
@@ -121,6 +123,7 @@ function deletionOf(keys: Keys, path: string): Change | null {
     case "vote-count":
     case "violation":
     case "receipts":
+    case "ledger":
     case "lock":
       return null;
     default:

@@ -76,6 +76,9 @@ export function keysOf(clusterId: ClusterId) {
       `${root}config/approvals/${fingerprint}/${signer}`,
     approvalsOf: (fingerprint: Bytes32) => `${root}config/approvals/${fingerprint}/`,
     approvals: `${root}config/approvals/`,
+    /** The checkpoint that the ledger's writer wants cosigned. Only the submitter may write it. */
+    ledgerRequest: `${root}ledger/request`,
+    ledgerReply: (nodeId: NodeId) => `${root}cosignatures/${nodeId}`,
     presence: (peerId: PeerId) => `${root}nodes/${peerId}`,
     presences: `${root}nodes/`,
     /** Makes etcd count a Txn against its quota; says nothing. */
@@ -150,6 +153,12 @@ function parseParts({ 1: section = "", 2: first, 3: second, 4: third, 5: rest }:
       const peerId = valueOr(parsePeerId(second));
       const type = VIOLATION_TYPES.find((word) => word === third);
       return txId && peerId && type && ({ kind: "violation", txId, peerId, type } as const);
+    }
+    case "ledger":
+      return first === "request" ? ({ kind: "ledger", nodeId: null } as const) : null;
+    case "cosignatures": {
+      const nodeId = valueOr(parseNodeId(first));
+      return nodeId && ({ kind: "ledger", nodeId } as const);
     }
     case "banned":
     case "nodes": {

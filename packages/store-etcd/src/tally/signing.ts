@@ -7,7 +7,14 @@ import {
   parseCharterFile,
   type Signature,
 } from "@quorate/core";
-import type { AbortOptions, CharterProposals, SignatureExchange } from "@quorate/ports";
+import type {
+  AbortOptions,
+  CharterProposals,
+  CheckpointExchange,
+  PastVotes,
+  SignatureExchange,
+} from "@quorate/ports";
+import { StoreError } from "@quorate/ports";
 import * as op from "../client/ops.ts";
 import { readEach, readRange, readRanges } from "../client/ranges.ts";
 import { refused } from "../client/store-error.ts";
@@ -54,6 +61,39 @@ export function batchesIn(etcd: Etcd): SignatureExchange {
         ]);
         await hosts.txn("signing", { success }, options);
       }
+    },
+  };
+}
+
+export function ledgerIn(etcd: Etcd): CheckpointExchange & PastVotes {
+  const { hosts, keys } = etcd;
+  // Also when the text stands there already: the change is what wakes the others.
+  const put = async (key: string, text: string, options?: AbortOptions): Promise<void> =>
+    void (await hosts.write("signing", { success: [op.put(key, text)] }, options));
+  return {
+    request: (text, options) => put(keys.ledgerRequest, text, options),
+    reply: (nodeId, text, options) => put(keys.ledgerReply(nodeId), text, options),
+    isCompacted: (revision, options) =>
+      readRange(hosts, "signing", op.get(keys.ledgerRequest, { revision }), options).then(
+        () => false,
+        (error: unknown) => {
+          if (!(error instanceof StoreError) || error.retryable) throw error;
+          // etcd also refuses a future revision.
+          return error.code === "CORRUPT";
+        },
+      ),
+    votesAt: async (txId, revision, options) => {
+      const at = (how: { revision?: number }) =>
+        readRange(hosts, "signing", op.getRange(keys.votesOf(txId), how), options);
+      const { kvs } = await at({ revision }).catch((error: unknown) => {
+        if (error instanceof StoreError && error.retryable) throw error;
+        return at({});
+      });
+      return readKeys(etcd, "vote", kvs).map(({ vote }) => vote);
+    },
+    readRequest: async (options) => {
+      const [kv] = (await readRange(hosts, "signing", op.get(keys.ledgerRequest), options)).kvs;
+      return kv === undefined ? null : op.textOf(kv.value);
     },
   };
 }

@@ -4,6 +4,7 @@ import type { ServerSecurity } from "@quorate/ports";
 import { type TallyWorld, tcpStandIn } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { expect } from "vitest";
+import type { Lifecycle } from "@quorate/ports";
 import type { EtcdTallyStore } from "../etcd-tally-store.ts";
 import { keysOf } from "../layout/keys.ts";
 
@@ -46,8 +47,8 @@ export async function etcdWorld(parameters: EtcdWorldParameters): Promise<TallyW
   const raw = new Etcd3({ hosts: endpoint, ...auth });
   const keys = keysOf(clusterId);
   await raw.delete().prefix(keys.root);
-  const proxies = new Map<EtcdTallyStore, Awaited<ReturnType<typeof startCuttingProxy>>>();
-  const proxyOf = (client: EtcdTallyStore) => proxies.get(client) ?? expect.fail("no such client");
+  const proxies = new Map<Lifecycle, Awaited<ReturnType<typeof startCuttingProxy>>>();
+  const proxyOf = (client: Lifecycle) => proxies.get(client) ?? expect.fail("no such client");
   return {
     clusterId,
     client: async () => {

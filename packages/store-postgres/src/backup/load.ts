@@ -70,7 +70,7 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           definitions,
           // The guards know a row's way, and refuse one that arrives at its end.
           ...triggers("DISABLE"),
-          "DELETE FROM projector_position",
+          "DELETE FROM projector_position; DELETE FROM ledger_head",
         ]);
         yield* restoreScript({ ...parameters, env });
         yield sql([

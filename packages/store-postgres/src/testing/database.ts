@@ -57,7 +57,7 @@ export async function emptyTables(pool: Pool): Promise<void> {
   const tables = (await readSchemaFile()).tables.filter((name) => name !== "schema_version");
   await pool.query(`BEGIN; SET LOCAL session_replication_role = replica;
     ${tables.map((name) => `DELETE FROM ${name};`).join("")}
-    INSERT INTO projector_position DEFAULT VALUES; COMMIT`);
+    INSERT INTO projector_position DEFAULT VALUES; INSERT INTO ledger_head DEFAULT VALUES; COMMIT`);
 }
 
 /** The submission store, and what tests do to its database beside the port. */

@@ -1,0 +1,52 @@
+import { type EvmAddress, parseBytes32, unwrap } from "@quorate/core";
+import type { AnchorReader, SendAnchor } from "@quorate/ports";
+import { decodeFunctionResult, encodeFunctionData } from "viem";
+import { callContract } from "../client/chain-reads.ts";
+import { createEndpointPool, type PoolDependencies } from "../client/endpoint-pool.ts";
+import { createPayer, type PayerOptions } from "../payer.ts";
+import { addressHex } from "../rpc/hex.ts";
+import { charterStruct, decoding, signatureStruct } from "./recorder-codec.ts";
+import { recorderAbi as abi } from "./recorder.generated.ts";
+
+interface Place extends Omit<PayerOptions, "privateKey"> {
+  readonly contractAddress: EvmAddress;
+}
+
+/** Size and root are two calls. An anchor between them gives a pair that fits no ledger, and the caller asks again. */
+export function createAnchorReader(
+  options: Place & { readonly timeoutMs: number },
+  dependencies: PoolDependencies,
+): AnchorReader {
+  const pool = createEndpointPool({ ...options, unhealthyMs: 0 }, dependencies);
+  const contract = addressHex(options.contractAddress);
+  return {
+    anchored: (how) =>
+      pool.read(async (call) => {
+        const read = async (functionName: "anchoredSize" | "anchoredRoot") => {
+          const asked = encodeFunctionData({ abi, functionName });
+          const data = await callContract(call, contract, asked, "latest");
+          return decoding(functionName, () => decodeFunctionResult({ abi, functionName, data }));
+        };
+        const size = Number(await read("anchoredSize"));
+        return { size, root: unwrap(parseBytes32(await read("anchoredRoot"))) };
+      }, how),
+  };
+}
+
+/** Pays from an account of its own, so that a stuck anchor holds up no result. */
+export function createAnchorSender(
+  options: Place & PayerOptions,
+  dependencies: PoolDependencies,
+): SendAnchor {
+  const payer = createPayer(options, dependencies);
+  return async ({ charter, size, root, signatures }, how) => {
+    const args = [
+      charterStruct(charter),
+      BigInt(size),
+      root,
+      signatures.map(signatureStruct),
+    ] as const;
+    const data = encodeFunctionData({ abi, functionName: "anchor", args });
+    return (await payer.send({ to: options.contractAddress, data }, how)).receipt.blockNumber;
+  };
+}

@@ -1,0 +1,154 @@
+import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
+import { parseBytes32 } from "@quorate/core";
+import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyOnce } from "@quorate/engine";
+import { type AuditReport, audit, sampleLedger, selfTest } from "@quorate/ledger";
+import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
+import type { LedgerFiles } from "@quorate/ports";
+import { systemClock } from "@quorate/telemetry";
+import { parsePolicy } from "@quorate/tlog";
+import { argument, command, flag, toggle } from "../command.ts";
+import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
+import { table } from "../render/table.ts";
+import { readCharterFile } from "../signed-files.ts";
+import type { Output } from "../terminal.ts";
+
+const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
+const PROGRESS_MS = 2_000;
+const crypto = { verify: verifyOnce(verifyEd25519), recover: recoverSigner };
+
+const auditCommand = command({
+  inputs: {
+    source: argument<string | undefined>("[url or dir]", "a node, a submitter, or a copy"),
+    policy: flag("--policy <file>", "whose signatures you trust, as c2sp.org/tlog-policy"),
+    charter: flag("--charter <hash or file>", "the cluster's first charter, which you trust"),
+    rpc: flag("--rpc <url>", "an EVM endpoint: compare with the contract's events, both ways"),
+    fromBlock: flag("--from-block <number>", "a block not after the contract's deployment"),
+    since: flag("--since <url or dir>", "a copy that has passed before: the ledger must extend it"),
+    copy: flag("--copy <dir>", "keep the files in this new folder if the ledger passes"),
+    selfTest: toggle("--self-test", "plant 20 changes into copies, and show that each is caught"),
+  },
+  examples: [
+    "quorate audit http://127.0.0.1:7600 --policy ledger.policy --copy ledger-june",
+    "quorate audit ledger-july --charter charter.json --since ledger-june --rpc https://…",
+    "quorate audit --self-test",
+  ],
+  notes: `It replays every entry, and trusts no server. Without --policy or --charter it can't tell whose
+ledger it is. --self-test without a ledger uses a sample.
+Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
+  run: async (values, out) => {
+    const { source, ...rest } = values;
+    // Exit code 1 accuses the ledger, so no other failure may end with it.
+    const unfinished = (cause: unknown): never => {
+      throw new CliError(messageOf(cause), { exitCode: EXIT_CODES.UNFINISHED, cause });
+    };
+    if (values.selfTest) return await runSelfTest(source, out).catch(unfinished);
+    if (source === undefined) throw usageError("name the ledger: a URL or a folder");
+    const options = await optionsOf(rest).catch(unfinished);
+    const files = await open(source).catch(unfinished);
+    const copy =
+      values.copy === undefined ? null : await copyOf(files, values.copy).catch(unfinished);
+    let toldMs = performance.now();
+    const onProgress = (done: number, total: number): void => {
+      if (done % 256 > 0 || performance.now() - toldMs < PROGRESS_MS) return;
+      toldMs = performance.now();
+      out.note(`${done} of ${total} entries replayed`);
+    };
+    const isCopy = !isUrl(source);
+    const { report } = await audit(copy ?? files, { ...options, onProgress, isCopy }, crypto);
+    await (report.verdict === "PASS" ? copy?.finish() : copy?.remove())?.catch(unfinished);
+    out.answer(report, render(report, out));
+    return EXIT_CODES[report.verdict];
+  },
+});
+
+export const COMMANDS = { audit: auditCommand };
+
+const isUrl = (source: string): boolean => /^https?:\/\//.test(source);
+
+async function open(source: string): Promise<LedgerFiles> {
+  if (isUrl(source)) return ledgerAt(source);
+  if ((await stat(source).catch(() => null))?.isDirectory()) return createLedgerDirectory(source);
+  throw new Error(`${source} is neither a folder nor a URL of http or https`);
+}
+
+async function optionsOf(
+  values: Record<"policy" | "charter" | "rpc" | "fromBlock" | "since", string | undefined>,
+) {
+  const { rpc: rpcUrl, fromBlock = "0", charter, since } = values;
+  const policy =
+    values.policy === undefined ? null : parsePolicy(await readFile(values.policy, "utf8"));
+  if (policy?.ok === false) throw new Error(policy.error);
+  if (!/^\d+$/.test(fromBlock)) throw new Error("--from-block must be a whole number");
+  const fingerprint = parseBytes32(charter);
+  const file = charter === undefined || fingerprint.ok ? null : await readCharterFile(charter);
+  const clock = systemClock();
+  return {
+    policy: policy?.value,
+    charter: fingerprint.ok ? fingerprint.value : file?.fingerprint,
+    since: since === undefined ? undefined : await open(since),
+    chain: rpcUrl
+      ? contractEventsAt({ rpcUrl, fromBlock: BigInt(fromBlock) }, { clock })
+      : undefined,
+  };
+}
+
+/** Keeps what is read. The checkpoint comes last, so a copy that has not passed is no ledger. */
+async function copyOf(files: LedgerFiles, directory: string) {
+  if ((await mkdir(directory, { recursive: true })) === undefined)
+    throw new Error(`${directory} exists already: name a new folder for --copy`);
+  let checkpoint: Uint8Array | null = null;
+  const read: LedgerFiles["read"] = async (path, options) => {
+    const bytes = await files.read(path, options);
+    if (path === "checkpoint") checkpoint = bytes;
+    else if (bytes !== null) {
+      await mkdir(dirname(join(directory, path)), { recursive: true });
+      await writeFile(join(directory, path), bytes);
+    }
+    return bytes;
+  };
+  const finish = () => writeFile(join(directory, "checkpoint"), checkpoint ?? "");
+  const remove = () => rm(directory, { recursive: true, force: true, maxRetries: 3 });
+  return { name: files.name, read, finish, remove };
+}
+
+function render(report: AuditReport, { dataStyle: style }: Output): string {
+  const { verdict, problem, receipt, checkpoint, charter, entries, ids, remarks } = report;
+  if (verdict === "UNFINISHED") return `${style.warn("NOT FINISHED")}: ${problem}`;
+  if (verdict === "FAIL")
+    return `${style.bad("FAIL")} (${receipt?.context.violatedInvariant}): ${problem}`;
+  const counts = Object.entries(entries).map(([type, count]) => `${count} ${type}`);
+  const time = new Date(checkpoint?.timeMs ?? 0).toISOString();
+  return [
+    `${style.good("PASS")}: shard ${checkpoint?.year} has ${checkpoint?.size} entries, certified at ${time}`,
+    `  first charter  ${charter}`,
+    `  root           ${checkpoint?.root}`,
+    `  entries        ${counts.join(", ")}`,
+    `  ids            ${ids}`,
+    ...remarks.map((remark) => `  ${style.warn("note")}           ${remark}`),
+  ].join("\n");
+}
+
+async function runSelfTest(source: string | undefined, out: Output): Promise<number> {
+  const sample = { transactions: 60, frameVotes: 20, signerOf: createVoteSigner };
+  const files = source === undefined ? await sampleLedger(sample, crypto) : await open(source);
+  const planted = await selfTest(files, crypto, {
+    onPlanted: ({ name }) => out.json || out.note(out.style.dim(`planted ${name}`)),
+  });
+  const ok = planted.every(({ caught }) => caught);
+  const { good, bad, dim } = out.dataStyle;
+  const rows = planted.map(({ name, caught, receipt }) => [
+    caught ? good("caught") : bad("MISSED"),
+    name,
+    receipt?.context.violatedInvariant ?? "-",
+    receipt?.reason ?? "the audit did not fail",
+  ]);
+  const total = `${planted.filter(({ caught }) => caught).length} of ${planted.length} caught`;
+  out.answer(
+    { ok, planted },
+    `${table(["", "PLANTED", "BREAKS", "FINDING"], rows, dim)}\n${total}`,
+  );
+  return exitCodeIf(ok);
+}

@@ -1,0 +1,87 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { concatBytes, equalBytes, hash, toBase64 } from "../bytes.ts";
+import { parseTxId, parseValue } from "../ids.ts";
+import { unwrap } from "../result.ts";
+import { charterOf, forAll, trustee } from "../testing/fixtures.ts";
+import { framePartsOf, isGenuinePart, votesOfPart } from "./frame-part.ts";
+import {
+  encodeVote,
+  openFrame,
+  type SignedVote,
+  signFrame,
+  type Verify,
+  verifyVote,
+} from "./vote.ts";
+
+const set = charterOf(2, 2);
+const signatureOf = (key: Uint8Array, message: Uint8Array) => concatBytes(key, hash(message));
+const verify: Verify = (key, message, signature) =>
+  equalBytes(signature, signatureOf(key, message));
+
+function frameOf(size: number): readonly SignedVote[] {
+  const { nodeId, publicKey } = trustee(1);
+  const common = { charter: set.fingerprint, epoch: set.epoch, nodeId, issuedAtMs: 1 };
+  const votes = Array.from({ length: size }, (_, i) => ({
+    ...common,
+    txId: unwrap(parseTxId(`tx-${i}`)),
+    value: unwrap(parseValue(BigInt(i))),
+  }));
+  return unwrap(openFrame(signFrame(votes, (message) => signatureOf(publicKey, message)))).votes;
+}
+
+const someVotes = fc
+  .oneof(fc.integer({ min: 1, max: 9 }), fc.integer({ min: 1, max: 256 }))
+  .chain((size) => fc.shuffledSubarray([...frameOf(size)], { minLength: 1 }));
+const byIndex = (votes: readonly SignedVote[]) =>
+  votes.toSorted((a, b) => a.proof.index - b.proof.index);
+
+test("any votes of a frame make one part, which gives each its proof back", () => {
+  forAll(100, someVotes, (votes) => {
+    const parts = framePartsOf(votes, verify);
+    expect(parts.map(votesOfPart)).toEqual([byIndex(votes)]);
+    // A copy is verified anew.
+    expect(parts.map((part) => isGenuinePart({ ...part }, set, verify))).toEqual([true]);
+    const verified = votes.map((one) => unwrap(verifyVote(one, set, verify)));
+    expect(framePartsOf(verified, verify)).toEqual(parts);
+  });
+});
+
+const FORGERIES: readonly ((signed: SignedVote) => SignedVote)[] = [
+  ({ vote, proof }) => {
+    const other = { ...vote, value: unwrap(parseValue(999n)) };
+    return { vote: other, proof: { ...proof, leaf: toBase64(encodeVote(other)) } };
+  },
+  ({ vote, proof }) => ({ vote, proof: { ...proof, index: proof.index + 1 } }),
+  ({ vote, proof }) => ({ vote, proof: { ...proof, index: -1 } }),
+  ({ vote, proof }) => ({ vote, proof: { ...proof, size: 1e15 } }),
+  ({ vote, proof }) => ({ vote, proof: { ...proof, path: toBase64(hash()) } }),
+  ({ vote, proof }) => ({ vote, proof: { ...proof, path: proof.path.replace(/^../, "AA") } }),
+];
+
+test("beside forged votes, the genuine parts hold just the votes that verify alone", () => {
+  forAll(
+    200,
+    someVotes,
+    fc.constantFrom(...FORGERIES),
+    fc.nat(),
+    fc.nat(1),
+    (votes, forge, at, replaces) => {
+      const i = at % votes.length;
+      const mixed = votes.toSpliced(i, replaces, ...votes.slice(i, i + 1).map(forge));
+      const genuine = framePartsOf(mixed, verify).filter((part) =>
+        isGenuinePart(part, set, verify),
+      );
+      expect(genuine.flatMap(votesOfPart)).toEqual(
+        byIndex(mixed.filter((one) => verifyVote(one, set, verify).ok)),
+      );
+    },
+  );
+});
+
+test("a part is genuine only under its charter, and only with its own path", () => {
+  const [part = expect.fail("there is one")] = framePartsOf(frameOf(5).slice(0, 4), verify);
+  expect(isGenuinePart(part, charterOf(3, 2), verify)).toBe(false);
+  for (const path of ["", "?", toBase64(new Uint8Array(32)), toBase64(new Uint8Array(64))])
+    expect(isGenuinePart({ ...part, path }, set, verify), path).toBe(false);
+});

@@ -1,0 +1,66 @@
+import { LogPace } from "@quorate/core";
+import { MODES, Modes } from "@quorate/ledger";
+import { type Clock, type Logger, type MetricsFactory, oneLabel } from "@quorate/ports";
+import { type Check, checkOf } from "../health/readiness.ts";
+
+export function ledgerMetrics(factory: MetricsFactory) {
+  return {
+    mode: factory.gauge({
+      name: "ledger_mode",
+      help: "1 for this process's mode. DEGRADED: it certifies nothing. SYNC_FV: it does again, since less than 30 s.",
+      ...oneLabel("mode", MODES),
+    }),
+  };
+}
+
+export interface HealthDependencies {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly metrics: MetricsFactory;
+}
+
+/** The ledger's mode, as logs, metrics and `/ready` show it. */
+export class LedgerHealth {
+  readonly #modes = new Modes();
+  readonly #deps: HealthDependencies;
+  readonly #metrics: ReturnType<typeof ledgerMetrics>;
+  readonly #pace = new LogPace();
+
+  constructor(dependencies: HealthDependencies) {
+    this.#deps = dependencies;
+    this.#metrics = ledgerMetrics(dependencies.metrics);
+  }
+
+  get isBroken(): boolean {
+    return this.#modes.isBroken;
+  }
+
+  fail(why: string): void {
+    const nowMs = this.#deps.clock.monotonicMs();
+    this.#modes.fail(nowMs, why);
+    if (this.#modes.problem !== null && this.#pace.isDue("failing", nowMs))
+      this.#deps.logger.warn("the ledger is not certified, votes go on", { reason: why });
+  }
+
+  break(why: string): void {
+    this.#modes.break(why);
+    if (this.#pace.isDue(why, this.#deps.clock.monotonicMs()))
+      this.#deps.logger.error("the ledger breaks an invariant, nothing is signed", { reason: why });
+  }
+
+  replayed(): void {
+    this.#modes.replayed();
+  }
+
+  succeed(): void {
+    this.#modes.succeed(this.#deps.clock.monotonicMs());
+  }
+
+  /** Advisory: one bad writer must not stop votes. It also sets the metric, and the server asks every 5 s. */
+  check(): Check {
+    const present = this.#modes.at(this.#deps.clock.monotonicMs());
+    for (const mode of MODES) this.#metrics.mode.set({ mode }, mode === present ? 1 : 0);
+    const { problem } = this.#modes;
+    return { ...checkOf("ledger", problem && `${present}: ${problem}`, present), advisory: true };
+  }
+}

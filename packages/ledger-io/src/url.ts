@@ -1,0 +1,62 @@
+import { get as getHttp, type IncomingMessage } from "node:http";
+import { get as getHttps } from "node:https";
+import { setTimeout as sleep } from "node:timers/promises";
+import { tileIn } from "@quorate/ledger";
+import type { LedgerFiles } from "@quorate/ports";
+import { ENTRY_BYTES_MAX } from "@quorate/tlog";
+
+const TIMEOUT_MS = 20_000;
+/** A stopped submitter still takes connections. The next source must get its turn soon. */
+const SILENCE_MS = 5_000;
+const BUSY_MS = 1_000;
+/** A policy of 100 trustees has 20 kB, and a tile of hashes 8 kB. */
+const OTHER_BYTES_MAX = 65_536;
+
+/**
+ * A ledger on a web server. It follows no redirect. Not by fetch, which costs a third of a node's start.
+ * @param url of a node or a submitter, or of any folder that holds the ledger's files
+ */
+export function ledgerAt(url: string): LedgerFiles {
+  const { origin, pathname, protocol } = new URL(url);
+  const name = `${origin}${pathname.replace(/\/(checkpoint)?$/, "") || "/ledger"}`;
+  const get = protocol === "https:" ? getHttps : getHttp;
+  const read = async (path: string, signal: AbortSignal, tries = 4): Promise<Uint8Array | null> => {
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const request = get(`${name}/${path}`, { signal, timeout: SILENCE_MS }, resolve)
+        .on("timeout", () => request.destroy(new Error("no answer in time")))
+        .on("error", reject)
+        .on("close", () => reject(new Error("the connection closed without an answer")));
+    });
+    const { tile } = tileIn(path) ?? {};
+    let room = tile?.level === "entries" ? tile.width * (2 + ENTRY_BYTES_MAX) : OTHER_BYTES_MAX;
+    const chunks: Buffer[] = [];
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      room -= chunk.length;
+      if (room < 0) throw new Error("the answer is too long");
+      chunks.push(chunk);
+    }
+    const { statusCode: status, headers } = response;
+    // Object stores answer 403 for a file that they lack.
+    if (status === 404 || (status === 403 && tile !== undefined)) return null;
+    if (status === 429 || status === 503) {
+      await sleep(BUSY_MS, undefined, { signal });
+      if (tries > 1) return await read(path, signal, tries - 1);
+    }
+    if (status !== 200) throw new Error(`HTTP ${status}`);
+    if (headers["content-type"]?.includes("html")) throw new Error("a web page has answered");
+    return Buffer.concat(chunks);
+  };
+  return {
+    name,
+    read: async (path, { signal } = {}) => {
+      const limit = AbortSignal.timeout(TIMEOUT_MS);
+      try {
+        return await read(path, signal ? AbortSignal.any([signal, limit]) : limit);
+      } catch (cause) {
+        signal?.throwIfAborted();
+        const why = limit.aborted ? "no answer in time" : cause instanceof Error && cause.message;
+        throw new Error(`${name}/${path} can't be read: ${why}`, { cause });
+      }
+    },
+  };
+}

@@ -1,0 +1,127 @@
+import { refuse } from "@quorate/api";
+import { toBase64 } from "@quorate/core";
+import {
+  headIn,
+  Outcomes,
+  type ReadEntry,
+  readText,
+  type Shard,
+  shardsOf,
+  txIdsOf,
+} from "@quorate/ledger";
+import type { LedgerFiles } from "@quorate/ports";
+import { formatProofFile, TILE_WIDTH } from "@quorate/tlog";
+
+/** One request reads so many entries or bytes at most: about a second of CPU. */
+const SCAN_MAX = 100_000;
+const SCAN_BYTES = 32_000_000;
+
+/** The certified entries at one moment. */
+export class Certified {
+  readonly note: string;
+  readonly shards: readonly Shard[];
+
+  private constructor(note: string, shards: readonly Shard[]) {
+    this.note = note;
+    this.shards = shards;
+  }
+
+  static async of(files: LedgerFiles): Promise<Certified> {
+    const note = (await readText(files, "checkpoint")) ?? "";
+    const head = headIn(note);
+    if (head === null) throw refuse("LEDGER_LACKS", { what: "certified checkpoint" });
+    return new Certified(note, await shardsOf(files, head));
+  }
+
+  /** A session is `YEAR`, or `YEAR:ID` for one transaction's part of that shard. */
+  session(name: string): Session {
+    const shard = this.shards.find(({ head }) => String(head.year) === name.slice(0, 4));
+    if (shard === undefined) throw refuse("LEDGER_LACKS", { what: `shard ${name.slice(0, 4)}` });
+    return new Session(shard, name.slice(5) || null);
+  }
+
+  /** For an id's newest decision before `to`, in the newest shard. `extra` holds the entry. */
+  async proofFile(txId: string, to = Infinity): Promise<string> {
+    const { year, size } = this.shards.at(-1)?.head ?? { year: 0, size: 0 };
+    const session = this.session(`${year}:${txId}`);
+    const end = Math.min(to, size);
+    let until = end;
+    while (until > Math.max(0, end - SCAN_MAX) && session.hasRoom) {
+      const from = until - 1 - ((until - 1) % TILE_WIDTH);
+      const { found } = await session.scan(from, until, Infinity, "decisions");
+      until = from;
+      const { index, bytes } = found.at(-1) ?? {};
+      if (index === undefined || bytes === undefined) continue;
+      const proof = await session.shard.read(index, (reader) => reader.inclusionProof(index));
+      return formatProofFile({ extra: bytes, index, proof, checkpoint: this.note });
+    }
+    const what = `decision of ${txId} among the certified entries from ${until} up to ${end}`;
+    throw refuse("LEDGER_LACKS", { what });
+  }
+}
+
+export class Session {
+  readonly shard: Shard;
+  readonly txId: string | null;
+  #bytes = 0;
+
+  constructor(shard: Shard, txId: string | null) {
+    this.shard = shard;
+    this.txId = txId;
+  }
+
+  get hasRoom(): boolean {
+    return this.#bytes < SCAN_BYTES;
+  }
+
+  /** The session's entries from `from` up to, and without, `to`. `next` is null when all were read. */
+  async scan(from: number, to: number, limit = Infinity, type: string | null = null) {
+    const end = Math.min(to, this.shard.head.size);
+    const words = [this.txId && `"${this.txId}"`, type && `"type":"${type}"`];
+    const found: ReadEntry[] = [];
+    let index = from;
+    while (index < Math.min(end, from + SCAN_MAX) && found.length < limit && this.hasRoom)
+      for (const bytes of (await this.shard.bundleFrom(index)).slice(0, end - index)) {
+        if (found.length === limit) break;
+        const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+        const mayFit = words.every((word) => word === null || text.includes(word));
+        const read = mayFit ? this.shard.parse(bytes, index) : null;
+        if (read !== null && this.#has(read)) found.push(read);
+        this.#bytes += bytes.length;
+        index++;
+      }
+    return { found, next: index < end ? index : null };
+  }
+
+  #has({ entry }: ReadEntry): boolean {
+    return this.txId === null || txIdsOf(entry.claim).some((txId) => txId === this.txId);
+  }
+
+  /** The fold of the entries from `from` up to and with `sequence`. */
+  async stateAt(sequence: number, from: number) {
+    const { year, size } = this.shard.head;
+    if (sequence >= size) throw refuse("LEDGER_LACKS", { what: `certified entry ${sequence}` });
+    const { found, next } = await this.scan(from, sequence + 1);
+    if (next !== null)
+      throw refuse("QUERY_INVALID", {
+        why: `one request reads only from ${from} up to ${next}: name a later from`,
+      });
+    const outcomes = new Outcomes();
+    const banned: string[] = [];
+    for (const { entry, index } of found) {
+      const { claim } = entry;
+      if (claim.type === "ban") banned.push(claim.peerId);
+      outcomes.apply(claim, { year, entry: index });
+    }
+    const own = [...outcomes.all].filter(([txId]) => txId === (this.txId ?? txId));
+    const transactions = own.map(([txId, { status, value, reason, entry }]) => ({
+      txId,
+      status,
+      value: value?.toString() ?? null,
+      reason,
+      entry,
+    }));
+    const root = toBase64(await this.shard.rootAt(sequence + 1));
+    return { sequence, root, transactions, banned: [...new Set(banned)] };
+  }
+}

@@ -1,0 +1,99 @@
+import { recordKeyOf, type TxId } from "@quorate/core";
+import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
+import type { Fold } from "./fold.ts";
+import type { Outcome } from "./outcomes.ts";
+import { LedgerError } from "./shard.ts";
+
+/** A ledger that has been replayed. */
+export interface Replayed {
+  readonly fold: Fold;
+  readonly outcomes: ReadonlyMap<TxId, Outcome>;
+  readonly anchors: readonly { size: number; root: string; year: number; entry: number }[];
+  readonly rootAt: (size: number) => Promise<string | null>;
+  readonly certifiedMs: number;
+  readonly hasGap: boolean;
+  readonly isCopy: boolean;
+  readonly remark: (text: string) => void;
+}
+
+/**
+ * Compares the contract's events with the ledger, both ways. The chain goes on while the ledger is
+ * read. So a record needs a decision only if it is no newer than one that the ledger calls final.
+ * @param before the chain as it was before the checkpoint was read
+ * @throws LedgerError
+ */
+export async function auditChain(
+  { fold, outcomes, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
+  chain: ContractEvents,
+  before: { readonly chainId: number; readonly block: bigint },
+  options: AbortOptions,
+): Promise<void> {
+  const { shard, charters, charterSeqs } = fold.state;
+  if (before.chainId !== shard.chainId)
+    throw new Error(`the endpoint has chain ${before.chainId}, and the ledger ${shard.chainId}`);
+  const end = { year: shard.year, entry: fold.size };
+  const wrong = (message: string, at: LedgerError["at"]) =>
+    new LedgerError({ invariant: "S1", message }, at);
+  const byKey = new Map<string, TxId>();
+  for (const txId of outcomes.keys()) byKey.set(recordKeyOf(shard.clusterId, txId), txId);
+  const seen = new Set<string>();
+  let unexplained: (ContractEvent & { readonly key: string }) | null = null;
+  let [finalBlock, anchoredSize] = [-1n, 0];
+  let laterAnchor: string | null = null;
+  const newest = await chain.look(options);
+  for await (const event of chain.read(shard.contract, newest.block, options)) {
+    if (event.kind === "advanced") seen.add(`charter ${event.fingerprint}`);
+    else if (event.kind === "anchored") {
+      const root = await rootAt(event.size);
+      anchoredSize = event.size;
+      if (root === null && event.block <= before.block)
+        laterAnchor = `the contract has anchored ${event.size} entries: the checkpoint is older`;
+      if (root !== null && root !== event.root)
+        throw wrong(`the contract has anchored another history of ${event.size} entries`, null);
+    } else {
+      const txId = byKey.get(event.key);
+      const outcome = txId && outcomes.get(txId);
+      if (outcome === undefined || outcome.value === null) {
+        unexplained ??= event;
+        continue;
+      }
+      if (outcome.value !== event.value)
+        throw wrong(`the contract holds ${event.value} for ${txId}`, outcome);
+      if (outcome.status !== "CONFIRMED") continue;
+      if (event.kind === "recorded") finalBlock = event.block;
+      seen.add(`final ${txId}`);
+      if ((outcome.submission ?? event.txHash) === event.txHash) seen.add(`hash ${txId}`);
+    }
+  }
+  if (!seen.has(`charter ${shard.charter}`))
+    throw new Error(
+      `the endpoint shows no deployment of ${shard.contract}: it lacks old events, or the first block to read is too late`,
+    );
+  if (laterAnchor !== null && !isCopy) throw wrong(laterAnchor, end);
+  if (laterAnchor !== null) remark(laterAnchor);
+  if (unexplained !== null && unexplained.block < finalBlock) {
+    const message = `no decision explains the record ${unexplained.key} of ${unexplained.txHash}`;
+    if (!hasGap) throw wrong(message, end);
+    remark(`${message}, nor perhaps later ones: a gap may have lost them`);
+  } else if (unexplained !== null)
+    remark(
+      `the contract has records from block ${unexplained.block} on that this checkpoint lacks`,
+    );
+  const lacks = (message: string, at: LedgerError["at"]): Error =>
+    newest.timeMs < certifiedMs
+      ? new Error(`${message}, but its newest block is older than the checkpoint: try again`)
+      : wrong(message, at);
+  for (const [i, { fingerprint }] of [...charters.values()].entries())
+    if (!seen.has(`charter ${fingerprint}`))
+      throw lacks("the chain has no such charter", { ...end, entry: charterSeqs[i] ?? 0 });
+  for (const [txId, outcome] of outcomes)
+    if (outcome.status === "CONFIRMED" && !seen.has(`final ${txId}`))
+      throw lacks(`the chain has no such delivery of ${txId}`, outcome);
+    else if (outcome.status === "CONFIRMED" && !seen.has(`hash ${txId}`))
+      remark(
+        `entry ${outcome.entry} of shard ${outcome.year} names a wrong transaction for ${txId}`,
+      );
+  // Each root is verified, so a later anchor covers an earlier one.
+  for (const anchor of anchors)
+    if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
+}

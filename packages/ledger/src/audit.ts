@@ -1,0 +1,348 @@
+import {
+  type Bytes32,
+  bytesToHex,
+  equalBytes,
+  type FramePart,
+  isGenuinePart,
+  isRecord,
+  ok,
+  parseJson,
+  sha256,
+  type TxId,
+  toBase64,
+  type Value,
+} from "@quorate/core";
+import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
+import { type Policy, verifyCheckpoint } from "@quorate/tlog";
+import { auditChain } from "./audit-chain.ts";
+import { MANIFEST, manifestOf, originOf, policyOf } from "./documents.ts";
+import { type Crypto, Fold, type Invariant } from "./fold.ts";
+import { Outcomes } from "./outcomes.ts";
+import {
+  headIn,
+  LedgerError,
+  type ReadEntry,
+  readText,
+  replayIn,
+  type Shard,
+  shardsOf,
+} from "./shard.ts";
+
+export interface AuditOptions extends AbortOptions {
+  /** Whose signatures the auditor trusts. They count besides those that the ledger's charter asks for. */
+  readonly policy?: Policy | undefined;
+  /** The first charter's fingerprint, from a source that the auditor trusts. */
+  readonly charter?: Bytes32 | undefined;
+  /** A copy that has passed an audit before. The ledger must extend it. */
+  readonly since?: LedgerFiles | undefined;
+  readonly chain?: ContractEvents | undefined;
+  /** The files are a copy of some day, so the contract may have later anchors. */
+  readonly isCopy?: boolean | undefined;
+  readonly onProgress?: (entries: number, total: number) => void;
+}
+
+/** The first divergence, in the shape of a discard receipt. An auditor has no key, so it is not signed. @see nocturne §7.1 */
+export interface Finding {
+  /** Of the entry as it was served. Null if it could not be read. */
+  readonly eventHash: string | null;
+  readonly reason: string;
+  readonly context: {
+    readonly sessionId: string | null;
+    readonly attemptedSequence: number | null;
+    readonly violatedInvariant: Invariant;
+  };
+}
+
+export interface AuditReport {
+  /** UNFINISHED says nothing for the ledger, and nothing against it. */
+  readonly verdict: "PASS" | "FAIL" | "UNFINISHED";
+  readonly problem: string | null;
+  readonly receipt: Finding | null;
+  readonly checkpoint: { year: number; size: number; root: string; timeMs: number } | null;
+  /** The first charter's fingerprint. */
+  readonly charter: Bytes32 | null;
+  /** The entries that were replayed, by type. */
+  readonly entries: Readonly<Record<string, number>>;
+  /** The ids that these entries decide or abort. */
+  readonly ids: number;
+  /** What the ledger says aloud, and what this audit could not verify. */
+  readonly remarks: readonly string[];
+}
+
+/** A result must be final so soon. A replaced charter counts for a day, and then the submitter aborts. */
+export const FINALITY_MS = 2 * 86_400_000;
+const REMARKS_MAX = 100;
+
+/** Replays a ledger from its first entry, and trusts none of its files. Rejects only when aborted. @see nocturne §9, appendix B */
+export async function audit(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
+  const run = new Audit(files, options, crypto);
+  const error = await run.all().then(
+    () => null,
+    (thrown: unknown) => (thrown instanceof Error ? thrown : new Error(String(thrown))),
+  );
+  options.signal?.throwIfAborted();
+  const failure = error instanceof LedgerError ? error : null;
+  const report: AuditReport = {
+    verdict: error === null ? "PASS" : failure === null ? "UNFINISHED" : "FAIL",
+    problem: error?.message ?? null,
+    receipt: failure && (await run.receiptOf(failure)),
+    checkpoint: run.checkpoint,
+    charter: run.fold.isEmpty ? null : run.fold.state.shard.charter,
+    entries: run.entries,
+    ids: run.outcomes.all.size,
+    remarks: run.remarks,
+  };
+  return { report, outcomes: run.outcomes.all };
+}
+
+class Audit {
+  readonly fold: Fold;
+  readonly outcomes = new Outcomes();
+  readonly entries: Record<string, number> = {};
+  readonly remarks: string[] = [];
+  checkpoint: AuditReport["checkpoint"] = null;
+  readonly #files: LedgerFiles;
+  readonly #options: AuditOptions;
+  readonly #crypto: Crypto;
+  #shards: readonly Shard[] = [];
+  readonly #anchors: { size: number; root: string; year: number; entry: number }[] = [];
+  readonly #remarked = new Map<string, number>();
+  #placedResults = 0;
+  #early: FramePart[] = [];
+  /** The median time of its votes, for each result that is not final. One trustee's clock can't move it far. */
+  readonly #decidedMs = new Map<TxId, number>();
+  /** Of ids without a result. The fold forgets, and the writer can make it. */
+  readonly #votes = new Map<
+    TxId,
+    { readonly value: Value; readonly issuedAtMs: number | null }[]
+  >();
+
+  constructor(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
+    this.#files = files;
+    this.#options = options;
+    this.#crypto = crypto;
+    this.fold = new Fold(crypto);
+  }
+
+  async all(): Promise<void> {
+    const [files, options] = [this.#files, this.#options];
+    // Before the checkpoint: whatever these two name must be in the ledger by then.
+    const chainBefore = await options.chain?.look(options);
+    const manifest = await readText(files, MANIFEST, options);
+    const note = await readText(files, "checkpoint", options);
+    if (note === null) throw new Error(`${files.name} has no certified checkpoint`);
+    const head = headIn(note);
+    if (head === null) throw new Error(`the file "checkpoint" of ${files.name} is no ledger's`);
+    this.#shards = await shardsOf(files, head, options);
+    await this.#replay(manifest);
+    const known = await this.#compare().catch((error: unknown) => {
+      // The ledger's own files have passed, so the earlier copy is at fault.
+      throw error instanceof LedgerError && error.isDamage ? new Error(error.message) : error;
+    });
+    const timeMs = this.#verifySignatures(note, { year: head.year, entry: known });
+    this.checkpoint = { year: head.year, size: head.size, root: toBase64(head.root), timeMs };
+    this.#verifyFinality(timeMs);
+    const ledger = {
+      fold: this.fold,
+      outcomes: this.outcomes.all,
+      anchors: this.#anchors,
+      rootAt: (size: number) => this.#rootAt(size),
+      certifiedMs: timeMs,
+      hasGap: "gap" in this.entries,
+      isCopy: options.isCopy === true,
+      remark: (text: string) => this.#remark(text, "the chain"),
+    };
+    for (const { size, root, ...at } of this.#anchors)
+      if ((await this.#rootAt(size)) !== root)
+        throw new LedgerError({ invariant: "S1", message: "it anchors another history" }, at);
+    if (options.chain && chainBefore) await auditChain(ledger, options.chain, chainBefore, options);
+    else
+      this.#remark("the chain was not read, so final results and anchors are the trustees' word");
+  }
+
+  async #replay(manifest: string | null): Promise<void> {
+    const named = parseJson(manifest ?? "", MANIFEST, ok);
+    const stated = named.ok && isRecord(named.value) ? named.value : {};
+    let isManifestVerified = false;
+    const total = this.#shards.reduce((sum, { head }) => sum + head.size, 0);
+    let done = 0;
+    for (const shard of this.#shards)
+      for await (const read of shard.entries(0)) {
+        const at = { year: shard.head.year, entry: read.index };
+        replayIn(
+          shard,
+          read,
+          (entry, bytes) => this.fold.replay(entry, bytes) ?? this.outcomes.apply(entry.claim, at),
+        );
+        this.#note(read, at);
+        if (stated["entry"] === at.entry && stated["shard"] === at.year) {
+          isManifestVerified = policyOf(this.fold) !== null && manifestOf(this.fold) === manifest;
+          const message = "the manifest does not follow from the entries up to here";
+          if (!isManifestVerified) throw new LedgerError({ invariant: "RULES", message }, at);
+        }
+        this.#options.onProgress?.(++done, total);
+      }
+    for (const [txId, outcome] of this.outcomes.all)
+      if (this.outcomes.undecided.has(txId)) {
+        const message = `${txId} is final, and has no decision`;
+        throw new LedgerError({ invariant: "RULES", message }, outcome);
+      }
+    if (this.#placedResults > 0)
+      this.#remark(`${this.#placedResults} results follow a gap: no trustee has seen their order`);
+    if (!isManifestVerified)
+      this.#remark("the manifest was not verified: it is missing, or names no certified entry");
+  }
+
+  #note({ entry: { claim, json, placed } }: ReadEntry, at: { year: number; entry: number }): void {
+    const where = (): string => `entry ${at.entry} of shard ${at.year}`;
+    const { charter } = this.#options;
+    this.entries[claim.type] = (this.entries[claim.type] ?? 0) + 1;
+    if (claim.type === "votes") this.#count(claim.part);
+    else if (claim.type === "early") this.#early.push(claim.part);
+    else if (claim.type === "charter") {
+      const set = claim.charter.charter;
+      const due = this.#early.filter((part) => isGenuinePart(part, set, this.#crypto.verify));
+      this.#early = this.#early.filter(({ votes: [vote] }) => vote.epoch > set.epoch);
+      for (const part of due) this.#count(part, true);
+      if (due.length > 0)
+        this.#remark(
+          `${where()} is a charter that follows its votes: their violations and aborts may have no entry`,
+          "charters",
+        );
+    } else if (claim.type === "decisions") {
+      const fields = [json["decisions"]].flat().filter(isRecord);
+      for (const [i, { txId, value }] of claim.decisions.entries()) {
+        if (value === null) continue;
+        const votes = this.#votes.get(txId) ?? [];
+        this.#votes.delete(txId);
+        if (placed) this.#placedResults++;
+        // A ledger that is turned on late begins with old votes.
+        const times = votes.flatMap((vote) =>
+          vote.value === value ? (vote.issuedAtMs ?? []) : [],
+        );
+        if (times.length > 0)
+          this.#decidedMs.set(txId, Math.max(medianOf(times), this.fold.state.shard.timeMs));
+        if (fields[i]?.["disputed"] === true || votes.some((vote) => vote.value !== value))
+          this.#remark(
+            `${where()}: ${txId} has t votes, and was claimed despite dissent`,
+            "dissent",
+          );
+      }
+    } else if (claim.type === "final")
+      for (const { txId } of claim.results) this.#decidedMs.delete(txId);
+    else if (claim.type === "anchor")
+      this.#anchors.push({ size: claim.size, root: claim.root, ...at });
+    else if (claim.type === "gap") this.#remark(`${where()} is a gap: ${claim.reason}`, "gaps");
+    else if (claim.type === "shard" && charter !== undefined && claim.charter !== charter) {
+      const message = `its first charter is ${claim.charter}, and you named another`;
+      throw new LedgerError({ invariant: "RULES", message }, at);
+    }
+  }
+
+  /** @param isEarly such votes may be repeated at will, so their times do not count */
+  #count({ votes }: FramePart, isEarly = false): void {
+    for (const { txId, value, issuedAtMs } of votes) {
+      if ((this.outcomes.all.get(txId)?.value ?? null) !== null) continue;
+      if (!this.#votes.has(txId)) this.#votes.set(txId, []);
+      this.#votes.get(txId)?.push({ value, issuedAtMs: isEarly ? null : issuedAtMs });
+    }
+  }
+
+  /** @returns the first entry of the newest shard that the earlier copy lacks */
+  async #compare(): Promise<number> {
+    const { since } = this.#options;
+    if (since === undefined) return 0;
+    const old = headIn((await readText(since, "checkpoint", this.#options)) ?? "");
+    if (old === null) throw new Error(`${since.name} has no checkpoint of a ledger`);
+    for (const theirs of await shardsOf(since, old, this.#options)) {
+      const { year, size } = theirs.head;
+      const ours = this.#shards.find(({ head }) => head.year === year);
+      const isSame = async (count: number): Promise<boolean> =>
+        ours !== undefined &&
+        count <= ours.head.size &&
+        equalBytes(await ours.rootAt(count), await theirs.rootAt(count));
+      if (await isSame(size)) continue;
+      let [same, different] = [0, size];
+      while (different - same > 1) {
+        const middle = Math.floor((same + different) / 2);
+        [same, different] = (await isSame(middle)) ? [middle, different] : [same, middle];
+      }
+      const message =
+        same < (ours?.head.size ?? 0)
+          ? `${since.name} has another entry here, so there are two histories`
+          : `${since.name} has this entry, so the audited checkpoint is the older one`;
+      throw new LedgerError({ invariant: "S1", message }, { year, entry: same });
+    }
+    return old.year === this.fold.state.shard.year ? old.size : 0;
+  }
+
+  /** @returns the median of the cosigners' times, in ms */
+  #verifySignatures(note: string, at: LedgerError["at"]): number {
+    const { policy, charter } = this.#options;
+    const origin = originOf(this.fold.state.shard);
+    const verifyBy = (rules: Policy | null, whose: string) => {
+      const verified = rules && verifyCheckpoint(note, rules, this.#crypto.verify);
+      if (verified?.ok) return verified.value;
+      const why = verified?.error.message ?? "the ledger names no writer or no charter";
+      const message = `the checkpoint is not certified by ${whose}: ${why}`;
+      throw new LedgerError({ invariant: "S2", message }, at);
+    };
+    const { signers } = verifyBy(policyOf(this.fold), "the ledger's charter");
+    // A policy names the writer's key with one year's origin, and holds for the others too.
+    const logs = policy?.logs.map(({ key }) => ({
+      key: { ...key, name: key.name.replace(/(?<=\/ledger\/)\d{4}$/, origin.slice(-4)) },
+    }));
+    if (policy && logs) verifyBy({ ...policy, logs }, "your policy");
+    else if (charter === undefined)
+      this.#remark("you named no policy and no charter, so any cluster's ledger would pass");
+    const times = signers.flatMap(({ timeSeconds }) => timeSeconds ?? []).map(Number);
+    return 1_000 * medianOf(times);
+  }
+
+  #verifyFinality(certifiedMs: number): void {
+    for (const [txId, votedMs] of this.#decidedMs) {
+      const outcome = this.outcomes.all.get(txId);
+      if (outcome?.status !== "SUBMITTED" || certifiedMs - votedMs <= FINALITY_MS) continue;
+      const message = `${txId} is neither final nor aborted two days after its votes`;
+      throw new LedgerError({ invariant: "L1", message }, outcome);
+    }
+  }
+
+  /** The root that an anchor of so many entries has. Null if the ledger is shorter. */
+  async #rootAt(size: number): Promise<string | null> {
+    let rest = size;
+    for (const shard of this.#shards) {
+      if (rest <= shard.head.size) return `0x${bytesToHex(await shard.rootAt(rest))}`;
+      rest -= shard.head.size;
+    }
+    return null;
+  }
+
+  /** Each kind has a limit of its own, or a trustee's dissent could crowd out a gap. */
+  #remark(text: string, kind = "others"): void {
+    const count = this.#remarked.get(kind) ?? 0;
+    this.#remarked.set(kind, count + 1);
+    if (count < REMARKS_MAX) this.remarks.push(text);
+    else if (count === REMARKS_MAX) this.remarks.push(`further remarks on ${kind} are left out`);
+  }
+
+  async receiptOf({ at, invariant, message }: LedgerError): Promise<Finding> {
+    const shard = this.#shards.find(({ head }) => head.year === at?.year);
+    const [bytes] =
+      at && shard && at.entry < shard.head.size
+        ? await shard.bundleFrom(at.entry).catch(() => [])
+        : [];
+    return {
+      eventHash: bytes === undefined ? null : `sha256:${bytesToHex(sha256(bytes))}`,
+      reason: message,
+      context: {
+        sessionId: at && String(at.year),
+        attemptedSequence: at?.entry ?? null,
+        violatedInvariant: invariant,
+      },
+    };
+  }
+}
+
+const medianOf = (numbers: readonly number[]): number =>
+  numbers.toSorted((a, b) => a - b)[Math.floor((numbers.length - 1) / 2)] ?? 0;

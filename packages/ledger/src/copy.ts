@@ -1,0 +1,241 @@
+import { assert, equalBytes, fromBase64, type Result, toBase64, type TxId } from "@quorate/core";
+import type {
+  AbortOptions,
+  LedgerAppend,
+  LedgerFiles,
+  LedgerHead,
+  LedgerPosition,
+  LedgerStore,
+} from "@quorate/ports";
+import {
+  appendEntries,
+  decodeTile,
+  EMPTY_TAIL,
+  formatCheckpoint,
+  formatPolicy,
+  headOf,
+  resumeTail,
+  TILE_WIDTH,
+  tileAt,
+  tilePath,
+} from "@quorate/tlog";
+import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
+import type { Claim, Place } from "./entry.ts";
+import { type Admitted, type Crypto, Fold } from "./fold.ts";
+import { LedgerError, type ReadEntry, replayIn, Shard, type ShardHead, shardsOf } from "./shard.ts";
+
+/** Another process has written to the same store. */
+export class StaleLedgerError extends Error {
+  override readonly name = "StaleLedgerError";
+}
+
+/** A follower that has seen the commits itself. */
+interface Inspector {
+  /** Takes its next claim, if it has one and `fits` says so. That entry is then not even parsed. */
+  takeIf(fits: (place: Place) => boolean): (Place & { readonly claim: Claim }) | null;
+  /** Verifies any other entry further than the rules do. It may return the claim that the entry must follow from. */
+  inspect(read: ReadEntry, shard: Shard): Promise<Claim | undefined>;
+}
+
+/**
+ * A process's own ledger: the fold, the tree's edge, and the entries that wait to be stored.
+ * One caller at a time. After a LedgerError that is no damage, load it again.
+ */
+export class LedgerCopy {
+  readonly fold: Fold;
+  readonly #store: LedgerStore;
+  #stored: LedgerHead | null = null;
+  #tail = EMPTY_TAIL;
+  #waiting: Admitted[] = [];
+  #waitingBytes = 0;
+  /** What `#fetchRecent` has computed for the entries up to `last`. */
+  #hashed: (ReturnType<typeof appendEntries> & { last: Uint8Array | undefined }) | null = null;
+  /** Until then, the stored manifest may be of entries that were given up. */
+  #hasWritten = false;
+
+  private constructor(store: LedgerStore, crypto: Crypto) {
+    this.#store = store;
+    this.fold = new Fold(crypto);
+  }
+
+  /** Replays the stored entries that still count, each verified against the stored root. @throws LedgerError */
+  static async load(store: LedgerStore, crypto: Crypto, options: AbortOptions = {}) {
+    const copy = new LedgerCopy(store, crypto);
+    copy.#stored = await store.head(options);
+    if (copy.#stored === null || copy.head === null) return copy;
+    const { size, kept, oldest } = copy.#stored;
+    const shard = new Shard(store, copy.head, options);
+    for (const index of kept.filter((seq) => seq < oldest))
+      copy.fold.resume((await shard.entry(index)).entry);
+    for await (const { entry } of shard.entries(oldest)) copy.fold.resume(entry);
+    copy.#tail = await shard.read(size - 1, resumeTail);
+    return copy;
+  }
+
+  /** Of the stored entries. Null while there are none. */
+  get head(): ShardHead | null {
+    if (this.#stored === null) return null;
+    const { year, size, root } = this.#stored;
+    return { year, size, root: fromBase64(root) ?? new Uint8Array() };
+  }
+
+  /** The first claim that the stored entries have not judged. */
+  get next(): LedgerPosition {
+    return this.#stored?.next ?? this.fold.cursor;
+  }
+
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  /** Enough entries wait for one write. */
+  get isFull(): boolean {
+    return this.#waitingBytes >= WRITE_BYTES;
+  }
+
+  /** The text to sign. It covers stored entries only. @see nocturne §5.1.1 S2 */
+  checkpoint(): string {
+    const { head } = this;
+    assert(head !== null, "only stored entries are signed");
+    const origin = originOf({ ...this.fold.state.shard, year: head.year });
+    return formatCheckpoint({ origin, ...head });
+  }
+
+  /** Whether the stored tree begins with this one. Only for the present shard. */
+  async includes(other: ShardHead, options: AbortOptions = {}): Promise<boolean> {
+    const { head } = this;
+    if (head?.year !== other.year || other.size > head.size) return false;
+    const shard = new Shard(this.#store, head, options);
+    const root = other.size === head.size ? head.root : await shard.rootAt(other.size);
+    return equalBytes(root, other.root);
+  }
+
+  /** Takes the claim's entry, if the fold admits one. */
+  offer(claim: Claim, place: Place): Result<Admitted, string> {
+    assert(claim.type !== "shard" || this.waiting === 0, "a shard is stored before the next");
+    const admitted = this.fold.admit(claim, place);
+    if (admitted.ok) this.#keep(admitted.value);
+    return admitted;
+  }
+
+  /** The waiting entries as one write. Call `stored` once that is durable, and offer nothing before. */
+  stage(next = this.fold.cursor): { readonly append: LedgerAppend; readonly stored: () => void } {
+    const { fold } = this;
+    const [{ year }, { oldest }] = [fold.state.shard, fold.state];
+    const entries = this.#waiting.map(({ bytes }) => bytes);
+    const before = year === this.#stored?.year ? this.#tail : EMPTY_TAIL;
+    const isHashed = this.#hashed?.last === entries.at(-1);
+    const { tail, files: tiles } = (isHashed && this.#hashed) || appendEntries(before, entries);
+    const { size, root } = headOf(tail.frontier);
+    assert(size === fold.size, "the tree has the entries of the fold");
+    const head = { year, size, root: toBase64(root), kept: fold.kept, oldest, next };
+    const isDue = !this.#hasWritten || manifestEntry(fold) >= before.frontier.size;
+    const policy = isDue ? policyOf(fold) : null;
+    const documents = new Map<string, string>();
+    if (policy) documents.set("policy", formatPolicy(policy)).set(MANIFEST, manifestOf(fold));
+    const decided = new Map<TxId, LedgerAppend["decided"][number]>();
+    const finalized: TxId[] = [];
+    for (const { claim } of this.#waiting)
+      if (claim.type === "final") finalized.push(...claim.results.map(({ txId }) => txId));
+      else if (claim.type === "decisions")
+        for (const { txId, value } of claim.decisions)
+          if (value !== null) decided.set(txId, { txId, value });
+    const expected = this.#stored;
+    return {
+      append: { expected, head, tiles, documents, decided: [...decided.values()], finalized },
+      stored: () => {
+        [this.#hasWritten, this.#hashed] = [true, null];
+        [this.#stored, this.#tail, this.#waiting, this.#waitingBytes] = [head, tail, [], 0];
+      },
+    };
+  }
+
+  /** Stores the waiting entries. It can be repeated after a failure. @throws StaleLedgerError */
+  async flush(options: AbortOptions = {}): Promise<void> {
+    if (this.waiting === 0) return;
+    const { append, stored } = this.stage();
+    if ((await this.#store.append(append, options)) === "stale")
+      throw new StaleLedgerError(`another process writes the ledger in ${this.#store.name}`);
+    stored();
+  }
+
+  /**
+   * Fetches, replays and stores all entries up to a head. After a failure it goes on where it was.
+   * @throws LedgerError if that tree does not begin with this one, or has a wrong entry
+   */
+  async follow(source: LedgerFiles, target: ShardHead, options: AbortOptions, own?: Inspector) {
+    await this.flush(options);
+    const { head } = this;
+    const shards = await shardsOf(source, target, { ...options, fromYear: head?.year });
+    const [first] = shards;
+    const recent = await this.#fetchRecent(source, target, options);
+    if (head !== null && recent === null && !(await beginsWith(first, head))) {
+      const message = `the checkpoint does not extend the ${head.size} entries of shard ${head.year} that are stored here`;
+      throw new LedgerError({ invariant: "S1", message }, null);
+    }
+    for (const shard of shards) {
+      const start = shard === first ? (head?.size ?? 0) : 0;
+      for await (const [from, run] of recent ? [[start, recent] as const] : shard.runs(start)) {
+        for (const [i, bytes] of run.entries()) {
+          const index = from + i;
+          const taken = index > 0 ? own?.takeIf((place) => standsAt(bytes, index, place)) : null;
+          const read = taken
+            ? { entry: { ...taken, seq: index, json: {} }, bytes, index }
+            : shard.parse(bytes, index);
+          const claim = taken?.claim ?? (await own?.inspect(read, shard)) ?? read.entry.claim;
+          replayIn(shard, read, (entry) =>
+            this.fold.replay({ ...entry, claim }, bytes, this.#keep),
+          );
+        }
+        if (this.isFull) await this.flush(options);
+      }
+      await this.flush(options);
+    }
+  }
+
+  /**
+   * Fetches a few new entries, and verifies them by the own tree against the target's root. That needs no
+   * tile of hashes, and hashes nothing twice. Null if there are too many, or they don't fit.
+   */
+  async #fetchRecent(source: LedgerFiles, target: ShardHead, options: AbortOptions) {
+    const [before, { size }] = [this.#tail, this.#tail.frontier];
+    if (target.year !== this.#stored?.year || target.size > size + RECENT_MAX) return null;
+    const entries: Uint8Array[] = [];
+    for (let room = 4 * WRITE_BYTES; size + entries.length < target.size; ) {
+      const from = size + entries.length;
+      const tile = tileAt("entries", from, target.size);
+      const bytes = tile && (await source.read(`${target.year}/${tilePath(tile)}`, options));
+      const items = bytes ? decodeTile(tile, bytes).items : [];
+      room -= bytes?.length ?? 0;
+      if (items.length !== tile?.width || room < 0) return null;
+      // Copies, or each would keep its whole bundle in memory.
+      for (const item of items.slice(from % TILE_WIDTH)) entries.push(new Uint8Array(item));
+    }
+    const appended = appendEntries(before, entries);
+    const { root, size: reached } = headOf(appended.tail.frontier);
+    if (reached !== target.size || !equalBytes(root, target.root)) return null;
+    this.#hashed = { ...appended, last: entries.at(-1) };
+    return entries;
+  }
+
+  readonly #keep = (admitted: Admitted): void => {
+    this.#waiting.push(admitted);
+    this.#waitingBytes += admitted.bytes.length;
+  };
+}
+
+/** Whether an entry begins as the fold begins the one of this place. */
+function standsAt(bytes: Uint8Array, seq: number, { revision, step }: Place): boolean {
+  const start = `{"seq":${seq},"revision":${revision},"step":${step},"placed":false,`;
+  for (let i = 0; i < start.length; i++) if (bytes[i] !== start.charCodeAt(i)) return false;
+  return true;
+}
+
+/** Some seconds of a saturated cluster. They are held in memory at once. */
+const RECENT_MAX = 4 * TILE_WIDTH;
+const WRITE_BYTES = 2_000_000;
+
+export async function beginsWith(shard: Shard | undefined, old: ShardHead): Promise<boolean> {
+  if (shard?.head.year !== old.year || shard.head.size < old.size) return false;
+  return equalBytes(await shard.rootAt(old.size), old.root);
+}

@@ -1,0 +1,74 @@
+import { assert, type Charter, fromBase64, quorumOf, type Trustee } from "@quorate/core";
+import { formatKey, type NoteKey, type Policy } from "@quorate/tlog";
+import type { ClaimOf } from "./entry.ts";
+import type { Fold } from "./fold.ts";
+
+/** The first line of a shard's checkpoints. The fingerprint tells two clusters of one name apart. */
+export function originOf(shard: Pick<ClaimOf<"shard">, "clusterId" | "charter" | "year">): string {
+  return `quorate/${shard.clusterId}/${shard.charter.slice(2, 18)}/ledger/${shard.year}`;
+}
+
+/** A trustee cosigns with the key of its votes. Those sign messages that begin with a zero byte, so neither passes for the other. */
+export function cosignerKey({ nodeId, publicKey }: Trustee, { clusterId }: Charter): NoteKey {
+  return { type: "cosigner", name: `quorate/${clusterId}/${nodeId}`, publicKey };
+}
+
+/** Whose signatures certify the entries so far: the writer's, and q trustees' of the newest charter. Null before both are known. */
+export function policyOf({ state, charter }: Fold): Policy | null {
+  const publicKey = state.writer && fromBase64(state.writer.key);
+  if (charter === null || publicKey === null) return null;
+  // With a prefix, for a trustee may be called "none" or "trustees".
+  const witnesses = charter.trustees.map((trustee) => ({
+    name: `trustee:${trustee.nodeId}`,
+    key: cosignerKey(trustee, charter),
+  }));
+  const members = witnesses.map(({ name }) => name);
+  return {
+    logs: [{ key: { type: "log", name: originOf(state.shard), publicKey } }],
+    witnesses,
+    groups: [{ name: "trustees", threshold: quorumOf(charter), members }],
+    quorum: "trustees",
+  };
+}
+
+const INVARIANTS = {
+  S1: "□ ¬∃ e, f: e ≠ f ∧ (shard, seq)(e) = (shard, seq)(f)",
+  S2: "□ (certified(e) → committed(e) ∧ cosigned_by_q(e))",
+  S3: "□ (checkpoint(n) → contiguous_merkle_tree(0 … n−1))",
+  L1: "□ (decided(id) → ◇ (final(id) ∨ aborted(id)))",
+  L2: "□ (commit(e) < commit(f) ∧ ¬gap_between(e, f) → seq(e) < seq(f))",
+} as const;
+
+export const MANIFEST = "manifest.jsonld";
+
+/** The last entry that the manifest depends on. */
+export function manifestEntry({ state: { charterSeqs, writer, anchor } }: Fold): number {
+  return Math.max(charterSeqs.at(-1) ?? 0, writer?.seq ?? 0, anchor?.seq ?? 0);
+}
+
+/** JSON-LD that follows from the entries alone, so an auditor makes the same text. @see nocturne §10 */
+export function manifestOf(fold: Fold): string {
+  const [policy, { charter, state }] = [policyOf(fold), fold];
+  assert(policy !== null && charter !== null, "the ledger has a writer and a charter");
+  const { shard, anchor } = state;
+  const manifest = {
+    "@context": { "@vocab": "urn:quorate:ledger:v1:" },
+    "@id": `urn:${originOf(shard).replaceAll("/", ":")}`,
+    "@type": "Manifest",
+    version: "1.0.0",
+    shard: shard.year,
+    entry: manifestEntry(fold),
+    issued: new Date(shard.timeMs).toISOString(),
+    invariants: INVARIANTS,
+    charter: { first: shard.charter, epoch: charter.epoch, fingerprint: charter.fingerprint },
+    rules: { threshold: charter.threshold, ...charter.rules },
+    authorities: {
+      signing: policy.logs.map(({ key }) => formatKey(key)),
+      trustees: policy.witnesses.map(({ key }) => formatKey(key)),
+      quorum: quorumOf(charter),
+      finality: `eip155:${shard.chainId}:${shard.contract}`,
+    },
+    anchor: anchor && { size: anchor.size, root: anchor.root },
+  };
+  return `${JSON.stringify(manifest, null, 2)}\n`;
+}

@@ -1,0 +1,405 @@
+import {
+  assert,
+  assertNever,
+  type Charter,
+  charterToJson,
+  checkSuccessor,
+  type Epoch,
+  equalBytes,
+  err,
+  type FramePart,
+  framePartsOf,
+  isGenuinePart,
+  ok,
+  type PeerId,
+  parseEpoch,
+  type Recover,
+  type Result,
+  type TxId,
+  utf8,
+  type Value,
+  type Verify,
+  votesOfPart,
+} from "@quorate/core";
+import type { LedgerPosition } from "@quorate/ports";
+import { ENTRY_BYTES_MAX } from "@quorate/tlog";
+import {
+  type Claim,
+  type ClaimOf,
+  type Decision,
+  type Entry,
+  fieldsOfPart,
+  isBefore,
+  type Place,
+  parseEntry,
+  positionAfter,
+} from "./entry.ts";
+import {
+  type BanFact,
+  type Fact,
+  type Judged,
+  judgeBan,
+  judgeDecision,
+  judgeViolation,
+  type Known,
+} from "./rules.ts";
+
+/**
+ * The fold remembers so many votes and decisions. Any other entry counts as one. That bounds memory, and what a
+ * restart reads. The writer places older votes again where a decision needs them.
+ */
+export const WINDOW = 32_768;
+
+export interface Crypto {
+  readonly verify: Verify;
+  readonly recover: Recover;
+}
+
+/** Nocturne's invariants, or the voting rules. */
+export type Invariant = "S1" | "S2" | "S3" | "L1" | "L2" | "RULES";
+
+export interface Divergence {
+  readonly invariant: Invariant;
+  readonly message: string;
+}
+
+export interface Admitted {
+  readonly bytes: Uint8Array;
+  readonly claim: Claim;
+}
+
+type Kept<T extends Claim["type"]> = ClaimOf<T> & { readonly seq: number };
+
+/** What one shard's entries have led to. */
+class State {
+  readonly shard: ClaimOf<"shard">;
+  readonly charters = new Map<Epoch, Charter>();
+  readonly charterSeqs: number[] = [];
+  readonly bans = new Map<PeerId, BanFact>();
+  writer: Kept<"writer"> | null = null;
+  gap: (Kept<"gap"> & LedgerPosition) | null = null;
+  anchor: Kept<"anchor"> | null = null;
+  readonly facts = new Map<TxId, Fact[]>();
+  /** The ids of each remembered entry's facts, by its index. */
+  readonly window = new Map<number, readonly TxId[]>();
+  weight = 0;
+  /** The first entry that is remembered. */
+  oldest = 0;
+  evidence = "";
+
+  constructor(shard: ClaimOf<"shard">) {
+    this.shard = shard;
+  }
+}
+
+/**
+ * The ledger's rules, and its state as a fold over its entries. Pure and synchronous.
+ *
+ * The writer and the trustees offer it every claim, and keep the entries that it admits. An auditor
+ * offers it every entry, and it must admit all. So forged keys in etcd never reach the ledger, and
+ * can't make an audit fail. @see nocturne §4.2
+ */
+export class Fold {
+  /** Entries of the present shard. */
+  size = 0;
+  /** No later entry stands before it. */
+  cursor: LedgerPosition = { revision: 1, step: 0 };
+  #state: State | null = null;
+  readonly #crypto: Crypto;
+
+  constructor(crypto: Crypto) {
+    this.#crypto = crypto;
+  }
+
+  get isEmpty(): boolean {
+    return this.#state === null;
+  }
+
+  /** Only after the first entry. */
+  get state(): Readonly<State> {
+    assert(this.#state !== null, "the ledger has its first entry");
+    return this.#state;
+  }
+
+  /** The newest one. Its trustees certify the ledger. */
+  get charter(): Charter | null {
+    return [...(this.#state?.charters.values() ?? [])].at(-1) ?? null;
+  }
+
+  get lineage(): string {
+    return (this.state.gap ?? this.state.shard).lineage;
+  }
+
+  /** The entries that count beyond the window. `resume` needs them. */
+  get kept(): number[] {
+    const { charterSeqs, bans, writer, gap, anchor } = this.state;
+    const others = [...bans.values(), writer, gap, anchor].flatMap((one) => one?.seq ?? []);
+    return [0, ...charterSeqs, ...others].sort((a, b) => a - b);
+  }
+
+  /** @returns the entry and the part of the claim that it holds, or why there is none. Then nothing has changed. */
+  admit(offered: Claim, place: Place): Result<Admitted, string> {
+    const claim = "part" in offered ? this.#newOf(offered.part, place.placed) : offered;
+    if (claim === null) return err("the votes are recorded already");
+    const refusal = this.#refusalOf(claim, place);
+    if (refusal !== null) return err(refusal);
+    if (claim.type !== "decisions") return this.#enter(claim, place, this.#judge(claim));
+    // Each by itself, or a forged one would keep the others out.
+    const [decisions, fields, txIds] = [[] as Decision[], [] as unknown[], new Set<TxId>()];
+    let judged: Judged = err("it holds no decision");
+    for (const one of claim.decisions) {
+      judged = txIds.has(one.txId) ? err(`${one.txId} is named twice`) : this.judgeDecision(one);
+      if (!judged.ok) continue;
+      txIds.add(one.txId);
+      decisions.push(one);
+      fields.push(judged.value);
+    }
+    return this.#enter(
+      { ...claim, decisions },
+      place,
+      fields.length > 0 ? ok({ decisions: fields }) : judged,
+    );
+  }
+
+  judgeDecision(decision: Decision): Judged {
+    return judgeDecision(decision, this.#known(decision.txId));
+  }
+
+  #enter(claim: Claim, place: Place, judged: Judged): Result<Admitted, string> {
+    if (!judged.ok) return judged;
+    const seq = claim.type === "shard" ? 0 : this.size;
+    const { revision, step, placed } = place;
+    const json = { seq, revision, step, placed, type: claim.type, ...judged.value };
+    const bytes = utf8(JSON.stringify(json));
+    if (bytes.length > ENTRY_BYTES_MAX) return err("the entry is too long");
+    // Else one trustee could have an entry certified that stops every reader.
+    if (UNVERIFIED.has(claim.type) && !parseEntry(bytes).ok) return err("the entry is unreadable");
+    this.resume({ seq, revision, step, placed, claim, json });
+    return ok({ bytes, claim });
+  }
+
+  lacksCharterOf({ votes: [vote] }: FramePart): boolean {
+    return vote.epoch > (this.#state?.charters.size ?? 0);
+  }
+
+  /** Verifies the next entry. After a divergence this fold must not be used any more. */
+  replay(entry: Entry, bytes: Uint8Array, keep?: (admitted: Admitted) => void): Divergence | null {
+    const { seq, claim } = entry;
+    const expected = claim.type === "shard" ? 0 : this.size;
+    if (seq < expected) return { invariant: "S1", message: `it bears the used number ${seq}` };
+    if (seq > expected)
+      return { invariant: "S3", message: `it bears the number ${seq}, so entries are missing` };
+    if (this.#isTooEarly(claim, entry)) return { invariant: "L2", message: TOO_EARLY };
+    const own = this.admit(claim, entry);
+    if (!own.ok) return { invariant: "RULES", message: own.error };
+    if (!equalBytes(own.value.bytes, bytes))
+      return { invariant: "RULES", message: this.#differenceOf(claim, own.value.claim) };
+    keep?.({ bytes, claim: own.value.claim });
+    return null;
+  }
+
+  /** Takes an entry that was verified before. Give it the `kept` ones, then all from `state.oldest` on. */
+  resume(entry: Entry): void {
+    const { seq, claim, json } = entry;
+    if (claim.type === "shard") this.#state = new State(claim);
+    const state = this.#state;
+    assert(state !== null, "a shard begins with its own entry");
+    // A restart skips entries. The kept ones before have no facts.
+    if (seq !== this.size) {
+      state.window.clear();
+      [state.oldest, state.weight] = [seq, 0];
+    }
+    this.size = seq + 1;
+    this.cursor = positionAfter(entry);
+    state.evidence = claim.type === "evidence" ? claim.data : "";
+    const txIds: TxId[] = [];
+    const remember = (txId: TxId, fact: Fact): void => {
+      const facts = state.facts.get(txId);
+      if (facts === undefined) state.facts.set(txId, [fact]);
+      else facts.push(fact);
+      txIds.push(txId);
+    };
+    if ("part" in claim) {
+      const { part } = claim;
+      for (const [at, { txId, nodeId, epoch, value }] of part.votes.entries()) {
+        const peerId = state.charters.get(epoch)?.byNodeId.get(nodeId)?.peerId;
+        assert(claim.type === "early" || peerId !== undefined, "a vote follows its charter");
+        if (peerId === undefined) remember(txId, { type: "early", seq, value, part, at });
+        else remember(txId, { type: "vote", seq, value, part, at, nodeId, peerId, epoch });
+      }
+    } else if (claim.type === "decisions")
+      for (const { txId, value } of claim.decisions)
+        remember(txId, { type: "decision", seq, value });
+    else if (claim.type === "violation")
+      remember(claim.txId, { type: "violation", seq, peerId: claim.peerId, kind: claim.kind });
+    else if (claim.type === "ban") {
+      const epoch = parseEpoch(json["epoch"]);
+      state.bans.set(claim.peerId, { seq, epoch: epoch.ok ? epoch.value : null });
+    } else if (claim.type === "charter") {
+      state.charters.set(claim.charter.charter.epoch, claim.charter.charter);
+      state.charterSeqs.push(seq);
+    } else if (claim.type === "writer") state.writer = { ...claim, seq };
+    else if (claim.type === "gap") state.gap = { ...claim, seq, ...this.cursor };
+    else if (claim.type === "anchor") state.anchor = { ...claim, seq };
+    state.window.set(seq, txIds);
+    state.weight += Math.max(1, txIds.length);
+    while (state.weight > WINDOW) forgetOldest(state);
+  }
+
+  /** The votes that get an entry. Null if there are none. */
+  #newOf(part: FramePart, placed: boolean): Claim | null {
+    // All are kept, or the writer could hide a vote by placing its charter late.
+    if (!placed && this.lacksCharterOf(part)) return { type: "early", part };
+    const taken = new Map<TxId, Value[]>();
+    const isNew = part.votes.map(({ txId, nodeId, epoch, value }) => {
+      const facts = this.#state?.facts.get(txId) ?? [];
+      const values = taken.get(txId) ?? [];
+      if (values.length === 0)
+        for (const fact of facts)
+          if (fact.type === "vote" && fact.nodeId === nodeId && fact.epoch === epoch)
+            values.push(fact.value);
+      // Two values prove a double vote. A third is placed where a decision needs it.
+      if ((values.length > 1 && !placed) || values.includes(value)) return false;
+      taken.set(txId, [...values, value]);
+      return true;
+    });
+    if (!isNew.includes(false)) return { type: "votes", part };
+    const rest = isNew.includes(true) ? votesOfPart(part).filter((_, at) => isNew[at]) : [];
+    const [smaller] = framePartsOf(rest, this.#crypto.verify);
+    return smaller === undefined ? null : { type: "votes", part: smaller };
+  }
+
+  #differenceOf(offered: Claim, admitted: Claim): string {
+    const all = (claim: Claim) => (claim.type === "decisions" ? claim.decisions : []);
+    const refused = all(offered).find((one) => !all(admitted).includes(one));
+    const judged = refused && this.judgeDecision(refused);
+    return `the rules lead to other fields than it has${judged?.ok === false ? `: ${judged.error}` : ""}`;
+  }
+
+  #isTooEarly(claim: Claim, place: Place): boolean {
+    return claim.type !== "gap" && isBefore(place, this.cursor);
+  }
+
+  /** Why no such claim may stand at this place. */
+  #refusalOf(claim: Claim, place: Place): string | null {
+    const { placed, revision, step } = place;
+    if (this.#isTooEarly(claim, place)) return TOO_EARLY;
+    if (!placed && WRITERS_OWN.has(claim.type)) return "only the writer places such an entry";
+    if (claim.type === "shard") return null;
+    if (this.#state === null) return "a ledger begins with the entry of its shard";
+    // Else the writer could stand still in etcd's order, and trustees would never reach a dissent.
+    const { gap } = this.#state;
+    const isAtGap = gap?.revision === revision && gap.step === step;
+    const isMisplaced = placed && !isAtGap && needsItsCommit(claim);
+    return isMisplaced ? "only after a gap does the writer place such an entry" : null;
+  }
+
+  #judge(claim: Exclude<Claim, { type: "decisions" }>): Judged {
+    if (claim.type === "shard") return this.#judgeShard(claim);
+    const { state } = this;
+    switch (claim.type) {
+      case "votes": {
+        const set = state.charters.get(claim.part.votes[0].epoch);
+        const isGenuine = set !== undefined && isGenuinePart(claim.part, set, this.#crypto.verify);
+        return isGenuine ? ok(fieldsOfPart(claim.part)) : err("no trustee has signed these votes");
+      }
+      case "early":
+        return ok(fieldsOfPart(claim.part));
+      case "violation":
+        return judgeViolation(claim, this.#known(claim.txId), state.evidence);
+      case "ban":
+        return judgeBan(claim, this.#known(claim.txId));
+      case "charter":
+        return this.#judgeCharter(claim);
+      case "writer":
+        return claim.key === state.writer?.key ? err("it is the same key") : ok({ key: claim.key });
+      case "gap":
+        return ok({ lineage: claim.lineage, reason: claim.reason });
+      case "evidence":
+        return ok({ data: claim.data });
+      case "receipts": {
+        const { nodeId, runStartedAtMs, first, count, txIds, digest } = claim;
+        return ok({ nodeId, runStartedAtMs, first, count, txIds, digest });
+      }
+      case "final": {
+        const results = claim.results.map(({ txId, value }) => ({ txId, value: String(value) }));
+        return ok({ submission: claim.submission, results });
+      }
+      case "anchor": {
+        const { size, root, timeMs } = claim;
+        const isNew =
+          size > (state.anchor?.size ?? state.shard.before) &&
+          size <= state.shard.before + this.size;
+        return isNew ? ok({ size, root, timeMs }) : err("anchors must grow, and lie in this shard");
+      }
+      default:
+        return assertNever(claim);
+    }
+  }
+
+  #known(txId: TxId): Known {
+    const { facts, charters, bans } = this.state;
+    return { facts: facts.get(txId) ?? [], charters, bans, verify: this.#crypto.verify };
+  }
+
+  #judgeShard(claim: ClaimOf<"shard">): Judged {
+    const { year, clusterId, charter, chainId, contract, lineage, timeMs, before } = claim;
+    const last = this.#state?.shard;
+    const follows =
+      last === undefined
+        ? claim.previous === null && before === 0
+        : year > last.year &&
+          claim.previous?.year === last.year &&
+          claim.previous.size === this.size &&
+          before === last.before + this.size &&
+          lineage === this.lineage &&
+          SAME_FOR_EVER.every((field) => claim[field] === last[field]);
+    if (!follows) return err("the shard does not follow the one before");
+    const previous = claim.previous && {
+      year: claim.previous.year,
+      size: claim.previous.size,
+      root: claim.previous.root,
+    };
+    return ok({ year, clusterId, charter, chainId, contract, lineage, timeMs, previous, before });
+  }
+
+  #judgeCharter({ charter: signed }: ClaimOf<"charter">): Judged {
+    const { shard } = this.state;
+    const { fingerprint, clusterId, chainId } = signed.charter;
+    const current = this.charter;
+    const checked = current && checkSuccessor(current, signed, shard, this.#crypto.recover);
+    if (checked?.ok === false) return checked;
+    const isFirst =
+      fingerprint === shard.charter && clusterId === shard.clusterId && chainId === shard.chainId;
+    if (current === null && !isFirst) return err("it is not the cluster's first charter");
+    return ok({ fingerprint, charter: charterToJson(signed) });
+  }
+}
+
+const UNVERIFIED = new Set<Claim["type"]>(["early", "receipts", "evidence"]);
+const WRITERS_OWN = new Set<Claim["type"]>([
+  "shard",
+  "writer",
+  "charter",
+  "gap",
+  "final",
+  "anchor",
+]);
+/** No signature shows that it has happened. */
+const needsItsCommit = (claim: Claim): boolean =>
+  claim.type === "decisions" ||
+  claim.type === "receipts" ||
+  (claim.type === "violation" && claim.kind === "SILENT_FAILURE");
+const TOO_EARLY = "it was committed before the entry that it follows";
+const SAME_FOR_EVER = ["clusterId", "charter", "chainId", "contract"] as const;
+
+function forgetOldest(state: State): void {
+  const txIds = state.window.get(state.oldest) ?? [];
+  state.window.delete(state.oldest++);
+  state.weight -= Math.max(1, txIds.length);
+  for (const txId of txIds) {
+    const facts = state.facts.get(txId);
+    facts?.shift();
+    if (facts?.length === 0) state.facts.delete(txId);
+  }
+}

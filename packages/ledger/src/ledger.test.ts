@@ -1,0 +1,428 @@
+import {
+  encodeFrame,
+  LIMITS,
+  openFrame,
+  parseClusterId,
+  parseEpoch,
+  recordKeyOf,
+  type SignedVote,
+  toBase64,
+  unwrap,
+  utf8,
+} from "@quorate/core";
+import type { BanEntry, ContractEvent, LedgerFiles, LedgerStore } from "@quorate/ports";
+import {
+  addressOf,
+  minorityOffence,
+  nodeAt,
+  nodeVoteSigner,
+  signedEnvelope,
+  signedFrame,
+  testCluster,
+  txIdOf,
+  valueOf,
+  vote,
+} from "@quorate/testkit";
+import { describe, expect, test } from "vitest";
+import { audit } from "./audit.ts";
+import { claimsOf, voteClaims } from "./claims.ts";
+import { LedgerCopy } from "./copy.ts";
+import { type Claim, DECISIONS_MAX, type Decision, textOf } from "./entry.ts";
+import { WINDOW } from "./fold.ts";
+import { createMemoryLedgerStore } from "./memory-store.ts";
+import { Modes } from "./modes.ts";
+import { sampleLedger } from "./sample.ts";
+import { selfTest } from "./self-test.ts";
+
+const cluster = testCluster({ trustees: 5, threshold: 4 });
+const { set } = cluster;
+const SHARD = {
+  type: "shard",
+  clusterId: set.clusterId,
+  charter: set.fingerprint,
+  chainId: set.chainId,
+  contract: addressOf("11"),
+  lineage: "1",
+  timeMs: 0,
+} as const;
+
+async function begin() {
+  const store = createMemoryLedgerStore();
+  const copy = await LedgerCopy.load(store, cluster);
+  /** @returns the entry or its only decision, or why there is none */
+  const offer = (
+    claim: Claim,
+    to = copy,
+    placed = /shard|charter|gap/.test(claim.type),
+  ): unknown => {
+    const entry = to.offer(claim, { ...to.fold.cursor, placed });
+    if (!entry.ok) return entry.error;
+    const json = JSON.parse(textOf(entry.value.bytes));
+    return json.decisions?.length === 1 ? json.decisions[0] : json;
+  };
+  const open = (year: number): void => {
+    const previous = copy.head && { ...copy.head, root: toBase64(copy.head.root) };
+    offer({ ...SHARD, year, previous, before: previous?.size ?? 0 });
+    offer({ type: "charter", charter: { charter: set, signatures: [] } });
+  };
+  const cast = (txId: string, values: string): void => {
+    for (const [i, value] of [...values.matchAll(/./g)].entries())
+      offer(votes(vote(cluster, i, txId, Number(value[0]))));
+  };
+  open(2027);
+  return { store, copy, offer, open, cast };
+}
+
+const votes = (...signed: SignedVote[]): Claim =>
+  voteClaims(signed, cluster.verify)[0] ?? expect.fail("they have a claim");
+const claimsOfBan = (ban: BanEntry) =>
+  claimsOf([{ kind: "ban", peerId: ban.peerId, ban }], cluster.verify);
+const frameOf = (trustee: number, ...cast: { txId: string; value: number | bigint }[]) =>
+  unwrap(openFrame(signedFrame(cluster, trustee, cast))).votes;
+const decided = (...decisions: Decision[]): Claim => ({ type: "decisions", decisions });
+const resultOf = (txId: string, value: number): Decision => ({
+  txId: txIdOf(txId),
+  value: valueOf(value),
+  reason: null,
+});
+const result = (txId: string, value: number): Claim => decided(resultOf(txId, value));
+const silence = (txId: string): Claim =>
+  decided({ txId: txIdOf(txId), value: null, reason: "SILENT_FAILURE" });
+
+/** Another process replays all of it. */
+async function replayed(store: LedgerStore, copy: LedgerCopy): Promise<LedgerCopy> {
+  await copy.flush();
+  const other = await LedgerCopy.load(createMemoryLedgerStore(), cluster);
+  await other.follow(store, copy.head ?? expect.fail("it has entries"), {});
+  expect(other.checkpoint()).toBe(copy.checkpoint());
+  return other;
+}
+
+describe("the fold", () => {
+  test("a result needs t votes, comes once, and says if it was disputed", async () => {
+    const { store, copy, offer, cast } = await begin();
+    cast("few", "777");
+    cast("all", "77777");
+    cast("against", "77778");
+    expect(offer(result("few", 7))).toMatch(/too few votes/);
+    expect(offer(result("all", 7))).toMatchObject({ value: "7", disputed: false });
+    expect(offer(result("all", 7))).toMatch(/already/);
+    expect(offer(result("against", 7))).toMatchObject({ disputed: true });
+    await replayed(store, copy);
+  });
+
+  test("the writer places a decision only at a gap, and a third value only where it says so", async () => {
+    const { store, copy, offer, cast } = await begin();
+    for (const values of ["1", "2", "7777"]) cast("tx", values);
+    expect(offer(result("tx", 7))).toMatch(/too few votes/);
+    offer(votes(vote(cluster, 0, "tx", 7)), copy, true);
+    expect(offer(result("tx", 7), copy, true)).toMatch(/only after a gap/);
+    offer({ type: "gap", lineage: "1", reason: "lost" });
+    expect(offer(result("tx", 7), copy, true)).toMatchObject({ value: "7", disputed: true });
+    cast("later", "7777");
+    expect(offer(result("later", 7), copy, true)).toMatch(/only after a gap/);
+    await replayed(store, copy);
+  });
+
+  test("a frame's votes share an entry, and each counts once", async () => {
+    const { store, copy, offer, cast } = await begin();
+    cast("tx", "777");
+    const frame = frameOf(2, ...["tx", "a", "b", "b", "c"].map((txId) => ({ txId, value: 7 })));
+    expect(offer(votes(...frame))).toMatchObject({ txIds: ["a", "b", "c"], indexes: [1, 2, 4] });
+    expect(offer(votes(...frame))).toMatch(/recorded already/);
+    expect(offer(result("tx", 7))).toMatch(/too few votes/);
+    await replayed(store, copy);
+  });
+
+  test("a forged or repeated decision keeps no other one of its commit out", async () => {
+    const { store, copy, offer, cast } = await begin();
+    for (const txId of ["a", "b"]) cast(txId, "7777");
+    const claimed = ["a", "forged", "a", "b"].map((txId) => resultOf(txId, 7));
+    expect(offer(decided(...claimed))).toMatchObject({ decisions: [{ txId: "a" }, { txId: "b" }] });
+    expect(copy.stage().append.decided.map(({ txId }) => txId)).toEqual(["a", "b"]);
+    await replayed(store, copy);
+  });
+
+  test("the longest frame and the most decisions fit into an entry each", async () => {
+    const { store, copy, offer } = await begin();
+    const cast = Array.from({ length: LIMITS.votesPerFrameMax }, (_, i) => ({
+      txId: String(i).padEnd(128, "x"),
+      value: LIMITS.valueMax,
+    }));
+    for (const i of [0, 1, 2, 3])
+      expect(offer(votes(...frameOf(i, ...cast)))).toMatchObject({ size: cast.length, path: "" });
+    const changes = cast.map(
+      ({ txId, value }) => ({ kind: "claim", txId: txIdOf(txId), value: valueOf(value) }) as const,
+    );
+    expect(claimsOf(changes, cluster.verify).map((claim) => offer(claim))).toMatchObject([
+      { decisions: { length: DECISIONS_MAX } },
+      { decisions: { length: cast.length - DECISIONS_MAX } },
+    ]);
+    await replayed(store, copy);
+  });
+
+  test("a vote before its charter is kept, and its dissent counts", async () => {
+    const { store, copy, offer } = await begin();
+    await copy.flush();
+    const previous = copy.head && { ...copy.head, root: toBase64(copy.head.root) };
+    offer({ ...SHARD, year: 2028, previous, before: 2 });
+    expect(offer(votes(vote(cluster, 4, "tx", 8)))).toMatchObject({
+      type: "early",
+    });
+    offer({ type: "charter", charter: { charter: set, signatures: [] } });
+    for (const i of [0, 1, 2, 3]) offer(votes(vote(cluster, i, "tx", 7)));
+    expect(offer(result("tx", 7))).toMatchObject({ disputed: true });
+    await replayed(store, copy);
+  });
+
+  test("what nobody verifies gets an entry only if readers can read it", async () => {
+    const { store, copy, offer } = await begin();
+    const { vote: cast, proof } = vote(cluster, 0, "tx", 7);
+    const early = (signature: Uint8Array): Claim => {
+      const own = { ...cast, epoch: unwrap(parseEpoch(9)) };
+      return votes({ vote: own, proof: { ...proof, signature } });
+    };
+    expect(offer(early(new Uint8Array(3)))).toMatch(/unreadable/);
+    // Junk must not crowd out a genuine early vote.
+    for (let i = 0; i < 300; i++)
+      expect(offer(early(proof.signature))).toMatchObject({ type: "early" });
+    await replayed(store, copy);
+  });
+
+  test("a follower fetches only bundles for a few entries, and finds a changed one", async () => {
+    const { store, copy, cast } = await begin();
+    const follower = await replayed(store, copy);
+    cast("tx", "777");
+    await copy.flush();
+    const head = copy.head ?? expect.fail("it has entries");
+    const asked: string[] = [];
+    const source = (value: string): LedgerFiles => ({
+      name: "a mirror",
+      read: async (path) => {
+        asked.push(path);
+        const text = Buffer.from((await store.read(path)) ?? []).toString("latin1");
+        return Buffer.from(text.replace('["7"]', `["${value}"]`), "latin1");
+      },
+    });
+    await expect(follower.follow(source("8"), head, {})).rejects.toMatchObject({
+      isDamage: true,
+      at: { entry: 2 },
+    });
+    asked.length = 0;
+    await follower.follow(source("7"), head, {});
+    expect([asked, follower.checkpoint()]).toEqual([
+      ["2027/tile/entries/000.p/5"],
+      copy.checkpoint(),
+    ]);
+  });
+
+  test("an abort is one that decide makes, with decide's reason", async () => {
+    const { store, copy, offer, cast } = await begin();
+    for (const [txId, values] of Object.entries({
+      lone: "7",
+      late: "77",
+      ok: "7777",
+      split: "1234",
+    }))
+      cast(txId, values);
+    expect(offer(silence("lone"))).toMatch(/do not lead to an abort/);
+    expect(offer(silence("ok"))).toMatch(/do not lead to an abort/);
+    expect(offer(silence("late"))).toMatchObject({ reason: "SILENT_FAILURE" });
+    expect(offer(silence("split"))).toMatchObject({ reason: "SPLIT_VOTE" });
+    await replayed(store, copy);
+  });
+
+  test("a ban names its evidence by index, and can't be moved to another trustee", async () => {
+    const { store, copy, offer } = await begin();
+    const { ban } = minorityOffence(cluster, 4);
+    const { peerId } = nodeAt(cluster, 0);
+    const moved = claimsOfBan({ ...ban, peerId }).map((c) => offer(c));
+    expect(moved.slice(-2)).toEqual([expect.any(String), expect.any(String)]);
+    const own = claimsOfBan(ban).map((claim) => offer(claim));
+    expect(own.slice(-2)).toMatchObject([{ votes: [6, 2, 3, 4, 5] }, { violation: 7, epoch: 1 }]);
+    await replayed(store, copy);
+  });
+
+  test("a forged frame of the greatest length is proven by two entries", async () => {
+    const { store, copy, offer } = await begin();
+    const ids = Array.from({ length: LIMITS.votesPerFrameMax }, (_, i) =>
+      String(i).padEnd(128, "x"),
+    );
+    const frame = signedFrame(
+      cluster,
+      0,
+      ids.map((txId) => ({ txId, value: 1 })),
+    );
+    const data = encodeFrame({ ...frame, signature: new Uint8Array(64) });
+    const evidence = {
+      type: "INVALID_SIGNATURE",
+      envelope: signedEnvelope(cluster, 1, data),
+    } as const;
+    const { peerId, nodeId } = nodeAt(cluster, 1);
+    const ban = {
+      peerId,
+      nodeId,
+      reason: evidence.type,
+      grade: "PROOF",
+      bannedAtMs: 0,
+      evidence,
+    } as const;
+    expect(claimsOfBan(ban).map((claim) => offer(claim))).toMatchObject([
+      { type: "evidence" },
+      { type: "violation" },
+      { type: "ban", epoch: null },
+    ]);
+    await replayed(store, copy);
+  });
+
+  test("a restarted fold forgets and remembers as one that ran on", async () => {
+    const { store, copy, offer, cast } = await begin();
+    const { ban } = minorityOffence(cluster, 4);
+    const banning = claimsOfBan(ban);
+    for (const claim of banning) offer(claim);
+    cast("old", "7777");
+    cast("young", "7777");
+    const filler = Array.from({ length: 200 }, (_, i) => ({ txId: `filler-${i}`, value: 1 }));
+    offer(votes(...frameOf(0, ...filler)));
+    for (let i = 0; i < WINDOW - 207; i++) offer({ type: "evidence", data: "" });
+    await copy.flush();
+    const restarted = await LedgerCopy.load(store, cluster);
+    const claims = [result("old", 7), result("young", 7), ...banning];
+    const answers = claims.map((claim) => offer(claim));
+    expect(answers.slice(0, 2)).toMatchObject([expect.stringMatching(/too few/), { value: "7" }]);
+    expect(answers.at(-1)).toMatch(/banned already/);
+    expect(claims.map((claim) => offer(claim, restarted))).toEqual(answers);
+  });
+
+  test("a new year's shard binds the last one, and a follower gets both", async () => {
+    const { store, copy, open, cast } = await begin();
+    const follower = await replayed(store, copy);
+    cast("tx", "777");
+    await copy.flush();
+    open(2028);
+    await copy.flush();
+    await follower.follow(store, copy.head ?? expect.fail("it has entries"), {});
+    expect(follower.checkpoint()).toMatch(/\/2028\n2\n/);
+    expect(follower.fold.state.shard.before).toBe(5);
+  });
+});
+
+describe("the audit", () => {
+  const sample = () =>
+    sampleLedger({ transactions: 50, frameVotes: 25, signerOf: nodeVoteSigner }, cluster);
+
+  test("each planted change fails at its entry, and all invariants are among them", async () => {
+    const planted = await selfTest(await sample(), cluster);
+    expect(planted.filter(({ caught }) => !caught)).toEqual([]);
+    const broken = planted.map(({ receipt }) => receipt?.context.violatedInvariant);
+    expect([planted.length, new Set(broken).size]).toEqual([20, 6]);
+  });
+
+  test.each([
+    ["a missing file", "UNFINISHED", "2027/tile/entries/000.p/17", () => null],
+    ["a changed manifest", "FAIL", "manifest.jsonld", (text: string) => text.replace(": 4", ": 1")],
+    ["too few cosignatures", "FAIL", "checkpoint", (text: string) => text.replace(/.*\n.*\n$/, "")],
+  ])("%s is %s", async (_, verdict, changed, change) => {
+    const store = await sample();
+    const read = async (path: string) => {
+      const bytes = await store.read(path);
+      if (path !== changed || bytes === null) return bytes;
+      const text = change(textOf(bytes));
+      return text === null ? null : utf8(text);
+    };
+    expect((await audit({ name: "it", read }, {}, cluster)).report.verdict).toBe(verdict);
+  });
+
+  test("a charter that follows its votes is noted, and their dissent too, which crowds out no gap", async () => {
+    const disputed = Array.from({ length: 101 }, (_, i) => `disputed-${i}`);
+    const many = [7, 7, 7, 7, 8].map((value, i) =>
+      frameOf(i, ...disputed.map((txId) => ({ txId, value }))),
+    );
+    const store = createMemoryLedgerStore();
+    const copy = await LedgerCopy.load(store, cluster);
+    const claims: Claim[] = [
+      { ...SHARD, year: 2027, previous: null, before: 0 },
+      votes(vote(cluster, 4, "tx", 8)),
+      { type: "charter", charter: { charter: set, signatures: [] } },
+      ...[0, 1, 2, 3].map((i) => votes(vote(cluster, i, "tx", 7))),
+      result("tx", 7),
+      ...many.map((trustee) => votes(...trustee)),
+      decided(...disputed.map((txId) => resultOf(txId, 7))),
+      { type: "gap", lineage: "1", reason: "lost" },
+    ];
+    for (const claim of claims)
+      unwrap(
+        copy.offer(claim, { ...copy.fold.cursor, placed: /shard|charter|gap/.test(claim.type) }),
+      );
+    await copy.flush();
+    await store.put(
+      "checkpoint",
+      `${copy.checkpoint()}\n— nobody ${toBase64(new Uint8Array(68))}\n`,
+    );
+    const { remarks } = (await audit(store, {}, cluster)).report;
+    expect(remarks.join()).toMatch(
+      /entry 2 .* follows its votes.*entry 7 .* despite dissent.*left out.*is a gap/,
+    );
+  });
+
+  test("another cluster's ledger fails for an auditor who names the charter", async () => {
+    const { report } = await audit(await sample(), { charter: set.fingerprint }, cluster);
+    expect(report).toMatchObject({
+      verdict: "FAIL",
+      receipt: { context: { attemptedSequence: 0 } },
+    });
+  });
+
+  test("the contract's events are compared both ways", async () => {
+    const store = await sample();
+    const fingerprint = (await audit(store, {}, cluster)).report.charter ?? "0x";
+    const at = { block: 5n, txHash: "0x" } as const;
+    const record = (i: number, value = i): ContractEvent => {
+      const key = recordKeyOf(unwrap(parseClusterId("sample")), txIdOf(`sample-${i}`));
+      return { ...at, kind: "recorded", key, value: valueOf(value) };
+    };
+    const all = Array.from({ length: 50 }, (_, i) => record(i));
+    const problem = async (events: readonly ContractEvent[], timeMs = Infinity, isCopy = false) => {
+      const chain = {
+        look: async () => ({ chainId: 1, block: 9n, timeMs }),
+        async *read() {
+          yield* [{ ...at, kind: "advanced", epoch: 1, fingerprint } as const, ...events];
+        },
+      };
+      const { verdict, problem } = (await audit(store, { chain, isCopy }, cluster)).report;
+      return problem && `${verdict}: ${problem}`;
+    };
+    const anchor = (size: number) => ({ ...at, kind: "anchored", size, root: "0x" }) as const;
+    expect(await problem([...all, { ...record(50), block: 6n }])).toBeNull();
+    expect(await problem([{ ...record(50), block: 4n }, ...all])).toMatch(/no decision explains/);
+    expect(await problem(all.slice(1))).toMatch(/^FAIL.*no such delivery of sample-0/);
+    expect(await problem(all.slice(1), 0)).toMatch(/^UNFINISHED.*older than the checkpoint/);
+    expect(await problem(all.with(3, record(3, 4)))).toMatch(/holds 4 for sample-3/);
+    expect(await problem([...all, anchor(9)])).toMatch(/another history/);
+    expect(await problem([...all, anchor(9_999)])).toMatch(/checkpoint is older/);
+    expect(await problem([...all, anchor(9_999)], Infinity, true)).toBeNull();
+  });
+});
+
+describe("modes", () => {
+  test("failures must be many and last, and the way back has a quiet time", () => {
+    const modes = new Modes();
+    for (const ms of [0, 1, 2, 9_999]) modes.fail(ms, "slow");
+    expect(modes.at(9_999)).toBe("SYNC_WS");
+    modes.fail(10_000, "slow");
+    expect(modes.at(10_000)).toBe("DEGRADED");
+    modes.succeed(11_000);
+    modes.fail(20_000, "slow");
+    expect([49_999, 50_000].map((ms) => modes.at(ms))).toEqual(["SYNC_FV", "SYNC_WS"]);
+  });
+
+  test("a broken invariant counts at once, and ends only after a replay", () => {
+    const modes = new Modes();
+    modes.break("fork");
+    modes.succeed(1);
+    expect(modes.at(1)).toBe("DEGRADED");
+    modes.replayed();
+    modes.succeed(2);
+    expect(modes.at(2)).toBe("SYNC_FV");
+  });
+});

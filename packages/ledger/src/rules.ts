@@ -1,0 +1,227 @@
+import {
+  type AbortReason,
+  addViolation,
+  type Charter,
+  type Charters,
+  convictsMinority,
+  decide,
+  type Epoch,
+  type EvidenceGrade,
+  emptySnapshot,
+  err,
+  type FramePart,
+  isGenuinePart,
+  type NodeId,
+  ok,
+  type PeerId,
+  type Result,
+  type SignedVote,
+  type TxId,
+  type Value,
+  type Verify,
+  type ViolationType,
+  verifyEvidence,
+  votesOfPart,
+} from "@quorate/core";
+import type { ClaimOf, Decision } from "./entry.ts";
+
+/** A vote, by its place in a part. */
+interface Cast {
+  readonly seq: number;
+  readonly value: Value;
+  readonly part: FramePart;
+  readonly at: number;
+}
+
+export interface VoteFact extends Cast {
+  readonly type: "vote";
+  readonly nodeId: NodeId;
+  readonly peerId: PeerId;
+  readonly epoch: Epoch;
+}
+
+/** What the fold remembers of an entry about one id. */
+export type Fact =
+  | VoteFact
+  | (Cast & { readonly type: "early" })
+  | { readonly type: "decision"; readonly seq: number; readonly value: Value | null }
+  | {
+      readonly type: "violation";
+      readonly seq: number;
+      readonly peerId: PeerId;
+      readonly kind: ViolationType;
+    };
+
+export interface BanFact {
+  readonly seq: number;
+  /** The only charter under which it holds. Null: for ever. */
+  readonly epoch: Epoch | null;
+}
+
+/** All that a claim about one id is judged by. */
+export interface Known {
+  readonly facts: readonly Fact[];
+  readonly charters: Charters;
+  readonly bans: ReadonlyMap<PeerId, BanFact>;
+  readonly verify: Verify;
+}
+
+/** The fields of an entry, in their order. */
+export type Judged = Result<Readonly<Record<string, unknown>>, string>;
+
+const votesOf = (facts: readonly Fact[]): VoteFact[] =>
+  facts.filter((fact) => fact.type === "vote");
+const seqsOf = (facts: readonly Fact[]): number[] => facts.map(({ seq }) => seq);
+
+const opened = new WeakMap<FramePart, readonly SignedVote[]>();
+
+/** Only an id with dissent or an abort needs each vote with its own proof. */
+function signedOf({ part, at }: Cast): SignedVote | undefined {
+  if (!opened.has(part)) opened.set(part, votesOfPart(part));
+  return opened.get(part)?.[at];
+}
+
+/** The votes of each charter that has any, the newest charter first. */
+function byCharter({ facts, charters }: Known) {
+  const all = votesOf(facts);
+  return [...new Set(all.map(({ epoch }) => epoch))]
+    .sort((a, b) => b - a)
+    .flatMap((epoch) => charters.get(epoch) ?? [])
+    .map((set) => ({ set, votes: all.filter(({ epoch }) => epoch === set.epoch) }));
+}
+
+/** What `decide` makes of the recorded votes. Those that were cast under a ban count for nothing, as on every node. */
+function decideAgain(txId: TxId, set: Charter, known: Known, deadlinePassed: boolean) {
+  const inForce = [...known.bans].filter(([, { epoch }]) => (epoch ?? set.epoch) === set.epoch);
+  const bans = new Map<PeerId, EvidenceGrade>(
+    inForce.map(([peerId, { epoch }]) => [peerId, epoch === null ? "PROOF" : "OPINION"]),
+  );
+  const votes = new Map<NodeId, SignedVote>();
+  const violations = new Map<NodeId, Set<ViolationType>>();
+  for (const fact of known.facts) {
+    if (fact.type === "decision" || fact.type === "early") continue;
+    const nodeId = set.byPeerId.get(fact.peerId)?.nodeId;
+    if (nodeId === undefined) continue;
+    if (fact.type === "violation") addViolation(violations, nodeId, fact.kind);
+    else if (fact.epoch === set.epoch && !votes.has(nodeId)) {
+      const isMuted = bans.has(fact.peerId) && (known.bans.get(fact.peerId)?.seq ?? 0) < fact.seq;
+      const signed = isMuted ? undefined : signedOf(fact);
+      if (signed !== undefined) votes.set(nodeId, signed);
+    }
+  }
+  const snapshot = { ...emptySnapshot(txId), status: "COLLECTING", votes, violations } as const;
+  const input = { votes: [], nowMs: 0, deadlinePassed };
+  return decide(snapshot, input, { set, bans, verify: known.verify }).writes?.record ?? null;
+}
+
+/** The usual case, in which `decide` has nothing to find: t votes for the value under one charter, and no other fact. */
+function unopposedCharter(value: Value | null, { facts, charters, bans }: Known) {
+  const [first] = facts;
+  const set = first?.type === "vote" ? charters.get(first.epoch) : undefined;
+  const agrees = (fact: Fact): boolean =>
+    fact.type === "vote" &&
+    fact.value === value &&
+    fact.epoch === set?.epoch &&
+    !bans.has(fact.peerId);
+  return facts.length >= (set?.threshold ?? 1) && facts.every(agrees) ? set : undefined;
+}
+
+/**
+ * A result needs t votes under one charter. It is `disputed` if `decide` would not have taken it:
+ * a trustee can write its dissent between the submitter's last read and its claim. An abort is
+ * one that `decide` makes too. The writer's word counts only for the deadline.
+ */
+export function judgeDecision({ txId, value, reason }: Decision, known: Known): Judged {
+  const entry = ({ epoch }: { epoch: Epoch }, why: AbortReason | null, disputed = false) =>
+    ok({ txId, value: value?.toString() ?? null, reason: why, epoch, disputed });
+  const unopposed = unopposedCharter(value, known);
+  if (unopposed !== undefined) return entry(unopposed, null);
+  const before = known.facts.filter((fact) => fact.type === "decision");
+  const hasResult = before.some((one) => one.value !== null);
+  if (value === null ? before.at(-1)?.value === null : hasResult)
+    return err(`${txId} has this outcome already`);
+  const groups = byCharter(known);
+  for (const { set, votes } of groups) {
+    if (value !== null) {
+      const same = votes.filter((vote) => vote.value === value);
+      if (same.length < set.threshold) continue;
+      const dissents = (fact: Fact): boolean =>
+        fact.type === "early" &&
+        fact.value !== value &&
+        isGenuinePart(fact.part, set, known.verify);
+      const isAgreed = decideAgain(txId, set, known, false)?.value === value;
+      return entry(set, null, !isAgreed || known.facts.some(dissents));
+    }
+    const why = hasResult ? null : decideAgain(txId, set, known, reason === "SILENT_FAILURE");
+    if (why?.reason) return entry(set, why.reason);
+  }
+  // The submitter ends what no trustee can sign any more.
+  const replaced = groups.find(({ set }) => set.epoch < known.charters.size);
+  if (value === null && reason === "QUORUM_UNREACHABLE" && replaced)
+    return entry(replaced.set, reason);
+  return err(
+    value === null
+      ? `the votes on ${txId} do not lead to an abort`
+      : `${txId} has too few votes for the value ${value}`,
+  );
+}
+
+/** The votes that show a violation, or null if there are none. */
+function proofOf(kind: ViolationType, peerId: PeerId, known: Known): VoteFact[] | null {
+  const own = votesOf(known.facts).filter((vote) => vote.peerId === peerId);
+  const [first] = own;
+  const second = own.find(({ value }) => value !== first?.value);
+  if (kind === "DOUBLE_VOTING") return first && second ? [first, second] : null;
+  for (const { set, votes } of byCharter(known)) {
+    const cast = own.filter(({ epoch }) => epoch === set.epoch);
+    if (kind === "SILENT_FAILURE" && set.byPeerId.has(peerId) && cast.length === 0) return votes;
+    if (kind !== "MINORITY_VOTE" || !convictsMinority(set)) continue;
+    for (const [value, majority] of Map.groupBy(votes, (vote) => vote.value)) {
+      const dissent = cast.find((vote) => vote.value !== value);
+      if (dissent && majority.length >= set.threshold)
+        return [dissent, ...majority.slice(0, set.threshold)];
+    }
+  }
+  return null;
+}
+
+const nameOf = (peerId: PeerId, { charters }: Known): NodeId | null =>
+  [...charters.values()].flatMap((set) => set.byPeerId.get(peerId)?.nodeId ?? []).at(-1) ?? null;
+
+const recorded = ({ peerId, kind }: { peerId: PeerId; kind: ViolationType }, { facts }: Known) =>
+  facts.find((fact) => fact.type === "violation" && fact.peerId === peerId && fact.kind === kind);
+
+/** @param beginning the data of the entry before, if that is one of evidence */
+export function judgeViolation(claim: ClaimOf<"violation">, known: Known, beginning: string) {
+  const { txId, peerId, kind, envelope } = claim;
+  const accused = { txId, nodeId: nameOf(peerId, known), peerId, kind };
+  const unproven = err(`no evidence shows ${kind} by ${accused.nodeId ?? peerId} in ${txId}`);
+  if (recorded(claim, known)) return err("the violation is recorded already");
+  if (kind !== "INVALID_SIGNATURE") {
+    const votes = proofOf(kind, peerId, known);
+    return votes === null ? unproven : ok({ ...accused, votes: seqsOf(votes), envelope: null });
+  }
+  if (envelope === null) return unproven;
+  const { from, data, seqno, topic, signature } = envelope;
+  // Another trustee can write an entry of evidence just before, so the data is also tried alone.
+  const isProven = [...new Set([beginning + data, data])].some((whole) => {
+    const evidence = { type: kind, envelope: { ...envelope, data: whole } };
+    const found = verifyEvidence(evidence, known.charters, known.verify);
+    return found.ok && found.value.peerId === peerId && found.value.txId === txId;
+  });
+  const kept = { from, data, seqno, topic, signature };
+  return isProven ? ok({ ...accused, votes: [], envelope: kept }) : unproven;
+}
+
+/** A ban follows its violation, and only replaces one that ends sooner. */
+export function judgeBan(claim: ClaimOf<"ban">, known: Known): Judged {
+  const { txId, peerId, kind } = claim;
+  const violation = recorded(claim, known);
+  const epoch = kind === "MINORITY_VOTE" ? proofOf(kind, peerId, known)?.[0]?.epoch : null;
+  if (violation === undefined || epoch === undefined)
+    return err(`no violation supports the ban of ${peerId}`);
+  const before = known.bans.get(peerId);
+  if (before !== undefined && (before.epoch ?? Infinity) >= (epoch ?? Infinity))
+    return err(`${peerId} is banned already`);
+  return ok({ txId, nodeId: nameOf(peerId, known), peerId, kind, violation: violation.seq, epoch });
+}

@@ -1,0 +1,199 @@
+import { fromBase64, type Result } from "@quorate/core";
+import type { AbortOptions, LedgerFiles } from "@quorate/ports";
+import {
+  headOf,
+  LogReader,
+  parseCheckpoint,
+  parseNote,
+  type ReadError,
+  TILE_WIDTH,
+  type TreeHead,
+  tilePath,
+  tilesFor,
+} from "@quorate/tlog";
+import { type Entry, parseEntry, textOf } from "./entry.ts";
+import type { Divergence, Invariant } from "./fold.ts";
+
+/** A ledger breaks an invariant. Other errors say nothing against it. */
+export class LedgerError extends Error {
+  override readonly name = "LedgerError";
+  readonly code = "LEDGER";
+  readonly retryable = false;
+  readonly invariant: Invariant;
+  /** Null if no single entry is to blame. */
+  readonly at: { readonly year: number; readonly entry: number } | null;
+  /** The files contradict their checkpoint. Another source of the same ledger may be right. */
+  readonly isDamage: boolean;
+
+  constructor({ invariant, message }: Divergence, at: LedgerError["at"], isDamage = false) {
+    super(at === null ? message : `entry ${at.entry} of shard ${at.year}: ${message}`);
+    this.invariant = invariant;
+    this.at = at;
+    this.isDamage = isDamage;
+  }
+}
+
+/** The head of one year's tree. */
+export interface ShardHead extends TreeHead {
+  readonly year: number;
+}
+
+/** What a signed checkpoint says. Its signatures are not verified. */
+export function headIn(note: string): ShardHead | null {
+  const parsed = parseNote(note);
+  const checkpoint = parsed.ok ? parseCheckpoint(parsed.value.text) : parsed;
+  if (!checkpoint.ok || checkpoint.value.size === 0) return null;
+  const year = /\/ledger\/(\d{4})$/.exec(checkpoint.value.origin)?.[1];
+  return year === undefined ? null : { ...checkpoint.value, year: Number(year) };
+}
+
+type Extent = Pick<ShardHead, "year" | "size">;
+export const isLonger = (a: Extent, b: Extent | null): boolean =>
+  b === null || a.year > b.year || (a.year === b.year && a.size > b.size);
+
+export async function readText(files: LedgerFiles, path: string, options: AbortOptions = {}) {
+  const bytes = await files.read(path, options);
+  return bytes === null ? null : textOf(bytes);
+}
+
+/** Entries whose files are fetched at once. */
+const AHEAD = 3 * TILE_WIDTH;
+
+/** Reads one shard. Whatever it returns follows from the head's root. @throws LedgerError for a wrong file */
+export class Shard {
+  readonly head: ShardHead;
+  readonly #files: LedgerFiles;
+  readonly #options: AbortOptions;
+  readonly #reader: LogReader;
+  /** The files of the last read. Those above a bundle serve the next one too. */
+  #fetched = new Map<string, Uint8Array>();
+  /** Files of the next bundles, which are on their way. */
+  #ahead = new Map<string, Promise<Uint8Array | null>>();
+
+  constructor(files: LedgerFiles, head: ShardHead, options: AbortOptions = {}) {
+    this.head = head;
+    this.#files = files;
+    this.#options = options;
+    this.#reader = new LogReader(head, { get: (path) => this.#fetched.get(path) });
+  }
+
+  /** The entries from `index` to the end of its bundle. */
+  async bundleFrom(index: number): Promise<readonly Uint8Array[]> {
+    const bundle = await this.read(index, (reader) => reader.bundleAt(index));
+    return bundle.slice(index % TILE_WIDTH);
+  }
+
+  /** The entries in runs, each with the index of its first. */
+  async *runs(from: number, to = this.head.size) {
+    for (let index = from; index < to; ) {
+      this.#readAhead(index, Math.min(to, index + AHEAD));
+      const run = (await this.bundleFrom(index)).slice(0, to - index);
+      yield [index, run] as const;
+      index += run.length;
+    }
+    [this.#fetched, this.#ahead] = [new Map(), new Map()];
+  }
+
+  async *entries(from: number, to = this.head.size): AsyncGenerator<ReadEntry, void, void> {
+    for await (const [first, run] of this.runs(from, to))
+      for (const [i, bytes] of run.entries()) yield this.parse(bytes, first + i);
+  }
+
+  #readAhead(from: number, to: number): void {
+    const ahead = new Map<string, Promise<Uint8Array | null>>();
+    for (let index = from - (from % TILE_WIDTH); index < to; index += TILE_WIDTH)
+      for (const path of tilesFor(index, this.head.size).map(tilePath))
+        if (!ahead.has(path)) ahead.set(path, this.#fetch(path));
+    // A failure counts when its file is needed.
+    for (const bytes of ahead.values()) bytes.catch(() => {});
+    this.#ahead = ahead;
+  }
+
+  async #fetch(path: string): Promise<Uint8Array | null> {
+    const known = this.#fetched.get(path) ?? this.#ahead.get(path);
+    return await (known ?? this.#files.read(`${this.head.year}/${path}`, this.#options));
+  }
+
+  async entry(index: number): Promise<ReadEntry> {
+    const [bytes = new Uint8Array()] = await this.bundleFrom(index);
+    return this.parse(bytes, index);
+  }
+
+  parse(bytes: Uint8Array, index: number): ReadEntry {
+    const entry = parseEntry(bytes);
+    if (entry.ok) return { entry: entry.value, bytes, index };
+    throw this.fault({ invariant: "RULES", message: entry.error }, index);
+  }
+
+  /** The root over the first `size` entries, of at least one. */
+  async rootAt(size: number): Promise<Uint8Array> {
+    return headOf(await this.read(size - 1, (reader) => reader.frontierAt(size))).root;
+  }
+
+  fault(divergence: Divergence, entry: number, isDamage = false): LedgerError {
+    return new LedgerError(divergence, { year: this.head.year, entry }, isDamage);
+  }
+
+  /** Fetches the files around an entry, and then reads them. */
+  async read<T>(index: number, use: (reader: LogReader) => Result<T, ReadError>): Promise<T> {
+    const fetched = new Map<string, Uint8Array>();
+    const fetch = async (path: string): Promise<boolean> => {
+      const bytes = await this.#fetch(path);
+      if (bytes !== null) fetched.set(path, bytes);
+      return bytes !== null;
+    };
+    await Promise.all(
+      tilesFor(index, this.head.size).map(async (tile) => {
+        const isThere = await fetch(tilePath(tile));
+        if (!isThere && tile.width < TILE_WIDTH)
+          await fetch(tilePath({ ...tile, width: TILE_WIDTH }));
+      }),
+    );
+    this.#fetched = fetched;
+    const read = use(this.#reader);
+    if (read.ok) return read.value;
+    const { kind, path, entries } = read.error;
+    const file = `${this.head.year}/${path}`;
+    if (kind === "MISSING") throw new Error(`${this.#files.name} lacks the file ${file}`);
+    const message = `the files of ${this.#files.name} contradict the checkpoint (${file})`;
+    throw this.fault({ invariant: "S3", message }, entries.start, true);
+  }
+}
+
+export interface ReadEntry {
+  readonly entry: Entry;
+  readonly bytes: Uint8Array;
+  readonly index: number;
+}
+
+/** The shards that lead to a head, oldest first, from `fromYear` on. Each names the last head of the one before. */
+export async function shardsOf(
+  files: LedgerFiles,
+  head: ShardHead,
+  options: AbortOptions & { readonly fromYear?: number | undefined } = {},
+): Promise<Shard[]> {
+  const shard = new Shard(files, head, options);
+  if (head.year <= (options.fromYear ?? 0)) return [shard];
+  // By a reader of its own, which keeps no bundle: a forger may name thousands of years.
+  const { claim } = (await new Shard(files, head, options).entry(0)).entry;
+  const wrong = (message: string) => shard.fault({ invariant: "S3", message }, 0);
+  if (claim.type !== "shard" || claim.year !== head.year) throw wrong("it must open this shard");
+  if (claim.previous === null) return [shard];
+  const { year, size } = claim.previous;
+  const root = fromBase64(claim.previous.root);
+  if (year >= head.year || size === 0 || root === null) throw wrong("it names no earlier shard");
+  return [...(await shardsOf(files, { year, size, root }, options)), shard];
+}
+
+/** Replays an entry of a shard. Only the first one may open a shard. @throws LedgerError */
+export function replayIn(
+  shard: Shard,
+  { entry, bytes, index }: ReadEntry,
+  replay: (entry: Entry, bytes: Uint8Array) => Divergence | null,
+): void {
+  const divergence: Divergence | null =
+    (entry.claim.type === "shard") === (index === 0)
+      ? replay(entry, bytes)
+      : { invariant: "S1", message: "a shard is opened by its first entry, and by no other" };
+  if (divergence !== null) throw shard.fault(divergence, index);
+}
