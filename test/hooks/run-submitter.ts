@@ -4,6 +4,7 @@ import type { FaultPoint } from "./faults/fault-point.ts";
 import {
   type SendingPorts,
   withFaultPoints,
+  withLedgerFaultPoints,
   withProjectorFaultPoints,
 } from "./faults/faulty-ports.ts";
 import { takeHooks } from "./hooks.ts";
@@ -38,4 +39,5 @@ const faulty = (ports: SubmitterPorts, fault: FaultPoint): SubmitterPorts => ({
   ...ports,
   ...withFaultPoints(ports, fault),
   audit: withProjectorFaultPoints(ports.audit, fault),
+  ledger: withLedgerFaultPoints(ports.ledger, fault),
 });

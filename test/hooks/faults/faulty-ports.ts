@@ -135,6 +135,29 @@ export function withProjectorFaultPoints(audit: AuditLog, fault: FaultPoint): Au
   return around(audit, { append: "projector.append" }, fault, storeLoss);
 }
 
+const LEDGER_OPERATIONS = ["refill", "request", "publish", "anchor"] as const;
+/** With PROJECTOR_POINTS these lie around everything that the ledger's writer changes outside its process. */
+export const LEDGER_POINTS = LEDGER_OPERATIONS.flatMap((name) => [
+  `ledger.${name}.before`,
+  `ledger.${name}.after`,
+]);
+
+export function withLedgerFaultPoints(
+  ledger: SubmitterPorts["ledger"],
+  fault: FaultPoint,
+): SubmitterPorts["ledger"] {
+  if (ledger === undefined) return undefined;
+  const { files, exchange, sendAnchor } = ledger;
+  return {
+    ...ledger,
+    files: around(files, { append: "ledger.refill", put: "ledger.publish" }, fault, storeLoss),
+    exchange: around(exchange, { request: "ledger.request" }, fault, storeLoss),
+    sendAnchor:
+      sendAnchor &&
+      ((...args) => passing("ledger.anchor", fault, chainLoss, () => sendAnchor(...args))),
+  };
+}
+
 export const NODE_POINTS = [
   "commit.before",
   "commit.after",

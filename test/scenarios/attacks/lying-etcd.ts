@@ -4,6 +4,7 @@ import { judge, playAlone } from "../lib/attack/alone.ts";
 import { Intruder } from "../lib/attack/intruder.ts";
 import { type LyingEtcd, openLyingEtcd } from "../lib/attack/lying-etcd.ts";
 import { forADay, type Stage } from "../lib/attack/stage.ts";
+import { certifiedSize } from "../lib/check/ledger.ts";
 import { trusteesUpTo } from "../lib/cluster/cluster.ts";
 import type { Scenario } from "../lib/scenario.ts";
 
@@ -27,7 +28,10 @@ export const scenario: Scenario = {
     const liar = await openLyingEtcd(etcd.endpoints[0] ?? "", names, () => calls.next());
     context.atEnd(() => liar.close());
     const placeOf = (name: string) => ({ settings: [{ etcd: { hosts: [liar.urlFor(name)] } }] });
-    return await playAlone(context, { placeOf }, async (stage, truth) => {
+    return await playAlone(context, { placeOf, mayStop: true }, async (stage, truth) => {
+      const { hasLedger, submitter } = stage.cluster;
+      const isCertified = async () => (await certifiedSize(submitter.url)) > 0;
+      if (hasLedger) await stage.comes(isCertified, "the first checkpoint");
       liar.show(ATTACKER, "tale");
       const tale = await Intruder.enter(stage, [liar.urlFor(ATTACKER)]);
       await beginTale(truth, tale);

@@ -36,6 +36,7 @@ export const scenario: Scenario = {
       return { ...halves?.placeOf(name), env };
     };
     return await underLoad(context, { placeOf, unbundled: true }, async (scene) => {
+      halves?.reach(scene.cluster);
       await losing(scene, "messages lost");
       if (halves === null) scene.notRun.push(`messages only, no packets: ${reason}`);
       else {

@@ -21,6 +21,7 @@ export const scenario: Scenario = {
     const halves = await makeHalves(context);
     const placeOf = (name: string) => halves.placeOf(name);
     return await underLoad(context, { placeOf, protocol: LONG_DEADLINE }, async (scene) => {
+      halves.reach(scene.cluster);
       scene.remarks.push(
         "5 nodes have no halves of equal size: 3 and 2. All share one etcd, so gossip alone does not divide them",
       );

@@ -7,6 +7,7 @@ import { parseNodeId, parseTxId, parseValue, removeTrustee, unwrap } from "@quor
 import { appCommand, type LocalApp, startMisbehavingPeer } from "@quorate/localcluster";
 import { chromium } from "playwright-core";
 import { CHROMIUM } from "../../lib/chromium.ts";
+import { checkLedger } from "../lib/check/ledger.ts";
 import { forADay } from "../lib/attack/stage.ts";
 import { approveCharter } from "../lib/attack/approve-charter.ts";
 import type { Cluster } from "../lib/cluster/cluster.ts";
@@ -197,6 +198,7 @@ async function play(incident: Incident, context: ScenarioContext) {
     await end();
   }
   await comes("calm again", isCalm, endedMs);
+  problems.push(...(await checkLedger(cluster)));
   return { problems, detail };
 }
 

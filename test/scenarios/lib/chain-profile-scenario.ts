@@ -6,6 +6,7 @@ import type { ChainProfile } from "./chain-profile.ts";
 import { startBlocks } from "./chain-profile-blocks.ts";
 import { startProxy } from "./chain-profile-proxy.ts";
 import { readLogs } from "./check/find.ts";
+import { checkLedger } from "./check/ledger.ts";
 import type { Cluster } from "./cluster/cluster.ts";
 import { type Hex, jsonRpc, quantity, readQuantity } from "./json-rpc.ts";
 import type { Scenario, ScenarioContext } from "./scenario.ts";
@@ -89,6 +90,7 @@ async function play(name: string, profile: ChainProfile, context: ScenarioContex
     ...(results === values.size ? [] : [`${results} of ${values.size} results are on the chain`]),
     ...(paidRatio <= PAID_RATIO_MAX ? [] : [`it paid ${paidRatio} times what is needed`]),
     ...report.violations,
+    ...(await checkLedger(cluster)),
   ];
   const { refused } = proxy;
   return {

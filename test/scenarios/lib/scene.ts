@@ -4,6 +4,7 @@ import type { LocalApp, LocalNode } from "@quorate/localcluster";
 import { readPrefix } from "./check/etcd-gateway.ts";
 import { isQuiet } from "./check/find.ts";
 import type { CheckReport } from "./check/judge.ts";
+import { checkLedger } from "./check/ledger.ts";
 import type { Cluster, ClusterOptions } from "./cluster/cluster.ts";
 import type { OfferedTx, OpenLoad, OpenLoadOptions } from "./load/open-load.ts";
 import { type Course, Progress } from "./load/progress.ts";
@@ -251,6 +252,7 @@ export class Scene {
       accepted: new Map(loads.flatMap((load) => [...load.accepted])),
     });
     this.problems.push(...report.violations);
+    this.problems.push(...(await checkLedger(cluster)));
     return report;
   }
 }

@@ -5,6 +5,7 @@ import { waitUntil } from "@quorate/devkit";
 import { toFunctionSelector } from "viem";
 import { RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";
+import { checkLedger, type Forged } from "../check/ledger.ts";
 import { type ClusterOptions, preloading } from "../cluster/cluster.ts";
 import { DEFENCES_OUT, type Defence, noteOf } from "../cluster/defence.ts";
 import { type PeakMemory, watchPeakMemory } from "../cluster/peak-memory.ts";
@@ -49,7 +50,11 @@ export function alone({ name, summary, short = false, without, act, ...options }
 /** Plays such an attack on a cluster with something of its own. @param out defences that its processes are without */
 export async function playAlone(
   context: ScenarioContext,
-  { protocol, ...options }: Pick<ClusterOptions, "protocol" | "submitterSettings" | "placeOf">,
+  {
+    protocol,
+    mayStop,
+    ...options
+  }: Pick<ClusterOptions, "protocol" | "submitterSettings" | "placeOf"> & Forged,
   act: Alone["act"],
   out: readonly Defence[] = [],
 ): Promise<ScenarioOutcome> {
@@ -81,6 +86,9 @@ export async function playAlone(
   stage.problems.push(...stage.harms);
   judgeMemory(stage, peakMemory());
   await judge(stage);
+  const paid = stage.load.offered.map(({ txId }) => txId).filter((id) => id.startsWith("honest-"));
+  if (out.length === 0)
+    stage.problems.push(...(await checkLedger(stage.cluster, { paid, mayStop })));
   const { problems, notRun, figures, recovery } = stage;
   const detail = { ...figures, "after, ms": recovery };
   if (out.length === 0) return { problems, notRun, detail };

@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 
 interface HasPid {
   readonly pid: number | null;
@@ -16,10 +16,20 @@ function procFile({ pid }: HasPid, name: string): string {
 }
 
 /** User and system time of all threads of a process. NaN when it has ended, and without `/proc`. */
-export function cpuMsOf(process: HasPid): number {
+export const cpuMsOf = (process: HasPid): number => statMs(process, 11, 12);
+
+function statMs(process: HasPid, ...columns: number[]): number {
   const stat = procFile(process, "stat");
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) * TICK_MS;
+  return sum(columns.map((column) => Number(fields[column]))) * TICK_MS;
+}
+
+/** With its children, living or ended. PostgreSQL has one for each connection. */
+export function familyCpuMsOf(parent: HasPid): number {
+  const pids = readdirSync("/proc").map(Number).filter(Number.isInteger);
+  const isChild = (pid: number) => procFile({ pid }, "status").includes(`\nPPid:\t${parent.pid}\n`);
+  const living = pids.filter(isChild).map((pid) => familyCpuMsOf({ pid }) || 0);
+  return statMs(parent, 11, 12, 13, 14) + sum(living);
 }
 
 /** NaN when the process has ended, and without `/proc`. */

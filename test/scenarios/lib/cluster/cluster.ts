@@ -39,6 +39,8 @@ export interface ClusterOptions {
   readonly stepsDirectory?: string | null;
   /** Runs the apps from their source, for a preload that changes a module. A start takes four times as long. */
   readonly unbundled?: boolean;
+  /** Keeps a ledger, which is compared with the stores at the end. Default: whether SCENARIOS_LEDGER is 1. */
+  readonly ledger?: boolean;
 }
 
 export interface ClusterRequest extends ClusterOptions {
@@ -52,6 +54,7 @@ export interface ClusterRequest extends ClusterOptions {
 export interface Cluster extends LocalCluster {
   readonly servers: LocalServers;
   readonly threshold: number;
+  readonly hasLedger: boolean;
   /** Where its processes record their steps; null when they do not. */
   readonly stepsDirectory: string | null;
   /** For whoever looks past the product at what it stored. */
@@ -61,6 +64,8 @@ export interface Cluster extends LocalCluster {
   /** The submitter that leads, by its own metrics; null while none does. */
   leader(): Promise<LocalApp | null>;
 }
+
+export const LEDGER = process.env["SCENARIOS_LEDGER"] === "1";
 
 /** The ids of so many trustees. */
 export const trusteesUpTo = (count: number): readonly string[] =>
@@ -75,7 +80,9 @@ export const preloading = (module: string, env: Readonly<Record<string, string>>
 /** Keys, contract, trustee set, then all processes at once. @throws when one of them does not get ready */
 export async function startTestCluster(request: ClusterRequest): Promise<Cluster> {
   const { servers, directory, trustees = 5, threshold = 3, submitters = 1 } = request;
-  const { stepsDirectory = null } = request;
+  const { stepsDirectory = null, ledger = LEDGER } = request;
+  // Stand-ins for trustees sign no anchors.
+  const anchorMs = request.absent === "all" ? 86_400_000 : 20_000;
   const schema = `test_${request.clusterId.replaceAll("-", "_")}`;
   const deaths: LocalApp[] = [];
   const cluster = await startCluster({
@@ -86,6 +93,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     threshold,
     submitters: Math.max(1, submitters),
     withSubmitter: submitters > 0,
+    ledger: ledger ? { anchorMs } : undefined,
     rules: request.protocol ?? {},
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
     programOf: (app) => {
@@ -106,6 +114,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
   return Object.assign(cluster, {
     servers,
     threshold,
+    hasLedger: ledger,
     stepsDirectory,
     deaths,
     places: {

@@ -4,6 +4,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { AppPlace } from "@quorate/localcluster";
 import type { ScenarioContext } from "../scenario.ts";
+import { type Cluster, LEDGER } from "./cluster.ts";
 
 // Two halves of a network, each in a Linux network namespace of its own. Between them there is a bridge, over which nodes
 // gossip (in a third namespace, where no firewall of this machine has a say); from each half to this process there is a line of its own, over which it is asked, and reaches etcd through relays.
@@ -84,12 +85,24 @@ function wire(): void {
 
 /** Trustees 1 to 3 live in one half, the others in the second. All of it goes with the scenario. */
 export async function makeHalves(context: ScenarioContext) {
-  const { etcd } = await context.servers();
+  // As `underLoad` asks for them, or it would replace the servers behind the relays.
+  const { etcd, anvil } = await context.servers({ etcdMembers: context.short ? 1 : 3 });
   context.atEnd(async () => [...HALVES.map(namespaceOf), HUB].forEach(remove));
   wire();
   const relaysOf = (half: Half) =>
-    Promise.all(etcd.endpoints.map((endpoint) => openRelay(context, AT[half].host, endpoint)));
+    Promise.all(
+      etcd.endpoints.map((endpoint) => openRelay(context, AT[half].host, () => endpoint)),
+    );
   const relays = { a: await relaysOf("a"), b: await relaysOf("b") };
+  let submitter = "";
+  const relaysTo = async (target: () => string) => ({
+    a: await openRelay(context, AT.a.host, target),
+    b: await openRelay(context, AT.b.host, target),
+  });
+  const [toSubmitter, toChain] = [
+    await relaysTo(() => submitter),
+    await relaysTo(() => anvil.rpcUrl),
+  ];
   const iptables = (half: Half, words: string): string =>
     ip(`netns exec ${namespaceOf(half)} ${IPTABLES} ${words}`);
   return {
@@ -104,9 +117,19 @@ export async function makeHalves(context: ScenarioContext) {
           reachable: listen,
           api: { host: AT[half].line, port: 7_700 + number },
         },
-        settings: [{ etcd: { hosts: relays[half].map(({ url }) => url) } }],
+        settings: [
+          {
+            etcd: { hosts: relays[half].map(({ url }) => url) },
+            chain: { rpcUrls: [toChain[half].url] },
+            ledger: { sources: LEDGER ? [toSubmitter[half].url] : [] },
+          },
+        ],
         command: [IP, "netns", "exec", namespaceOf(half)],
       };
+    },
+    /** Lets the nodes fetch the ledger. */
+    reach(cluster: Cluster): void {
+      submitter = cluster.submitter.url;
     },
     /** While it is cut, no packet passes between the halves; nobody is told. */
     setGossip(how: "cut" | "whole"): void {
@@ -134,7 +157,7 @@ export async function makeHalves(context: ScenarioContext) {
 }
 
 /** Passes TCP connections on to a server of this machine, and can hold everything back. */
-async function openRelay(context: ScenarioContext, host: string, target: string) {
+async function openRelay(context: ScenarioContext, host: string, target: () => string) {
   const sockets = new Set<Socket>();
   let held = false;
   const join = (from: Socket, to: Socket): void => {
@@ -149,7 +172,8 @@ async function openRelay(context: ScenarioContext, host: string, target: string)
     if (held) from.pause();
   };
   const server = createServer((near) => {
-    const far = connect(Number(new URL(target).port), "127.0.0.1");
+    if (target() === "") return void near.destroy();
+    const far = connect(Number(new URL(target()).port), "127.0.0.1");
     join(near, far);
     join(far, near);
   });

@@ -8,13 +8,16 @@ import {
   emptySnapshot,
   hexToBytes,
   signingDigest,
+  toBase64,
   type TxId,
   type VerifiedVote,
 } from "@quorate/core";
+import { cosignerKey, parseRequest, rollCallBytes } from "@quorate/ledger";
 import type { TxCommit } from "@quorate/ports";
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import { createLogger, systemClock } from "@quorate/telemetry";
 import { nodeVerify, nodeVoteSigner, type TestCluster, votes } from "@quorate/testkit";
+import { cosignNote, formatNote, type Note, parseNote } from "@quorate/tlog";
 import { recordedTally } from "../../../hooks/steps/recorded-ports.ts";
 import { StepFile } from "../../../hooks/steps/step-file.ts";
 import type { Cluster } from "./cluster.ts";
@@ -107,10 +110,37 @@ export async function standInForTrustees(cluster: Cluster) {
         await store.answer(id, certifier.address, signature, { signal });
       }
   }
+  let [answered, cosigned]: (string | null)[] = [];
+  /** Cosigns without verifying. The harness audits the ledger at the end. */
+  async function cosignAsked(): Promise<void> {
+    const text = await bare.readRequest({ signal });
+    const request = parseRequest(text ?? "");
+    if (!request.ok || text === answered) return;
+    const { rollCall: word } = request.value;
+    cosigned = request.value.checkpoint ?? cosigned;
+    const note = parseNote(cosigned ?? "");
+    for (const { nodeId, signer, trustee } of members.nodes) {
+      const sign = (message: Uint8Array) => signer.sign(message);
+      const cosign = ({ text, signatures }: Note): string => {
+        const own = cosignNote(
+          text,
+          cosignerKey(trustee, set),
+          sign,
+          Math.floor(Date.now() / 1_000),
+        );
+        return formatNote({ text, signatures: [...signatures, own] });
+      };
+      const checkpoint = note.ok ? cosign(note.value) : null;
+      const rollCall = word && toBase64(sign(rollCallBytes(word, checkpoint)));
+      await bare.reply(nodeId, JSON.stringify({ checkpoint, anchor: null, rollCall }), { signal });
+    }
+    answered = text;
+  }
   const signing = (async () => {
     while (!signal.aborted) {
       // etcd is away for a while in some scenarios, and at the end for good.
       await signAsked().catch(() => {});
+      if (cluster.hasLedger) await cosignAsked().catch(() => {});
       await sleep(SIGN_EVERY_MS);
     }
   })();

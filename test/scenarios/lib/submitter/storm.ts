@@ -5,6 +5,7 @@ import { prng, type SeededRandom } from "@quorate/testkit";
 import { Pool } from "pg";
 import { hookedProgram, programAt } from "../../../hooks/program.ts";
 import { readPrefix } from "../check/etcd-gateway.ts";
+import { checkLedger } from "../check/ledger.ts";
 import { isQuiet } from "../check/find.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import type { Decided } from "../cluster/trustees.ts";
@@ -165,7 +166,8 @@ export async function openStormGround(context: ScenarioContext, firstSeed: numbe
         values: new Map(trustees.decided.map(({ txId, value }) => [txId, value.toString()])),
         foreignHashes: weather.foreignHashes,
       });
-      const problems = problemsOf(report.violations, sentOtherwise);
+      const ledger = await checkLedger(cluster);
+      const problems = problemsOf([...report.violations, ...ledger], sentOtherwise);
       if (problems.length > 0) say(`seed ${seed}: ${problems.join("; ")}\n${await crew.tails()}`);
       const named = [...weather.counts].map(([kind, n]) => [`weather ${kind}`, n]);
       const { bans: _, ...counted } = report.figures;
@@ -195,6 +197,7 @@ export async function openStormGround(context: ScenarioContext, firstSeed: numbe
       threshold: 4,
       absent: "all",
       submitters: 0,
+      ...(mutant && { ledger: false }),
       // A mutant's steps are not the model's, and that is for its scenario to see.
       ...(mutant && { stepsDirectory: join(context.directory, "mutant-steps") }),
       submitterSettings: {

@@ -1,0 +1,173 @@
+import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
+import { verifyEd25519 } from "@quorate/crypto-sodium";
+import { verifyOnce } from "@quorate/engine";
+import { type AuditOptions, audit } from "@quorate/ledger";
+import { ledgerAt } from "@quorate/ledger-io";
+import type { LedgerFiles } from "@quorate/ports";
+import { createLedgerDatabase, createPool } from "@quorate/store-postgres";
+import { memoryLogger, realClock } from "@quorate/testkit";
+import { Client } from "pg";
+import type { Cluster } from "../cluster/cluster.ts";
+import { within } from "../within.ts";
+import { readPrefixes } from "./etcd-gateway.ts";
+import type { Places } from "./find.ts";
+
+/** An entry, with the fields that are compared. */
+export interface Entry {
+  readonly type: string;
+  readonly nodeId: string;
+  readonly peerId: string;
+  readonly decisions?: readonly { readonly txId: string; readonly value: string | null }[];
+  readonly txIds: readonly string[];
+  readonly values: readonly string[];
+  readonly results: readonly { readonly txId: string; readonly value: string }[];
+}
+
+/** A node's or a submitter's URL, or a store. */
+type Source = string | LedgerFiles;
+
+async function fileAt(source: Source, path: string): Promise<Buffer> {
+  if (typeof source !== "string") return Buffer.from((await source.read(path)) ?? []);
+  return Buffer.from(await (await fetch(`${source}/ledger/${path}`)).arrayBuffer());
+}
+
+async function headAt(source: Source) {
+  const checkpoint = String(await fileAt(source, "checkpoint"));
+  return /\/(\d{4})\n(\d+)\n/.exec(checkpoint) ?? [];
+}
+
+export const certifiedSize = async (url: string) => Number((await headAt(url))[2] ?? 0);
+
+/** The certified entries of the newest shard from `from` on. It reads the bundles by the specification, not by the product's code. */
+export async function certifiedEntries(source: Source, from = 0): Promise<Entry[]> {
+  const [, year, size = 0] = await headAt(source);
+  const entries: Entry[] = [];
+  for (let at = from - (from % 256); at < Number(size) && from < Number(size); at += 256) {
+    const digits = String(at / 256);
+    const padded = digits.padStart(3 * Math.ceil(digits.length / 3), "0");
+    const partial = Number(size) - at < 256 ? `.p/${Number(size) - at}` : "";
+    const path = `${year}/tile/entries/${padded.replaceAll(/\d{3}(?=\d)/g, "x$&/")}${partial}`;
+    const bytes = await fileAt(source, path);
+    for (let i = 0; i < bytes.length; i += 2 + bytes.readUInt16BE(i))
+      entries.push(JSON.parse(bytes.toString("utf8", i + 2, i + 2 + bytes.readUInt16BE(i))));
+  }
+  return entries.slice(from % 256);
+}
+
+export async function rowsOf<Column extends string>(
+  { postgresUrl, schema }: Places,
+  query: string,
+) {
+  const client = new Client({ connectionString: postgresUrl, options: `-c search_path=${schema}` });
+  await client.connect();
+  return (await client.query<Record<Column, string>>(query).finally(() => client.end())).rows;
+}
+
+/** The writer's stored entries. NaN while a result is not final in them. */
+export async function settledSize(places: Places): Promise<number> {
+  const query = "SELECT head->>'size' AS size FROM ledger_head WHERE NOT EXISTS (TABLE ledger_due)";
+  return Number((await rowsOf<"size">(places, query))[0]?.size);
+}
+
+/** Where a fold of the certified ledger differs from etcd and from history: votes, outcomes and bans. */
+async function differencesAt(source: Source, places: Places): Promise<string[]> {
+  const root = `/quorate/${places.clusterId}`;
+  const etcd = await readPrefixes(places.etcd, {
+    statuses: `${root}/transaction_status/`,
+    votes: `${root}/votes/`,
+    bans: `${root}/banned/`,
+  });
+  const [votes, bans, statuses] = [new Set<string>(), new Set<string>(), new Map<string, string>()];
+  for (const entry of await certifiedEntries(source)) {
+    const { type } = entry;
+    if (type === "votes")
+      for (const [i, id] of entry.txIds.entries())
+        votes.add(`${id}/${entry.nodeId} ${entry.values[i]}`);
+    if (type === "ban") bans.add(entry.peerId);
+    if (type === "final") for (const one of entry.results) statuses.set(one.txId, "CONFIRMED");
+    for (const { txId, value } of entry.decisions ?? [])
+      if (statuses.get(txId) !== "CONFIRMED")
+        statuses.set(txId, value === null ? "ABORTED_BYZANTINE" : "SUBMITTED");
+  }
+  const rows = await rowsOf<"tx_id" | "status">(
+    places,
+    "SELECT tx_id, status FROM transaction_history",
+  );
+  const history = new Map(rows.map(({ tx_id, status }) => [tx_id, status]));
+  const differences: string[] = [];
+  for (const [name, theirs] of Object.entries({ etcd: etcd.statuses, history }))
+    for (const txId of new Set([...theirs.keys(), ...statuses.keys()])) {
+      const status = theirs.get(txId)?.replace(/COLLECTING|THRESHOLD_REACHED/, "open");
+      const own = statuses.get(txId) ?? "open";
+      if (status !== own) differences.push(`${txId} is ${status} in ${name}, ${own} in the ledger`);
+    }
+  for (const [key, text] of etcd.votes)
+    if (!votes.has(`${key} ${JSON.parse(text).value}`))
+      differences.push(`it lacks the vote ${key}`);
+  for (const peerId of new Set([...bans, ...etcd.bans.keys()]))
+    if (bans.has(peerId) !== etcd.bans.has(peerId)) differences.push(`one side bans ${peerId}`);
+  return differences;
+}
+
+/** The product's own audit, with its CPU time in ms. */
+export async function auditAt(source: Source, options: AuditOptions = {}) {
+  const crypto = { verify: verifyOnce(verifyEd25519), recover: recoverSigner };
+  const before = process.cpuUsage();
+  const { report } = await audit(
+    typeof source === "string" ? ledgerAt(source) : source,
+    options,
+    crypto,
+  );
+  const { user, system } = process.cpuUsage(before);
+  return { report, cpuMs: (user + system) / 1_000 };
+}
+
+const CATCH_UP_MS = 45_000;
+
+export interface Forged {
+  /** Only these ids are compared. They must be final. */
+  readonly paid?: readonly string[];
+  /** Trustees were shown different commits. The ledger may stop, if the writer says so and the certified part passes. */
+  readonly mayStop?: boolean | undefined;
+}
+
+/** If the cluster keeps a ledger: a fold of it must come to equal the stores, and it must pass the audit. @returns what is wrong */
+export async function checkLedger(cluster: Cluster, { paid, mayStop }: Forged = {}) {
+  if (!cluster.hasLedger) return [];
+  const { submitters, places } = cluster;
+  const url = submitters.find(({ running }) => running)?.url;
+  // A storm's submitters have no known port.
+  const pool = createPool({
+    url: places.postgresUrl,
+    schema: places.schema,
+    logger: memoryLogger(),
+  });
+  const source = url ?? createLedgerDatabase(pool);
+  const missing = async (txIds: readonly string[]): Promise<string[]> => {
+    if (
+      mayStop &&
+      (await (await fetch(`${url}/ready`)).text()).match(/DEGRADED: \d of \d needed trustees/)
+    )
+      return [];
+    const finals = (await certifiedEntries(source)).flatMap((entry) => entry.results ?? []);
+    const final = new Set(finals.map(({ txId }) => txId));
+    return txIds.filter((txId) => !final.has(txId)).map((txId) => `${txId} is not final`);
+  };
+  let problems: string[] = [];
+  const isRight = async (): Promise<boolean> => {
+    problems = await (paid ? missing(paid) : differencesAt(source, places));
+    if (problems.length > 0) return false;
+    const chain = contractEventsAt({ ...places, fromBlock: 0n }, { clock: realClock });
+    const { report } = await auditAt(source, { chain, charter: cluster.set.fingerprint });
+    if (report.verdict !== "PASS") problems = [`${report.verdict}: ${report.problem}`];
+    return report.verdict !== "UNFINISHED";
+  };
+  const failed = (error: unknown): boolean => {
+    problems = [String(error)];
+    return false;
+  };
+  await within(CATCH_UP_MS, () => isRight().catch(failed), { pollMs: 500 }).finally(() =>
+    pool.end(),
+  );
+  return problems.slice(0, 5).map((problem) => `the ledger: ${problem}`);
+}
