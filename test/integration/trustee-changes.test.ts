@@ -5,6 +5,7 @@ import { parseNodeId, unwrap } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
 import { appCommand, planJoin, readReadiness, startApp, writeCluster } from "@quorate/localcluster";
 import { expect, test } from "vitest";
+import { certifiedEntries } from "../scenarios/lib/check/ledger.ts";
 import { quorate, soon, started, startWorld } from "./world.ts";
 
 /** By number: 1 to 4 from the beginning, 5 comes later. */
@@ -14,11 +15,12 @@ const FIFTH = unwrap(parseNodeId("trustee-5"));
 /** What the specification allows a node that joins. [spec §16.1] */
 const JOIN_MS_MAX = 30_000;
 
-const { cluster, nodeAt, expectOnChain } = await startWorld("changing", {
+const { cluster, servers, nodeAt, expectOnChain } = await startWorld("changing", {
   trustees: 4,
   threshold: 3,
   // What is opened here before a change must still be open after it, on a slow machine too.
   rules: { deadlineMs: 600_000 },
+  ledger: { anchorMs: 3_000 },
 });
 const home = join(cluster.directory, FIFTH);
 let fifth: Awaited<ReturnType<typeof startFifth>>;
@@ -134,6 +136,21 @@ test("the others go on without it, and every value reaches the chain once", asyn
   expect(await end("after")).toBe("CONFIRMED in epoch 3 by 245");
   await expectOnChain({ old: "7", new: "7", "in-flight": "7", after: "7" });
   expect((await node(2).status()).trustees.filter((t) => t.banned)).toEqual([]);
+});
+
+test("the ledger passes through all three charters, for an auditor who knows the first", async () => {
+  // The newcomer keeps no copy, so all three others must cosign.
+  const trust = [
+    "--charter",
+    join(cluster.directory, "charter.json"),
+    "--rpc",
+    servers.anvil.rpcUrl,
+  ];
+  const finals = async () =>
+    (await certifiedEntries(nodeAt(1).url)).flatMap((e) => e.results ?? []);
+  await soon(finals).toHaveLength(4);
+  const report = JSON.parse(await quorate(["audit", cluster.submitter.url, ...trust, "--json"]));
+  expect(report).toMatchObject({ ids: 4, entries: { charter: 3 }, remarks: [] });
 });
 
 test("nodes that all come back at other addresses find each other", async () => {
