@@ -21,15 +21,21 @@ export function liveTrustees({ trustees }: Charter, { presence, bans }: TallyVie
  * @returns this node's place in the order, 0 for the owner
  */
 export function rendezvousRank(txId: TxId, self: NodeId, live: readonly NodeId[]): number {
-  const start = fnv(fnv(0x811c9dc5, txId), "\0");
-  const own = weight(start, self);
-  const weights = live.map((node) => weight(start, node));
-  const owner = weights.indexOf(Math.max(...weights.slice(0, OWNERS_MAX)));
+  const [owner, at, start] = [ownerOf(txId, live), live.indexOf(self), startOf(txId)];
   if (live[owner] === self) return 0;
-  const at = live.indexOf(self);
+  const [own, weights] = [weight(start, self), live.map((node) => weight(start, node))];
   return weights.filter((other, i) => i === owner || other > own || (other === own && i < at))
     .length;
 }
+
+/** The place of a transaction's owner in `live`. */
+export function ownerOf(txId: TxId, live: readonly NodeId[]): number {
+  const start = startOf(txId);
+  const weights = live.slice(0, OWNERS_MAX).map((node) => weight(start, node));
+  return weights.indexOf(Math.max(...weights));
+}
+
+const startOf = (txId: TxId): number => fnv(fnv(0x811c9dc5, txId), "\0");
 
 /**
  * 32-bit FNV-1a with a final mix. Not cryptographic: whoever picks ids that fall to one

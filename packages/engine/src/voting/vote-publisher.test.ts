@@ -34,6 +34,7 @@ import {
 import { Tally } from "../testing/tally.ts";
 import { overriding } from "../util/port-overrides.ts";
 import { completeJournal } from "./own-votes.ts";
+import { ownerOf } from "./rendezvous.ts";
 import { VotePublisher } from "./vote-publisher.ts";
 
 const RECORDED = { kind: "RECORDED" } as const;
@@ -111,6 +112,17 @@ describe("batching", () => {
     expect(await cast("abc")).toEqual([RECORDED, RECORDED, RECORDED]);
     expect(heard).toEqual([["a=7", "b=7", "c=7"]]);
     expect(new Set(recorded.map((v) => v.proof.signature)).size).toBe(1);
+  });
+
+  test("the votes of one owner stand side by side, and each caller gets its own outcome", async () => {
+    const { cast, heard, view } = await desk();
+    const live = CLUSTER.set.trustees.map(({ nodeId }) => nodeId);
+    const rest = { addresses: [], apiUrl: null, version: "", startedAtMs: 0 };
+    view.load(CLUSTER.set.trustees.map(({ nodeId, peerId }) => ({ nodeId, peerId, ...rest })));
+    const ids = Array.from({ length: 40 }, (_, i) => `tx-${i}`);
+    expect(await cast(ids)).toEqual(ids.map(() => RECORDED));
+    const owners = heard.flat().map((one) => ownerOf(tx(one.slice(0, -2)), live));
+    expect(owners.filter((owner, i) => owner !== owners[i - 1])).toHaveLength(live.length);
   });
 
   test("a full frame goes at once, the rest after the window", async () => {

@@ -18,6 +18,7 @@ import type { NodeUses } from "../dependencies/uses.ts";
 import { type CharterForDependencies, charterFor } from "../contract/charter-for.ts";
 import { MovingAverage } from "../util/moving-average.ts";
 import { type OwnVoteDependencies, ownVote } from "./own-votes.ts";
+import { liveTrustees, ownerOf } from "./rendezvous.ts";
 import type { TallyView } from "../tally/tally-view.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
 
@@ -279,7 +280,12 @@ export class VotePublisher {
         const vote = { charter, epoch, txId: one.txId, value: one.value, nodeId, issuedAtMs };
         return { vote, resolve: (outcome) => this.#settle(vote, outcome, one) };
       });
-      for (const frame of this.#split(signing)) this.#publish(frame, set);
+      // An owner commits its votes together. Side by side they share most of their Merkle paths.
+      const live = liveTrustees(set, this.#deps.view);
+      for (const frame of this.#split(signing)) {
+        const byOwner = Map.groupBy(frame, ({ vote }) => ownerOf(vote.txId, live));
+        this.#publish([...byOwner.values()].flat(), set);
+      }
     }
   }
 
