@@ -1,15 +1,23 @@
 import { blake3 } from "@noble/hashes/blake3.js";
 import { sha256 as plainSha256 } from "@noble/hashes/sha2.js";
 import { keccak_256 } from "@noble/hashes/sha3.js";
-import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 import { createBLAKE3, createKeccak, createSHA256, type IHasher } from "hash-wasm";
 import { assert } from "./result.ts";
 
 export { bytesToHex, concatBytes, hexToBytes };
 /** UTF-8 bytes of a text. */
-export const utf8: (text: string) => Uint8Array = utf8ToBytes;
+export const utf8 = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, "utf8"));
 
 type Hash = (...parts: readonly Uint8Array[]) => Uint8Array;
+
+/** Short parts are hashed from here. A view of a small array would move it off the heap, which costs more than its hash. */
+const joined = new Uint8Array(1_024);
+
+function copyAt(at: number, part: Uint8Array): number {
+  joined.set(part, at);
+  return at + part.length;
+}
 
 /** WebAssembly is several times faster, but is compiled asynchronously. JavaScript serves until then, or if that fails. */
 function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint8Array): Hash {
@@ -18,7 +26,9 @@ function fastest(compiling: Promise<IHasher>, plain: (bytes: Uint8Array) => Uint
   return (...parts) => {
     if (wasm === null) return plain(concatBytes(...parts));
     wasm.init();
-    for (const part of parts) wasm.update(part);
+    if (parts.reduce((sum, { length }) => sum + length, 0) > joined.length)
+      for (const part of parts) wasm.update(part);
+    else wasm.update(joined.subarray(0, parts.reduce(copyAt, 0)));
     return wasm.digest("binary");
   };
 }
@@ -70,7 +80,7 @@ declare const Buffer: {
     write(text: string, as: "base64"): number;
   };
   compare(a: Uint8Array, b: Uint8Array): number;
-  from(text: string, as: "base64"): Uint8Array;
+  from(text: string, as: "base64" | "utf8"): Uint8Array;
 };
 /** Enough for a vote's leaf or path. */
 const scratch = Buffer.alloc(1_024);

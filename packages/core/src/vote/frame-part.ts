@@ -1,4 +1,4 @@
-import { fromBase64, peekBase64, toBase64 } from "../bytes.ts";
+import { equalBytes, fromBase64, peekBase64, toBase64 } from "../bytes.ts";
 import type { Charter } from "../charter/charter.ts";
 import { LIMITS } from "../limits.ts";
 import { assert } from "../result.ts";
@@ -35,7 +35,9 @@ const known = new WeakMap<FramePart, Uint8Array | Verify>();
 const hashesIn = (text: string): Uint8Array[] | null => {
   const bytes = fromBase64(text);
   if (bytes === null || bytes.length % 32 !== 0) return null;
-  return Array.from({ length: bytes.length / 32 }, (_, i) => bytes.subarray(32 * i, 32 * i + 32));
+  const hashes: Uint8Array[] = [];
+  for (let at = 0; at < bytes.length; at += 32) hashes.push(bytes.slice(at, at + 32));
+  return hashes;
 };
 
 function treeOf({ votes, indexes, size, path }: FramePart) {
@@ -84,10 +86,14 @@ function join(signed: readonly SignedVote[], verify: Verify): FramePart | null {
  * fit its index is left out.
  */
 export function framePartsOf(signed: readonly SignedVote[], verify: Verify): FramePart[] {
-  const texts = new Map<Uint8Array, string>();
-  const frames = Map.groupBy(signed, ({ proof: { signature } }) => {
-    if (!texts.has(signature)) texts.set(signature, toBase64(signature));
-    return texts.get(signature);
+  // Votes that were read from etcd each have a copy of the signature. Those of one trustee mostly have the same.
+  const last = new Map<string, { readonly signature: Uint8Array; readonly text: string }>();
+  const frames = Map.groupBy(signed, ({ vote: { nodeId }, proof: { signature } }) => {
+    const before = last.get(nodeId);
+    if (before !== undefined && equalBytes(before.signature, signature)) return before.text;
+    const text = toBase64(signature);
+    last.set(nodeId, { signature, text });
+    return text;
   });
   return [...frames.values()].flatMap((frame) => {
     const [first] = frame.sort((a, b) => a.proof.index - b.proof.index);

@@ -4,15 +4,11 @@ import { assert } from "../result.ts";
 // Leaves and inner nodes are hashed with different first bytes, so that an inner
 // node can never pass for a leaf (the second-preimage trick on plain Merkle trees).
 const LEAF = Uint8Array.of(0);
-const NODE = 1;
-
-const inner = new Uint8Array(1 + 2 * 32).fill(NODE);
+const NODE = Uint8Array.of(1);
 
 function nodeHash(left: Uint8Array, right: Uint8Array): Uint8Array {
   assert(left.length === 32 && right.length === 32, "children are hashes");
-  inner.set(left, 1);
-  inner.set(right, 33);
-  return hash(inner);
+  return hash(NODE, left, right);
 }
 
 /** Hash of one leaf. */

@@ -74,7 +74,7 @@ export interface VoteError {
 }
 
 const VOTE_DOMAIN = "quorate/vote/v2";
-const BATCH_DOMAIN = "quorate/batch/v1";
+const BATCH_DOMAIN = lengthPrefixed(utf8("quorate/batch/v1"));
 const FRAME_VERSION = 1;
 const SIGNATURE_BYTES = 64;
 
@@ -233,7 +233,7 @@ function readFields(bytes: Uint8Array, count: number): Uint8Array[] | null {
 
 /** What a trustee's key signs: the number of votes and the root over them, under a domain of its own. */
 export function rootSigningBytes(size: number, root: Uint8Array): Uint8Array {
-  return concatBytes(lengthPrefixed(utf8(BATCH_DOMAIN)), u16(size), root);
+  return concatBytes(BATCH_DOMAIN, u16(size), root);
 }
 
 /** Votes of one trustee under one signature, as gossip carries them. */

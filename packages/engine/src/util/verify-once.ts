@@ -16,7 +16,7 @@ export function verifyOnce(verify: Verify): Verify {
   const valid = new LRUCache<number, readonly Uint8Array[]>({ max: LIMITS.validSignaturesMax });
   return (...signed) => {
     const [, message, signature] = signed;
-    const slot = signature.subarray(0, 3).reduce((sum, byte) => sum * 256 + byte, 0);
+    const slot = signature.slice(0, 3).reduce((sum, byte) => sum * 256 + byte, 0);
     const known = valid.get(slot);
     if (known?.every((bytes, i) => equalBytes(bytes, signed[i] as Uint8Array))) return true;
     if (!verify(...signed)) return false;
