@@ -6,7 +6,7 @@ import type { LedgerFiles, TallyFeed } from "@quorate/ports";
 import { serve } from "@quorate/telemetry";
 import type { FastifyInstance } from "fastify";
 import { LRUCache } from "lru-cache";
-import { Certified } from "./views.ts";
+import { certifiedIn } from "./views.ts";
 
 export interface LedgerRoutes {
   readonly files: LedgerFiles;
@@ -44,9 +44,9 @@ export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): vo
   const view: typeof serve = (to, route, answer) => serve(to, route, answer, damaged);
   addFiles(app, sources);
   addLive(app, files);
-  const sessionOf = async (name: string) => (await Certified.of(files)).session(name);
+  const sessionOf = async (name: string) => (await certifiedIn(files)).session(name);
   view(app, routes.events, async ({ params, query }) => {
-    const certified = await Certified.of(files);
+    const certified = await certifiedIn(files);
     const session = certified.session(params.session);
     const { found, next } = await session.scan(query.from ?? 0, query.to ?? Infinity, EVENTS_MAX);
     return { events: found.map(({ entry }) => entry.json), next, checkpoint: certified.note };
@@ -87,7 +87,7 @@ export function addLedgerRoutes(app: FastifyInstance, sources: LedgerRoutes): vo
     }
   });
   view(app, routes.proof, async ({ params, query }) => ({
-    proof: await (await Certified.of(files)).proofFile(params.txId, query.to),
+    proof: await (await certifiedIn(files)).proofFile(params.txId, query.to),
   }));
 }
 
@@ -118,7 +118,9 @@ function addFiles(app: FastifyInstance, { files, recent }: LedgerRoutes): void {
     const path = params["*"];
     const type = DOCUMENTS.get(path);
     if (!type && !tileIn(path)) throw refuse("LEDGER_LACKS", { what: "such file" });
-    if (count(ip, 0) >= WAITING_MAX) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
+    // Behind a proxy, trustees and strangers share an address. What is in memory takes no place.
+    const isBusy = count(ip, 0) >= WAITING_MAX && !tiles.has(path) && !recent?.(path);
+    if (isBusy) throw refuse("RATE_LIMITED", { max: WAITING_MAX });
     count(ip, 1);
     const bytes = await (type ? read(path) : tiles.fetch(path)).finally(() => count(ip, -1));
     if (!bytes) throw refuse("LEDGER_LACKS", { what: "such file" });
@@ -138,7 +140,7 @@ function addLive(app: FastifyInstance, files: LedgerFiles): void {
   });
   const follow = async (name: string, from: number, send: Send, signal: AbortSignal) => {
     for (let [session, next] = [name, from]; !signal.aborted; ) {
-      const certified = await Certified.of(files);
+      const certified = await certifiedIn(files);
       const own = certified.session(session);
       const page = await own.scan(next, Infinity, EVENTS_MAX);
       const { year, size } = own.shard.head;

@@ -7,7 +7,8 @@ import { ENTRY_BYTES_MAX } from "@quorate/tlog";
 
 const TIMEOUT_MS = 20_000;
 /** A stopped submitter still takes connections. The next source must get its turn soon. */
-const SILENCE_MS = 5_000;
+const ASKED = { timeout: 5_000, headers: { "accept-encoding": "identity" } };
+const BUSY = new Set<unknown>([429, 502, 503, 504]);
 const BUSY_MS = 1_000;
 /** A policy of 100 trustees has 20 kB, and a tile of hashes 8 kB. */
 const OTHER_BYTES_MAX = 65_536;
@@ -22,7 +23,7 @@ export function ledgerAt(url: string): LedgerFiles {
   const get = protocol === "https:" ? getHttps : getHttp;
   const read = async (path: string, signal: AbortSignal, tries = 4): Promise<Uint8Array | null> => {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const request = get(`${name}/${path}`, { signal, timeout: SILENCE_MS }, resolve)
+      const request = get(`${name}/${path}`, { ...ASKED, signal }, resolve)
         .on("timeout", () => request.destroy(new Error("no answer in time")))
         .on("error", reject)
         .on("close", () => reject(new Error("the connection closed without an answer")));
@@ -38,12 +39,15 @@ export function ledgerAt(url: string): LedgerFiles {
     const { statusCode: status, headers } = response;
     // Object stores answer 403 for a file that they lack.
     if (status === 404 || (status === 403 && tile !== undefined)) return null;
-    if (status === 429 || status === 503) {
+    if (BUSY.has(status)) {
       await sleep(BUSY_MS, undefined, { signal });
       if (tries > 1) return await read(path, signal, tries - 1);
     }
     if (status !== 200) throw new Error(`HTTP ${status}`);
     if (headers["content-type"]?.includes("html")) throw new Error("a web page has answered");
+    // Else an audit would take a proxy's fault for a forged file.
+    if (chunks.length === 0 || (headers["content-encoding"] ?? "identity") !== "identity")
+      throw new Error("the answer is empty or compressed");
     return Buffer.concat(chunks);
   };
   return {

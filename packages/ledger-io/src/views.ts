@@ -17,34 +17,22 @@ const SCAN_MAX = 100_000;
 const SCAN_BYTES = 32_000_000;
 
 /** The certified entries at one moment. */
-export class Certified {
-  readonly note: string;
-  readonly shards: readonly Shard[];
-
-  private constructor(note: string, shards: readonly Shard[]) {
-    this.note = note;
-    this.shards = shards;
-  }
-
-  static async of(files: LedgerFiles): Promise<Certified> {
-    const note = (await readText(files, "checkpoint")) ?? "";
-    const head = headIn(note);
-    if (head === null) throw refuse("LEDGER_LACKS", { what: "certified checkpoint" });
-    return new Certified(note, await shardsOf(files, head));
-  }
+export async function certifiedIn(files: LedgerFiles) {
+  const note = (await readText(files, "checkpoint")) ?? "";
+  const head = headIn(note);
+  if (head === null) throw refuse("LEDGER_LACKS", { what: "certified checkpoint" });
+  const shards = await shardsOf(files, head);
 
   /** A session is `YEAR`, or `YEAR:ID` for one transaction's part of that shard. */
-  session(name: string): Session {
-    const shard = this.shards.find(({ head }) => String(head.year) === name.slice(0, 4));
+  const sessionOf = (name: string): Session => {
+    const shard = shards.find((one) => String(one.head.year) === name.slice(0, 4));
     if (shard === undefined) throw refuse("LEDGER_LACKS", { what: `shard ${name.slice(0, 4)}` });
     return new Session(shard, name.slice(5) || null);
-  }
+  };
 
   /** For an id's newest decision before `to`, in the newest shard. `extra` holds the entry. */
-  async proofFile(txId: string, to = Infinity): Promise<string> {
-    const { year, size } = this.shards.at(-1)?.head ?? { year: 0, size: 0 };
-    const session = this.session(`${year}:${txId}`);
-    const end = Math.min(to, size);
+  const proofFile = async (txId: string, to = Infinity): Promise<string> => {
+    const [session, end] = [sessionOf(`${head.year}:${txId}`), Math.min(to, head.size)];
     let until = end;
     while (until > Math.max(0, end - SCAN_MAX) && session.hasRoom) {
       const from = until - 1 - ((until - 1) % TILE_WIDTH);
@@ -53,11 +41,12 @@ export class Certified {
       const { index, bytes } = found.at(-1) ?? {};
       if (index === undefined || bytes === undefined) continue;
       const proof = await session.shard.read(index, (reader) => reader.inclusionProof(index));
-      return formatProofFile({ extra: bytes, index, proof, checkpoint: this.note });
+      return formatProofFile({ extra: bytes, index, proof, checkpoint: note });
     }
     const what = `decision of ${txId} among the certified entries from ${until} up to ${end}`;
     throw refuse("LEDGER_LACKS", { what });
-  }
+  };
+  return { note, shards, session: sessionOf, proofFile };
 }
 
 export class Session {

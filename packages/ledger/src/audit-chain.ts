@@ -1,4 +1,4 @@
-import { recordKeyOf, type TxId } from "@quorate/core";
+import { recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
 import type { Fold } from "./fold.ts";
 import type { Outcome } from "./outcomes.ts";
@@ -8,6 +8,8 @@ import { LedgerError } from "./shard.ts";
 export interface Replayed {
   readonly fold: Fold;
   readonly outcomes: ReadonlyMap<TxId, Outcome>;
+  /** Ids without a result, with the value that t trustees have voted, and none against. */
+  readonly agreed: ReadonlyMap<TxId, Value>;
   readonly anchors: readonly { size: number; root: string; year: number; entry: number }[];
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
@@ -23,7 +25,7 @@ export interface Replayed {
  * @throws LedgerError
  */
 export async function auditChain(
-  { fold, outcomes, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
+  { fold, outcomes, agreed, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint },
   options: AbortOptions,
@@ -35,15 +37,20 @@ export async function auditChain(
   const wrong = (message: string, at: LedgerError["at"]) =>
     new LedgerError({ invariant: "S1", message }, at);
   const byKey = new Map<string, TxId>();
-  for (const txId of outcomes.keys()) byKey.set(recordKeyOf(shard.clusterId, txId), txId);
+  for (const ids of [outcomes, agreed])
+    for (const txId of ids.keys()) byKey.set(recordKeyOf(shard.clusterId, txId), txId);
+  const voted: ContractEvent[] = [];
   const seen = new Set<string>();
   let unexplained: (ContractEvent & { readonly key: string }) | null = null;
   let [finalBlock, anchoredSize] = [-1n, 0];
-  let laterAnchor: string | null = null;
+  let [laterAnchor, laterCharter]: (string | undefined)[] = [];
   const newest = await chain.look(options);
   for await (const event of chain.read(shard.contract, newest.block, options)) {
-    if (event.kind === "advanced") seen.add(`charter ${event.fingerprint}`);
-    else if (event.kind === "anchored") {
+    if (event.kind === "advanced") {
+      seen.add(`charter ${event.fingerprint}`);
+      if (event.epoch > charters.size && event.block <= before.block)
+        laterCharter = `the ledger lacks charter ${event.epoch}: it is behind, or former trustees have signed it`;
+    } else if (event.kind === "anchored") {
       const root = await rootAt(event.size);
       anchoredSize = event.size;
       if (root === null && event.block <= before.block)
@@ -54,7 +61,9 @@ export async function auditChain(
       const txId = byKey.get(event.key);
       const outcome = txId && outcomes.get(txId);
       if (outcome === undefined || outcome.value === null) {
-        unexplained ??= event;
+        // A trustee can keep a decision out, by deleting votes that the fold has forgotten.
+        if (txId && agreed.get(txId) === event.value) voted.push(event);
+        else unexplained ??= event;
         continue;
       }
       if (outcome.value !== event.value)
@@ -69,8 +78,11 @@ export async function auditChain(
     throw new Error(
       `the endpoint shows no deployment of ${shard.contract}: it lacks old events, or the first block to read is too late`,
     );
-  if (laterAnchor !== null && !isCopy) throw wrong(laterAnchor, end);
-  if (laterAnchor !== null) remark(laterAnchor);
+  if (laterAnchor && !isCopy) throw wrong(laterAnchor, end);
+  if (laterCharter && !isCopy) throw new Error(laterCharter);
+  for (const later of [laterAnchor, laterCharter]) if (later) remark(later);
+  for (const { txHash } of voted.filter(({ block }) => block < finalBlock))
+    remark(`a record of ${txHash} has t votes in the ledger, but no decision`);
   if (unexplained !== null && unexplained.block < finalBlock) {
     const message = `no decision explains the record ${unexplained.key} of ${unexplained.txHash}`;
     if (!hasGap) throw wrong(message, end);

@@ -11,6 +11,7 @@ import {
   type TxId,
   toBase64,
   type Value,
+  type Vote,
 } from "@quorate/core";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
@@ -103,7 +104,6 @@ class Audit {
   checkpoint: AuditReport["checkpoint"] = null;
   readonly #files: LedgerFiles;
   readonly #options: AuditOptions;
-  readonly #crypto: Crypto;
   #shards: readonly Shard[] = [];
   readonly #anchors: { size: number; root: string; year: number; entry: number }[] = [];
   readonly #remarked = new Map<string, number>();
@@ -112,15 +112,11 @@ class Audit {
   /** The median time of its votes, for each result that is not final. One trustee's clock can't move it far. */
   readonly #decidedMs = new Map<TxId, number>();
   /** Of ids without a result. The fold forgets, and the writer can make it. */
-  readonly #votes = new Map<
-    TxId,
-    { readonly value: Value; readonly issuedAtMs: number | null }[]
-  >();
+  readonly #votes = new Map<TxId, Vote[]>();
 
   constructor(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
     this.#files = files;
     this.#options = options;
-    this.#crypto = crypto;
     this.fold = new Fold(crypto);
   }
 
@@ -145,6 +141,7 @@ class Audit {
     const ledger = {
       fold: this.fold,
       outcomes: this.outcomes.all,
+      agreed: this.#agreed(),
       anchors: this.#anchors,
       rootAt: (size: number) => this.#rootAt(size),
       certifiedMs: timeMs,
@@ -155,9 +152,16 @@ class Audit {
     for (const { size, root, ...at } of this.#anchors)
       if ((await this.#rootAt(size)) !== root)
         throw new LedgerError({ invariant: "S1", message: "it anchors another history" }, at);
-    if (options.chain && chainBefore) await auditChain(ledger, options.chain, chainBefore, options);
-    else
-      this.#remark("the chain was not read, so final results and anchors are the trustees' word");
+    const { chain } = options;
+    if (!chain || !chainBefore)
+      return this.#remark(
+        "the chain was not read, so final results and anchors are the trustees' word",
+      );
+    const compare = () => auditChain(ledger, chain, chainBefore, options);
+    // Providers sometimes leave events out, so an accusation must hold twice.
+    await compare().catch((error: unknown) =>
+      error instanceof LedgerError ? compare() : Promise.reject(error),
+    );
   }
 
   async #replay(manifest: string | null): Promise<void> {
@@ -201,9 +205,9 @@ class Audit {
     else if (claim.type === "early") this.#early.push(claim.part);
     else if (claim.type === "charter") {
       const set = claim.charter.charter;
-      const due = this.#early.filter((part) => isGenuinePart(part, set, this.#crypto.verify));
+      const due = this.#early.filter((part) => isGenuinePart(part, set, this.fold.crypto.verify));
       this.#early = this.#early.filter(({ votes: [vote] }) => vote.epoch > set.epoch);
-      for (const part of due) this.#count(part, true);
+      for (const part of due) this.#count(part);
       if (due.length > 0)
         this.#remark(
           `${where()} is a charter that follows its votes: their violations and aborts may have no entry`,
@@ -217,11 +221,8 @@ class Audit {
         this.#votes.delete(txId);
         if (placed) this.#placedResults++;
         // A ledger that is turned on late begins with old votes.
-        const times = votes.flatMap((vote) =>
-          vote.value === value ? (vote.issuedAtMs ?? []) : [],
-        );
-        if (times.length > 0)
-          this.#decidedMs.set(txId, Math.max(medianOf(times), this.fold.state.shard.timeMs));
+        const votedMs = timeOf(votes.filter((vote) => vote.value === value));
+        this.#decidedMs.set(txId, Math.max(votedMs, this.fold.state.shard.timeMs));
         if (fields[i]?.["disputed"] === true || votes.some((vote) => vote.value !== value))
           this.#remark(
             `${where()}: ${txId} has t votes, and was claimed despite dissent`,
@@ -239,12 +240,15 @@ class Audit {
     }
   }
 
-  /** @param isEarly such votes may be repeated at will, so their times do not count */
-  #count({ votes }: FramePart, isEarly = false): void {
-    for (const { txId, value, issuedAtMs } of votes) {
+  /** A trustee can repeat a vote that the fold has forgotten. It counts once. */
+  #count({ votes }: FramePart): void {
+    for (const vote of votes) {
+      const { txId, nodeId, epoch, value } = vote;
       if ((this.outcomes.all.get(txId)?.value ?? null) !== null) continue;
-      if (!this.#votes.has(txId)) this.#votes.set(txId, []);
-      this.#votes.get(txId)?.push({ value, issuedAtMs: isEarly ? null : issuedAtMs });
+      const all = this.#votes.get(txId) ?? [];
+      if (all.length === 0) this.#votes.set(txId, all);
+      const own = all.filter((one) => one.nodeId === nodeId && one.epoch === epoch);
+      if (own.length < 2 && own[0]?.value !== value) all.push(vote);
     }
   }
 
@@ -281,7 +285,7 @@ class Audit {
     const { policy, charter } = this.#options;
     const origin = originOf(this.fold.state.shard);
     const verifyBy = (rules: Policy | null, whose: string) => {
-      const verified = rules && verifyCheckpoint(note, rules, this.#crypto.verify);
+      const verified = rules && verifyCheckpoint(note, rules, this.fold.crypto.verify);
       if (verified?.ok) return verified.value;
       const why = verified?.error.message ?? "the ledger names no writer or no charter";
       const message = `the checkpoint is not certified by ${whose}: ${why}`;
@@ -306,6 +310,20 @@ class Audit {
       const message = `${txId} is neither final nor aborted two days after its votes`;
       throw new LedgerError({ invariant: "L1", message }, outcome);
     }
+    for (const [txId, votes] of this.#votes)
+      if (!this.outcomes.all.has(txId) && certifiedMs - timeOf(votes, 2) > FINALITY_MS)
+        this.#remark(`${txId} has no outcome two days after its votes`, "open ids");
+  }
+
+  #agreed(): Map<TxId, Value> {
+    const agreed = new Map<TxId, Value>();
+    for (const [txId, votes] of this.#votes)
+      for (const [epoch, own] of Map.groupBy(votes, (vote) => vote.epoch)) {
+        const [value, other] = new Set(votes.map((vote) => vote.value));
+        const isEnough = own.length >= (this.fold.state.charters.get(epoch)?.threshold ?? Infinity);
+        if (value !== undefined && other === undefined && isEnough) agreed.set(txId, value);
+      }
+    return agreed;
   }
 
   /** The root that an anchor of so many entries has. Null if the ledger is shorter. */
@@ -320,6 +338,7 @@ class Audit {
 
   /** Each kind has a limit of its own, or a trustee's dissent could crowd out a gap. */
   #remark(text: string, kind = "others"): void {
+    if (this.remarks.includes(text)) return;
     const count = this.#remarked.get(kind) ?? 0;
     this.#remarked.set(kind, count + 1);
     if (count < REMARKS_MAX) this.remarks.push(text);
@@ -346,3 +365,7 @@ class Audit {
 
 const medianOf = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[Math.floor((numbers.length - 1) / 2)] ?? 0;
+
+/** The upper median, so one trustee can't make the votes old. Infinity for fewer than `least`. */
+const timeOf = (votes: readonly Vote[], least = 1): number =>
+  votes.length < least ? Infinity : -medianOf(votes.map(({ issuedAtMs }) => -issuedAtMs));

@@ -65,11 +65,10 @@ export const voteClaims = (votes: readonly SignedVote[], verify: Verify): Claim[
 /** A violation after its evidence. */
 function accusation(txId: TxId, peerId: PeerId, evidence: Evidence, verify: Verify): Claim[] {
   const violation = { type: "violation", txId, peerId, kind: evidence.type } as const;
+  const votes = votesIn(evidence).map(voteFromJson);
+  const signed = votes.flatMap((vote) => (vote.ok ? vote.value : []));
   if (evidence.type !== "INVALID_SIGNATURE")
-    return [
-      ...voteClaims(votesIn(evidence).flatMap(signedIn), verify),
-      { ...violation, envelope: null },
-    ];
+    return [...voteClaims(signed, verify), { ...violation, envelope: null }];
   const { envelope } = evidence;
   const split = envelope.data.length > EVIDENCE_CHARS_MAX ? EVIDENCE_CHARS_MAX : 0;
   const last = { ...violation, envelope: { ...envelope, data: envelope.data.slice(split) } };
@@ -79,11 +78,6 @@ function accusation(txId: TxId, peerId: PeerId, evidence: Evidence, verify: Veri
 function votesIn(evidence: Evidence): readonly VoteJson[] {
   if (evidence.type === "DOUBLE_VOTING") return [evidence.first, evidence.second];
   return evidence.type === "MINORITY_VOTE" ? [...evidence.majority, evidence.vote] : [];
-}
-
-function signedIn(json: VoteJson): SignedVote[] {
-  const vote = voteFromJson(json);
-  return vote.ok ? [vote.value] : [];
 }
 
 /** SHA-256 over each receipt's signed bytes and its signature's text, in base64. */

@@ -18,11 +18,22 @@ import {
   TILE_WIDTH,
   tileAt,
   tilePath,
+  verifyCheckpoint,
 } from "@quorate/tlog";
 import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
 import type { Claim, Place } from "./entry.ts";
 import { type Admitted, type Crypto, Fold } from "./fold.ts";
-import { LedgerError, type ReadEntry, replayIn, Shard, type ShardHead, shardsOf } from "./shard.ts";
+import {
+  headIn,
+  isLonger,
+  LedgerError,
+  type ReadEntry,
+  readText,
+  replayIn,
+  Shard,
+  type ShardHead,
+  shardsOf,
+} from "./shard.ts";
 
 /** Another process has written to the same store. */
 export class StaleLedgerError extends Error {
@@ -108,6 +119,16 @@ export class LedgerCopy {
     const shard = new Shard(this.#store, head, options);
     const root = other.size === head.size ? head.root : await shard.rootAt(other.size);
     return equalBytes(root, other.root);
+  }
+
+  /** Stores a checkpoint for serving if it is newer, is of the stored entries, and q trustees have cosigned it. */
+  async publish(note: string | null, options: AbortOptions = {}): Promise<void> {
+    const [policy, head] = [this.fold.isEmpty ? null : policyOf(this.fold), headIn(note ?? "")];
+    if (note === null || policy === null || head === null) return;
+    if (!isLonger(head, headIn((await readText(this.#store, "checkpoint", options)) ?? ""))) return;
+    const isCertified = verifyCheckpoint(note, policy, this.fold.crypto.verify).ok;
+    if (isCertified && (await this.includes(head, options)))
+      await this.#store.put("checkpoint", note, options);
   }
 
   /** Takes the claim's entry, if the fold admits one. */

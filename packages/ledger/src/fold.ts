@@ -105,10 +105,10 @@ export class Fold {
   /** No later entry stands before it. */
   cursor: LedgerPosition = { revision: 1, step: 0 };
   #state: State | null = null;
-  readonly #crypto: Crypto;
+  readonly crypto: Crypto;
 
   constructor(crypto: Crypto) {
-    this.#crypto = crypto;
+    this.crypto = crypto;
   }
 
   get isEmpty(): boolean {
@@ -265,7 +265,7 @@ export class Fold {
     });
     if (!isNew.includes(false)) return { type: "votes", part };
     const rest = isNew.includes(true) ? votesOfPart(part).filter((_, at) => isNew[at]) : [];
-    const [smaller] = framePartsOf(rest, this.#crypto.verify);
+    const [smaller] = framePartsOf(rest, this.crypto.verify);
     return smaller === undefined ? null : { type: "votes", part: smaller };
   }
 
@@ -300,7 +300,7 @@ export class Fold {
     switch (claim.type) {
       case "votes": {
         const set = state.charters.get(claim.part.votes[0].epoch);
-        const isGenuine = set !== undefined && isGenuinePart(claim.part, set, this.#crypto.verify);
+        const isGenuine = set !== undefined && isGenuinePart(claim.part, set, this.crypto.verify);
         return isGenuine ? ok(fieldsOfPart(claim.part)) : err("no trustee has signed these votes");
       }
       case "early":
@@ -339,7 +339,7 @@ export class Fold {
 
   #known(txId: TxId): Known {
     const { facts, charters, bans } = this.state;
-    return { facts: facts.get(txId) ?? [], charters, bans, verify: this.#crypto.verify };
+    return { facts: facts.get(txId) ?? [], charters, bans, verify: this.crypto.verify };
   }
 
   #judgeShard(claim: ClaimOf<"shard">): Judged {
@@ -367,7 +367,7 @@ export class Fold {
     const { shard } = this.state;
     const { fingerprint, clusterId, chainId } = signed.charter;
     const current = this.charter;
-    const checked = current && checkSuccessor(current, signed, shard, this.#crypto.recover);
+    const checked = current && checkSuccessor(current, signed, shard, this.crypto.recover);
     if (checked?.ok === false) return checked;
     const isFirst =
       fingerprint === shard.charter && clusterId === shard.clusterId && chainId === shard.chainId;
@@ -376,15 +376,9 @@ export class Fold {
   }
 }
 
-const UNVERIFIED = new Set<Claim["type"]>(["early", "receipts", "evidence"]);
-const WRITERS_OWN = new Set<Claim["type"]>([
-  "shard",
-  "writer",
-  "charter",
-  "gap",
-  "final",
-  "anchor",
-]);
+const types = (...all: Claim["type"][]) => new Set(all);
+const UNVERIFIED = types("early", "receipts", "evidence");
+const WRITERS_OWN = types("shard", "writer", "charter", "gap", "final", "anchor");
 /** No signature shows that it has happened. */
 const needsItsCommit = (claim: Claim): boolean =>
   claim.type === "decisions" ||

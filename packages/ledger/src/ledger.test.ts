@@ -6,6 +6,7 @@ import {
   parseEpoch,
   recordKeyOf,
   type SignedVote,
+  signFrame,
   toBase64,
   unwrap,
   utf8,
@@ -23,10 +24,12 @@ import {
   valueOf,
   vote,
 } from "@quorate/testkit";
+import { cosignNote, formatNote, signNote } from "@quorate/tlog";
 import { describe, expect, test } from "vitest";
-import { audit } from "./audit.ts";
+import { audit, FINALITY_MS } from "./audit.ts";
 import { claimsOf, voteClaims } from "./claims.ts";
 import { LedgerCopy } from "./copy.ts";
+import { cosignerKey } from "./documents.ts";
 import { type Claim, DECISIONS_MAX, type Decision, textOf } from "./entry.ts";
 import { WINDOW } from "./fold.ts";
 import { createMemoryLedgerStore } from "./memory-store.ts";
@@ -96,6 +99,35 @@ async function replayed(store: LedgerStore, copy: LedgerCopy): Promise<LedgerCop
   await other.follow(store, copy.head ?? expect.fail("it has entries"), {});
   expect(other.checkpoint()).toBe(copy.checkpoint());
   return other;
+}
+
+const writer = nodeVoteSigner(new Uint8Array(32));
+
+/** Offers a checkpoint that so many trustees have cosigned at this time. */
+async function certify(copy: LedgerCopy, timeMs: number, cosigners = 4): Promise<void> {
+  await copy.flush();
+  const text = copy.checkpoint();
+  const log = {
+    type: "log",
+    name: text.split("\n")[0] ?? "",
+    publicKey: writer.publicKey,
+  } as const;
+  const cosignatures = set.trustees
+    .slice(0, cosigners)
+    .map((one, i) =>
+      cosignNote(
+        text,
+        cosignerKey(one, set),
+        (bytes) => nodeAt(cluster, i).signer.sign(bytes),
+        Math.floor(timeMs / 1_000),
+      ),
+    );
+  await copy.publish(
+    formatNote({
+      text,
+      signatures: [signNote(text, log, (bytes) => writer.sign(bytes)), ...cosignatures],
+    }),
+  );
 }
 
 describe("the fold", () => {
@@ -382,11 +414,13 @@ describe("the audit", () => {
       return { ...at, kind: "recorded", key, value: valueOf(value) };
     };
     const all = Array.from({ length: 50 }, (_, i) => record(i));
+    let omissions = 0;
     const problem = async (events: readonly ContractEvent[], timeMs = Infinity, isCopy = false) => {
       const chain = {
         look: async () => ({ chainId: 1, block: 9n, timeMs }),
         async *read() {
-          yield* [{ ...at, kind: "advanced", epoch: 1, fingerprint } as const, ...events];
+          yield { ...at, kind: "advanced", epoch: 1, fingerprint } as const;
+          if (omissions-- <= 0) yield* events;
         },
       };
       const { verdict, problem } = (await audit(store, { chain, isCopy }, cluster)).report;
@@ -401,6 +435,71 @@ describe("the audit", () => {
     expect(await problem([...all, anchor(9)])).toMatch(/another history/);
     expect(await problem([...all, anchor(9_999)])).toMatch(/checkpoint is older/);
     expect(await problem([...all, anchor(9_999)], Infinity, true)).toBeNull();
+    const later = [...all, { ...at, kind: "advanced", epoch: 2, fingerprint } as const];
+    expect(await problem(later)).toMatch(/^UNFINISHED.*lacks charter 2/);
+    expect(await problem(later, Infinity, true)).toBeNull();
+    omissions = 1;
+    expect(await problem(all)).toBeNull();
+  });
+
+  test("a record without a decision is a note if t trustees have voted it, and none against", async () => {
+    const { store, copy, offer, cast } = await begin();
+    offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
+    const ids = { agreed: "7777", few: "777", against: "77778", paid: "7777" };
+    for (const [txId, values] of Object.entries(ids)) cast(txId, values);
+    offer(result("paid", 7));
+    offer(
+      { type: "final", submission: null, results: [{ txId: txIdOf("paid"), value: valueOf(7) }] },
+      copy,
+      true,
+    );
+    await certify(copy, 0, 3);
+    expect(await store.read("checkpoint")).toBeNull();
+    await certify(copy, 0);
+    const reportOn = async (txId: string, value = 7) => {
+      const at = (block: bigint, id: string) =>
+        ({ block, txHash: "0x", key: recordKeyOf(set.clusterId, txIdOf(id)) }) as const;
+      const chain = {
+        look: async () => ({ chainId: set.chainId, block: 9n, timeMs: Infinity }),
+        async *read(): AsyncGenerator<ContractEvent> {
+          yield { ...at(1n, txId), kind: "advanced", epoch: 1, fingerprint: set.fingerprint };
+          yield { ...at(2n, txId), kind: "recorded", value: valueOf(value) };
+          yield { ...at(3n, "paid"), kind: "recorded", value: valueOf(7) };
+        },
+      };
+      return (await audit(store, { chain }, cluster)).report;
+    };
+    const { verdict, remarks } = await reportOn("agreed");
+    expect([verdict, remarks.join()]).toEqual(["PASS", expect.stringMatching(/but no decision/)]);
+    for (const report of [reportOn("agreed", 8), reportOn("few"), reportOn("against")])
+      expect((await report).problem).toMatch(/no decision explains/);
+  });
+
+  test("one trustee's clock makes no result overdue, and votes without an outcome get a note", async () => {
+    const { store, copy, offer, cast } = await begin();
+    offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
+    cast("hidden", "77");
+    cast("lone", "7");
+    const nowMs = vote(cluster, 0, "tx", 7).vote.issuedAtMs + 2 * FINALITY_MS;
+    const castAt = (trustee: number, issuedAtMs: number): void => {
+      const { vote: own } = vote(cluster, trustee, "tx", 7);
+      const frame = signFrame([{ ...own, issuedAtMs }], (bytes) =>
+        nodeAt(cluster, trustee).signer.sign(bytes),
+      );
+      expect(offer(votes(...unwrap(openFrame(frame)).votes))).toMatchObject({ type: "votes" });
+    };
+    for (let repeated = 0; repeated < 2; repeated++) {
+      castAt(0, 0);
+      for (let i = 0; i < WINDOW; i++) offer({ type: "evidence", data: "" });
+    }
+    for (const trustee of [0, 1, 2, 3]) castAt(trustee, trustee === 0 ? 0 : nowMs);
+    offer(result("tx", 7));
+    await certify(copy, nowMs);
+    const { verdict, remarks } = (await audit(store, {}, cluster)).report;
+    expect([verdict, remarks.filter((text) => text.includes("no outcome"))]).toEqual([
+      "PASS",
+      ["hidden has no outcome two days after its votes"],
+    ]);
   });
 });
 

@@ -30,6 +30,8 @@ const request = fieldsOf({
 const reply = fieldsOf({
   /** The last one that the trustee has cosigned, with the writer's signature and its own. */
   checkpoint: note,
+  /** At a roll call, the newest certified one that it has. */
+  certified: note,
   anchor: nullable(parsedBy(parseSignature)),
   /** Over `rollCallBytes`, in base64. */
   rollCall: nullable(textLike(/^[A-Za-z0-9+/]{86}==$/, "a signature")),

@@ -102,7 +102,7 @@ function plantsIn(all: readonly Json[], threshold: (epoch: unknown) => number) {
     [entry, ...decisionsIn(entry)].some(({ txId }) => hiddenIds.includes(txId));
   const terms = isRecord(charter["charter"]) ? charter["charter"] : {};
   const results = [final["results"]].flat().filter(isRecord);
-  const peerId = `12D3KooW${"A".repeat(44)}`;
+  const accused = { peerId: `12D3KooW${"A".repeat(44)}`, kind: "DOUBLE_VOTING" };
   const unfinished = renumber(all.filter(({ type }) => type !== "final" && type !== "anchor"));
   return {
     "a byte of the first entry": flip(0),
@@ -132,12 +132,7 @@ function plantsIn(all: readonly Json[], threshold: (epoch: unknown) => number) {
       results: results.map((one) => ({ ...one, value: other(one["value"]) })),
     }),
     "a forged charter": set(charterAt, { ...charter, charter: { ...terms, validUntil: 1 } }),
-    "a ban without evidence": append({
-      type: "ban",
-      txId: "planted",
-      peerId,
-      kind: "DOUBLE_VOTING",
-    }),
+    "a ban without evidence": append({ type: "ban", txId: "planted", ...accused }),
     "an older checkpoint": { entries: all.slice(0, -1), entry: lastAt, isCompared: true },
     "a second history": { ...set(lastAt, placed(lastAt, filler)), isCompared: true },
     "an entry that no trustee cosigned": {
@@ -194,12 +189,8 @@ export async function selfTest(
     const since = plant.isCompared && original;
     const { receipt } = (await audit(copy, { ...options, since }, { ...crypto, verify })).report;
     const entry = receipt?.context.attemptedSequence ?? null;
-    const planted = {
-      name,
-      caught: [plant.entry, ...(plant.alsoAt ?? [])].includes(entry ?? -1),
-      entry,
-      receipt,
-    };
+    const caught = [plant.entry, ...(plant.alsoAt ?? [])].includes(entry ?? -1);
+    const planted = { name, caught, entry, receipt };
     results.push(planted);
     options.onPlanted?.(planted);
   }

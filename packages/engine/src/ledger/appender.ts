@@ -93,11 +93,11 @@ export class Appender {
     return true;
   }
 
-  #place(claim: Claim): boolean {
+  #place(claim: Claim): void {
     // After a restart within a gap, the feed is behind the last entry.
     const [{ position }, { cursor }] = [this.#feed, this.#copy.fold];
     const at = claim.type !== "gap" && isBefore(position, cursor) ? cursor : position;
-    return this.#copy.offer(claim, { ...at, placed: true }).ok;
+    this.#copy.offer(claim, { ...at, placed: true });
   }
 
   /** Begins a shard where one is due, and brings key, charters and lineage up to date. */
@@ -140,13 +140,16 @@ export class Appender {
 
   /** Places what the claim lacks. Votes that are placed may push others of the id out of the window. */
   async #offer(own: OwnClaim, options: Options): Promise<void> {
-    const [{ claim }, { fold }] = [own, this.#copy];
+    const [{ claim }, { fold }, { past, verify }] = [own, this.#copy, this.#deps];
     if (claim.type === "votes" && fold.lacksCharterOf(claim.part))
       await this.#supplyCharter(claim.part.votes[0].epoch, options);
     const decisions = claim.type === "decisions" ? claim.decisions : [];
     const lacking = () =>
       decisions.filter((one) => !fold.judgeDecision(one).ok && !this.#hasResult(one.txId));
     const supplies = new Map<TxId, readonly Claim[]>();
+    // The votes lie before a gap, before the shard, or beyond the fold's window. A trustee may have deleted them since.
+    const supply = async ({ txId }: { txId: TxId }) =>
+      supplies.set(txId, voteClaims(await past.votesAt(txId, own.revision, options), verify));
     let [size, left] = [-1, lacking()];
     // A round may mend only one vote.
     for (
@@ -155,11 +158,7 @@ export class Appender {
       rounds--
     ) {
       const unread = left.filter(({ txId }) => !supplies.has(txId));
-      await Promise.all(
-        unread.map(async ({ txId }) =>
-          supplies.set(txId, await this.#votesAt(txId, own.revision, options)),
-        ),
-      );
+      await Promise.all(unread.map(supply));
       size = fold.size;
       for (const { txId } of left) for (const votes of supplies.get(txId) ?? []) this.#place(votes);
       if (fold.size > size) left = lacking();
@@ -184,11 +183,6 @@ export class Appender {
     const config = await charters.readConfig(options);
     this.#placeCharters(config.isBehind ? await charters.follow(options) : config);
     this.#askedForEpoch = { epoch, atMs: clock.monotonicMs() };
-  }
-
-  /** They lie before a gap, before the shard, or beyond the fold's window. A trustee may have deleted them since. */
-  async #votesAt(txId: TxId, revision: number, options: Options): Promise<Claim[]> {
-    return voteClaims(await this.#deps.past.votesAt(txId, revision, options), this.#deps.verify);
   }
 
   #gap(lineage: string, position: LedgerPosition, reason: string): void {
@@ -230,8 +224,7 @@ function asCommitted(change: Change, at: number, all: readonly Change[]): Change
   const before = all[at - 1];
   if (change.kind === "receipts") return [];
   if (change.kind !== "record" || before?.kind !== "status") return [change];
-  const txId: TxId = change.txId;
-  const { value, reason } = change.record;
+  const [{ txId }, { value, reason }] = [change, change.record];
   if (before.status === "SUBMITTED" || before.status === "CONFIRMED")
     return [{ kind: "claim", txId, value }];
   return reason === null ? [] : [{ kind: "decision", txId, decision: { kind: "ABORT", reason } }];

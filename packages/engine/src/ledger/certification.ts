@@ -131,6 +131,8 @@ export class RollCall {
   readonly #word: string;
   readonly #deps: CertificationDependencies;
   readonly #answers = new Map<NodeId, string | null>();
+  /** What each trustee serves as certified. None is verified. */
+  readonly certified: (string | null)[] = [];
 
   constructor(word: string, dependencies: CertificationDependencies) {
     this.#word = word;
@@ -138,22 +140,18 @@ export class RollCall {
   }
 
   ask(options: Options): Promise<void> {
-    const request = {
-      rollCall: this.#word,
-      checkpoint: null,
-      certified: null,
-      gap: 0,
-      anchor: false,
-    };
-    return this.#deps.exchange.request(JSON.stringify(request satisfies Request), options);
+    const rest = { checkpoint: null, certified: null, gap: 0, anchor: false };
+    const request: Request = { rollCall: this.#word, ...rest };
+    return this.#deps.exchange.request(JSON.stringify(request), options);
   }
 
-  take(nodeId: NodeId, { rollCall, checkpoint }: Reply, charter: Charter): void {
+  take(nodeId: NodeId, { rollCall, checkpoint, certified }: Reply, charter: Charter): void {
     const key = charter.byNodeId.get(nodeId)?.publicKey;
     const signature = fromBase64(rollCall ?? "");
     if (key === undefined || signature?.length !== 64 || this.#answers.has(nodeId)) return;
-    if (this.#deps.verify(key, rollCallBytes(this.#word, checkpoint), signature))
-      this.#answers.set(nodeId, checkpoint);
+    if (!this.#deps.verify(key, rollCallBytes(this.#word, checkpoint), signature)) return;
+    this.#answers.set(nodeId, checkpoint);
+    this.certified.push(certified);
   }
 
   get answered(): number {
@@ -162,7 +160,8 @@ export class RollCall {
 
   /**
    * The heads that are longer than the writer's own, the most named first: one trustee may hold an
-   * abandoned history. Each is signed by the log's key, or named by q trustees, so none is made up.
+   * abandoned history. Each is signed by the log's key, or named by so many that no quorum is left
+   * without them. The log's key may be a new one.
    * @param prefix of this cluster's origins
    */
   longerThan(own: ShardHead | null, charter: Charter, prefix: string) {
@@ -175,7 +174,8 @@ export class RollCall {
     const isGenuine = (note: Note): boolean => {
       const key = { type: "log", name: origin(note), publicKey: logSigner.publicKey } as const;
       const signers = /^[!-*,-~]+$/.test(key.name) ? signersOf(note, [key], verify) : null;
-      return (signers?.ok === true && signers.value.length > 0) || alike(note) >= quorumOf(charter);
+      const isBinding = alike(note) > charter.trustees.length - quorumOf(charter);
+      return isBinding || (signers?.ok === true && signers.value.length > 0);
     };
     const genuine = notes.filter((note) => origin(note).startsWith(prefix) && isGenuine(note));
     const unheard = charter.trustees.length - this.answered;

@@ -158,13 +158,8 @@ export class ClaimFeed {
 }
 
 function claimsIn({ revision, changes }: ChangeSet, verify: Verify): OwnClaim[] {
-  const at = Number(revision);
-  return claimsOf(changes, verify).map((claim, step) => ({
-    revision: at,
-    step,
-    placed: false,
-    claim,
-  }));
+  const [at, claims] = [Number(revision), claimsOf(changes, verify)];
+  return claims.map((claim, step) => ({ revision: at, step, placed: false, claim }));
 }
 
 /** As so many votes. Evidence may be a hundred times as long as one. */

@@ -21,7 +21,7 @@ export interface HealthDependencies {
 
 /** The ledger's mode, as logs, metrics and `/ready` show it. */
 export class LedgerHealth {
-  readonly #modes = new Modes();
+  readonly modes = new Modes();
   readonly #deps: HealthDependencies;
   readonly #metrics: ReturnType<typeof ledgerMetrics>;
   readonly #pace = new LogPace();
@@ -31,36 +31,28 @@ export class LedgerHealth {
     this.#metrics = ledgerMetrics(dependencies.metrics);
   }
 
-  get isBroken(): boolean {
-    return this.#modes.isBroken;
-  }
-
   fail(why: string): void {
     const nowMs = this.#deps.clock.monotonicMs();
-    this.#modes.fail(nowMs, why);
-    if (this.#modes.problem !== null && this.#pace.isDue("failing", nowMs))
+    this.modes.fail(nowMs, why);
+    if (this.modes.problem !== null && this.#pace.isDue("failing", nowMs))
       this.#deps.logger.warn("the ledger is not certified, votes go on", { reason: why });
   }
 
   break(why: string): void {
-    this.#modes.break(why);
+    this.modes.break(why);
     if (this.#pace.isDue(why, this.#deps.clock.monotonicMs()))
       this.#deps.logger.error("the ledger breaks an invariant, nothing is signed", { reason: why });
   }
 
-  replayed(): void {
-    this.#modes.replayed();
-  }
-
   succeed(): void {
-    this.#modes.succeed(this.#deps.clock.monotonicMs());
+    this.modes.succeed(this.#deps.clock.monotonicMs());
   }
 
   /** Advisory: one bad writer must not stop votes. It also sets the metric, and the server asks every 5 s. */
   check(): Check {
-    const present = this.#modes.at(this.#deps.clock.monotonicMs());
+    const present = this.modes.at(this.#deps.clock.monotonicMs());
     for (const mode of MODES) this.#metrics.mode.set({ mode }, mode === present ? 1 : 0);
-    const { problem } = this.#modes;
+    const { problem } = this.modes;
     return { ...checkOf("ledger", problem && `${present}: ${problem}`, present), advisory: true };
   }
 }

@@ -18,6 +18,7 @@ import type { Options } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import type { LedgerFollower, StagedEntries } from "../history/projector.ts";
 import { Job, runTogether } from "../util/job.ts";
+import { MovingAverage } from "../util/moving-average.ts";
 import { Problems } from "../util/problems.ts";
 import { Appender, type AppenderDependencies } from "./appender.ts";
 import { type CertificationDependencies, RollCall, Round } from "./certification.ts";
@@ -46,6 +47,8 @@ export type WriterDependencies = AppenderDependencies &
 /** The least time between two checkpoints, and how long one waits before it is asked for again. In ms. */
 const ROUND_MS = 1_000;
 const ASK_AGAIN_MS = 5_000;
+/** A round costs each trustee the same for few entries as for many. Busy trustees answer slowly, and so are asked less often. */
+const TIMES_THE_ANSWER = 3;
 const STRAGGLERS_MS = 2_000;
 /** Some rounds of a saturated cluster. */
 const RECENT_BYTES = 8_000_000;
@@ -67,7 +70,6 @@ export class LedgerWriter implements LedgerFollower {
   readonly #rollCall: RollCall;
   readonly #facts: ChainFacts;
   readonly #certify: Job;
-  readonly #read: Job;
   readonly #tiles = new LRUCache<string, Uint8Array>({
     maxSize: RECENT_BYTES,
     sizeCalculation: (bytes) => bytes.length,
@@ -86,6 +88,7 @@ export class LedgerWriter implements LedgerFollower {
   #untold: Round | null = null;
   #askedMs = Number.NEGATIVE_INFINITY;
   #roundMs = Number.NEGATIVE_INFINITY;
+  readonly #answerMs = new MovingAverage();
   /** It outlasts its certification, for a trustee may cosign and withhold its signature for the contract. */
   #anchoring: Round | null = null;
   #anchorAfterMs = 0;
@@ -97,25 +100,20 @@ export class LedgerWriter implements LedgerFollower {
     this.#health = new LedgerHealth(dependencies);
     this.#rollCall = new RollCall(options.rollCall, dependencies);
     this.#facts = new ChainFacts(options.finality, dependencies);
-    const own = { ...dependencies, problems: new Problems(dependencies) };
     const work = (call: Options): Promise<void> => this.#noting(this.#certifyOnce(call), call);
-    this.#certify = new Job(
-      { name: "certifying the ledger", everyMs: () => ROUND_MS / 2, work },
-      own,
-    );
-    const read = (call: Options): Promise<void> => this.#readChain(call);
-    this.#read = new Job(
-      { name: "reading final results", everyMs: () => CHAIN_MS, work: read },
-      own,
-    );
+    this.#certify = this.#job("certifying the ledger", ROUND_MS / 2, work);
   }
 
   run(wakeProjector: () => void, options: Options): Promise<void> {
     this.#wakeProjector = wakeProjector;
-    const own = { ...this.#deps, problems: new Problems(this.#deps) };
-    const work = (call: Options): Promise<void> => this.#sendAnchor(call);
-    const anchor = new Job({ name: "anchoring the ledger", everyMs: () => CHAIN_MS, work }, own);
-    return runTogether([this.#certify, this.#read, anchor], options);
+    const read = this.#job("reading final results", CHAIN_MS, (call) => this.#readChain(call));
+    const anchor = this.#job("anchoring the ledger", CHAIN_MS, (call) => this.#sendAnchor(call));
+    return runTogether([this.#certify, read, anchor], options);
+  }
+
+  #job(name: string, ms: number, work: (call: Options) => Promise<void>): Job {
+    const problems = new Problems(this.#deps);
+    return new Job({ name, everyMs: () => ms, work }, { ...this.#deps, problems });
   }
 
   /** A tile that was committed lately, which all trustees are about to fetch. Null: ask the database. */
@@ -206,8 +204,10 @@ export class LedgerWriter implements LedgerFollower {
     this.#beginRound(this.#open.copy);
     const done = this.#round;
     const certified = done?.certified ?? null;
-    if (certified !== null) {
+    if (done !== null && certified !== null) {
+      const tookMs = Math.min(clock.monotonicMs() - done.beganMs, ASK_AGAIN_MS);
       await files.put("checkpoint", certified, options);
+      this.#answerMs.add(tookMs, 10);
       [this.#certified, this.#untold] = [certified, done];
       if (this.#round === done) this.#round = null;
       if (problem === null) this.#health.succeed();
@@ -241,8 +241,9 @@ export class LedgerWriter implements LedgerFollower {
   #beginRound(copy: LedgerCopy): void {
     const { clock, sendAnchor } = this.#deps;
     const { head, fold } = copy;
-    const pauseMs = this.#round === null ? ROUND_MS : 2 * ASK_AGAIN_MS;
-    if (this.#health.isBroken) return;
+    const restMs = Math.min(TIMES_THE_ANSWER * this.#answerMs.value, ASK_AGAIN_MS);
+    const pauseMs = this.#round === null ? Math.max(ROUND_MS, restMs) : 2 * ASK_AGAIN_MS;
+    if (this.#health.modes.isBroken) return;
     if (head === null || this.#isAppending || fold.charter === null || this.#round?.certified)
       return;
     const awaited = Math.max(fold.state.charterSeqs.at(-1) ?? 0, fold.state.gap?.seq ?? 0);
@@ -283,7 +284,7 @@ export class LedgerWriter implements LedgerFollower {
     const isEarly = clock.monotonicMs() - this.#askedMs < STRAGGLERS_MS;
     if (answered < set.trustees.length && isEarly) return;
     const copy = await LedgerCopy.load(files, this.#deps, options);
-    this.#health.replayed();
+    this.#health.modes.replayed();
     const first = { ...set, charter: (signed[0]?.charter ?? set).fingerprint, year: 0 };
     const longer = this.#rollCall.longerThan(copy.head, set, originOf(first).slice(0, -1));
     for (const { head, mayBeCertified } of longer) {
@@ -302,6 +303,8 @@ export class LedgerWriter implements LedgerFollower {
         });
     }
     await copy.flush(options);
+    // A restored database has an old checkpoint, and a gap would seem due after it.
+    for (const note of this.#rollCall.certified) await copy.publish(note, options);
     this.#certified = await readText(files, "checkpoint", options);
     this.#open = { copy, appender: new Appender(copy, this.#feed, this.#deps) };
     this.#health.succeed();

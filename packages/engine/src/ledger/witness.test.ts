@@ -4,6 +4,7 @@ import {
   cosignerKey,
   createMemoryLedgerStore,
   LedgerCopy,
+  rollCallBytes,
   voteClaims,
 } from "@quorate/ledger";
 import { type Change, type ChangeSet, type LedgerStore, StoreError } from "@quorate/ports";
@@ -22,7 +23,7 @@ import {
 } from "@quorate/testkit";
 import { cosignNote, formatNote } from "@quorate/tlog";
 import { expect, onTestFinished, test } from "vitest";
-import { Round } from "./certification.ts";
+import { RollCall, Round } from "./certification.ts";
 import { Witness } from "./witness.ts";
 
 const cluster = testCluster({ trustees: 3, threshold: 2 });
@@ -179,4 +180,23 @@ test.each([
   const { replies, detail } = await ask(told);
   await expect.poll(detail).toMatch(finding);
   expect([replies, detail().split(":")[0]]).toEqual([[], "DEGRADED"]);
+});
+
+test("a writer with a new key takes up a head that too many trustees have cosigned to go on without it", async () => {
+  const four = testCluster({ trustees: 4, threshold: 3 });
+  const files = createMemoryLedgerStore();
+  const checkpoint = `${(await write(files, HONEST)).checkpoint()}\n— old ${toBase64(new Uint8Array(68))}\n`;
+  const exchange = {
+    request: async () => {},
+    readRequest: async () => null,
+    reply: async () => {},
+  };
+  const dependencies = { ...four, clock: realClock, files, exchange, logSigner, chain: { domain } };
+  const call = new RollCall("word", dependencies);
+  const sizes = four.nodes.slice(0, 2).map(({ nodeId, signer }) => {
+    const rollCall = toBase64(signer.sign(rollCallBytes("word", checkpoint)));
+    call.take(nodeId, { checkpoint, certified: null, anchor: null, rollCall }, four.set);
+    return call.longerThan(null, four.set, "").map(({ head }) => head.size);
+  });
+  expect(sizes).toEqual([[], [6, 6]]);
 });

@@ -163,7 +163,8 @@ export class Witness {
   async #answer(word: string, options: Options): Promise<void> {
     const { checkpoint } = await this.#pledge(options);
     const rollCall = toBase64(this.#deps.signer.sign(rollCallBytes(word, checkpoint)));
-    await this.#reply({ checkpoint, anchor: null, rollCall }, options);
+    const certified = await readText(this.#deps.files, "checkpoint", options);
+    await this.#reply({ checkpoint, certified, anchor: null, rollCall }, options);
   }
 
   async #pledge(options: Options): Promise<Pledge> {
@@ -181,7 +182,7 @@ export class Witness {
     this.#lineage = (await store.lineage(options)).id;
     if (this.#mustRewind) await files.rewind((await this.#pledge(options)).head, options);
     const copy = await LedgerCopy.load(files, this.#deps, options);
-    this.#health.replayed();
+    this.#health.modes.replayed();
     this.#feed.seek(copy.fold.cursor);
     this.#copy = copy;
     return copy;
@@ -197,7 +198,7 @@ export class Witness {
     const copy = this.#copy ?? (await this.#load(options));
     await copy.flush(options);
     // Also now, for this round may fail.
-    await this.#publish(copy, request.certified, options);
+    await copy.publish(request.certified, options);
     // A deposed writer may ask for less.
     const pledge = await this.#pledge(options);
     const message = "the writer asks for an older checkpoint than this node has stored";
@@ -223,9 +224,9 @@ export class Witness {
       const size = copy.fold.state.shard.before + target.size;
       const id = anchorIdOf(charter.fingerprint, size, bytes32Of(target.root));
       const anchor = request.anchor ? certifier.sign(signingDigest(id, chain.domain)) : null;
-      await this.#reply({ checkpoint, anchor, rollCall: null }, options);
+      await this.#reply({ checkpoint, certified: null, anchor, rollCall: null }, options);
     }
-    await this.#publish(copy, request.certified, options);
+    await copy.publish(request.certified, options);
     this.#health.succeed();
   }
 
@@ -293,16 +294,6 @@ export class Witness {
       throw new Error(`the ledger lacks charter ${config().set.epoch}`);
     if (fold.lineage !== this.#lineage) throw new Error("the ledger follows another etcd");
     return fold.charter;
-  }
-
-  /** Serves a checkpoint that q trustees have cosigned, and no other. */
-  async #publish(copy: LedgerCopy, note: string | null, options: Options): Promise<void> {
-    const { files, verify } = this.#deps;
-    const [policy, head] = [copy.fold.isEmpty ? null : policyOf(copy.fold), headIn(note ?? "")];
-    if (note === null || policy === null || head === null) return;
-    if (!isLonger(head, headIn((await readText(files, "checkpoint", options)) ?? ""))) return;
-    if (verifyCheckpoint(note, policy, verify).ok && (await copy.includes(head, options)))
-      await files.put("checkpoint", note, options);
   }
 
   /**

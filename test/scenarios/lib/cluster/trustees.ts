@@ -132,7 +132,8 @@ export async function standInForTrustees(cluster: Cluster) {
       };
       const checkpoint = note.ok ? cosign(note.value) : null;
       const rollCall = word && toBase64(sign(rollCallBytes(word, checkpoint)));
-      await bare.reply(nodeId, JSON.stringify({ checkpoint, anchor: null, rollCall }), { signal });
+      const reply = { checkpoint, certified: null, anchor: null, rollCall };
+      await bare.reply(nodeId, JSON.stringify(reply), { signal });
     }
     answered = text;
   }
