@@ -72,14 +72,21 @@ const latency: Scenario = {
         "between checkpoints",
         checkpointsMs.slice(1).map((ms, i) => ms - (checkpointsMs[i] ?? 0)),
       );
-      const { report, cpuMs: auditMs } = await auditAt(submitter.url);
-      stage.figures["audit, ids a second of CPU"] = Math.round((1_000 * report.ids) / auditMs);
+      // The first audit of so short a ledger mostly waits for V8's compilers. Nothing else is kept between them.
+      const speeds: number[] = [];
+      while (speeds.length < 4) {
+        const { report, cpuMs: auditMs } = await auditAt(submitter.url);
+        stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
+        speeds.push(Math.round((1_000 * report.ids) / auditMs));
+      }
+      stage.figures["four audits, ids a second of CPU"] = speeds;
     });
   },
 };
 
-/** The speed of the machine that figures are scaled to. @see docs/BENCHMARKS.md */
-const YARDSTICK_MICROS = 230;
+/** Until then V8 still compiles, and heaps grow. */
+const WARM_TURNS = 4;
+const WAIT = { timeoutMs: 120_000 };
 
 /** Five nodes and a submitter on servers of their own. */
 async function startSide(context: ScenarioContext, ledger: boolean) {
@@ -87,85 +94,79 @@ async function startSide(context: ScenarioContext, ledger: boolean) {
   const servers = await startLocalServers({ directory, etcdMembers: 1, signal: context.signal });
   context.atEnd(() => servers.stop());
   const protocol = { deadlineMs: 600_000 };
-  const stage = await Stage.set(context, {
-    servers,
-    threshold: 4,
-    stepsDirectory: null,
-    protocol,
-    ledger,
-    ...HOURLY,
-  });
-  const { nodes, submitter, places } = stage.cluster;
+  const options = { servers, threshold: 4, stepsDirectory: null, protocol, ledger, ...HOURLY };
+  const stage = await Stage.set(context, options);
+  const { nodes, submitter } = stage.cluster;
   const parts = [nodes, [submitter], [servers.postgres], servers.etcd.members, [servers.anvil]];
-  const cpuMs = (): number[] => parts.map((all) => sum(all.map(familyCpuMsOf)));
   const surge = new Surge(stage.honest, context.signal);
-  const wait = { timeoutMs: 120_000 };
-  // By the checkpoint alone, for reading the entries would count as the ledger's CPU.
-  const isCertified = async (): Promise<boolean> => {
-    await stage.rest(500);
-    return !ledger || (await certifiedSize(submitter.url)) === (await settledSize(places));
-  };
-  await stage.comes(isCertified, "the ledger", wait);
-  const turn = async (ms: number) => {
-    const [beganMs, offered, before] = [performance.now(), surge.offered, cpuMs()];
-    const endYardstick = sampleYardstick();
+  const turns: { rate: number; cpuMs: number }[] = [];
+  let [counted, before, rate] = [0, parts.map(() => 0), 0];
+  const saturate = async (ms: number): Promise<void> => {
+    const beganMs = performance.now();
     await surge.saturate(ms);
-    await stage.comes(() => stage.countBetween("confirmed", 0) >= surge.offered, "the chain", wait);
-    const [ids, tookMs, micros] = [
-      surge.offered - offered,
-      performance.now() - beganMs,
-      endYardstick(),
-    ];
-    await stage.rest(2_000);
-    await stage.comes(isCertified, "the ledger", wait);
-    const used = cpuMs().map((after, i) => (after - (before[i] ?? NaN)) / ids);
-    const [rate, slowness] = [(1_000 * ids) / tookMs, micros / YARDSTICK_MICROS];
-    const each = used.map((one) => one.toFixed(2)).join(" + ");
-    context.say(
-      `${ledger ? "with" : "without"}: ${rate.toFixed(0)} ids/s, ${each} ms an id, ${micros} µs`,
-    );
-    return { rate: rate * slowness, cpuMs: sum(used) / slowness };
+    await stage.comes(() => stage.countBetween("confirmed", 0) >= surge.offered, "the chain", WAIT);
+    rate = (1_000 * (surge.offered - counted)) / (performance.now() - beganMs);
   };
-  return { stage, surge, turn, turns: [] as Awaited<ReturnType<typeof turn>>[] };
+  /** Counts all CPU since the last turn has ended, so work that a process puts off is not lost. */
+  const endTurn = (): void => {
+    const after = parts.map((all) => sum(all.map(familyCpuMsOf)));
+    const used = after.map((ms, i) => (ms - (before[i] ?? NaN)) / (surge.offered - counted));
+    const each = used.map((one) => one.toFixed(2)).join(" + ");
+    context.say(`${ledger ? "with" : "without"}: ${rate.toFixed(0)} ids/s, ${each} ms an id`);
+    turns.push({ rate, cpuMs: sum(used) });
+    [counted, before] = [surge.offered, after];
+  };
+  return { stage, surge, saturate, endTurn, turns };
 }
 
 const cost: Scenario = {
   name: "ledger-cost",
   summary:
-    "two saturated clusters in turns, one with a ledger: ids a second to the chain, the CPU of nodes, submitter, PostgreSQL, etcd and Anvil, and an audit's speed",
+    "two saturated clusters side by side, one with a ledger: ids a second to the chain, the CPU of nodes, submitter, PostgreSQL, etcd and Anvil, and an audit's speed",
   short: false,
-  settings: { turns: 4, seconds: 20 },
+  settings: { turns: 6, seconds: 25 },
   minutesMax: 30,
   play: async (context) => {
     const { turns = 0, seconds = 0 } = context.settings;
-    const [without, own] = [await startSide(context, false), await startSide(context, true)];
-    // The first turn warms up.
-    for (let turn = 0; turn <= turns; turn++)
-      for (const side of turn % 2 === 0 ? [without, own] : [own, without]) {
-        const figures = await side.turn(1_000 * seconds);
-        if (turn > 0) side.turns.push(figures);
-      }
+    const sides = [await startSide(context, false), await startSide(context, true)] as const;
+    const { stage, surge } = sides[1];
+    const { submitter, places } = stage.cluster;
+    // By the checkpoint alone, for reading the entries would count as the ledger's CPU.
+    const isCertified = async (): Promise<boolean> => {
+      await stage.rest(1_000);
+      return (await certifiedSize(submitter.url)) === (await settledSize(places));
+    };
+    const problems = () => sides.flatMap((side) => [...side.stage.problems, ...side.surge.faults]);
+    // At the same time, for a shared machine's speed changes by more than the cost.
+    for (let turn = -WARM_TURNS; turn < turns && problems().length === 0; turn++) {
+      await Promise.all(sides.map((side) => side.saturate(1_000 * seconds)));
+      if (turn === -1 || turn === turns - 1) await stage.comes(isCertified, "the ledger", WAIT);
+      for (const side of sides) side.endTurn();
+    }
     const endYardstick = sampleYardstick();
-    const { report, cpuMs } = await auditAt(own.stage.cluster.submitter.url);
-    own.stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
+    const { report, cpuMs } = await auditAt(submitter.url);
+    stage.expect(report.verdict === "PASS", `the audit: ${report.problem}`);
     const both = (name: "rate" | "cpuMs", digits: number) => {
-      const [plain = [], kept = []] = [without, own].map((side) =>
-        side.turns.map((one) => one[name]),
+      const [plain = [], kept = []] = sides.map((side) =>
+        side.turns.slice(WARM_TURNS).map((one) => one[name]),
       );
-      const show = (all: number[]) => all.map((one) => one.toFixed(digits));
+      const mean = (all: number[]): number => sum(all) / turns;
+      const changes = kept.map((one, i) => (100 * (one - (plain[i] ?? NaN))) / mean(plain));
+      const variance = sum(changes.map((one) => (one - mean(changes)) ** 2)) / (turns - 1);
       return {
-        without: show(plain),
-        with: show(kept),
-        "change, %": (100 * (sum(kept) / sum(plain) - 1)).toFixed(1),
+        without: mean(plain).toFixed(digits),
+        with: mean(kept).toFixed(digits),
+        "change, %": mean(changes).toFixed(1),
+        "its standard error": Math.sqrt(variance / turns).toFixed(1),
       };
     };
     return {
-      problems: [without, own].flatMap(({ stage, surge }) => [...stage.problems, ...surge.faults]),
+      problems: problems(),
       notRun: [],
       detail: {
-        "ids a second, scaled": both("rate", 0),
-        "CPU an id, scaled, ms": both("cpuMs", 2),
-        "audit, ids a second of CPU": Math.round((1_000 * own.surge.offered) / cpuMs),
+        "ids a second": both("rate", 0),
+        "CPU an id, ms": both("cpuMs", 2),
+        "audit, ids a second of CPU": Math.round((1_000 * surge.offered) / cpuMs),
         "verification during the audit, µs": endYardstick(),
       },
     };
