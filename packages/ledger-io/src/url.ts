@@ -10,8 +10,8 @@ const TIMEOUT_MS = 20_000;
 const ASKED = { timeout: 5_000, headers: { "accept-encoding": "identity" } };
 const BUSY = new Set<unknown>([429, 502, 503, 504]);
 const BUSY_MS = 1_000;
-/** A policy of 100 trustees has 20 kB, and a tile of hashes 8 kB. */
-const OTHER_BYTES_MAX = 65_536;
+/** A tile of hashes has 8 kB. A trustee can pad a checkpoint to 96 kB. */
+const OTHER_BYTES_MAX = 131_072;
 
 /**
  * A ledger on a web server. It follows no redirect. Not by fetch, which costs a third of a node's start.

@@ -1,4 +1,4 @@
-import { recordKeyOf, type TxId, type Value } from "@quorate/core";
+import { recordKeyOf, type TxId, type Value, type Vote } from "@quorate/core";
 import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
 import type { Fold } from "./fold.ts";
 import type { Outcome } from "./outcomes.ts";
@@ -8,8 +8,8 @@ import { LedgerError } from "./shard.ts";
 export interface Replayed {
   readonly fold: Fold;
   readonly outcomes: ReadonlyMap<TxId, Outcome>;
-  /** Ids without a result, with the value that t trustees have voted, and none against. */
-  readonly agreed: ReadonlyMap<TxId, Value>;
+  /** Of the ids without a result. */
+  readonly votes: ReadonlyMap<TxId, readonly Vote[]>;
   readonly anchors: readonly { size: number; root: string; year: number; entry: number }[];
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
@@ -22,10 +22,10 @@ export interface Replayed {
  * Compares the contract's events with the ledger, both ways. The chain goes on while the ledger is
  * read. So a record needs a decision only if it is no newer than one that the ledger calls final.
  * @param before the chain as it was before the checkpoint was read
- * @throws LedgerError
+ * @throws LedgerError, with `isDamage` if it rests on an event that the endpoint did not show
  */
 export async function auditChain(
-  { fold, outcomes, agreed, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
+  { fold, outcomes, votes, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint },
   options: AbortOptions,
@@ -37,9 +37,14 @@ export async function auditChain(
   const wrong = (message: string, at: LedgerError["at"]) =>
     new LedgerError({ invariant: "S1", message }, at);
   const byKey = new Map<string, TxId>();
-  for (const ids of [outcomes, agreed])
+  for (const ids of [outcomes, votes])
     for (const txId of ids.keys()) byKey.set(recordKeyOf(shard.clusterId, txId), txId);
-  const voted: ContractEvent[] = [];
+  const undecided = new Set<TxId>();
+  const isVoted = (txId: TxId, value: Value): boolean => {
+    const same = votes.get(txId)?.filter((vote) => vote.value === value) ?? [];
+    const byEpoch = [...Map.groupBy(same, ({ epoch }) => epoch)];
+    return byEpoch.some(([epoch, all]) => all.length >= (charters.get(epoch)?.threshold ?? NaN));
+  };
   const seen = new Set<string>();
   let unexplained: (ContractEvent & { readonly key: string }) | null = null;
   let [finalBlock, anchoredSize] = [-1n, 0];
@@ -62,7 +67,7 @@ export async function auditChain(
       const outcome = txId && outcomes.get(txId);
       if (outcome === undefined || outcome.value === null) {
         // A trustee can keep a decision out, by deleting votes that the fold has forgotten.
-        if (txId && agreed.get(txId) === event.value) voted.push(event);
+        if (txId && isVoted(txId, event.value)) undecided.add(txId);
         else unexplained ??= event;
         continue;
       }
@@ -79,10 +84,7 @@ export async function auditChain(
       `the endpoint shows no deployment of ${shard.contract}: it lacks old events, or the first block to read is too late`,
     );
   if (laterAnchor && !isCopy) throw wrong(laterAnchor, end);
-  if (laterCharter && !isCopy) throw new Error(laterCharter);
   for (const later of [laterAnchor, laterCharter]) if (later) remark(later);
-  for (const { txHash } of voted.filter(({ block }) => block < finalBlock))
-    remark(`a record of ${txHash} has t votes in the ledger, but no decision`);
   if (unexplained !== null && unexplained.block < finalBlock) {
     const message = `no decision explains the record ${unexplained.key} of ${unexplained.txHash}`;
     if (!hasGap) throw wrong(message, end);
@@ -94,7 +96,7 @@ export async function auditChain(
   const lacks = (message: string, at: LedgerError["at"]): Error =>
     newest.timeMs < certifiedMs
       ? new Error(`${message}, but its newest block is older than the checkpoint: try again`)
-      : wrong(message, at);
+      : new LedgerError({ invariant: "S1", message }, at, true);
   for (const [i, { fingerprint }] of [...charters.values()].entries())
     if (!seen.has(`charter ${fingerprint}`))
       throw lacks("the chain has no such charter", { ...end, entry: charterSeqs[i] ?? 0 });
@@ -108,4 +110,9 @@ export async function auditChain(
   // Each root is verified, so a later anchor covers an earlier one.
   for (const anchor of anchors)
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
+  if (laterCharter && !isCopy) throw new Error(laterCharter);
+  for (const txId of undecided) {
+    const has = outcomes.has(txId) ? "an abort" : "no decision";
+    remark(`the contract holds a value of ${txId} that has t votes, and the ledger has ${has}`);
+  }
 }

@@ -10,7 +10,6 @@ import {
   sha256,
   type TxId,
   toBase64,
-  type Value,
   type Vote,
 } from "@quorate/core";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
@@ -141,7 +140,7 @@ class Audit {
     const ledger = {
       fold: this.fold,
       outcomes: this.outcomes.all,
-      agreed: this.#agreed(),
+      votes: this.#votes,
       anchors: this.#anchors,
       rootAt: (size: number) => this.#rootAt(size),
       certifiedMs: timeMs,
@@ -153,15 +152,12 @@ class Audit {
       if ((await this.#rootAt(size)) !== root)
         throw new LedgerError({ invariant: "S1", message: "it anchors another history" }, at);
     const { chain } = options;
-    if (!chain || !chainBefore)
-      return this.#remark(
-        "the chain was not read, so final results and anchors are the trustees' word",
-      );
+    const unread = "the chain was not read, so final results and anchors are the trustees' word";
+    if (!chain || !chainBefore) return this.#remark(unread);
     const compare = () => auditChain(ledger, chain, chainBefore, options);
-    // Providers sometimes leave events out, so an accusation must hold twice.
-    await compare().catch((error: unknown) =>
-      error instanceof LedgerError ? compare() : Promise.reject(error),
-    );
+    // Providers sometimes leave events out, so they must lack one twice.
+    const isLacking = (error: unknown) => error instanceof LedgerError && error.isDamage;
+    await compare().catch((error: Error) => (isLacking(error) ? compare() : Promise.reject(error)));
   }
 
   async #replay(manifest: string | null): Promise<void> {
@@ -315,17 +311,6 @@ class Audit {
         this.#remark(`${txId} has no outcome two days after its votes`, "open ids");
   }
 
-  #agreed(): Map<TxId, Value> {
-    const agreed = new Map<TxId, Value>();
-    for (const [txId, votes] of this.#votes)
-      for (const [epoch, own] of Map.groupBy(votes, (vote) => vote.epoch)) {
-        const [value, other] = new Set(votes.map((vote) => vote.value));
-        const isEnough = own.length >= (this.fold.state.charters.get(epoch)?.threshold ?? Infinity);
-        if (value !== undefined && other === undefined && isEnough) agreed.set(txId, value);
-      }
-    return agreed;
-  }
-
   /** The root that an anchor of so many entries has. Null if the ledger is shorter. */
   async #rootAt(size: number): Promise<string | null> {
     let rest = size;
@@ -366,6 +351,8 @@ class Audit {
 const medianOf = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[Math.floor((numbers.length - 1) / 2)] ?? 0;
 
-/** The upper median, so one trustee can't make the votes old. Infinity for fewer than `least`. */
-const timeOf = (votes: readonly Vote[], least = 1): number =>
-  votes.length < least ? Infinity : -medianOf(votes.map(({ issuedAtMs }) => -issuedAtMs));
+/** The upper median by trustee, so one can't make the votes old. Infinity for fewer than `least` trustees. */
+function timeOf(votes: readonly Vote[], least = 1): number {
+  const negated = new Map(votes.map(({ nodeId, issuedAtMs }) => [nodeId, -issuedAtMs]));
+  return negated.size < least ? Infinity : -medianOf([...negated.values()]);
+}

@@ -42,6 +42,7 @@ import {
   judgeDecision,
   judgeViolation,
   type Known,
+  type VoteFact,
 } from "./rules.ts";
 
 /**
@@ -220,13 +221,13 @@ export class Fold {
       txIds.push(txId);
     };
     if ("part" in claim) {
-      const { part } = claim;
-      for (const [at, { txId, nodeId, epoch, value }] of part.votes.entries()) {
-        const peerId = state.charters.get(epoch)?.byNodeId.get(nodeId)?.peerId;
-        assert(claim.type === "early" || peerId !== undefined, "a vote follows its charter");
+      const [{ part }, [{ nodeId, epoch }]] = [claim, claim.part.votes];
+      const peerId = state.charters.get(epoch)?.byNodeId.get(nodeId)?.peerId;
+      assert(claim.type === "early" || peerId !== undefined, "a vote follows its charter");
+      part.votes.forEach(({ txId, value }, at) => {
         if (peerId === undefined) remember(txId, { type: "early", seq, value, part, at });
         else remember(txId, { type: "vote", seq, value, part, at, nodeId, peerId, epoch });
-      }
+      });
     } else if (claim.type === "decisions")
       for (const { txId, value } of claim.decisions)
         remember(txId, { type: "decision", seq, value });
@@ -250,17 +251,16 @@ export class Fold {
   #newOf(part: FramePart, placed: boolean): Claim | null {
     // All are kept, or the writer could hide a vote by placing its charter late.
     if (!placed && this.lacksCharterOf(part)) return { type: "early", part };
-    const taken = new Map<TxId, Value[]>();
-    const isNew = part.votes.map(({ txId, nodeId, epoch, value }) => {
-      const facts = this.#state?.facts.get(txId) ?? [];
-      const values = taken.get(txId) ?? [];
-      if (values.length === 0)
-        for (const fact of facts)
-          if (fact.type === "vote" && fact.nodeId === nodeId && fact.epoch === epoch)
-            values.push(fact.value);
+    const [[{ nodeId, epoch }], taken] = [part.votes, new Map<TxId, readonly Value[]>()];
+    const isOwn = (fact: Fact): fact is VoteFact =>
+      fact.type === "vote" && fact.nodeId === nodeId && fact.epoch === epoch;
+    const isNew = part.votes.map(({ txId, value }) => {
+      const facts = this.#state?.facts.get(txId);
+      const own = facts?.some(isOwn) ? facts.filter(isOwn).map((fact) => fact.value) : NO_VALUES;
+      const values = taken.get(txId) ?? own;
       // Two values prove a double vote. A third is placed where a decision needs it.
       if ((values.length > 1 && !placed) || values.includes(value)) return false;
-      taken.set(txId, [...values, value]);
+      taken.set(txId, values.length === 0 ? [value] : [...values, value]);
       return true;
     });
     if (!isNew.includes(false)) return { type: "votes", part };
@@ -384,6 +384,7 @@ const needsItsCommit = (claim: Claim): boolean =>
   claim.type === "decisions" ||
   claim.type === "receipts" ||
   (claim.type === "violation" && claim.kind === "SILENT_FAILURE");
+const NO_VALUES: readonly Value[] = [];
 const TOO_EARLY = "it was committed before the entry that it follows";
 const SAME_FOR_EVER = ["clusterId", "charter", "chainId", "contract"] as const;
 

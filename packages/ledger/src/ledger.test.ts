@@ -414,13 +414,13 @@ describe("the audit", () => {
       return { ...at, kind: "recorded", key, value: valueOf(value) };
     };
     const all = Array.from({ length: 50 }, (_, i) => record(i));
-    let omissions = 0;
+    let omitted: boolean[] = [];
     const problem = async (events: readonly ContractEvent[], timeMs = Infinity, isCopy = false) => {
       const chain = {
         look: async () => ({ chainId: 1, block: 9n, timeMs }),
         async *read() {
           yield { ...at, kind: "advanced", epoch: 1, fingerprint } as const;
-          if (omissions-- <= 0) yield* events;
+          if (!omitted.shift()) yield* events;
         },
       };
       const { verdict, problem } = (await audit(store, { chain, isCopy }, cluster)).report;
@@ -438,11 +438,13 @@ describe("the audit", () => {
     const later = [...all, { ...at, kind: "advanced", epoch: 2, fingerprint } as const];
     expect(await problem(later)).toMatch(/^UNFINISHED.*lacks charter 2/);
     expect(await problem(later, Infinity, true)).toBeNull();
-    omissions = 1;
+    omitted = [true];
     expect(await problem(all)).toBeNull();
+    omitted = [false, true];
+    expect(await problem([...all, anchor(9)])).toMatch(/another history/);
   });
 
-  test("a record without a decision is a note if t trustees have voted it, and none against", async () => {
+  test("a record without a decision is a note if t trustees have voted it", async () => {
     const { store, copy, offer, cast } = await begin();
     offer({ type: "writer", key: toBase64(writer.publicKey) }, copy, true);
     const ids = { agreed: "7777", few: "777", against: "77778", paid: "7777" };
@@ -469,9 +471,11 @@ describe("the audit", () => {
       };
       return (await audit(store, { chain }, cluster)).report;
     };
-    const { verdict, remarks } = await reportOn("agreed");
-    expect([verdict, remarks.join()]).toEqual(["PASS", expect.stringMatching(/but no decision/)]);
-    for (const report of [reportOn("agreed", 8), reportOn("few"), reportOn("against")])
+    for (const txId of ["agreed", "against"]) {
+      const { verdict, remarks } = await reportOn(txId);
+      expect([verdict, remarks.join()]).toEqual(["PASS", expect.stringMatching(/has no decision/)]);
+    }
+    for (const report of [reportOn("agreed", 8), reportOn("few"), reportOn("against", 8)])
       expect((await report).problem).toMatch(/no decision explains/);
   });
 

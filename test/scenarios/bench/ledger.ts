@@ -94,8 +94,10 @@ async function startSide(context: ScenarioContext, ledger: boolean) {
   const servers = await startLocalServers({ directory, etcdMembers: 1, signal: context.signal });
   context.atEnd(() => servers.stop());
   const protocol = { deadlineMs: 600_000 };
-  const options = { servers, threshold: 4, stepsDirectory: null, protocol, ledger, ...HOURLY };
-  const stage = await Stage.set(context, options);
+  // Two clusters on one disk may stall etcd for longer than the usual lease, and nobody restarts a submitter here.
+  const submitterSettings = { ...HOURLY.submitterSettings, leaseTtlSeconds: 60 };
+  const options = { servers, threshold: 4, stepsDirectory: null, protocol, ledger };
+  const stage = await Stage.set(context, { ...options, submitterSettings });
   const { nodes, submitter } = stage.cluster;
   const parts = [nodes, [submitter], [servers.postgres], servers.etcd.members, [servers.anvil]];
   const surge = new Surge(stage.honest, context.signal);

@@ -160,12 +160,12 @@ export class RollCall {
 
   /**
    * The heads that are longer than the writer's own, the most named first: one trustee may hold an
-   * abandoned history. Each is signed by the log's key, or named by so many that no quorum is left
-   * without them. The log's key may be a new one.
+   * abandoned history. Each is signed by the log's key, or named by several, without whom no quorum
+   * is left. The log's key may be a new one.
    * @param prefix of this cluster's origins
    */
   longerThan(own: ShardHead | null, charter: Charter, prefix: string) {
-    const { logSigner, verify } = this.#deps;
+    const [{ logSigner, verify }, n] = [this.#deps, charter.trustees.length];
     const notes = [...this.#answers.values()].flatMap((text) => {
       const [note, head] = [parseNote(text ?? ""), headIn(text ?? "")];
       return note.ok && head !== null && isLonger(head, own) ? [{ ...note.value, head }] : [];
@@ -174,11 +174,11 @@ export class RollCall {
     const isGenuine = (note: Note): boolean => {
       const key = { type: "log", name: origin(note), publicKey: logSigner.publicKey } as const;
       const signers = /^[!-*,-~]+$/.test(key.name) ? signersOf(note, [key], verify) : null;
-      const isBinding = alike(note) > charter.trustees.length - quorumOf(charter);
+      const isBinding = alike(note) > Math.max(Math.min(1, n - 1), n - quorumOf(charter));
       return isBinding || (signers?.ok === true && signers.value.length > 0);
     };
     const genuine = notes.filter((note) => origin(note).startsWith(prefix) && isGenuine(note));
-    const unheard = charter.trustees.length - this.answered;
+    const unheard = n - this.answered;
     return genuine
       .toSorted(
         (a, b) => alike(b) - alike(a) || b.head.year - a.head.year || b.head.size - a.head.size,

@@ -13,7 +13,7 @@ export interface ChainFactsDependencies extends Uses<"clock" | "config"> {
   readonly sendAnchor: SendAnchor | null;
 }
 
-const DUE_MAX = 10 * LIMITS.chainBatchMax;
+const DUE_MAX = 25 * LIMITS.chainBatchMax;
 
 /** What the contract holds at a final block, as claims for the writer to place. */
 export class ChainFacts {

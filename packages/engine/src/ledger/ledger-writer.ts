@@ -47,8 +47,6 @@ export type WriterDependencies = AppenderDependencies &
 /** The least time between two checkpoints, and how long one waits before it is asked for again. In ms. */
 const ROUND_MS = 1_000;
 const ASK_AGAIN_MS = 5_000;
-/** A round costs each trustee the same for few entries as for many. Busy trustees answer slowly, and so are asked less often. */
-const TIMES_THE_ANSWER = 3;
 const STRAGGLERS_MS = 2_000;
 /** Some rounds of a saturated cluster. */
 const RECENT_BYTES = 8_000_000;
@@ -101,19 +99,24 @@ export class LedgerWriter implements LedgerFollower {
     this.#rollCall = new RollCall(options.rollCall, dependencies);
     this.#facts = new ChainFacts(options.finality, dependencies);
     const work = (call: Options): Promise<void> => this.#noting(this.#certifyOnce(call), call);
-    this.#certify = this.#job("certifying the ledger", ROUND_MS / 2, work);
+    this.#certify = this.#job("certifying the ledger", () => ROUND_MS / 2, work);
   }
 
   run(wakeProjector: () => void, options: Options): Promise<void> {
     this.#wakeProjector = wakeProjector;
-    const read = this.#job("reading final results", CHAIN_MS, (call) => this.#readChain(call));
-    const anchor = this.#job("anchoring the ledger", CHAIN_MS, (call) => this.#sendAnchor(call));
+    const everyMs = (): number => this.#paced(CHAIN_MS);
+    const read = this.#job("reading final results", everyMs, (call) => this.#readChain(call));
+    const anchor = this.#job("anchoring the ledger", everyMs, (call) => this.#sendAnchor(call));
     return runTogether([this.#certify, read, anchor], options);
   }
 
-  #job(name: string, ms: number, work: (call: Options) => Promise<void>): Job {
-    const problems = new Problems(this.#deps);
-    return new Job({ name, everyMs: () => ms, work }, { ...this.#deps, problems });
+  #job(name: string, everyMs: () => number, work: (call: Options) => Promise<void>): Job {
+    return new Job({ name, everyMs, work }, { ...this.#deps, problems: new Problems(this.#deps) });
+  }
+
+  /** A round costs about the same for few entries as for many. Busy trustees answer slowly, and so get fewer. */
+  #paced(leastMs: number): number {
+    return Math.max(leastMs, Math.min(2 * this.#answerMs.value, ASK_AGAIN_MS));
   }
 
   /** A tile that was committed lately, which all trustees are about to fetch. Null: ask the database. */
@@ -241,8 +244,7 @@ export class LedgerWriter implements LedgerFollower {
   #beginRound(copy: LedgerCopy): void {
     const { clock, sendAnchor } = this.#deps;
     const { head, fold } = copy;
-    const restMs = Math.min(TIMES_THE_ANSWER * this.#answerMs.value, ASK_AGAIN_MS);
-    const pauseMs = this.#round === null ? Math.max(ROUND_MS, restMs) : 2 * ASK_AGAIN_MS;
+    const pauseMs = this.#round === null ? this.#paced(ROUND_MS) : 2 * ASK_AGAIN_MS;
     if (this.#health.modes.isBroken) return;
     if (head === null || this.#isAppending || fold.charter === null || this.#round?.certified)
       return;

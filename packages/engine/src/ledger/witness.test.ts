@@ -182,21 +182,31 @@ test.each([
   expect([replies, detail().split(":")[0]]).toEqual([[], "DEGRADED"]);
 });
 
-test("a writer with a new key takes up a head that too many trustees have cosigned to go on without it", async () => {
-  const four = testCluster({ trustees: 4, threshold: 3 });
-  const files = createMemoryLedgerStore();
-  const checkpoint = `${(await write(files, HONEST)).checkpoint()}\n— old ${toBase64(new Uint8Array(68))}\n`;
-  const exchange = {
-    request: async () => {},
-    readRequest: async () => null,
-    reply: async () => {},
-  };
-  const dependencies = { ...four, clock: realClock, files, exchange, logSigner, chain: { domain } };
-  const call = new RollCall("word", dependencies);
-  const sizes = four.nodes.slice(0, 2).map(({ nodeId, signer }) => {
-    const rollCall = toBase64(signer.sign(rollCallBytes("word", checkpoint)));
-    call.take(nodeId, { checkpoint, certified: null, anchor: null, rollCall }, four.set);
-    return call.longerThan(null, four.set, "").map(({ head }) => head.size);
-  });
-  expect(sizes).toEqual([[], [6, 6]]);
-});
+test.each([3, 4])(
+  "a writer with a new key takes up a head of two trustees of four, not of one, at t = %i",
+  async (threshold) => {
+    const four = testCluster({ trustees: 4, threshold });
+    const files = createMemoryLedgerStore();
+    const checkpoint = `${(await write(files, HONEST)).checkpoint()}\n— old ${toBase64(new Uint8Array(68))}\n`;
+    const exchange = {
+      request: async () => {},
+      readRequest: async () => null,
+      reply: async () => {},
+    };
+    const dependencies = {
+      ...four,
+      clock: realClock,
+      files,
+      exchange,
+      logSigner,
+      chain: { domain },
+    };
+    const call = new RollCall("word", dependencies);
+    const sizes = four.nodes.slice(0, 2).map(({ nodeId, signer }) => {
+      const rollCall = toBase64(signer.sign(rollCallBytes("word", checkpoint)));
+      call.take(nodeId, { checkpoint, certified: null, anchor: null, rollCall }, four.set);
+      return call.longerThan(null, four.set, "").map(({ head }) => head.size);
+    });
+    expect(sizes).toEqual([[], [6, 6]]);
+  },
+);
