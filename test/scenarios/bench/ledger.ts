@@ -124,12 +124,12 @@ async function startSide(context: ScenarioContext, ledger: boolean) {
 const cost: Scenario = {
   name: "ledger-cost",
   summary:
-    "two saturated clusters side by side, one with a ledger: ids a second to the chain, the CPU of nodes, submitter, PostgreSQL, etcd and Anvil, and an audit's speed",
+    "two saturated clusters side by side, one with a ledger: ids a second to the chain, the CPU of nodes, submitter, PostgreSQL, etcd and Anvil, and an audit's speed; --set apart=1 lets them take turns",
   short: false,
-  settings: { turns: 6, seconds: 25 },
+  settings: { turns: 6, seconds: 25, apart: 0 },
   minutesMax: 30,
   play: async (context) => {
-    const { turns = 0, seconds = 0 } = context.settings;
+    const { turns = 0, seconds = 0, apart } = context.settings;
     const sides = [await startSide(context, false), await startSide(context, true)] as const;
     const { stage, surge } = sides[1];
     const { submitter, places } = stage.cluster;
@@ -138,10 +138,11 @@ const cost: Scenario = {
       await stage.rest(1_000);
       return (await certifiedSize(submitter.url)) === (await settledSize(places));
     };
-    const problems = () => sides.flatMap((side) => [...side.stage.problems, ...side.surge.faults]);
-    // At the same time, for a shared machine's speed changes by more than the cost.
-    for (let turn = -WARM_TURNS; turn < turns && problems().length === 0; turn++) {
-      await Promise.all(sides.map((side) => side.saturate(1_000 * seconds)));
+    // At the same time both see the same noise, but the busier one gets more CPU. Apart, each has all cores.
+    const isWell = (): boolean => sides.every((side) => side.stage.problems.length === 0);
+    for (let turn = -WARM_TURNS; turn < turns && isWell(); turn++) {
+      if (apart && turn >= -1) for (const side of sides) await side.saturate(1_000 * seconds);
+      else await Promise.all(sides.map((side) => side.saturate(1_000 * seconds)));
       if (turn === -1 || turn === turns - 1) await stage.comes(isCertified, "the ledger", WAIT);
       for (const side of sides) side.endTurn();
     }
@@ -152,18 +153,18 @@ const cost: Scenario = {
       const [plain = [], kept = []] = sides.map((side) =>
         side.turns.slice(WARM_TURNS).map((one) => one[name]),
       );
-      const mean = (all: number[]): number => sum(all) / turns;
+      const mean = (all: number[]): number => sum(all) / all.length;
       const changes = kept.map((one, i) => (100 * (one - (plain[i] ?? NaN))) / mean(plain));
-      const variance = sum(changes.map((one) => (one - mean(changes)) ** 2)) / (turns - 1);
+      const variance = sum(changes.map((one) => (one - mean(changes)) ** 2)) / (kept.length - 1);
       return {
         without: mean(plain).toFixed(digits),
         with: mean(kept).toFixed(digits),
         "change, %": mean(changes).toFixed(1),
-        "its standard error": Math.sqrt(variance / turns).toFixed(1),
+        "its standard error": Math.sqrt(variance / kept.length).toFixed(1),
       };
     };
     return {
-      problems: problems(),
+      problems: sides.flatMap((side) => [...side.stage.problems, ...side.surge.faults]),
       notRun: [],
       detail: {
         "ids a second": both("rate", 0),
