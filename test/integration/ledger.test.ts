@@ -107,6 +107,12 @@ test("node and submitter serve views of certified entries, and a proof that veri
     const trusted = unwrap(parsePolicy(readFileSync(policy, "utf8")));
     expect(file.index).toBe(events[3]?.seq);
     expect(verifyProofFile(file, file.extra ?? Buffer.of(), trusted, verifyEd25519).ok).toBe(true);
+    const saved = join(directory, "a-1.proof");
+    const verify = ["audit", "--proof", saved, "--policy", policy];
+    writeFileSync(saved, JSON.stringify({ proof }));
+    expect(await quorate(verify)).toMatch(/^PASS[^]* a-1 {2}\d/);
+    writeFileSync(saved, proof.replace(/^index \d+/m, "index 0"));
+    await expect(quorate(verify)).rejects.toThrow("expected 1 to be +0");
     expect((await fetch(`${url}/api/v1/sessions/${year}/events`)).status).toBe(401);
     for (const path of ["pledge.json", "head.json", "..%2fnode.key"])
       expect((await fetch(`${url}/ledger/${path}`)).status).toBe(404);

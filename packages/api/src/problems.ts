@@ -20,7 +20,8 @@ export const REMEDIES = {
   ClockSkew: "Check the time service on both machines.",
   DiskNearlyFull: "Free some space. Never delete a journal.",
   EtcdClusterUnhealthy: "Start or reconnect a majority of etcd's members.",
-  LedgerDegraded: "Read the cause in the log. It holds up no vote and no result.",
+  LedgerDegraded:
+    "Ask each trustee that it names: quorate status --node URL. Votes and results go on.",
   NetworkPartitionSuspected: "Start the other nodes, or open their gossip ports.",
   NodeOverloaded: "Send fewer votes, or give the nodes more CPU.",
   PostgreSQLDown: "Start PostgreSQL. Decided results wait in etcd.",

@@ -230,7 +230,7 @@ function Tiles({ state }: { state: State }) {
   const counts = submitter?.status?.counts ?? null;
   const known = (count: number) => (count === 0 && isBlind(state) ? "–" : count);
   const quarantined = counts?.["QUARANTINED"] ?? 0;
-  const failing = submitter?.status?.checks.filter(({ ok }) => !ok) ?? [];
+  const failing = submitter?.status?.checks.filter(({ ok, advisory }) => !ok && !advisory) ?? [];
   return (
     <dl class="tiles">
       <Tile

@@ -122,7 +122,9 @@ class Audit {
   async all(): Promise<void> {
     const [files, options] = [this.#files, this.#options];
     // Before the checkpoint: whatever these two name must be in the ledger by then.
-    const chainBefore = await options.chain?.look(options);
+    const chainBefore = await options.chain?.look(options).catch((cause: Error) => {
+      throw new Error(`the chain's endpoint fails: ${cause.message}`, { cause });
+    });
     const manifest = await readText(files, MANIFEST, options);
     const note = await readText(files, "checkpoint", options);
     if (note === null) throw new Error(`${files.name} has no certified checkpoint`);

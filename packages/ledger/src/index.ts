@@ -2,7 +2,15 @@ export { audit, type AuditOptions, type AuditReport } from "./audit.ts";
 export { claimsOf, receiptsDigest, voteClaims } from "./claims.ts";
 export { beginsWith, LedgerCopy, StaleLedgerError } from "./copy.ts";
 export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
-export { type Claim, type ClaimOf, isBefore, type Place, positionAfter, txIdsOf } from "./entry.ts";
+export {
+  type Claim,
+  type ClaimOf,
+  isBefore,
+  type Place,
+  parseEntry,
+  positionAfter,
+  txIdsOf,
+} from "./entry.ts";
 export { createMemoryLedgerStore, judgeAppend, tileIn } from "./memory-store.ts";
 export { parseReply, parseRequest, type Reply, type Request, rollCallBytes } from "./messages.ts";
 export { MODES, Modes } from "./modes.ts";

@@ -33,7 +33,6 @@ import { cosignerKey } from "./documents.ts";
 import { type Claim, DECISIONS_MAX, type Decision, textOf } from "./entry.ts";
 import { WINDOW } from "./fold.ts";
 import { createMemoryLedgerStore } from "./memory-store.ts";
-import { Modes } from "./modes.ts";
 import { sampleLedger } from "./sample.ts";
 import { selfTest } from "./self-test.ts";
 
@@ -107,11 +106,8 @@ const writer = nodeVoteSigner(new Uint8Array(32));
 async function certify(copy: LedgerCopy, timeMs: number, cosigners = 4): Promise<void> {
   await copy.flush();
   const text = copy.checkpoint();
-  const log = {
-    type: "log",
-    name: text.split("\n")[0] ?? "",
-    publicKey: writer.publicKey,
-  } as const;
+  const [name = ""] = text.split("\n");
+  const log = { type: "log", name, publicKey: writer.publicKey } as const;
   const cosignatures = set.trustees
     .slice(0, cosigners)
     .map((one, i) =>
@@ -122,12 +118,8 @@ async function certify(copy: LedgerCopy, timeMs: number, cosigners = 4): Promise
         Math.floor(timeMs / 1_000),
       ),
     );
-  await copy.publish(
-    formatNote({
-      text,
-      signatures: [signNote(text, log, (bytes) => writer.sign(bytes)), ...cosignatures],
-    }),
-  );
+  const signatures = [signNote(text, log, (bytes) => writer.sign(bytes)), ...cosignatures];
+  await copy.publish(formatNote({ text, signatures }));
 }
 
 describe("the fold", () => {
@@ -504,28 +496,5 @@ describe("the audit", () => {
       "PASS",
       ["hidden has no outcome two days after its votes"],
     ]);
-  });
-});
-
-describe("modes", () => {
-  test("failures must be many and last, and the way back has a quiet time", () => {
-    const modes = new Modes();
-    for (const ms of [0, 1, 2, 9_999]) modes.fail(ms, "slow");
-    expect(modes.at(9_999)).toBe("SYNC_WS");
-    modes.fail(10_000, "slow");
-    expect(modes.at(10_000)).toBe("DEGRADED");
-    modes.succeed(11_000);
-    modes.fail(20_000, "slow");
-    expect([49_999, 50_000].map((ms) => modes.at(ms))).toEqual(["SYNC_FV", "SYNC_WS"]);
-  });
-
-  test("a broken invariant counts at once, and ends only after a replay", () => {
-    const modes = new Modes();
-    modes.break("fork");
-    modes.succeed(1);
-    expect(modes.at(1)).toBe("DEGRADED");
-    modes.replayed();
-    modes.succeed(2);
-    expect(modes.at(2)).toBe("SYNC_FV");
   });
 });

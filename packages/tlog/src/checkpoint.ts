@@ -89,5 +89,8 @@ export function verifyCheckpoint(
   const witnesses = policy.witnesses.filter(hasSigned).map(({ name }) => name);
   if (meetsQuorum(policy, witnesses)) return ok({ ...checkpoint.value, signers: signers.value });
   const names = witnesses.join(", ") || "no witness";
-  return refuse("NO_QUORUM", `cosigned by ${names}, which does not meet ${policy.quorum}`);
+  return refuse(
+    "NO_QUORUM",
+    `only ${names} cosigned, and the quorum "${policy.quorum}" needs more`,
+  );
 }

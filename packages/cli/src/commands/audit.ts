@@ -4,11 +4,11 @@ import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
-import { type AuditReport, audit, sampleLedger, selfTest } from "@quorate/ledger";
+import { type AuditReport, audit, parseEntry, sampleLedger, selfTest } from "@quorate/ledger";
 import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import type { LedgerFiles } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
-import { parsePolicy } from "@quorate/tlog";
+import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
 import { argument, command, flag, toggle } from "../command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
 import { table } from "../render/table.ts";
@@ -28,11 +28,13 @@ const auditCommand = command({
     fromBlock: flag("--from-block <number>", "a block not after the contract's deployment"),
     since: flag("--since <url or dir>", "a copy that has passed before: the ledger must extend it"),
     copy: flag("--copy <dir>", "keep the files in this new folder if the ledger passes"),
+    proof: flag("--proof <file>", "verify only this proof of a decision; it needs --policy"),
     selfTest: toggle("--self-test", "plant 20 changes into copies, and show that each is caught"),
   },
   examples: [
     "quorate audit http://127.0.0.1:7600 --policy ledger.policy --copy ledger-june",
     "quorate audit ledger-july --charter charter.json --since ledger-june --rpc https://…",
+    "quorate audit --proof tx-1.proof --policy ledger.policy",
     "quorate audit --self-test",
   ],
   notes: `It replays every entry, and trusts no server. Without --policy or --charter it can't tell whose
@@ -45,8 +47,10 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
       throw new CliError(messageOf(cause), { exitCode: EXIT_CODES.UNFINISHED, cause });
     };
     if (values.selfTest) return await runSelfTest(source, out).catch(unfinished);
-    if (source === undefined) throw usageError("name the ledger: a URL or a folder");
     const options = await optionsOf(rest).catch(unfinished);
+    if (values.proof !== undefined)
+      return await verifyProof(values.proof, options.policy, out).catch(unfinished);
+    if (source === undefined) throw usageError("name the ledger: a URL or a folder");
     const files = await open(source).catch(unfinished);
     const copy =
       values.copy === undefined ? null : await copyOf(files, values.copy).catch(unfinished);
@@ -120,15 +124,43 @@ function render(report: AuditReport, { dataStyle: style }: Output): string {
   if (verdict === "FAIL")
     return `${style.bad("FAIL")} (${receipt?.context.violatedInvariant}): ${problem}`;
   const counts = Object.entries(entries).map(([type, count]) => `${count} ${type}`);
-  const time = new Date(checkpoint?.timeMs ?? 0).toISOString();
+  const minutes = Math.floor((Date.now() - (checkpoint?.timeMs ?? 0)) / 60_000);
+  const time = `${new Date(checkpoint?.timeMs ?? 0).toISOString()}, ${minutes} min ago`;
   return [
     `${style.good("PASS")}: shard ${checkpoint?.year} has ${checkpoint?.size} entries, certified at ${time}`,
     `  first charter  ${charter}`,
     `  root           ${checkpoint?.root}`,
     `  entries        ${counts.join(", ")}`,
-    `  ids            ${ids}`,
+    `  decided ids    ${ids}`,
     ...remarks.map((remark) => `  ${style.warn("note")}           ${remark}`),
   ].join("\n");
+}
+
+/** @param file the proof, or the API's answer with it */
+async function verifyProof(file: string, policy: Policy | undefined, out: Output): Promise<number> {
+  if (policy === undefined) throw new Error("--proof needs --policy: whose signatures you trust");
+  const text = await readFile(file, "utf8");
+  const proof = parseProofFile(text.startsWith("{") ? String(JSON.parse(text).proof) : text);
+  if (!proof.ok) throw new Error(`${file}: ${proof.error}`);
+  const { index, extra = new Uint8Array() } = proof.value;
+  const [verified, entry] = [
+    verifyProofFile(proof.value, extra, policy, crypto.verify),
+    parseEntry(extra),
+  ];
+  const claim = verified.ok && entry.ok ? entry.value.claim : null;
+  const decisions = (claim?.type === "decisions" ? claim.decisions : []).map((one) => ({
+    ...one,
+    value: one.value?.toString() ?? null,
+  }));
+  const why = verified.ok ? "its entry is no decision" : verified.error.message;
+  const [verdict, problem] =
+    decisions.length > 0 ? (["PASS", null] as const) : (["FAIL", why] as const);
+  const lines = decisions.map(
+    ({ txId, value, reason }) => `  ${txId}  ${value ?? `aborted, ${reason}`}`,
+  );
+  const said = `${verdict}: ${problem ?? `the certified entry ${index} decides`}`;
+  out.answer({ verdict, problem, entry: index, decisions }, [said, ...lines].join("\n"));
+  return EXIT_CODES[verdict];
 }
 
 async function runSelfTest(source: string | undefined, out: Output): Promise<number> {

@@ -32,11 +32,16 @@ export const COMMANDS = { healthcheck };
 export async function askHealth(base: string, path: "/health" | "/ready") {
   try {
     const response = await fetch(`${base}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    const { status, ready, reasons }: Record<string, unknown> = Object(await response.json());
+    const { status, ready, reasons, checks }: Record<string, unknown> = Object(
+      await response.json(),
+    );
     // Something else that has the port may well answer 200 to anything.
     const isOurs = path === "/health" ? status === "ok" : ready !== undefined;
     if (!isOurs) return { ok: false, detail: `what answers at ${base} is not Quorate` };
-    if (response.ok) return { ok: true, detail: path === "/health" ? "it serves" : "it is ready" };
+    const failing = [checks].flat().filter((check) => Object(check).ok === false);
+    const but = failing.map((check) => `, but its check "${Object(check).name}" fails`).join("");
+    if (response.ok)
+      return { ok: true, detail: path === "/health" ? "it serves" : `it is ready${but}` };
     const why = Array.isArray(reasons) ? reasons.map(String).join("; ") : `HTTP ${response.status}`;
     return { ok: false, detail: why };
   } catch (error) {

@@ -92,7 +92,8 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
         const ledger = join(directory, scenarios[0]?.name ?? "", "trustee-1", "ledger");
-        if (options.keep) say(`\nEach cluster has kept a ledger:\n  ${COMMAND} audit ${ledger}`);
+        const audit = `${COMMAND} audit ${ledger} --charter ${join(ledger, "../../charter.json")}`;
+        if (options.keep) say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
         say(`\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach`);
         return exitCodeIf(ok);
       });
