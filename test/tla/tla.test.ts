@@ -13,6 +13,8 @@ const SMALL_INSTANCES = [
   "Certificates-half.cfg",
   "Certificates-trustee.cfg",
   "Charters-rivals.cfg",
+  "Consensus-five-lockstep.cfg",
+  "Consensus-four-lockstep.cfg",
   "Submission-crash.cfg",
   "Submission-stranger.cfg",
   // The only one of these that has Table 12's Liveness.
@@ -46,12 +48,28 @@ describe("the model", () => {
     expect(report.states).toBeGreaterThan(40);
   });
 
+  // Agreement would also hold in an instance where no block becomes final.
+  it.each([
+    ["Consensus-five.cfg", "NeverFinalAtOnce"],
+    ...["four", "four-lockstep", "five-lockstep"].flatMap((name) =>
+      ["NeverFinalAgain", "NeverReplaced"].map((never) => [`Consensus-${name}.cfg`, never]),
+    ),
+  ])("lets a block become final: %s breaks %s", (file, property) => {
+    const directory = changed(file, "INVARIANTS\n", `INVARIANTS\n  ${property}\n`);
+    expect(checkInstance(file, directory).verdict).toMatchObject({ kind: "broken", property });
+  });
+
   it("has a twin for every planted defect that its modules know, and no other", () => {
     const names = twins().map(({ file }) => file.replace(/^broken\/|\.cfg$/g, ""));
     expect(names).toEqual(Object.keys(BREAKS).sort());
-    const modules = ["Voting", "Submission", "Quorate", "Charters", "Certificates"].map((module) =>
-      readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"),
-    );
+    const modules = [
+      "Voting",
+      "Submission",
+      "Quorate",
+      "Charters",
+      "Certificates",
+      "Consensus",
+    ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
     expect(new Set(planted)).toEqual(new Set(twins().map(({ defect }) => defect)));
     const instances = new Set(instanceFiles());
