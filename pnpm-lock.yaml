@@ -50,6 +50,9 @@ importers:
       '@quorate/cli':
         specifier: workspace:*
         version: link:packages/cli
+      '@quorate/consensus':
+        specifier: workspace:*
+        version: link:packages/consensus
       '@quorate/core':
         specifier: workspace:*
         version: link:packages/core
@@ -288,6 +291,12 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/consensus:
+    dependencies:
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
 
   packages/core:
     dependencies:

@@ -30,6 +30,7 @@ Commands:
   bench     measure speed and cost: commit path, saturation, fixed rates, idle, growth
   fuzz      send mutated frames through a node's front door and check what it does
   sim       run thousands of faulty worlds through the production code, each from one seed
+  sim:consensus  the same for the trustees' own consensus, with twins and lost disks
   check:tla
             check the TLA+ model, and that each broken twin of it is caught
   check:trace
@@ -64,6 +65,7 @@ const COMMANDS = {
   bench: (args) => runSource("test/scenarios/bench.ts", args, {}),
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
   sim: (args) => runSource("test/simulation/main.ts", args, { serversOptional: true }),
+  "sim:consensus": (args) => runSource("test/consensus/main.ts", args, { serversOptional: true }),
   "check:tla": (args) => runSource("test/tla/main.ts", args, { serversOptional: true }),
   "check:trace": (args) =>
     runSource("test/trace/main.ts", args, { serversOptional: !args.includes("--demo") }),

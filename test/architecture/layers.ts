@@ -14,6 +14,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   tlog: ["core"],
   ledger: [...BASE, "tlog"],
   engine: LEDGER,
+  consensus: ["core"],
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
@@ -51,6 +52,7 @@ export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
   core: ["@noble/hashes", "@scure/base", "hash-wasm"],
   ports: [],
   tlog: [],
+  consensus: [],
   ledger: [],
   api: ["zod"],
 };
@@ -59,6 +61,7 @@ export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
 export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   core: "none",
   tlog: "none",
+  consensus: "none",
   ledger: "none",
   ports: "types",
   engine: "none",

@@ -1,0 +1,216 @@
+import type { PeerId } from "@quorate/core";
+import type { Block, Certified, Committee, Packet, PacketOf, Statement } from "./messages.ts";
+import { quorumSizeOf, signedText } from "./messages.ts";
+
+/** All times of the protocol, in ms. Safety rests on none of them. */
+export const TIMES = {
+  /** A leader waits so long for more entries, and so long after the proposal before. */
+  gather: 20,
+  pace: 100,
+  /** Without a proposal by then, a trustee tells the others that it has something to order. */
+  want: 250,
+  /** The first round. Each later one takes half as much again. */
+  round: 1_000,
+  roundMax: 8_000,
+  resend: 2_000,
+  heartbeat: 3_000,
+  /** A trustee that is one block behind mostly gets it without asking. */
+  lag: 300,
+  fetch: 3_000,
+  /** A peer that has withheld blocks is passed over for so long. */
+  shun: 10_000,
+} as const;
+
+/** What a trustee has signed at its newest height. It is on disk before any of it is sent. */
+export interface Journal {
+  readonly height: number;
+  /** The newest of each type. */
+  readonly statements: readonly Statement[];
+  /** The proposal that it has PREPAREd last. */
+  readonly proposal: PacketOf<"proposal"> | null;
+  /** The block that it has COMMITted last, with the PREPAREs behind that. */
+  readonly lock: Certified | null;
+}
+
+export const emptyJournal = (height: number): Journal => ({
+  height,
+  statements: [],
+  proposal: null,
+  lock: null,
+});
+
+export interface Peer {
+  /** By its own word. */
+  readonly height: number;
+  readonly newest: Statement | null;
+  /** Its nonce, until a final block has it. */
+  readonly rejoin: string | null;
+  /** It has told this process its newest statement. */
+  readonly hasRecalled: boolean;
+  /** Peers are asked for blocks in this order. */
+  readonly askedMs: number;
+  readonly shunnedUntilMs: number;
+}
+
+/** What begins anew with each height. */
+export interface Height {
+  round: number;
+  /** Verified. Of each sender only the newest of each type, which bounds memory. */
+  heard: readonly Statement[];
+  /** The locks that came with CHANGEs, where this trustee leads. */
+  locks: ReadonlyMap<PeerId, Certified>;
+  /** The valid one of the highest round. */
+  proposal: PacketOf<"proposal"> | null;
+  /** Since when anything waits to be ordered, and since when the round's timer runs. */
+  activeMs: number | null;
+  timerMs: number | null;
+  resentMs: number;
+  hasWanted: boolean;
+  /** Since when a peer is known to be further. */
+  behindMs: number | null;
+}
+
+/** One trustee's state. `step` never changes one that it was given. */
+export interface Replica extends Readonly<Height> {
+  readonly log: string;
+  readonly self: PeerId;
+  /** Random, and new at each start. */
+  readonly nonce: string;
+  /**
+   * asking → signing     c − 1 peers know no statement that the journal lacks
+   * any → rejoining      the journal is lost or older
+   * rejoining → signing  a final block has the nonce
+   */
+  readonly standing: PacketOf<"head">["standing"];
+  readonly journal: Journal | null;
+  /** The first height that is not final, and the hash of the block before it. */
+  readonly height: number;
+  readonly parent: string;
+  /** Null from a `final` effect until the `executed` event. */
+  readonly committee: Committee | null;
+  readonly peers: ReadonlyMap<PeerId, Peer>;
+  /** A few packets of each sender for the next height. Others begin it a moment sooner. */
+  readonly early: readonly (readonly [PeerId, Packet])[];
+  /** Fetched blocks that wait for their turn. They are not verified. */
+  readonly fetched: { readonly from: PeerId; readonly finals: readonly Certified[] } | null;
+  /** Who was asked for blocks and has not answered. */
+  readonly asked: PeerId | null;
+  readonly proposedMs: number;
+  readonly heartbeatMs: number;
+}
+
+/** Carry effects out in order, and none before the `persist` in front of it is synced. */
+export type Effect =
+  | { readonly kind: "persist"; readonly journal: Journal | null }
+  /** Null: to all peers. Packets may be lost. */
+  | { readonly kind: "send"; readonly to: PeerId | null; readonly packet: Packet }
+  /** Send the stored final blocks from this height on, as a `finals` packet. */
+  | { readonly kind: "serve"; readonly to: PeerId; readonly height: number }
+  /** Store and execute the block. The next event must be `executed`. */
+  | { readonly kind: "final"; readonly final: Certified }
+  /** Two statements of one round. A restored disk can cause that, so it is no reason for a ban. */
+  | { readonly kind: "equivocation"; readonly peer: PeerId; readonly pair: readonly Statement[] }
+  /** The peer claims blocks that it does not show. */
+  | { readonly kind: "withholding"; readonly peer: PeerId };
+
+/** What a step may ask. No answer has a side effect. */
+export interface Context {
+  /** By a monotonic clock. */
+  readonly nowMs: number;
+  sign(text: string): string;
+  verify(signer: PeerId, text: string, signature: string): boolean;
+  isConnected(peer: PeerId): boolean;
+  /** Whether this trustee has something to order, and its payload for that. */
+  hasWork(): boolean;
+  payload(): string;
+  /** Whether a new block may follow the executed ones. */
+  isValid(block: Block): boolean;
+}
+
+export const newHeight = (): Height => ({
+  round: 1,
+  heard: [],
+  locks: new Map(),
+  proposal: null,
+  activeMs: null,
+  timerMs: null,
+  resentMs: -Infinity,
+  hasWanted: false,
+  behindMs: null,
+});
+
+const STRANGER: Peer = {
+  height: 0,
+  newest: null,
+  rejoin: null,
+  hasRecalled: false,
+  askedMs: -Infinity,
+  shunnedUntilMs: -Infinity,
+};
+
+/** One step in the making. */
+export class Turn {
+  readonly state: { -readonly [Field in keyof Replica]: Replica[Field] };
+  readonly context: Context;
+  readonly committee: Committee;
+  /** c. */
+  readonly quorum: number;
+  readonly effects: Effect[] = [];
+  dueMs = Infinity;
+
+  constructor(before: Replica, committee: Committee, context: Context) {
+    this.state = { ...before, committee };
+    this.context = context;
+    this.committee = committee;
+    this.quorum = quorumSizeOf(committee.length);
+  }
+
+  /** Whether a moment has come. If not, the next tick is due by then. */
+  hasCome(atMs: number): boolean {
+    if (atMs <= this.context.nowMs) return true;
+    this.dueMs = Math.min(this.dueMs, atMs);
+    return false;
+  }
+
+  isMember(peer: PeerId): boolean {
+    return this.committee.includes(peer);
+  }
+
+  leaderOf(round: number): PeerId | undefined {
+    return this.committee[(this.state.height + round) % this.committee.length];
+  }
+
+  isGenuine(one: Statement): boolean {
+    return this.context.verify(one.from, signedText(this.state.log, one), one.signature);
+  }
+
+  /** Whether these are c statements of different members, all of one round of this height. */
+  isQuorum(all: readonly Statement[], type: Statement["type"], hash?: string): boolean {
+    const fits = (one: Statement): boolean =>
+      one.type === type &&
+      one.height === this.state.height &&
+      one.round === all[0]?.round &&
+      one.hash === (hash ?? one.hash) &&
+      this.isMember(one.from);
+    const isDistinct = new Set(all.map(({ from }) => from)).size === all.length;
+    if (all.length !== this.quorum || !isDistinct || !all.every(fits)) return false;
+    return all.every((one) => this.isGenuine(one));
+  }
+
+  send(to: PeerId | null, packet: Packet): void {
+    this.effects.push({ kind: "send", to, packet });
+  }
+
+  persist(journal: Journal | null): void {
+    this.state.journal = journal;
+    this.effects.push({ kind: "persist", journal });
+  }
+
+  peer(peer: PeerId): Peer {
+    return this.state.peers.get(peer) ?? STRANGER;
+  }
+
+  note(peer: PeerId, news: Partial<Peer>): void {
+    this.state.peers = new Map(this.state.peers).set(peer, { ...this.peer(peer), ...news });
+  }
+}
