@@ -16,6 +16,7 @@ import type {
   Logger,
   MetricsFactory,
 } from "@quorate/ports";
+import { DirectLink } from "./direct-link.ts";
 import { createGossipMetrics } from "./gossip-metrics.ts";
 import { peerIdFromSeed, privateKeyFromSeed, toLibp2pPeerId, toPeerId } from "./identity.ts";
 import { createNode, type Node, pingAll } from "./libp2p-node.ts";
@@ -65,6 +66,7 @@ export function createGossip(options: GossipOptions, deps: GossipDeps): Libp2pGo
 /** @see createGossip */
 export class Libp2pGossip implements Gossip {
   readonly localPeerId: PeerId;
+  readonly link: DirectLink;
   readonly #options: GossipOptions;
   readonly #topic: string;
   readonly #clock: Clock;
@@ -94,7 +96,10 @@ export class Libp2pGossip implements Gossip {
     this.#clock = deps.clock;
     this.#cipher = deps.cipher;
     this.#logger = deps.logger;
-    this.#door = new FrontDoor((peer) => this.#admits(peer), deps.clock);
+    this.#door = new FrontDoor((peer) => this.#mayConnect(peer), deps.clock);
+    this.link = new DirectLink(`/quorate/${options.clusterId}/log/1`, deps.clock, () =>
+      this.#refreshPeers(),
+    );
     this.#reader = new RpcReader(deps.clock, (ms) => this.#metrics?.paused(ms));
     this.#forwarded = new WorkBudget(SHARES.forwarded, deps.clock);
     this.#metrics =
@@ -136,7 +141,8 @@ export class Libp2pGossip implements Gossip {
 
   setAddresses(peer: PeerId, claimed: readonly string[]): void {
     const addresses = parseAddresses(claimed);
-    if (!this.#authors.has(peer) || addresses.join() === this.#addresses.get(peer)?.join()) return;
+    const isKnown = this.#authors.has(peer) || this.link.peers.has(peer);
+    if (!isKnown || addresses.join() === this.#addresses.get(peer)?.join()) return;
     this.#addresses.set(peer, addresses);
     // Two nodes that start together learn of each other together. One connection is enough.
     this.#redialer.nudge(peer, peer < this.localPeerId ? 0 : GOSSIP_LIMITS.yieldMs);
@@ -227,6 +233,7 @@ export class Libp2pGossip implements Gossip {
     });
     this.#listen(node);
     this.#node = node;
+    await this.link.attach(node);
     await node.start();
     node.services.router.subscribe(this.#topic);
     this.#redialer.start();
@@ -344,10 +351,14 @@ export class Libp2pGossip implements Gossip {
     return this.#authors.has(peer) && !this.#banned.has(peer);
   }
 
+  #mayConnect(peer: PeerId): boolean {
+    return this.#admits(peer) || this.link.peers.has(peer);
+  }
+
   /** Keeps a peer's newest connections, and none when it was banned during the handshake. */
   #onConnection(node: Node, { remotePeer }: Connection): void {
     const peer = toPeerId(remotePeer);
-    const kept = peer !== null && this.#admits(peer) ? GOSSIP_LIMITS.connectionsPerPeerMax : 0;
+    const kept = peer !== null && this.#mayConnect(peer) ? GOSSIP_LIMITS.connectionsPerPeerMax : 0;
     for (const connection of node.getConnections(remotePeer).toReversed().slice(kept))
       connection.abort(new Error("no place for this connection"));
   }
@@ -357,13 +368,14 @@ export class Libp2pGossip implements Gossip {
     const self = this.localPeerId;
     const others = [...this.#authors].filter((peer) => peer !== self && this.#admits(peer));
     // A newcomer would be refused. It begins to dial when its charter counts.
-    this.#redialer.setTargets(new Set(this.#admits(self) ? others : []));
+    this.#redialer.setTargets(new Set([...(this.#admits(self) ? others : []), ...this.link.peers]));
     const node = this.#node;
     if (node === null) return;
     for (const peer of node.getPeers().map(toPeerId)) {
       if (peer === null || this.#admits(peer)) continue;
       // Out of the mesh first, so that nothing more is forwarded to it.
       for (const mesh of node.services.router.mesh.values()) mesh.delete(peer);
+      if (this.#mayConnect(peer)) continue;
       // Aborted, not closed: an orderly close would wait for the peer's part in it.
       for (const one of this.#connectionsOf(peer)) one.abort(new Error("the peer is not admitted"));
     }

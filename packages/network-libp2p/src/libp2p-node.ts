@@ -55,6 +55,8 @@ const WINDOW_BYTES = 1_024 * 1_024;
 /** Addresses of one trustee that libp2p may collect. */
 const STORED_ADDRESSES_MAX = 64;
 const PROTOCOL_PREFIX = "ipfs";
+/** Protocols that `RpcReader` reads. */
+const PACED = /^\/meshsub\/|\/log\/1$/;
 
 const nothing = (): void => {};
 const members = { error: nothing, trace: nothing, enabled: false, newScope: (): Logger => silent };
@@ -196,7 +198,7 @@ function services(init: NodeInit): ServiceFactories {
         next(stream, connection);
       };
       // Not by `use`: libp2p appends each inbound stream's handler to the list that it keeps.
-      registrar.getMiddleware = (protocol) => (protocol.startsWith("/meshsub/") ? [] : [metered]);
+      registrar.getMiddleware = (protocol) => (PACED.test(protocol) ? [] : [metered]);
       return {};
     },
     identify: identify({

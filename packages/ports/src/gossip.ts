@@ -105,6 +105,20 @@ export interface Gossip extends Lifecycle {
   waitForPeers(count: number, options?: AbortOptions): Promise<void>;
 }
 
+/** Direct messages between trustees, over the connections of gossip. A message may be lost. */
+export interface PeerLink {
+  /** Keeps connections with these peers, also where gossip would not. Gossip's own peers may send too. */
+  setPeers(peers: readonly PeerId[]): void;
+  /** @param onMessage resolves with the work that it has caused, in ms. The peer's next message waits for it */
+  listen(
+    onMessage: (from: PeerId, data: Uint8Array) => Promise<number>,
+    onConnect: (peer: PeerId) => void,
+  ): void;
+  /** At most 768 KiB. @param everywhere on each connection, and not only on the newest */
+  send(peer: PeerId, data: Uint8Array, everywhere?: boolean): void;
+  isConnected(peer: PeerId): boolean;
+}
+
 /** ChaCha20-Poly1305 (RFC 8439), which protects connections. `decrypt` throws unless the tag is right. */
 export type Cipher = Record<
   "encrypt" | "decrypt",

@@ -45,6 +45,7 @@ export type {
   GossipStatus,
   GossipValidator,
   GossipVerdict,
+  PeerLink,
 } from "./gossip.ts";
 export type { Accusation, AccusationJournal } from "./journals/accusation-journal.ts";
 export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";

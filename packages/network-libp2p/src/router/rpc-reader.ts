@@ -20,8 +20,10 @@ export class RpcReader {
   readonly budget: WorkBudget;
   readonly #clock: Clock;
   readonly #onWait: (ms: number) => void;
+  readonly #bytesMax: number;
 
-  constructor(clock: Clock, onWait: (ms: number) => void) {
+  constructor(clock: Clock, onWait: (ms: number) => void, bytesMax: number = RPC_BYTES_MAX) {
+    this.#bytesMax = bytesMax;
     this.budget = new WorkBudget(SHARES.gossip, clock);
     this.#clock = clock;
     this.#onWait = onWait;
@@ -32,7 +34,7 @@ export class RpcReader {
     this.budget.charge(peer, COST_MS.stream);
     let turnAtMs = this.#clock.monotonicMs();
     try {
-      for await (const rpc of framesOf(this.#chunks(peer, stream), RPC_BYTES_MAX)) {
+      for await (const rpc of framesOf(this.#chunks(peer, stream), this.#bytesMax)) {
         if (this.#clock.monotonicMs() - turnAtMs > BUSY_MS_MAX) {
           await setImmediate();
           turnAtMs = this.#clock.monotonicMs();
