@@ -80,6 +80,9 @@ importers:
       '@quorate/node':
         specifier: workspace:*
         version: link:packages/node
+      '@quorate/ordering':
+        specifier: workspace:*
+        version: link:packages/ordering
       '@quorate/ports':
         specifier: workspace:*
         version: link:packages/ports
@@ -263,6 +266,9 @@ importers:
       '@quorate/node':
         specifier: workspace:*
         version: link:../node
+      '@quorate/ordering':
+        specifier: workspace:*
+        version: link:../ordering
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -536,6 +542,9 @@ importers:
       '@quorate/network-libp2p':
         specifier: workspace:*
         version: link:../network-libp2p
+      '@quorate/ordering':
+        specifier: workspace:*
+        version: link:../ordering
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -591,6 +600,34 @@ importers:
       yaml:
         specifier: 2.9.1
         version: 2.9.1
+
+  packages/ordering:
+    dependencies:
+      '@quorate/consensus':
+        specifier: workspace:*
+        version: link:../consensus
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/engine':
+        specifier: workspace:*
+        version: link:../engine
+      '@quorate/ledger':
+        specifier: workspace:*
+        version: link:../ledger
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/tlog':
+        specifier: workspace:*
+        version: link:../tlog
+      lru-cache:
+        specifier: 11.5.3
+        version: 11.5.3
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/ports:
     dependencies:

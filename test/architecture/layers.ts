@@ -15,6 +15,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ledger: [...BASE, "tlog"],
   engine: LEDGER,
   consensus: ["core"],
+  ordering: [...LEDGER, "consensus", "engine"],
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
@@ -37,9 +38,18 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // What operators watch. It reads the declarations of all that measures; no app needs it.
   observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
-  node: [...SERVICE, "engine", "network-libp2p", "ledger-io", "settings", "dashboard"],
+  node: [...SERVICE, "engine", "ordering", "network-libp2p", "ledger-io", "settings", "dashboard"],
   submitter: [...SERVICE, "engine", "store-postgres", "ledger-io", "settings", "dashboard"],
-  cli: [...ADAPTERS, ...LEDGER, "ledger-io", "engine", "settings", "backup", ...LOCAL_CLUSTERS],
+  cli: [
+    ...ADAPTERS,
+    ...LEDGER,
+    "ledger-io",
+    "engine",
+    "ordering",
+    "settings",
+    "backup",
+    ...LOCAL_CLUSTERS,
+  ],
 };
 
 export const APPS = ["node", "submitter", "cli"];

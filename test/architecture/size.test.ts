@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 const REPOSITORY = fileURLToPath(new URL("../../", import.meta.url));
 
 /** Lower it when the product shrinks. Raise it only for a feature that pays for its lines. */
-const PRODUCT_LINES_MAX = 58_300;
+const PRODUCT_LINES_MAX = 60_847;
 
 const SOURCES = ["packages/*/{src,page,contracts}/**/*.{ts,tsx,css,sol}", "sql/*.sql"];
 /** Tests, their support, generated files, and the checks of dashboards and alerts. */

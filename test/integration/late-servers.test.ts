@@ -21,7 +21,7 @@ test("processes that start before their servers wait for each of them, say so, a
   const etcd = await started(startEtcd({ dataDir: join(directory, "etcd"), members: 1 }));
   const postgres = await started(startPostgres({ dataDir: join(directory, "postgres") }));
   const stop = async () => void (await Promise.all([anvil.stop(), etcd.stop(), postgres.stop()]));
-  const servers = { etcd, postgres, anvil, stop };
+  const servers = { order: "etcd" as const, etcd, postgres, anvil, stop };
   const place = {
     servers,
     directory: join(directory, "cluster"),

@@ -18,7 +18,7 @@ import * as answers from "./node-answers.ts";
 import { problemList } from "./problems.ts";
 import { VOTE_REFUSALS } from "./refusals.ts";
 import { type Api, EVENT_STREAM, OPERATIONS_ROUTES } from "./route.ts";
-import { submissionDetail } from "./submitter-answers.ts";
+import { certificate, submissionDetail } from "./submitter-answers.ts";
 
 /** Described here and checked by the node: a malformed vote gets a receipt, and spoils no other vote. */
 const vote = z.unknown().meta({
@@ -98,6 +98,17 @@ export const NODE_API = {
       }),
       answer: answers.transaction,
       refusals: ["TX_UNKNOWN", "TX_ARCHIVED", "STORE_UNAVAILABLE"],
+    },
+    certificate: {
+      ...READ,
+      path: "/v1/transactions/:txId/certificate",
+      summary: "Ask the trustees to sign its outcome: anybody may bring a result to the contract",
+      description:
+        "Only where the trustees order the votes. Else the submitter has the certificates.",
+      costly: true,
+      params: z.object({ txId }),
+      answer: certificate,
+      refusals: ["NOT_CERTIFIED"],
     },
     status: {
       ...READ,

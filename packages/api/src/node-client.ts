@@ -76,6 +76,9 @@ export function createNodeClient(access: ApiAccess) {
     },
     transactions: (query: Query<typeof routes.transactions> = {}, options?: CallOptions) =>
       ask(routes.transactions, { ...options, query }),
+    /** Only where the trustees order the votes. */
+    certificate: (txId: string, options?: CallOptions) =>
+      ask(routes.certificate, { ...options, params: { txId } }),
     status: (options?: CallOptions) => ask(routes.status, options),
     /** What does not work: on this node, at the other trustees, and at the submitter. */
     problems: (options?: CallOptions) => ask(routes.problems, options),

@@ -40,6 +40,8 @@ export type AlertName = keyof typeof REMEDIES;
 
 const ALERT_OF_CHECK = new Map<string, AlertName>([
   ["etcd", "EtcdClusterUnhealthy"],
+  ["log", "QuorumLost"],
+  ["delivery", "SubmissionsStuck"],
   ["peers", "NetworkPartitionSuspected"],
   ["standing", "TrusteeBanned"],
   ["load", "NodeOverloaded"],

@@ -97,6 +97,13 @@ const VOTES = {
     reason: "journal_failed",
     message: "the vote journal can't be written; nothing was signed",
   },
+  REJOINING: {
+    status: 503,
+    code: "STARTING",
+    reason: "stopped",
+    message:
+      "this node has yet to join the trustees' log, and has not cast the vote: see `quorate status`",
+  },
   STOPPED: { status: 503, reason: "stopped", message: "this node is shutting down" },
 } as const satisfies Record<string, Row>;
 

@@ -1,3 +1,5 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import {
   createEvmChain,
   loadKeyFile,
@@ -8,6 +10,7 @@ import {
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
 import { toolDependencies, withClusterStore } from "@quorate/localcluster";
+import { LogReader } from "@quorate/ordering";
 import type {
   Chain,
   ChainReceipt,
@@ -85,7 +88,7 @@ export async function withCluster<T>(
   await chain.start();
   try {
     const where = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
-    return await withClusterStore(where, async (store) => {
+    const run = async (store: LogReader | (TallyStore & CharterProposals)): Promise<T> => {
       const charters = new TrustedCharters(
         { clusterId, first, finality },
         {
@@ -112,7 +115,16 @@ export async function withCluster<T>(
           return await sendCall(payer, { to: place.contractAddress, data }, tools);
         },
       });
-    });
+    };
+    if (!("order" in settings) || settings.order === "etcd")
+      return await withClusterStore(where, run);
+    const { directory } = settings.consensus;
+    if (!existsSync(join(directory, "state.db")))
+      throw new CliError(
+        `${directory} holds no log: give this command where the node runs, after its first start`,
+      );
+    const log = new LogReader(directory);
+    return await run(log).finally(() => log.close());
   } finally {
     await chain.stop();
   }

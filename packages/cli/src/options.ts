@@ -1,7 +1,7 @@
 import { parseTxId, type Result, type Rules } from "@quorate/core";
 import { parseHttpUrl, splitCredentials } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
-import { argument, choice, flag, type ValuesOf } from "./command.ts";
+import { argument, choice, flag, flagOr, type ValuesOf } from "./command.ts";
 import { usageError } from "./failure.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
@@ -15,6 +15,15 @@ export const SUBMITTER = flag(
   "--submitter <url>",
   "submitter to ask, leading or not [QUORATE_SUBMITTER]",
   httpUrl,
+);
+export const ORDER = flagOr<"etcd" | "trustees">(
+  "etcd",
+  "--order <who>",
+  "who orders the votes: etcd, or trustees, which needs no etcd, PostgreSQL or submitter",
+  (text) => {
+    if (text === "etcd" || text === "trustees") return text;
+    throw new InvalidArgumentError("It must be etcd or trustees.");
+  },
 );
 export const TX = argument("<tx>", "transaction id", parsedBy(parseTxId));
 

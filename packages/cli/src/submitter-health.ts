@@ -26,8 +26,13 @@ export function healthLine({ state, text }: SubmitterHealth): string {
 export async function healthFromNode(node: NodeClient): Promise<SubmitterHealth> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   const answer = await node.submitter({ signal }).catch(() => null);
-  if (answer?.configured === false)
+  if (answer?.configured === false) {
+    const { checks = [] } = (await node.status({ signal }).catch(() => null)) ?? {};
+    const delivery = checks.find(({ name }) => name === "delivery");
+    if (delivery?.ok) return { state: "ready", text: "the trustees deliver" };
+    if (delivery !== undefined) return healthOf([delivery]);
     return unknownHealth("this node is not told where it is (submitter.url)");
+  }
   if (answer?.status) return healthOf(answer.status.checks);
   return unknownHealth(answer?.problem ?? "this node does not tell");
 }

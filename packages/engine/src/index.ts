@@ -1,4 +1,9 @@
-export { bansInForce, everyCharter } from "./byzantine/verify-violation.ts";
+export {
+  bansInForce,
+  everyCharter,
+  hasEnded,
+  provenOffence,
+} from "./byzantine/verify-violation.ts";
 export { nodeMetrics, submitterMetrics } from "./telemetry/metrics.ts";
 export type { Standing } from "./certificates/confirmations.ts";
 export { drainTrustee } from "./contract/drain-trustee.ts";
@@ -15,6 +20,11 @@ export { type SubmitterDependencies, SubmitterService } from "./submitter-servic
 export { TallyView } from "./tally/tally-view.ts";
 export { TrustedCharters } from "./contract/trusted-charters.ts";
 export { trusteeMetrics } from "./health/trustee-metrics.ts";
-export { TrusteeNode } from "./trustee-node.ts";
-export { ledgerMetrics } from "./ledger/ledger-health.ts";
+export { type NodeStore, type Order, type OrderedNode, TrusteeNode } from "./trustee-node.ts";
+export { type Check, checkOf } from "./health/readiness.ts";
+export { Round } from "./ledger/certification.ts";
+export { type HealthDependencies, LedgerHealth, ledgerMetrics } from "./ledger/ledger-health.ts";
+export { Job, runTogether } from "./util/job.ts";
+export { News } from "./util/news.ts";
+export type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 export { verifyOnce } from "./util/verify-once.ts";

@@ -17,6 +17,7 @@ import type {
 import type { NodeUses } from "./dependencies/uses.ts";
 import { Absences } from "./byzantine/absences.ts";
 import { Announcer } from "./voting/announcer.ts";
+import type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 import { Authors } from "./voting/authors.ts";
 import { ByzantineResponse } from "./byzantine/byzantine-response.ts";
 import { type NodeMetrics, nodeMetrics } from "./telemetry/metrics.ts";
@@ -55,9 +56,25 @@ export interface TrusteeNodeOptions extends WiringOptions {
   readonly version: string;
 }
 
+/** The trustees' own log in etcd's place. `store` is its tally. */
+export interface Order {
+  load(): Promise<void>;
+  wire(node: OrderedNode, hooks: RecorderHooks): Recorder;
+  /** Until aborted. It listens before its first pause. */
+  run(options: { readonly signal: AbortSignal }): Promise<void>;
+  readonly mayVote: boolean;
+  checks(): readonly Check[];
+}
+
+export type OrderedNode = Pick<TrusteeNode, "committed" | "standingOf" | "lookAtContract"> &
+  Pick<VoteJournal, "noteGaps"> & { readonly metrics: NodeMetrics };
+
+/** What a trustee does of the exchange. */
+export type NodeStore = TallyStore & Pick<SignatureExchange, "answer" | "asked">;
+
 export interface TrusteeNodeDependencies
   extends NodeUses<"clock" | "logger" | "recover" | "verify" | "chain" | "gossip"> {
-  readonly store: TallyStore & SignatureExchange;
+  readonly store: NodeStore;
   readonly charters: TrustedCharters;
   /** Signs votes. */
   readonly signer: VoteSigner;
@@ -73,6 +90,8 @@ export interface TrusteeNodeDependencies
   readonly diskProblem?: () => string | null;
   /** Absent: this trustee takes no part in the ledger. */
   readonly ledger?: WitnessPorts | undefined;
+  /** Absent: etcd orders the votes. */
+  readonly order?: Order | undefined;
   /** Absent: nothing is traced. */
   readonly tracer?: Tracer | undefined;
 }
@@ -84,7 +103,7 @@ const AUTHORS_INTERVAL_MS = 5_000;
 export class TrusteeNode {
   readonly view = new TallyView();
   /** The tally, without forged violations. */
-  readonly store: TallyStore & SignatureExchange;
+  readonly store: NodeStore;
   readonly #options: TrusteeNodeOptions;
   readonly #deps: TrusteeNodeDependencies;
   readonly #metrics: NodeMetrics;
@@ -144,6 +163,7 @@ export class TrusteeNode {
       charters,
       signer: certifier,
       journal: outcomes,
+      isOwnTally: dependencies.order !== undefined,
       onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
       recover,
     });
@@ -210,6 +230,7 @@ export class TrusteeNode {
     const { store, charters, gossip, logger } = this.#deps;
     await this.#deps.journal.open();
     await store.start(options);
+    await this.#deps.order?.load();
     await this.#announcer.refuseDouble(options);
     const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
@@ -243,6 +264,7 @@ export class TrusteeNode {
     this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());
     this.#run("probe", this.#probe.run(this.#untilStopped));
+    if (this.#deps.order) this.#run("log", this.#deps.order.run(this.#untilStopped));
     await gossip.start(options);
     this.#run("deadlines", parts.deadlines.run(this.#untilStopped));
     this.#run("presence", this.#announcer.run(gossip.status().listening, this.#untilStopped));
@@ -255,6 +277,7 @@ export class TrusteeNode {
   /** Casts this trustee's vote and waits until its fate is known. */
   cast(txId: TxId, value: Value, hasRoom?: boolean): Promise<CastOutcome> {
     if (this.#parts === null) return Promise.resolve({ kind: "STOPPED" });
+    if (this.#deps.order?.mayVote === false) return Promise.resolve({ kind: "REJOINING" });
     return this.#parts.intake.cast(txId, value, hasRoom);
   }
 
@@ -303,6 +326,8 @@ export class TrusteeNode {
       diskProblem: this.#deps.diskProblem?.() ?? null,
       loadProblem: this.#parts?.intake.problem ?? null,
     });
+    const { order } = this.#deps;
+    if (order) return [...order.checks(), ...checks.filter(({ name }) => name !== "etcd")];
     return this.witness ? [...checks, this.witness.check()] : checks;
   }
 
@@ -311,10 +336,18 @@ export class TrusteeNode {
   }
 
   #wire(config: ClusterConfig): NodeParts {
-    const { clock, tracer } = this.#deps;
+    const { clock, tracer, order, journal } = this.#deps;
     const { nodeId } = this.#options;
+    const node: OrderedNode = {
+      committed: this.committed,
+      metrics: this.#metrics,
+      standingOf: (snapshot) => this.standingOf(snapshot),
+      lookAtContract: (txId, options) => this.lookAtContract(txId, options),
+      noteGaps: () => journal.noteGaps(),
+    };
     const parts = wireNode(config, this.#options, {
       ...this.#deps,
+      recorder: order && ((hooks) => order.wire(node, hooks)),
       set: () => this.config.set,
       sets: () => this.config.sets,
       view: this.view,
@@ -377,7 +410,7 @@ export class TrusteeNode {
   #reconfigure(config: ClusterConfig): void {
     const before = this.#config?.set;
     this.#config = config;
-    this.#parts?.pipeline.setConfig(config);
+    this.#parts?.pipeline.setConfig?.(config);
     if (before !== config.set) this.#response.onCharter();
     this.#refreshAuthors();
     this.#refreshBoard();
@@ -421,7 +454,7 @@ export class TrusteeNode {
     const watched = task.catch((error: unknown) => {
       if (this.#running.signal.aborted) return;
       this.#deps.logger.error("background task failed", { task: name, error });
-      if (name === "watch" || name === "presence") this.#deps.onFatal(error);
+      if (["watch", "presence", "log"].includes(name)) this.#deps.onFatal(error);
     });
     this.#background.push(watched);
   }

@@ -7,6 +7,7 @@ import { type DeadlineDependencies, DeadlineMonitor } from "./voting/deadline-mo
 import { Intake } from "./voting/intake.ts";
 import { LoneTransactions } from "./voting/lone-transactions.ts";
 import { type CastOutcome, refusalByRules } from "./receipts/refusal.ts";
+import type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 import { VotePipeline } from "./voting/vote-pipeline.ts";
 import type { PipelineOptions } from "./voting/vote-pipeline-options.ts";
 import {
@@ -29,6 +30,8 @@ type Dependencies = Omit<PublisherDependencies, "record"> &
     readonly store: TallyStore;
     readonly accusations: AccusationJournal;
     readonly absences: Absences;
+    /** Takes the place of the pipeline into etcd. */
+    readonly recorder?: ((hooks: RecorderHooks) => Recorder) | undefined;
   };
 
 export type NodeParts = ReturnType<typeof wireNode>;
@@ -48,12 +51,15 @@ export function wireNode(config: ClusterConfig, options: WiringOptions, deps: De
   const { absences, receipts } = deps;
   const publishing = { nodeId, ...options.publisher };
   const recording = { nodeId, ...options.pipeline };
-  const pipeline = new VotePipeline(config, recording, {
-    ...deps,
+  const hooks: RecorderHooks = {
+    metrics: deps.metrics,
     onConflict: (first, second): void => accusations.conflict(first, second),
     onRefused,
-    frameIntervalMs: (): number => publisher.intervalMs,
-  });
+  };
+  const frameIntervalMs = (): number => publisher.intervalMs;
+  const pipeline: Recorder =
+    deps.recorder?.(hooks) ??
+    new VotePipeline(config, recording, { ...deps, ...hooks, frameIntervalMs });
   const accusations = new Accusations({
     ...deps,
     journal: deps.accusations,

@@ -62,7 +62,7 @@ const partFields = fieldsOf({
   signature: text,
 });
 
-const votes: Reader<{ readonly part: FramePart }> = (input, at) => {
+export const readPart: Reader<{ readonly part: FramePart }> = (input, at) => {
   const read = partFields(input, at);
   if (!read.ok) return read;
   const { charter, epoch, nodeId, indexes, size, path } = read.value;
@@ -129,9 +129,9 @@ const CLAIMS = {
   /** Commits may be missing before this entry. Revisions go on from its own. */
   gap: fieldsOf({ lineage: text, reason: text }),
   /** One trustee's votes of one frame and one commit. */
-  votes,
+  votes: readPart,
   /** Votes under a charter that the ledger lacks so far. They may be forged. */
-  early: votes,
+  early: readPart,
   /** The results of one commit, or its aborts. */
   decisions: fieldsOf({ decisions: listOf(decision, DECISIONS_MAX) }),
   /** The beginning of a forged frame that is too long for the violation's own entry, which follows. */

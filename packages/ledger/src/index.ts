@@ -5,10 +5,12 @@ export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
 export {
   type Claim,
   type ClaimOf,
+  fieldsOfPart,
   isBefore,
   type Place,
   parseEntry,
   positionAfter,
+  readPart,
   txIdsOf,
 } from "./entry.ts";
 export { createMemoryLedgerStore, judgeAppend, tileIn } from "./memory-store.ts";

@@ -4,3 +4,7 @@ export class LocalClusterError extends Error {
   /** With it the message is shown to a person without the error's name. */
   readonly code = "LOCAL_CLUSTER";
 }
+
+export function lacking(what: string): never {
+  throw new LocalClusterError(`there is no ${what}: the trustees order the votes themselves`);
+}

@@ -16,7 +16,7 @@ import { type AppName, appCommand } from "./app-command.ts";
 import { awaitReady, startApp } from "./app-process.ts";
 import { type Deployment, deployOnAnvil } from "./chain-setup.ts";
 import { initCluster } from "./cluster-store.ts";
-import { LocalClusterError } from "./errors.ts";
+import { LocalClusterError, lacking } from "./errors.ts";
 import type { LocalServers } from "./local-servers.ts";
 import { loopbackAddresses, type NodeAddresses } from "./plan/addresses.ts";
 import { type ClusterPlace, planCluster } from "./plan/cluster-plan.ts";
@@ -114,6 +114,7 @@ export interface LocalCluster {
   readonly set: Charter;
   readonly place: ClusterPlace;
   readonly nodes: readonly LocalNode[];
+  /** Throws where the trustees order the votes. */
   readonly submitter: LocalApp;
   /** It and its standbys. */
   readonly submitters: readonly LocalApp[];
@@ -132,6 +133,7 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const { servers, directory, clusterId, trustees, signal, onProgress } = parameters;
   const ports = parameters.ports ?? (await freePorts(trustees, { signal }));
   const placeOf = (name: string): AppPlace => parameters.placeOf?.(name) ?? {};
+  const hasEtcd = servers.order === "etcd";
   const loopback = loopbackAddresses(ports);
   const addresses = loopback.nodes.map((free, i) => placeOf(`trustee-${i + 1}`).addresses ?? free);
   const planned = planCluster(
@@ -140,8 +142,9 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
       trustees,
       threshold: parameters.threshold,
       rules: { ...DEFAULT_RULES, ...parameters.rules },
-      etcdHosts: servers.etcd.endpoints,
-      postgresUrl: servers.postgres.url,
+      servers: hasEtcd
+        ? { etcdHosts: servers.etcd.endpoints, postgresUrl: servers.postgres.url }
+        : null,
       chain: {
         rpcUrls: [servers.anvil.rpcUrl],
         chainId: servers.anvil.chainId,
@@ -158,22 +161,25 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   // Side by side: the contract waits for a block.
   const [recorder, outcome] = await Promise.all([
     deployOnAnvil(servers.anvil, plan.charter, [plan.submitterAddress, anchor.address], { signal }),
-    initCluster(plan.charter, servers.etcd.endpoints, { signal }),
+    hasEtcd ? initCluster(plan.charter, servers.etcd.endpoints, { signal }) : "created",
   ]);
   if (outcome !== "created")
     throw new LocalClusterError(
       `etcd holds a cluster ${clusterId} already; choose another cluster id`,
     );
-  const apis = [ports.submitterApi];
-  while (apis.length < (parameters.submitters ?? 1)) apis.push(await freePort({ signal }));
+  const apis = hasEtcd ? [ports.submitterApi] : [];
+  while (hasEtcd && apis.length < (parameters.submitters ?? 1))
+    apis.push(await freePort({ signal }));
   const urls = {
     submitters: apis.map((port) => `http://127.0.0.1:${port}`),
     nodes: addresses.map(({ api }) => `http://${api.host}:${api.port}`),
   };
-  const { ledger } = parameters;
+  const ledger = hasEtcd && parameters.ledger;
   const files = ledger ? withLedger(plan.files, urls, { ...ledger, key: anchor.key }) : plan.files;
   await writeCluster({ files: filesOf(files, apis, placeOf) }, directory, { signal });
-  onProgress?.(`contract ${recorder.address} deployed, first charter written to etcd`);
+  onProgress?.(
+    `contract ${recorder.address} deployed${hasEtcd ? ", first charter written to etcd" : ""}`,
+  );
 
   const byNumber = addresses.map(({ api, reachable }, i) => {
     const trustee = plan.charter.trustees.find(({ nodeId }) => nodeId === `trustee-${i + 1}`);
@@ -185,8 +191,6 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
   const submitters = apis.map((port, i) =>
     managedApp(parameters, "@quorate/submitter", submitterName(i), { host: "127.0.0.1", port }),
   );
-  const [submitter] = submitters;
-  if (submitter === undefined) throw new Error("a cluster has a submitter");
   const stop = async (options: AbortOptions = {}): Promise<void> => {
     await Promise.all(submitters.map((app) => app.stop(options)));
     await Promise.all(byNumber.map((node) => node.stop(options)));
@@ -209,7 +213,9 @@ export async function startCluster(parameters: StartClusterParameters): Promise<
     set: plan.charter,
     place: plan.place,
     nodes: byNumber,
-    submitter,
+    get submitter() {
+      return submitters[0] ?? lacking("submitter");
+    },
     submitters,
     recorder,
     submitterAddress: plan.submitterAddress,

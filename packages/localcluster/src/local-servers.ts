@@ -1,3 +1,4 @@
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import {
   type AnvilServer,
@@ -10,11 +11,13 @@ import {
   stopEach,
 } from "@quorate/devkit";
 import type { AbortOptions } from "@quorate/ports";
+import { lacking } from "./errors.ts";
 
 export interface StartLocalServersParameters {
   /** Data and logs of all three. */
   readonly directory: string;
-  readonly etcdMembers: 1 | 3;
+  /** 0 starts only Anvil: the trustees then order the votes themselves. */
+  readonly etcdMembers: 0 | 1 | 3;
   /** Where the chain is kept while Anvil is stopped. */
   readonly chainFile?: string;
   /** Told as each one is up. */
@@ -25,6 +28,8 @@ export interface StartLocalServersParameters {
 
 /** The servers that clusters on this machine share. */
 export interface LocalServers {
+  readonly order: "etcd" | "trustees";
+  /** Both throw where the trustees order the votes. */
   readonly etcd: EtcdCluster;
   readonly postgres: PostgresServer;
   readonly anvil: AnvilServer;
@@ -47,6 +52,21 @@ export async function startLocalServers(
   };
   const at = (name: string): string => join(directory, name);
   const chain = { blockTimeSeconds: 1, logFile: at("anvil.log"), stateFile: chainFile };
+  if (etcdMembers === 0) {
+    await mkdir(directory, { recursive: true });
+    const anvil = await told("Anvil", startAnvil({ ...chain, signal: parameters.signal }));
+    return {
+      order: "trustees",
+      anvil,
+      stop: (options) => anvil.stop(options),
+      get etcd() {
+        return lacking("etcd");
+      },
+      get postgres() {
+        return lacking("PostgreSQL");
+      },
+    };
+  }
   const [etcd, postgres, anvil] = await startTogether<[EtcdCluster, PostgresServer, AnvilServer]>(
     [
       (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
@@ -55,5 +75,11 @@ export async function startLocalServers(
     ],
     parameters,
   );
-  return { etcd, postgres, anvil, stop: (options) => stopEach([anvil, postgres, etcd], options) };
+  return {
+    order: "etcd",
+    etcd,
+    postgres,
+    anvil,
+    stop: (options) => stopEach([anvil, postgres, etcd], options),
+  };
 }

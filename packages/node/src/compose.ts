@@ -10,15 +10,10 @@ import {
 import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
-import { TrustedCharters, TrusteeNode } from "@quorate/engine";
+import { type NodeStore, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
 import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
-import type {
-  AccusationJournal,
-  CharterProposals,
-  SignatureExchange,
-  TallyStore,
-} from "@quorate/ports";
+import type { AccusationJournal, CharterProposals } from "@quorate/ports";
 import {
   type App,
   createCharterFile,
@@ -43,7 +38,9 @@ import {
   tokensOf,
   watchDisks,
 } from "@quorate/telemetry";
+import { composeLog } from "./compose-log.ts";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
+import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
 import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
@@ -61,7 +58,7 @@ const PRESENCE_TTL_SECONDS = 10;
 
 /** Where a node writes what must survive a crash. */
 export interface NodePorts {
-  readonly store: TallyStore & SignatureExchange & CharterProposals;
+  readonly store: NodeStore & CharterProposals;
   readonly accusations: AccusationJournal;
 }
 
@@ -90,7 +87,7 @@ export function composeNode(
     instanceId: nodeId,
   });
   const seed = readSeed(settings.keyFile);
-  const keys = { signer: createVoteSigner(seed), verify: verifyEd25519 };
+  const keys = { signer: createVoteSigner(seed), verify: verifyOnce(verifyEd25519) };
   const certifier = createCertificateSigner({
     privateKey: readSecret(settings.evmKeyFile, "EVM key file"),
   });
@@ -98,15 +95,27 @@ export function composeNode(
     createAccusationJournal(file, (line) =>
       logger.error(`a line of ${what} is not readable`, { line }),
     );
-  const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
-  const store = createEtcdTallyStore(etcd, shared);
+  const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
+  const chain = createEvmChain({ ...settings.chain, clusterId, headPollIntervalMs }, shared);
+  const contract = { chain, recover: recoverSigner };
+  const gossip = createGossip(
+    { clusterId, privateKeySeed: seed, ...settings.network },
+    { ...shared, cipher: chaCha20Poly1305 },
+  );
+  const { log, store } =
+    settings.order === "trustees"
+      ? composeLog(settings, { ...shared, ...keys, chain, gossip })
+      : {
+          log: undefined,
+          store: createEtcdTallyStore(
+            { ...settings.etcd, security: securityOf(settings.etcd), clusterId },
+            shared,
+          ),
+        };
   const ports = wrap({
     store,
     accusations: journalAt(settings.accusationsFile, "the accusation journal"),
   });
-  const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
-  const chain = createEvmChain({ ...settings.chain, clusterId, headPollIntervalMs }, shared);
-  const contract = { chain, recover: recoverSigner };
   const charters = new TrustedCharters(
     { clusterId, first: settings.charter, finality },
     {
@@ -117,13 +126,9 @@ export function composeNode(
       file: createCharterFile(settings.chartersFile),
     },
   );
-  const gossip = createGossip(
-    { clusterId, privateKeySeed: seed, ...settings.network },
-    { ...shared, cipher: chaCha20Poly1305 },
-  );
   const sources = settings.ledger.sources.map(ledgerAt);
   const ledger =
-    sources.length === 0
+    sources.length === 0 || log !== undefined
       ? undefined
       : {
           files: createLedgerDirectory(settings.ledger.directory),
@@ -153,6 +158,7 @@ export function composeNode(
       gossip,
       certifier,
       ledger,
+      order: log,
       journal: createVoteJournal(settings.journalFile, owner),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
@@ -187,11 +193,14 @@ export function composeNode(
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
-    if (ledger)
+    addCertificateRoute(app, (txId) => log?.deliverer.certificateOf(txId, watching));
+    const files = log?.store.state.ledger ?? ledger?.files;
+    if (files)
       addLedgerRoutes(app, {
-        ...ledger,
+        files,
         store,
-        onDamage: (error) => node.witness?.noteDamage(error),
+        onDamage: (error) =>
+          log ? log.ledger.health.break(error.message) : node.witness?.noteDamage(error),
       });
     addStaticPage(app, dashboardAssets());
   });
@@ -218,6 +227,7 @@ export function composeNode(
       feed.close();
       await emptyAcceptQueue(server.app.server, { clock });
       await server.stop(options);
+      log?.store.close();
       await tracing.shutdown();
     },
   };

@@ -63,6 +63,9 @@ const TEXTS: readonly string[] = [
   "100000000",
   "0.6",
   "true",
+  "false",
+  "7000",
+  "/ip4/10.0.0.1/tcp/1/p2p/a",
 ];
 
 /** How a secret looks where it is put by right or by mistake. */

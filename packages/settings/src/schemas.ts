@@ -1,5 +1,6 @@
 import {
   DEFAULT_RETENTION,
+  isRecord,
   LIMITS,
   type ParseError,
   parseBytes32,
@@ -126,6 +127,16 @@ const chain = {
   timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one request to an endpoint" }),
 };
 
+const etcd = z.strictObject({
+  hosts: z.array(httpUrl).min(1).meta({ flag: "etcd", help: "client URLs of etcd's members" }),
+  requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "one request" }),
+  dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "the first connection" }),
+  quotaBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
+    help: "the members' --quota-backend-bytes, which etcd tells nobody: above a share of it the submitter purges early",
+  }),
+  ...access,
+});
+
 /** What both programs are told. */
 const common = {
   clusterId: parsed(parseClusterId).meta({ flag: "cluster-id", help: "the cluster's name" }),
@@ -136,17 +147,7 @@ const common = {
   chartersFile: path.default("charters.json").meta({
     help: "the charters that this process has verified, so that a restart returns to none before them",
   }),
-  etcd: z
-    .strictObject({
-      hosts: z.array(httpUrl).min(1).meta({ flag: "etcd", help: "client URLs of etcd's members" }),
-      requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "one request" }),
-      dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "the first connection" }),
-      quotaBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
-        help: "the members' --quota-backend-bytes, which etcd tells nobody: above a share of it the submitter purges early",
-      }),
-      ...access,
-    })
-    .superRefine(checkAccess),
+  etcd: etcd.superRefine(checkAccess),
   api: z
     .strictObject({
       host: z
@@ -183,9 +184,38 @@ const common = {
   shutdownMs: ms(300_000).default(25_000).meta({ help: "how long a shutdown may take" }),
 };
 
-/** Everything a trustee's node is told. */
-export const nodeSchema = z.strictObject({
+const node = z.strictObject({
   ...common,
+  etcd: etcd
+    .partial({ hosts: true })
+    .superRefine(checkAccess)
+    .prefault({})
+    .transform(({ hosts = [], ...rest }) => ({ hosts, ...rest })),
+  order: z.enum(["etcd", "trustees"]).default("etcd").meta({
+    help: "who orders the votes: etcd, or the trustees by consensus, without etcd and submitter; the same for all nodes, for the cluster's life",
+  }),
+  consensus: z
+    .strictObject({
+      peers: z
+        .array(multiaddr.regex(/\/p2p\//, { message: "must end with /p2p/ and the peer id" }))
+        .default([])
+        .meta({
+          help: "with order trustees: multiaddrs of the other trustees, each with /p2p/ and its peer id",
+        }),
+      charterFile: path
+        .default("charter.json")
+        .meta({ help: "with order trustees: the cluster's first charter" }),
+      directory: path.default("blocks").meta({
+        help: "with order trustees: blocks, state and ledger; never restore it from a backup",
+      }),
+      delivers: z.boolean().default(true).meta({
+        help: "with order trustees: it brings results to the contract in its turn, and pays with the key of evmKeyFile",
+      }),
+      turnMs: whole(1_000, 3_600_000).default(30_000).meta({
+        help: "with order trustees: how long each trustee waits for the one before it to deliver",
+      }),
+    })
+    .prefault({}),
   nodeId: parsed(parseNodeId).meta({ flag: "node-id", help: "this trustee's name" }),
   chain: z.strictObject(chain),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
@@ -234,6 +264,17 @@ export const nodeSchema = z.strictObject({
     })
     .prefault({}),
 });
+
+/** Everything a trustee's node is told. */
+export const nodeSchema = node.refine(
+  (given) => given.order === "trustees" || given.etcd?.hosts?.length > 0,
+  {
+    path: ["etcd", "hosts"],
+    message: "is missing",
+    when: ({ value, issues }) =>
+      isRecord(value) && issues.every(({ path }) => path?.[0] !== "etcd"),
+  },
+);
 
 const kindOfSigner = <Kind extends string>(kind: Kind) =>
   z.literal(kind).meta({ help: "where the key is: keyFile, keystore or remote" });

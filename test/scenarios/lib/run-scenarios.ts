@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type LocalServers, startLocalServers } from "@quorate/localcluster";
 import { find } from "./check/find.ts";
 import { INNOCENCE, judge } from "./check/judge.ts";
-import { startTestCluster } from "./cluster/cluster.ts";
+import { ORDER, startTestCluster } from "./cluster/cluster.ts";
 import { standInForTrustees } from "./cluster/trustees.ts";
 import type { FoundScenario } from "./find-scenarios.ts";
 import { OpenLoad } from "./load/open-load.ts";
@@ -35,11 +35,13 @@ export async function runScenarios(request: RunRequest): Promise<readonly Scenar
     shared = null;
     await running?.stop();
   };
-  const servers: ScenarioContext["servers"] = async ({ etcdMembers: wanted } = {}) => {
-    if (wanted !== undefined && wanted !== shared?.etcd.members.length) await stopServers();
+  const servers: ScenarioContext["servers"] = async (options = {}) => {
+    const wanted = ORDER === "trustees" ? 0 : options.etcdMembers;
+    const members = shared?.order === "etcd" ? shared.etcd.members.length : 0;
+    if (wanted !== undefined && wanted !== members) await stopServers();
     if (shared !== null) return shared;
     const etcdMembers = wanted ?? 1;
-    say(`starting etcd (${etcdMembers}), PostgreSQL and Anvil`);
+    say(`starting ${etcdMembers > 0 ? `etcd (${etcdMembers}), PostgreSQL and ` : ""}Anvil`);
     const place = join(directory, `servers-${++count}`);
     shared = await startLocalServers({ directory: place, etcdMembers, signal });
     return shared;

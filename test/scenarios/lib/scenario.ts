@@ -67,7 +67,8 @@ export interface ScenarioContext {
 
 export interface ServerOptions {
   /** Default as many as there are already, or 1. Other servers are started for another number. */
-  readonly etcdMembers?: 1 | 3;
+  /** With 0 the trustees order the votes. */
+  readonly etcdMembers?: 0 | 1 | 3;
 }
 
 /** This machine lacks something that a scenario needs. */

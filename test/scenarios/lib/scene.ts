@@ -1,8 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { waitUntil } from "@quorate/devkit";
 import type { LocalApp, LocalNode } from "@quorate/localcluster";
-import { readPrefix } from "./check/etcd-gateway.ts";
-import { isQuiet } from "./check/find.ts";
+import { isQuiet, readTally } from "./check/find.ts";
 import type { CheckReport } from "./check/judge.ts";
 import { checkLedger } from "./check/ledger.ts";
 import type { Cluster, ClusterOptions } from "./cluster/cluster.ts";
@@ -106,10 +105,9 @@ export class Scene {
     return this.cluster.nodes.filter(({ name, running }) => running && !this.evil.includes(name));
   }
 
-  /** What etcd holds below a path of the cluster's, by what follows the path. */
-  under(path: string): Promise<ReadonlyMap<string, string>> {
-    const { etcd, clusterId } = this.cluster.places;
-    return readPrefix(etcd, `/quorate/${clusterId}/${path}`);
+  /** What the tally holds below a path of the cluster's, by what follows the path. */
+  async under(path: string): Promise<ReadonlyMap<string, string>> {
+    return (await readTally(this.cluster.places, { path })).path;
   }
 
   /** Lets the load go on for a while; shorter in a short run. */

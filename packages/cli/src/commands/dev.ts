@@ -13,7 +13,7 @@ import { type DevSummary, renderSummary } from "../dev/summary.ts";
 import { supervise } from "../dev/supervise.ts";
 import { canDial } from "../doctor/network.ts";
 import { CliError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
-import { anyNumber, DEV_DIRECTORY_DEFAULT } from "../options.ts";
+import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
 import { table } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 import { runAttached } from "./app.ts";
@@ -36,6 +36,7 @@ const up = command({
     trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
     threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
     etcd: ETCD,
+    order: ORDER,
     detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
     dir: flagOr(
       DEV_DIRECTORY_DEFAULT,
@@ -44,7 +45,11 @@ const up = command({
     ),
   },
   json: "print one JSON document once all is ready",
-  examples: ["quorate dev up", "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach"],
+  examples: [
+    "quorate dev up",
+    "quorate dev up --order trustees",
+    "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
+  ],
   run: async ({ detach, dir, ...size }, out) => {
     const problems = thresholdProblems(size.trustees, size.threshold);
     if (problems.length > 0) throw usageErrors(problems);
@@ -75,7 +80,7 @@ const down = command({
     const directory = resolve(dir);
     const { supervisor, components = [] } = (await readState(directory)) ?? {};
     const stopped = supervisor !== undefined && (await signalProcess(supervisor, "SIGTERM"));
-    if (stopped) out.note("stopping submitter, nodes, Anvil, PostgreSQL and etcd…");
+    if (stopped) out.note("stopping all parts…");
     if (stopped && !(await endsWithin(supervisor, STOP_TIMEOUT_MS))) {
       await signalProcess(supervisor, "SIGKILL");
       if (!(await endsWithin(supervisor, KILL_TIMEOUT_MS)))
@@ -198,12 +203,14 @@ const attack = command({
 const demo = command({
   inputs: {
     etcd: ETCD,
+    order: ORDER,
     only: flag("--only <names>", "scenarios to run, separated by commas"),
     keep: toggle("--keep", "keep the directory with keys, configurations, data, logs and a ledger"),
   },
   json: "print one JSON document on stdout; the story goes to stderr",
   examples: [
     "quorate demo",
+    "quorate demo --order trustees",
     "quorate demo --only consensus,double-vote",
     "quorate demo --json 2>/dev/null | jq '.scenarios[] | [.name, .status]'",
   ],

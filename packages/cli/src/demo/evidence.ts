@@ -1,8 +1,10 @@
+import { createNodeClient } from "@quorate/api";
 import { createEvmChain, readRecordedEvents } from "@quorate/chain-evm";
 import { recordKeyOf, type TxId } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import {
   type LocalCluster,
+  type LocalNode,
   type LocalServers,
   readEtcdPrefix,
   toolDependencies,
@@ -32,11 +34,46 @@ export interface Place {
 /** Collects what is held. For an aborted transaction some blocks are let pass first: absence needs time. */
 export async function collectEvidence(place: Place, { status }: Pick<Expectation, "status">) {
   const chain = await readChain(place, status === "ABORTED_BYZANTINE" ? EMPTY_BLOCKS : 0n);
+  if (place.servers.order === "trustees") {
+    place.waitsFor("each node's own tally to hold the outcome");
+    const read = () =>
+      Promise.all(
+        place.cluster.nodes.filter(({ running }) => running).map((node) => askNode(place, node)),
+      );
+    await catchUp(place, async () => (await read()).every((one) => one.status === status));
+    const others = await read();
+    return { chain, tally: await readTally(place), others, etcd: null, postgres: null };
+  }
   place.waitsFor("etcd and PostgreSQL to hold the outcome");
   // A node calls a transaction confirmed by the contract, and the submitter tells etcd after that.
   let etcd = await readEtcd(place);
   await catchUp(place, async () => (etcd = await readEtcd(place)).status === status);
-  return { chain, etcd, postgres: await readPostgres(place, etcd) };
+  return { chain, tally: etcd, others: [], etcd, postgres: await readPostgres(place, etcd) };
+}
+
+/** From etcd, or else from the first node. */
+export function readTally(place: Place): Promise<Awaited<ReturnType<typeof askNode>>> {
+  const [node] = place.cluster.nodes;
+  return place.servers.order === "trustees" && node ? askNode(place, node) : readEtcd(place);
+}
+
+async function askNode({ txId, signal }: Place, node: LocalNode) {
+  const client = createNodeClient(node);
+  const [tx, { bans }] = await Promise.all([
+    client.transaction(txId, { signal }),
+    client.bans({ signal }),
+  ]);
+  const votes: Record<string, number> = {};
+  for (const { value } of tx?.votes ?? []) votes[value] = (votes[value] ?? 0) + 1;
+  return {
+    status: (tx?.status ?? null) as string | null,
+    value: tx?.value ?? null,
+    reason: (tx?.reason ?? null) as string | null,
+    votes,
+    voters: tx?.votes.map(({ nodeId }) => nodeId) ?? [],
+    banned: bans.map(({ nodeId, peerId }) => nodeId ?? peerId),
+    violations: tx?.violations.map(({ type }): string => type) ?? [],
+  };
 }
 
 /** A store that is still behind when the time is over is reported as a deviation. */
@@ -75,7 +112,7 @@ async function readChain(at: Place, blocks: bigint) {
 }
 
 /** The cluster's keys below a path, without it, and their values. */
-export async function readKeys({ servers, cluster, signal }: Place, path: string) {
+async function readKeys({ servers, cluster, signal }: Place, path: string) {
   const prefix = `/quorate/${cluster.clusterId}/${path}`;
   const entries = await readEtcdPrefix(servers.etcd.endpoints[0] ?? "", prefix, { signal });
   return entries.map(({ key, value }) => [key.slice(prefix.length), value] as const);
@@ -105,6 +142,7 @@ async function readEtcd(place: Place) {
       under(`vote_counts/${txId}/`).map(([value, count]) => [value, Number(count)]),
     ),
     votes,
+    voters: under(`votes/${txId}/`).map(([nodeId]) => nodeId),
     banned: under("banned/").map(([peer]) => nameOf(peer)),
     violations: under(`violations/${txId}/`).map(([path]) => path.split("/")[1] ?? path),
     threshold: only("config/threshold"),

@@ -7,20 +7,24 @@ import { SCENARIOS, type Scenario } from "./scenarios.ts";
 /** The evidence that a scenario leaves when all went as it must. */
 function evidenceOf({ expected }: Scenario): Evidence {
   const events = expected.onChain === null ? 0 : 1;
+  const etcd = {
+    status: expected.status,
+    value: expected.onChain,
+    reason: expected.reason,
+    counts: expected.votes,
+    votes: expected.votes,
+    voters: [],
+    banned: [...expected.banned],
+    violations: [...expected.violations],
+    threshold: "4",
+    totalNodes: "5",
+    keys: 20,
+  };
   return {
     chain: { value: expected.onChain, txHash: null, events, eventsOfAll: events },
-    etcd: {
-      status: expected.status,
-      value: expected.onChain,
-      reason: expected.reason,
-      counts: expected.votes,
-      votes: expected.votes,
-      banned: [...expected.banned],
-      violations: [...expected.violations],
-      threshold: "4",
-      totalNodes: "5",
-      keys: 20,
-    },
+    etcd,
+    tally: etcd,
+    others: [],
     postgres: {
       voteHistory: Object.values(expected.votes).reduce((sum, n) => sum + n, 0),
       byzantineViolations: expected.violations.length,
@@ -38,17 +42,17 @@ describe("the demo's judge", () => {
     expect(accepted).toEqual(SCENARIOS.filter(({ expected }) => expected === one.expected));
   });
 
-  it.each<[string, keyof Evidence, object]>([
+  it.each<[string, Exclude<keyof Evidence, "others">, object]>([
     ["contract's value", "chain", { value: "1" }],
     ["events for this transaction", "chain", { events: 1 }],
     ["events at all", "chain", { eventsOfAll: 1 }],
-    ["status", "etcd", { status: "CONFIRMED" }],
-    ["decided value", "etcd", { value: "1" }],
-    ["abort reason", "etcd", { reason: null }],
-    ["recorded votes", "etcd", { votes: { "1": 4 } }],
+    ["status", "tally", { status: "CONFIRMED" }],
+    ["decided value", "tally", { value: "1" }],
+    ["abort reason", "tally", { reason: null }],
+    ["recorded votes", "tally", { votes: { "1": 4 } }],
     ["vote counters", "etcd", { counts: { "1": 4, "2": 2 } }],
-    ["banned", "etcd", { banned: [] }],
-    ["violations", "etcd", { violations: ["DOUBLE_VOTING"] }],
+    ["banned", "tally", { banned: [] }],
+    ["violations", "tally", { violations: ["DOUBLE_VOTING"] }],
     ["threshold", "etcd", { threshold: "3" }],
     ["total_nodes", "etcd", { totalNodes: null }],
     ["vote_history", "postgres", { voteHistory: 4 }],

@@ -14,15 +14,18 @@ export function deviations(expected: Expectation, found: Evidence): readonly str
   check("the contract's value", expected.onChain, chain.value);
   check("the number of its events for this transaction", onChain, chain.events);
   check("the number of its events at all", onChain, chain.eventsOfAll);
-  check("etcd's status", expected.status, etcd.status);
-  check("the decided value", expected.onChain, etcd.value);
+  for (const tally of [found.tally, ...found.others]) {
+    check(etcd ? "etcd's status" : "a node's status", expected.status, tally.status);
+    check("the decided value", expected.onChain, tally.value);
+    check("the abort reason", expected.reason, tally.reason);
+    check("the recorded votes", expected.votes, tally.votes);
+    check("who is banned", expected.banned, tally.banned);
+    check("the violations", expected.violations, tally.violations);
+  }
+  if (etcd === null) return problems;
   check("etcd's threshold", String(THRESHOLD), etcd.threshold);
   check("etcd's total_nodes", String(TRUSTEES), etcd.totalNodes);
-  check("the abort reason", expected.reason, etcd.reason);
-  check("the recorded votes", expected.votes, etcd.votes);
   check("the vote counters", expected.votes, etcd.counts);
-  check("who is banned", expected.banned, etcd.banned);
-  check("the violations", expected.violations, etcd.violations);
   check("rows in vote_history", votes, postgres.voteHistory);
   check("rows in byzantine_violations", expected.violations.length, postgres.byzantineViolations);
   check("the state in blockchain_submissions", expected.status, postgres.blockchainSubmission);

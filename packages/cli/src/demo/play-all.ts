@@ -32,7 +32,7 @@ export async function playAll(
     const stories = together.map((scenario) => ({ scenario, story: new Story() }));
     const cluster = Promise.allSettled([starts.at(-STARTS_AT_ONCE)]).then(() => {
       theatre.signal.throwIfAborted();
-      for (const { story } of stories) story.waitsFor = "its cluster: contract, nodes, submitter";
+      for (const { story } of stories) story.waitsFor = "its cluster to start";
       return build(first);
     });
     starts.push(cluster);

@@ -12,7 +12,7 @@ import { follow } from "../commands/vote.ts";
 import { CliError, describeError } from "../failure.ts";
 import { paintStatus } from "../render/transaction.ts";
 import type { Style } from "../terminal.ts";
-import { collectEvidence, type Evidence, type Place, readKeys } from "./evidence.ts";
+import { collectEvidence, type Evidence, type Place, readTally } from "./evidence.ts";
 import { deviations } from "./judge.ts";
 import type { Scenario, Stage } from "./scenarios.ts";
 
@@ -61,16 +61,17 @@ export async function play(scenario: Scenario, starting: Promise<LocalCluster>, 
     theatre.signal.throwIfAborted();
     problems = [describeError(error)];
   }
-  const { chain, etcd = null, postgres = null } = found ?? {};
+  const { chain, tally, etcd = null, postgres = null } = found ?? {};
   return {
     name,
     txId,
-    status: etcd?.status ?? null,
-    value: etcd?.value ?? null,
+    status: tally?.status ?? null,
+    value: tally?.value ?? null,
     onChainValue: chain?.value ?? null,
     chainTxHash: chain?.txHash ?? null,
-    banned: etcd?.banned ?? [],
-    violations: etcd?.violations ?? [],
+    banned: tally?.banned ?? [],
+    violations: tally?.violations ?? [],
+    votes: tally?.votes ?? {},
     latencyMs,
     etcd,
     postgres,
@@ -102,10 +103,8 @@ async function perform(
     place.waitsFor(what);
     return waitUntil(condition, { timeoutMs: STEP_TIMEOUT_MS, what, signal });
   };
-  const untilKey = (what: string, below: string, name: string) =>
-    until(what, async () =>
-      (await readKeys(place, below)).some(([key]) => key.split("/").at(-1) === name),
-    );
+  const untilListed = (what: string, list: "voters" | "banned" | "violations", name: string) =>
+    until(what, async () => (await readTally(place))[list].includes(name));
   const stage: Stage = {
     say,
     cast: async (nodeId, value) => {
@@ -131,11 +130,11 @@ async function perform(
     },
     reached: (wanted) => until(wanted, () => status === wanted),
     recorded: async (nodeId) => {
-      await untilKey(`the vote of ${nodeId}`, `votes/${txId}/`, nodeId);
+      await untilListed(`the vote of ${nodeId}`, "voters", nodeId);
       say(`the vote of ${nodeId} is recorded`);
     },
     banned: async (nodeId) => {
-      await untilKey(`the ban of ${nodeId}`, "banned/", nodeOf(nodeId).peerId);
+      await untilListed(`the ban of ${nodeId}`, "banned", nodeId);
       say(style.bad(`${nodeId} is banned`));
     },
   };
@@ -155,7 +154,7 @@ async function perform(
   await Promise.all([acted, end]).finally(() => over.abort());
   // Silence is judged after the deadline, which may lie behind the end.
   for (const type of scenario.expected.violations) {
-    await untilKey(`the violation ${type}`, `violations/${txId}/`, type);
+    await untilListed(`the violation ${type}`, "violations", type);
     say(`violation recorded: ${style.bad(type)}`);
   }
   const lastEntry = scenario.expected.onChain === null ? "decisions" : "final";

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
-import type { StartClusterParameters } from "@quorate/localcluster";
+import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
 import { COMMAND } from "../command-name.ts";
 import { withPlayground } from "../dev/playground.ts";
 import { CliError, exitCodeIf, usageError } from "../failure.ts";
@@ -17,6 +17,7 @@ import { SCENARIOS, type Scenario, THRESHOLD, TRUSTEES } from "./scenarios.ts";
 
 export interface DemoOptions {
   readonly etcd: 1 | 3;
+  readonly order?: LocalServers["order"];
   readonly only?: string | undefined;
   readonly keep?: true | undefined;
   readonly json?: boolean;
@@ -53,18 +54,22 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
     const litter = [directory];
     const startedMs = performance.now();
     try {
+      const hasEtcd = options.order !== "trustees";
       const components = await componentVersions();
-      const versions = Object.entries(components).map((pair) => pair.join(" "));
+      const versions = Object.entries(components)
+        .filter(([name]) => hasEtcd || !/^(etcd|p[og])/.test(name))
+        .map((pair) => pair.join(" "));
       say(style.bold(`Quorate demo: ${THRESHOLD} of ${TRUSTEES} trustees, each a process`));
       say(style.dim(versions.join(", ")));
-      say(style.dim("waiting for etcd, PostgreSQL and Anvil"));
-      const place = { directory, etcdMembers: options.etcd, signal };
+      say(style.dim(`waiting for ${hasEtcd ? "etcd, PostgreSQL and " : ""}Anvil`));
+      const place = { directory, etcdMembers: hasEtcd ? options.etcd : 0, signal } as const;
       return await withPlayground(place, out, async (servers, start) => {
-        const { etcd, postgres, anvil } = servers;
         // Run by root, PostgreSQL keeps its files elsewhere, in a folder of its own.
-        litter.push(dirname(postgres.databaseDir));
-        const members = etcd.endpoints.join(",");
-        say(style.dim(`etcd ${members}  postgres ${postgres.port}  anvil ${anvil.rpcUrl}`));
+        if (hasEtcd) litter.push(dirname(servers.postgres.databaseDir));
+        const stores = hasEtcd
+          ? `etcd ${servers.etcd.endpoints.join(",")}  postgres ${servers.postgres.port}  `
+          : "";
+        say(style.dim(`${stores}anvil ${servers.anvil.rpcUrl}`));
         const build = ({ name, rules, absent }: Scenario) =>
           start({
             directory: join(directory, name),
@@ -83,7 +88,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
           signal,
           say,
           style,
-          awaitsLedger: options.keep,
+          awaitsLedger: options.keep || !hasEtcd,
         });
         const good = results.filter((result) => result.ok).length;
         const ok = good === scenarios.length;
@@ -93,8 +98,11 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         say(ok ? style.good(verdict) : style.bad(verdict));
         const ledger = join(directory, scenarios[0]?.name ?? "", "trustee-1", "ledger");
         const audit = `${COMMAND} audit ${ledger} --charter ${join(ledger, "../../charter.json")}`;
-        if (options.keep) say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
-        say(`\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach`);
+        if (options.keep && hasEtcd)
+          say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
+        say(
+          `\nTry next, a cluster of your own with a web page:\n  ${COMMAND} dev up --detach${hasEtcd ? "" : " --order trustees"}`,
+        );
         return exitCodeIf(ok);
       });
     } catch (error) {
@@ -117,7 +125,7 @@ function renderResults(results: readonly ScenarioResult[], style: Style): string
       result.onChainValue ?? "nothing",
       result.banned.join(", ") || "nobody",
       result.violations.join(", ") || "none",
-      result.etcd === null ? "-" : canonical(result.etcd.counts),
+      canonical(result.votes),
       result.postgres === null
         ? "-"
         : `${result.postgres.voteHistory}+${result.postgres.byzantineViolations}`,

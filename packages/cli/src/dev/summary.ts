@@ -10,37 +10,38 @@ import type { Style } from "../terminal.ts";
 /** What `dev up` prints. */
 export type DevSummary = Awaited<ReturnType<typeof summaryOf>>;
 
-export async function summaryOf(
-  directory: string,
-  { etcd, postgres, anvil }: LocalServers,
-  cluster: LocalCluster,
-) {
-  const { etcdctl } = await locateEtcd();
-  const { submitter } = cluster;
+export async function summaryOf(directory: string, servers: LocalServers, cluster: LocalCluster) {
+  const [{ anvil }, [submitter]] = [servers, cluster.submitters];
+  const { etcd, postgres } = servers.order === "etcd" ? servers : {};
   return {
     clusterId: cluster.clusterId,
     directory,
     supervisorPid: process.pid,
     threshold: cluster.set.threshold,
     // With a token that only reads.
-    pageUrl: (cluster.nodes[0] ?? submitter).pageUrl,
+    pageUrl: cluster.nodes[0]?.pageUrl ?? "",
     nodes: cluster.nodes.map(({ nodeId, url, pid, logFile }) => ({ nodeId, url, pid, logFile })),
-    submitter: { url: submitter.url, pid: submitter.pid, logFile: submitter.logFile },
-    etcd: { endpoints: etcd.endpoints, etcdctl },
-    postgres: { url: postgres.url, schema: schemaOf(cluster.clusterId), psql: postgres.psql },
+    submitter: submitter && { url: submitter.url, pid: submitter.pid, logFile: submitter.logFile },
+    etcd: etcd && { endpoints: etcd.endpoints, etcdctl: (await locateEtcd()).etcdctl },
+    postgres: postgres && {
+      url: postgres.url,
+      schema: schemaOf(cluster.clusterId),
+      psql: postgres.psql,
+    },
     chain: {
       rpcUrl: anvil.rpcUrl,
       chainId: anvil.chainId,
       contractAddress: cluster.recorder.address,
-      submitterAddress: cluster.submitterAddress,
+      submitterAddress: submitter && cluster.submitterAddress,
     },
   };
 }
 
 /** The running cluster for a person: addresses, and lines to try. */
 export function renderSummary(summary: DevSummary, style: Style): string {
-  const { clusterId, nodes, threshold, etcd, postgres, chain } = summary;
-  const search = encodeURIComponent(`-csearch_path=${postgres.schema}`);
+  const { clusterId, nodes, threshold, etcd, postgres, submitter, chain } = summary;
+  const search = encodeURIComponent(`-csearch_path=${postgres?.schema}`);
+  const victim = postgres ? "postgres" : nodes.at(-1)?.nodeId;
   const home = join(summary.directory, "cluster");
   const { nodeId: first = "", url } = nodes[0] ?? {};
   const isUsual = dirname(summary.directory) === resolve(DEV_DIRECTORY_DEFAULT);
@@ -51,9 +52,13 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     fields([
       ["web page", summary.pageUrl],
       ...nodes.map((node) => [node.nodeId, node.url] as const),
-      ["submitter", summary.submitter.url],
-      ["etcd", etcd.endpoints.join(",")],
-      ["postgres", postgres.url],
+      ...(submitter && etcd && postgres
+        ? ([
+            ["submitter", submitter.url],
+            ["etcd", etcd.endpoints.join(",")],
+            ["postgres", postgres.url],
+          ] as const)
+        : []),
       ["chain", `${chain.rpcUrl} (chain id ${chain.chainId})`],
       ["contract", chain.contractAddress],
       ["files", summary.directory],
@@ -61,16 +66,21 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     "",
     style.bold("Look inside:"),
     `  ${COMMAND} trustee list --config ${join(home, first, "node.json")}`,
-    `  ETCDCTL_API=3 ${etcd.etcdctl ?? "etcdctl"} --endpoints=${etcd.endpoints.join(",")} get --prefix /quorate/${clusterId}/`,
-    `  ${postgres.psql ?? "psql"} '${postgres.url}?options=${search}' -c 'SELECT * FROM blockchain_submissions'`,
+    `  ${COMMAND} audit ${url} --charter ${join(home, "charter.json")}`,
+    ...(etcd && postgres
+      ? [
+          `  ETCDCTL_API=3 ${etcd.etcdctl ?? "etcdctl"} --endpoints=${etcd.endpoints.join(",")} get --prefix /quorate/${clusterId}/`,
+          `  ${postgres.psql ?? "psql"} '${postgres.url}?options=${search}' -c 'SELECT * FROM blockchain_submissions'`,
+        ]
+      : []),
     "",
     style.bold("Try next, with the web page open:"),
     ...(isUsual ? [] : [`  export QUORATE_CLUSTER_DIR='${home}'`]),
     ...(url === apiUrlFrom("node", undefined, process.env) ? [] : [`  export QUORATE_NODE=${url}`]),
     `  ${COMMAND} vote tx-1 42 --all --wait`,
-    `  ${COMMAND} dev stop postgres ${dir}`,
+    `  ${COMMAND} dev stop ${victim} ${dir}`,
     `  ${COMMAND} status`,
-    `  ${COMMAND} dev restart postgres ${dir}`,
+    `  ${COMMAND} dev restart ${victim} ${dir}`,
     `  ${COMMAND} dev down ${dir}`,
   ];
   return lines.map((line) => line.trimEnd()).join("\n");

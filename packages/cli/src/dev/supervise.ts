@@ -25,6 +25,7 @@ export interface SuperviseOptions {
   readonly trustees: number;
   readonly threshold: number;
   readonly etcd: 1 | 3;
+  readonly order: LocalServers["order"];
 }
 
 const CLUSTER_ID = unwrap(parseClusterId("dev"));
@@ -46,7 +47,8 @@ export function supervise(
     return new Error("stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
-    const { dir, trustees, threshold, etcd: etcdMembers } = options;
+    const { dir, trustees, threshold } = options;
+    const etcdMembers = options.order === "etcd" ? options.etcd : 0;
     const supervisor = await processRef(process.pid);
     if (supervisor === null) throw new CliError("this system does not tell when a process started");
     const directory = await prepareDirectory(dir);
@@ -54,7 +56,7 @@ export function supervise(
     const update = (now: Partial<DevState>) => writeState(dir, (state = { ...state, ...now }));
     await update({});
     const chainFile = join(directory, "chain.json");
-    const place = { directory, etcdMembers, chainFile, signal, onStarted: terminal.note };
+    const place = { directory, etcdMembers, chainFile, signal, onStarted: terminal.note } as const;
     await withPlayground(place, terminal, async (servers, start) => {
       const cluster = await start({
         directory: join(directory, "cluster"),
@@ -136,15 +138,18 @@ async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSign
     }
 }
 
-function partsOf({ etcd, postgres, anvil }: LocalServers, { nodes, submitter }: LocalCluster) {
+function partsOf(servers: LocalServers, { nodes, submitters }: LocalCluster) {
+  const { etcd, postgres } = servers.order === "etcd" ? servers : {};
   return [
-    ...etcd.members.map(
+    ...(etcd?.members ?? []).map(
       (own) => ({ kind: "etcd", name: own.name, url: own.clientUrl, own }) as const,
     ),
-    { kind: "postgres", name: "postgres", url: postgres.url, own: postgres },
-    { kind: "chain", name: "chain", url: anvil.rpcUrl, own: anvil },
+    ...(postgres
+      ? [{ kind: "postgres", name: "postgres", url: postgres.url, own: postgres } as const]
+      : []),
+    { kind: "chain", name: "chain", url: servers.anvil.rpcUrl, own: servers.anvil },
     ...nodes.map((own) => ({ kind: "node", name: own.name, url: own.url, own }) as const),
-    { kind: "submitter", name: "submitter", url: submitter.url, own: submitter },
+    ...submitters.map((own) => ({ kind: "submitter", name: own.name, url: own.url, own }) as const),
   ] as const;
 }
 

@@ -70,6 +70,8 @@ export async function diagnose(given: Given, clock: Clock): Promise<readonly Doc
 
 async function lookAtProcess(settings: NodeSettings | SubmitterSettings, clock: Clock) {
   const { clusterId, etcd } = settings;
+  if ("order" in settings && settings.order === "trustees")
+    return await lookAtNode(settings, null, clock);
   const tally = createEtcdTallyStore(
     { ...etcd, security: securityOf(etcd), clusterId },
     { clock, logger: SILENT },

@@ -24,20 +24,19 @@ import {
 } from "./key-file.ts";
 import { askProblems, checkPeers, lookAtPorts, reach } from "./network.ts";
 
-/** Looks at every part that a node needs. */
+/** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
 export async function lookAtNode(
   settings: NodeSettings,
-  tally: TallyStore,
+  tally: TallyStore | null,
   clock: Clock,
 ): Promise<readonly DoctorCheck[]> {
   const { clusterId, api, network } = settings;
   const keyFile = await checkSecretFile("key file", settings.keyFile);
   const seed = await readSeedFile(settings.keyFile);
   const peerId = seed.ok ? peerIdOf(createVoteSigner(seed.value).publicKey) : null;
-  const look = await lookAtEtcd(settings, tally, clock, peerId);
+  const look = tally && (await lookAtEtcd(settings, tally, clock, peerId));
   const { ports, runsHere } = await lookAtPorts(api, network.listen);
-  const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
-  return [
+  const local = [
     keyFile,
     await checkSecretFile("EVM key file", settings.evmKeyFile),
     ...(!seed.ok && keyFile.level === "ok" ? [check("key", "fail", seed.problem)] : []),
@@ -47,7 +46,13 @@ export async function lookAtNode(
     checkTokens(api.tokensFile),
     ...(await checkSubmitterToken(settings.submitter)),
     ports,
-    await checkProcess(runsHere, look.own, settings.journalFile),
+    await checkProcess(runsHere, look?.own, settings.journalFile),
+  ];
+  if (tally === null || look === null)
+    return [...local, ...(runsHere ? await askProblems(api) : [])];
+  const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
+  return [
+    ...local,
     look.etcd,
     look.cluster,
     await checkContract(settings, look.config, chain).finally(() => chain.stop()),

@@ -51,11 +51,14 @@ export interface CosignerOptions {
 
 export interface CosignerDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "recover" | "config" | "view" | "metrics"> {
-  readonly store: SignatureExchange & Pick<TallyFeed, "read" | "readViolations">;
+  readonly store: Pick<SignatureExchange, "answer" | "asked"> &
+    Pick<TallyFeed, "read" | "readViolations">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
   readonly signer: CertificateSigner;
   readonly journal: OutcomeJournal;
+  /** This node has computed the tally itself, so an abort there needs no second look. */
+  readonly isOwnTally?: boolean;
   /** Told of the results of a batch that are new to the journal. */
   readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
 }
@@ -338,7 +341,7 @@ export class Cosigner {
   /** What etcd calls aborted is so only if votes can have led to it: anybody who writes there can say it. */
   async #whyUnfounded(stored: TxSnapshot, options: Call): Promise<string | null> {
     const { txId } = stored;
-    if (this.#verified.has(txId)) return null;
+    if (this.#deps.isOwnTally || this.#verified.has(txId)) return null;
     const snapshot = this.seen.complete(stored);
     if (!isVotedOn(snapshot, this.#deps)) return `there is no genuine vote on ${txId}`;
     const { backing, charter, mayEnd } = await votesSay(snapshot, this.#deps, options);

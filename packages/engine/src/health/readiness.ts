@@ -13,6 +13,8 @@ export interface Check {
 /** What a node says of itself as fit for work. */
 export const NODE_CHECKS = [
   "etcd",
+  "log",
+  "delivery",
   "peers",
   "membership",
   "charter",

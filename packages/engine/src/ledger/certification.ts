@@ -40,6 +40,8 @@ export interface CertificationDependencies extends Uses<"clock" | "verify" | "re
   readonly chain: Pick<Chain, "domain">;
 }
 
+type RoundDependencies = Omit<CertificationDependencies, "files" | "exchange">;
+
 export interface SignedAnchor extends Anchor {
   readonly charter: Charter;
   readonly signatures: readonly Signature[];
@@ -49,7 +51,7 @@ export interface SignedAnchor extends Anchor {
 export class Round {
   readonly head: ShardHead;
   readonly beganMs: number;
-  readonly #deps: CertificationDependencies;
+  readonly #deps: RoundDependencies;
   readonly #charter: Charter;
   readonly #text: string;
   readonly #own: NoteSignature;
@@ -59,7 +61,7 @@ export class Round {
   readonly #anchorSignatures = new Map<EvmAddress, Signature>();
 
   /** Signs the stored entries. None may wait to be stored. */
-  constructor(copy: LedgerCopy, wantsAnchor: boolean, dependencies: CertificationDependencies) {
+  constructor(copy: LedgerCopy, wantsAnchor: boolean, dependencies: RoundDependencies) {
     const { head, fold } = copy;
     const { logSigner, clock } = dependencies;
     if (head === null || fold.charter === null) throw new Error("the ledger has no charter yet");

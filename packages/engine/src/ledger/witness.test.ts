@@ -92,7 +92,6 @@ async function ask(
   };
   const round: Round = new Round(copy, false, {
     ...common,
-    files: source,
     logSigner,
     chain: { domain },
   });

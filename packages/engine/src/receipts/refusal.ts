@@ -35,6 +35,8 @@ export type CastOutcome =
   | { readonly kind: "QUEUE_FULL" | "QUOTA" | "STOPPED" | "JOURNAL_FAILED" | "NOT_A_TRUSTEE" }
   /** The node can't keep up. It has kept nothing of the vote. */
   | { readonly kind: "OVERLOADED" }
+  /** The node has not caught up with the trustees' log, which may hold a vote that it has forgotten. */
+  | { readonly kind: "REJOINING" }
   /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 

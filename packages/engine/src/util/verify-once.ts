@@ -11,10 +11,13 @@ import { LRUCache } from "lru-cache";
 /** A frame's signed root is shorter. Longer messages are rare, and are not kept. */
 const MESSAGE_BYTES_MAX = 64;
 
-/** Remembers valid signatures. All votes of a frame share one, and each is read from etcd alone. */
+const remembering = new WeakSet<Verify>();
+
+/** Remembers valid signatures. All votes of a frame share one, and each is read from etcd alone. Idempotent. */
 export function verifyOnce(verify: Verify): Verify {
+  if (remembering.has(verify)) return verify;
   const valid = new LRUCache<number, readonly Uint8Array[]>({ max: LIMITS.validSignaturesMax });
-  return (...signed) => {
+  const once: Verify = (...signed) => {
     const [, message, signature] = signed;
     const slot = signature.slice(0, 3).reduce((sum, byte) => sum * 256 + byte, 0);
     const known = valid.get(slot);
@@ -24,6 +27,8 @@ export function verifyOnce(verify: Verify): Verify {
     if (message.length <= MESSAGE_BYTES_MAX) valid.set(slot, copies());
     return true;
   };
+  remembering.add(once);
+  return once;
 }
 
 /** Remembers signers. A certificate is verified when it is made, and again before it is sent. */

@@ -12,7 +12,7 @@ import { eachAlone } from "../util/job.ts";
 import { News } from "../util/news.ts";
 import type { Muted } from "../byzantine/muted.ts";
 import { rendezvousRank } from "./rendezvous.ts";
-import type { VotePipeline } from "./vote-pipeline.ts";
+import type { Recorder } from "./recorder.ts";
 
 export interface DeadlineOptions {
   readonly nodeId: NodeId;
@@ -26,7 +26,7 @@ export interface DeadlineDependencies extends NodeUses<"clock" | "logger" | "ver
   readonly sets: () => ReadonlyMap<Epoch, Charter>;
   readonly store: TallyFeed;
   readonly muted?: Muted | undefined;
-  readonly pipeline: VotePipeline;
+  readonly pipeline: Pick<Recorder, "judgeDeadline">;
 }
 
 interface OpenTransaction {
@@ -146,7 +146,7 @@ export class DeadlineMonitor {
       // The pipeline reads what the view has dropped; it comes back into view by that, and is then known to be judged.
       if (view.record(txId) === null || this.#needsJudging(txId)) {
         open.dueMs = nowMs + REJUDGE_MS;
-        pipeline.judgeDeadline(txId, open.sinceMs);
+        pipeline.judgeDeadline?.(txId, open.sinceMs);
       } else this.#open.delete(txId);
     }
   }

@@ -27,8 +27,10 @@ function request(trustees: ClusterRequest["trustees"], threshold: number): Clust
     trustees,
     threshold,
     rules: { ...DEFAULT_RULES, settleMs: 1_234, deadlineMs: 5_678 },
-    etcdHosts: ["http://127.0.0.1:2379"],
-    postgresUrl: "postgres://127.0.0.1:5432/postgres",
+    servers: {
+      etcdHosts: ["http://127.0.0.1:2379"],
+      postgresUrl: "postgres://127.0.0.1:5432/postgres",
+    },
     chain: { rpcUrls: ["http://127.0.0.1:8545"], chainId: 31_337, finality: 2, pollMs: 250 },
     logLevel: "info",
   };

@@ -41,8 +41,8 @@ export interface ClusterRequest {
   readonly trustees: readonly Trustee[] | number;
   readonly threshold: number;
   readonly rules: Rules;
-  readonly etcdHosts: readonly string[];
-  readonly postgresUrl: string;
+  /** Null: the trustees order the votes themselves, and there is no submitter. */
+  readonly servers: { readonly etcdHosts: readonly string[]; readonly postgresUrl: string } | null;
   readonly chain: ChainPlace;
   readonly feeCapGwei?: number | undefined;
   readonly logLevel: "error" | "warn" | "info" | "debug";
@@ -53,7 +53,9 @@ export interface ClusterPlace {
   readonly clusterId: ClusterId;
   /** Fingerprint of the first charter. */
   readonly charter: Bytes32;
-  readonly etcd: { readonly hosts: readonly string[] };
+  readonly etcd?: { readonly hosts: readonly string[] };
+  readonly order?: "trustees";
+  readonly consensus?: { readonly peers: readonly string[] };
   readonly chain: ChainPlace & { readonly contractAddress: EvmAddress };
 }
 
@@ -79,7 +81,7 @@ export function planCluster(
   request: ClusterRequest,
   addresses: (nodeIds: readonly NodeId[]) => AddressPlan,
 ): Result<ClusterPlan, readonly string[]> {
-  const { clusterId, threshold, rules, chain, etcdHosts, logLevel } = request;
+  const { clusterId, threshold, rules, chain, servers, logLevel } = request;
   const given = request.trustees;
   const problems = typeof given === "number" ? thresholdProblems(given, threshold) : [];
   if (problems.length > 0) return err(problems);
@@ -100,13 +102,16 @@ export function planCluster(
   });
   if (!made.ok) return made;
   const charter = made.value;
+  const plan = addresses(trustees.map(({ nodeId }) => nodeId));
+  const peers = trustees.map(({ peerId }, i) => `${plan.nodes[i]?.reachable}/p2p/${peerId}`);
   const place: ClusterPlace = {
     clusterId,
     charter: charter.fingerprint,
-    etcd: { hosts: etcdHosts },
+    ...(servers
+      ? { etcd: { hosts: servers.etcdHosts } }
+      : { order: "trustees", consensus: { peers } }),
     chain: { ...chain, contractAddress: recorderAddressOf(charter) },
   };
-  const plan = addresses(trustees.map(({ nodeId }) => nodeId));
   const submitter = makeEvmKey();
   const readers = trustees.map(({ nodeId }) => ({
     nodeId,
@@ -114,33 +119,37 @@ export function planCluster(
   }));
   const guests = readers.map(({ entry }) => entry);
   const log = { level: logLevel };
-  return ok({
-    charter,
-    place,
-    submitterAddress: submitter.address,
-    files: [
-      jsonFile("charter.json", charterToJson({ charter, signatures: [] })),
-      ...members.flatMap(({ trustee: { nodeId }, files }, i) => {
-        const own = plan.nodes[i];
-        if (own === undefined) throw new Error(`${nodeId} has no address`);
-        const config = nodeConfig(nodeId, { place, addresses: own });
-        const file = configFile("node.json", { ...config, submitter: submitterOf(plan, own), log });
-        return below(nodeId, [file, ...files]);
-      }),
-      configFile("submitter/submitter.json", {
-        ...place,
-        postgres: { url: request.postgresUrl },
-        ...(request.feeCapGwei === undefined ? {} : { sender: { feeCapGwei: request.feeCapGwei } }),
-        keyFile: "submitter.key",
-        api: plan.submitterApi,
-        log,
-      }),
-      secretFile("submitter/submitter.key", submitter.key),
-      ...readers.map(({ nodeId, token }) => secretFile(`${nodeId}/submitter.token`, token)),
-      ...below("submitter", tokenFiles("operate", guests)),
-    ],
+  const charterFile = jsonFile("charter.json", charterToJson({ charter, signatures: [] }));
+  const nodeFiles = members.flatMap(({ trustee: { nodeId }, files }, i) => {
+    const own = plan.nodes[i];
+    if (own === undefined) throw new Error(`${nodeId} has no address`);
+    const config = { ...nodeConfig(nodeId, { place, addresses: own }), log };
+    if (servers === null)
+      return below(nodeId, [configFile("node.json", config), charterFile, NEW_LOG, ...files]);
+    return below(nodeId, [
+      configFile("node.json", { ...config, submitter: submitterOf(plan, own) }),
+      ...files,
+    ]);
   });
+  const submitterFiles = servers && [
+    configFile("submitter/submitter.json", {
+      ...place,
+      postgres: { url: servers.postgresUrl },
+      ...(request.feeCapGwei === undefined ? {} : { sender: { feeCapGwei: request.feeCapGwei } }),
+      keyFile: "submitter.key",
+      api: plan.submitterApi,
+      log,
+    }),
+    secretFile("submitter/submitter.key", submitter.key),
+    ...readers.map(({ nodeId, token }) => secretFile(`${nodeId}/submitter.token`, token)),
+    ...below("submitter", tokenFiles("operate", guests)),
+  ];
+  const files = [charterFile, ...nodeFiles, ...(submitterFiles ?? [])];
+  return ok({ charter, place, submitterAddress: submitter.address, files });
 }
+
+/** A node without it, and without a journal, has lost its disk. */
+const NEW_LOG = secretFile("blocks/new", "This key has signed no block. Never restore this file.");
 
 const below = (folder: string, files: readonly PlannedFile[]) =>
   files.map((file) => ({ ...file, path: `${folder}/${file.path}` }));
@@ -159,7 +168,8 @@ export interface JoinRequest {
  */
 export function planJoin({ nodeId, ...told }: JoinRequest): Member {
   const { trustee, files } = makeMember(nodeId, told.addresses.reachable);
-  return { trustee, files: [configFile("node.json", nodeConfig(nodeId, told)), ...files] };
+  const own = [configFile("node.json", nodeConfig(nodeId, told)), ...files];
+  return { trustee, files: told.place.order ? [...own, NEW_LOG] : own };
 }
 
 function nodeConfig(nodeId: NodeId, { place, addresses }: Omit<JoinRequest, "nodeId">): object {

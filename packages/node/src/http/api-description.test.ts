@@ -1,6 +1,7 @@
 import { NODE_API, openApiDocument } from "@quorate/api";
 import { addEventRoute, type EventFeed } from "@quorate/telemetry";
 import { expect, it } from "vitest";
+import { addCertificateRoute } from "./certificate-route.ts";
 import { addProblemRoute } from "./problems.ts";
 import { addRoutes, type RouteContext } from "./routes.ts";
 import { addSubmitterRoutes, type SubmitterLinkContext } from "./submitter-routes.ts";
@@ -15,6 +16,7 @@ it("the node serves the routes of its contract and no others, and tells that con
   // Nothing is asked of it: only which routes there are is looked at.
   server.addRoutes((app) => {
     addEventRoute(app, {} as EventFeed);
+    addCertificateRoute(app, () => undefined);
     addRoutes(app, {} as RouteContext);
     addSubmitterRoutes(app, {} as SubmitterLinkContext);
     addProblemRoute({ app, problems: () => [] }, async () => []);

@@ -16,6 +16,7 @@ import {
   type SubmitterLinkContext,
   shared,
 } from "./submitter-routes.ts";
+import { neededOnline } from "./views.ts";
 
 /** As the alert ClockSkew has it. */
 const CLOCK_OFFSET_MS = 2_000;
@@ -82,12 +83,15 @@ function stuck(what: string, sinceMs: readonly number[]): Problem[] {
   return [problemOf("critical", "SubmissionsStuck", cause, since)];
 }
 
-function quorum({ trustees, threshold }: NodeStatus): Problem[] {
+function quorum({ trustees, threshold, checks }: NodeStatus): Problem[] {
   // An absent trustee's node may be online, and still it gives no vote.
   const voting = trustees.filter((t) => t.online && !t.banned && !t.absence).length;
   const cause = `${voting} trustees vote, and ${threshold} are needed`;
   if (voting < threshold)
     return [problemOf("critical", "QuorumLost", `nothing is decided: ${cause}`)];
+  const online = trustees.filter((t) => t.online).length;
+  if (online === neededOnline(trustees, checks) && online < trustees.length)
+    return [problemOf("warning", "QuorumAtRisk", `no node may fail: the log needs all ${online}`)];
   if (voting > threshold || voting === trustees.length) return [];
   return [problemOf("warning", "QuorumAtRisk", `no trustee may fail: ${cause}`)];
 }

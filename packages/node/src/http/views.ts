@@ -11,6 +11,7 @@ import {
   type TxId,
   type TxSnapshot,
 } from "@quorate/core";
+import { quorumSizeOf } from "@quorate/ordering";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
 
 /** Transactions that participation is told of: the newest in view that are decided. */
@@ -120,6 +121,11 @@ export function statusJson(context: StatusContext): NodeStatus {
   const checks = node.checks();
   const { set } = node;
   const { voted, transactions } = participationOf(node.view);
+  const bounds = faultBounds(set.trustees.length, set.threshold);
+  const liveness = Math.min(
+    bounds.liveness,
+    set.trustees.length - neededOnline(set.trustees, checks),
+  );
   return {
     clusterId,
     nodeId,
@@ -130,7 +136,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     rules: set.rules,
     threshold: set.threshold,
     totalNodes: set.trustees.length,
-    faultBounds: faultBounds(set.trustees.length, set.threshold),
+    faultBounds: { ...bounds, liveness },
     ready: checks.every((c) => c.ok || c.advisory),
     checks,
     trustees: set.trustees.map((t) => {
@@ -156,3 +162,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     pendingVotes: node.pendingVotes,
   };
 }
+
+/** The nodes that the trustees' own log needs, whatever the threshold is. With etcd, none. */
+export const neededOnline = (trustees: readonly unknown[], checks: NodeStatus["checks"]): number =>
+  checks.some(({ name }) => name === "log") ? quorumSizeOf(trustees.length) : 0;

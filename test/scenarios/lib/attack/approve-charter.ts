@@ -4,6 +4,8 @@ import { createCertificateSigner, createEvmChain, loadKeyFile, sendCall } from "
 import { type Charter, orderSignatures, signingDigest } from "@quorate/core";
 import { waitUntil } from "@quorate/devkit";
 import { type LocalCluster, toolDependencies, withClusterStore } from "@quorate/localcluster";
+import { LogReader } from "@quorate/ordering";
+import type { CharterProposals } from "@quorate/ports";
 
 /** Signs the second charter with the keys of all trustees, brings it to the contract, and waits until every running node has it. */
 export async function approveCharter(cluster: LocalCluster, charter: Charter): Promise<void> {
@@ -15,10 +17,17 @@ export async function approveCharter(cluster: LocalCluster, charter: Charter): P
   const keys = await Promise.all(keyFiles.map((file) => loadKeyFile(file)));
   const signers = keys.map((privateKey) => createCertificateSigner({ privateKey }));
   const signatures = new Map(signers.map((signer) => [signer.address, signer.sign(digest)]));
-  await withClusterStore({ clusterId, etcdHosts: place.etcd.hosts }, async (store) => {
+  const propose = async (store: CharterProposals): Promise<void> => {
     await store.propose(charter);
     for (const signed of signatures) await store.approve(charter.fingerprint, ...signed);
-  });
+  };
+  if (place.etcd) await withClusterStore({ clusterId, etcdHosts: place.etcd.hosts }, propose);
+  else {
+    const log = new LogReader(
+      join(directory, nodes.find(({ running }) => running)!.name, "blocks"),
+    );
+    await propose(log).finally(() => log.close());
+  }
   const data = evm.encodeAdvance(set, { charter, signatures: orderSignatures(signatures) });
   const payer = { ...chain, privateKey: keys[0]! };
   await sendCall(payer, { to: chain.contractAddress, data }, toolDependencies());

@@ -3,12 +3,15 @@ import { Client } from "pg";
 import { toEventSelector } from "viem";
 import { jsonRpc, quantity, readQuantity } from "../json-rpc.ts";
 import { readPrefix, readPrefixes } from "./etcd-gateway.ts";
+import { forksIn, readKeys } from "./log-files.ts";
 
 // Shares no code with the product: etcd by its JSON gateway, PostgreSQL by SQL of its own, the chain by JSON-RPC.
 
 /** Where it is to be looked. */
 export interface Places {
   readonly clusterId: string;
+  /** Each node's folder, where the trustees order the votes. The next two throw then. */
+  readonly logs: readonly string[] | null;
   readonly etcd: readonly string[];
   readonly postgresUrl: string;
   readonly schema: string;
@@ -32,23 +35,49 @@ export type Found = Readonly<Awaited<ReturnType<typeof find>>>;
 export const RECORDED = toEventSelector("Recorded(bytes32,uint64)");
 export const DUPLICATE = toEventSelector("Duplicate(bytes32,uint64,uint64)");
 
+/** The tally's keys below each path, by what follows the path. All are of one revision. */
+export async function readTally<Name extends string>(
+  places: Places,
+  paths: Readonly<Record<Name, string>>,
+) {
+  const each = <T>(read: (path: string) => T) =>
+    Object.fromEntries(
+      Object.entries<string>(paths).map(([name, path]) => [name, read(path)]),
+    ) as Record<Name, T>;
+  if (places.logs === null)
+    return await readPrefixes(
+      places.etcd,
+      each((path) => `/quorate/${places.clusterId}/${path}`),
+    );
+  const keys = [...(await readKeys(places.logs))];
+  return each(
+    (path): ReadonlyMap<string, string> =>
+      new Map(
+        keys.flatMap(([key, value]) =>
+          key.startsWith(path) ? [[key.slice(path.length), value]] : [],
+        ),
+      ),
+  );
+}
+
 export async function find(places: Places) {
-  const root = `/quorate/${places.clusterId}`;
   return {
     // As of one revision: what is still being written would contradict itself.
-    ...(await readPrefixes(places.etcd, {
-      statuses: `${root}/transaction_status/`,
-      decisions: `${root}/decisions/`,
+    ...(await readTally(places, {
+      statuses: "transaction_status/",
+      decisions: "decisions/",
       // `txId/nodeId` to the document.
-      votes: `${root}/votes/`,
+      votes: "votes/",
       // `txId/value` to the number.
-      counts: `${root}/vote_counts/`,
-      records: `${root}/transactions/`,
-      bans: `${root}/banned/`,
+      counts: "vote_counts/",
+      records: "transactions/",
+      bans: "banned/",
       // `txId/peerId/type` to the document.
-      violations: `${root}/violations/`,
+      violations: "violations/",
     })),
     logs: await readLogs(places),
+    // Null with etcd. Else there is no database and no submitter's account.
+    forks: places.logs && forksIn(places.logs),
     ...(await readDatabase(places)),
     ...(await readMined(places)),
     usedNonces: await readUsed(places),
@@ -60,6 +89,7 @@ export async function find(places: Places) {
  * one that nobody uses is filled still later.
  */
 export async function isQuiet(places: Places): Promise<boolean> {
+  if (places.logs !== null) return true;
   const { etcd, clusterId } = places;
   const votes = await readPrefix(etcd, `/quorate/${clusterId}/votes/`);
   // First: what is stored before it is sent has its row when the nonce it uses is counted.
@@ -135,7 +165,9 @@ async function patiently<T>(read: () => Promise<T>): Promise<T> {
     }
 }
 
-async function readDatabase({ postgresUrl, schema }: Places) {
+async function readDatabase(places: Places) {
+  if (places.logs !== null) return { submissions: [], slots: [], history: 0, nextNonce: 0n };
+  const { postgresUrl, schema } = places;
   const client = new Client({ connectionString: postgresUrl });
   const rowsOf = async <Row extends object>(sql: string): Promise<readonly Row[]> => {
     try {

@@ -69,6 +69,7 @@ const whole = {
   history: 3,
   nextNonce: 1n,
   usedNonces: 1n,
+  forks: null,
 } satisfies Found;
 
 type Maps = "statuses" | "decisions" | "votes" | "counts" | "bans" | "violations" | "mined";

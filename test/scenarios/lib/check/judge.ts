@@ -52,12 +52,17 @@ export function judge(truth: Truth, found: Found) {
   const spoken = judgeVotes(truth, found, broken);
   judgeDecisions(truth, found, spoken, broken);
   judgeChain(truth, found, broken);
-  judgeDatabase(truth, found, broken);
-  judgeNonces(truth, found, broken);
+  if (found.forks === null) {
+    judgeDatabase(truth, found, broken);
+    judgeNonces(truth, found, broken);
+  } else for (const height of found.forks) broken("one history", `nodes differ in block ${height}`);
   const bans = judgeBans(truth, found, broken);
   const wanted = [...truth.values.keys()].filter((txId) => !truth.mustAbort.has(txId));
   const recorded = found.logs.filter(({ topic }) => topic === RECORDED).map(({ key }) => key);
-  const final = found.submissions.filter(({ state }) => state === "FINALIZED");
+  const final =
+    found.forks === null
+      ? found.submissions.filter(({ state }) => state === "FINALIZED").map(({ tx_id }) => tx_id)
+      : wanted.filter((txId) => found.statuses.get(txId) === "CONFIRMED");
   const keys = new Set(wanted.map((txId) => recordKey(truth.clusterId, txId)));
   const figures = {
     transactions: found.statuses.size,
@@ -70,7 +75,7 @@ export function judge(truth: Truth, found: Found) {
     duplicates: breaches("once on the chain"),
     /** Of what was to be decided: not on the chain, and not final in PostgreSQL. */
     missing: keys.difference(new Set(recorded)).size,
-    stuck: new Set(wanted).difference(new Set(final.map(({ tx_id }) => tx_id))).size,
+    stuck: new Set(wanted).difference(new Set(final)).size,
     bans,
   };
   return { violations, figures, spoken };

@@ -9,8 +9,7 @@ import { memoryLogger, realClock } from "@quorate/testkit";
 import { Client } from "pg";
 import type { Cluster } from "../cluster/cluster.ts";
 import { within } from "../within.ts";
-import { readPrefixes } from "./etcd-gateway.ts";
-import type { Places } from "./find.ts";
+import { type Places, readTally } from "./find.ts";
 
 /** An entry, with the fields that are compared. */
 export interface Entry {
@@ -71,11 +70,10 @@ export async function settledSize(places: Places): Promise<number> {
 
 /** Where a fold of the certified ledger differs from etcd and from history: votes, outcomes and bans. */
 async function differencesAt(source: Source, places: Places): Promise<string[]> {
-  const root = `/quorate/${places.clusterId}`;
-  const etcd = await readPrefixes(places.etcd, {
-    statuses: `${root}/transaction_status/`,
-    votes: `${root}/votes/`,
-    bans: `${root}/banned/`,
+  const etcd = await readTally(places, {
+    statuses: "transaction_status/",
+    votes: "votes/",
+    bans: "banned/",
   });
   const [votes, bans, statuses] = [new Set<string>(), new Set<string>(), new Map<string, string>()];
   for (const entry of await certifiedEntries(source)) {
@@ -89,13 +87,11 @@ async function differencesAt(source: Source, places: Places): Promise<string[]> 
       if (statuses.get(txId) !== "CONFIRMED")
         statuses.set(txId, value === null ? "ABORTED_BYZANTINE" : "SUBMITTED");
   }
-  const rows = await rowsOf<"tx_id" | "status">(
-    places,
-    "SELECT tx_id, status FROM transaction_history",
-  );
-  const history = new Map(rows.map(({ tx_id, status }) => [tx_id, status]));
+  const query = "SELECT tx_id, status FROM transaction_history";
+  const rows = places.logs ? null : await rowsOf<"tx_id" | "status">(places, query);
+  const history = rows && { history: new Map(rows.map(({ tx_id, status }) => [tx_id, status])) };
   const differences: string[] = [];
-  for (const [name, theirs] of Object.entries({ etcd: etcd.statuses, history }))
+  for (const [name, theirs] of Object.entries({ etcd: etcd.statuses, ...history }))
     for (const txId of new Set([...theirs.keys(), ...statuses.keys()])) {
       const status = theirs.get(txId)?.replace(/COLLECTING|THRESHOLD_REACHED/, "open");
       const own = statuses.get(txId) ?? "open";
@@ -135,14 +131,12 @@ export interface Forged {
 export async function checkLedger(cluster: Cluster, { paid, mayStop }: Forged = {}) {
   if (!cluster.hasLedger) return [];
   const { submitters, places } = cluster;
-  const url = submitters.find(({ running }) => running)?.url;
+  const url = (places.logs ? cluster.nodes : submitters).find(({ running }) => running)?.url;
   // A storm's submitters have no known port.
-  const pool = createPool({
-    url: places.postgresUrl,
-    schema: places.schema,
-    logger: memoryLogger(),
-  });
-  const source = url ?? createLedgerDatabase(pool);
+  const pool = url
+    ? null
+    : createPool({ url: places.postgresUrl, schema: places.schema, logger: memoryLogger() });
+  const source = pool ? createLedgerDatabase(pool) : String(url);
   const missing = async (txIds: readonly string[]): Promise<string[]> => {
     if (
       mayStop &&
@@ -157,7 +151,7 @@ export async function checkLedger(cluster: Cluster, { paid, mayStop }: Forged = 
   const isRight = async (): Promise<boolean> => {
     problems = await (paid ? missing(paid) : differencesAt(source, places));
     if (problems.length > 0) return false;
-    const chain = contractEventsAt({ ...places, fromBlock: 0n }, { clock: realClock });
+    const chain = contractEventsAt({ rpcUrl: places.rpcUrl, fromBlock: 0n }, { clock: realClock });
     const { report } = await auditAt(source, { chain, charter: cluster.set.fingerprint });
     if (report.verdict !== "PASS") problems = [`${report.verdict}: ${report.problem}`];
     return report.verdict !== "UNFINISHED";
@@ -167,7 +161,7 @@ export async function checkLedger(cluster: Cluster, { paid, mayStop }: Forged = 
     return false;
   };
   await within(CATCH_UP_MS, () => isRight().catch(failed), { pollMs: 500 }).finally(() =>
-    pool.end(),
+    pool?.end(),
   );
   return problems.slice(0, 5).map((problem) => `the ledger: ${problem}`);
 }

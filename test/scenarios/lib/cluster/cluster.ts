@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { parseClusterId, type Rules, unwrap } from "@quorate/core";
 import {
@@ -65,6 +66,11 @@ export interface Cluster extends LocalCluster {
   leader(): Promise<LocalApp | null>;
 }
 
+/** Who orders the votes in this run. */
+export const ORDER = process.env["SCENARIOS_ORDER"] === "trustees" ? "trustees" : "etcd";
+/** For a scenario in which two trustees fail. The trustees' own log needs seven for that. */
+export const TWO_MAY_FAIL = ORDER === "trustees" ? { trustees: 7, threshold: 5 } : {};
+
 export const LEDGER = process.env["SCENARIOS_LEDGER"] === "1";
 
 /** The ids of so many trustees. */
@@ -80,7 +86,9 @@ export const preloading = (module: string, env: Readonly<Record<string, string>>
 /** Keys, contract, trustee set, then all processes at once. @throws when one of them does not get ready */
 export async function startTestCluster(request: ClusterRequest): Promise<Cluster> {
   const { servers, directory, trustees = 5, threshold = 3, submitters = 1 } = request;
-  const { stepsDirectory = null, ledger = LEDGER } = request;
+  const hasEtcd = servers.order === "etcd";
+  // The model of steps is etcd's. The trustees' log always has a ledger.
+  const { stepsDirectory = null, ledger = LEDGER } = hasEtcd ? request : { ledger: true };
   // Stand-ins for trustees sign no anchors.
   const anchorMs = request.absent === "all" ? 86_400_000 : 20_000;
   const schema = `test_${request.clusterId.replaceAll("-", "_")}`;
@@ -119,8 +127,13 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     deaths,
     places: {
       clusterId,
-      etcd: servers.etcd.endpoints,
-      postgresUrl: servers.postgres.url,
+      logs: hasEtcd ? null : cluster.nodes.map(({ name }) => join(directory, name, "blocks")),
+      get etcd() {
+        return servers.etcd.endpoints;
+      },
+      get postgresUrl() {
+        return servers.postgres.url;
+      },
       schema,
       rpcUrl: servers.anvil.rpcUrl,
       contract: recorder,

@@ -1,5 +1,9 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { type Change, watchPrefix } from "../check/etcd-gateway.ts";
 import type { Places } from "../check/find.ts";
+import { bansIn, readFile } from "../check/log-files.ts";
+
+const POLL_MS = 200;
 
 /** When each thing was first seen of a transaction, in ms of this process's monotonic clock. */
 export interface Course {
@@ -26,8 +30,13 @@ export class Progress {
   readonly #stopping = new AbortController();
   #ended: readonly Promise<void>[] = [];
 
-  static async follow({ etcd, clusterId }: Pick<Places, "etcd" | "clusterId">): Promise<Progress> {
+  static async follow(places: Places): Promise<Progress> {
     const progress = new Progress();
+    if (places.logs !== null) {
+      progress.#ended = places.logs.map((directory) => progress.#poll(directory));
+      return progress;
+    }
+    const { etcd, clusterId } = places;
     const root = `/quorate/${clusterId}/`;
     const { signal } = progress.#stopping;
     const watches = [
@@ -36,6 +45,25 @@ export class Progress {
     ];
     progress.#ended = (await Promise.all(watches)).map(({ ended }) => ended);
     return progress;
+  }
+
+  /** A node's files are up to a second behind. Each change of a row gives it the highest rowid. */
+  async #poll(directory: string): Promise<void> {
+    for (let last = 0; !this.#stopping.signal.aborted; await sleep(POLL_MS))
+      try {
+        readFile(directory, "state", (rows) => {
+          for (const row of rows(
+            `SELECT rowid, id, status FROM tx WHERE rowid >= ${last} ORDER BY rowid`,
+          )) {
+            this.#status({ key: row["id"]!, value: row["status"]! });
+            last = row["rowid"]!;
+          }
+          for (const key of bansIn(rows).keys()) this.#ban({ key, value: "" });
+        });
+      } catch {
+        // The node is making its tables, or has lost its disk.
+        last = 0;
+      }
   }
 
   #status({ key, value }: Change): void {

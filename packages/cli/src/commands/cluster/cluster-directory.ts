@@ -1,8 +1,15 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { describeProblems, loadSettings, replaceFile, submitterSchema } from "@quorate/settings";
+import {
+  describeProblems,
+  loadSettings,
+  nodeSchema,
+  replaceFile,
+  submitterSchema,
+} from "@quorate/settings";
 import { argument } from "../../command.ts";
 import { CliError } from "../../failure.ts";
+import { peekConfig } from "../../find-tokens.ts";
 import { readCharterFile } from "../../signed-files.ts";
 
 export const DIRECTORY = argument("<dir>", "as made by `cluster create`");
@@ -10,15 +17,21 @@ export const DIRECTORY = argument("<dir>", "as made by `cluster create`");
 export type ClusterDirectory = Awaited<ReturnType<typeof openClusterDirectory>>;
 
 /** What `cluster create` has made: the first charter, the submitter's settings, and each process's configuration by its name. */
-export async function openClusterDirectory(directory: string) {
+export async function openClusterDirectory(directory: string, needs: "etcd" | "chain" = "etcd") {
   const charter = await readCharterFile(join(directory, "charter.json"));
-  const file = join(directory, "submitter", "submitter.json");
-  const loaded = loadSettings({ schema: submitterSchema, file, env: process.env });
-  if (!loaded.ok) throw new CliError(describeProblems(loaded.error));
   const nodes = charter.trustees.map(
     ({ nodeId }) => [nodeId, join(directory, nodeId, "node.json")] as const,
   );
-  const configs = new Map<string, string>([...nodes, ["submitter", file]]);
+  const [file, nodeFile = ""] = [join(directory, "submitter", "submitter.json"), nodes[0]?.[1]];
+  const hasSubmitter = Object(peekConfig(nodeFile)).order !== "trustees";
+  if (!hasSubmitter && needs === "etcd")
+    throw new CliError(`the cluster in ${directory} has no etcd: leave this step out`);
+  const loaded = hasSubmitter
+    ? loadSettings({ schema: submitterSchema, file, env: process.env })
+    : loadSettings({ schema: nodeSchema, file: nodeFile, env: process.env });
+  if (!loaded.ok) throw new CliError(describeProblems(loaded.error));
+  const configs = new Map<string, string>(nodes);
+  if (hasSubmitter) configs.set("submitter", file);
   return { charter, settings: loaded.value, configs };
 }
 

@@ -47,7 +47,7 @@ const deployContract = command({
   examples: ["quorate cluster deploy-contract my-cluster --pay-with funded.key"],
   run: async ({ directory, payWith }, out) => {
     const privateKey = await loadKeyFile(payWith);
-    const { charter, settings, configs } = await openClusterDirectory(directory);
+    const { charter, settings, configs } = await openClusterDirectory(directory, "chain");
     const { rpcUrls, chainId, contractAddress, factoryAddress } = settings.chain;
     const expected = recorderAddressOf(charter, factoryAddress);
     if (expected !== contractAddress)

@@ -16,7 +16,7 @@ import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
 import { usageError, usageErrors } from "../../failure.ts";
-import { anyNumber, httpUrls, RULES, rulesFrom, wholeNumber } from "../../options.ts";
+import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../options.ts";
 import { readCharterFile } from "../../signed-files.ts";
 import { boundsText, charterSummary, warningsOf } from "../../render/charter.ts";
 import type { Output } from "../../terminal.ts";
@@ -41,6 +41,7 @@ const INPUTS = {
   threshold: required("-t, --threshold <t>", "identical votes that decide", anyNumber),
   out: required("--out <dir>", "directory to make; must not exist or be empty"),
   name: flagOr("quorate", "--name <id>", "the cluster's id"),
+  order: ORDER,
   etcd: flag(
     "--etcd <urls>",
     "etcd endpoints, separated by commas; else on this machine",
@@ -109,8 +110,7 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
     trustees: isCompose ? COMPOSE_TRUSTEES : cards.map(({ trustee }) => trustee),
     threshold: options.threshold,
     rules: { ...DEFAULT_RULES, ...rulesFrom(options) },
-    etcdHosts: options.etcd,
-    postgresUrl: options.postgres,
+    servers: given.order === "etcd" ? { etcdHosts: etcd, postgresUrl: postgres } : null,
     chain: { rpcUrls: options.rpc, ...chain },
     feeCapGwei,
     logLevel: "info",
@@ -142,7 +142,9 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
       `first charter: ${charter.fingerprint}`,
       `tolerates ${boundsText(charter)}`,
       `contract, once it is deployed: ${contractAddress}`,
-      `submitter account: ${submitterAddress}`,
+      request.servers
+        ? `submitter account: ${submitterAddress}`
+        : "the trustees order the votes, and pay for deliveries",
       `chain ${chain.chainId}: ${chosen.join(", ")} (${why.join(", ")})`,
     ].join("\n"),
   );
@@ -201,8 +203,12 @@ function checkCreate(options: CreateOptions, postgres: string, cards: readonly C
   const problems = [...thresholdProblems(cards?.length ?? COMPOSE_TRUSTEES, threshold)];
   if (cards?.some(({ address }) => address !== null) === true)
     for (const server of ["etcd", "rpc"] as const)
-      if (options[server] === undefined)
+      if (options[server] === undefined && (server === "rpc" || options.order === "etcd"))
         problems.push(`--${server} is missing: on a trustee's machine 127.0.0.1 is that machine`);
+  if (options.order === "trustees" && (cards === null || options.etcd || options.postgres))
+    problems.push("--order trustees goes without --compose, --etcd and --postgres");
+  if (options.order === "trustees" && (cards?.length ?? 4) < 4)
+    problems.push("--order trustees needs four trustees: among fewer, one liar can split the log");
   const clusterId = parseClusterId(name);
   if (!clusterId.ok) problems.push(clusterId.error.message);
   const postgresUrl = parsePostgresUrl(postgres);
@@ -211,17 +217,20 @@ function checkCreate(options: CreateOptions, postgres: string, cards: readonly C
   return clusterId.value;
 }
 
-function nextSteps({ out }: CreateOptions): string {
+function nextSteps({ out, order }: CreateOptions): string {
   const steps = [
     `${COMMAND} cluster deploy-contract ${out} --pay-with YOUR.key`,
     `${COMMAND} cluster secure-etcd ${out} --certificates           then start etcd with them`,
     `${COMMAND} cluster secure-etcd ${out}`,
     `${COMMAND} cluster init ${out}`,
-    `hand each trustee its own directory of ${out}: its files go beside the keys`,
+    `hand each trustee its own directory of ${out}: all in it goes beside the keys`,
     `${COMMAND} node --config node.json                             each trustee`,
     `${COMMAND} submitter --config ${join(out, "submitter", "submitter.json")}`,
   ];
-  return ["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n");
+  const without = [steps[0], steps[4], "each trustee funds the EVM account of its card", steps[5]];
+  return ["", "Next:", ...(order === "etcd" ? steps : without).map((step) => `  ${step}`)].join(
+    "\n",
+  );
 }
 
 /** For commander: when a block counts as final, as `chain.finality` has it. */

@@ -2,12 +2,12 @@ import { writeFile } from "node:fs/promises";
 import { recoverSigner } from "@quorate/chain-evm";
 import { checkCertificate, parseJson, readCertificate } from "@quorate/core";
 import { ChainError } from "@quorate/ports";
-import { submitterClientFrom } from "../../clients.ts";
+import { nodeClientFrom, submitterClientFrom } from "../../clients.ts";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
 import { argument, command, flag } from "../../command.ts";
 import { CliError, must, usageError } from "../../failure.ts";
 import { readText } from "../../signed-files.ts";
-import { SUBMITTER, TX } from "../../options.ts";
+import { httpUrl, SUBMITTER, TX } from "../../options.ts";
 import { jsonDocument } from "../../terminal.ts";
 
 // A value's way to the chain without the submitter.
@@ -16,12 +16,21 @@ const certificate = command({
   inputs: {
     txId: TX,
     submitter: SUBMITTER,
+    node: flag(
+      "-n, --node <url>",
+      "ask this node instead, where the trustees order the votes",
+      httpUrl,
+    ),
     file: flag("--out <file>", "write it there, for `quorate deliver`"),
   },
   json: "print one JSON document, as the certificate itself is one",
-  examples: ["quorate certificate tx-1 --out tx-1.json"],
-  run: async ({ txId, submitter, file }, out) => {
-    const found = await submitterClientFrom(submitter).certificate(txId);
+  examples: [
+    "quorate certificate tx-1 --out tx-1.json",
+    "quorate certificate tx-1 --node http://127.0.0.1:7701",
+  ],
+  run: async ({ txId, submitter, node, file }, out) => {
+    const client = node === undefined ? submitterClientFrom(submitter) : nodeClientFrom(node);
+    const found = await client.certificate(txId);
     if (file === undefined) return out.data(jsonDocument(found));
     await writeFile(file, `${jsonDocument(found)}\n`);
     const { kind, items, signatures } = found;

@@ -19,7 +19,7 @@ const INPUTS = {
     "its own EVM endpoints, separated by commas; else those of --like",
     httpUrls,
   ),
-  apiPort: flagOr(7_701, "--api-port <port>", "of its API, on 127.0.0.1", wholeNumber(1, 65_535)),
+  apiPort: flagOr(7_701, "--api-port <port>", "with --like: of its API", wholeNumber(1, 65_535)),
 };
 
 export const createTrustee = command({
@@ -47,7 +47,12 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
       ? makeMember(nodeId, address)
       : planJoin({
           nodeId,
-          place: { ...placeOf(joined, rpc), etcd: etcdLike(joined, nodeId) },
+          place: {
+            ...placeOf(joined, rpc),
+            ...(joined.order === "etcd"
+              ? { etcd: etcdLike(joined, nodeId) }
+              : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
+          },
           addresses: {
             listen: `/ip4/0.0.0.0/tcp/${port}`,
             reachable: address,
@@ -71,7 +76,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     joined === null
       ? [
           `hand ${card} to the one who makes the cluster: ${COMMAND} cluster create CARD… --threshold T --out DIR`,
-          `put the files that come back into ${out}, and let them replace none of yours`,
+          `put all that comes back into ${out}, folders too, and let it replace none of yours`,
         ]
       : [
           `compare the cluster's charter with another trustee: ${joined.charter}`,
@@ -83,6 +88,8 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
     steps.unshift(
       `put your etcd* files into ${out}; etcd's operator makes them: ${COMMAND} cluster secure-etcd DIR --also ${nodeId}`,
     );
+  if (joined?.order === "trustees")
+    steps.unshift(`put the cluster's first charter.json into ${out}, and fund ${evmAddress}`);
   steps.push(`give ${join(out, "vote.token")} only to the program that votes for ${nodeId}`);
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
 }
@@ -102,7 +109,7 @@ function settingsLike(file: string): NodeSettings {
 }
 
 /** The same kinds of credentials as the other node has, in the files that `secure-etcd` makes. */
-function etcdLike({ etcd }: NodeSettings, userName: NodeId): ClusterPlace["etcd"] {
+function etcdLike({ etcd }: NodeSettings, userName: NodeId): NonNullable<ClusterPlace["etcd"]> {
   const { caFile, ...own } = CERTIFICATE_FILES;
   return {
     hosts: etcd.hosts,

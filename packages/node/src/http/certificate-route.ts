@@ -1,0 +1,14 @@
+import { NODE_API, refuse } from "@quorate/api";
+import { type Certificate, certificateToJson, parseTxId, type TxId, unwrap } from "@quorate/core";
+import { serve } from "@quorate/telemetry";
+
+/** @param certify asks the trustees to sign an id's outcome. Only their own log can do that */
+export function addCertificateRoute(
+  app: Parameters<typeof serve>[0],
+  certify: (txId: TxId) => Promise<Certificate | null> | undefined,
+): void {
+  serve(app, NODE_API.routes.certificate, async ({ params }) => {
+    const found = await certify(unwrap(parseTxId(params.txId)));
+    return found ? certificateToJson(found) : refuse("NOT_CERTIFIED", params);
+  });
+}

@@ -1,0 +1,157 @@
+import { hash, LIMITS, type PeerId, type SigningDomain, toBase64, utf8 } from "@quorate/core";
+import { type HealthDependencies, LedgerHealth, Round } from "@quorate/engine";
+import {
+  type Claim,
+  claimsOf,
+  cosignerKey,
+  headIn,
+  isLonger,
+  LedgerCopy,
+  originOf,
+  type ShardHead,
+  voteClaims,
+} from "@quorate/ledger";
+import type { VoteSigner } from "@quorate/ports";
+import { cosignNote, formatCheckpoint, formatNote } from "@quorate/tlog";
+import type { LogStore, Tell } from "./log-store.ts";
+import type { Executed, TallyDependencies } from "./tally.ts";
+
+export interface LogLedgerDependencies extends HealthDependencies, TallyDependencies {
+  readonly self: PeerId;
+  readonly store: Pick<LogStore, "state" | "tally">;
+  readonly signer: VoteSigner;
+  readonly signerOf: (seed: Uint8Array) => VoteSigner;
+  readonly domain: SigningDomain;
+  readonly tell: Tell;
+}
+
+/** A checkpoint without a quorum by then is a failure, and gives way to a longer one. In ms. */
+const ROUND_MS = 5_000;
+
+/**
+ * The ledger without a writer. Its entries follow from the final blocks alone, with heights as revisions.
+ * So all trustees have the same tree, and each collects cosignatures for its own checkpoint.
+ */
+export class LogLedger {
+  readonly health: LedgerHealth;
+  readonly #deps: LogLedgerDependencies;
+  readonly #copy: LedgerCopy;
+  /** The format wants a log's key. Anybody can derive this one, so only the cosignatures prove anything. */
+  readonly #logSigner: VoteSigner;
+  /** Each trustee's newest request that is not answered. */
+  readonly #asked = new Map<PeerId, ShardHead>();
+  #round: Round | null = null;
+
+  private constructor(copy: LedgerCopy, dependencies: LogLedgerDependencies) {
+    this.#deps = dependencies;
+    this.#copy = copy;
+    this.health = new LedgerHealth(dependencies);
+    const first = dependencies.store.tally.head.charters[0]?.charter.fingerprint;
+    this.#logSigner = dependencies.signerOf(hash(utf8(`quorate/log-key/v1 ${first}`)));
+  }
+
+  static async load(dependencies: LogLedgerDependencies): Promise<LogLedger> {
+    const copy = await LedgerCopy.load(dependencies.store.state.ledger, dependencies);
+    return new LogLedger(copy, dependencies);
+  }
+
+  get isFull(): boolean {
+    return this.#copy.isFull;
+  }
+
+  apply({ height: revision, timeMs, changes, confirmed }: Executed): void {
+    const [copy, { store, verify }] = [this.#copy, this.#deps];
+    let step = 0;
+    const place = (claim: Claim) => void copy.offer(claim, { revision, step, placed: true });
+    if (copy.fold.isEmpty || new Date(timeMs).getUTCFullYear() > copy.fold.state.shard.year)
+      this.#beginShard(timeMs, place);
+    for (const claim of claimsOf(changes, verify)) {
+      // The fold may have forgotten the votes of a slow id.
+      for (const one of claim.type === "decisions" ? claim.decisions : [])
+        if (!copy.fold.judgeDecision(one).ok)
+          voteClaims([...store.tally.tx(one.txId).snapshot.votes.values()], verify).forEach(place);
+      copy.offer(claim, { revision, step: step++, placed: false });
+    }
+    for (let at = 0, max = LIMITS.chainBatchMax; at < confirmed.length; at += max)
+      place({ type: "final", submission: null, results: confirmed.slice(at, at + max) });
+    this.#placeCharters(place);
+  }
+
+  #beginShard(timeMs: number, place: (claim: Claim) => void): void {
+    const { store, domain, verify } = this.#deps;
+    this.save();
+    const [{ head, fold }, { charters, bans }] = [this.#copy, store.tally.head];
+    const { clusterId, fingerprint: charter } = charters[0]?.charter ?? store.tally.charter;
+    const previous = head && { ...head, root: toBase64(head.root) };
+    const before = head === null ? 0 : fold.state.shard.before + head.size;
+    const shard = { year: new Date(timeMs).getUTCFullYear(), clusterId, charter, ...domain };
+    place({ type: "shard", ...shard, lineage: "trustees", timeMs, previous, before });
+    place({ type: "writer", key: toBase64(this.#logSigner.publicKey) });
+    this.#placeCharters(place);
+    const carried = [...bans].map(([peerId, ban]) => ({ kind: "ban", peerId, ban }) as const);
+    if (head !== null) claimsOf(carried, verify).forEach(place);
+  }
+
+  #placeCharters(place: (claim: Claim) => void): void {
+    const { charters } = this.#deps.store.tally.head;
+    for (const signed of charters.slice(this.#copy.fold.state.charters.size))
+      place({ type: "charter", charter: signed });
+  }
+
+  /** Into the state's open transaction. */
+  save(): void {
+    if (this.#copy.waiting === 0) return;
+    const { append, stored } = this.#copy.stage();
+    this.#deps.store.state.appendLedger(append);
+    stored();
+  }
+
+  /** Asks for cosignatures, and gives those that are due. Call it after `save`, and every few seconds. */
+  async certify(): Promise<void> {
+    const [copy, { clock, self, tell, domain }] = [this.#copy, this.#deps];
+    const round = this.#round;
+    const isLate = round?.certified === null && clock.monotonicMs() - round.beganMs > ROUND_MS;
+    if (isLate) this.health.fail(round.progress);
+    const isFree = round === null || round.certified !== null || isLate;
+    const parts = { ...this.#deps, logSigner: this.#logSigner, chain: { domain } };
+    if (isFree && copy.head !== null && isLonger(copy.head, round?.head ?? null))
+      this.#round = new Round(copy, false, parts);
+    if (this.#round?.certified === null) {
+      tell(null, { kind: "checkpoint", note: this.#round.request(null).checkpoint });
+      this.#asked.set(self, this.#round.head);
+    }
+    for (const peer of Array.from(this.#asked.keys())) await this.#cosign(peer);
+  }
+
+  async onCheckpoint(from: PeerId, note: string): Promise<void> {
+    const head = headIn(note);
+    if (head !== null) this.#asked.set(from, head);
+    await this.#cosign(from);
+  }
+
+  async #cosign(peer: PeerId): Promise<void> {
+    const { self, signer, clock, tell } = this.#deps;
+    const [copy, head] = [this.#copy, this.#asked.get(peer)];
+    if (head === undefined || isLonger(head, copy.head)) return;
+    this.#asked.delete(peer);
+    const [{ charter }, { shard }] = [copy.fold, copy.fold.state];
+    const own = charter?.byPeerId.get(self);
+    if (!charter || !own || !(await copy.includes(head))) return;
+    const text = formatCheckpoint({ ...head, origin: originOf({ ...shard, year: head.year }) });
+    const seconds = Math.floor(clock.nowMs() / 1_000);
+    const key = cosignerKey(own, charter);
+    const signature = cosignNote(text, key, (bytes) => signer.sign(bytes), seconds);
+    const note = formatNote({ text, signatures: [signature] });
+    if (peer === self) await this.onCosignature(self, note);
+    else tell(peer, { kind: "cosignature", note });
+  }
+
+  async onCosignature(from: PeerId, checkpoint: string): Promise<void> {
+    const [round, trustee] = [this.#round, this.#copy.fold.charter?.byPeerId.get(from)];
+    if (round?.certified !== null || trustee === undefined) return;
+    round.take(trustee.nodeId, { checkpoint, certified: null, anchor: null, rollCall: null });
+    if (round.certified === null) return;
+    await this.#copy.publish(round.certified);
+    this.health.succeed();
+  }
+}

@@ -1,0 +1,137 @@
+import { type Bytes32, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
+import type { CharterProposal, CharterProposals, Presence, TallyStore } from "@quorate/ports";
+import { StoreError } from "@quorate/ports";
+import { BlockStore } from "./database.ts";
+import { PROPOSALS_MAX, type Proposal } from "./notes.ts";
+import { type Head, idOf, StateStore } from "./state-store.ts";
+
+type Port = TallyStore & CharterProposals;
+
+export const refused = (message: string) =>
+  new StoreError("REFUSED", message, { retryable: false });
+
+/** What a trustee has proposed or approved. `source` is null for this one's own. */
+export interface Offered {
+  readonly source: PeerId | null;
+  readonly proposals: readonly Proposal[];
+}
+
+/**
+ * The tally as a node's own files have it. A command beside the node reads it too, a second late,
+ * and leaves proposals there for the node to pass on.
+ */
+export class LogReader implements CharterProposals {
+  readonly blocks: BlockStore;
+  readonly state: StateStore;
+
+  constructor(directory: string, isOwner = false) {
+    this.blocks = new BlockStore(directory, isOwner);
+    this.state = new StateStore(directory, isOwner);
+  }
+
+  protected head(): Head {
+    const head = this.state.head();
+    if (head === null) throw refused("the node has not begun its log yet");
+    return head;
+  }
+
+  protected now(): bigint {
+    return BigInt(this.head().height);
+  }
+
+  revision: Port["revision"] = async () => this.now();
+
+  readConfig: Port["readConfig"] = async () => {
+    const signed = [...this.head().charters];
+    const kept = signed.slice(-LIMITS.epochsKept).map(({ charter }) => charter);
+    const { charter: set } = signed.at(-1) as SignedCharter;
+    const sets = new Map(kept.map((one) => [one.epoch, one]));
+    return { set, sets, signed, epochVersion: BigInt(set.epoch) };
+  };
+
+  /** The log loses none, and takes the next one by its trustees' word. */
+  restoreCharters: Port["restoreCharters"] = async () => {};
+  advanceCharter: Port["advanceCharter"] = async () => "conflict";
+
+  read: Port["read"] = async (txId) => {
+    const [{ snapshot }, revision] = [this.state.tx(txId), this.now()];
+    return { snapshot, version: snapshot.status === null ? 0n : revision, revision };
+  };
+
+  readVotesOf: Port["readVotesOf"] = async (nodeId, txIds) =>
+    txIds.flatMap((txId) => this.state.tx(txId).snapshot.votes.get(nodeId) ?? []);
+
+  readBans: Port["readBans"] = async () => ({
+    revision: this.now(),
+    bans: new Map(this.head().bans),
+    versions: new Map(),
+  });
+
+  readViolations: Port["readViolations"] = async (txId) => this.state.violationsOf(txId);
+
+  listViolations: Port["listViolations"] = async ({ after, limit }) => {
+    const id = Buffer.from(after ?? "", "base64url").toString();
+    const violations = this.state.violationsAfter(id, limit);
+    const last = violations[limit - 1];
+    return { violations, next: last ? Buffer.from(idOf(last)).toString("base64url") : null };
+  };
+
+  listTransactions: Port["listTransactions"] = async ({ after, limit }) =>
+    this.state
+      .page(after, limit)
+      .flatMap(({ snapshot: { txId, status, record } }) =>
+        status && record ? { txId, status, record } : [],
+      );
+
+  readPresence: Port["readPresence"] = async () => this.blocks.notes<Presence[]>("online").flat();
+
+  /** Those that may still follow the charter in force. */
+  offered(source = "%"): Offered[] {
+    const current = this.head().charters.at(-1)?.charter.fingerprint;
+    return this.blocks.notes<Offered>("proposals", source).map((one) => ({
+      ...one,
+      proposals: one.proposals.filter(({ charter }) => charter.charter.previous === current),
+    }));
+  }
+
+  /** A trustee's own node has the last word on its approval. Else a liar could replace it. */
+  readProposals: Port["readProposals"] = async () => {
+    const { set } = await this.readConfig();
+    const all = new Map<Bytes32, CharterProposal>();
+    for (const { source, proposals } of this.offered())
+      for (const { charter: signed, approvals } of proposals) {
+        const { charter } = signed;
+        const signatures = new Map(all.get(charter.fingerprint)?.signatures);
+        for (const { signer, signature } of approvals) {
+          const isOwn = source === null || set.byPeerId.get(source)?.evmAddress === signer;
+          if (isOwn || !signatures.has(signer)) signatures.set(signer, signature);
+        }
+        all.set(charter.fingerprint, { charter, signatures });
+      }
+    return [...all.values()];
+  };
+
+  propose: Port["propose"] = async (charter) => this.#offer({ charter, signatures: [] }, []);
+
+  approve: Port["approve"] = async (fingerprint, signer, signature) => {
+    const all = await this.readProposals();
+    const found = all.find((one) => one.charter.fingerprint === fingerprint);
+    if (found === undefined) throw refused(`there is no proposal ${fingerprint}`);
+    this.#offer({ charter: found.charter, signatures: [] }, [{ signer, signature }]);
+  };
+
+  /** The oldest gives way. */
+  #offer(charter: SignedCharter, more: Proposal["approvals"]): void {
+    const own = this.offered("own").flatMap(({ proposals }) => proposals);
+    const same = own.find((one) => one.charter.charter.fingerprint === charter.charter.fingerprint);
+    const kept = same?.approvals.filter(({ signer }) => signer !== more[0]?.signer) ?? [];
+    const others = own.filter((one) => one !== same).slice(1 - PROPOSALS_MAX);
+    const proposals = [...others, { charter, approvals: [...kept, ...more] }];
+    this.blocks.note("proposals", "own", { source: null, proposals });
+  }
+
+  close(): void {
+    this.state.db.close();
+    this.blocks.close();
+  }
+}

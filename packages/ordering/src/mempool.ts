@@ -1,0 +1,252 @@
+import { PAYLOAD_CHARS_MAX } from "@quorate/consensus";
+import type { PeerId, SignedCharter, TxId, VerifiedVote, Verify } from "@quorate/core";
+import { framePartsOf, LIMITS } from "@quorate/core";
+import { type CastOutcome, News, type Recorder, type RecorderHooks } from "@quorate/engine";
+import type { AbortOptions, Clock as Clocks, StandaloneViolation } from "@quorate/ports";
+import { StoreError } from "@quorate/ports";
+import { CLOCKS, type Clock, formatPayload, type Marks, NO_MARKS, PAYLOAD_MAX } from "./payload.ts";
+import type { StateStore } from "./state-store.ts";
+import { type Executed, keyOf, type ReplicatedTally, type Standing } from "./tally.ts";
+
+export interface MempoolDependencies extends RecorderHooks {
+  readonly self: PeerId;
+  readonly store: { readonly tally: ReplicatedTally; readonly state: StateStore };
+  readonly clock: Clocks;
+  readonly verify: Verify;
+  /** There may be new work for the log. */
+  readonly onWork: () => void;
+}
+
+interface Waiting {
+  readonly vote: VerifiedVote;
+  readonly sinceMs: number;
+  readonly waiters: ((outcome: CastOutcome) => void)[];
+}
+
+/**
+ * All that this trustee wants in the log. It proposes that when it leads. Each trustee keeps every
+ * vote that it has heard, so a leader that leaves one out delays it by one block.
+ */
+export class Mempool implements Recorder {
+  readonly #deps: MempoolDependencies & MempoolDependencies["store"];
+  /** Oldest first. */
+  readonly #waiting = new Set<Waiting>();
+  readonly #byId = new Map<TxId, Waiting[]>();
+  readonly #offences = new Set<StandaloneViolation>();
+  readonly #confirmed = new Set<TxId>();
+  #charter: SignedCharter | null = null;
+  /** When the clocks that began at each height run out here. The first one that has, stands for all before it. */
+  readonly #timers = new Map(CLOCKS.map((clock) => [clock, [{ height: 0, dueMs: -Infinity }]]));
+  readonly #executed = new News();
+  #isStopped = false;
+  /** The log has no commit that could fail. */
+  readonly failingSinceMs = null;
+
+  /** A node that starts counts each running clock from its start. */
+  constructor(dependencies: MempoolDependencies) {
+    const { tally, state } = dependencies.store;
+    const { height, charters } = tally.head;
+    this.#deps = { ...dependencies, tally, state };
+    const rules = charters.slice(-2).map(({ charter }) => charter.rules);
+    this.#startClock("settle", height, Math.max(...rules.map(({ settleMs }) => settleMs)));
+    this.#startClock("deadline", height, Math.max(...rules.map(({ deadlineMs }) => deadlineMs)));
+    this.#startClock("day", height, LIMITS.loneTransactionMs);
+  }
+
+  get pendingVotes(): number {
+    return this.#waiting.size;
+  }
+
+  isPending(txId: TxId): boolean {
+    return this.#byId.has(txId);
+  }
+
+  record(vote: VerifiedVote): Promise<CastOutcome> {
+    return new Promise((resolve) => this.offer(vote, [resolve]));
+  }
+
+  offer(vote: VerifiedVote, waiters: Waiting["waiters"] = []): boolean {
+    const { tally, clock, onConflict, onWork } = this.#deps;
+    const { txId, nodeId, value, charter } = vote.vote;
+    const others = this.#byId.get(txId) ?? [];
+    const own = others.filter((one) => one.vote.peerId === vote.peerId);
+    const same = own.find(
+      (one) => one.vote.vote.value === value && one.vote.vote.charter === charter,
+    );
+    same?.waiters.push(...waiters);
+    if (same !== undefined) return true;
+    if (this.#isStopped || this.#waiting.size >= LIMITS.pendingVotesMax) {
+      for (const tell of waiters) tell({ kind: this.#isStopped ? "STOPPED" : "QUEUE_FULL" });
+      return false;
+    }
+    const rival = tally.tx(txId).snapshot.votes.get(nodeId) ?? own[0]?.vote;
+    if (rival !== undefined && rival.vote.value !== value) onConflict(rival, vote);
+    const waiting = { vote, sinceMs: clock.monotonicMs(), waiters };
+    this.#waiting.add(waiting);
+    this.#byId.set(txId, [...others, waiting]);
+    // Two values are the proof. More of them would only fill the queue.
+    if (own.length >= 2 && own.some((one) => one.vote.vote.value !== value))
+      this.#settle(waiting, "EQUIVOCATION");
+    else this.#review(waiting);
+    onWork();
+    return true;
+  }
+
+  #review(waiting: Waiting): void {
+    const standing = this.#deps.tally.standingOf(waiting.vote);
+    if (standing !== "NEW" && standing !== "EARLY") this.#settle(waiting, standing);
+  }
+
+  #settle(waiting: Waiting, kind: Exclude<Standing, "NEW" | "EARLY"> | "STOPPED"): void {
+    const { vote, waiters } = waiting;
+    const rest = this.#byId.get(vote.vote.txId)?.filter((one) => one !== waiting) ?? [];
+    if (rest.length > 0) this.#byId.set(vote.vote.txId, rest);
+    else this.#byId.delete(vote.vote.txId);
+    this.#waiting.delete(waiting);
+    // Not while its message is being judged.
+    if (kind !== "RECORDED" && kind !== "QUOTA" && kind !== "STOPPED")
+      queueMicrotask(() => this.#deps.onRefused(vote, kind));
+    for (const tell of waiters) tell({ kind });
+  }
+
+  /** Resolves when the log has banned the offender. @returns false if it had before */
+  async accuse(offence: StandaloneViolation, options: AbortOptions = {}): Promise<boolean> {
+    const { tally, onWork } = this.#deps;
+    if (tally.isKnown(offence.violation)) return false;
+    if (tally.offenceOf(offence.violation.evidence, 0) === null)
+      throw new StoreError("UNAVAILABLE", "the log lacks the evidence's charter", {
+        retryable: true,
+      });
+    this.#offences.add(offence);
+    onWork();
+    while (this.#offences.has(offence)) {
+      options.signal?.throwIfAborted();
+      await this.#executed.next(options);
+    }
+    return true;
+  }
+
+  /** This node has seen these ids, or the next charter, in the contract at a final block. */
+  attest(txIds: Iterable<TxId>, charter = this.#charter): void {
+    for (const txId of txIds) this.#confirmed.add(txId);
+    this.#charter = charter;
+    this.#dropAttested();
+    this.#deps.onWork();
+  }
+
+  #dropAttested(): void {
+    const { tally, self } = this.#deps;
+    for (const txId of this.#confirmed)
+      if (!tally.awaitsWordOf(self, txId)) this.#confirmed.delete(txId);
+    if (this.#charter?.charter.previous !== tally.charter.fingerprint) this.#charter = null;
+  }
+
+  /** After the view has it, so a voter's answer shows its own vote. */
+  onView(): void {
+    const { metrics, clock } = this.#deps;
+    for (const waiting of this.#waiting) {
+      this.#review(waiting);
+      if (waiting.waiters.length > 0 && !this.#waiting.has(waiting))
+        metrics.recordLatency.observe({}, (clock.monotonicMs() - waiting.sinceMs) / 1_000);
+    }
+    metrics.pendingVotes.set({}, this.#waiting.size);
+    this.#executed.tell();
+  }
+
+  /** @param isOwn this node has proposed the block. As with etcd, one node counts each event */
+  onExecuted({ height, started, changes }: Executed, isOwn: boolean): void {
+    const { votesRejectedByzantine, thresholdReached, transactionsAborted } = this.#deps.metrics;
+    for (const one of isOwn ? changes : [])
+      if (one.kind === "violation") votesRejectedByzantine.inc({ type: one.violation.type });
+      else if (one.kind === "claim") thresholdReached.inc({});
+      else if (one.kind === "decision" && one.decision?.kind === "ABORT")
+        transactionsAborted.inc({ reason: one.decision.reason });
+    for (const [clock, ms] of started) this.#startClock(clock, height, ms);
+    for (const one of this.#offences)
+      if (this.#deps.tally.isKnown(one.violation)) this.#offences.delete(one);
+    this.#dropAttested();
+  }
+
+  /** Up to 1 % late, so that one block ends many. */
+  #startClock(clock: Clock, height: number, ms: number): void {
+    const [timers = [], grainMs] = [this.#timers.get(clock), Math.max(1, ms / 100)];
+    const wantedMs = Math.ceil((this.#deps.clock.monotonicMs() + ms) / grainMs) * grainMs;
+    const dueMs = Math.max(wantedMs, timers.at(-1)?.dueMs ?? 0);
+    if (timers.length > 1 && timers.at(-1)?.dueMs === dueMs) timers.pop();
+    timers.push({ height, dueMs });
+  }
+
+  /** When the next clock runs out, by the monotonic clock. */
+  dueAfter(nowMs: number): number {
+    const next = [...this.#timers.values()].map((all) => all.find(({ dueMs }) => dueMs > nowMs));
+    return Math.min(...next.map((timer) => timer?.dueMs ?? Infinity));
+  }
+
+  #marksAt(atMs: number): Marks {
+    const { tally, self } = this.#deps;
+    const [marks, said] = [{ ...NO_MARKS }, tally.marksOf(self)];
+    for (const [clock, timers] of this.#timers) {
+      // No later call asks about a time before the oldest waiting vote.
+      while ((timers[1]?.dueMs ?? Infinity) <= Math.min(atMs, this.#oldestMs())) timers.shift();
+      const ended = timers.findLast(({ dueMs }) => dueMs <= atMs);
+      marks[clock] = Math.max(said[clock], ended?.height ?? 0);
+    }
+    return marks;
+  }
+
+  #proposable() {
+    return this.#waiting.values().filter(({ vote }) => this.#deps.tally.standingOf(vote) === "NEW");
+  }
+
+  #oldestMs(): number {
+    return this.#proposable().next().value?.sinceMs ?? Infinity;
+  }
+
+  hasWork(): boolean {
+    const { tally, state, self, clock } = this.#deps;
+    if (!tally.charter.byPeerId.has(self)) return false;
+    if (this.#oldestMs() < Infinity || this.#offences.size + this.#confirmed.size > 0) return true;
+    const attested = tally.head.said.get(self)?.charter;
+    if (this.#charter !== null && this.#charter.charter.fingerprint !== attested) return true;
+    const [marks, said] = [this.#marksAt(clock.monotonicMs()), tally.marksOf(self)];
+    const runs = (one: Clock, after: number, through: number): boolean =>
+      after < through && state.running(one, after, through, 1).length > 0;
+    return CLOCKS.some(
+      (one) => runs(one, said[one], marks[one]) || runs(one, 0, tally.agreedMark(one)),
+    );
+  }
+
+  /** The oldest votes that fit. Its marks are of the moment at which the first one that does not fit was heard. */
+  payload(): string {
+    const { clock, verify } = this.#deps;
+    const all = this.#proposable()
+      .take(PAYLOAD_MAX.votes + 1)
+      .toArray();
+    const evidence = [...this.#offences.values().take(PAYLOAD_MAX.evidence)].map(
+      ({ violation }) => violation.evidence,
+    );
+    const confirmed = [...this.#confirmed.values().take(PAYLOAD_MAX.confirmed)];
+    const rest = { timeMs: Math.floor(clock.nowMs()), evidence, confirmed, charter: this.#charter };
+    for (let count = Math.min(all.length, PAYLOAD_MAX.votes); ; count = Math.floor(0.7 * count)) {
+      // Two charters may each have the same vote.
+      const votes = new Map(all.slice(0, count).map(({ vote }) => [keyOf(vote), vote]));
+      const parts = framePartsOf([...votes.values()], verify).map((part) => ({ part }));
+      if (parts.length > PAYLOAD_MAX.parts) continue;
+      const marks = this.#marksAt(all[count]?.sinceMs ?? clock.monotonicMs());
+      const text = formatPayload({ ...rest, parts, marks });
+      if (text.length <= PAYLOAD_CHARS_MAX || count === 0) return text;
+    }
+  }
+
+  async drain(options: AbortOptions = {}): Promise<void> {
+    // A node that can't reach the others must not wait for long.
+    const timeout = AbortSignal.timeout(3_000);
+    const signal = AbortSignal.any([timeout, options.signal ?? timeout]);
+    while (this.#waiting.size > 0 && !signal.aborted) await this.#executed.next({ signal });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const waiting of this.#waiting) this.#settle(waiting, "STOPPED");
+  }
+}

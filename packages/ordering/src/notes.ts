@@ -1,0 +1,71 @@
+import {
+  fieldsOf,
+  isRecord,
+  LIMITS,
+  listOf,
+  nullable,
+  ok,
+  parseBytes32,
+  parsedBy,
+  parseEvmAddress,
+  parseNodeId,
+  parseSignature,
+  type ReadBy,
+  type Reader,
+  readCertificate,
+  readCharter,
+  textLike,
+  timeMs,
+} from "@quorate/core";
+
+/** Proposed charters that one trustee may hold before the others. */
+export const PROPOSALS_MAX = 8;
+
+const text = (charsMax: number) => textLike(new RegExp(`^[^]{0,${charsMax}}$`), "a short text");
+const optional =
+  <T>(reader: Reader<T>): Reader<T | undefined> =>
+  (input, at) =>
+    input === undefined ? ok(undefined) : reader(input, at);
+const signature = parsedBy(parseSignature);
+const presence = fieldsOf({
+  nodeId: parsedBy(parseNodeId),
+  addresses: listOf(text(300), 32),
+  apiUrl: nullable(text(300)),
+  version: text(100),
+  startedAtMs: timeMs,
+  answers: optional(timeMs),
+  signature: optional(text(88)),
+});
+const approvals = listOf(
+  fieldsOf({ signer: parsedBy(parseEvmAddress), signature }),
+  LIMITS.trusteesMax,
+);
+const proposal = fieldsOf({ charter: readCharter, approvals });
+export type Proposal = ReadBy<typeof proposal>;
+
+/** What trustees tell each other beside the log. Nothing of it is ordered, and all of it is a claim. */
+const NOTES = {
+  hello: fieldsOf({ presence, proposals: listOf(proposal, PROPOSALS_MAX) }),
+  /** The receiver's own presence, to all processes with its key. So a double is found. */
+  echo: fieldsOf({ presence }),
+  /** A batch to sign. A batch of aborts comes again with its signatures. */
+  ask: fieldsOf({ certificate: readCertificate }),
+  answer: fieldsOf({ batchId: parsedBy(parseBytes32), signature }),
+  /** A checkpoint of the ledger to cosign, and the answer. */
+  checkpoint: fieldsOf({ note: text(1_000) }),
+  cosignature: fieldsOf({ note: text(1_000) }),
+};
+
+type Kind = keyof typeof NOTES;
+export type NoteOf<K extends Kind> = { readonly kind: K } & ReadBy<(typeof NOTES)[K]>;
+export type Note = { [K in Kind]: NoteOf<K> }[Kind];
+
+/** Null for anything else. */
+export function readNote(input: unknown): Note | null {
+  const kind = (Object.keys(NOTES) as Kind[]).find(
+    (one) => isRecord(input) && input["kind"] === one,
+  );
+  const body = kind && NOTES[kind](input, kind);
+  // The table's reader for this kind has read it.
+  return body?.ok ? ({ kind, ...body.value } as Note) : null;
+}

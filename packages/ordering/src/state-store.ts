@@ -1,0 +1,172 @@
+import { join } from "node:path";
+import {
+  addViolation,
+  type Bytes32,
+  emptySnapshot,
+  type NodeId,
+  type PeerId,
+  type SignedCharter,
+  type SignedVote,
+  type TxId,
+  type TxSnapshot,
+  type TxStatus,
+  type ViolationType,
+  utf8,
+} from "@quorate/core";
+import { tileIn } from "@quorate/ledger";
+import type {
+  BanEntry,
+  LedgerAppend,
+  LedgerHead,
+  LedgerStore,
+  StandaloneViolation,
+} from "@quorate/ports";
+import { cutTile } from "@quorate/tlog";
+import { Database, pack } from "./database.ts";
+import { CLOCKS, type Clock, type Marks } from "./payload.ts";
+
+export type Violation = StandaloneViolation["violation"];
+
+/** One id. `clocks` has the height at which each of its running clocks began. */
+export interface Tx {
+  readonly snapshot: TxSnapshot;
+  readonly clocks: Readonly<Record<Clock, number | null>>;
+  /** Whose quota it counts against, while it is lone. */
+  readonly opener: PeerId | null;
+  /** The proposers that have seen its value in the contract. */
+  readonly seenBy: readonly PeerId[];
+}
+
+/** All state that belongs to no single id. */
+export interface Head {
+  /** Of the last executed block. */
+  height: number;
+  hash: string;
+  readonly charters: SignedCharter[];
+  readonly bans: Map<PeerId, BanEntry>;
+  readonly lone: Map<PeerId, number>;
+  /** What each proposer has attested last, and at which height. */
+  readonly said: Map<PeerId, { height: number; marks: Marks; charter: Bytes32 | null }>;
+}
+
+const SCHEMA = `
+  CREATE TABLE IF NOT EXISTS file (path TEXT PRIMARY KEY, value BLOB);
+  CREATE TABLE IF NOT EXISTS tx (id TEXT PRIMARY KEY, status TEXT, ${CLOCKS.join(", ")}, value BLOB);
+  ${CLOCKS.map((c) => `CREATE INDEX IF NOT EXISTS by_${c} ON tx (${c}, id) WHERE ${c} NOT NULL`).join(";")};
+  CREATE TABLE IF NOT EXISTS vote (tx TEXT, node TEXT, value BLOB, PRIMARY KEY (tx, node));
+  CREATE TABLE IF NOT EXISTS violation (id TEXT PRIMARY KEY, value BLOB)`;
+
+/**
+ * What the blocks have led to: the tally and the ledger's files. It needs no sync, for the blocks
+ * rebuild it. Its owner reads its own writes. A command beside the node reads what was committed.
+ */
+export class StateStore {
+  readonly db: Database;
+
+  constructor(directory: string, isOwner = true) {
+    this.db = new Database(join(directory, "state.db"), isOwner ? SCHEMA : null);
+  }
+
+  #file<T>(path: string): T | null {
+    return this.db.column<T>("SELECT value FROM file WHERE path = ?", path)[0] ?? null;
+  }
+
+  #putFile(path: string, value: unknown): void {
+    this.db.run("REPLACE INTO file VALUES (?, ?)", path, pack(value));
+  }
+
+  head(): Head | null {
+    return this.#file("head");
+  }
+
+  putHead(head: Head): void {
+    this.#putFile("head", head);
+  }
+
+  tx(txId: TxId): Tx {
+    const [row] = this.db.column<Tx>("SELECT value FROM tx WHERE id = ?", txId);
+    const clocks = { settle: null, deadline: null, day: null };
+    if (row === undefined)
+      return { snapshot: emptySnapshot(txId), clocks, opener: null, seenBy: [] };
+    const sql = "SELECT value FROM vote WHERE tx = ? ORDER BY rowid";
+    const all = this.db.column<SignedVote>(sql, txId);
+    const violations = new Map<NodeId, Set<ViolationType>>();
+    for (const { nodeId, type } of this.violationsOf(txId))
+      if (nodeId !== null) addViolation(violations, nodeId, type);
+    const votes = new Map(all.map((one) => [one.vote.nodeId, one]));
+    return { ...row, snapshot: { ...row.snapshot, votes, violations } };
+  }
+
+  /** @param before the votes that are stored already */
+  putTx(tx: Tx, before: TxSnapshot["votes"]): void {
+    const { txId, status, votes } = tx.snapshot;
+    const row = pack({ ...tx, snapshot: { ...tx.snapshot, votes: null, violations: null } });
+    const clocks = CLOCKS.map((clock) => tx.clocks[clock]);
+    this.db.run("REPLACE INTO tx VALUES (?, ?, ?, ?, ?, ?)", txId, status, ...clocks, row);
+    if (votes.size < before.size) this.db.run("DELETE FROM vote WHERE tx = ?", txId);
+    for (const [nodeId, { vote, proof }] of votes)
+      if (!before.has(nodeId))
+        this.db.run("INSERT INTO vote VALUES (?, ?, ?)", txId, nodeId, pack({ vote, proof }));
+  }
+
+  putViolation(violation: Violation): void {
+    this.db.run("REPLACE INTO violation VALUES (?, ?)", idOf(violation), pack(violation));
+  }
+
+  /** No id has a slash, and "0" follows it. */
+  violationsOf(txId: TxId): Violation[] {
+    const sql = "SELECT value FROM violation WHERE id > ? AND id < ? ORDER BY id";
+    return this.db.column(sql, `${txId}/`, `${txId}0`);
+  }
+
+  violationsAfter(id: string, limit: number): Violation[] {
+    const sql = "SELECT value FROM violation WHERE id > ? ORDER BY id LIMIT ?";
+    return this.db.column(sql, id, limit);
+  }
+
+  /** The ids whose clock began after one height and not after another, oldest first. */
+  running(clock: Clock, after: number, through: number, limit: number): TxId[] {
+    const sql = `SELECT id FROM tx WHERE ${clock} > ? AND ${clock} <= ? ORDER BY ${clock}, id LIMIT ?`;
+    return this.db.column(sql, after, through, limit);
+  }
+
+  /** The ids that are not archived, oldest first. Their votes and violations are left out. */
+  page(after: TxId | null, limit: number): Tx[] {
+    const day = after === null ? 0 : this.tx(after).clocks.day;
+    const sql =
+      "SELECT value FROM tx WHERE day NOT NULL AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?";
+    return this.db.column(sql, day, after ?? "", limit);
+  }
+
+  /** Of those that are not archived. */
+  withStatus(status: TxStatus): TxId[] {
+    const sql = "SELECT id FROM tx WHERE day NOT NULL AND status = ? ORDER BY day";
+    return this.db.column(sql, status);
+  }
+
+  /** Of a tile only the widest form is kept. */
+  appendLedger({ head, tiles, documents }: LedgerAppend): void {
+    for (const [path, bytes] of tiles)
+      this.#putFile(`ledger/${tileIn(`${head.year}/${path}`)?.full}`, bytes);
+    for (const [path, text] of documents) this.#putFile(`ledger/${path}`, utf8(text));
+    this.#putFile("ledger", head);
+  }
+
+  readonly ledger: LedgerStore = {
+    name: "the log's state",
+    head: async () => this.#file<LedgerHead>("ledger"),
+    read: async (path) => {
+      const named = tileIn(path);
+      const bytes = this.#file<Uint8Array>(`ledger/${named?.full ?? path}`);
+      return named && bytes ? cutTile(named.tile, bytes) : bytes;
+    },
+    put: async (path, text) => this.#putFile(`ledger/${path}`, utf8(text)),
+    append: async (append) => {
+      this.appendLedger(append);
+      return "appended";
+    },
+  };
+}
+
+export const idOf = ({ txId, peerId, type }: Pick<Violation, "txId" | "peerId" | "type">): string =>
+  `${txId}/${peerId}/${type}`;

@@ -1,0 +1,423 @@
+import { type Block, type Committee, faultsOf, hashOf } from "@quorate/consensus";
+import {
+  addViolation,
+  assert,
+  type Charter,
+  claimOf,
+  checkSuccessor,
+  decide,
+  decideClaim,
+  type Epoch,
+  type Evidence,
+  type EvidenceGrade,
+  emptySnapshot,
+  isArchived,
+  LIMITS,
+  outweighs,
+  type PeerId,
+  type Recover,
+  type RefusedByRules,
+  type ResultItem,
+  type SignedCharter,
+  type SigningDomain,
+  statusWrites,
+  type TxId,
+  type TxSnapshot,
+  type TxWrites,
+  type VerifiedVote,
+  type Verify,
+  verifyEvidence,
+  verifyVote,
+  votesOfPart,
+} from "@quorate/core";
+import { hasEnded, provenOffence } from "@quorate/engine";
+import type { BanEntry, Change, StandaloneViolation } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import type { Clock, Payload } from "./payload.ts";
+import { CLOCKS, formatPayload, NO_MARKS, PAYLOAD_MAX, parsePayload } from "./payload.ts";
+import { type Head, idOf, type StateStore, type Tx, type Violation } from "./state-store.ts";
+
+export interface TallyDependencies {
+  readonly verify: Verify;
+  readonly recover: Recover;
+  readonly domain: SigningDomain;
+}
+
+/** NEW: a block may hold the vote. EARLY: the log lacks its charter so far. */
+export type Standing = "NEW" | "EARLY" | "RECORDED" | "QUOTA" | RefusedByRules;
+
+/** What one block has done. */
+export interface Executed {
+  readonly height: number;
+  readonly timeMs: number;
+  /** As etcd's watch would tell of one commit. */
+  readonly changes: readonly Change[];
+  /** Results that f + 1 proposers have now seen in the contract. */
+  readonly confirmed: readonly ResultItem[];
+  /** The clocks that it has started, each with the longest time to run, in ms. */
+  readonly started: ReadonlyMap<Clock, number>;
+}
+
+/** A payload whose signatures are verified. */
+interface Opened extends Payload {
+  readonly votes: readonly VerifiedVote[];
+  readonly offences: readonly StandaloneViolation[];
+}
+
+const newRun = (timeMs: number) => ({
+  timeMs,
+  changes: [] as Change[],
+  confirmed: [] as ResultItem[],
+  started: new Map<Clock, number>(),
+});
+
+/** Ids of one clock that one block ends. The next one takes the rest. */
+const ENDED_MAX = 1_000;
+/** Twice what an honest node admits. It bounds only what a lying proposer adds. */
+const LONE_MAX = 2 * LIMITS.authorLoneTransactionsMax;
+
+/**
+ * The tally as a state machine over final blocks. Every trustee runs the same `decide` on the same
+ * votes, so nothing in here may read a clock, or anything that only this node knows.
+ */
+export class ReplicatedTally {
+  readonly head: Head;
+  readonly #store: StateStore;
+  readonly #deps: TallyDependencies;
+  /** An id that was never seen has no status. */
+  readonly #txs = new LRUCache<TxId, Tx>({ max: 5_000 });
+  readonly #opened = new WeakMap<Block, Opened | null>();
+  /** Of the block that is being executed: each touched id as it was and as it is, and what else has happened. */
+  readonly #touched = new Map<TxId, { readonly before: Tx; now: Tx }>();
+  /** The stored votes of the touched ids that the store has yet to get. */
+  readonly #unsaved = new Map<TxId, TxSnapshot["votes"]>();
+  #run = newRun(0);
+
+  constructor(first: Charter, store: StateStore, dependencies: TallyDependencies) {
+    this.#store = store;
+    this.#deps = dependencies;
+    const charters = [{ charter: first, signatures: [] }];
+    const none = { bans: new Map(), lone: new Map(), said: new Map() };
+    this.head = store.head() ?? { height: 0, hash: "", charters, ...none };
+    if (this.head.height === 0) store.putHead(this.head);
+  }
+
+  /** The one in force. */
+  get charter(): Charter {
+    return this.#charterOf(this.head.charters.length);
+  }
+
+  get committee(): Committee {
+    return this.charter.trustees.map(({ peerId }) => peerId);
+  }
+
+  /** f + 1: so many include an honest trustee. */
+  get witnesses(): number {
+    return faultsOf(this.charter.trustees.length) + 1;
+  }
+
+  tx(txId: TxId): Tx {
+    const known = this.#touched.get(txId)?.now ?? this.#txs.get(txId);
+    const tx = known ?? this.#store.tx(txId);
+    if (known === undefined) this.#txs.set(txId, tx);
+    return tx;
+  }
+
+  /** What `decide` would make of the vote now. */
+  standingOf({ vote, peerId }: VerifiedVote): Standing {
+    const { snapshot } = this.tx(vote.txId);
+    const [set, recorded] = [this.#setOf(snapshot), snapshot.votes.get(vote.nodeId)];
+    if (vote.epoch > this.head.charters.length) return "EARLY";
+    if (isArchived(snapshot)) return "ARCHIVED";
+    if (vote.charter !== this.#charterOf(vote.epoch).fingerprint) return "WRONG_EPOCH";
+    const isOwn = set.byNodeId.get(vote.nodeId)?.peerId === peerId;
+    if (recorded !== undefined && isOwn && recorded.vote.value !== vote.value)
+      return snapshot.violations.get(vote.nodeId)?.has("DOUBLE_VOTING") ? "EQUIVOCATION" : "NEW";
+    if (vote.charter !== set.fingerprint) return "WRONG_EPOCH";
+    if (recorded !== undefined) return "RECORDED";
+    if (this.head.bans.has(peerId)) return "BANNED";
+    return snapshot.status === null && (this.head.lone.get(peerId) ?? 0) >= LONE_MAX
+      ? "QUOTA"
+      : "NEW";
+  }
+
+  /** What the evidence proves. Null if that is nothing, or nothing new: one proof bans a key for ever. */
+  offenceOf(evidence: Evidence, timeMs: number): StandaloneViolation | null {
+    if (evidence.type !== "DOUBLE_VOTING" && evidence.type !== "INVALID_SIGNATURE") return null;
+    const found = verifyEvidence(evidence, this.#charters(), this.#deps.verify);
+    if (!found.ok) return null;
+    const offence = provenOffence(found.value, evidence, timeMs);
+    return this.isKnown(offence.violation) ? null : offence;
+  }
+
+  isKnown({ peerId }: Pick<Violation, "peerId">): boolean {
+    return this.head.bans.get(peerId)?.grade === "PROOF";
+  }
+
+  awaitsWordOf(proposer: PeerId, txId: TxId): boolean {
+    const { snapshot, seenBy } = this.tx(txId);
+    return snapshot.status === "SUBMITTED" && !seenBy.includes(proposer);
+  }
+
+  /** The height up to which f + 1 proposers say that the clock has run out. So no liar can hurry it, or hold it. */
+  agreedMark(clock: Clock): number {
+    // A banned trustee hears no gossip, so its block would lack the dissent.
+    const hearing = this.committee.filter((peerId) => !this.head.bans.has(peerId));
+    const marks = hearing.map((peerId) => this.marksOf(peerId)[clock]);
+    return marks.sort((a, b) => b - a)[this.witnesses - 1] ?? 0;
+  }
+
+  /** Every entry must be genuine and change something, or a lying proposer could fill the disks. */
+  isValid(block: Block, nowMs: number): boolean {
+    const opened = this.#open(block);
+    if (opened === null || Math.abs(opened.timeMs - nowMs) > 86_400_000) return false;
+    const { votes, confirmed, marks } = opened;
+    const distinct = new Set(votes.map(keyOf));
+    return (
+      block.rejoins.length <= this.charter.trustees.length &&
+      distinct.size + new Set(confirmed).size === votes.length + confirmed.length &&
+      votes.every((vote) => this.standingOf(vote) === "NEW") &&
+      confirmed.every((txId) => this.awaitsWordOf(block.proposer, txId)) &&
+      CLOCKS.every((clock) => marks[clock] < block.height)
+    );
+  }
+
+  #open(block: Block): Opened | null {
+    if (!this.#opened.has(block)) this.#opened.set(block, this.#verified(block));
+    return this.#opened.get(block) ?? null;
+  }
+
+  #verified(block: Block): Opened | null {
+    const { verify, recover, domain } = this.#deps;
+    const [read, charters] = [parsePayload(block.payload), this.#charters()];
+    // No padding, and no more work than an honest leader causes.
+    if (!read.ok || formatPayload(read.value).length !== block.payload.length) return null;
+    const { parts, evidence, charter, timeMs } = read.value;
+    if (parts.reduce((n, { part }) => n + part.votes.length, 0) > PAYLOAD_MAX.votes) return null;
+    const votes: VerifiedVote[] = [];
+    for (const { part } of parts) {
+      const [set, signed] = [charters.get(part.votes[0].epoch), votesOfPart(part)];
+      if (set === undefined || signed.length === 0) return null;
+      for (const one of signed) {
+        const vote = verifyVote(one, set, verify);
+        if (!vote.ok) return null;
+        votes.push(vote.value);
+      }
+    }
+    const offences = evidence.flatMap((one) => this.offenceOf(one, timeMs) ?? []);
+    const follows = charter === null || checkSuccessor(this.charter, charter, domain, recover).ok;
+    return follows && offences.length === evidence.length
+      ? { ...read.value, votes, offences }
+      : null;
+  }
+
+  /** Executes the next final block. The caller commits the store. */
+  execute(block: Block): Executed {
+    const [{ head }, { height, proposer }, opened] = [this, block, this.#open(block)];
+    assert(height === head.height + 1, "blocks are executed in order");
+    assert(opened !== null, "honest trustees have verified a final block");
+    const { timeMs, marks, charter } = opened;
+    this.#run = newRun(timeMs);
+    [head.height, head.hash] = [height, hashOf(block)];
+    head.said.set(proposer, { height, marks, charter: charter?.charter.fingerprint ?? null });
+    for (const [txId, votes] of Map.groupBy(opened.votes, ({ vote }) => vote.txId))
+      this.#decide(txId, votes, false);
+    for (const offence of opened.offences) this.#convict(offence);
+    for (const txId of opened.confirmed) this.#confirm(txId, proposer);
+    // First, so that a threshold that these votes have lost has no clock any more.
+    this.#save();
+    for (const clock of CLOCKS) this.#endClocks(clock);
+    if (charter !== null) this.#adopt(charter);
+    this.#save();
+    const changes = [...this.#touched.values()].flatMap(changesOf);
+    this.#touched.clear();
+    return { height, ...this.#run, changes: [...changes, ...this.#run.changes] };
+  }
+
+  #save(): void {
+    for (const [txId, stored] of this.#unsaved) {
+      this.#store.putTx(this.tx(txId), stored);
+      this.#txs.set(txId, this.tx(txId));
+    }
+    this.#unsaved.clear();
+  }
+
+  #put(txId: TxId, fields: Partial<Tx>): void {
+    const tx = this.tx(txId);
+    if (!this.#unsaved.has(txId)) this.#unsaved.set(txId, tx.snapshot.votes);
+    const before = this.#touched.get(txId)?.before ?? tx;
+    this.#touched.set(txId, { before, now: { ...tx, ...fields } });
+    const [{ opener = tx.opener }, { lone }] = [fields, this.head];
+    if (tx.opener !== null) lone.set(tx.opener, (lone.get(tx.opener) ?? 0) - 1);
+    if (opener !== null) lone.set(opener, (lone.get(opener) ?? 0) + 1);
+  }
+
+  #decide(txId: TxId, votes: readonly VerifiedVote[], deadlinePassed: boolean): void {
+    const [set, { verify }] = [this.#setOf(this.tx(txId).snapshot), this.#deps];
+    for (let [input, more] = [{ votes, nowMs: this.#run.timeMs, deadlinePassed }, true]; more; ) {
+      const bans = new Map<PeerId, EvidenceGrade>();
+      for (const [peerId, { grade }] of this.head.bans) bans.set(peerId, grade);
+      const decision = decide(this.tx(txId).snapshot, input, { set, bans, verify });
+      if (decision.writes !== null) this.#apply(decision.writes);
+      [input, more] = [{ ...input, votes: [] }, decision.more];
+    }
+    if (this.tx(txId).snapshot.record?.unanimous) this.#claim(txId);
+  }
+
+  #claim(txId: TxId): void {
+    const { snapshot } = this.tx(txId);
+    const decision = decideClaim(snapshot, this.#setOf(snapshot), this.#deps.verify);
+    if (decision.kind === "claim") this.#apply(decision.writes);
+  }
+
+  #apply(writes: TxWrites): void {
+    const { txId, status, newVotes } = writes;
+    const { snapshot: before, clocks, opener } = this.tx(txId);
+    const [votes, record] = [new Map(before.votes), writes.record ?? before.record];
+    for (const vote of newVotes) votes.set(vote.vote.nodeId, vote);
+    const [claim, decision] = [before.claim ?? claimOf(writes), before.decision ?? writes.decision];
+    const snapshot = { ...before, status, record, votes, claim, decision };
+    for (const ban of writes.bans) this.#ban(ban);
+    const { rules, trustees } = this.#setOf(snapshot);
+    const isLone = record?.deadlineAtMs === null;
+    const isAwaited = trustees.some((t) => !votes.has(t.nodeId) && !this.head.bans.has(t.peerId));
+    const isJudged = status === "ABORTED_BYZANTINE" || record?.absent !== null || !isAwaited;
+    const hasDeadline = !isLone && (status === "COLLECTING" || !isJudged);
+    const settles = () =>
+      before.status === status ? clocks.settle : this.#start("settle", rules.settleMs);
+    this.#put(txId, {
+      snapshot,
+      clocks: {
+        settle: status === "THRESHOLD_REACHED" ? settles() : null,
+        deadline: hasDeadline
+          ? (clocks.deadline ?? this.#start("deadline", rules.deadlineMs))
+          : null,
+        day: clocks.day ?? this.#start("day", LIMITS.loneTransactionMs),
+      },
+      opener: isLone && status === "COLLECTING" ? (opener ?? newVotes[0]?.peerId ?? null) : null,
+    });
+    for (const violation of writes.violations) this.#accuse(violation);
+  }
+
+  #start(clock: Clock, ms: number): number {
+    const { started } = this.#run;
+    started.set(clock, Math.max(ms, started.get(clock) ?? 0));
+    return this.head.height;
+  }
+
+  #accuse(violation: Violation): void {
+    const { txId, nodeId, type } = violation;
+    const { snapshot } = this.tx(txId);
+    const violations = new Map([...snapshot.violations].map(([id, types]) => [id, new Set(types)]));
+    if (nodeId !== null) addViolation(violations, nodeId, type);
+    this.#put(txId, { snapshot: { ...snapshot, violations } });
+    this.#store.putViolation(violation);
+    this.#run.changes.push({ kind: "violation", violation });
+  }
+
+  #ban(ban: BanEntry): void {
+    if (hasEnded(ban, { set: this.charter })) return;
+    if (!outweighs(ban.grade, this.head.bans.get(ban.peerId)?.grade)) return;
+    this.head.bans.set(ban.peerId, ban);
+    this.#run.changes.push({ kind: "ban", peerId: ban.peerId, ban });
+  }
+
+  /** An id knows its voters by name, and the name may have another key there. Then only the ban counts. */
+  #convict({ violation, ban }: StandaloneViolation): void {
+    const { txId, peerId } = violation;
+    if (this.#store.violationsOf(txId).some((one) => idOf(one) === idOf(violation))) return;
+    const nodeId = this.#setOf(this.tx(txId).snapshot).byPeerId.get(peerId)?.nodeId ?? null;
+    this.#accuse({ ...violation, nodeId });
+    this.#ban(ban);
+    this.#decide(txId, [], false);
+  }
+
+  #confirm(txId: TxId, proposer: PeerId): void {
+    const { byPeerId } = this.charter;
+    const seenBy = [...this.tx(txId).seenBy.filter((peer) => byPeerId.has(peer)), proposer];
+    this.#put(txId, { seenBy });
+    const { claim: value } = this.tx(txId).snapshot;
+    if (seenBy.length < this.witnesses || value === null) return;
+    this.#apply(statusWrites(txId, "CONFIRMED", { record: null, decision: null }));
+    this.#run.confirmed.push({ txId, value });
+  }
+
+  /**
+   * One of f + 1 proposers is honest. Its block holds every vote that it had heard when the clock ran
+   * out. So dissent that reached the honest trustees in time comes before the claim.
+   */
+  #endClocks(clock: Clock): void {
+    for (const txId of this.#store.running(clock, 0, this.agreedMark(clock), ENDED_MAX)) {
+      const { snapshot, clocks } = this.tx(txId);
+      if (clocks[clock] === null) continue;
+      this.#put(txId, { clocks: { ...clocks, [clock]: null } });
+      if (clock === "settle") this.#claim(txId);
+      else if (clock === "deadline") this.#decide(txId, [], true);
+      else this.#endDay(snapshot);
+    }
+  }
+
+  /** A lone id leaves, and may open again. One that has ended keeps all but its votes. */
+  #endDay(snapshot: TxSnapshot): void {
+    const { txId, status, violations } = snapshot;
+    const { opener, clocks } = this.tx(txId);
+    const isOver = status === "CONFIRMED" || status === "ABORTED_BYZANTINE";
+    if (opener !== null)
+      this.#put(txId, { snapshot: { ...emptySnapshot(txId), violations }, opener: null });
+    else if (isOver && clocks.deadline === null)
+      this.#put(txId, { snapshot: { ...snapshot, votes: new Map() } });
+    else
+      this.#put(txId, { clocks: { ...clocks, day: this.#start("day", LIMITS.loneTransactionMs) } });
+  }
+
+  /** Its trustees sign from the next block on. */
+  #adopt(signed: SignedCharter): void {
+    const { said, charters, bans } = this.head;
+    const hasSeen = this.charter.trustees.filter(
+      ({ peerId }) => said.get(peerId)?.charter === signed.charter.fingerprint,
+    );
+    if (hasSeen.length < this.witnesses) return;
+    charters.push(signed);
+    for (const [peerId, ban] of bans) if (hasEnded(ban, { set: this.charter })) bans.delete(peerId);
+    for (const peerId of said.keys()) if (!this.charter.byPeerId.has(peerId)) said.delete(peerId);
+    this.#run.changes.push({ kind: "config" });
+  }
+
+  marksOf(proposer: PeerId) {
+    return this.head.said.get(proposer)?.marks ?? NO_MARKS;
+  }
+
+  #charters(): ReadonlyMap<Epoch, Charter> {
+    return new Map(this.head.charters.map(({ charter }) => [charter.epoch, charter]));
+  }
+
+  #charterOf(epoch: number): Charter {
+    const held = this.head.charters[epoch - 1];
+    assert(held !== undefined, "the log has this charter");
+    return held.charter;
+  }
+
+  /** An id keeps the charter that it opened under. */
+  #setOf({ record }: TxSnapshot): Charter {
+    return record === null ? this.charter : this.#charterOf(record.epoch);
+  }
+}
+
+export const keyOf = ({ vote }: VerifiedVote) => `${vote.txId} ${vote.nodeId} ${vote.value}`;
+
+/** A view takes one status for an id and a revision. */
+function changesOf(touched: { before: Tx; now: Tx }): Change[] {
+  const [before, now] = [touched.before.snapshot, touched.now.snapshot];
+  const { txId, status, record, claim, decision } = now;
+  const changes: Change[] = [];
+  // A vote that is new in a block was verified there.
+  for (const [nodeId, vote] of now.votes)
+    if (!before.votes.has(nodeId))
+      changes.push({ kind: "vote", txId, vote, peerId: (vote as VerifiedVote).peerId });
+  if (now.votes.size < before.votes.size) changes.push({ kind: "archived", txId });
+  if (record !== null && record !== before.record) changes.push({ kind: "record", txId, record });
+  if (claim !== before.claim) changes.push({ kind: "claim", txId, value: claim });
+  if (decision !== before.decision) changes.push({ kind: "decision", txId, decision });
+  if (changes.length === 0 && status === before.status) return changes;
+  return [...changes, { kind: "status", txId, status, created: before.status === null }];
+}

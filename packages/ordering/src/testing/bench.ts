@@ -1,0 +1,125 @@
+import { type Block, hashOf } from "@quorate/consensus";
+import type { VerifiedVote } from "@quorate/core";
+import { nodeMetrics } from "@quorate/engine";
+import {
+  addressOf,
+  memoryLogger,
+  memoryMetrics,
+  nodeAt,
+  SimClock,
+  scratchFile,
+  simVerify,
+  simVoteSigner,
+  type TestCluster,
+  type TestClusterOptions,
+  testCluster,
+} from "@quorate/testkit";
+import { expect, onTestFinished } from "vitest";
+import { LogLedger } from "../log-ledger.ts";
+import { Mempool } from "../mempool.ts";
+import { formatPayload, type Payload, parsePayload } from "../payload.ts";
+import { StateStore } from "../state-store.ts";
+import { ReplicatedTally } from "../tally.ts";
+
+export const DOMAIN = { chainId: 31_337, contract: addressOf("11") };
+
+export function clusterOf(options: TestClusterOptions): TestCluster {
+  return { ...testCluster({ ...options, signerOf: simVoteSigner }), verify: simVerify };
+}
+
+/** Each trustee's tally, mempool and ledger. The test makes blocks final in consensus' place. */
+export async function openBench(cluster: TestCluster, clock = new SimClock()) {
+  const stores: StateStore[] = [];
+  const close = (): void => stores.splice(0).forEach((store) => store.db.close());
+  const directories = cluster.nodes.map(() => scratchFile("blocks"));
+  onTestFinished(close);
+  const open = async (index: number, state: StateStore) => {
+    const { peerId: self, signer } = nodeAt(cluster, index);
+    const shared = { ...cluster, self, clock, domain: DOMAIN };
+    const tally = new ReplicatedTally(cluster.set, state, shared);
+    const hooks = { onConflict: () => {}, onRefused: () => {}, onWork: () => {} };
+    const metrics = nodeMetrics(memoryMetrics());
+    const mempool = new Mempool({ ...shared, ...hooks, metrics, store: { tally, state } });
+    const ledger = await LogLedger.load({
+      ...shared,
+      store: { state, tally },
+      signer,
+      signerOf: simVoteSigner,
+      logger: memoryLogger(),
+      metrics: memoryMetrics(),
+      tell: (to, note) => void told.push({ from: index, to, note }),
+    });
+    return { self, state, tally, mempool, ledger };
+  };
+  const told: { from: number; to: string | null; note: object }[] = [];
+  for (const directory of directories) stores.push(new StateStore(directory));
+  for (const store of stores) store.db.begin();
+  const nodes = await Promise.all(stores.map((state, i) => open(i, state)));
+  const at = (index: number) => nodes[index] ?? expect.fail(`there is no node ${index}`);
+
+  /** @param edit what a lying proposer changes */
+  const propose = (index: number, edit: Partial<Payload> = {}): Block => {
+    const { self: proposer, tally, mempool } = at(index);
+    const own = parsePayload(mempool.payload());
+    const payload = own.ok ? formatPayload({ ...own.value, ...edit }) : expect.fail(own.error);
+    return {
+      height: tally.head.height + 1,
+      parent: tally.head.hash,
+      proposer,
+      rejoins: [],
+      payload,
+    };
+  };
+  const finalize = (block: Block): void => {
+    for (const { tally, mempool, ledger } of nodes) {
+      const own = structuredClone(block);
+      expect(tally.isValid(own, clock.nowMs())).toBe(true);
+      const executed = tally.execute(own);
+      ledger.apply(executed);
+      mempool.onExecuted(executed, false);
+      mempool.onView();
+      expect(tally.head.hash).toBe(hashOf(block));
+    }
+  };
+  return {
+    nodes,
+    at,
+    clock,
+    close,
+    propose,
+    finalize,
+    /** @param by default: all have heard them */
+    hear: (votes: readonly VerifiedVote[], by = [...nodes.keys()]): void => {
+      for (const index of by) for (const vote of votes) at(index).mempool.offer(vote);
+    },
+    /** Trustees lead in turn until none has work. @returns how many blocks that took */
+    run: (leaders = [...nodes.keys()]): number => {
+      let blocks = 0;
+      for (; leaders.some((index) => at(index).mempool.hasWork()); blocks++) {
+        expect(blocks).toBeLessThan(100);
+        finalize(propose(leaders[(at(0).tally.head.height + 1) % leaders.length] ?? 0));
+      }
+      return blocks;
+    },
+    /** It forgets all that is not in its files. */
+    restart: async (index: number): Promise<void> => {
+      const { state, tally, ledger } = at(index);
+      ledger.save();
+      state.putHead(tally.head);
+      nodes[index] = await open(index, state);
+    },
+    /** All trustees exchange cosignatures. */
+    certify: async (): Promise<void> => {
+      for (const { ledger } of nodes) ledger.save();
+      for (const { ledger } of nodes) await ledger.certify();
+      for (let next = told.shift(); next !== undefined; next = told.shift()) {
+        const [{ self: from }, { kind, note }] = [at(next.from), Object(next.note)];
+        for (const { self, ledger } of nodes)
+          if (self !== from && (next.to ?? self) === self)
+            await (kind === "checkpoint"
+              ? ledger.onCheckpoint(from, note)
+              : ledger.onCosignature(from, note));
+      }
+    },
+  };
+}

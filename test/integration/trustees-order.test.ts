@@ -1,0 +1,153 @@
+import { copyFileSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { createNodeClient } from "@quorate/api";
+import { freePort } from "@quorate/devkit";
+import {
+  appCommand,
+  type LocalNode,
+  startApp,
+  startCluster,
+  startLocalServers,
+} from "@quorate/localcluster";
+import { testClusterId } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { forksIn } from "../scenarios/lib/check/log-files.ts";
+import { newDirectory, quorate, soon, started } from "./world.ts";
+
+// Four nodes and Anvil, and nothing else.
+const directory = await newDirectory();
+const servers = await started(
+  startLocalServers({ directory: join(directory, "servers"), etcdMembers: 0 }),
+);
+const home = (name: string, ...file: string[]) => join(directory, "cluster", name, ...file);
+const cluster = await started(
+  startCluster({
+    servers,
+    directory: home(""),
+    clusterId: testClusterId("trustees-order"),
+    trustees: 4,
+    threshold: 3,
+    confirmations: 1,
+    rules: { settleMs: 100, deadlineMs: 600_000 },
+    placeOf: (name) => ({
+      settings: [{ consensus: { turnMs: 2_000, delivers: name !== "trustee-1" } }],
+    }),
+  }),
+);
+const [first, second, third, last] = cluster.nodes as [LocalNode, LocalNode, LocalNode, LocalNode];
+type Voter = Pick<LocalNode, "url" | "token">;
+const vote = (txId: string, nodes: readonly Voter[]) =>
+  Promise.all(nodes.map((node) => createNodeClient(node).vote(txId, "7")));
+const statusAt = async (node: Voter, txId: string) =>
+  (await createNodeClient(node).transaction(txId))?.status;
+const by = ({ configFile }: LocalNode, ...words: string[]) =>
+  quorate([...words, "--config", configFile]);
+
+test("the next trustee delivers what the first one does not, and any trustee gets a certificate", async () => {
+  await vote("a", cluster.nodes);
+  await soon(() => statusAt(first, "a")).toBe("CONFIRMED");
+  const [file, token] = [join(directory, "a.json"), home(last.name, "read.token")];
+  await quorate(["certificate", "a", "--node", last.url, "--token-file", token, "--out", file]);
+  expect(await by(last, "deliver", file)).toMatch(/^0 recorded .* 1 were there already/);
+});
+
+test("a trustee that has lost its disk catches up and rejoins, and knows its old vote", async () => {
+  await last.kill();
+  for (const file of ["blocks", "votes.journal"])
+    rmSync(home(last.name, file), { recursive: true });
+  await vote("b", [first, second, third]);
+  await last.start();
+  await expect(createNodeClient(last).vote("a", "8")).rejects.toMatchObject({
+    code: "ALREADY_VOTED",
+  });
+  expect(readFileSync(last.logFile, "utf8")).toContain("rejoins before it signs");
+  // Now the log needs it.
+  await third.kill();
+  await vote("c", [first, second, last]);
+  await soon(() => statusAt(last, "c")).toBe("CONFIRMED");
+});
+
+test("with two of four away the node says so, and after all were killed the waiting vote counts", async () => {
+  await second.kill();
+  const causes = async () =>
+    (await createNodeClient(first).problems()).problems.map(({ cause }) => cause).join();
+  await soon(causes).toContain(
+    "2 of 3 needed trustees are connected, and not trustee-2, trustee-3",
+  );
+  const voting = vote("d", [first, last]);
+  await Promise.all([first.kill(), last.kill()]);
+  await Promise.all(cluster.nodes.map((node) => node.start()));
+  await Promise.all([voting, vote("d", [second])]);
+  await soon(() => statusAt(third, "d")).toBe("CONFIRMED");
+});
+
+test("a newcomer is admitted by the usual commands, replays the log, and serves a ledger that passes", async () => {
+  const [port, apiPort] = [await freePort(), await freePort()];
+  const place = ["--address", `/ip4/127.0.0.1/tcp/${port}`, "--api-port", `${apiPort}`];
+  await quorate([
+    "trustee",
+    "create",
+    "frida",
+    "--out",
+    home("frida"),
+    "--like",
+    first.configFile,
+    ...place,
+  ]);
+  copyFileSync(home("charter.json"), home("frida", "charter.json"));
+  await by(first, "trustee", "add", home("frida", "card.json"));
+  const proposals = async (node: LocalNode) =>
+    JSON.parse(await by(node, "proposals", "--json")).proposals;
+  for (const [i, node] of [second, third].entries()) {
+    await soon(async () => (await proposals(node))[0]?.missing.length).toBe(3 - i);
+    await by(node, "approve", (await proposals(node))[0].fingerprint);
+  }
+  const configFile = home("frida", "node.json");
+  await started(
+    startApp({
+      program: appCommand("@quorate/node"),
+      name: "frida",
+      configFile,
+      logFile: home("frida.log"),
+    }),
+  );
+  const frida = {
+    url: `http://127.0.0.1:${apiPort}`,
+    token: readFileSync(home("frida", "vote.token"), "utf8").trim(),
+  };
+  await soon(async () => (await createNodeClient(frida).status()).ready, 60_000).toBe(true);
+  // Five need four, so the log needs the newcomer.
+  await last.stop();
+  await vote("e", [first, second, frida]);
+  await soon(() => statusAt(frida, "e")).toBe("CONFIRMED");
+  const audit = [
+    "audit",
+    frida.url,
+    "--charter",
+    home("charter.json"),
+    "--rpc",
+    servers.anvil.rpcUrl,
+    "--json",
+  ];
+  await soon(async () => JSON.parse(await quorate(audit))).toMatchObject({
+    verdict: "PASS",
+    ids: 5,
+    entries: { charter: 2 },
+  });
+  expect(
+    forksIn(
+      ["frida", ...cluster.nodes.map(({ name }) => name)].map((name) => home(name, "blocks")),
+    ),
+  ).toEqual([]);
+});
+
+test("a trustee that knows a later charter than its log starts, and says how little may fail", async () => {
+  rmSync(home(last.name, "blocks"), { recursive: true });
+  await last.start();
+  const client = createNodeClient(last);
+  expect(await client.status()).toMatchObject({ epoch: 2, faultBounds: { liveness: 1 } });
+  await third.stop();
+  await soon(async () => (await client.problems()).problems.map(({ cause }) => cause)).toContain(
+    "no node may fail: the log needs all 4",
+  );
+});
