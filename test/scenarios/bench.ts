@@ -1,9 +1,11 @@
 import { join } from "node:path";
 import { Argument, Command } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
 import { growth } from "./lib/bench/growth.ts";
 import { idle } from "./lib/bench/idle.ts";
+import { order } from "./lib/bench/order.ts";
 import type { BenchOptions, Figures, Part } from "./lib/bench/part.ts";
 import { rates } from "./lib/bench/rates.ts";
 import { saturation } from "./lib/bench/saturation.ts";
@@ -18,11 +20,9 @@ interface Options extends BenchOptions {
   readonly dir?: string;
 }
 
-const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth];
+const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth, order, catchUp];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
-/** A part has at most so many measurements, and as many warm-ups. */
-const ROWS_MAX = 6;
 
 async function run(parts: readonly Part[], options: Options): Promise<number> {
   const { verifyCpuMicros, cpus, model, node } = measureMachine();
@@ -37,13 +37,15 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     idle: null,
     start: null,
     growth: null,
+    order: null,
+    catchUp: null,
   };
-  const askedSeconds = ROWS_MAX * ((options.seconds ?? 0) + (options.warm ?? 0));
+  const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
   const scenarioOf = (part: Part): Scenario => ({
     name: part.name,
     summary: part.question,
     short: false,
-    minutesMax: MINUTES_MAX + Math.ceil(askedSeconds / 60),
+    minutesMax: MINUTES_MAX + Math.ceil(((part.rowsMax ?? 6) * askedSeconds) / 60),
     play: async (context) => {
       const answer = await part.measure(context, options);
       Object.assign(figures, answer.figures);
@@ -74,26 +76,36 @@ const program = new Command("bench")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40)",
+    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7)",
     wholeNumberFrom(3),
   )
   .option(
     "--rate <r>",
-    "transactions a second (default for rates: 20, 50, 100; growth: 50)",
+    "transactions a second (default for rates: 20, 50, 100; growth: 50; order: 20)",
     wholeNumberFrom(1),
   )
   .option(
     "--seconds <s>",
-    "length of one measurement (default: 15 to 30; growth: 40 / N)",
+    "length of one measurement (default: 15 to 30; growth: 40 / N; order: 8)",
     wholeNumberFrom(1),
   )
   .option(
     "--warm <s>",
-    "seconds before it that do not count (default: 15 to 90)",
+    "seconds before it that do not count (default: 15 to 90; order: 8)",
     wholeNumberFrom(0),
   )
-  .option("--batch <n>", "saturation: votes in one request, up to 256", wholeNumberFrom(1), 128)
-  .option("--in-flight <n>", "saturation: open requests at each node", wholeNumberFrom(1), 4)
+  .option(
+    "--batch <n>",
+    "saturation, order, catch-up: votes in one request, up to 256",
+    wholeNumberFrom(1),
+    128,
+  )
+  .option(
+    "--in-flight <n>",
+    "saturation, order, catch-up: open requests at each node",
+    wholeNumberFrom(1),
+    4,
+  )
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
   .option("--json", "one JSON document on standard output; a part that did not run is null")

@@ -11,6 +11,7 @@ const VALUE = "7";
 
 /** A node's requests. The agent's own queue would still send them after the end of a measurement. */
 interface Target {
+  readonly name: string;
   readonly options: RequestOptions;
   /** Sent or waiting. */
   open: number;
@@ -34,15 +35,16 @@ export class Driver {
   readonly #agent = keepAliveAgent();
   readonly #targets: readonly Target[];
   readonly #prefix: string;
+  readonly #abandoned = new Set<string>();
   #stopped = false;
 
   constructor(nodes: readonly Ballot[], prefix: string) {
     this.#prefix = prefix;
-    this.#targets = nodes.map(({ url, token }) => {
+    this.#targets = nodes.map(({ name, url, token }) => {
       const { hostname: host, port } = new URL(url);
       const headers = { "content-type": "application/json", authorization: `Bearer ${token}` };
       const options = { host, port, headers, method: "POST", agent: this.#agent };
-      return { options, open: 0, waiting: [] };
+      return { name, options, open: 0, waiting: [] };
     });
   }
 
@@ -52,6 +54,15 @@ export class Driver {
     const lane = async (): Promise<void> => {
       while (!this.#stopped && performance.now() < endMs)
         await this.#offer(batch, performance.now());
+    };
+    await Promise.all(Array.from({ length: lanes }, lane));
+  }
+
+  /** The same loop, for so many transactions. */
+  async fill(count: number, batch: number, lanes: number): Promise<void> {
+    const lane = async (): Promise<void> => {
+      while (!this.#stopped && this.timings.size < count)
+        await this.#offer(Math.min(batch, count - this.timings.size), performance.now());
     };
     await Promise.all(Array.from({ length: lanes }, lane));
   }
@@ -73,6 +84,11 @@ export class Driver {
     if (timing === undefined) return;
     timing.decidedMs ??= performance.now();
     timing.onDecided();
+  }
+
+  /** Sends no more votes to this node. */
+  abandon(name: string): void {
+    this.#abandoned.add(name);
   }
 
   /** Gives up what is open. A loop that waits for a decision then never resolves. */
@@ -99,7 +115,7 @@ export class Driver {
 
   /** Hands votes to a node until it has taken or refused each. The same vote twice counts once. */
   async #cast(node: Target, votes: readonly string[]): Promise<void> {
-    for (let open = votes; !this.#stopped; ) {
+    for (let open = votes; !this.#stopped && !this.#abandoned.has(node.name); ) {
       if (node.open++ >= CONNECTIONS_MAX) await new Promise<void>((go) => node.waiting.push(go));
       if (this.#stopped) return;
       const answer = await (open.length === 1

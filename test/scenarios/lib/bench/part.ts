@@ -13,7 +13,7 @@ export interface BenchOptions {
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
 export type Figures = Record<
-  "commitPath" | "saturation" | "rates" | "idle" | "start" | "growth",
+  "commitPath" | "saturation" | "rates" | "idle" | "start" | "growth" | "order" | "catchUp",
   object | null
 >;
 
@@ -21,6 +21,8 @@ export type Figures = Record<
 export interface Part {
   readonly name: string;
   readonly question: string;
+  /** It has at most so many measurements, and as many warm-ups. Default 6. */
+  readonly rowsMax?: number;
   measure(
     context: ScenarioContext,
     options: BenchOptions,

@@ -1,7 +1,7 @@
 import { copyFileSync, existsSync, mkdirSync, rmSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Cluster, preloading } from "../cluster/cluster.ts";
+import { type Cluster, preloading, trusteesUpTo } from "../cluster/cluster.ts";
 import { samplesOf } from "../cluster/metrics.ts";
 import { quantile } from "../load/quantile.ts";
 import { sampleYardstick } from "../machine.ts";
@@ -9,7 +9,9 @@ import type { ScenarioContext } from "../scenario.ts";
 import { within } from "../within.ts";
 import { watchDecisions } from "./decisions.ts";
 import { Driver } from "./driver.ts";
+import { followDecisions } from "./node-events.ts";
 import { type BenchOptions, thresholdOf } from "./part.ts";
+import { delayedPlaces } from "./relay.ts";
 import { cpuMsOf, sum } from "./usage.ts";
 
 /** What is still open so long after the last offer counts as undecided. */
@@ -18,21 +20,43 @@ const PROFILER_MS_MAX = 20_000;
 
 export type Run = Awaited<ReturnType<Rig["run"]>>;
 
+/** For a comparison of the sources of order. Decisions are then taken from the first node, and not from etcd. */
+export interface Layout {
+  /** With 0 the trustees order the votes. */
+  readonly etcdMembers: 0 | 3;
+  /** Each way, on all links of a node to its peers and to etcd. */
+  readonly delayMs: number;
+}
+
 /** A cluster of the product's own programs, without a submitter, and the instruments around it. */
 export class Rig {
   readonly cluster: Cluster;
   readonly #context: ScenarioContext;
   readonly #profileDirectory: string | undefined;
+  readonly #asksNode: boolean;
   #runs = 0;
 
-  private constructor(context: ScenarioContext, cluster: Cluster, { profile }: BenchOptions) {
+  private constructor(
+    context: ScenarioContext,
+    cluster: Cluster,
+    { profile }: BenchOptions,
+    asksNode: boolean,
+  ) {
     this.#context = context;
     this.cluster = cluster;
     this.#profileDirectory = profile;
+    this.#asksNode = asksNode;
   }
 
-  static async start(context: ScenarioContext, nodes: number, options: BenchOptions): Promise<Rig> {
-    await context.servers({ etcdMembers: 1 });
+  static async start(
+    context: ScenarioContext,
+    nodes: number,
+    options: BenchOptions,
+    layout?: Layout,
+  ): Promise<Rig> {
+    const { etcdMembers = 1, delayMs = 0 } = layout ?? {};
+    const servers = await context.servers({ etcdMembers });
+    const places = delayMs === 0 ? [] : await delayedPlaces(context, servers, { nodes, delayMs });
     context.say(`starting ${nodes} nodes`);
     const env = preloading(join(import.meta.dirname, "preload-profile.ts"), {
       BENCH_PROFILE_FILE: join(context.directory, "profile"),
@@ -43,18 +67,21 @@ export class Rig {
       submitters: 0,
       // A slow decision must show as slow, and not as an abort.
       protocol: { deadlineMs: 600_000 },
-      nodeSettings: { log: { level: "error" } },
+      nodeSettings: { log: { level: "error" }, consensus: { delivers: false } },
       stepsDirectory: null,
-      placeOf: (name) => (options.profile !== undefined && name === "trustee-1" ? { env } : {}),
+      placeOf: (name) => ({
+        ...places[trusteesUpTo(nodes).indexOf(name)],
+        ...(options.profile !== undefined && name === "trustee-1" ? { env } : {}),
+      }),
     });
-    return new Rig(context, cluster, options);
+    return new Rig(context, cluster, options, layout !== undefined);
   }
 
   /** Offers a load for some seconds, and measures until all of it is answered and decided, or late. */
   async run(seconds: number, load: (driver: Driver) => Promise<void>) {
-    const { nodes, places } = this.cluster;
+    const nodes = this.cluster.nodes.filter(({ running }) => running);
     const driver = new Driver(nodes, `run${++this.#runs}`);
-    const endWatch = await watchDecisions(places, (txId) => driver.decided(txId));
+    const endWatch = await this.#watch((txId) => driver.decided(txId));
     const framesBefore = await this.#frames();
     const before = this.#clocks();
     const endYardstick = sampleYardstick();
@@ -76,10 +103,13 @@ export class Rig {
     const undecided = timings.filter(({ decidedMs }) => decidedMs === null).length;
     // An undecided transaction counts with the time that it has waited.
     const latenciesMs = timings.map(({ dueMs, decidedMs }) => (decidedMs ?? after.wallMs) - dueMs);
+    const endsMs = timings.map(({ decidedMs }) => decidedMs ?? after.wallMs).sort((a, b) => a - b);
+    const pausesMs = endsMs.map((endMs, i) => endMs - (endsMs[i - 1] ?? endMs));
     return {
       decidedPerSecond: (1_000 * (timings.length - undecided)) / spent("wallMs"),
       p50Ms: quantile(latenciesMs, 0.5),
       p99Ms: quantile(latenciesMs, 0.99),
+      longestPauseMs: quantile(pausesMs, 1),
       undecided,
       verifyMicros,
       retried: driver.votes.retried,
@@ -118,12 +148,19 @@ export class Rig {
     return await Promise.all(deaths.map(async (app) => `${app.name} died: ${await app.logTail()}`));
   }
 
+  #watch(onDecided: (txId: string) => void): Promise<() => void> {
+    const [first] = this.cluster.nodes;
+    if (this.#asksNode && first !== undefined) return followDecisions(first, onDecided);
+    return watchDecisions(this.cluster.places, onDecided);
+  }
+
   #clocks() {
+    const { servers } = this.cluster;
     const { user, system } = process.cpuUsage();
     return {
       wallMs: performance.now(),
       nodesMs: sum(this.cluster.nodes.map(cpuMsOf)),
-      etcdMs: sum(this.cluster.servers.etcd.members.map(cpuMsOf)),
+      etcdMs: servers.order === "etcd" ? sum(servers.etcd.members.map(cpuMsOf)) : 0,
       driverMs: (user + system) / 1_000,
     };
   }

@@ -1,0 +1,52 @@
+import { once } from "node:events";
+import { connect, createServer, type Socket } from "node:net";
+import { freePort } from "@quorate/devkit";
+import type { AppPlace, LocalServers } from "@quorate/localcluster";
+import type { ScenarioContext } from "../scenario.ts";
+
+// The kernel has no netem. These relays run in the bench's process, so their CPU counts as the driver's.
+
+const HOST = "127.0.0.1";
+
+/** Puts a relay in front of each node's peers' port, and of each etcd member. HTTP to a node, and links within etcd, stay direct. */
+export async function delayedPlaces(
+  context: ScenarioContext,
+  servers: LocalServers,
+  { nodes, delayMs }: { readonly nodes: number; readonly delayMs: number },
+): Promise<readonly AppPlace[]> {
+  const relayTo = async (target: number): Promise<number> => {
+    const [port, sockets] = [await freePort(), new Set<Socket>()];
+    const server = createServer({ noDelay: true }, (near) => {
+      const far = connect({ host: HOST, port: target, noDelay: true });
+      forward(near, far, delayMs);
+      forward(far, near, delayMs);
+      sockets.add(near.on("close", () => sockets.delete(near)));
+    });
+    await once(server.listen(port, HOST), "listening");
+    context.atEnd(async () => {
+      server.close();
+      for (const socket of sockets) socket.destroy();
+    });
+    return port;
+  };
+  const hosts: string[] = [];
+  for (const url of servers.order === "etcd" ? servers.etcd.endpoints : [])
+    hosts.push(`http://${HOST}:${await relayTo(Number(new URL(url).port))}`);
+  const places: AppPlace[] = [];
+  while (places.length < nodes) {
+    const [own, api] = [await freePort(), { host: HOST, port: await freePort() }];
+    const [listen, reachable] = [
+      `/ip4/${HOST}/tcp/${own}`,
+      `/ip4/${HOST}/tcp/${await relayTo(own)}`,
+    ];
+    const settings = hosts.length === 0 ? [] : [{ etcd: { hosts } }];
+    places.push({ addresses: { listen, reachable, api }, settings });
+  }
+  return places;
+}
+
+/** Timers of one length fire in order. The end of a connection is late too. */
+function forward(from: Socket, to: Socket, delayMs: number): void {
+  from.on("data", (chunk) => setTimeout(() => to.write(chunk), delayMs));
+  from.on("error", () => {}).on("close", () => setTimeout(() => to.destroySoon(), delayMs));
+}
