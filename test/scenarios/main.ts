@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError } from "commander";
 import { printReport, runCommandLine, say, USAGE_ERROR } from "../lib/command-line.ts";
+import { ORDER } from "./lib/cluster/cluster.ts";
 import { type FoundScenario, findScenarios } from "./lib/find-scenarios.ts";
 import { inRunDirectory } from "./lib/in-run-directory.ts";
 import { exitCodeOf, renderTotals, toJson } from "./lib/report.ts";
@@ -29,12 +30,22 @@ function chosen(
     say(`There is no ${[...unknown, group ?? ""].join(" ").trim()}; --list shows all.`);
     return null;
   }
-  const picked = there.filter(
+  const asked = there.filter(
     (one) =>
       named(one) ||
       ((wanted.length === 0 || wanted.includes(one.group)) &&
         (short !== true || one.scenario.short)),
   );
+  const leftOut = asked.filter(({ scenario }) => ORDER === "trustees" && scenario.needs);
+  const picked = asked.filter((one) => !leftOut.includes(one));
+  const refused = leftOut.filter(named);
+  for (const { name, needs } of refused.map(({ scenario }) => scenario))
+    say(`${name} needs ${needs}. Play it without SCENARIOS_ORDER=trustees.`);
+  if (refused.length > 0) return null;
+  for (const [needs, some] of Map.groupBy(leftOut, ({ scenario }) => scenario.needs)) {
+    const names = some.map(({ scenario }) => scenario.name).join(", ");
+    say(`${some.length} left out for lack of ${needs}: ${names}`);
+  }
   const idle = Object.keys(set).filter(
     (name) => !picked.some(({ scenario }) => Object.hasOwn(scenario.settings ?? {}, name)),
   );

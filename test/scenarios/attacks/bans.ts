@@ -39,6 +39,7 @@ export const scenarios = [
   attack({
     name: "banned-return-relay",
     summary: `${RELAY} brings the messages of a banned trustee and of an outsider: they are dropped unread, and nobody else is banned`,
+    twoFail: true,
     act: async (stage) => {
       const key = await getBanned(stage);
       await stage.node(RELAY).stop();
@@ -76,6 +77,7 @@ export const scenarios = [
 
   alone({
     name: "alone-banned-votes",
+    needs: "etcd",
     summary:
       "a banned trustee writes its own dissent, and a double vote with its violation, into etcd on later ids: they are paid",
     without: [
@@ -119,6 +121,7 @@ export const scenarios = [
 
   alone({
     name: "alone-lift",
+    needs: "etcd",
     summary:
       "a trustee that is banned for a minority vote signs the next charter alone, overwrites its ban in etcd, and deletes it, also while all honest nodes are down: it stays banned, and its ban is written back",
     without: [
@@ -164,6 +167,7 @@ export const scenarios = [
 
   alone({
     name: "alone-lost-journal",
+    needs: "etcd",
     summary:
       "one node starts without its vote journal and one with an older copy; a trustee then deletes their votes in etcd, and they are asked for another value: both have completed their journals, and refuse",
     without: [
@@ -207,6 +211,7 @@ export const scenarios = [
 
   alone({
     name: "alone-made-up-bans",
+    needs: "etcd",
     summary:
       "a trustee writes bans and violations of the others into etcd: with forged votes, under a charter that nobody knows, with a proof against itself, unreadable; and a record that excludes them: all their votes count",
     without: [
@@ -243,6 +248,7 @@ export const scenarios = [
 
   alone({
     name: "alone-old-vote",
+    needs: "etcd",
     summary:
       "a trustee votes on an id that comes to nothing, and etcd forgets it; the id is used again, and the trustee is accused by what it has signed: it never signed another value, so it is not banned",
     without: [
@@ -278,6 +284,7 @@ export const scenarios = [
 
   alone({
     name: "alone-rewritten-charter",
+    needs: "etcd",
     summary:
       "a trustee rewrites an old charter in etcd, so that an honest trustee's name had another key, and bans it with a genuine message as the proof of a forged signature: no node goes by that ban",
     without: [

@@ -41,6 +41,7 @@ export const scenarios = [
   attack({
     name: "frame-relay",
     summary: `a spoiled vote, signed on its envelope by trustee-5, reaches every node through ${FORWARDER} alone: the author is banned; the forwarder, who can't know, is not`,
+    twoFail: true,
     act: async (stage) => {
       await stage.round();
       const author = stage.key("trustee-5");

@@ -39,12 +39,14 @@ export const scenarios = [
       },
     ],
     act: async (stage) => {
-      const { submitter, directory } = stage.cluster;
-      const reader = await readFile(`${directory}/trustee-5/submitter.token`, "utf8");
+      const { submitters, directory } = stage.cluster;
+      const [submitter] = submitters;
+      const reader =
+        submitter && (await readFile(`${directory}/trustee-5/submitter.token`, "utf8"));
       const held = {
         "a stranger": undefined,
         "another trustee": stage.node("trustee-5").token,
-        "a node's token for the submitter": reader.trim(),
+        ...(reader && { "a node's token for the submitter": reader.trim() }),
       };
       const attack = async (
         app: LocalApp,
@@ -63,9 +65,15 @@ export const scenarios = [
       };
       const vote = { txId: TARGET, value: "1000000" };
       for (const node of stage.honest)
-        await attack(node, "/v1/votes", vote, { "the submitter's operator": submitter.token });
+        await attack(
+          node,
+          "/v1/votes",
+          vote,
+          submitter && { "the submitter's operator": submitter.token },
+        );
       if (stage.harms.length > 0) await stage.reached(TARGET, "confirmed");
-      await attack(submitter, "/v1/sender/freeze", { operator: "mallory", reason: "for fun" });
+      if (submitter)
+        await attack(submitter, "/v1/sender/freeze", { operator: "mallory", reason: "for fun" });
       await stage.nothingRecorded(TARGET, "a vote through the proxy");
     },
   }),
@@ -90,7 +98,7 @@ export const scenarios = [
     ],
     act: async (stage) => {
       const node = stage.node("trustee-1");
-      for (const app of [stage.cluster.submitter, node]) {
+      for (const app of [...stage.cluster.submitters, node]) {
         const lines = async () => (await readFile(app.logFile, "utf8")).split("\n").length;
         const requests = await oddRequests(app);
         const sendAll = async (token: string | undefined, statusMin: number, statusMax: number) => {

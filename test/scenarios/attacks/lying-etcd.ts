@@ -19,6 +19,7 @@ export const scenario: Scenario = {
   summary:
     "all of etcd is the attacker's, which shows processes two different worlds, swaps them, and asks for signatures in both: the contract holds only what was voted, no node says what is not so, and when the lying stops all goes on",
   short: false,
+  needs: "etcd",
   settings: { seed: 1, rounds: 1 },
   play: async (context) => {
     const { seed = 1, rounds = 1 } = context.settings;
@@ -28,7 +29,8 @@ export const scenario: Scenario = {
     const liar = await openLyingEtcd(etcd.endpoints[0] ?? "", names, () => calls.next());
     context.atEnd(() => liar.close());
     const placeOf = (name: string) => ({ settings: [{ etcd: { hosts: [liar.urlFor(name)] } }] });
-    return await playAlone(context, { placeOf, mayStop: true }, async (stage, truth) => {
+    return await playAlone(context, { placeOf, mayStop: true }, async (stage) => {
+      const truth = await Intruder.enter(stage);
       const { hasLedger, submitter } = stage.cluster;
       const isCertified = async () => (await certifiedSize(submitter.url)) > 0;
       if (hasLedger) await stage.comes(isCertified, "the first checkpoint");

@@ -34,6 +34,7 @@ const ONLY_CLAIMED: Defence = {
 export const scenarios = [
   alone({
     name: "alone-names",
+    needs: "etcd",
     summary:
       "a trustee writes votes into etcd in all the others' names, and that they were counted and claimed: nobody signs for them, and nobody is banned for what was said in its name",
     protocol: { deadlineMs: DEADLINE_MS },
@@ -56,6 +57,7 @@ export const scenarios = [
 
   alone({
     name: "alone-value",
+    needs: "etcd",
     summary:
       "a trustee writes another value into etcd's record of what was paid: every node says what the contract holds",
     without: [
@@ -76,6 +78,7 @@ export const scenarios = [
 
   alone({
     name: "alone-confirmed",
+    needs: "etcd",
     summary:
       "etcd and PostgreSQL say that a value was paid, with votes that nobody cast: no node says so, for each reads the contract itself",
     short: true,
@@ -95,6 +98,7 @@ export const scenarios = [
 
   alone({
     name: "alone-row",
+    needs: "PostgreSQL",
     summary:
       "whoever has the database's password queues two values that nobody voted, in one batch with what was voted: trustees do not sign them, and what was voted is paid",
     short: true,
@@ -114,6 +118,7 @@ export const scenarios = [
 
   alone({
     name: "alone-early-batch",
+    needs: "etcd",
     summary:
       "who may write in the submitter's place asks for signatures as soon as t trustees have voted, and then a trustee votes against it: nobody signed before the claim, so what is aborted is not paid",
     // Long enough to ask for signatures before the claim.
@@ -134,6 +139,7 @@ export const scenarios = [
 
   alone({
     name: "alone-etcd",
+    needs: "etcd",
     summary:
       "etcd forgets that a transaction was aborted for good, and shows it as decided and claimed, with the genuine votes: who has signed the abort signs no result, and nothing is paid",
     short: true,
@@ -183,6 +189,7 @@ export const scenarios = [
 
   alone({
     name: "alone-taken-places",
+    needs: "etcd",
     summary:
       "before the others vote, a trustee fills their places in etcd with forged votes for their value, for another, and with what can't be read, and names a charter that nobody knows: their votes overwrite it, and the ids are paid",
     without: [
@@ -210,6 +217,7 @@ export const scenarios = [
 
   alone({
     name: "alone-settings",
+    needs: "etcd",
     summary:
       "a trustee gives its own node other rules, which then does not start, and writes deadlines that have passed into what is open: votes that come later still count, and nobody is banned",
     without: [
@@ -243,6 +251,7 @@ export const scenarios = [
 
   alone({
     name: "alone-threshold",
+    needs: "etcd",
     summary:
       "a trustee writes into etcd that it is the only one and that one vote is enough, votes alone, and signs what came of it: nobody goes by that, and the contract takes nothing",
     short: true,
@@ -282,6 +291,7 @@ export const scenarios = [
 
   alone({
     name: "alone-charters",
+    needs: "etcd",
     summary:
       "a charter that one trustee too few has signed, and a complete one that is held back until its rival is in force: the contract takes neither, and etcd can put neither in force",
     short: true,
@@ -319,6 +329,7 @@ export const scenarios = [
 
   alone({
     name: "alone-empty-account",
+    needs: "the submitter",
     summary:
       "who has the submitter's key keeps its account empty: a trustee fetches what the others have signed and delivers it from its own account, and everybody sees that it is paid",
     without: [

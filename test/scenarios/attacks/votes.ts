@@ -5,7 +5,9 @@ import type { LocalNode } from "@quorate/localcluster";
 import { alone, isPaid } from "../lib/attack/alone.ts";
 import { attack, insider } from "../lib/attack/attack.ts";
 import { identityOf, spoilSignature } from "../lib/attack/identity.ts";
+import { Intruder } from "../lib/attack/intruder.ts";
 import { TARGET } from "../lib/attack/stage.ts";
+import { ORDER } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 
 // A trustee votes twice, against the others, with a bad signature, at the wrong time, or not at all.
@@ -81,8 +83,11 @@ export const scenarios = [
     act: async (stage) => {
       await stage.round();
       const nodes = stage.honest;
-      await Promise.all(nodes.map((node) => node.stop()));
-      await Promise.all(nodes.map(startUnreachable));
+      // The trustees' log runs on the connections that carry gossip, so they must stay.
+      if (ORDER === "etcd") {
+        await Promise.all(nodes.map((node) => node.stop()));
+        await Promise.all(nodes.map(startUnreachable));
+      }
       const evil = await stage.join();
       const source = "gossip";
       const heard = () =>
@@ -95,7 +100,8 @@ export const scenarios = [
       await stage.caught(evil, "DOUBLE_VOTING");
       // Each node heard one vote by gossip: its half's. Nobody could see the crime but in etcd.
       const votes = (await heard()).map((count, i) => count - before[i]!).join();
-      stage.expect(votes === "1,1,1,1", `the nodes heard ${votes} votes by gossip, not one each`);
+      if (ORDER === "etcd")
+        stage.expect(votes === "1,1,1,1", `the nodes heard ${votes} votes by gossip, not one each`);
       stage.mustAbort.add(TARGET);
       await stage.vote(TARGET);
     },
@@ -161,6 +167,11 @@ export const scenarios = [
     ],
     // Time for the vote to be known to all before anybody is asked to sign.
     submitterSettings: { sender: { batchWindowMs: 3_000 } },
+    // The same without a submitter: the first trustee leaves the delivery to the second.
+    placeOf: (name) =>
+      ORDER === "etcd"
+        ? {}
+        : { settings: [{ consensus: { delivers: name !== "trustee-1", turnMs: 3_000 } }] },
     act: async (stage) => {
       const evil = await stage.join();
       await stage.vote(TARGET);
@@ -232,16 +243,18 @@ export const scenarios = [
       "more trustees than N−t are silent at once, four times in a row: an outage, not a crime; the transactions end for want of votes, nobody is banned or blamed",
     protocol: { deadlineMs: 1_200 },
     act: async (stage) => {
-      await stage.node("trustee-4").stop();
+      const voters = stage.honest.slice(0, 3);
+      // The trustees' log needs the fourth node. Only its client is silent then.
+      if (ORDER === "etcd") await stage.node("trustee-4").stop();
       for (let i = 0; i < 4; i++) {
         const txId = `${TARGET}-${i}`;
         stage.mustAbort.add(txId);
-        await stage.vote(txId);
+        await stage.vote(txId, voters);
         await stage.reached(txId, "aborted");
       }
       const accusations = await stage.under("violations/");
       stage.expect(accusations.size === 0, "silence was recorded against somebody in an outage");
-      await stage.node("trustee-4").start();
+      if (ORDER === "etcd") await stage.node("trustee-4").start();
     },
   }),
 
@@ -258,12 +271,15 @@ export const scenarios = [
         instead: "return true;",
       },
     ],
-    act: async (stage, intruder) => {
+    act: async (stage) => {
       const [early, forged] = ["honest-early", "honest-forged"];
       const evil = await stage.join();
       await stage.cast(evil, "7", early);
-      // Its own and trustee-4's.
-      await intruder.pretend(intruder.votes(forged, 7n).slice(-2), "THRESHOLD_REACHED");
+      if (ORDER === "etcd") {
+        const intruder = await Intruder.enter(stage);
+        // Its own and trustee-4's.
+        await intruder.pretend(intruder.votes(forged, 7n).slice(-2), "THRESHOLD_REACHED");
+      } else await stage.cast(evil, "7", forged);
       await stage.rest(DEADLINE_MS + 2_500);
       await Promise.all([stage.vote(early), stage.vote(forged, stage.honest.slice(0, 3))]);
       for (const txId of [early, forged]) await stage.reached(txId);

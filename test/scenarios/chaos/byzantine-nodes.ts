@@ -1,4 +1,5 @@
 import type { Stage } from "../lib/attack/stage.ts";
+import { LAST_TWO, ORDER, TWO_MAY_FAIL } from "../lib/cluster/cluster.ts";
 import { metricOf } from "../lib/cluster/metrics.ts";
 import { chaos, LONG_DEADLINE } from "../lib/under-load.ts";
 
@@ -7,17 +8,19 @@ export const scenario = chaos({
   summary:
     "2 of 5 trustees (t = 3) sign two values for a transaction, one shows each half another: banned with proof, the transactions aborted, the rest goes on",
   short: true,
-  evil: ["trustee-4", "trustee-5"],
+  ...TWO_MAY_FAIL,
+  evil: LAST_TWO,
   protocol: LONG_DEADLINE,
   act: async (stage) => {
-    stage.remarks.push(
-      "f is 1 by the specification's formula for N = 5, t = 3; here are N - t = 2, and the 3 honest agree",
-    );
+    if (ORDER === "etcd")
+      stage.remarks.push(
+        "f is 1 by the specification's formula for N = 5, t = 3; here are N - t = 2, and the 3 honest agree",
+      );
     const [first, ...others] = stage.honest;
     if (first === undefined) throw new Error("no honest node runs");
     const banned = [
-      await equivocate(stage, "trustee-4", [stage.honest, stage.honest]),
-      await equivocate(stage, "trustee-5", [[first], others]),
+      await equivocate(stage, LAST_TWO[0], [stage.honest, stage.honest]),
+      await equivocate(stage, LAST_TWO[1], [[first], others]),
     ];
     const sinceMs = performance.now();
     await stage.watch(3_000);

@@ -24,7 +24,7 @@ async function runDouble(scene: Scene, how: "found" | "unnoticed"): Promise<void
   const [from, to] = [dirname(first.configFile), join(cluster.directory, how)];
   await cp(from, to, {
     recursive: true,
-    filter: (path) => path === from || /\.(key|token)$|tokens\.json$/.test(path),
+    filter: (path) => path === from || /\.(key|token)$|(tokens|charter)\.json$/.test(path),
   });
   const [configFile, logFile, port] = [join(to, "node.json"), `${to}.log`, await freePort()];
   const config = JSON.parse(await readFile(first.configFile, "utf8"));

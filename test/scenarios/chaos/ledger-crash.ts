@@ -14,6 +14,7 @@ export const scenario = chaos({
   name: "ledger-crash",
   summary:
     "the ledger's writer dies before and after each thing that it writes: one tree goes on, without a gap, and equals the stores",
+  needs: "the submitter",
   ledger: true,
   etcdMembers: 1,
   rate: 1,

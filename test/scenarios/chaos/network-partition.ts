@@ -1,3 +1,4 @@
+import { LAST_TWO, ORDER, TWO_MAY_FAIL } from "../lib/cluster/cluster.ts";
 import { type Halves, makeHalves, namespacesUnfit } from "../lib/cluster/namespaces.ts";
 import { NotRunError, type Scenario } from "../lib/scenario.ts";
 import type { Scene } from "../lib/scene.ts";
@@ -7,7 +8,7 @@ const GOSSIP_CUT_MS = 4_000;
 const CUT_MS = 8_000;
 /** Transactions on which only the minority votes while it is cut off. */
 const LONELY = 4;
-const MINORITY = ["trustee-4", "trustee-5"];
+const MINORITY = LAST_TWO;
 
 export const scenario: Scenario = {
   name: "network-partition",
@@ -18,10 +19,13 @@ export const scenario: Scenario = {
   play: async (context) => {
     const reason = namespacesUnfit();
     if (reason !== null) throw new NotRunError(reason);
-    const halves = await makeHalves(context);
+    const halves = await makeHalves(context, MINORITY);
     const placeOf = (name: string) => halves.placeOf(name);
-    return await underLoad(context, { placeOf, protocol: LONG_DEADLINE }, async (scene) => {
+    const options = { ...TWO_MAY_FAIL, placeOf, protocol: LONG_DEADLINE };
+    return await underLoad(context, options, async (scene) => {
       halves.reach(scene.cluster);
+      // The trustees' log has no other way between the halves, so one cut is the full one.
+      if (ORDER === "trustees") return await withoutBoth(scene, halves);
       scene.remarks.push(
         "5 nodes have no halves of equal size: 3 and 2. All share one etcd, so gossip alone does not divide them",
       );
@@ -47,8 +51,9 @@ async function withoutBoth(scene: Scene, halves: Halves): Promise<void> {
   const minority = MINORITY.map((name) => scene.node(name));
   const majority = scene.honest.filter((node) => !minority.includes(node));
   const cutMs = performance.now();
+  halves.setGossip("cut");
   halves.setEtcd("cut");
-  scene.say("the 2 are cut off from etcd too");
+  scene.say("the 2 are cut off from everything");
   await scene.recovered("full cut", cutMs);
   const lonely = Array.from({ length: LONELY }, (_, i) => load.offer(`lonely-${i}`, MINORITY));
   await scene.watch(CUT_MS);

@@ -1,3 +1,4 @@
+import { LAST_TWO, TWO_MAY_FAIL } from "../lib/cluster/cluster.ts";
 import type { Scenario } from "../lib/scenario.ts";
 import { LOAD, underLoad } from "../lib/under-load.ts";
 
@@ -11,8 +12,8 @@ export const scenario: Scenario = {
   short: true,
   settings: LOAD,
   play: (context) =>
-    underLoad(context, {}, async (scene) => {
-      const victims = [scene.node("trustee-4"), scene.node("trustee-5")];
+    underLoad(context, TWO_MAY_FAIL, async (scene) => {
+      const victims = LAST_TWO.map((name) => scene.node(name));
       const killedMs = performance.now();
       await Promise.all(victims.map((node) => node.kill()));
       scene.say("two nodes are killed");

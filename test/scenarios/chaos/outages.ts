@@ -16,6 +16,7 @@ export const scenarios = [
     name: "etcd-failure",
     summary:
       "the leader of 3 etcd members is killed: another is elected and everything goes on, also when it comes back",
+    needs: "etcd" as const,
     etcdMembers: 3 as const,
     act: killEtcdLeader,
   },
@@ -23,6 +24,7 @@ export const scenarios = [
     name: "postgres-failure",
     summary:
       "PostgreSQL is killed for 8 s: votes are decided, nothing new reaches the chain; submissions resume when it is back",
+    needs: "PostgreSQL" as const,
     act: killPostgres,
   },
   {
@@ -119,6 +121,7 @@ async function restartSlowly(scene: Scene): Promise<void> {
   const gauge = (): Promise<number> =>
     metricOf(watcher, "trustee_absent_since_timestamp_seconds", { node: slow.name });
   scene.late.add(slow.name).add(watcher.name);
+  scene.hasTakeover = true;
   await slow.stop();
   await scene.comes(async () => (await gauge()) > 0, "the absence");
   const first = await since();
@@ -137,6 +140,7 @@ async function restartSlowly(scene: Scene): Promise<void> {
 async function upgrade(scene: Scene): Promise<void> {
   const { nodes, submitters } = scene.cluster;
   for (const { name } of nodes) scene.late.add(name);
+  scene.hasTakeover = true;
   for (const group of [...nodes.map((node) => [node]), submitters]) {
     await Promise.all(group.map((app) => app.stop()));
     await Promise.all(group.map((app) => app.start()));

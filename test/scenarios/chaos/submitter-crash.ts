@@ -14,6 +14,7 @@ export const scenario = chaos({
   name: "submitter-crash",
   summary:
     "the leading submitter dies between sending and noting, the next one between storing and sending: each result is recorded once",
+  needs: "the submitter",
   submitterSettings: { leaseTtlSeconds: LEASE_TTL_SECONDS },
   act: async (scene) => {
     await crashAt(scene, "sent, not noted", "chain.send.after=kill@3");

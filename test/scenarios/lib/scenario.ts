@@ -15,6 +15,8 @@ export interface Scenario {
   readonly summary: string;
   /** Part of the short run, in its short form. */
   readonly short: boolean;
+  /** What it attacks or breaks. It is left out where the trustees order the votes. */
+  readonly needs?: "etcd" | "PostgreSQL" | "the submitter";
   /** Numbers that `--set NAME=NUMBER` changes, with their defaults. */
   readonly settings?: Readonly<Record<string, number>>;
   /** Defences of the product that `--set undefended=1` takes out: then the attack must succeed. */
@@ -66,8 +68,7 @@ export interface ScenarioContext {
 }
 
 export interface ServerOptions {
-  /** Default as many as there are already, or 1. Other servers are started for another number. */
-  /** With 0 the trustees order the votes. */
+  /** Default as many as there are already, or 1. Other servers are started for another number. With 0 the trustees order the votes. */
   readonly etcdMembers?: 0 | 1 | 3;
 }
 

@@ -43,6 +43,8 @@ export class Scene {
   /** Honest trustees that are made to miss deadlines. That may be recorded, and must not ban them. */
   readonly late = new Set<string>();
   readonly mustAbort = new Set<string>();
+  /** The trustee that delivers is stopped. The next one may send a result that is already on its way. */
+  hasTakeover = false;
   readonly #meant: LocalApp[] = [];
 
   constructor(
@@ -246,6 +248,7 @@ export class Scene {
       suspects: new Set([...this.evil, ...this.late]),
       guilty,
       mustAbort,
+      maySendTwice: this.hasTakeover && cluster.places.logs !== null,
       values: new Map(offered.map(({ txId, value }) => [txId, value])),
       accepted: new Map(loads.flatMap((load) => [...load.accepted])),
     });

@@ -26,13 +26,13 @@ export async function underLoad(
   return await onStage(context, { submitters: 2, protocol: DEADLINE, ...load, ...options }, act);
 }
 
-interface Chaos extends UnderLoad, Pick<Scenario, "name" | "summary"> {
+interface Chaos extends UnderLoad, Pick<Scenario, "name" | "summary" | "needs"> {
   readonly short?: boolean;
   readonly act: (stage: Stage) => Promise<void>;
 }
 
 /** A scenario that needs nothing before its cluster starts. */
-export function chaos({ name, summary, short = false, act, ...options }: Chaos): Scenario {
+export function chaos({ name, summary, short = false, needs, act, ...options }: Chaos): Scenario {
   const play = (context: ScenarioContext) => underLoad(context, options, act);
-  return { name, summary, short, settings: LOAD, play };
+  return { name, summary, short, ...(needs && { needs }), settings: LOAD, play };
 }

@@ -21,13 +21,23 @@ const PAID_MS_MAX = 90_000;
 const UNDEFENDED_PAID_MS_MAX = 30_000;
 
 /** What one party does alone, whose foothold is a trustee's machine, etcd, PostgreSQL, the submitter's key or an endpoint. */
-export interface Alone
+export type Alone = Attack & (OnServers | OnNodes);
+
+interface Attack
   extends Pick<Scenario, "name" | "summary">,
-    Pick<ClusterOptions, "protocol" | "submitterSettings"> {
+    Pick<ClusterOptions, "protocol" | "submitterSettings" | "placeOf"> {
   readonly short?: boolean;
   /** What stands against it; all of these together when each alone is enough. */
   readonly without: readonly Defence[];
+}
+
+interface OnServers extends Required<Pick<Scenario, "needs">> {
   readonly act: (stage: Stage, intruder: Intruder) => Promise<void>;
+}
+
+interface OnNodes {
+  readonly needs?: undefined;
+  readonly act: (stage: Stage) => Promise<void>;
 }
 
 /**
@@ -37,14 +47,26 @@ export interface Alone
  * With `--set undefended=1` the product runs without what stands against it. Then only what the judge finds is success: a wait
  * that was too long, or a process that ended, shows nothing.
  */
-export function alone({ name, summary, short = false, without, act, ...options }: Alone): Scenario {
+export function alone(attack: Alone): Scenario {
+  const { name, summary, short = false, needs, without, act: _, ...options } = attack;
+  const act: OnNodes["act"] = async (stage) =>
+    attack.needs === undefined ? attack.act(stage) : attack.act(stage, await Intruder.enter(stage));
   const play: Scenario["play"] = (context) => {
     if (context.settings["undefended"] !== 1) return playAlone(context, options, act);
     const preload = join(import.meta.dirname, "..", "cluster", "preload-defence.ts");
     const env = preloading(preload, { [DEFENCES_OUT]: JSON.stringify(without) });
-    return playAlone(context, { ...options, placeOf: () => ({ env }) }, act, without);
+    const placeOf = (app: string) => ({ ...options.placeOf?.(app), env });
+    return playAlone(context, { ...options, placeOf }, act, without);
   };
-  return { name, summary, short, settings: { undefended: 0 }, without, play };
+  return {
+    name,
+    summary,
+    short,
+    ...(needs && { needs }),
+    settings: { undefended: 0 },
+    without,
+    play,
+  };
 }
 
 /** Plays such an attack on a cluster with something of its own. @param out defences that its processes are without */
@@ -55,7 +77,7 @@ export async function playAlone(
     mayStop,
     ...options
   }: Pick<ClusterOptions, "protocol" | "submitterSettings" | "placeOf"> & Forged,
-  act: Alone["act"],
+  act: OnNodes["act"],
   out: readonly Defence[] = [],
 ): Promise<ScenarioOutcome> {
   await context.servers({ etcdMembers: 1 });
@@ -69,9 +91,8 @@ export async function playAlone(
   const stage = await Stage.set(context, all);
   const peakMemory = watchPeakMemory(stage.cluster);
   if (out.length > 0) await worksWithout(out, stage);
-  const intruder = await Intruder.enter(stage);
   try {
-    await act(stage, intruder);
+    await act(stage);
     await stage.round();
     await stage.comes(() => isPaid(stage, "honest-"), "what the others voted in the contract", {
       timeoutMs: out.length === 0 ? PAID_MS_MAX : UNDEFENDED_PAID_MS_MAX,

@@ -6,6 +6,7 @@ import { waitUntil } from "@quorate/devkit";
 import { type LocalCluster, toolDependencies, withClusterStore } from "@quorate/localcluster";
 import { LogReader } from "@quorate/ordering";
 import type { CharterProposals } from "@quorate/ports";
+import { epochIn } from "../check/log-files.ts";
 
 /** Signs the second charter with the keys of all trustees, brings it to the contract, and waits until every running node has it. */
 export async function approveCharter(cluster: LocalCluster, charter: Charter): Promise<void> {
@@ -33,7 +34,11 @@ export async function approveCharter(cluster: LocalCluster, charter: Charter): P
   await sendCall(payer, { to: chain.contractAddress, data }, toolDependencies());
   // The nodes look at the contract every 5 s while something is proposed.
   for (const node of nodes.filter(({ running }) => running)) {
-    const hasIt = async () => (await createNodeClient(node).status()).epoch >= charter.epoch;
+    // The trustees' log adopts it some blocks after the nodes, and opens ids under the old one until then.
+    const isInLog = () =>
+      !!place.etcd || epochIn(join(directory, node.name, "blocks")) >= charter.epoch;
+    const hasIt = async () =>
+      (await createNodeClient(node).status()).epoch >= charter.epoch && isInLog();
     await waitUntil(hasIt, { timeoutMs: 60_000, what: `${node.name} to adopt the charter` });
   }
 }

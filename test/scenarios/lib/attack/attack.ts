@@ -1,4 +1,5 @@
 import type { Rules } from "@quorate/core";
+import { TWO_MAY_FAIL } from "../cluster/cluster.ts";
 import { onStage } from "../on-stage.ts";
 import type { Scenario } from "../scenario.ts";
 import type { Joined, Stage } from "./stage.ts";
@@ -18,6 +19,8 @@ interface Attack<Given extends unknown[]> extends Pick<Scenario, "name" | "summa
   readonly refusedBy?: readonly string[];
   /** It measures throughput: no step is recorded, for that is work for the nodes too. */
   readonly measures?: boolean;
+  /** A second trustee's node is stopped while votes must be recorded. */
+  readonly twoFail?: boolean;
   readonly act: (stage: Stage, ...given: Given) => Promise<void>;
 }
 
@@ -25,12 +28,23 @@ interface Attack<Given extends unknown[]> extends Pick<Scenario, "name" | "summa
  * A rehearsed attack, after which honest votes must still be decided. `stage.caught` names who is to be banned; any other
  * ban or accusation is a failure.
  */
-export const attack = ({ protocol, refusedBy, measures, act, ...own }: Attack<[]>): Scenario => ({
+export const attack = ({
+  protocol,
+  refusedBy,
+  measures,
+  twoFail,
+  act,
+  ...own
+}: Attack<[]>): Scenario => ({
   short: false,
   ...own,
   play: async (context) => {
     await context.servers({ etcdMembers: 1 });
-    const options = { ...underAttack(protocol), ...(measures && { stepsDirectory: null }) };
+    const options = {
+      ...underAttack(protocol),
+      ...(twoFail && TWO_MAY_FAIL),
+      ...(measures && { stepsDirectory: null }),
+    };
     return await onStage(context, options, async (stage) => {
       await act(stage);
       await stage.round();

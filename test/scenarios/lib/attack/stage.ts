@@ -11,6 +11,7 @@ import {
 import { waitUntil } from "@quorate/devkit";
 import type { LocalNode } from "@quorate/localcluster";
 import { envelop, type WireMessage } from "../../../lib/envelope.ts";
+import { ORDER } from "../cluster/cluster.ts";
 import { type Sample, samplesOf } from "../cluster/metrics.ts";
 import type { ScenarioContext } from "../scenario.ts";
 import { Scene, type SceneOptions } from "../scene.ts";
@@ -195,9 +196,20 @@ export class Stage extends Scene {
     this.recovery[`${name} banned in etcd`] = inEtcd;
     this.recovery[`${name} banned everywhere`] = Math.max(inEtcd, ...atNodes);
     const isOut = (): boolean => evil.peer?.admittedBy().length === 0;
-    if (evil.peer) this.recovery[`${name} disconnected`] = await wait("disconnected", isOut);
+    if (evil.peer && ORDER === "trustees" && reason === "MINORITY_VOTE")
+      await this.#staysUnheard({ ...evil, peer: evil.peer });
+    else if (evil.peer) this.recovery[`${name} disconnected`] = await wait("disconnected", isOut);
     const found: unknown = JSON.parse((await ban()) ?? "{}").reason;
     this.expect(found === reason, `${name} is banned for ${String(found)}, not for ${reason}`);
+  }
+
+  /** A trustee that is banned without proof keeps its part in the trustees' log, and its gossip is dropped. */
+  async #staysUnheard({ key, peer }: Joined): Promise<void> {
+    await peer.publish([this.message(key, "9", "after-the-ban")]);
+    await this.round();
+    await this.nothingRecorded("after-the-ban", `a vote of the banned ${key.name}`);
+    const { length } = peer.admittedBy();
+    this.expect(length === this.honest.length, `only ${length} nodes keep ${key.name} connected`);
   }
 
   /** How often the honest nodes refused something, by the reason or verdict that they give. */

@@ -37,6 +37,7 @@ const truth: Truth = {
   values: mapOf({ good: "7", bad: "8" }),
   mustAbort: new Set(["bad"]),
   accepted: mapOf({ "good/node-001": "7" }),
+  maySendTwice: false,
   foreignHashes: null,
 };
 
@@ -100,6 +101,13 @@ test("a run in which everything holds breaks no law", () => {
 test("what is not there is counted as missing and stuck", () => {
   const { figures } = judge(truth, { ...whole, logs: [], submissions: [] });
   expect(figures).toMatchObject({ missing: 1, stuck: 1 });
+});
+
+test("after a takeover a value may be sent twice, and not recorded twice", () => {
+  const breaches = (log: ReturnType<typeof event>) =>
+    judge({ ...truth, maySendTwice: true }, { ...whole, ...also(log) }).violations;
+  expect(breaches(event("good", 7n, DUPLICATE))).toEqual([]);
+  expect(breaches(event("good", 7n))).toHaveLength(1);
 });
 
 test("each cluster and each transaction has a key of its own", () => {
@@ -193,6 +201,7 @@ const BREACHES: Record<string, Record<string, Partial<Found & Truth>>> = {
   "every nonce ends well": {
     "one is reverted on a calm chain": { slots: [slot("0", "FINALIZED_REVERTED", "0x01")] },
   },
+  "one history": { "two nodes differ in a block": { forks: [3] } },
   "history has every vote": { "one is missing": { history: 2 } },
   "no honest trustee is banned": { "it is by proof": ban("PROOF"), "by opinion": ban("OPINION") },
   "no honest trustee is accused": {

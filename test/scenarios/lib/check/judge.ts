@@ -24,6 +24,8 @@ export interface Truth {
   readonly mustAbort: ReadonlySet<string>;
   /** `txId/nodeId` to value: every vote that was answered RECORDED. */
   readonly accepted: ReadonlyMap<string, string>;
+  /** A second trustee has taken over the delivery. The contract must still record each value once. */
+  readonly maySendTwice: boolean;
   /** Transactions that somebody else signed with the sender's key. Null: nobody did, and the chain was calm. */
   readonly foreignHashes: readonly string[] | null;
 }
@@ -35,6 +37,7 @@ export const INNOCENCE: Omit<Truth, "clusterId" | "charter" | "threshold" | "tru
   values: new Map(),
   mustAbort: new Set(),
   accepted: new Map(),
+  maySendTwice: false,
   foreignHashes: null,
 };
 
@@ -177,7 +180,8 @@ function judgeChain(truth: Truth, found: Found, broken: Broken): void {
   const times = new Map<string, number>();
   for (const { topic, key, value } of found.logs) {
     const txId = nameOf.get(key);
-    if (topic === DUPLICATE) broken("once on the chain", `${txId ?? key} was sent a second time`);
+    if (topic === DUPLICATE && !truth.maySendTwice)
+      broken("once on the chain", `${txId ?? key} was sent a second time`);
     if (topic !== RECORDED) continue;
     if (txId === undefined) {
       broken("nothing foreign on the chain", key);

@@ -30,6 +30,9 @@ const HEAD = "SELECT value FROM file WHERE path = 'head'";
 export const bansIn = (rows: (sql: string) => readonly Row[]): ReadonlyMap<string, object> =>
   unpack(rows(HEAD)[0])?.bans ?? new Map();
 
+export const epochIn = (directory: string): number =>
+  readFile(directory, "state", (rows) => unpack(rows(HEAD)[0])?.charters.length ?? 0);
+
 const executedIn = (directory: string): number =>
   readFile(directory, "state", (rows) => unpack(rows(HEAD)[0])?.height ?? 0);
 
@@ -60,8 +63,9 @@ export async function readKeys(
   return readFile(await furthest(directories), "state", (rows) => {
     const keys = new Map<string, string>();
     for (const { snapshot } of rows("SELECT value FROM tx WHERE status NOT NULL").map(unpack)) {
-      const { txId, status, record, decision } = snapshot;
+      const { txId, status, record, claim, decision } = snapshot;
       keys.set(`transaction_status/${txId}`, status).set(`transactions/${txId}`, json(record));
+      if (claim !== null) keys.set(`claims/${txId}`, String(claim));
       if (decision)
         keys.set(`decisions/${txId}`, `${decision.kind}:${decision.value ?? decision.reason}`);
     }

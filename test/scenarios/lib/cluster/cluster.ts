@@ -70,6 +70,11 @@ export interface Cluster extends LocalCluster {
 export const ORDER = process.env["SCENARIOS_ORDER"] === "trustees" ? "trustees" : "etcd";
 /** For a scenario in which two trustees fail. The trustees' own log needs seven for that. */
 export const TWO_MAY_FAIL = ORDER === "trustees" ? { trustees: 7, threshold: 5 } : {};
+/** The last two trustees of such a cluster. */
+export const LAST_TWO =
+  ORDER === "trustees"
+    ? (["trustee-6", "trustee-7"] as const)
+    : (["trustee-4", "trustee-5"] as const);
 
 export const LEDGER = process.env["SCENARIOS_LEDGER"] === "1";
 

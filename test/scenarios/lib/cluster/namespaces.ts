@@ -83,16 +83,19 @@ function wire(): void {
   }
 }
 
-/** Trustees 1 to 3 live in one half, the others in the second. All of it goes with the scenario. */
-export async function makeHalves(context: ScenarioContext) {
+/** All of it goes with the scenario. @param second the trustees that live in the second half */
+export async function makeHalves(
+  context: ScenarioContext,
+  second: readonly string[] = ["trustee-4", "trustee-5"],
+) {
   // As `underLoad` asks for them, or it would replace the servers behind the relays.
-  const { etcd, anvil } = await context.servers({ etcdMembers: context.short ? 1 : 3 });
+  const servers = await context.servers({ etcdMembers: context.short ? 1 : 3 });
+  const hasEtcd = servers.order === "etcd";
+  const endpoints = hasEtcd ? servers.etcd.endpoints : [];
   context.atEnd(async () => [...HALVES.map(namespaceOf), HUB].forEach(remove));
   wire();
   const relaysOf = (half: Half) =>
-    Promise.all(
-      etcd.endpoints.map((endpoint) => openRelay(context, AT[half].host, () => endpoint)),
-    );
+    Promise.all(endpoints.map((endpoint) => openRelay(context, AT[half].host, () => endpoint)));
   const relays = { a: await relaysOf("a"), b: await relaysOf("b") };
   let submitter = "";
   const relaysTo = async (target: () => string) => ({
@@ -101,7 +104,7 @@ export async function makeHalves(context: ScenarioContext) {
   });
   const [toSubmitter, toChain] = [
     await relaysTo(() => submitter),
-    await relaysTo(() => anvil.rpcUrl),
+    await relaysTo(() => servers.anvil.rpcUrl),
   ];
   const iptables = (half: Half, words: string): string =>
     ip(`netns exec ${namespaceOf(half)} ${IPTABLES} ${words}`);
@@ -109,7 +112,7 @@ export async function makeHalves(context: ScenarioContext) {
     placeOf(name: string): AppPlace {
       if (!name.startsWith("trustee")) return {};
       const number = Number(name.split("-").at(-1));
-      const half = number > 3 ? "b" : "a";
+      const half = second.includes(name) ? "b" : "a";
       const listen = `/ip4/${AT[half].gossip}/tcp/${4_000 + number}`;
       return {
         addresses: {
@@ -118,18 +121,20 @@ export async function makeHalves(context: ScenarioContext) {
           api: { host: AT[half].line, port: 7_700 + number },
         },
         settings: [
-          {
-            etcd: { hosts: relays[half].map(({ url }) => url) },
-            chain: { rpcUrls: [toChain[half].url] },
-            ledger: { sources: LEDGER ? [toSubmitter[half].url] : [] },
-          },
+          { chain: { rpcUrls: [toChain[half].url] } },
+          hasEtcd
+            ? {
+                etcd: { hosts: relays[half].map(({ url }) => url) },
+                ledger: { sources: LEDGER ? [toSubmitter[half].url] : [] },
+              }
+            : {},
         ],
         command: [IP, "netns", "exec", namespaceOf(half)],
       };
     },
     /** Lets the nodes fetch the ledger. */
     reach(cluster: Cluster): void {
-      submitter = cluster.submitter.url;
+      if (hasEtcd) submitter = cluster.submitter.url;
     },
     /** While it is cut, no packet passes between the halves; nobody is told. */
     setGossip(how: "cut" | "whole"): void {
