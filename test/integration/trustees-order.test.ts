@@ -1,6 +1,7 @@
 import { copyFileSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createNodeClient } from "@quorate/api";
+import { utf8 } from "@quorate/core";
 import { freePort } from "@quorate/devkit";
 import {
   appCommand,
@@ -9,7 +10,10 @@ import {
   startCluster,
   startLocalServers,
 } from "@quorate/localcluster";
-import { testClusterId } from "@quorate/testkit";
+import { createGossip } from "@quorate/network-libp2p";
+import { readSeed } from "@quorate/settings";
+import { systemClock } from "@quorate/telemetry";
+import { memoryLogger, testClusterId } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { forksIn } from "../scenarios/lib/check/log-files.ts";
 import { newDirectory, quorate, soon, started } from "./world.ts";
@@ -150,4 +154,56 @@ test("a trustee that knows a later charter than its log starts, and says how lit
   await soon(async () => (await client.problems()).problems.map(({ cause }) => cause)).toContain(
     "no node may fail: the log needs all 4",
   );
+});
+
+/** A message with each of its values changed in turn, to another one of the same type and to some of other types. */
+function spoiled(json: unknown): unknown[] {
+  if (typeof json === "number") return [0, json + 1, Number.MAX_SAFE_INTEGER, -1];
+  if (typeof json === "string") return ["", json.slice(1), json.split("").reverse().join(""), null];
+  if (typeof json !== "object" || json === null) return [{}];
+  return Object.entries(json).flatMap(([key, value]) =>
+    [undefined, ...spoiled(value)].map((one) =>
+      Object.assign(structuredClone(json), { [key]: one }),
+    ),
+  );
+}
+
+test("a trustee that sends back spoiled copies of all that it hears stops nobody", async () => {
+  const config = JSON.parse(readFileSync(third.configFile, "utf8"));
+  const privateKeySeed = readSeed(home(third.name, config.keyFile));
+  const liar = createGossip(
+    { clusterId: config.clusterId, privateKeySeed, listen: [] },
+    { logger: memoryLogger(), clock: systemClock() },
+  );
+  const targets = [first, second];
+  const kinds = new Set<string>();
+  liar.link.listen(
+    async (from, data) => {
+      const json = JSON.parse(Buffer.from(data).toString());
+      if (kinds.has(json.kind)) return 0;
+      kinds.add(json.kind);
+      const own = JSON.parse(JSON.stringify(json).replaceAll(from, third.peerId));
+      const texts = [own, ...spoiled(own)].map((one) => JSON.stringify(one));
+      for (const { peerId } of targets)
+        for (const text of [...texts, "{", "null"]) liar.link.send(peerId, utf8(text));
+      return 0;
+    },
+    () => {},
+  );
+  liar.link.setPeers(targets.map(({ peerId }) => peerId));
+  for (const { peerId, address } of targets) liar.setAddresses(peerId, [address]);
+  liar.setValidator(() => "IGNORE");
+  await started(liar.start().then(() => liar));
+  await soon(() => targets.every(({ peerId }) => liar.link.isConnected(peerId))).toBe(true);
+  await soon(() => kinds.has("hello")).toBe(true);
+  // Its streams are open now, so nothing more is dropped.
+  kinds.clear();
+  for (const txId of ["f", "g"]) {
+    await vote(txId, [first, second, last]);
+    await soon(() => statusAt(first, txId)).toBe("CONFIRMED");
+  }
+  expect([...kinds]).toEqual(
+    expect.arrayContaining(["proposal", "statement", "ask", "checkpoint"]),
+  );
+  expect(targets.filter(({ running }) => !running)).toEqual([]);
 });
