@@ -30,6 +30,8 @@ type Queued = readonly [Event, ((workMs: number) => void)?];
 /** The state is committed so long after a block, in ms. A restart executes the blocks since then again. */
 const COMMIT_MS = 1_000;
 const BEAT_MS = 2_000;
+/** Another process with this key answers within so long, once the peers know of both. In ms. */
+const DOUBLE_MS = 3_000;
 /** Estimates of work, in ms of a core. A peer that causes too much is read more slowly. */
 const COST_MS = { packet: 0.3, fault: 10, note: 2, noteByte: 0.002, servedByte: 0.000_05 } as const;
 const FAULTS = {
@@ -61,6 +63,7 @@ export class TrusteesLog implements Order {
   #due = { tickMs: 0, beatMs: 0, commitMs: Infinity };
   /** The height at which it has rejoined, until f + 1 other trustees have proposed since. */
   #rejoinedAt: number | null = null;
+  #votesFromMs = 0;
 
   constructor(dependencies: LogDependencies) {
     const tell: Tell = (to, message, all) => this.#send(to, JSON.stringify(message), all);
@@ -191,7 +194,8 @@ export class TrusteesLog implements Order {
   }
 
   #noteStanding({ standing, height }: Replica): void {
-    const { logger } = this.#deps;
+    const { logger, clock } = this.#deps;
+    if (height > 1) this.#votesFromMs = clock.monotonicMs() + DOUBLE_MS;
     if (this.#replica.standing === "rejoining") this.#noteRejoin(height);
     if (standing !== "rejoining") return logger.info("this node signs blocks", { height });
     logger.warn("the log's journal is missing or older, so this node rejoins before it signs");
@@ -290,7 +294,8 @@ export class TrusteesLog implements Order {
 
   /** Until then the log may hold, or be about to get, a vote that this node has forgotten. */
   get mayVote(): boolean {
-    return this.#replica.standing === "signing" && this.#rejoinedAt === null;
+    const hasWaited = this.#deps.clock.monotonicMs() >= this.#votesFromMs;
+    return this.#replica.standing === "signing" && this.#rejoinedAt === null && hasWaited;
   }
 
   checks(): readonly Check[] {
@@ -313,8 +318,9 @@ export class TrusteesLog implements Order {
     const behind = leads.sort((a, b) => b - a)[witnesses - 1] ?? 0;
     if (behind > 50) return `it catches up, and lacks ${behind} blocks`;
     if (standing === "asking") return "it asks the others what it has signed before";
-    if (!this.mayVote && height === 1) return "it has no journal. A new node lacks blocks/new";
-    if (!this.mayVote) return `its journal is lost, and ${needed} others must let it rejoin`;
+    const lost = height === 1 ? "it lacks a journal, or blocks/new" : "its journal is lost";
+    if (standing === "rejoining") return `${lost}, and ${needed} others must let it rejoin`;
+    if (!this.mayVote) return "it waits a moment for votes, or a second process, with its key";
     const waitS = Math.round((clock.monotonicMs() - (activeMs ?? Infinity)) / 1_000);
     return waitS < 10 ? null : `block ${height} is not final after ${waitS} s, in round ${round}`;
   }
