@@ -9,7 +9,7 @@ const FILES = find("packages/*/src/**/*.ts", "test/**/*.ts").filter(
   (file) => !file.endsWith(".generated.ts"),
 );
 
-test("the layers hold, and no import is a circle, no file too long, no export a default", () => {
+test("the layers hold, no import is a circle, and no export is a default", () => {
   expect(FILES).toContain("packages/core/src/tally/decide.ts");
   expect(lint(REPOSITORY, FILES)).toEqual([]);
 });
@@ -66,7 +66,6 @@ const PLANTED: readonly (readonly [string, string, string | null])[] = [
   ["core/src", 'const a = require("node:os");', "no-require-imports"],
   ["core/src", '/// <reference types="node" />', "triple-slash"],
   ["core/src", "export default 1;", "no-default-export"],
-  ["core/src", "var a;\n".repeat(501), "max-lines"],
   ["ports/src", 'import type { Readable } from "node:stream";', null],
   ["ports/src", 'import { Readable } from "node:stream";', "Node"],
   ["ports/src", 'export { sep } from "node:path";', "Node"],

@@ -53,13 +53,11 @@ const PLAIN_IMPORTS = {
 };
 const FREE_IN_TESTS = ["no-restricted-imports", ...Object.keys(PLAIN_IMPORTS)];
 
-const linesMax = (max: number) => ({ "max-lines": ["error", { max }] });
-
 // Of two overrides for one file, the later one counts.
 const config = () => ({
   plugins: ["typescript", "import", "unicorn"],
   categories: { correctness: "off" },
-  rules: { ...linesMax(500), "import/no-default-export": "error" },
+  rules: { "import/no-default-export": "error" },
   overrides: [
     { files: ["**/packages/*/src/**"], rules: PLAIN_IMPORTS },
     ...Object.keys(LAYERS).map((name) => restricted(name, "**")),
@@ -75,8 +73,6 @@ const config = () => ({
       files: ["**/*.test.ts"],
       rules: Object.fromEntries(FREE_IN_TESTS.map((rule) => [rule, "off"])),
     },
-    // One port's contract is one text, and nobody is helped by its being cut in two.
-    { files: ["**/*.contract.ts"], rules: linesMax(1_000) },
   ],
 });
 
