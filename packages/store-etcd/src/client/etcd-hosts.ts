@@ -81,6 +81,8 @@ const CHANNEL_OPTIONS = {
   "grpc.max_reconnect_backoff_ms": 1_000,
   "grpc.max_receive_message_length": REPLY_BYTES_MAX,
   "grpc.max_send_message_length": REPLY_BYTES_MAX,
+  // The default HTTP/2 window of 64 KiB limits a watch to about 600 kB/s at a round trip of 100 ms.
+  "grpc-node.flow_control_window": 8 * 1024 * 1024,
   "grpc.enable_retries": 0,
   "grpc.enable_channelz": 0,
   // A machine's http_proxy is for the web, and its errors would not name it.
