@@ -43,6 +43,8 @@ export interface PublisherDependencies
   readonly set: () => Charter;
   readonly view: TallyView;
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
+  /** False until the journal has been compared with every id in the store. Default: true. */
+  readonly isJournalComplete?: () => boolean;
 }
 
 /** Among five, a frame interval of four times the lateness keeps gossip to a fraction of what the core can do. */
@@ -109,7 +111,8 @@ export class VotePublisher {
     let recorded = ownVote(view.votes(txId).get(nodeId), this.#deps);
     let earlier = this.#underWay.get(txId) ?? journal.get(txId);
     // The view may have dropped an earlier vote, and a journal with gaps may not know of it.
-    const mayBeOld = earlier !== undefined || journal.hasGaps;
+    const mayLackVotes = journal.hasGaps || this.#deps.isJournalComplete?.() === false;
+    const mayBeOld = earlier !== undefined || mayLackVotes;
     if (recorded === undefined && mayBeOld && !this.#underWay.has(txId)) {
       const read = await store.read(txId).catch((error: unknown) => {
         if (earlier === undefined) throw error;
