@@ -42,6 +42,10 @@ export interface ClusterOptions {
   readonly unbundled?: boolean;
   /** Keeps a ledger, which is compared with the stores at the end. Default: whether SCENARIOS_LEDGER is 1. */
   readonly ledger?: boolean;
+  /** Blocks on top of one that make it final. Default 2. */
+  readonly confirmations?: number;
+  /** Creates and starts the cluster in place of this checkout's code, as an older release would. */
+  readonly startCluster?: typeof startCluster;
 }
 
 export interface ClusterRequest extends ClusterOptions {
@@ -98,7 +102,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
   const anchorMs = request.absent === "all" ? 86_400_000 : 20_000;
   const schema = `test_${request.clusterId.replaceAll("-", "_")}`;
   const deaths: LocalApp[] = [];
-  const cluster = await startCluster({
+  const cluster = await (request.startCluster ?? startCluster)({
     servers,
     directory,
     clusterId: unwrap(parseClusterId(request.clusterId)),
@@ -108,6 +112,7 @@ export async function startTestCluster(request: ClusterRequest): Promise<Cluster
     withSubmitter: submitters > 0,
     ledger: ledger ? { anchorMs } : undefined,
     rules: request.protocol ?? {},
+    confirmations: request.confirmations,
     absent: request.absent === "all" ? trusteesUpTo(trustees) : (request.absent ?? []),
     programOf: (app) => {
       if (request.unbundled) return unbundledProgram(app, stepsDirectory);
