@@ -551,6 +551,9 @@ importers:
       '@quorate/settings':
         specifier: workspace:*
         version: link:../settings
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
       '@quorate/store-etcd':
         specifier: workspace:*
         version: link:../store-etcd
@@ -618,6 +621,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
       '@quorate/tlog':
         specifier: workspace:*
         version: link:../tlog
@@ -653,6 +659,12 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/sqlite:
+    dependencies:
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
 
   packages/store-etcd:
     dependencies:

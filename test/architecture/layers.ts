@@ -15,7 +15,8 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   ledger: [...BASE, "tlog"],
   engine: LEDGER,
   consensus: ["core"],
-  ordering: [...LEDGER, "consensus", "engine"],
+  ordering: [...LEDGER, "consensus", "engine", "sqlite"],
+  sqlite: ["core"],
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
@@ -25,7 +26,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "store-etcd": BASE,
   "store-postgres": LEDGER,
   telemetry: [...BASE, "api"],
-  "ledger-io": [...LEDGER, "api", "telemetry"],
+  "ledger-io": [...LEDGER, "api", "sqlite", "telemetry"],
   settings: BASE,
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
@@ -38,7 +39,16 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   // What operators watch. It reads the declarations of all that measures; no app needs it.
   observability: [...BASE, "api", "dashboard", ...MEASURED, ...LOCAL_CLUSTERS],
   // Apps: anything below them; nothing imports an app.
-  node: [...SERVICE, "engine", "ordering", "network-libp2p", "ledger-io", "settings", "dashboard"],
+  node: [
+    ...SERVICE,
+    "engine",
+    "ordering",
+    "network-libp2p",
+    "ledger-io",
+    "settings",
+    "sqlite",
+    "dashboard",
+  ],
   submitter: [...SERVICE, "engine", "store-postgres", "ledger-io", "settings", "dashboard"],
   cli: [
     ...ADAPTERS,

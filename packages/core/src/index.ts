@@ -247,3 +247,4 @@ export {
   type Vote,
   type VoteFrame,
 } from "./vote/vote.ts";
+export { DATA_VERSIONS, FORMATS, NewerFormatError, newerFormatMessage } from "./formats.ts";

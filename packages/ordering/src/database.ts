@@ -8,24 +8,21 @@ import {
   rmSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import type { DatabaseSync, SQLInputValue, StatementSync } from "node:sqlite";
 import { promisify } from "node:util";
 import { deserialize, serialize } from "node:v8";
 import { type Certified, emptyJournal, FINALS_MAX, type Journal } from "@quorate/consensus";
+import { openSqlite, type SqliteFormat } from "@quorate/sqlite";
 
 /** One SQLite file. A commit is atomic, and durable only after a sync of the write-ahead log. */
 export class Database {
   readonly #db: DatabaseSync;
   readonly #statements = new Map<string, StatementSync>();
 
-  /** @param schema null opens the file of a node, for a command beside it */
-  constructor(file: string, schema: string | null) {
-    if (schema !== null) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    this.#db = new DatabaseSync(file, { timeout: 5_000 });
-    if (schema === null) return;
-    this.#db.exec(`PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; ${schema}`);
-    // A synced write, so that the folder has the write-ahead log for good.
-    this.#db.exec("PRAGMA user_version = 1; PRAGMA synchronous = NORMAL");
+  /** @param isOwner false opens the file of a node, for a command beside it */
+  constructor(file: string, format: SqliteFormat, isOwner: boolean) {
+    if (isOwner) mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+    this.#db = openSqlite(file, format, isOwner ? "owner" : "guest");
   }
 
   #prepared(sql: string): StatementSync {
@@ -66,6 +63,15 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS block (height INTEGER PRIMARY KEY, json TEXT NOT NULL);
   CREATE TABLE IF NOT EXISTS note (kind TEXT, source TEXT, value BLOB, PRIMARY KEY (kind, source))`;
 
+const FORMAT: SqliteFormat = {
+  name: "the block log",
+  migrations: [SCHEMA],
+  remedies: {
+    damaged:
+      "move its whole folder aside, and keep the journals: the node then fetches the blocks from the other trustees and rejoins",
+  },
+};
+
 /** One answer, unless its first block is longer. Both fit a stream's window. */
 const SERVED_CHARS_MAX = 500_000;
 
@@ -79,7 +85,7 @@ export class BlockStore {
   readonly #marker: string;
 
   constructor(directory: string, isOwner = true) {
-    this.#db = new Database(join(directory, "log.db"), isOwner ? SCHEMA : null);
+    this.#db = new Database(join(directory, "log.db"), FORMAT, isOwner);
     this.#marker = join(directory, "new");
     this.#wal = isOwner ? openSync(join(directory, "log.db-wal"), "r+") : -1;
   }

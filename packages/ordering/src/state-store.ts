@@ -21,6 +21,7 @@ import type {
   LedgerStore,
   StandaloneViolation,
 } from "@quorate/ports";
+import type { SqliteFormat } from "@quorate/sqlite";
 import { cutTile } from "@quorate/tlog";
 import { Database, pack } from "./database.ts";
 import { CLOCKS, type Clock, type Marks } from "./payload.ts";
@@ -56,6 +57,12 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS vote (tx TEXT, node TEXT, value BLOB, PRIMARY KEY (tx, node));
   CREATE TABLE IF NOT EXISTS violation (id TEXT PRIMARY KEY, value BLOB)`;
 
+const FORMAT: SqliteFormat = {
+  name: "the log's state",
+  migrations: [SCHEMA],
+  remedies: { damaged: "move it and its -wal file aside: the node then rebuilds it from log.db" },
+};
+
 /**
  * What the blocks have led to: the tally and the ledger's files. It needs no sync, for the blocks
  * rebuild it. Its owner reads its own writes. A command beside the node reads what was committed.
@@ -64,7 +71,7 @@ export class StateStore {
   readonly db: Database;
 
   constructor(directory: string, isOwner = true) {
-    this.db = new Database(join(directory, "state.db"), isOwner ? SCHEMA : null);
+    this.db = new Database(join(directory, "state.db"), FORMAT, isOwner);
   }
 
   #file<T>(path: string): T | null {

@@ -1,28 +1,27 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
-import { DatabaseSync } from "node:sqlite";
 import { assert, parseEpoch, parseValue, unwrap } from "@quorate/core";
 import type { VoteJournal } from "@quorate/ports";
+import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
 import type { JournalOwner } from "./outcome-journal.ts";
 
 // With `synchronous = FULL` SQLite would sync each commit on the event loop. `append` syncs the write-ahead log off it.
 // The exclusive lock keeps a second process out, and that log in place.
 const SCHEMA = `
-  PRAGMA locking_mode = EXCLUSIVE;
-  PRAGMA journal_mode = WAL;
-  PRAGMA synchronous = NORMAL;
   CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
   CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
 const INSERT = `
   INSERT INTO vote SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(?) WHERE true
   ON CONFLICT DO UPDATE SET epoch = excluded.epoch WHERE value = excluded.value`;
 
-/** What to do, by SQLite's result code. */
-const DAMAGED = "move it and its -wal file aside: the node then completes a new one from etcd";
-const REMEDIES = new Map<unknown, string>([
-  [5, "another process runs with this key and this journal. Stop it first"],
-  [11, DAMAGED],
-  [26, DAMAGED],
-]);
+const FORMAT: SqliteFormat = {
+  name: "the vote journal",
+  migrations: [SCHEMA],
+  remedies: {
+    damaged: "move it and its -wal file aside: the node then completes a new one from etcd",
+    locked: "another process runs with this key and this journal. Stop it first",
+    other: 'check its disk, "journalFile" and "charter"',
+  },
+};
 
 /** A vote journal in an SQLite file: it grows for ever, and the node's memory does not. */
 export function createVoteJournal(path: string, owner: JournalOwner): VoteJournal {
@@ -66,9 +65,8 @@ export function createVoteJournal(path: string, owner: JournalOwner): VoteJourna
 }
 
 function openDatabase(path: string, { cluster }: JournalOwner) {
-  const database = new DatabaseSync(path);
+  const database = openSqlite(path, FORMAT, "exclusive");
   try {
-    database.exec(SCHEMA);
     database.prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, 0)").run(cluster);
     const own = database.prepare("SELECT has_gaps FROM journal WHERE cluster = ?").get(cluster);
     if (own === undefined) throw new Error("it belongs to another cluster");
@@ -80,8 +78,6 @@ function openDatabase(path: string, { cluster }: JournalOwner) {
     };
   } catch (cause) {
     database.close();
-    const { message, errcode } = cause as Error & { readonly errcode?: number };
-    const remedy = REMEDIES.get(errcode) ?? 'check its disk, "journalFile" and "charter"';
-    throw new Error(`the vote journal ${path} can't be opened (${message}): ${remedy}`, { cause });
+    throw new SqliteFileError(path, FORMAT, cause);
   }
 }

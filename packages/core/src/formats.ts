@@ -1,0 +1,50 @@
+/**
+ * The newest version of each file that this release reads. A file without a mark is version 1.
+ * A database's version is that of its last migration, so it stands beside its migrations.
+ * docs/UPGRADE.md lists all formats with their marks.
+ */
+export const FORMATS = {
+  accusationJournal: 1,
+  backup: 1,
+  bans: 1,
+  card: 1,
+  certificate: 1,
+  charter: 1,
+  charters: 1,
+  configuration: 1,
+  devState: 1,
+  evidence: 2,
+  ledgerHead: 1,
+  ledgerPledge: 1,
+  outcomeJournal: 1,
+  tokens: 1,
+} as const;
+
+/** Versions of a cluster's keys in etcd. `quorate cluster upgrade` raises a cluster's version. */
+export const DATA_VERSIONS = {
+  /** What release 0.1.0 reads and writes. */
+  oldest: 2,
+  /** From this version on, the index of open ids is filled, and confirmed results may leave etcd. */
+  bounded: 3,
+  /** What a new cluster begins with. */
+  newest: 3,
+} as const;
+
+/** Says why data of a newer release is refused. @param subject names the file or the store */
+export function newerFormatMessage(subject: string, found: number, supported: number): string {
+  return `${subject} has format version ${found}, and this release reads up to version ${supported}. It was left unchanged: run the newer release that wrote it`;
+}
+
+/** Data of a newer release. It is not damaged, so a caller must never repair or replace it. */
+export class NewerFormatError extends Error {
+  override readonly name = "NewerFormatError";
+  readonly code = "NEWER_FORMAT";
+  readonly found: number;
+  readonly supported: number;
+
+  constructor(subject: string, found: number, supported: number) {
+    super(newerFormatMessage(subject, found, supported));
+    this.found = found;
+    this.supported = supported;
+  }
+}

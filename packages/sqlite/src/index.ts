@@ -1,0 +1,6 @@
+export {
+  openSqlite,
+  type SqliteAccess,
+  SqliteFileError,
+  type SqliteFormat,
+} from "./open-sqlite.ts";

@@ -1,0 +1,99 @@
+import { DatabaseSync } from "node:sqlite";
+import { NewerFormatError } from "@quorate/core";
+
+/** One kind of SQLite file. */
+export interface SqliteFormat {
+  /** What messages call it, such as "the vote journal". */
+  readonly name: string;
+  /**
+   * SQL scripts, of which the n-th leads to version n. Only ever append to this list.
+   * Release 0.1.0 left its files unmarked, so for these the first script says IF NOT EXISTS.
+   */
+  readonly migrations: readonly string[];
+  /** What the operator should do, by the kind of failure. */
+  readonly remedies: {
+    readonly damaged: string;
+    readonly locked?: string;
+    readonly other?: string;
+  };
+}
+
+/**
+ * - `exclusive`: creates and migrates the file, and keeps every other process out.
+ * - `owner`: creates and migrates the file. Guests may open it meanwhile.
+ * - `guest`: never migrates, because the owner may be an older release that still runs.
+ */
+export type SqliteAccess = "exclusive" | "owner" | "guest";
+
+type Failure = keyof SqliteFormat["remedies"];
+
+/** By SQLite's primary result code: BUSY, CORRUPT and NOTADB. */
+const FAILURES: Readonly<Record<number, Failure>> = { 5: "locked", 11: "damaged", 26: "damaged" };
+
+const DEFAULT_REMEDIES = {
+  locked: "another process uses it. Stop that one first",
+  other: "check its disk and its permissions",
+};
+
+/** How long an owner and its guests wait for each other's transactions. */
+const BUSY_TIMEOUT_MS = 5_000;
+
+/** A file that can't be opened. The message names the file and the remedy. */
+export class SqliteFileError extends Error {
+  override readonly name = "SqliteFileError";
+  readonly code: Failure;
+
+  constructor(path: string, format: SqliteFormat, cause: unknown) {
+    const { message, errcode = 0 } = cause as Error & { readonly errcode?: number };
+    const code = FAILURES[errcode & 0xff] ?? "other";
+    const remedy = { ...DEFAULT_REMEDIES, ...format.remedies }[code];
+    super(`${format.name} ${path} can't be opened (${message}): ${remedy}`, { cause });
+    this.code = code;
+  }
+}
+
+/**
+ * Opens an SQLite file with a write-ahead log, and migrates it to the format's newest version.
+ * The caller's commits are atomic, and durable only after it has synced that log.
+ * @throws NewerFormatError before any write, when a newer release has migrated the file
+ * @throws SqliteFileError
+ */
+export function openSqlite(path: string, format: SqliteFormat, access: SqliteAccess): DatabaseSync {
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(path, { timeout: access === "exclusive" ? 0 : BUSY_TIMEOUT_MS });
+    if (access === "exclusive") database.exec("PRAGMA locking_mode = EXCLUSIVE");
+    const version = readVersion(database);
+    const newest = format.migrations.length;
+    if (version > newest) throw new NewerFormatError(`${format.name} ${path}`, version, newest);
+    if (access !== "guest") migrate(database, format.migrations);
+    return database;
+  } catch (cause) {
+    // Closing rolls a failed migration back.
+    database?.close();
+    throw cause instanceof NewerFormatError ? cause : new SqliteFileError(path, format, cause);
+  }
+}
+
+/** 0 for an unmarked file. The mark is a table, because release 0.1.0 overwrites `user_version`. */
+function readVersion(database: DatabaseSync): number {
+  const table = database.prepare("SELECT 1 FROM sqlite_schema WHERE name = 'schema_version'").get();
+  if (table === undefined) return 0;
+  const row = database.prepare("SELECT max(version) AS version FROM schema_version").get();
+  return Number(row?.["version"] ?? 0);
+}
+
+/**
+ * One synced transaction holds all scripts and the mark, so a kill leaves the old version whole.
+ * The mark is written at every start: that sync also makes a new write-ahead log's name durable.
+ */
+function migrate(database: DatabaseSync, migrations: readonly string[]): void {
+  database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; BEGIN IMMEDIATE");
+  for (const script of migrations.slice(readVersion(database))) database.exec(script);
+  database.exec(`
+    CREATE TABLE IF NOT EXISTS schema_version (version INTEGER NOT NULL);
+    DELETE FROM schema_version;
+    INSERT INTO schema_version VALUES (${migrations.length});
+    COMMIT;
+    PRAGMA synchronous = NORMAL`);
+}
