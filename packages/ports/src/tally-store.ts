@@ -142,6 +142,11 @@ export interface ClusterConfig {
   readonly sets: Charters;
   /** Every charter up to the one in force, from the first on, with its signatures. */
   readonly signed: readonly SignedCharter[];
+  /**
+   * Which of `DATA_VERSIONS` etcd is marked with. It is etcd's unverified word. Absent where the
+   * mark is missing or unknown, and in the trustees' log: then assume the oldest.
+   */
+  readonly dataVersion?: number | undefined;
   /** Why the store alone could not say it: `set` is the newest of `known` then. */
   readonly problem?: StoreError;
 }

@@ -289,16 +289,16 @@ describe("what somebody takes out of etcd", () => {
     },
   );
 
-  test("or writes there as another release is told, and ends only what starts without charters", async () => {
+  test("or writes there as another release is told, and ends only a process that starts", async () => {
     const problem = new StoreError("SCHEMA", "kept as version 3", { retryable: false });
     const read = world.store.readConfig.bind(world.store);
     world.store.readConfig = async (options) =>
       options?.known?.length === 0
         ? Promise.reject(problem)
         : { ...(await read(options)), problem };
-    const restarted = world.charters();
-    await expectFollows(restarted, third);
-    expect(restarted.problem).toBe("kept as version 3: charter 3 stays in force");
+    await expectFollows(charters, third);
+    expect(charters.problem).toBe("kept as version 3: charter 3 stays in force");
+    await expect(world.charters().follow()).rejects.toBe(problem);
     await expect(newcomer().follow()).rejects.toBe(problem);
   });
 });

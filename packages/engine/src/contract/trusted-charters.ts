@@ -207,7 +207,7 @@ export class TrustedCharters {
     return this.#job.run(options);
   }
 
-  #configOf({ epochVersion, signed }: ClusterConfig): ClusterConfig {
+  #configOf({ epochVersion, signed, dataVersion }: ClusterConfig): ClusterConfig {
     const { chain, recover } = this.#deps;
     const set = this.#current();
     const next = signed.find(({ charter }) => charter.epoch === set.epoch + 1);
@@ -219,6 +219,7 @@ export class TrustedCharters {
       epochVersion,
       sets: new Map(newest.map((charter) => [charter.epoch, charter])),
       signed: this.#known,
+      dataVersion,
     };
   }
 
@@ -228,12 +229,13 @@ export class TrustedCharters {
     return newest.charter;
   }
 
-  /** What etcd claims. Once a charter is known here, nothing that is missing or written there can stop this process. */
+  /** What etcd claims. Another release's data is refused at the start. After that, nothing in etcd can stop this process. */
   async #readStore(options: AbortOptions): Promise<ClusterConfig> {
     const { store, file } = this.#deps;
     if (this.#known.length > 0) return await store.readConfig({ ...options, known: this.#known });
     const saved = await file.load(options);
     const claimed = await store.readConfig({ ...options, known: saved.charters });
+    if (claimed.problem?.code === "SCHEMA") throw claimed.problem;
     await this.#begin(saved, claimed);
     return claimed;
   }

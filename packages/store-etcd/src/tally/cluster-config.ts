@@ -2,10 +2,15 @@ import {
   assert,
   charterToJson,
   type ClusterId,
+  DATA_VERSIONS,
+  err,
   isNextOf,
   LIMITS,
+  newerFormatMessage,
+  ok,
   parseCharterFile,
   parseEpoch,
+  type Result,
   type SignedCharter,
   toBase64,
   type Trustee,
@@ -24,8 +29,6 @@ import { epochOf, type Keys } from "../layout/keys.ts";
 import { readCount } from "../layout/values.ts";
 import * as op from "../client/ops.ts";
 
-/** What this release writes and understands. A release that older ones would read wrongly writes the next number. */
-const DATA_VERSION = 2;
 // At most 30 kB each, and etcd takes 1.5 MiB a request.
 const CHARTERS_PER_TXN = 20;
 
@@ -38,7 +41,7 @@ export function chartersIn(etcd: Etcd): Pick<TallyStore, Calls> {
 
     initCluster: async (charter, options) => {
       assert(charter.clusterId === clusterId, "the charter is this cluster's");
-      const version = op.put(keys.dataVersion, String(DATA_VERSION));
+      const version = op.put(keys.dataVersion, String(DATA_VERSIONS.newest));
       const success = [version, ...charterPuts(keys, { charter, signatures: [] })];
       const request = { compare: [op.absent(keys.epoch)], success };
       return (await hosts.write("config", request, options)).succeeded ? "created" : "exists";
@@ -148,8 +151,9 @@ async function readClusterConfig(
   const signed = charters
     .filter(({ charter }) => !epoch.ok || charter.epoch <= epoch.value)
     .sort((a, b) => a.charter.epoch - b.charter.epoch);
-  const problem =
-    versionProblem(clusterId, versionKv) ?? (signed.length > 0 ? null : lossOf(clusterId, named));
+  const version = dataVersionOf(etcd, versionKv);
+  const loss = signed.length > 0 ? null : lossOf(clusterId, named);
+  const problem = version.ok ? loss : version.error;
   const set = (signed.at(-1) ?? known.at(-1))?.charter;
   if (set === undefined || (problem !== null && known.length === 0))
     throw problem ?? lossOf(clusterId, named);
@@ -164,6 +168,7 @@ async function readClusterConfig(
     epochVersion: BigInt(epochKv?.mod_revision ?? 0),
     sets: new Map(sets.map((charter) => [charter.epoch, charter])),
     signed,
+    dataVersion: version.ok ? version.value : undefined,
     ...(problem === null ? {} : { problem }),
   };
 }
@@ -187,15 +192,21 @@ const lossOf = (clusterId: ClusterId, named: string | null): StoreError =>
 const corrupt = (clusterId: ClusterId, problem: string): StoreError =>
   lasting("CORRUPT", `configuration of cluster ${clusterId} in etcd: ${problem}`);
 
-/** Why this release does not understand what is in etcd; null when it does. A missing version stops no process. */
-function versionProblem(clusterId: ClusterId, kv: IKeyValue | undefined): StoreError | null {
-  if (kv === undefined) return null;
+/** The cluster's data version, or why this release can't read that one. A missing mark stops no process. */
+export function dataVersionOf(
+  { clusterId, keys }: Etcd,
+  kv: IKeyValue | undefined,
+): Result<number | undefined, StoreError> {
+  if (kv === undefined) return ok(undefined);
   const version = readCount(op.textOf(kv.value));
-  if (!version.ok) return corrupt(clusterId, "data_version is not a whole number");
-  if (version.value === DATA_VERSION) return null;
-  const release = version.value > DATA_VERSION ? "a newer" : "an older";
-  return lasting(
-    "SCHEMA",
-    `cluster ${clusterId} is kept in etcd as version ${version.value}, and this release understands version ${DATA_VERSION}; it was written by ${release} release: run that one`,
-  );
+  if (!version.ok) return err(corrupt(clusterId, "data_version is not a whole number"));
+  const { oldest, newest } = DATA_VERSIONS;
+  const subject = `cluster ${clusterId} in etcd (${keys.dataVersion})`;
+  if (version.value > newest)
+    return err(lasting("SCHEMA", newerFormatMessage(subject, version.value, newest)));
+  if (version.value < oldest) {
+    const problem = `${subject} has format version ${version.value}, and this release reads versions ${oldest} to ${newest}: run the older release that wrote it`;
+    return err(lasting("SCHEMA", problem));
+  }
+  return version;
 }

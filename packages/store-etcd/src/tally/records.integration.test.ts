@@ -247,9 +247,9 @@ test("an election is not held up by a key that ends with no process", async () =
 describe("the version of what is in etcd", () => {
   test("of a newer release refuses an older one that knows no charter, and is told to one that does", async () => {
     const { signed: known, set } = await store.readConfig();
-    const message = expect.stringContaining("version 3");
+    const message = expect.stringContaining("version 99, and this release reads up to version 3");
     const newer = { code: "SCHEMA", retryable: false, message };
-    await raw.put(keys.dataVersion).value("3");
+    await raw.put(keys.dataVersion).value("99");
     await expect(store.readConfig()).rejects.toMatchObject(newer);
     expect(await store.readConfig({ known })).toMatchObject({ set, problem: newer });
     // It may be kept in another form there.
@@ -264,6 +264,6 @@ describe("the version of what is in etcd", () => {
     await expect(store.readConfig()).rejects.toMatchObject({ code: "CORRUPT" });
     expect((await store.readConfig({ known: whole.signed })).problem?.code).toBe("CORRUPT");
     await raw.delete().key(keys.dataVersion);
-    expect(await store.readConfig()).toEqual(whole);
+    expect(await store.readConfig()).toEqual({ ...whole, dataVersion: undefined });
   });
 });

@@ -3,6 +3,7 @@ import {
   type Batch,
   type Bytes32,
   type Charter,
+  DATA_VERSIONS,
   type Epoch,
   type EvmAddress,
   type FinalDecision,
@@ -160,7 +161,8 @@ export class SharedTally {
     const set = kept.at(-1);
     assert(set !== undefined, "there is a charter in force");
     const sets = new Map(kept.map((one) => [one.epoch, one]));
-    this.config = { set, epochVersion, sets, signed };
+    const dataVersion = this.config?.dataVersion ?? DATA_VERSIONS.newest;
+    this.config = { set, epochVersion, sets, signed, dataVersion };
     this.publish([{ kind: "config" }]);
   }
 
