@@ -10,6 +10,7 @@ test.each([
   ["[::1]:2379", "http://[::1]:2379"],
   ["u:p@host:2379", "http://u:p@host:2379"],
   ["https://host/v2/key/", "https://host/v2/key/"],
+  ["https://rpc.example:8545/?for=a@b", "https://rpc.example:8545/?for=a@b"],
   ["https://host/?key=1", "https://host/?key=1"],
 ])("%j is %s", (text, url) => {
   expect(parseHttpUrl(text)).toEqual({ ok: true, value: url });
@@ -34,3 +35,13 @@ test("user and password come apart from the address, encoded or not", () => {
   expect(splitCredentials("http://me:100%@host").credentials?.password).toBe("100%");
   expect(splitCredentials("http://host").credentials).toBeNull();
 });
+
+test.each(["a@s3cret?b", "a@s3cret/b", "@s3cret#b", "123/s3cret", "?s3cret"])(
+  "the unencoded password %s is refused, since a piece of it would pass for the address",
+  (password) => {
+    expect(parseHttpUrl(`https://u:${password}@rpc.example`)).toEqual({
+      ok: false,
+      error: expect.stringMatching(/^(?!.*s3cret).*percent-encoded/),
+    });
+  },
+);

@@ -85,3 +85,19 @@ test.each([
   expect(problem).toMatch(sentence);
   expect(problem).not.toContain("s3cret");
 });
+
+test("an unencoded password is read whole or refused, and never becomes a host", () => {
+  const marks = ["@", "/", "?", "#", ":", "&", "=", ",", " ", "%"];
+  const pairs = marks.flatMap((one) => marks.map((other) => `${one}s3cret${other}s3cret`));
+  for (const password of ["", "123", "s3cret"].flatMap((start) => pairs.map((p) => start + p))) {
+    const parsed = parsePostgresUrl(`postgres://u:${password}@db:5433/x?sslmode=require`);
+    const whole = { password, hosts: [{ host: "db", port: 5433 }], database: "x" };
+    if (parsed.ok) expect(parsed.value).toMatchObject(whole);
+    else expect(parsed.error).toMatch(/^(?!.*s3cret).*percent-encoded/);
+  }
+});
+
+test("an @ in a parameter's text needs no encoding", () => {
+  const parsed = parsePostgresUrl("postgres://db:5432/x?user=me@place&password=a@b");
+  expect(parsed).toMatchObject({ value: { user: "me@place", password: "a@b" } });
+});

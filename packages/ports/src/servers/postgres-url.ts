@@ -1,5 +1,5 @@
 import { err, ok, type Result } from "@quorate/core";
-import { percentDecoded } from "./http-url.ts";
+import { AMBIGUOUS_PASSWORD, percentDecoded } from "./http-url.ts";
 
 /** How far TLS goes. `encrypted` takes any certificate, `ca` one of a known authority for whatever name. */
 export type PostgresTls = "off" | "encrypted" | "ca" | "full";
@@ -43,6 +43,9 @@ const FILES = { sslrootcert: "caFile", sslcert: "certFile", sslkey: "keyFile" } 
 
 const WRITABLE: ReadonlySet<string | null> = new Set([null, "any", "read-write", "primary"]);
 
+/** Parameters whose value is free text, and so may hold an @. */
+const TEXT_PARAMETER = /^(?:user|(?:ssl)?password|dbname|host|options|\w*application_name)=/;
+
 /**
  * Reads a connection URL as libpq does: with several hosts, `sslmode`, `options`, `target_session_attrs` and the like.
  * Parameters that only tune other clients are passed over. The problem is a sentence without secrets.
@@ -54,6 +57,11 @@ export function parsePostgresUrl(text: string): Result<PostgresAddress, string> 
       "must be a URL such as postgres://user@host:5432/database; in a password write special characters percent-encoded, such as %40 for @ and %3A for : (it is not shown)",
     );
   const [, userInfo = "", authority = "", path = "", query = ""] = found;
+  // In user:a@b?c@host, "b" would pass for the host, and be printed and looked up.
+  const hasStrayAt = query
+    .split("&")
+    .some((parameter) => parameter.includes("@") && !TEXT_PARAMETER.test(parameter));
+  if (hasStrayAt && `${userInfo}${authority}`.includes(":")) return err(AMBIGUOUS_PASSWORD);
   const parameters = new URLSearchParams(query);
   const given = (name: string): string | null => parameters.get(name) || null;
   const trustsSystem = given("sslrootcert") === "system";
