@@ -31,10 +31,13 @@ export function bundleOf(entry: string): string {
   return file;
 }
 
-/** The environment without our settings, which would win over a configuration file. */
+/**
+ * The environment without our settings, which would win over a configuration file.
+ * Those of tracing stay: they are the same for all processes, and tie none to another cluster.
+ */
 export function cleanEnvironment(): NodeJS.ProcessEnv {
   const kept = Object.entries(process.env).filter(
-    ([name]) => !name.startsWith("QUORATE_") && name !== "NODE_OPTIONS",
+    ([name]) => !/^QUORATE_(?!TRACING_)/.test(name) && name !== "NODE_OPTIONS",
   );
   return Object.fromEntries(kept);
 }
