@@ -1,3 +1,4 @@
+import { decideConfirm, recordKeyOf } from "@quorate/core";
 import { onlySet, type ChainFault, MemoryChain, valueOf } from "@quorate/testkit";
 import { describe, expect, test, vi } from "vitest";
 import { TallyView } from "../tally/tally-view.ts";
@@ -212,4 +213,63 @@ test("many are read together, and less often while nothing comes", async () => {
   // Each fifteen seconds the final block, and twice a recent one and what it holds for 250.
   expect(calls.count).toBeLessThanOrEqual(20);
   expect(calls.count).toBeGreaterThanOrEqual(9);
+});
+
+test("a value is confirmed though the endpoints keep fewer states than the final block is deep", async () => {
+  const { tally, chain, plant, after } = await start(2, 90);
+  chain.terms.stateBlocks = 64;
+  await tally.confirm("a");
+  plant("a", 16);
+  expect(await after(20_000)).toEqual(SUBMITTED);
+  chain.mine(74);
+  expect(await after(20_000)).toEqual(CONFIRMED);
+});
+
+describe("a node that was away", () => {
+  test("confirms an old result at once where the final block's state is kept", async () => {
+    const { tally, plant, after } = await start(2, 1_000);
+    plant("a", 1_000);
+    await tally.confirm("a");
+    expect(await after(1_500)).toEqual(CONFIRMED);
+  });
+
+  test.for([
+    ["believes a final receipt", "a", 1_000, CONFIRMED],
+    ["waits for a receipt that is not final", "a", 999, SUBMITTED],
+    ["ignores the receipt of another id", "b", 1_000, SUBMITTED],
+  ] as const)("%s where that state is gone", async ([, delivered, depth, standing]) => {
+    const { tally, chain, plant, after } = await start(2, 1_000);
+    chain.terms.stateBlocks = 128;
+    const hash = `0x${"ab".repeat(32)}` as const;
+    const key = recordKeyOf(CLUSTER.set.clusterId, tx(delivered));
+    const events = [{ kind: "recorded", key, value: SEVEN }];
+    const receipt = { hash, status: "success", blockNumber: chain.tip.number + 1n, events };
+    vi.spyOn(chain, "receipt").mockImplementation(async (asked, how) =>
+      asked === hash && how?.agreed ? receipt : null,
+    );
+    plant("a", depth);
+    await tally.decide("a");
+    await tally.write(
+      "a",
+      decideConfirm(await tally.snapshot("a"), { txHash: hash, blockNumber: "1" }),
+    );
+    expect(await after(1_500)).toEqual(standing);
+  });
+
+  test("does not answer a question by a read that began before it", async () => {
+    const { tally, chain, plant, confirmations } = await start();
+    plant("old", 2);
+    const read = chain.recordsOf;
+    vi.spyOn(chain, "recordsOf").mockImplementation(async (...asked) => {
+      await tally.clock.sleep(300);
+      return read(...asked);
+    });
+    void confirmations.look(tx("other"), tally);
+    await tally.pass(100);
+    const snapshot = { txId: tx("old"), status: "CONFIRMED", claim: null } as const;
+    const looked = confirmations.look(tx("old"), tally);
+    const answer = peek(looked.then(() => confirmations.standingOf(snapshot)));
+    await tally.pass(2_500);
+    expect(answer.value()).toEqual(CONFIRMED);
+  });
 });

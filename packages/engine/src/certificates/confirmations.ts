@@ -17,6 +17,7 @@ import { forgetOldest } from "../util/lru.ts";
 import { News } from "../util/news.ts";
 import { Problems } from "../util/problems.ts";
 import { RecentRecords } from "../contract/recent-records.ts";
+import { MissedRecords } from "./missed-records.ts";
 
 export interface ConfirmationOptions {
   readonly finality: FinalityMode;
@@ -26,7 +27,7 @@ export interface ConfirmationOptions {
 
 export interface ConfirmationDependencies
   extends NodeUses<"clock" | "logger" | "verify" | "view" | "metrics"> {
-  readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf">;
+  readonly chain: Pick<Chain, "finalizedHead" | "blockAt" | "recordsOf" | "receipt">;
   readonly store: Pick<TallyFeed, "read">;
   readonly charters: () => Charters;
   /** Whether t trustees have signed that the transaction is aborted. */
@@ -56,7 +57,7 @@ const BUSY_WAIT_MS = 3_000;
 const AGAIN_MS = 5_000;
 /** How long the contract may lack what etcd calls confirmed, in ms: this node's endpoints may be behind. */
 const MISSING_MS = 60_000;
-/** Ethereum's final block is at most so far below a recent one, and has its state: what it holds is final at once. */
+/** Ethereum's final block is at most so far below a recent one, and most endpoints have its state: what it holds is final at once. */
 const NEAR = 80n;
 
 /**
@@ -77,7 +78,9 @@ export class Confirmations {
   readonly #missing = new Map<TxId, number>();
   readonly #pace = new LogPace();
   readonly #records: RecentRecords;
+  readonly #missed: MissedRecords;
   readonly #looked = new News();
+  #isReading = false;
   readonly #job: Job;
   /** When the contract is read next, by the monotonic clock, and after how long once more. */
   #dueMs = 0;
@@ -90,6 +93,7 @@ export class Confirmations {
     this.#deps = dependencies;
     const { clock, chain } = dependencies;
     this.#records = new RecentRecords(chain, NEAR);
+    this.#missed = new MissedRecords(dependencies);
     this.#job = new Job(
       {
         name: "reading what the contract holds",
@@ -122,11 +126,14 @@ export class Confirmations {
   }
 
   /** Looks at the contract soon, and resolves when that is done, or when the signal aborts. */
-  look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
-    if (this.#confirmed.has(txId)) return Promise.resolve();
+  async look(txId: TxId, { signal }: { readonly signal: AbortSignal }): Promise<void> {
+    if (this.#confirmed.has(txId)) return;
+    // A read that is under way may have chosen its ids already.
+    const missesRead = this.#isReading && !this.#awaited.has(txId);
     const read = this.#looked.next({ signal });
     this.#await(txId);
-    return read;
+    await read;
+    if (missesRead && !this.#confirmed.has(txId)) await this.#looked.next({ signal });
   }
 
   run(options: { readonly signal: AbortSignal }): Promise<void> {
@@ -167,9 +174,11 @@ export class Confirmations {
     if (this.#isIdle() || clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = clock.monotonicMs() + Math.max(this.#waitMs, this.#isBusy() ? BUSY_WAIT_MS : 0);
     this.#waitMs = Math.min(2 * this.#waitMs, WAIT_MS_MAX);
+    this.#isReading = true;
     try {
       await this.#read(signal);
     } finally {
+      this.#isReading = false;
       this.#looked.tell();
     }
   }
@@ -192,6 +201,8 @@ export class Confirmations {
     for (let at = 0; at < all.length; at += LIMITS.chainBatchMax) {
       const txIds = all.slice(at, at + LIMITS.chainBatchMax);
       const records = await this.#records.recordsOf(txIds, final, options);
+      const unsure = txIds.filter((_, i) => (records[i]?.blockNumber ?? 0n) > final.number);
+      const missed = await this.#missed.finalAmong(unsure, final, options);
       const found = new Set<TxId>();
       for (const [i, txId] of txIds.entries()) {
         const record = records[i] ?? null;
@@ -199,8 +210,9 @@ export class Confirmations {
         if (record === null && this.#missing.has(txId) && view.status(txId) === null)
           await currentSnapshot(txId, this.#deps, { signal });
         this.#noteMissing(txId, record === null);
-        if (record === null || record.blockNumber > final.number) continue;
+        if (record === null) continue;
         const { value } = record;
+        if (record.blockNumber > final.number && missed.get(txId) !== value) continue;
         if (!(await this.#isCredible(txId, value, signal))) continue;
         this.#confirmed.set(txId, value);
         forgetOldest(this.#confirmed);

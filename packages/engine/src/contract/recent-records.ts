@@ -1,5 +1,12 @@
 import { LIMITS, type TxId } from "@quorate/core";
-import type { AbortOptions, BlockRef, Chain, ChainRecord, FinalityMode } from "@quorate/ports";
+import {
+  type AbortOptions,
+  type BlockRef,
+  type Chain,
+  ChainError,
+  type ChainRecord,
+  type FinalityMode,
+} from "@quorate/ports";
 import { growingLru } from "../util/lru.ts";
 
 /** Endpoints keep the state of the newest 128 blocks; one that is a little behind the others has this one too. */
@@ -61,8 +68,16 @@ export class RecentRecords {
   ): Promise<readonly (ChainRecord | null)[]> {
     if (txIds.length === 0) return [];
     const agreed = { ...options, agreed: true };
-    const block = await recentBlock(this.#chain, final, options, this.#near);
-    const records = await this.#chain.recordsOf(txIds, block.number, agreed);
+    const readAt = async (near: bigint) => {
+      const block = await recentBlock(this.#chain, final, options, near);
+      return { block, records: await this.#chain.recordsOf(txIds, block.number, agreed) };
+    };
+    const { block, records } = await readAt(this.#near).catch((error: unknown) => {
+      // Some endpoints keep only 64 states, and Ethereum's final block is deeper than that.
+      const isPruned = error instanceof ChainError && error.code === "STATE_PRUNED";
+      if (!isPruned || this.#near === 0n) throw error;
+      return readAt(0n);
+    });
     // Many are seen at one block, which is asked for once.
     const standing = new Map<bigint, BlockRef | null>();
     const seen: (ChainRecord | null)[] = [];
@@ -72,7 +87,9 @@ export class RecentRecords {
       if (first !== undefined && first.number <= final.number && !standing.has(first.number))
         standing.set(first.number, await this.#chain.blockAt(first.number, agreed));
       seen.push(record && { ...record, blockNumber: this.#seenAt(txId, block, final, standing) });
-      if (record === null) this.#seen.delete(txId);
+      // Absence at a block before the sighting does not contradict it.
+      const seenAt = this.#seen.peek(txId)?.number ?? 0n;
+      if (record === null && seenAt <= block.number) this.#seen.delete(txId);
     }
     return seen;
   }
