@@ -407,6 +407,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
       '@quorate/telemetry':
         specifier: workspace:*
         version: link:../telemetry
