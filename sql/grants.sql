@@ -1,6 +1,6 @@
 -- Optional: separate database roles, for whoever runs psql as the owner of the
 -- schema. Nothing depends on it; what is append-only is kept so by triggers, also
--- from the owner. Run it after the first start and after a restore:
+-- from the owner. Run it after the first start, a migration and a restore:
 --
 --   psql "$URL" -v schema=quorate_main -v submitter=quorate_submitter \
 --     -v projector=quorate_projector -v reader=quorate_reader -f grants.sql

@@ -1,6 +1,6 @@
--- The whole schema of one cluster. The first submitter that starts runs this file in one
+-- Version 4 of one cluster's schema. It is released and never changes: the files in migrations/
+-- lead from it to the present version. The first submitter that starts runs them all in one
 -- transaction, with search_path set to the cluster's schema. So no name here is qualified.
--- When you change this file, raise SCHEMA_VERSION in packages/store-postgres.
 --
 -- Guards (triggers) repeat rules that the program already keeps, so that neither a bug nor a
 -- hand-typed statement can break them. They raise two SQLSTATEs:
@@ -9,7 +9,7 @@
 -- "SET search_path FROM CURRENT" ties a function to this schema, whatever path its caller has.
 -- Row triggers do not see TRUNCATE, so a table with one has a trigger no_truncate too.
 
--- One row, written by the program that runs this file. A release refuses any other version.
+-- One row, written by the program that runs this file. A release refuses a newer version.
 CREATE TABLE schema_version (version integer PRIMARY KEY);
 
 -- The spec's BIGINT cannot hold the upper half of a u64.

@@ -16,7 +16,7 @@ const SOURCES = [
   "packages/*/package.json",
   "packages/*/src/**/*.ts",
   "packages/dashboard/dist-assets/*",
-  "sql/*.sql",
+  "sql/**/*.sql",
   "test/hooks/**/*.ts",
   "scripts/lib/{bundler.mjs,grpc-services.mjs,launcher.cjs}",
 ];

@@ -253,7 +253,7 @@ test.each<[file: string, spoil: (file: string) => Promise<void>, problem: string
   [MANIFEST_FILE, rm, "no backup, or not a whole one"],
   [MANIFEST_FILE, (file) => truncate(file, 100), "it is no JSON"],
   [MANIFEST_FILE, replacing('"nextNonce": "6"', '"nextNonce": "0"'), "its digest does not fit"],
-  [MANIFEST_FILE, replacing("/v1", "/v9"), 'its format is "quorate/backup/v9"'],
+  [MANIFEST_FILE, replacing("/v1", "/v9"), "version 9, and this release reads up to version 1"],
 ])("damage to %s is named, and nothing is restored: %#", async (file, spoil, problem) => {
   const at = await freshBackup();
   await spoil(join(at, file));

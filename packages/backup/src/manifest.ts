@@ -3,7 +3,9 @@ import { hash } from "node:crypto";
 import {
   type ClusterId,
   err,
+  FORMATS,
   isRecord,
+  newerFormatMessage,
   ok,
   parseClusterId,
   parseJson,
@@ -57,6 +59,8 @@ export function parseManifest(text: string): Result<Manifest, string> {
   if (!read.ok) return err("it is no JSON");
   const json = read.value;
   if (!isRecord(json)) return err("it is no manifest");
+  const version = Number(/^quorate\/backup\/v(\d+)$/.exec(String(json["format"]))?.[1]);
+  if (version > FORMATS.backup) return err(newerFormatMessage("it", version, FORMATS.backup));
   if (json["format"] !== BACKUP_FORMAT)
     return err(`its format is ${JSON.stringify(json["format"] ?? null)}, not ${BACKUP_FORMAT}`);
   const { digest, ...rest } = json;

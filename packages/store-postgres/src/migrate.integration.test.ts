@@ -1,6 +1,7 @@
 import { SILENT } from "@quorate/ports";
 import { expect, test } from "vitest";
-import { migrate, SCHEMA_VERSION, schemaState } from "./migrate.ts";
+import { migrate, schemaState } from "./migrate.ts";
+import { SCHEMA_VERSION } from "./migrations.ts";
 import { createSubmissionStore } from "./submission-store.ts";
 import { usePostgres } from "./testing/database.ts";
 
@@ -53,7 +54,7 @@ test("a schema of another version is refused with what to do", async () => {
   await expect(run(schema)).rejects.toMatchObject({
     code: "SCHEMA",
     retryable: false,
-    message: `schema ${schema} has schema version 99, and this release needs ${SCHEMA_VERSION}: use the release that made it`,
+    message: `schema ${schema} has format version 99, and this release reads up to version ${SCHEMA_VERSION}. It was left unchanged: run the newer release that wrote it`,
   });
 });
 

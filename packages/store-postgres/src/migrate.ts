@@ -1,8 +1,8 @@
-import { readFileSync } from "node:fs";
 import type { AbortOptions, Logger } from "@quorate/ports";
 import { Pool } from "pg";
 import { withConnection } from "./connect/one-connection.ts";
 import type { PostgresServer } from "./connect/server.ts";
+import { migrationFrom, SCHEMA_VERSION, schemaAt, versionProblem } from "./migrations.ts";
 import { booleanOf, numberOf, textOf } from "./row.ts";
 import { DEFAULT_SCHEMA } from "./schema-name.ts";
 import { type Queries, type Session, withSession } from "./session.ts";
@@ -13,18 +13,19 @@ export interface MigrateParameters extends PostgresServer, AbortOptions {
   /** The cluster's schema, see `schemaOf`. Default `quorate`. */
   readonly schema?: string;
   readonly logger: Logger;
+  /** Called before an older schema is migrated. It rejects while a process still needs that version. */
+  readonly beforeMigrating?: () => Promise<void>;
 }
 
-/** For each statement, and so also for the wait on another process that creates the schema. */
-const TIMEOUT_MS = 60_000;
-
-/** The version of `sql/schema.sql`. A release works with this one only. */
-export const SCHEMA_VERSION = 4;
+/** A migration may take as long as its tables need, but it waits only so long for another session. */
+const LOCK_TIMEOUT_MS = 60_000;
 
 export type SchemaState =
   | { readonly kind: "current" }
   /** `mayCreate`: whether this user may create the schema, or tables in it where it exists. */
   | { readonly kind: "missing"; readonly exists: boolean; readonly mayCreate: boolean }
+  /** `mayMigrate`: whether this user owns the tables. */
+  | { readonly kind: "older"; readonly version: number; readonly mayMigrate: boolean }
   | { readonly kind: "other"; readonly problem: string };
 
 // The search path is the schema's name.
@@ -33,7 +34,9 @@ const FACTS = `
     to_regnamespace(name) IS NOT NULL AS there,
     CASE WHEN to_regnamespace(name) IS NULL
       THEN has_database_privilege(current_database(), 'CREATE')
-      ELSE has_schema_privilege(name, 'CREATE') END AS may_create
+      ELSE has_schema_privilege(name, 'CREATE') END AS may_create,
+    (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class
+      WHERE oid = to_regclass('schema_version')) AS is_owner
   FROM current_setting('search_path') AS name`;
 
 /**
@@ -54,37 +57,35 @@ export async function readSchemaState(queries: Queries): Promise<SchemaState> {
       mayCreate: booleanOf(facts, "may_create"),
     };
   const [row = {}] = await queries.query(doing, "SELECT version FROM schema_version");
-  const problem = versionProblem(`schema ${textOf(facts, "name")}`, numberOf(row, "version"));
-  return problem === null ? { kind: "current" } : { kind: "other", problem };
-}
-
-/** Why this release refuses a schema or a backup of that version; null when it does not. */
-export function versionProblem(subject: string, version: number): string | null {
-  if (version === SCHEMA_VERSION) return null;
-  return `${subject} has schema version ${version}, and this release needs ${SCHEMA_VERSION}: use the release that made it`;
+  const version = numberOf(row, "version");
+  const problem = versionProblem(`schema ${textOf(facts, "name")}`, version);
+  if (problem !== null) return { kind: "other", problem };
+  if (version === SCHEMA_VERSION) return { kind: "current" };
+  return { kind: "older", version, mayMigrate: booleanOf(facts, "is_owner") };
 }
 
 /**
- * Creates the schema from `sql/schema.sql` in one transaction, unless it is there. Any number of
- * processes may call this at once: one does the work and the others wait for it.
+ * Creates the schema, or migrates an older one. Either is one transaction, so a process that is
+ * killed leaves the schema as it was. Any number of processes may call this at once: one does the
+ * work and the others wait for it.
  * @returns whether this call created it
- * @throws StoreError SCHEMA when it has another version or may not be created; UNAVAILABLE, TIMEOUT.
+ * @throws StoreError SCHEMA when it is newer, or this user may not change it; UNAVAILABLE, TIMEOUT.
  */
 export async function migrate(parameters: MigrateParameters): Promise<boolean> {
-  const { schema = DEFAULT_SCHEMA, logger } = parameters;
-  const created = await withConnection(
-    { ...parameters, schema },
-    (connection) => createUnlessThere(connection, schema),
-    { applicationName: "quorate-migrate", statementTimeoutMs: TIMEOUT_MS, lockTimeoutMs: 0 },
-  );
-  if (created) logger.info("schema created", { schema, version: SCHEMA_VERSION });
-  return created;
-}
-
-/** This release's schema as SQL, and the names of its tables. */
-export async function readSchemaFile(): Promise<{ text: string; tables: readonly string[] }> {
-  const text = readFileSync(new URL("../../../sql/schema.sql", import.meta.url), "utf8");
-  return { text, tables: text.match(/(?<=^CREATE TABLE )\w+/gm) ?? [] };
+  const where = { ...parameters, schema: parameters.schema ?? DEFAULT_SCHEMA };
+  // Closing the connection releases the lock, and rolls back after a failure.
+  const task = async (connection: Session): Promise<boolean> => {
+    // Before BEGIN: within a transaction the catalog's cache can miss what was created meanwhile.
+    const lock = `SELECT pg_advisory_lock(${schemaLockKey(where.schema)})`;
+    await connection.query(`waiting for another process that changes schema ${where.schema}`, lock);
+    const state = await readSchemaState(connection);
+    if (state.kind === "other") throw lasting("SCHEMA", state.problem);
+    if (state.kind === "older") await migrateOlder(connection, state, where);
+    if (state.kind === "missing") await create(connection, state, where);
+    return state.kind === "missing";
+  };
+  const options = { applicationName: "quorate-migrate", lockTimeoutMs: LOCK_TIMEOUT_MS };
+  return await withConnection(where, task, options);
 }
 
 /** The key of the advisory lock that is held while a schema is created or restored, as SQL. */
@@ -92,14 +93,31 @@ export function schemaLockKey(schema: string): string {
   return `pg_catalog.hashtextextended('quorate/schema/${schema}', 0)`;
 }
 
-// Closing the connection releases the lock, and rolls back after a failure.
-async function createUnlessThere(connection: Session, schema: string): Promise<boolean> {
+async function migrateOlder(
+  connection: Session,
+  { version, mayMigrate }: Extract<SchemaState, { kind: "older" }>,
+  { schema, logger, beforeMigrating }: MigrateParameters,
+): Promise<void> {
+  const doing = `migrating schema ${schema} from version ${version} to ${SCHEMA_VERSION}`;
+  if (!mayMigrate)
+    throw lasting(
+      "SCHEMA",
+      `${doing} needs the owner of its tables: start the submitter once with that user in postgres.url, then run sql/grants.sql again`,
+    );
+  await beforeMigrating?.();
+  logger.info("migrating the schema", { schema, from: version, to: SCHEMA_VERSION });
+  await connection.query(doing, "BEGIN");
+  await connection.query(doing, migrationFrom(version));
+  await connection.query(doing, "COMMIT");
+  logger.info("schema migrated", { schema, version: SCHEMA_VERSION });
+}
+
+async function create(
+  connection: Session,
+  state: Extract<SchemaState, { kind: "missing" }>,
+  { schema, logger }: MigrateParameters,
+): Promise<void> {
   const doing = `creating schema ${schema}`;
-  // Before BEGIN: within a transaction the catalog's cache can miss what was created meanwhile.
-  await connection.query(doing, `SELECT pg_advisory_lock(${schemaLockKey(schema)})`);
-  const state = await readSchemaState(connection);
-  if (state.kind === "current") return false;
-  if (state.kind === "other") throw lasting("SCHEMA", state.problem);
   if (!state.mayCreate)
     throw lasting(
       "SCHEMA",
@@ -108,8 +126,8 @@ async function createUnlessThere(connection: Session, schema: string): Promise<b
   await connection.query(doing, "BEGIN");
   // Even "IF NOT EXISTS" takes the right to create one.
   if (!state.exists) await connection.query(doing, `CREATE SCHEMA "${schema}"`);
-  await connection.query(doing, (await readSchemaFile()).text);
+  await connection.query(doing, schemaAt(SCHEMA_VERSION).text);
   await connection.query(doing, "INSERT INTO schema_version VALUES ($1)", [SCHEMA_VERSION]);
   await connection.query(doing, "COMMIT");
-  return true;
+  logger.info("schema created", { schema, version: SCHEMA_VERSION });
 }

@@ -73,6 +73,11 @@ function checkSchema(schema: Probe<SchemaState>, name: string): DoctorCheck {
   const state = schema.value;
   if (state.kind === "other")
     return fail(state.problem, "see postgres.schema and quorate --version");
+  if (state.kind === "older")
+    return fail(
+      `schema ${name} has version ${state.version}, which this release has yet to migrate`,
+      "stop all older submitters, then start one of this release as the owner of the tables",
+    );
   if (state.kind !== "missing") return ok(`schema ${name} is up to date`);
   return fail(
     `schema ${name} was not created yet`,

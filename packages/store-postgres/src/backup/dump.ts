@@ -1,5 +1,6 @@
 import { withConnection } from "../connect/one-connection.ts";
-import { readSchemaFile, readSchemaState, SCHEMA_VERSION } from "../migrate.ts";
+import { readSchemaState } from "../migrate.ts";
+import { SCHEMA_VERSION, schemaAt } from "../migrations.ts";
 import { booleanOf, numberOf, textOf, textOrNull } from "../row.ts";
 import type { Queries } from "../session.ts";
 import { lasting } from "../store-error.ts";
@@ -36,10 +37,10 @@ const SENDERS = `
   FROM sender ORDER BY chain_id, address`;
 
 /**
- * Dumps the rows of this release's tables at one moment, in pg_dump's custom format. Writers go on
+ * Dumps the rows of the schema's tables at one moment, in pg_dump's custom format. Writers go on
  * meanwhile. No definition is dumped: a writer of the database could plant code that a restore runs.
  * @param write stores the archive; reading it fails when pg_dump does
- * @throws StoreError SCHEMA when the schema is missing or of another version; UNAVAILABLE, TIMEOUT, REFUSED.
+ * @throws StoreError SCHEMA when the schema is missing or of an unknown version; UNAVAILABLE, TIMEOUT, REFUSED.
  */
 export async function dumpPostgres<T>(
   parameters: ProgramParameters,
@@ -50,18 +51,17 @@ export async function dumpPostgres<T>(
     // pg_dump joins this transaction's snapshot. It ends when the connection closes.
     await connection.query("beginning the backup", BEGIN);
     const state = await readSchemaState(connection);
-    if (state.kind !== "current") {
-      const problem = state.kind === "other" ? state.problem : `there is no schema ${schema}`;
-      throw lasting("SCHEMA", problem);
-    }
+    if (state.kind === "other") throw lasting("SCHEMA", state.problem);
+    if (state.kind === "missing") throw lasting("SCHEMA", `there is no schema ${schema}`);
+    const schemaVersion = state.kind === "older" ? state.version : SCHEMA_VERSION;
     const [row = {}] = await connection.query("exporting the snapshot", SNAPSHOT);
     return await withLibpqEnvironment(connection, parameters, async (env) => {
       const facts: DumpFacts = {
         schema,
-        schemaVersion: SCHEMA_VERSION,
+        schemaVersion,
         serverVersion: textOf(row, "version"),
         pgDumpMajor: await requireProgram("pg_dump", numberOf(row, "major"), { env, signal }),
-        tables: await countRows(connection),
+        tables: await countRows(connection, schemaVersion),
         senders: await readSenders(connection),
         projectorPosition: textOrNull(row, "position"),
       };
@@ -79,9 +79,9 @@ export async function dumpPostgres<T>(
   });
 }
 
-async function countRows(queries: Queries): Promise<DumpFacts["tables"]> {
+async function countRows(queries: Queries, version: number): Promise<DumpFacts["tables"]> {
   const tables = [];
-  for (const name of (await readSchemaFile()).tables) {
+  for (const name of schemaAt(version).tables) {
     const count = `SELECT count(*) AS rows FROM ${name}`;
     const [row = {}] = await queries.query(`counting ${name}`, count);
     tables.push({ name, rows: numberOf(row, "rows") });

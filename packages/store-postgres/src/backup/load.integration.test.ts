@@ -166,7 +166,7 @@ test("a program that is missing or too old, and a backup of another version, are
   );
   const facts = { ...parameters.facts, schemaVersion: 99 };
   await expect(loadPostgres({ ...parameters, facts })).rejects.toThrow(
-    "the backup has schema version 99",
+    `${parameters.archive} has format version 99`,
   );
 });
 

@@ -2,7 +2,8 @@ import { text } from "node:stream/consumers";
 import { escapeLiteral } from "pg";
 import { withConnection } from "../connect/one-connection.ts";
 import { settingsStatement } from "../connect/session-settings.ts";
-import { readSchemaFile, schemaLockKey, versionProblem } from "../migrate.ts";
+import { schemaLockKey } from "../migrate.ts";
+import { migrationFrom, schemaAt, versionProblem } from "../migrations.ts";
 import { numberOf } from "../row.ts";
 import { checkSchemaName } from "../schema-name.ts";
 import type { Queries } from "../session.ts";
@@ -39,9 +40,9 @@ const EPOCHS_SKIPPED = 1_000_000;
 const PARKED = "quorate_parked_by_restore";
 
 /**
- * Restores a dump. One transaction puts the old schema aside, creates this release's, loads the
- * rows, verifies their counts and deposes all leaders. So other sessions see the old schema or the
- * whole new one, also after a failure or a crash.
+ * Restores a dump. One transaction puts the old schema aside, creates the dump's version, loads the
+ * rows, verifies their counts, migrates them and deposes all leaders. So other sessions see the old
+ * schema or the whole new one, also after a failure or a crash.
  *
  * psql runs that transaction, because pg_restore can't add statements to its own.
  * @returns the new name of the schema that was there before, or null
@@ -49,14 +50,14 @@ const PARKED = "quorate_parked_by_restore";
  */
 export async function loadPostgres(parameters: LoadParameters): Promise<string | null> {
   const { schema, facts, signal } = parameters;
-  const problem = versionProblem("the backup", facts.schemaVersion);
+  const problem = versionProblem(`the backup ${parameters.archive}`, facts.schemaVersion);
   if (problem !== null) throw lasting("SCHEMA", problem);
   return await withConnection(parameters, (connection) =>
     withLibpqEnvironment(connection, parameters, async (env) => {
       for (const program of ["pg_restore", "psql"] as const)
         await requireProgram(program, facts.pgDumpMajor, { env, signal });
       const { before, after, keptAs } = await planRoom(connection, parameters);
-      const { text: definitions, tables } = await readSchemaFile();
+      const { text: definitions, tables } = schemaAt(facts.schemaVersion);
       const triggers = (state: "DISABLE" | "ENABLE"): string[] =>
         tables.map((name) => `ALTER TABLE ${name} ${state} TRIGGER USER`);
       // COMMIT is the last line. With --single-transaction psql would commit a script that was cut off.
@@ -70,7 +71,8 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           definitions,
           // The guards know a row's way, and refuse one that arrives at its end.
           ...triggers("DISABLE"),
-          "DELETE FROM projector_position; DELETE FROM ledger_head",
+          // Some tables are created with a first row, which the dump has too.
+          ...tables.map((name) => `DELETE FROM ${name}`),
         ]);
         yield* restoreScript({ ...parameters, env });
         yield sql([
@@ -78,6 +80,7 @@ export async function loadPostgres(parameters: LoadParameters): Promise<string |
           `SET search_path TO "${schema}"`,
           ...triggers("ENABLE"),
           ...tables.map((name) => verifyRows(name, facts)),
+          migrationFrom(facts.schemaVersion),
           ...markRestored(parameters.reason),
           "COMMIT",
         ]);

@@ -5,7 +5,8 @@ import { startPostgres } from "@quorate/devkit";
 import { SILENT } from "@quorate/ports";
 import type { Pool } from "pg";
 import { afterAll } from "vitest";
-import { migrate, readSchemaFile } from "../migrate.ts";
+import { migrate } from "../migrate.ts";
+import { SCHEMA_VERSION, schemaAt } from "../migrations.ts";
 import { createPool, type PoolOptions } from "../pool.ts";
 import { createSubmissionStore } from "../submission-store.ts";
 import { startCutProxy } from "./cut-proxy.ts";
@@ -54,7 +55,7 @@ export async function usePostgres() {
  * Only a replica's superuser gets past the guards. TRUNCATE would make and sync a file for each table.
  */
 export async function emptyTables(pool: Pool): Promise<void> {
-  const tables = (await readSchemaFile()).tables.filter((name) => name !== "schema_version");
+  const tables = schemaAt(SCHEMA_VERSION).tables.filter((name) => name !== "schema_version");
   await pool.query(`BEGIN; SET LOCAL session_replication_role = replica;
     ${tables.map((name) => `DELETE FROM ${name};`).join("")}
     INSERT INTO projector_position DEFAULT VALUES; INSERT INTO ledger_head DEFAULT VALUES; COMMIT`);

@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs";
+import { newerFormatMessage } from "@quorate/core";
+
+/** The version that `sql/schema.sql` creates: that of release 0.1.0. */
+export const BASE_VERSION = 4;
+
+/**
+ * The base schema, and then one script for each later version. Only ever append to this list.
+ * Each path is spelled out, so that the bundler can embed the file.
+ */
+const SCRIPTS: readonly string[] = [
+  readFileSync(new URL("../../../sql/schema.sql", import.meta.url), "utf8"),
+];
+
+/** The version that this release works on. */
+export const SCHEMA_VERSION: number = BASE_VERSION + SCRIPTS.length - 1;
+
+function scriptsThrough(version: number): readonly string[] {
+  return SCRIPTS.slice(0, version - BASE_VERSION + 1);
+}
+
+/** The SQL that builds one version in an empty schema, without its mark, and its tables' names. */
+export function schemaAt(version: number): { text: string; tables: readonly string[] } {
+  const text = scriptsThrough(version).join("\n");
+  return { text, tables: text.match(/(?<=^CREATE TABLE )\w+/gm) ?? [] };
+}
+
+/** The SQL that brings a schema of this version to the newest, and marks it. Run it in one transaction. */
+export function migrationFrom(version: number): string {
+  const scripts = SCRIPTS.slice(scriptsThrough(version).length);
+  return [...scripts, `UPDATE schema_version SET version = ${SCHEMA_VERSION}`].join("\n");
+}
+
+/** Why this release refuses a schema or a backup of that version; null when it can migrate or use it. */
+export function versionProblem(subject: string, version: number): string | null {
+  if (version > SCHEMA_VERSION) return newerFormatMessage(subject, version, SCHEMA_VERSION);
+  if (version >= BASE_VERSION) return null;
+  return `${subject} has format version ${version}, and this release reads versions ${BASE_VERSION} to ${SCHEMA_VERSION}: run the older release that wrote it`;
+}
