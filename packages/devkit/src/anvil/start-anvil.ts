@@ -18,6 +18,8 @@ type StartAnvilParameters = {
   /** Mines one block in this interval; without it, one block per transaction, at once. */
   readonly blockTimeSeconds?: number;
   readonly chainId?: number;
+  /** Keeps the state of only so many newest blocks, and none on disk. */
+  readonly statesMax?: number;
   /** Chain state is loaded from here and written back on `stop`. Without it `restart` begins a new chain. */
   readonly stateFile?: string | undefined;
   /** Default: a temporary file, removed on `stop` and `kill`. */
@@ -36,7 +38,7 @@ export type AnvilServer = Server & {
 
 /** Starts a local EVM chain on 127.0.0.1 and waits until its RPC answers with the right chain id. @throws DevkitError */
 export async function startAnvil(parameters: StartAnvilParameters = {}): Promise<AnvilServer> {
-  const { signal, chainId = 31_337, blockTimeSeconds, stateFile } = parameters;
+  const { signal, chainId = 31_337, blockTimeSeconds, stateFile, statesMax } = parameters;
   const command = await locateAnvil();
   const scratch = join(tmpdir(), `quorate-anvil-${randomUUID()}`);
   const cleanUp = (): Promise<void> => rm(scratch, { recursive: true, force: true });
@@ -56,6 +58,7 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       ["--config-out", configFile],
       blockTimeSeconds === undefined ? [] : ["--block-time", String(blockTimeSeconds)],
       stateFile === undefined ? [] : ["--state", resolve(stateFile)],
+      statesMax === undefined ? [] : ["--prune-history", String(statesMax)],
     ].flat();
     // Another Anvil may answer at a port that was free a moment ago; only ours writes this file.
     const isReady = async (asking: AbortSignal): Promise<boolean> =>
