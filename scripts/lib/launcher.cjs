@@ -2,7 +2,8 @@
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
 const fs = require("node:fs");
-const { setFlagsFromString } = require("node:v8");
+const { PerformanceObserver } = require("node:perf_hooks");
+const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
 
@@ -10,6 +11,8 @@ const { crc32 } = require("node:zlib");
 const STARTED_MS = { usual: 3_000, first: 15_000 };
 /** A process is busy when it has used this share of a core in this time. */
 const BUSY = { share: 0.05, everyMs: 20_000 };
+/** The young generation's largest size, and how far the old one may outgrow its live objects. */
+const HEAP = { youngBytesMax: 64 * 2 ** 20, growthPercent: 50 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
 const BUILTINS = "assert child_process cluster dns fs/promises http2 https perf_hooks worker_threads";
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
@@ -27,8 +30,8 @@ function load() {
   const text = bytes.toString("latin1");
   const script = new Script(text, { filename, cachedData: isIntact ? saved.subarray(4) : undefined });
   const isCached = isIntact && !script.cachedDataRejected;
-  if (!isCached) saveLater(script, seed);
-  return { run: script.runInThisContext(), isCached };
+  const finishCache = isCached ? () => {} : saveLater(script, seed);
+  return { run: script.runInThisContext(), isCached, finishCache };
 }
 
 function readCache() {
@@ -40,8 +43,11 @@ function readCache() {
   }
 }
 
+/** @returns a function that saves for the last time. Call it before a flag of V8 changes. */
 function saveLater(script, seed) {
+  let isFinished = false;
   const save = () => {
+    if (isFinished) return;
     try {
       fs.accessSync(__dirname, fs.constants.W_OK);
       const code = script.createCachedData();
@@ -56,13 +62,13 @@ function saveLater(script, seed) {
   process.once("exit", save);
   // Early too, because a killed process saves nothing.
   setTimeout(save, STARTED_MS.usual).unref();
-  setTimeout(() => {
-    process.off("exit", save);
+  return () => {
     save();
-  }, STARTED_MS.first).unref();
+    isFinished = true;
+  };
 }
 
-const { run, isCached } = load();
+const { run, isCached, finishCache } = load();
 
 // A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
 // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
@@ -71,10 +77,29 @@ if (isCached) {
   // The count is Maglev's own. With the default, what runs now would wait eight times as long for Maglev later.
   setFlagsFromString("--no-maglev --no-turbofan --invocation-count-for-turbofan=400");
 }
+limitHeap();
 run(exports, require, module, __filename, __dirname);
 setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 
+// V8 sizes its heap by the machine. On a large one a busy process takes 128 MiB for young objects,
+// and four times its live objects for old ones. The sizes are fixed by now, but their growth is not.
+function limitHeap() {
+  // Under a memory limit V8's own choices are tighter.
+  if (getHeapStatistics().heap_size_limit < 2 ** 30) return;
+  let factor = 2;
+  new PerformanceObserver(() => {
+    const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
+    // An idle process gives the space back, and may then double it again.
+    const wanted = young.space_size > 0.75 * HEAP.youngBytesMax ? 1 : 2;
+    if (wanted === factor) return;
+    factor = wanted;
+    finishCache();
+    setFlagsFromString(`--semi-space-growth-factor=${factor} --heap-growing-percent=${HEAP.growthPercent}`);
+  }).observe({ type: "gc" });
+}
+
 function tuneV8() {
+  finishCache();
   if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
   // This is three times the default. Thirty times kept the hot path waiting too.

@@ -217,6 +217,22 @@ test("a projector that is stopped far behind ends, though the watch has more in 
   expect([await stop(), delivered]).toEqual([expect.any(Error), 1_500]);
 });
 
+test("large revisions hold the watch back by their bytes, long before their number does", async () => {
+  let delivered = 0;
+  const store = world.client();
+  const changes = Array(500).fill(voted(0, "large"));
+  store.watch = async (after, onChanges, options) => {
+    while (delivered < 60) await onChanges({ revision: after + BigInt(++delivered), changes });
+    await world.clock.sleep(DAY_MS, options);
+  };
+  const away = vi.spyOn(audit, "append").mockRejectedValue(new Error("away"));
+  await start({ store });
+  expect(delivered).toBeLessThan(30);
+  away.mockRestore();
+  await world.pass(10_000);
+  expect(await audit.position()).toBe(60n);
+});
+
 /** Starts a projector on an etcd that was restored from a snapshot of the world's at a revision. */
 async function restoredFrom(revision: bigint, lineage: string) {
   const etcd = new SharedTally(world, lineage);

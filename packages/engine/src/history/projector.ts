@@ -13,6 +13,7 @@ import type { SubmitterUses } from "../dependencies/uses.ts";
 import { everyCharter, verifyViolation, violationBehind } from "../byzantine/verify-violation.ts";
 import { News } from "../util/news.ts";
 import { Rest } from "../util/rest.ts";
+import { bytesOfSet } from "./change-bytes.ts";
 import { rowsOf } from "./history-rows.ts";
 import { presentState } from "./present-state.ts";
 
@@ -48,6 +49,8 @@ export interface ProjectorDependencies
 const TASK = "projecting history";
 /** Change sets that may wait for PostgreSQL before the watch is held back. */
 const WAITING_MAX = 1_000;
+/** Their memory, likewise: about two seconds of a saturated cluster. */
+const WAITING_BYTES_MAX = 16_000_000;
 /** Rows in one PostgreSQL transaction. */
 const ROWS_MAX = 2_000;
 /** The least time until bans that did not verify are judged again, in ms. */
@@ -65,6 +68,7 @@ const REJUDGE_MS = 10_000;
 export class Projector {
   readonly #deps: ProjectorDependencies;
   #waiting: ChangeSet[] = [];
+  #waitingBytes = 0;
   readonly #news = new News();
   readonly #room = new News();
   #position: bigint | null = null;
@@ -92,7 +96,6 @@ export class Projector {
 
   /** Runs until aborted. Rejects when etcd is replaced meanwhile. What was compacted away before it was projected is left out, loudly. */
   async run(options: { readonly signal: AbortSignal }): Promise<void> {
-    this.#waiting = [];
     await this.#retrying(() => this.#settleLineage(options), options);
     try {
       await this.#follow(options);
@@ -102,7 +105,6 @@ export class Projector {
       const gap = this.#position;
       if (gap !== null && (await this.#retrying(() => this.#isReplaced(gap, options), options)))
         throw error;
-      this.#waiting = [];
       if (gap !== null) await this.#retrying(() => this.#settleLineage(options, gap), options);
       // The whole state counts, for what led to it is there already, or is lost.
       if (this.#position === null) await this.#retrying(() => this.#recordState(options), options);
@@ -146,6 +148,8 @@ export class Projector {
   }
 
   async #follow(options: { readonly signal: AbortSignal }): Promise<void> {
+    this.#waiting = [];
+    this.#waitingBytes = 0;
     const stop = new AbortController();
     const signal = AbortSignal.any([options.signal, stop.signal]);
     this.#deps.ledger?.onWatch(this.#position ?? 0n);
@@ -190,16 +194,25 @@ export class Projector {
     // What the watch still has in hand when this ends must not wait for room that nobody makes any more.
     if (signal.aborted) return;
     this.#deps.ledger?.onChanges(set);
-    this.#waiting.push(set);
+    this.#enqueue(set);
     this.#news.tell();
-    if (this.#waiting.length >= WAITING_MAX) await this.#room.next({ signal });
+    while (this.#isFull && !signal.aborted) await this.#room.next({ signal });
+  }
+
+  #enqueue(set: ChangeSet): void {
+    this.#waiting.push(set);
+    this.#waitingBytes += bytesOfSet(set);
+  }
+
+  get #isFull(): boolean {
+    return this.#waiting.length >= WAITING_MAX || this.#waitingBytes >= WAITING_BYTES_MAX;
   }
 
   async #drain(options: { readonly signal: AbortSignal }): Promise<void> {
     const rest = new Rest(this.#deps.clock);
     while (!options.signal.aborted) {
       if (this.#isWoken && this.#waiting.length === 0 && this.#position !== null)
-        this.#waiting.push({ revision: this.#position, changes: [] });
+        this.#enqueue({ revision: this.#position, changes: [] });
       this.#isWoken = false;
       if (this.#waiting.length === 0) {
         await this.#news.next(options);
@@ -232,8 +245,8 @@ export class Projector {
         if (attempts === 1 || position !== batch.revision || position === expected)
           throw new Error(`another projector moved the position to ${String(position)}`);
       }
-      if (taken >= waiting && taken < WAITING_MAX) rest.end();
-      this.#waiting.splice(0, taken);
+      if (taken >= waiting && !this.#isFull) rest.end();
+      for (const set of this.#waiting.splice(0, taken)) this.#waitingBytes -= bytesOfSet(set);
       this.#position = batch.revision;
       staged?.stored();
       this.#deps.metrics.projectorRevision.set({}, Number(batch.revision));

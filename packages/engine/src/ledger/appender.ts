@@ -57,7 +57,8 @@ export class Appender {
     const copy = this.#copy;
     const untilMs = this.#deps.clock.monotonicMs() + TURN_MS;
     await this.#open(options);
-    if (this.#present !== null) return await this.#placePresent(options);
+    // While the database refuses entries, etcd's whole state must not pile up in memory.
+    if (this.#present !== null) return copy.isFull || (await this.#placePresent(options));
     if (this.#unverifiable !== null) {
       const { id } = await this.#deps.store.lineage(options);
       this.#gap(id, this.#feed.position, this.#unverifiable);

@@ -1,0 +1,28 @@
+import type { Evidence } from "@quorate/core";
+import type { Change, ChangeSet } from "@quorate/ports";
+
+/** Memory, rounded up. A vote has its Merkle path, and a plain change is a record at most. */
+const BYTES = { vote: 1_200, receipt: 1_000, batchItem: 200, plain: 400 } as const;
+
+/** About how much memory a change set takes. One revision may hold a single key, or megabytes. */
+export function bytesOfSet({ changes }: ChangeSet): number {
+  let bytes: number = BYTES.plain;
+  for (const change of changes) bytes += BYTES.plain + payloadBytes(change);
+  return bytes;
+}
+
+function payloadBytes(change: Change): number {
+  if (change.kind === "vote") return BYTES.vote;
+  if (change.kind === "receipts") return change.receipts.length * BYTES.receipt;
+  if (change.kind === "violation") return evidenceBytes(change.violation.evidence);
+  if (change.kind === "ban" && change.ban !== null) return evidenceBytes(change.ban.evidence);
+  if (change.kind === "ledger") return change.text.length;
+  if (change.kind === "unreadable") return change.key.length;
+  if (change.kind === "batch" && change.batch !== null) {
+    const { batch } = change;
+    return (batch.kind === "results" ? batch.items : batch.txIds).length * BYTES.batchItem;
+  }
+  return 0;
+}
+
+const evidenceBytes = (evidence: Evidence): number => JSON.stringify(evidence).length;
