@@ -1,16 +1,14 @@
-import { recordKeyOf, type TxId, type Value, type Vote } from "@quorate/core";
+import { recordKeyOf, type TxId, type Value } from "@quorate/core";
 import type { AbortOptions, ContractEvent, ContractEvents } from "@quorate/ports";
+import type { AnchorEntry, AuditIndex } from "./audit-index.ts";
 import type { Fold } from "./fold.ts";
-import type { Outcome } from "./outcomes.ts";
 import { LedgerError } from "./shard.ts";
 
 /** A ledger that has been replayed. */
 export interface Replayed {
   readonly fold: Fold;
-  readonly outcomes: ReadonlyMap<TxId, Outcome>;
-  /** Of the ids without a result. */
-  readonly votes: ReadonlyMap<TxId, readonly Vote[]>;
-  readonly anchors: readonly { size: number; root: string; year: number; entry: number }[];
+  readonly index: AuditIndex;
+  readonly anchors: readonly AnchorEntry[];
   readonly rootAt: (size: number) => Promise<string | null>;
   readonly certifiedMs: number;
   readonly hasGap: boolean;
@@ -25,7 +23,7 @@ export interface Replayed {
  * @throws LedgerError, with `isDamage` if it rests on an event that the endpoint did not show
  */
 export async function auditChain(
-  { fold, outcomes, votes, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
+  { fold, index, anchors, rootAt, certifiedMs, hasGap, isCopy, remark }: Replayed,
   chain: ContractEvents,
   before: { readonly chainId: number; readonly block: bigint },
   options: AbortOptions,
@@ -36,10 +34,11 @@ export async function auditChain(
   const end = { year: shard.year, entry: fold.size };
   const wrong = (message: string, at: LedgerError["at"]) =>
     new LedgerError({ invariant: "S1", message }, at);
-  const byKey = new Map<string, TxId>();
-  for (const ids of [outcomes, votes])
-    for (const txId of ids.keys()) byKey.set(recordKeyOf(shard.clusterId, txId), txId);
-  const undecided = new Set<TxId>();
+  const { outcomes, votes, keys, delivered } = index;
+  keys.clear();
+  delivered.clear();
+  for (const table of [outcomes, votes])
+    for (const [txId] of table) keys.set(recordKeyOf(shard.clusterId, txId), txId);
   const isVoted = (txId: TxId, value: Value): boolean => {
     const same = votes.get(txId)?.filter((vote) => vote.value === value) ?? [];
     const byEpoch = [...Map.groupBy(same, ({ epoch }) => epoch)];
@@ -63,11 +62,11 @@ export async function auditChain(
       if (root !== null && root !== event.root)
         throw wrong(`the contract has anchored another history of ${event.size} entries`, null);
     } else {
-      const txId = byKey.get(event.key);
+      const txId = keys.get(event.key);
       const outcome = txId && outcomes.get(txId);
-      if (outcome === undefined || outcome.value === null) {
+      if (txId === undefined || outcome === undefined || outcome.value === null) {
         // A trustee can keep a decision out, by deleting votes that the fold has forgotten.
-        if (txId && isVoted(txId, event.value)) undecided.add(txId);
+        if (txId && isVoted(txId, event.value)) delivered.set(txId, false);
         else unexplained ??= event;
         continue;
       }
@@ -75,8 +74,8 @@ export async function auditChain(
         throw wrong(`the contract holds ${event.value} for ${txId}`, outcome);
       if (outcome.status !== "CONFIRMED") continue;
       if (event.kind === "recorded") finalBlock = event.block;
-      seen.add(`final ${txId}`);
-      if ((outcome.submission ?? event.txHash) === event.txHash) seen.add(`hash ${txId}`);
+      const isNamed = (outcome.submission ?? event.txHash) === event.txHash;
+      delivered.set(txId, isNamed || delivered.get(txId) === true);
     }
   }
   if (!seen.has(`charter ${shard.charter}`))
@@ -101,9 +100,9 @@ export async function auditChain(
     if (!seen.has(`charter ${fingerprint}`))
       throw lacks("the chain has no such charter", { ...end, entry: charterSeqs[i] ?? 0 });
   for (const [txId, outcome] of outcomes)
-    if (outcome.status === "CONFIRMED" && !seen.has(`final ${txId}`))
+    if (outcome.status === "CONFIRMED" && delivered.get(txId) === undefined)
       throw lacks(`the chain has no such delivery of ${txId}`, outcome);
-    else if (outcome.status === "CONFIRMED" && !seen.has(`hash ${txId}`))
+    else if (outcome.status === "CONFIRMED" && delivered.get(txId) === false)
       remark(
         `entry ${outcome.entry} of shard ${outcome.year} names a wrong transaction for ${txId}`,
       );
@@ -111,8 +110,9 @@ export async function auditChain(
   for (const anchor of anchors)
     if (anchor.size > anchoredSize) throw lacks("the chain has no such anchor", anchor);
   if (laterCharter && !isCopy) throw new Error(laterCharter);
-  for (const txId of undecided) {
-    const has = outcomes.has(txId) ? "an abort" : "no decision";
+  for (const [txId] of votes) {
+    if (delivered.get(txId) === undefined) continue;
+    const has = outcomes.get(txId) ? "an abort" : "no decision";
     remark(`the contract holds a value of ${txId} that has t votes, and the ledger has ${has}`);
   }
 }

@@ -1,6 +1,7 @@
 import {
   type Bytes32,
   bytesToHex,
+  type Charter,
   equalBytes,
   type FramePart,
   isGenuinePart,
@@ -10,20 +11,29 @@ import {
   sha256,
   type TxId,
   toBase64,
-  type Vote,
 } from "@quorate/core";
 import type { AbortOptions, ContractEvents, LedgerFiles } from "@quorate/ports";
 import { type Policy, verifyCheckpoint } from "@quorate/tlog";
 import { auditChain } from "./audit-chain.ts";
-import { MANIFEST, manifestOf, originOf, policyOf } from "./documents.ts";
+import {
+  type AnchorEntry,
+  type AuditIndex,
+  type AuditProgress,
+  type CountedVote,
+  createMemoryAuditIndex,
+} from "./audit-index.ts";
+import { beginsWith } from "./copy.ts";
+import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
 import { type Crypto, Fold, type Invariant } from "./fold.ts";
-import { Outcomes } from "./outcomes.ts";
+import { applyOutcomes, type Outcome } from "./outcomes.ts";
+import { Remarks } from "./remarks.ts";
 import {
   headIn,
   LedgerError,
   type ReadEntry,
   readText,
   replayIn,
+  restoreFold,
   type Shard,
   shardsOf,
 } from "./shard.ts";
@@ -65,17 +75,34 @@ export interface AuditReport {
   readonly entries: Readonly<Record<string, number>>;
   /** The ids that these entries decide or abort. */
   readonly ids: number;
+  /** Only after a resumed audit: how many of the entries an earlier audit had replayed. */
+  readonly resumedAfter?: number;
   /** What the ledger says aloud, and what this audit could not verify. */
   readonly remarks: readonly string[];
 }
 
 /** A result must be final so soon. A replaced charter counts for a day, and then the submitter aborts. */
 export const FINALITY_MS = 2 * 86_400_000;
-const REMARKS_MAX = 100;
 
 /** Replays a ledger from its first entry, and trusts none of its files. Rejects only when aborted. @see nocturne §9, appendix B */
 export async function audit(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
-  const run = new Audit(files, options, crypto);
+  const outcomes = new Map<TxId, Outcome>();
+  const index = { ...createMemoryAuditIndex(), outcomes };
+  const { report } = await auditWithIndex(files, index, options, crypto);
+  return { report, outcomes };
+}
+
+/**
+ * The same with the caller's index, which may lie on disk. It resumes at the index's progress.
+ * @returns the progress to store with the tables. Null unless the ledger has passed: then their changes must be discarded
+ */
+export async function auditWithIndex(
+  files: LedgerFiles,
+  index: AuditIndex,
+  options: AuditOptions,
+  crypto: Crypto,
+): Promise<{ readonly report: AuditReport; readonly progress: AuditProgress | null }> {
+  const run = new Audit(files, index, options, crypto);
   const error = await run.all().then(
     () => null,
     (thrown: unknown) => (thrown instanceof Error ? thrown : new Error(String(thrown))),
@@ -89,31 +116,31 @@ export async function audit(files: LedgerFiles, options: AuditOptions, crypto: C
     checkpoint: run.checkpoint,
     charter: run.fold.isEmpty ? null : run.fold.state.shard.charter,
     entries: run.entries,
-    ids: run.outcomes.all.size,
-    remarks: run.remarks,
+    ids: index.outcomes.size,
+    ...(run.resumedAfter > 0 && { resumedAfter: run.resumedAfter }),
+    remarks: [...run.remarks.kinds.keys()],
   };
-  return { report, outcomes: run.outcomes.all };
+  return { report, progress: error === null ? run.progress : null };
 }
+
+type At = NonNullable<LedgerError["at"]>;
 
 class Audit {
   readonly fold: Fold;
-  readonly outcomes = new Outcomes();
   readonly entries: Record<string, number> = {};
-  readonly remarks: string[] = [];
+  readonly remarks = new Remarks();
+  progress: AuditProgress | null = null;
+  resumedAfter = 0;
   checkpoint: AuditReport["checkpoint"] = null;
   readonly #files: LedgerFiles;
   readonly #options: AuditOptions;
   #shards: readonly Shard[] = [];
-  readonly #anchors: { size: number; root: string; year: number; entry: number }[] = [];
-  readonly #remarked = new Map<string, number>();
+  readonly #index: AuditIndex;
+  #anchors: AnchorEntry[] = [];
   #placedResults = 0;
-  #early: FramePart[] = [];
-  /** The median time of its votes, for each result that is not final. One trustee's clock can't move it far. */
-  readonly #decidedMs = new Map<TxId, number>();
-  /** Of ids without a result. The fold forgets, and the writer can make it. */
-  readonly #votes = new Map<TxId, Vote[]>();
 
-  constructor(files: LedgerFiles, options: AuditOptions, crypto: Crypto) {
+  constructor(files: LedgerFiles, index: AuditIndex, options: AuditOptions, crypto: Crypto) {
+    this.#index = index;
     this.#files = files;
     this.#options = options;
     this.fold = new Fold(crypto);
@@ -131,83 +158,125 @@ class Audit {
     const head = headIn(note);
     if (head === null) throw new Error(`the file "checkpoint" of ${files.name} is no ledger's`);
     this.#shards = await shardsOf(files, head, options);
-    await this.#replay(manifest);
-    const known = await this.#compare().catch((error: unknown) => {
-      // The ledger's own files have passed, so the earlier copy is at fault.
-      throw error instanceof LedgerError && error.isDamage ? new Error(error.message) : error;
-    });
+    if (this.#index.progress !== null) await this.#resume(this.#index.progress);
+    const verifiedAnchors = this.#anchors.length;
+    const isManifestVerified = await this.#replay(manifest);
+    this.progress = this.#progressAt(note);
+    if (this.#placedResults > 0)
+      this.remarks.add(
+        `${this.#placedResults} results follow a gap: no trustee has seen their order`,
+      );
+    if (!isManifestVerified)
+      this.remarks.add("the manifest was not verified: it is missing, or names no certified entry");
+    const known = await this.#compare().catch(blameEarlierCopy);
     const timeMs = this.#verifySignatures(note, { year: head.year, entry: known });
     this.checkpoint = { year: head.year, size: head.size, root: toBase64(head.root), timeMs };
     this.#verifyFinality(timeMs);
     const ledger = {
       fold: this.fold,
-      outcomes: this.outcomes.all,
-      votes: this.#votes,
+      index: this.#index,
       anchors: this.#anchors,
       rootAt: (size: number) => this.#rootAt(size),
       certifiedMs: timeMs,
       hasGap: "gap" in this.entries,
       isCopy: options.isCopy === true,
-      remark: (text: string) => this.#remark(text, "the chain"),
+      remark: (text: string) => this.remarks.add(text, "the chain"),
     };
-    for (const { size, root, ...at } of this.#anchors)
+    for (const { size, root, ...at } of this.#anchors.slice(verifiedAnchors))
       if ((await this.#rootAt(size)) !== root)
         throw new LedgerError({ invariant: "S1", message: "it anchors another history" }, at);
     const { chain } = options;
     const unread = "the chain was not read, so final results and anchors are the trustees' word";
-    if (!chain || !chainBefore) return this.#remark(unread);
+    if (!chain || !chainBefore) return this.remarks.add(unread);
     const compare = () => auditChain(ledger, chain, chainBefore, options);
     // Providers sometimes leave events out, so they must lack one twice.
     const isLacking = (error: unknown) => error instanceof LedgerError && error.isDamage;
     await compare().catch((error: Error) => (isLacking(error) ? compare() : Promise.reject(error)));
   }
 
-  async #replay(manifest: string | null): Promise<void> {
+  /** Verifies that the ledger begins with the audited entries, and restores the state after them. */
+  async #resume(progress: AuditProgress): Promise<void> {
+    const old = headIn(progress.checkpoint);
+    if (old === null) throw new Error("the audit's index names no checkpoint: delete the index");
+    const shard = this.#shards.find(({ head }) => head.year === old.year);
+    if (shard === undefined || !(await beginsWith(shard, old))) {
+      // With the earlier copy at hand, this names the first entry that differs.
+      await this.#compare().catch(blameEarlierCopy);
+      const message = `it does not extend the ${old.size} entries of shard ${old.year} that have passed before`;
+      throw new LedgerError({ invariant: "S1", message }, null);
+    }
+    await restoreFold(this.fold, shard, { ...progress, size: old.size });
+    this.#verifyFirstCharter({ year: old.year, entry: 0 });
+    this.resumedAfter = this.fold.state.shard.before + old.size;
+    Object.assign(this.entries, progress.entries);
+    this.#anchors = [...progress.anchors];
+    this.#placedResults = progress.placedResults;
+    for (const [text, kind] of progress.remarks) this.remarks.add(text, kind);
+  }
+
+  #progressAt(checkpoint: string): AuditProgress {
+    return {
+      checkpoint,
+      kept: this.fold.kept,
+      oldest: this.fold.state.oldest,
+      entries: this.entries,
+      anchors: this.#anchors,
+      placedResults: this.#placedResults,
+      remarks: [...this.remarks.kinds],
+    };
+  }
+
+  /** Replays the entries that the fold has not had. @returns whether the manifest was verified */
+  async #replay(manifest: string | null): Promise<boolean> {
+    const { fold } = this;
+    const { outcomes, undecided } = this.#index;
     const named = parseJson(manifest ?? "", MANIFEST, ok);
     const stated = named.ok && isRecord(named.value) ? named.value : {};
     let isManifestVerified = false;
+    const verifyManifest = (at: At): void => {
+      if (stated["entry"] !== at.entry || stated["shard"] !== at.year) return;
+      isManifestVerified = policyOf(fold) !== null && manifestOf(fold) === manifest;
+      const message = "the manifest does not follow from the entries up to here";
+      if (!isManifestVerified) throw new LedgerError({ invariant: "RULES", message }, at);
+    };
+    const tables = {
+      all: outcomes,
+      undecided: {
+        add: (txId: TxId) => undecided.set(txId, true),
+        delete: (txId: TxId) => undecided.delete(txId),
+      },
+    };
+    const from = { year: fold.isEmpty ? 0 : fold.state.shard.year, entry: fold.size };
+    if (!fold.isEmpty) verifyManifest({ year: from.year, entry: manifestEntry(fold) });
     const total = this.#shards.reduce((sum, { head }) => sum + head.size, 0);
-    let done = 0;
-    for (const shard of this.#shards)
-      for await (const read of shard.entries(0)) {
+    let done = this.resumedAfter;
+    for (const shard of this.#shards.filter(({ head }) => head.year >= from.year))
+      for await (const read of shard.entries(shard.head.year === from.year ? from.entry : 0)) {
         const at = { year: shard.head.year, entry: read.index };
         replayIn(
           shard,
           read,
-          (entry, bytes) => this.fold.replay(entry, bytes) ?? this.outcomes.apply(entry.claim, at),
+          (entry, bytes) => fold.replay(entry, bytes) ?? applyOutcomes(tables, entry.claim, at),
         );
         this.#note(read, at);
-        if (stated["entry"] === at.entry && stated["shard"] === at.year) {
-          isManifestVerified = policyOf(this.fold) !== null && manifestOf(this.fold) === manifest;
-          const message = "the manifest does not follow from the entries up to here";
-          if (!isManifestVerified) throw new LedgerError({ invariant: "RULES", message }, at);
-        }
+        verifyManifest(at);
         this.#options.onProgress?.(++done, total);
       }
-    for (const [txId, outcome] of this.outcomes.all)
-      if (this.outcomes.undecided.has(txId)) {
-        const message = `${txId} is final, and has no decision`;
-        throw new LedgerError({ invariant: "RULES", message }, outcome);
-      }
-    if (this.#placedResults > 0)
-      this.#remark(`${this.#placedResults} results follow a gap: no trustee has seen their order`);
-    if (!isManifestVerified)
-      this.#remark("the manifest was not verified: it is missing, or names no certified entry");
+    for (const [txId] of undecided) {
+      const message = `${txId} is final, and has no decision`;
+      throw new LedgerError({ invariant: "RULES", message }, outcomes.get(txId) ?? null);
+    }
+    return isManifestVerified;
   }
 
-  #note({ entry: { claim, json, placed } }: ReadEntry, at: { year: number; entry: number }): void {
+  #note({ entry: { claim, json, placed } }: ReadEntry, at: At): void {
     const where = (): string => `entry ${at.entry} of shard ${at.year}`;
-    const { charter } = this.#options;
     this.entries[claim.type] = (this.entries[claim.type] ?? 0) + 1;
     if (claim.type === "votes") this.#count(claim.part);
-    else if (claim.type === "early") this.#early.push(claim.part);
+    else if (claim.type === "early") this.#index.early.set(`${at.year}/${at.entry}`, claim.part);
     else if (claim.type === "charter") {
-      const set = claim.charter.charter;
-      const due = this.#early.filter((part) => isGenuinePart(part, set, this.fold.crypto.verify));
-      this.#early = this.#early.filter(({ votes: [vote] }) => vote.epoch > set.epoch);
-      for (const part of due) this.#count(part);
-      if (due.length > 0)
-        this.#remark(
+      if (this.#countEarly(claim.charter.charter))
+        this.remarks.add(
           `${where()} is a charter that follows its votes: their violations and aborts may have no entry`,
           "charters",
         );
@@ -215,38 +284,56 @@ class Audit {
       const fields = [json["decisions"]].flat().filter(isRecord);
       for (const [i, { txId, value }] of claim.decisions.entries()) {
         if (value === null) continue;
-        const votes = this.#votes.get(txId) ?? [];
-        this.#votes.delete(txId);
+        const votes = this.#index.votes.get(txId) ?? [];
+        this.#index.votes.delete(txId);
         if (placed) this.#placedResults++;
         // A ledger that is turned on late begins with old votes.
         const votedMs = timeOf(votes.filter((vote) => vote.value === value));
-        this.#decidedMs.set(txId, Math.max(votedMs, this.fold.state.shard.timeMs));
+        this.#index.decidedMs.set(txId, Math.max(votedMs, this.fold.state.shard.timeMs));
         if (fields[i]?.["disputed"] === true || votes.some((vote) => vote.value !== value))
-          this.#remark(
+          this.remarks.add(
             `${where()}: ${txId} has t votes, and was claimed despite dissent`,
             "dissent",
           );
       }
     } else if (claim.type === "final")
-      for (const { txId } of claim.results) this.#decidedMs.delete(txId);
+      for (const { txId } of claim.results) this.#index.decidedMs.delete(txId);
     else if (claim.type === "anchor")
       this.#anchors.push({ size: claim.size, root: claim.root, ...at });
-    else if (claim.type === "gap") this.#remark(`${where()} is a gap: ${claim.reason}`, "gaps");
-    else if (claim.type === "shard" && charter !== undefined && claim.charter !== charter) {
-      const message = `its first charter is ${claim.charter}, and you named another`;
-      throw new LedgerError({ invariant: "RULES", message }, at);
+    else if (claim.type === "gap") this.remarks.add(`${where()} is a gap: ${claim.reason}`, "gaps");
+    else if (claim.type === "shard") this.#verifyFirstCharter(at);
+  }
+
+  #verifyFirstCharter(at: At): void {
+    const { charter } = this.fold.state.shard;
+    if (charter === (this.#options.charter ?? charter)) return;
+    const message = `its first charter is ${charter}, and you named another`;
+    throw new LedgerError({ invariant: "RULES", message }, at);
+  }
+
+  /** Counts the votes that have waited for a charter. @returns whether any of them was genuine */
+  #countEarly(charter: Charter): boolean {
+    const { early } = this.#index;
+    const judged: string[] = [];
+    let hasCounted = false;
+    for (const [key, part] of early) {
+      if (part.votes[0].epoch <= charter.epoch) judged.push(key);
+      if (!isGenuinePart(part, charter, this.fold.crypto.verify)) continue;
+      this.#count(part);
+      hasCounted = true;
     }
+    for (const key of judged) early.delete(key);
+    return hasCounted;
   }
 
   /** A trustee can repeat a vote that the fold has forgotten. It counts once. */
   #count({ votes }: FramePart): void {
     for (const vote of votes) {
       const { txId, nodeId, epoch, value } = vote;
-      if ((this.outcomes.all.get(txId)?.value ?? null) !== null) continue;
-      const all = this.#votes.get(txId) ?? [];
-      if (all.length === 0) this.#votes.set(txId, all);
+      if ((this.#index.outcomes.get(txId)?.value ?? null) !== null) continue;
+      const all = this.#index.votes.get(txId) ?? [];
       const own = all.filter((one) => one.nodeId === nodeId && one.epoch === epoch);
-      if (own.length < 2 && own[0]?.value !== value) all.push(vote);
+      if (own.length < 2 && own[0]?.value !== value) this.#index.votes.set(txId, [...all, vote]);
     }
   }
 
@@ -296,21 +383,21 @@ class Audit {
     }));
     if (policy && logs) verifyBy({ ...policy, logs }, "your policy");
     else if (charter === undefined)
-      this.#remark("you named no policy and no charter, so any cluster's ledger would pass");
+      this.remarks.add("you named no policy and no charter, so any cluster's ledger would pass");
     const times = signers.flatMap(({ timeSeconds }) => timeSeconds ?? []).map(Number);
     return 1_000 * medianOf(times);
   }
 
   #verifyFinality(certifiedMs: number): void {
-    for (const [txId, votedMs] of this.#decidedMs) {
-      const outcome = this.outcomes.all.get(txId);
+    for (const [txId, votedMs] of this.#index.decidedMs) {
+      const outcome = this.#index.outcomes.get(txId);
       if (outcome?.status !== "SUBMITTED" || certifiedMs - votedMs <= FINALITY_MS) continue;
       const message = `${txId} is neither final nor aborted two days after its votes`;
       throw new LedgerError({ invariant: "L1", message }, outcome);
     }
-    for (const [txId, votes] of this.#votes)
-      if (!this.outcomes.all.has(txId) && certifiedMs - timeOf(votes, 2) > FINALITY_MS)
-        this.#remark(`${txId} has no outcome two days after its votes`, "open ids");
+    for (const [txId, votes] of this.#index.votes)
+      if (!this.#index.outcomes.get(txId) && certifiedMs - timeOf(votes, 2) > FINALITY_MS)
+        this.remarks.add(`${txId} has no outcome two days after its votes`, "open ids");
   }
 
   /** The root that an anchor of so many entries has. Null if the ledger is shorter. */
@@ -321,15 +408,6 @@ class Audit {
       rest -= shard.head.size;
     }
     return null;
-  }
-
-  /** Each kind has a limit of its own, or a trustee's dissent could crowd out a gap. */
-  #remark(text: string, kind = "others"): void {
-    if (this.remarks.includes(text)) return;
-    const count = this.#remarked.get(kind) ?? 0;
-    this.#remarked.set(kind, count + 1);
-    if (count < REMARKS_MAX) this.remarks.push(text);
-    else if (count === REMARKS_MAX) this.remarks.push(`further remarks on ${kind} are left out`);
   }
 
   async receiptOf({ at, invariant, message }: LedgerError): Promise<Finding> {
@@ -350,11 +428,16 @@ class Audit {
   }
 }
 
+/** The ledger's own files fit their checkpoint, so damage lies in the earlier copy, and accuses no ledger. */
+function blameEarlierCopy(error: unknown): never {
+  throw error instanceof LedgerError && error.isDamage ? new Error(error.message) : error;
+}
+
 const medianOf = (numbers: readonly number[]): number =>
   numbers.toSorted((a, b) => a - b)[Math.floor((numbers.length - 1) / 2)] ?? 0;
 
 /** The upper median by trustee, so one can't make the votes old. Infinity for fewer than `least` trustees. */
-function timeOf(votes: readonly Vote[], least = 1): number {
+function timeOf(votes: readonly CountedVote[], least = 1): number {
   const negated = new Map(votes.map(({ nodeId, issuedAtMs }) => [nodeId, -issuedAtMs]));
   return negated.size < least ? Infinity : -medianOf([...negated.values()]);
 }

@@ -30,6 +30,7 @@ import {
   type ReadEntry,
   readText,
   replayIn,
+  restoreFold,
   Shard,
   type ShardHead,
   shardsOf,
@@ -74,11 +75,9 @@ export class LedgerCopy {
     const copy = new LedgerCopy(store, crypto);
     copy.#stored = await store.head(options);
     if (copy.#stored === null || copy.head === null) return copy;
-    const { size, kept, oldest } = copy.#stored;
+    const { size } = copy.#stored;
     const shard = new Shard(store, copy.head, options);
-    for (const index of kept.filter((seq) => seq < oldest))
-      copy.fold.resume((await shard.entry(index)).entry);
-    for await (const { entry } of shard.entries(oldest)) copy.fold.resume(entry);
+    await restoreFold(copy.fold, shard, copy.#stored);
     copy.#tail = await shard.read(size - 1, resumeTail);
     return copy;
   }

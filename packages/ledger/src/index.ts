@@ -1,4 +1,5 @@
-export { audit, type AuditOptions, type AuditReport } from "./audit.ts";
+export { audit, type AuditOptions, type AuditReport, auditWithIndex } from "./audit.ts";
+export type { AuditIndex, AuditProgress, CountedVote, Table } from "./audit-index.ts";
 export { claimsOf, receiptsDigest, voteClaims } from "./claims.ts";
 export { beginsWith, LedgerCopy, StaleLedgerError } from "./copy.ts";
 export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
@@ -13,10 +14,11 @@ export {
   readPart,
   txIdsOf,
 } from "./entry.ts";
+export type { Crypto } from "./fold.ts";
 export { createMemoryLedgerStore, judgeAppend, tileIn } from "./memory-store.ts";
 export { parseReply, parseRequest, type Reply, type Request, rollCallBytes } from "./messages.ts";
 export { MODES, Modes } from "./modes.ts";
-export { Outcomes } from "./outcomes.ts";
+export { type Outcome, Outcomes } from "./outcomes.ts";
 export { sampleLedger } from "./sample.ts";
 export { selfTest } from "./self-test.ts";
 export {

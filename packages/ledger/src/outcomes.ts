@@ -1,4 +1,5 @@
 import type { AbortReason, TxId, Value } from "@quorate/core";
+import type { Table } from "./audit-index.ts";
 import type { Claim, Decision } from "./entry.ts";
 import type { Divergence } from "./fold.ts";
 
@@ -14,44 +15,55 @@ export interface Outcome {
   readonly entry: number;
 }
 
-/**
- * Each id's outcome over the whole ledger. The fold forgets, and this does not: about 300 bytes an id.
- * A result replaces an abort, for the submitter reverts an abort that the trustees have not signed.
- */
+type At = Pick<Outcome, "year" | "entry">;
+
+interface OutcomeTables {
+  readonly all: Table<TxId, Outcome>;
+  /** Final results whose decision has not come yet. */
+  readonly undecided: { add(txId: TxId): unknown; delete(txId: TxId): unknown };
+}
+
+/** Each id's outcome over some entries, in memory. The fold forgets, and this does not. */
 export class Outcomes {
   readonly all = new Map<TxId, Outcome>();
-  /** Final results whose decision has not come yet. */
   readonly undecided = new Set<TxId>();
 
-  /** @param claim of an entry that the fold has admitted */
-  apply(claim: Claim, at: Pick<Outcome, "year" | "entry">): Divergence | null {
-    if (claim.type === "final")
-      for (const { txId, value } of claim.results) {
-        const before = this.all.get(txId);
-        if ((before?.value ?? value) !== value)
-          return { invariant: "RULES", message: `${txId} is final with an undecided value` };
-        if (before?.value !== value) this.undecided.add(txId);
-        const submission = before?.submission ?? claim.submission;
-        this.all.set(txId, { status: "CONFIRMED", value, reason: null, submission, ...at });
-      }
-    for (const decision of claim.type === "decisions" ? claim.decisions : []) {
-      const divergence = this.#decide(decision, at);
-      if (divergence !== null) return divergence;
-    }
-    return null;
+  apply(claim: Claim, at: At): Divergence | null {
+    return applyOutcomes(this, claim, at);
   }
+}
 
-  #decide(claim: Decision, at: Pick<Outcome, "year" | "entry">): Divergence | null {
-    const { txId, reason } = claim;
-    const before = this.all.get(txId);
-    const value = before?.value ?? claim.value;
-    if (claim.value !== null && claim.value !== value)
-      return { invariant: "S1", message: `${txId} has the result ${value} already` };
-    if (claim.value !== null) this.undecided.delete(txId);
-    const mayAbort = value === null || reason === "QUORUM_UNREACHABLE";
-    if (before?.status === "CONFIRMED" || (claim.value === null && !mayAbort)) return null;
-    const status = claim.value === null ? "ABORTED_BYZANTINE" : "SUBMITTED";
-    this.all.set(txId, { status, value, reason, submission: null, ...at });
-    return null;
+/**
+ * A result replaces an abort, for the submitter reverts an abort that the trustees have not signed.
+ * @param claim of an entry that the fold has admitted
+ */
+export function applyOutcomes(tables: OutcomeTables, claim: Claim, at: At): Divergence | null {
+  if (claim.type === "final")
+    for (const { txId, value } of claim.results) {
+      const before = tables.all.get(txId);
+      if ((before?.value ?? value) !== value)
+        return { invariant: "RULES", message: `${txId} is final with an undecided value` };
+      if (before?.value !== value) tables.undecided.add(txId);
+      const submission = before?.submission ?? claim.submission;
+      tables.all.set(txId, { status: "CONFIRMED", value, reason: null, submission, ...at });
+    }
+  for (const decision of claim.type === "decisions" ? claim.decisions : []) {
+    const divergence = decide(tables, decision, at);
+    if (divergence !== null) return divergence;
   }
+  return null;
+}
+
+function decide(tables: OutcomeTables, claim: Decision, at: At): Divergence | null {
+  const { txId, reason } = claim;
+  const before = tables.all.get(txId);
+  const value = before?.value ?? claim.value;
+  if (claim.value !== null && claim.value !== value)
+    return { invariant: "S1", message: `${txId} has the result ${value} already` };
+  if (claim.value !== null) tables.undecided.delete(txId);
+  const mayAbort = value === null || reason === "QUORUM_UNREACHABLE";
+  if (before?.status === "CONFIRMED" || (claim.value === null && !mayAbort)) return null;
+  const status = claim.value === null ? "ABORTED_BYZANTINE" : "SUBMITTED";
+  tables.all.set(txId, { status, value, reason, submission: null, ...at });
+  return null;
 }

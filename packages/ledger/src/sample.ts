@@ -32,6 +32,8 @@ export interface SampleOptions {
   /** Votes under one signature. */
   readonly frameVotes: number;
   readonly signerOf: (seed: Uint8Array) => VoteSigner;
+  /** An empty store to fill. By default one in memory. */
+  readonly store?: LedgerStore;
 }
 
 const TIME_MS = Date.UTC(2027, 0, 1);
@@ -42,7 +44,7 @@ export async function sampleLedger(options: SampleOptions, crypto: Crypto): Prom
   const keyOf = (name: string): VoteSigner => options.signerOf(sha256(utf8(name)));
   const charter = sampleCharter(keyOf);
   const { clusterId, chainId, fingerprint, epoch, trustees } = charter;
-  const store = createMemoryLedgerStore();
+  const store = options.store ?? createMemoryLedgerStore();
   const copy = await LedgerCopy.load(store, crypto);
   let revision = 0;
   const add = (claim: Claim, placed = false): void =>
@@ -65,6 +67,7 @@ export async function sampleLedger(options: SampleOptions, crypto: Crypto): Prom
     }
     add({ type: "decisions", decisions: results.map((result) => ({ ...result, reason: null })) });
     add({ type: "final", submission: null, results }, true);
+    if (copy.isFull) await copy.flush();
   }
   await copy.flush();
   const text = copy.checkpoint();

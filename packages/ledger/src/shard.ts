@@ -1,5 +1,5 @@
 import { fromBase64, type Result } from "@quorate/core";
-import type { AbortOptions, LedgerFiles } from "@quorate/ports";
+import type { AbortOptions, LedgerFiles, LedgerHead } from "@quorate/ports";
 import {
   headOf,
   LogReader,
@@ -12,7 +12,7 @@ import {
   tilesFor,
 } from "@quorate/tlog";
 import { type Entry, parseEntry, textOf } from "./entry.ts";
-import type { Divergence, Invariant } from "./fold.ts";
+import type { Divergence, Fold, Invariant } from "./fold.ts";
 
 /** A ledger breaks an invariant. Other errors say nothing against it. */
 export class LedgerError extends Error {
@@ -183,6 +183,17 @@ export async function shardsOf(
   const root = fromBase64(claim.previous.root);
   if (year >= head.year || size === 0 || root === null) throw wrong("it names no earlier shard");
   return [...(await shardsOf(files, { year, size, root }, options)), shard];
+}
+
+/** Brings a new fold to where it was after `size` entries, which were verified then. */
+export async function restoreFold(
+  fold: Fold,
+  shard: Shard,
+  { size, kept, oldest }: Pick<LedgerHead, "size" | "kept" | "oldest">,
+): Promise<void> {
+  for (const index of kept.filter((seq) => seq < oldest))
+    fold.resume((await shard.entry(index)).entry);
+  for await (const { entry } of shard.entries(oldest, size)) fold.resume(entry);
 }
 
 /** Replays an entry of a shard. Only the first one may open a shard. @throws LedgerError */

@@ -1,11 +1,17 @@
-import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { mkdir, readFile, rm, stat } from "node:fs/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
-import { type AuditReport, audit, parseEntry, sampleLedger, selfTest } from "@quorate/ledger";
-import { createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
+import {
+  type AuditOptions,
+  type AuditReport,
+  auditWithIndex,
+  parseEntry,
+  sampleLedger,
+  selfTest,
+} from "@quorate/ledger";
+import { auditIntoCopy, createLedgerDirectory, ledgerAt, openAuditIndex } from "@quorate/ledger-io";
 import type { LedgerFiles } from "@quorate/ports";
 import { systemClock } from "@quorate/telemetry";
 import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quorate/tlog";
@@ -28,17 +34,23 @@ const auditCommand = command({
     fromBlock: flag("--from-block <number>", "a block not after the contract's deployment"),
     since: flag("--since <url or dir>", "a copy that has passed before: the ledger must extend it"),
     copy: flag("--copy <dir>", "keep the files in this new folder if the ledger passes"),
+    resume: flag(
+      "--resume <dir>",
+      "your own copy: replay only what is new, and add it if it passes",
+    ),
     proof: flag("--proof <file>", "verify only this proof of a decision; it needs --policy"),
     selfTest: toggle("--self-test", "plant 20 changes into copies, and show that each is caught"),
   },
   examples: [
     "quorate audit http://127.0.0.1:7600 --policy ledger.policy --copy ledger-june",
     "quorate audit ledger-july --charter charter.json --since ledger-june --rpc https://…",
+    "quorate audit http://127.0.0.1:7600 --charter charter.json --resume my-copy",
     "quorate audit --proof tx-1.proof --policy ledger.policy",
     "quorate audit --self-test",
   ],
   notes: `It replays every entry, and trusts no server. Without --policy or --charter it can't tell whose
-ledger it is. --self-test without a ledger uses a sample.
+ledger it is. --resume trusts the index in its folder, so never give it another person's copy. It
+begins a copy if the folder is new. --self-test without a ledger uses a sample.
 Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
   run: async (values, out) => {
     const { source, ...rest } = values;
@@ -51,9 +63,11 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
     if (values.proof !== undefined)
       return await verifyProof(values.proof, options.policy, out).catch(unfinished);
     if (source === undefined) throw usageError("name the ledger: a URL or a folder");
+    if (values.resume !== undefined && (values.copy ?? values.since) !== undefined)
+      throw usageError(
+        "--resume compares with its folder and extends it: leave out --since and --copy",
+      );
     const files = await open(source).catch(unfinished);
-    const copy =
-      values.copy === undefined ? null : await copyOf(files, values.copy).catch(unfinished);
     let toldMs = performance.now();
     const onProgress = (done: number, total: number): void => {
       if (done % 256 > 0 || performance.now() - toldMs < PROGRESS_MS) return;
@@ -61,8 +75,9 @@ Exit code 0: PASS, 1: FAIL, with the first wrong entry, 2: not finished.`,
       out.note(`${done} of ${total} entries replayed`);
     };
     const isCopy = !isUrl(source);
-    const { report } = await audit(copy ?? files, { ...options, onProgress, isCopy }, crypto);
-    await (report.verdict === "PASS" ? copy?.finish() : copy?.remove())?.catch(unfinished);
+    const report = await runAudit(files, values, { ...options, onProgress, isCopy }).catch(
+      unfinished,
+    );
     out.answer(report, render(report, out));
     return EXIT_CODES[report.verdict];
   },
@@ -99,23 +114,27 @@ async function optionsOf(
   };
 }
 
-/** Keeps what is read. The checkpoint comes last, so a copy that has not passed is no ledger. */
-async function copyOf(files: LedgerFiles, directory: string) {
-  if ((await mkdir(directory, { recursive: true })) === undefined)
-    throw new Error(`${directory} exists already: name a new folder for --copy`);
-  let checkpoint: Uint8Array | null = null;
-  const read: LedgerFiles["read"] = async (path, options) => {
-    const bytes = await files.read(path, options);
-    if (path === "checkpoint") checkpoint = bytes;
-    else if (bytes !== null) {
-      await mkdir(dirname(join(directory, path)), { recursive: true });
-      await writeFile(join(directory, path), bytes);
-    }
-    return bytes;
-  };
-  const finish = () => writeFile(join(directory, "checkpoint"), checkpoint ?? "");
-  const remove = () => rm(directory, { recursive: true, force: true, maxRetries: 3 });
-  return { name: files.name, read, finish, remove };
+async function runAudit(
+  files: LedgerFiles,
+  { copy, resume }: Record<"copy" | "resume", string | undefined>,
+  options: AuditOptions,
+): Promise<AuditReport> {
+  if (resume !== undefined) return await auditIntoCopy(files, resume, options, crypto);
+  if (copy === undefined) {
+    using index = openAuditIndex(null);
+    return (await auditWithIndex(files, index, options, crypto)).report;
+  }
+  if ((await mkdir(copy, { recursive: true })) === undefined)
+    throw new Error(
+      `${copy} exists already: name a new folder for --copy, or extend it with --resume`,
+    );
+  let report: AuditReport | undefined;
+  try {
+    report = await auditIntoCopy(files, copy, options, crypto);
+    return report;
+  } finally {
+    if (report?.verdict !== "PASS") await rm(copy, { recursive: true, force: true });
+  }
 }
 
 function render(report: AuditReport, { dataStyle: style }: Output): string {
@@ -132,6 +151,7 @@ function render(report: AuditReport, { dataStyle: style }: Output): string {
     `  root           ${checkpoint?.root}`,
     `  entries        ${counts.join(", ")}`,
     `  decided ids    ${ids}`,
+    ...(report.resumedAfter ? [`  resumed after  ${report.resumedAfter} entries`] : []),
     ...remarks.map((remark) => `  ${style.warn("note")}           ${remark}`),
   ].join("\n");
 }
