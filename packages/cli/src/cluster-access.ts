@@ -38,7 +38,7 @@ import type { Output } from "./terminal.ts";
 /** What commands about charters and certificates work with. */
 export interface ClusterAccess {
   readonly store: CharterProposals &
-    Pick<TallyStore, "readConfig" | "readPresence" | "listTransactions" | "read">;
+    Pick<TallyStore, "readConfig" | "readPresence" | "listOpen" | "listStored" | "read">;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
   /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;

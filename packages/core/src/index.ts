@@ -247,4 +247,5 @@ export {
   type Vote,
   type VoteFrame,
 } from "./vote/vote.ts";
+export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
 export { DATA_VERSIONS, FORMATS, NewerFormatError, newerFormatMessage } from "./formats.ts";

@@ -17,6 +17,7 @@ export type { CastOutcome } from "./receipts/refusal.ts";
 export { rendezvousRank } from "./voting/rendezvous.ts";
 export { SubmitterGauges, submitterWatchMetrics } from "./health/submitter-gauges.ts";
 export { type SubmitterDependencies, SubmitterService } from "./submitter-service.ts";
+export { fillOpenIndex, isIndexFilled } from "./tally/open-index.ts";
 export { TallyView } from "./tally/tally-view.ts";
 export { TrustedCharters } from "./contract/trusted-charters.ts";
 export { trusteeMetrics } from "./health/trustee-metrics.ts";

@@ -5,6 +5,7 @@ import type {
   ClusterConfig,
   Election,
   FinalityMode,
+  ListedTransaction,
   MetricsFactory,
   Sender,
   SignatureExchange,
@@ -15,7 +16,8 @@ import type { Options, SubmitterUses } from "./dependencies/uses.ts";
 import { BatchSize } from "./certificates/batch-size.ts";
 import { type SubmitterMetrics, submitterMetrics } from "./telemetry/metrics.ts";
 import { readChangedConfig } from "./contract/changed-config.ts";
-import { transactionPages } from "./tally/current-snapshot.ts";
+import { unfinishedSweep } from "./claims/unfinished-sweep.ts";
+import { pagesOf } from "./tally/open-index.ts";
 import { Finality } from "./sending/finality.ts";
 import { leadAccount, refreshAccount } from "./sending/account.ts";
 import { Job, runTogether, untilDone } from "./util/job.ts";
@@ -95,6 +97,8 @@ export class SubmitterService {
   #parts: SubmitterParts | null = null;
   readonly #seen: SeenVotes;
   readonly #muted: Muted;
+  /** Where the change stream began. */
+  #startRevision = 0n;
   #leading = false;
   #projecting = false;
   /** What stands against this process's work. */
@@ -138,6 +142,7 @@ export class SubmitterService {
     await store.start(options);
     await chain.start(options);
     const revision = await store.revision(options);
+    this.#startRevision = revision;
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
     this.view.load(await store.readPresence(options));
@@ -196,7 +201,7 @@ export class SubmitterService {
   async #loadOpen(options: AbortOptions): Promise<void> {
     const { bans } = await this.#deps.store.readBans(options);
     const unpaid: TxId[] = [];
-    for await (const page of transactionPages(this.#deps.store, options))
+    for await (const page of pagesOf(this.#deps.store, "listOpen", options))
       for (const { txId, status, record } of page) {
         if (status === "CONFIRMED") continue;
         unpaid.push(txId);
@@ -277,14 +282,13 @@ export class SubmitterService {
       onProgress: () => confirm.wake(),
     });
     const { claims, aborts, certifier, sender, expired } = this.#parts;
+    const onListed = this.#takeOver(this.#parts);
     // Listed anew, after the changes go to the claims too: the view holds the newest ones only.
     const list = async (o: Options): Promise<void> => {
-      for await (const page of transactionPages(store, o)) {
-        claims.onListed(page);
-        aborts.onListed(page);
-      }
+      for await (const page of pagesOf(store, "listOpen", o)) onListed(page);
     };
     await untilDone("listing what is open", list, shared, { signal });
+    const sweep = unfinishedSweep(onListed, { ...shared, store, config });
     this.#leading = true;
     this.#metrics.leader.set({}, 1);
     const heads = {
@@ -297,13 +301,32 @@ export class SubmitterService {
     try {
       // A leader works as a whole or not at all: a job ends only when another process leads.
       await runTogether(
-        [claims, aborts, expired, certifier, sender, confirm, check, count, heads],
+        [claims, aborts, expired, certifier, sender, confirm, check, count, sweep, heads],
         { signal },
       );
     } finally {
       this.#leading = false;
       this.#metrics.leader.set({}, 0);
     }
+  }
+
+  /** Gives a new leader's parts the work in view. @returns what gives them the work in a listed page */
+  #takeOver({ claims, aborts }: SubmitterParts): (page: readonly ListedTransaction[]) => void {
+    const { view } = this;
+    // A standby has also seen the ids that release 0.1.0 opened without an entry in the index.
+    claims.onView([...view.withStatus("SUBMITTED"), ...view.withStatus("THRESHOLD_REACHED")]);
+    const leadRevision = view.revision > this.#startRevision ? view.revision : this.#startRevision;
+    return (page) => {
+      const earlier = page.filter(({ created }) => created <= this.#startRevision);
+      this.#muted.inherit(
+        earlier.flatMap(({ txId, status }) => (status === "CONFIRMED" ? [] : txId)),
+      );
+      // The change stream brings later changes, and may be ahead of the list.
+      const unchanged = page.filter(({ version }) => version <= leadRevision);
+      unchanged.sort((a, b) => Number(a.created - b.created));
+      claims.onListed(unchanged);
+      aborts.onListed(unchanged);
+    };
   }
 
   async #count(options: Options): Promise<void> {

@@ -336,3 +336,52 @@ describe("overload", () => {
     expect(await taken(names(2 * LEAST, "d"))).toBe(LEAST);
   });
 });
+
+describe("ids from before the start", () => {
+  /** Holds the sweep back, as a store with a million ids would. @returns what lets it go on */
+  function holdSweep(store) {
+    const held = vi.spyOn(store, "listStored").mockRejectedValue(new Error("not yet"));
+    return () => held.mockRestore();
+  }
+
+  test("a node starts on the index alone, and signs no second value though its journal is lost", async () => {
+    const { tally, node, store, journal } = stage();
+    await tally.vote("open", ".7");
+    await tally.vote("old", "....7");
+    await tally.confirm("old");
+    const resume = holdSweep(store);
+    await Promise.all([node.start(), tally.pass(200)]);
+    expect([node.view.recent(), journal.get(tx("old"))]).toEqual([["open"], undefined]);
+    const cast = peek(node.cast(tx("old"), 8n));
+    await tally.pass(100);
+    expect(cast.value()).toEqual({ kind: "ALREADY_VOTED", value: 7n });
+    resume();
+    await tally.pass(6_000);
+    expect([journal.get(tx("old"))?.value, journal.hasGaps]).toEqual([7n, true]);
+  });
+
+  test("a vote needs a read of its id until the sweep has ended, and none afterwards", async () => {
+    const { tally, node, store, journal } = stage();
+    const resume = holdSweep(store);
+    await Promise.all([node.start(), tally.pass(200)]);
+    vi.spyOn(store, "read").mockRejectedValue(new Error("no answer"));
+    await expect(node.cast(tx("new"), SEVEN)).rejects.toThrow("no answer");
+    expect(journal.get(tx("new"))).toBeUndefined();
+    resume();
+    await tally.pass(6_000);
+    const cast = peek(node.cast(tx("new"), SEVEN));
+    await tally.pass(100);
+    expect(cast.value()).toMatchObject({ kind: "RECORDED" });
+  });
+
+  test("an open id that the index lacks is added to it, and gets its deadline", async () => {
+    const { tally, node } = stage();
+    await tally.vote("unindexed", ".77");
+    tally.shared.openIndex.clear();
+    await node.start();
+    await tally.pass(100);
+    expect([...tally.shared.openIndex]).toEqual(["unindexed"]);
+    await tally.pass(CLUSTER.set.rules.deadlineMs + 5_000);
+    expect(await tally.status("unindexed")).toBe("ABORTED_BYZANTINE");
+  });
+});

@@ -29,11 +29,10 @@ import {
   type Standing,
 } from "./certificates/confirmations.ts";
 import { Cosigner } from "./certificates/cosigner.ts";
-import { viewOpenTransactions } from "./tally/current-snapshot.ts";
 import type { Membership } from "./health/membership.ts";
 import { Witness, type WitnessPorts } from "./ledger/witness.ts";
 import { Muted } from "./byzantine/muted.ts";
-import { completeJournal } from "./voting/own-votes.ts";
+import { EarlierIds } from "./voting/earlier-ids.ts";
 import { type Check, readinessOf } from "./health/readiness.ts";
 import { ReceiptBook } from "./receipts/receipt-book.ts";
 import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
@@ -127,6 +126,7 @@ export class TrusteeNode {
   readonly #confirmations: Confirmations;
   readonly witness: Witness | undefined;
   readonly #muted: Muted;
+  readonly #earlier: EarlierIds;
   readonly #response: ByzantineResponse;
   /** Every refusal of this node, signed (I9). */
   readonly receipts: ReceiptBook;
@@ -158,6 +158,13 @@ export class TrusteeNode {
     const { chain, charters, certifier, outcomes, recover } = dependencies;
     const common = { ...own, store, chain, clock, logger, metrics: this.#metrics };
     this.absences = new Absences({ ...common, sets: () => this.config.sets });
+    this.#earlier = new EarlierIds(nodeId, {
+      ...this.#deps,
+      ...own,
+      sets: () => this.config.sets,
+      absences: this.absences,
+      muted: this.#muted,
+    });
     this.#cosigner = new Cosigner(options.chain, {
       ...common,
       charters,
@@ -237,11 +244,7 @@ export class TrusteeNode {
     this.#config = await charters.follow(options);
     await this.#response.load(bans);
     this.view.load(await store.readPresence(options));
-    const own = { ...this.#deps, sets: () => this.config.sets, verify: this.#verify };
-    await viewOpenTransactions(this.view, store, options, (page) => {
-      for (const tx of page) this.absences.noteStored(tx);
-      return completeJournal(this.#options.nodeId, page, own, options);
-    });
+    await this.#earlier.load(options);
     this.#muted.load(new Map([...bans, ...this.view.banRecords]));
     const parts = this.#wire(this.#config);
     this.#parts = parts;
@@ -256,7 +259,6 @@ export class TrusteeNode {
       "charters",
       charters.run((config) => this.#reconfigure(config), this.#untilStopped),
     );
-    this.#run("absences", this.absences.restore(this.#untilStopped));
     this.#run("bans", this.#response.run(this.#untilStopped));
     this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
     this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
@@ -269,6 +271,11 @@ export class TrusteeNode {
     this.#run("deadlines", parts.deadlines.run(this.#untilStopped));
     this.#run("presence", this.#announcer.run(gossip.status().listening, this.#untilStopped));
     parts.publisher.onView(this.view.withStatus("COLLECTING"));
+    const onFound = (txIds: readonly TxId[]): void => {
+      for (const part of [parts.lone, parts.deadlines, parts.publisher]) part.onView(txIds);
+    };
+    this.#run("sweep", this.#earlier.sweep(revision, onFound, this.#untilStopped));
+    await this.#earlier.awaitQuickSweep();
     const { epoch, threshold, trustees } = this.#config.set;
     const peerId = gossip.localPeerId;
     logger.info("node started", { peerId, epoch, threshold, trustees: trustees.length });
@@ -358,6 +365,7 @@ export class TrusteeNode {
       absences: this.absences,
       // Left out altogether where nothing is traced: then not even a call is made.
       spans: tracer?.enabled === true ? new VoteSpans({ tracer, clock, nodeId }) : undefined,
+      isJournalComplete: () => this.#earlier.isJournalComplete,
       isAuthor: (peer) => this.#authors.has(peer),
       onBan: (ban, atMs) => this.#response.enforce(ban, atMs),
       onHeard: ({ vote }) => this.#board.heard(vote.nodeId, vote.issuedAtMs, clock.nowMs()),

@@ -1,5 +1,12 @@
 import { type Bytes32, LIMITS, type PeerId, type SignedCharter } from "@quorate/core";
-import type { CharterProposal, CharterProposals, Presence, TallyStore } from "@quorate/ports";
+import type {
+  CharterProposal,
+  CharterProposals,
+  PageRequest,
+  Presence,
+  TallyStore,
+  TransactionsPage,
+} from "@quorate/ports";
 import { StoreError } from "@quorate/ports";
 import { BlockStore } from "./database.ts";
 import { PROPOSALS_MAX, type Proposal } from "./notes.ts";
@@ -82,6 +89,25 @@ export class LogReader implements CharterProposals {
       .flatMap(({ snapshot: { txId, status, record } }) =>
         status && record ? { txId, status, record } : [],
       );
+
+  listOpen: Port["listOpen"] = async (page) => this.#list("open", page);
+
+  listStored: Port["listStored"] = async (page) => this.#list("stored", page);
+
+  #list(which: "open" | "stored", { after, limit }: PageRequest): TransactionsPage {
+    const [day = "0", id = ""] = after?.split("/") ?? [];
+    const rows = this.state.pageAfter(which, Number(day), id, limit);
+    const version = this.now();
+    const transactions = rows.flatMap(({ snapshot: { txId, status, record } }) =>
+      status && record ? { txId, status, record, created: version, version } : [],
+    );
+    const last = rows[limit - 1];
+    return {
+      transactions,
+      orphans: [],
+      next: last ? `${last.clocks.day}/${last.snapshot.txId}` : null,
+    };
+  }
 
   readPresence: Port["readPresence"] = async () => this.blocks.notes<Presence[]>("online").flat();
 

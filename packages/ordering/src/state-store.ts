@@ -57,9 +57,13 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS vote (tx TEXT, node TEXT, value BLOB, PRIMARY KEY (tx, node));
   CREATE TABLE IF NOT EXISTS violation (id TEXT PRIMARY KEY, value BLOB)`;
 
+/** A query must repeat this condition word for word to use the index. */
+const IS_OPEN = "(status IN ('COLLECTING', 'THRESHOLD_REACHED', 'SUBMITTED') OR deadline NOT NULL)";
+const OPEN_INDEX = `CREATE INDEX open_tx ON tx (day, id) WHERE ${IS_OPEN}`;
+
 const FORMAT: SqliteFormat = {
   name: "the log's state",
-  migrations: [SCHEMA],
+  migrations: [SCHEMA, OPEN_INDEX],
   remedies: { damaged: "move it and its -wal file aside: the node then rebuilds it from log.db" },
 };
 
@@ -143,6 +147,13 @@ export class StateStore {
     const sql =
       "SELECT value FROM tx WHERE day NOT NULL AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?";
     return this.db.column(sql, day, after ?? "", limit);
+  }
+
+  /** Like `page`, from a place that holds even if its id is archived meanwhile. */
+  pageAfter(which: "open" | "stored", day: number, id: string, limit: number): Tx[] {
+    const condition = which === "open" ? IS_OPEN : "day NOT NULL";
+    const sql = `SELECT value FROM tx WHERE ${condition} AND (day, id) > (?, ?) ORDER BY day, id LIMIT ?`;
+    return this.db.column(sql, day, id, limit);
   }
 
   /** Of those that are not archived. */

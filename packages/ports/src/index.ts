@@ -144,3 +144,11 @@ export type {
   RewindableLedgerStore,
   SendAnchor,
 } from "./ledger.ts";
+export type {
+  IndexRepair,
+  ListedTransaction,
+  OpenIndex,
+  PageRequest,
+  TransactionLists,
+  TransactionsPage,
+} from "./transaction-lists.ts";

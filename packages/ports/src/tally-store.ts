@@ -24,6 +24,7 @@ import type {
 } from "@quorate/core";
 import type { StoreError } from "./errors.ts";
 import type { AbortOptions, Lifecycle } from "./lifecycle.ts";
+import type { OpenIndex, TransactionLists } from "./transaction-lists.ts";
 
 /** A snapshot and the guard that goes with it. */
 export interface VersionedSnapshot {
@@ -229,7 +230,7 @@ export interface WatchOptions extends AbortOptions {
 }
 
 /** Reads the shared tally and follows its changes. Every answer is a claim: the store verifies no signature. */
-export interface TallyFeed {
+export interface TallyFeed extends TransactionLists {
   /**
    * What the store says of the charters. Without `known` it rejects with StoreError REFUSED when the cluster was never
    * initialised, SCHEMA when another release wrote it, and CORRUPT when it holds no readable charter.
@@ -257,7 +258,10 @@ export interface TallyFeed {
     page: { readonly after: string | null; readonly limit: number },
     options?: AbortOptions,
   ): Promise<ViolationsPage>;
-  /** Transactions that have a status, in the order in which they opened; `after` continues. A page may be shorter than `limit`: only an empty one is the end. */
+  /**
+   * Transactions that have a status, in the order in which they opened; `after` continues. Only an empty page is the end.
+   * For small stores only: etcd sorts all statuses for each page. `listOpen` and `listStored` suit any size.
+   */
   listTransactions(
     page: { readonly after: TxId | null; readonly limit: number },
     options?: AbortOptions,
@@ -341,7 +345,7 @@ export interface TallyRecorder {
 }
 
 /** What an adapter implements. A part that only reads asks for a `TallyFeed`. */
-export interface TallyStore extends TallyFeed, TallyRecorder, Lifecycle {}
+export interface TallyStore extends TallyFeed, TallyRecorder, Partial<OpenIndex>, Lifecycle {}
 
 /** How much of a transaction is purged: its votes and counters, or its status and record too. The decision, violations and bans never are. */
 export type PurgeLevel = "votes" | "all";
@@ -378,7 +382,7 @@ export interface TallyStorage {
  * rights, but `storage`, `compact`, `defragment` and `disarm` concern the whole store, whoever else uses it.
  * @see spec §9
  */
-export interface TallyMaintenance {
+export interface TallyMaintenance extends OpenIndex {
   /**
    * Purges settled transactions, each in one guarded step: a commit that comes first wins and the transaction is kept,
    * one that comes later finds its guard void. Writes the decision if it is missing. Idempotent. One outcome per request, in order.

@@ -1,7 +1,7 @@
 import type { ChangeSet } from "@quorate/ports";
 import { nodeAt, vote } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { viewOpenTransactions } from "../tally/current-snapshot.ts";
+import { pagesOf } from "../tally/open-index.ts";
 import { TallyView } from "../tally/tally-view.ts";
 import { CLUSTER } from "../testing/fixtures.ts";
 import { World } from "../testing/node-world.ts";
@@ -20,9 +20,8 @@ async function started(): Promise<Absences> {
   const { store, clock, cluster, sets } = world;
   const view = new TallyView();
   const absences = new Absences({ store, view, clock, verify: cluster.verify, sets: () => sets });
-  await viewOpenTransactions(view, store, {}, async (page) => {
+  for await (const page of pagesOf(store, "listStored", {}))
     for (const stored of page) absences.noteStored(stored);
-  });
   await absences.restore({});
   const onChanges = (set: ChangeSet): void => {
     view.apply(set);
@@ -62,6 +61,17 @@ test("a trustee is absent from the first transaction that it missed until its ne
   await expectSince(sinceMs);
   await cast("back", [4]);
   await expectSince(null);
+});
+
+test("only the latest absence counts, in whichever order the ids are listed", async () => {
+  await cast("d", [0, 1]);
+  await recordSilence("d");
+  await cast("c", [0, 1, 2, 3, 4]);
+  await cast("b", [0, 1]);
+  const sinceMs = await recordSilence("b");
+  await cast("a", [0, 1]);
+  await recordSilence("a");
+  await expectSince(sinceMs);
 });
 
 test("the deadline of an older transaction says nothing of a trustee that has voted since", async () => {

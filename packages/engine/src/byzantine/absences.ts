@@ -1,7 +1,8 @@
-import { LIMITS, type NodeId, type TxId, type TxSnapshot, validVotes } from "@quorate/core";
+import { LIMITS, type NodeId, type TxSnapshot, validVotes } from "@quorate/core";
 import type { AbortOptions, ChangeSet, OpenTransaction, TallyFeed } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
 import type { TallyView } from "../tally/tally-view.ts";
+import { MissedDeadlines, type MissedRun } from "./missed-deadlines.ts";
 
 interface Dependencies extends NodeUses<"clock" | "verify" | "sets"> {
   readonly store: Pick<TallyFeed, "read">;
@@ -20,8 +21,8 @@ export class Absences {
   readonly #votedAtMs = new Map<NodeId, number>();
   readonly #absent = new Map<NodeId, { readonly sinceMs: number; readonly dueMs: number }>();
   /** Each trustee's latest run of missed deadlines, as the records claimed it at the start. */
-  readonly #listed = new Map<NodeId, { readonly sinceMs: number; readonly last: TxId }>();
-  readonly #newest: TxId[] = [];
+  readonly #listed = new Map<NodeId, MissedRun>();
+  readonly #stored = new MissedDeadlines();
 
   constructor(dependencies: Dependencies) {
     this.#deps = dependencies;
@@ -52,23 +53,23 @@ export class Absences {
         this.#judge({ ...change, votes: this.#deps.view.votes(change.txId) });
   }
 
-  /** Call it at the start with every stored transaction, oldest first. Then call `restore`. */
-  noteStored({ txId, record: { absent, unanimous, openedAtMs } }: OpenTransaction): void {
-    if (this.#newest.push(txId) > LIMITS.absenceReadsMax) this.#newest.shift();
-    for (const nodeId of this.#listed.keys())
-      if (unanimous || absent?.includes(nodeId) === false) this.#listed.delete(nodeId);
-    for (const nodeId of unanimous ? [] : (absent ?? [])) {
-      const sinceMs = this.#listed.get(nodeId)?.sinceMs ?? openedAtMs;
-      if (this.#isTrustee(nodeId)) this.#listed.set(nodeId, { sinceMs, last: txId });
-    }
+  /** Call it after the start with every stored transaction, in any order. Then call `restore`. */
+  noteStored(tx: OpenTransaction): void {
+    const { sets, clock } = this.#deps;
+    const charter = sets().get(tx.record.epoch);
+    // A record forged with a future date would stay the newest for ever.
+    const isPast = tx.record.openedAtMs <= clock.nowMs() + LIMITS.clockSkewRejectedMs;
+    if (charter !== undefined && isPast) this.#stored.note(tx, charter);
   }
 
   /** Compares the stored records with the stored votes, so that an absence outlasts a restart. */
   async restore(options: AbortOptions): Promise<void> {
     const { store, clock } = this.#deps;
+    for (const [nodeId, run] of this.#stored.runs())
+      if (run.last.atMs > (this.#votedAtMs.get(nodeId) ?? 0)) this.#listed.set(nodeId, run);
     const txIds = new Set([
-      ...Array.from(this.#listed.values(), ({ last }) => last),
-      ...this.#newest,
+      ...Array.from(this.#listed.values(), ({ last }) => last.txId),
+      ...this.#stored.newest,
     ]);
     const read = await Promise.all([...txIds].map((txId) => store.read(txId, options)));
     for (const [nodeId, { vote }] of read.flatMap(({ snapshot }) => [...snapshot.votes])) {
@@ -88,14 +89,14 @@ export class Absences {
       const known = this.#absent.get(nodeId);
       if (!charter.byNodeId.has(nodeId) || votes.has(nodeId)) continue;
       if (votedAtMs > clock.nowMs() - deadlineMs) continue;
-      if (known !== undefined && known.sinceMs <= record.openedAtMs) continue;
+      const claimedMs = this.#listed.get(nodeId)?.sinceMs ?? record.openedAtMs;
+      const sinceMs = Math.max(votedAtMs, Math.min(claimedMs, clock.nowMs()));
+      if (known !== undefined && known.sinceMs <= sinceMs) continue;
       // The second newest signed time: one trustee can't make an old transaction look new.
       const calledAtMs = validVotes({ txId, votes }, charter, verify)
         .map(({ vote }) => Math.min(vote.issuedAtMs, clock.nowMs()))
         .toSorted((a, b) => b - a)[Math.min(2, charter.threshold) - 1];
       if (calledAtMs === undefined || calledAtMs <= votedAtMs) continue;
-      const claimedMs = this.#listed.get(nodeId)?.sinceMs ?? record.openedAtMs;
-      const sinceMs = Math.max(votedAtMs, Math.min(claimedMs, clock.nowMs()));
       this.#absent.set(nodeId, { sinceMs, dueMs: known?.dueMs ?? calledAtMs + deadlineMs });
     }
   }

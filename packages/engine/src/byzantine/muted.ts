@@ -31,7 +31,7 @@ export class Muted {
   /** Judged again under the next charter. */
   readonly #unproven = new LRUCache<PeerId, BanEntry>({ max: LIMITS.trusteesMax });
   #epoch = 0;
-  #inherited: ReadonlySet<TxId> = new Set();
+  #inherited = new Set<TxId>();
 
   constructor(dependencies: MutedDependencies) {
     this.#deps = dependencies;
@@ -44,6 +44,11 @@ export class Muted {
   load(bans: ReadonlyMap<PeerId, BanEntry>, inherited: Iterable<TxId> = []): void {
     this.#inherited = new Set(inherited);
     for (const ban of bans.values()) this.#take(ban);
+  }
+
+  /** Tells of further ids that were there at the start, as the sweep finds them. */
+  inherit(txIds: Iterable<TxId>): void {
+    for (const txId of txIds) this.#inherited.add(txId);
   }
 
   /** Tells of a revision that is in the view. */

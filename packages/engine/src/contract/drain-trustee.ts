@@ -1,9 +1,11 @@
 import type { Charters, Trustee, TxId, TxRecord, TxSnapshot, TxStatus } from "@quorate/core";
 import type { AbortOptions, Clock, TallyFeed } from "@quorate/ports";
-import { transactionPages } from "../tally/current-snapshot.ts";
+import { pagesOf } from "../tally/open-index.ts";
 
 interface DrainDependencies {
-  readonly store: Pick<TallyFeed, "listTransactions" | "read">;
+  readonly store: Pick<TallyFeed, "listOpen" | "listStored" | "read">;
+  /** Whether the index has all open ids. By default every stored id is read. */
+  readonly isIndexFilled?: boolean;
   /** The charters as they were verified. */
   readonly sets: Charters;
   readonly clock: Clock;
@@ -23,12 +25,12 @@ const READS_AT_ONCE = 32;
  */
 export async function drainTrustee(
   { nodeId, peerId }: Pick<Trustee, "nodeId" | "peerId">,
-  { store, sets, clock, onProgress }: DrainDependencies,
+  { store, sets, clock, onProgress, isIndexFilled = false }: DrainDependencies,
   options: AbortOptions = {},
 ): Promise<void> {
   // First what the list alone does not rule out. It does not show the votes.
   let open: TxId[] = [];
-  for await (const page of transactionPages(store, options))
+  for await (const page of pagesOf(store, isIndexFilled ? "listOpen" : "listStored", options))
     for (const { txId, status, record } of page)
       if (sets.get(record.epoch)?.byPeerId.has(peerId) && mayNeed(status, record, clock.nowMs()))
         open.push(txId);

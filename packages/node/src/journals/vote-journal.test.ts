@@ -38,3 +38,17 @@ test("a journal that is in use, another cluster's or damaged is refused, with wh
   writeFileSync(path, "no database");
   await expect(createVoteJournal(path, OWNER).open()).rejects.toThrow("aside");
 });
+
+test("a journal that is missing or empty after an earlier run has gaps for ever", async () => {
+  const hasGaps = async (file: string, hasRunBefore: boolean) => {
+    const journal = createVoteJournal(file, OWNER, hasRunBefore);
+    await journal.open();
+    const found = journal.hasGaps;
+    await journal.close();
+    return found;
+  };
+  expect([await hasGaps(path, false), await hasGaps(path, true)]).toEqual([false, false]);
+  writeFileSync(path, "");
+  for (const file of [path, `${path}.missing`])
+    expect([await hasGaps(file, true), await hasGaps(file, false)]).toEqual([true, true]);
+});

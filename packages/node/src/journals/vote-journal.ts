@@ -23,8 +23,15 @@ const FORMAT: SqliteFormat = {
   },
 };
 
-/** A vote journal in an SQLite file: it grows for ever, and the node's memory does not. */
-export function createVoteJournal(path: string, owner: JournalOwner): VoteJournal {
+/**
+ * A vote journal in an SQLite file: it grows for ever, and the node's memory does not.
+ * @param hasRunBefore then a missing or empty file was lost, and its replacement begins with `hasGaps`
+ */
+export function createVoteJournal(
+  path: string,
+  owner: JournalOwner,
+  hasRunBefore = false,
+): VoteJournal {
   let file: (ReturnType<typeof openDatabase> & { readonly log: FileHandle }) | null = null;
   const opened = () => {
     assert(file !== null, "the vote journal is open");
@@ -34,7 +41,7 @@ export function createVoteJournal(path: string, owner: JournalOwner): VoteJourna
     open: async () => {
       if (file !== null) return;
       await appendFile(path, "", { mode: 0o600 });
-      const parts = openDatabase(path, owner);
+      const parts = openDatabase(path, owner, hasRunBefore);
       file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },
     get: (txId) => {
@@ -64,10 +71,12 @@ export function createVoteJournal(path: string, owner: JournalOwner): VoteJourna
   };
 }
 
-function openDatabase(path: string, { cluster }: JournalOwner) {
+function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boolean) {
   const database = openSqlite(path, FORMAT, "exclusive");
   try {
-    database.prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, 0)").run(cluster);
+    database
+      .prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, ?)")
+      .run(cluster, Number(hasRunBefore));
     const own = database.prepare("SELECT has_gaps FROM journal WHERE cluster = ?").get(cluster);
     if (own === undefined) throw new Error("it belongs to another cluster");
     return {

@@ -12,7 +12,7 @@ const COMPACT_TIMEOUT_MS = 60_000;
 export function maintenanceOf(
   { hosts, keys }: Etcd,
   quotaBytes: number | null,
-): Omit<TallyMaintenance, "purge" | "drop"> {
+): Omit<TallyMaintenance, "purge" | "drop" | "repairIndex"> {
   const statuses = (options?: AbortOptions) =>
     hosts.each("maintenance", (client, call) => client.maintenance.status(call), options);
   const alarm = (request: IAlarmRequest, options?: AbortOptions) =>

@@ -81,6 +81,9 @@ export function keysOf(clusterId: ClusterId) {
     ledgerReply: (nodeId: NodeId) => `${root}cosignatures/${nodeId}`,
     presence: (peerId: PeerId) => `${root}nodes/${peerId}`,
     presences: `${root}nodes/`,
+    /** An entry of the index of open ids. Release 0.1.0 ignores keys below `locks/`, and its node role may write them. */
+    open: (txId: TxId) => `${root}locks/open/${txId}`,
+    openIndex: `${root}locks/open/`,
     /** Makes etcd count a Txn against its quota; says nothing. */
     counted: `${root}locks/counted`,
     /** Only the submitter's processes stand for election, and only they may write here. */

@@ -2,6 +2,7 @@ import {
   assert,
   claimOf,
   guardedPeers,
+  indexChangeOf,
   LIMITS,
   needsNoClaim,
   type PeerId,
@@ -55,8 +56,11 @@ export function planCommit(
   const { txId } = writes;
   const unbanned = guardedPeers(writes);
   const puts = putsOf(keys, writes);
+  const indexChange = indexChangeOf(writes, commit.version === 0n || removes);
+  if (indexChange === "add") puts.push({ key: keys.open(txId), value: "" });
   const compare = guards(keys, commit, banGuards === "own" ? unbanned : []);
   const success = puts.map(({ key, value }) => op.put(key, value));
+  if (indexChange === "remove") success.push(op.remove(keys.open(txId)));
   // etcd refuses a Txn that writes a key twice.
   const isPut = (key: string): boolean => puts.some((one) => one.key === key);
   if (removes)

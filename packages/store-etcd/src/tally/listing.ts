@@ -1,10 +1,11 @@
 import { assert, type TxId } from "@quorate/core";
-import type { AbortOptions, TallyStore } from "@quorate/ports";
+import type { AbortOptions, OpenIndex, TallyStore, TransactionLists } from "@quorate/ports";
 import type { IKeyValue } from "etcd3";
 import { get, getOldest, getRange, keyBytes, textOf } from "../client/ops.ts";
 import { readEach, readRange } from "../client/ranges.ts";
 import { type Etcd, ignore, readKey, readKeys } from "../layout/changes.ts";
 import { parseKey } from "../layout/keys.ts";
+import { openIndexIn } from "./open-index.ts";
 
 const PAGE_MAX = 1_000;
 // As many statuses as our own commits can create in one revision, and so under one create revision.
@@ -23,7 +24,7 @@ interface Row extends Place {
 
 type Calls = "listTransactions" | "readVotesOf" | "readPresence";
 
-export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> {
+export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> & TransactionLists & OpenIndex {
   const { hosts, keys, logger } = etcd;
   /** When the last transactions of recent pages were opened: a caller may purge a page before it asks for the next. */
   const cursors = new Map<TxId, bigint>();
@@ -55,6 +56,8 @@ export function listsIn(etcd: Etcd): Pick<TallyStore, Calls> {
   };
 
   return {
+    ...openIndexIn(etcd),
+
     // A cursor that is known neither here nor in etcd begins again with the oldest.
     listTransactions: async ({ after, limit }, options) => {
       assert(limit >= 1 && limit <= PAGE_MAX, `a page is of 1 to ${PAGE_MAX} transactions`);

@@ -1,6 +1,7 @@
 import { assert, type PeerId } from "@quorate/core";
 import type { StandaloneViolation, TallyStore } from "@quorate/ports";
 import type { IKeyValue } from "etcd3";
+import { KeyPager } from "../client/key-pager.ts";
 import * as op from "../client/ops.ts";
 import { readRange } from "../client/ranges.ts";
 import { refused } from "../client/store-error.ts";
@@ -16,6 +17,7 @@ type Calls = "recordViolation" | "restoreBan" | "readBans" | "readViolations" | 
 
 export function violationsIn(etcd: Etcd): Pick<TallyStore, Calls> {
   const { hosts, keys } = etcd;
+  const pager = new KeyPager(hosts, "violation", keys.violations);
   const violationsOf = (kvs: readonly IKeyValue[]) =>
     readKeys(etcd, "violation", kvs).map(({ violation }) => violation);
   const writesOf = ({ violation, ban }: StandaloneViolation) => {
@@ -74,14 +76,11 @@ export function violationsIn(etcd: Etcd): Pick<TallyStore, Calls> {
       let last = after === null ? null : keyOfCursor(keys, after);
       const violations: StandaloneViolation["violation"][] = [];
       for (;;) {
-        const read = op.getRange(keys.violations, {
-          limit: Math.min(limit - violations.length, KEYS_PER_READ),
-          ...(last === null ? {} : { key: op.keyAfter(last) }),
-        });
-        const { kvs, more } = await readRange(hosts, "violation", read, options);
-        violations.push(...violationsOf(kvs));
-        last = kvs.at(-1)?.key ?? last;
-        if (!more || last === null) return { violations, next: null };
+        const wanted = Math.min(limit - violations.length, KEYS_PER_READ);
+        const page = await pager.read(last, wanted, options);
+        violations.push(...violationsOf(page.kvs));
+        last = page.next;
+        if (last === null) return { violations, next: null };
         if (violations.length >= limit)
           return { violations, next: last.subarray(keys.root.length).toString("base64url") };
       }

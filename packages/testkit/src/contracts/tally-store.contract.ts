@@ -9,6 +9,7 @@ import {
   emptySnapshot,
   isArchived,
   LIMITS,
+  statusWrites,
   type TxId,
   utf8,
   type VerifiedVote,
@@ -19,6 +20,7 @@ import type {
   Presence,
   PurgeLevel,
   StandaloneViolation,
+  TransactionLists,
   TxCommit,
 } from "@quorate/ports";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -54,6 +56,7 @@ export function tallyStoreContract(name: string, makeWorld: () => Promise<TallyW
     describe("violations and bans", violationLaws);
     describe("receipts", receiptLaws);
     describe("batches to sign", signingLaws);
+    describe("the index of open ids", openIndexLaws);
     describe("purging", purgeLaws);
     describe("watch", watchLaws);
     describe("presence and election", leaseLaws);
@@ -996,5 +999,59 @@ function leaseLaws(): void {
     await crash(crashing);
     expect([await b, await a.reason]).toEqual(["b", "lost"]);
     await Promise.allSettled([a.ended]);
+  });
+}
+
+function openIndexLaws(): void {
+  async function idsIn(list: keyof TransactionLists): Promise<TxId[]> {
+    const pages = await pagesOf((after) => store[list]({ after, limit: 2 }));
+    return pages.flatMap(({ transactions }) => transactions.map(({ txId }) => txId)).sort();
+  }
+
+  test("an id is in it from its first vote until it is confirmed and awaits no vote", async () => {
+    const unanimous = txIdOf("unanimous");
+    await cast(unanimous, 3, 4);
+    await confirm(unanimous);
+    await confirm(A);
+    await claim(B);
+    await abort(C);
+    expect(await idsIn("listOpen")).toEqual([A, B, C]);
+    const { snapshot, version } = await store.read(A);
+    const record = { ...(snapshot.record ?? fail()), absent: [] };
+    await expectCommitted({
+      version,
+      writes: statusWrites(A, "CONFIRMED", { record, decision: null }),
+    });
+    expect(await idsIn("listOpen")).toEqual([B, C]);
+    expect(await idsIn("listStored")).toEqual([A, B, C, unanimous]);
+  });
+
+  test("a repair is written once, and not after the id has changed", async () => {
+    await open(A, B);
+    const { transactions } = await store.listOpen({ after: null, limit: 10 });
+    const repair = (change: "add" | "remove") =>
+      store.repairIndex(transactions.map((tx) => ({ ...tx, change })));
+    await cast(B, 1);
+    await repair("remove");
+    expect(await idsIn("listOpen")).toEqual([B]);
+    await repair("add");
+    await silently(() => repair("add"));
+    expect(await idsIn("listOpen")).toEqual([A, B]);
+  });
+
+  test("an entry without a transaction is an orphan", async () => {
+    await store.repairIndex([{ txId: A, version: 0n, change: "add" }]);
+    const page = await store.listOpen({ after: null, limit: 10 });
+    expect(page).toEqual({ transactions: [], orphans: [{ txId: A, version: 0n }], next: null });
+  });
+
+  test("a list continues behind an id that was dropped", async () => {
+    await open(A, B, C);
+    const { next } = await store.listStored({ after: null, limit: 2 });
+    await store.drop(B, await versionOf(B));
+    const created = await versionOf(C);
+    await cast(C, 1);
+    const { transactions } = await store.listStored({ after: next, limit: 2 });
+    expect(transactions).toMatchObject([{ txId: C, created, version: await versionOf(C) }]);
   });
 }

@@ -4,6 +4,7 @@ import {
   decisionOf,
   type EvidenceGrade,
   guardedPeers,
+  indexChangeOf,
   type NodeId,
   needsNoClaim,
   type PeerId,
@@ -88,6 +89,9 @@ function apply(shared: SharedTally, { writes, removes = false }: TxCommit): read
     decision: null,
   };
   shared.transactions.set(txId, tx);
+  const indexChange = indexChangeOf(writes, before === undefined || removes);
+  if (indexChange === "add") shared.openIndex.add(txId);
+  if (indexChange === "remove") shared.openIndex.delete(txId);
   const changes: Change[] = [];
   for (const vote of writes.newVotes) {
     tx.votes.set(vote.vote.nodeId, vote);

@@ -67,6 +67,7 @@ export class SharedTally {
   readonly #leases = new Map<number, Lease>();
   #leaseCount = 0;
   readonly transactions = new Map<TxId, TxState>();
+  readonly openIndex = new Set<TxId>();
   /** Decisions of transactions that are purged to the last; they stand for ever. */
   readonly tombstones = new Map<TxId, FinalDecision>();
   /** What the files would take, and the quota: set by tests. Writes are refused while an alarm is raised. */

@@ -1,6 +1,7 @@
 import { assert, batchIdOf, isNextOf, LIMITS } from "@quorate/core";
 import { type AbortOptions, type Clock, type ReadConfigOptions, StoreError } from "@quorate/ports";
 import { refused } from "../stand-in.ts";
+import { pageOfIds, repairIndex } from "./memory-open-index.ts";
 import {
   commitAll,
   dropOne,
@@ -213,6 +214,15 @@ export class MemoryTallyStore implements Port {
         .flatMap(([txId, { status, record }]) => (record ? [{ txId, status, record }] : []))
         .slice(0, limit);
     });
+
+  listOpen: Port["listOpen"] = (page, options) =>
+    this.#call("list", options, (shared) => pageOfIds(shared, shared.openIndex, page));
+
+  listStored: Port["listStored"] = (page, options) =>
+    this.#call("list", options, (shared) => pageOfIds(shared, shared.transactions.keys(), page));
+
+  repairIndex: Port["repairIndex"] = (repairs, options) =>
+    this.#call("list", options, (shared) => repairIndex(shared, repairs));
 
   readPresence: Port["readPresence"] = (options) =>
     this.#call("presence", options, (s) => [...s.presences.values()].map((one) => one.presence));

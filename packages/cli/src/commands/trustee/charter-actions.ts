@@ -10,7 +10,7 @@ import {
   quorumOf,
   renewCharter,
 } from "@quorate/core";
-import { drainTrustee } from "@quorate/engine";
+import { drainTrustee, isIndexFilled } from "@quorate/engine";
 import { systemClock } from "@quorate/telemetry";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { CliError, usageError } from "../../failure.ts";
@@ -176,6 +176,7 @@ export async function drainAction(
   await drainTrustee(trustee, {
     store,
     sets,
+    isIndexFilled: isIndexFilled(config),
     clock: systemClock(),
     onProgress: (open) => {
       if (open > 0) out.note(`open transactions that need ${nodeId}: ${open}`);

@@ -1,0 +1,74 @@
+import { awaitsVotes, DATA_VERSIONS } from "@quorate/core";
+import type {
+  AbortOptions,
+  Clock,
+  ClusterConfig,
+  IndexRepair,
+  ListedTransaction,
+  OpenIndex,
+  TransactionLists,
+  TransactionsPage,
+} from "@quorate/ports";
+
+/** Transactions in one read of the store. Parsing them holds the event loop for some milliseconds. */
+export const PAGE = 500;
+
+/** Before `cluster upgrade` the index lacks the ids that release 0.1.0 has opened. */
+export function isIndexFilled({ dataVersion = DATA_VERSIONS.oldest }: ClusterConfig): boolean {
+  return dataVersion >= DATA_VERSIONS.bounded;
+}
+
+/** One of the store's lists, page by page. */
+export async function* pagesOf(
+  store: TransactionLists,
+  list: keyof TransactionLists,
+  options: AbortOptions,
+  limit = PAGE,
+): AsyncGenerator<readonly ListedTransaction[], void, void> {
+  let after: string | null = null;
+  do {
+    const { transactions, next }: TransactionsPage = await store[list]({ after, limit }, options);
+    if (transactions.length > 0) yield transactions;
+    after = next;
+  } while (after !== null);
+}
+
+/** Whether it is confirmed, and no vote on it is expected any more. */
+export function isFinished({ status, record }: ListedTransaction, nowMs: number): boolean {
+  if (status !== "CONFIRMED") return false;
+  return !awaitsVotes(record) || nowMs >= (record.deadlineAtMs ?? 0);
+}
+
+/** The entries that the index must have for these. Aborts get none: the submitter's sweep reviews them all. */
+export function entriesFor(stored: readonly ListedTransaction[], nowMs: number): IndexRepair[] {
+  return stored
+    .filter((tx) => tx.status !== "ABORTED_BYZANTINE" && !isFinished(tx, nowMs))
+    .map(({ txId, version }) => ({ txId, version, change: "add" }));
+}
+
+export interface FillDependencies {
+  readonly store: TransactionLists & OpenIndex;
+  readonly clock: Clock;
+  /** Called after each page with the number of ids read so far. */
+  readonly onProgress?: (scanned: number) => void;
+}
+
+/**
+ * Reads all transactions and adds the open ones to the index. Idempotent, and safe beside a working
+ * cluster. The index is complete afterwards if no process of release 0.1.0 has written meanwhile.
+ */
+export async function fillOpenIndex(
+  { store, clock, onProgress }: FillDependencies,
+  options: AbortOptions = {},
+): Promise<{ readonly scanned: number; readonly open: number }> {
+  let scanned = 0;
+  let open = 0;
+  for await (const page of pagesOf(store, "listStored", options)) {
+    const entries = entriesFor(page, clock.nowMs());
+    await store.repairIndex(entries, options);
+    scanned += page.length;
+    open += entries.length;
+    onProgress?.(scanned);
+  }
+  return { scanned, open };
+}

@@ -1,0 +1,122 @@
+import type { TxId } from "@quorate/core";
+import type {
+  IndexRepair,
+  ListedTransaction,
+  Logger,
+  OpenIndex,
+  TransactionLists,
+  TransactionsPage,
+} from "@quorate/ports";
+import { Job, type JobDependencies, type Running } from "../util/job.ts";
+import { entriesFor, isFinished, PAGE } from "./open-index.ts";
+
+type Options = { readonly signal: AbortSignal };
+
+export interface SweepPlan {
+  /** Sees every stored transaction at least once. If it fails, the page is read again. */
+  readonly onPage: (page: readonly ListedTransaction[], options: Options) => Promise<void>;
+  /** Called when `onPage` has seen them all. */
+  readonly onEnd?: (options: Options) => Promise<void>;
+  /** Which of these aborts need no more work. Without it all stay in the index. */
+  readonly finishedAborts?: (
+    txIds: readonly TxId[],
+    options: Options,
+  ) => Promise<ReadonlySet<TxId>>;
+  /** The pause between two prunings of the index, in ms. */
+  readonly pruneEveryMs: number;
+  /** False while open ids may be missing from the index, and wait for the sweep to find them. */
+  readonly isIndexFilled: () => boolean;
+}
+
+export interface SweepDependencies extends JobDependencies {
+  readonly store: TransactionLists & Partial<OpenIndex>;
+  readonly logger: Logger;
+}
+
+/** The pause after a page, as a multiple of the time that the page took. */
+const REST_FACTOR = { urgent: 1, slow: 19 };
+/** One slow answer of the store must not suspend the sweep for minutes. */
+const REST_MS_MAX = 2_000;
+
+/**
+ * Reads the store in the background, a page at a time, so that no start has to. It has three phases:
+ *
+ *     open     reads the index, removes finished ids from it, and calls `onPage`
+ *     stored   reads all ids, adds missing ones to the index, and calls `onPage`
+ *     pruning  reads the index and removes finished ids from it, again and again
+ *
+ * One pass over all ids is enough: the change stream tells a running process everything later.
+ */
+export class Sweep implements Running {
+  readonly #plan: SweepPlan;
+  readonly #deps: SweepDependencies;
+  #phase: "open" | "stored" | "pruning" = "open";
+  /** Kept across failures, so that a retry continues. */
+  #after: string | null = null;
+  #swept = 0;
+
+  constructor(plan: SweepPlan, dependencies: SweepDependencies) {
+    this.#plan = plan;
+    this.#deps = dependencies;
+  }
+
+  run(options: Options): Promise<void> {
+    const everyMs = (): number => this.#plan.pruneEveryMs;
+    const work = (): Promise<void> => this.#work(options);
+    return new Job({ name: "sweeping stored ids", everyMs, work }, this.#deps).run(options);
+  }
+
+  async #work(options: Options): Promise<void> {
+    if (this.#phase === "pruning") return await this.#finishPass(options);
+    if (this.#phase === "open") await this.#finishPass(options);
+    this.#phase = "stored";
+    await this.#finishPass(options);
+    this.#phase = "pruning";
+    this.#deps.logger.info("all stored ids are swept", { ids: this.#swept });
+  }
+
+  async #finishPass(options: Options): Promise<void> {
+    const { clock } = this.#deps;
+    for (;;) {
+      const beganMs = clock.monotonicMs();
+      const isStored = this.#phase === "stored";
+      const page = await (isStored ? this.#sweepPage(options) : this.#prunePage(options));
+      this.#after = page.next;
+      if (page.next === null) return;
+      const isUrgent = isStored ? !this.#plan.isIndexFilled() : this.#phase === "open";
+      const restMs = (clock.monotonicMs() - beganMs) * REST_FACTOR[isUrgent ? "urgent" : "slow"];
+      await clock.sleep(Math.min(restMs, REST_MS_MAX), options);
+    }
+  }
+
+  async #sweepPage(options: Options): Promise<TransactionsPage> {
+    const { store, clock } = this.#deps;
+    const page = await store.listStored({ after: this.#after, limit: PAGE }, options);
+    await this.#plan.onPage(page.transactions, options);
+    await this.#repair(entriesFor(page.transactions, clock.nowMs()), options);
+    if (page.next === null) await this.#plan.onEnd?.(options);
+    this.#swept += page.transactions.length;
+    return page;
+  }
+
+  async #prunePage(options: Options): Promise<TransactionsPage> {
+    const { store, clock } = this.#deps;
+    const page = await store.listOpen({ after: this.#after, limit: PAGE }, options);
+    const { transactions, orphans } = page;
+    if (this.#phase === "open") await this.#plan.onPage(transactions, options);
+    const aborts = transactions.flatMap((tx) => (tx.status === "ABORTED_BYZANTINE" ? tx.txId : []));
+    const done = aborts.length > 0 ? await this.#plan.finishedAborts?.(aborts, options) : undefined;
+    const finished = transactions.filter(
+      (tx) => isFinished(tx, clock.nowMs()) || done?.has(tx.txId),
+    );
+    const removals = [...finished, ...orphans].map(
+      ({ txId, version }): IndexRepair => ({ txId, version, change: "remove" }),
+    );
+    await this.#repair(removals, options);
+    return page;
+  }
+
+  async #repair(repairs: readonly IndexRepair[], options: Options): Promise<void> {
+    if (repairs.length > 0) await this.#deps.store.repairIndex?.(repairs, options);
+  }
+}
