@@ -57,8 +57,7 @@ const METHODS = {
 } as const satisfies Partial<Record<keyof Chain | "sign", "confirmed" | "recorded" | "queued">>;
 
 /** A running submitter with its cluster, on a chain of which one method can fail. */
-async function start() {
-  const tally = new Tally();
+async function start(tally = new Tally()) {
   const { clock } = tally;
   const real = new MemoryChain({ cluster: CLUSTER }, tally);
   real.fund(ADDRESS, ETHER);
@@ -139,3 +138,18 @@ test.each(["submitter", "projector"])(
     expect(fatal).toEqual([new Error(`the ${role}'s lease was lost`)]);
   },
 );
+
+test("a new leader pays what the index of open ids lacks, and leaves the index empty", async () => {
+  const tally = new Tally();
+  await tally.vote("decided", "77777");
+  // etcd calls it confirmed, and neither PostgreSQL nor the contract has it.
+  await tally.vote("forged", "....7");
+  await tally.confirm("forged");
+  tally.shared.openIndex.clear();
+  await tally.vote("aborted", "77778");
+  expect([...tally.shared.openIndex]).toEqual(["aborted"]);
+  const { real, pass } = await start(tally);
+  await pass(3 * MINUTE_MS);
+  expect(await real.recordedEvents(0n, real.tip.number)).toHaveLength(2);
+  expect([...tally.shared.openIndex]).toEqual([]);
+});

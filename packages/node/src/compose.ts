@@ -159,7 +159,7 @@ export function composeNode(
       certifier,
       ledger,
       order: log,
-      journal: createVoteJournal(settings.journalFile, owner),
+      journal: createVoteJournal(settings.journalFile, owner, existsSync(settings.chartersFile)),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
       onFatal: fatal.resolve,

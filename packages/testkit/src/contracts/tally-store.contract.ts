@@ -2,6 +2,7 @@ import {
   type Batch,
   batchIdOf,
   type Charter,
+  DATA_VERSIONS,
   DEFAULT_RULES,
   decide,
   decideClaim,
@@ -156,7 +157,13 @@ function charterLaws(): void {
     expect(await store.initCluster(new TallyFixture(world.clusterId, 4).charter)).toBe("exists");
     const signed = [{ charter: set, signatures: [] }];
     const sets = new Map([[1, set]]);
-    expect(await store.readConfig()).toEqual({ set, sets, signed, epochVersion });
+    expect(await store.readConfig()).toEqual({
+      dataVersion: DATA_VERSIONS.newest,
+      set,
+      sets,
+      signed,
+      epochVersion,
+    });
     expect(epochVersion).toBeGreaterThan(0n);
   });
 
