@@ -1,0 +1,208 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { DatabaseSync } from "node:sqlite";
+import { deserialize } from "node:v8";
+import { unwrap } from "@quorate/core";
+import { memoryLogger, memoryMetrics, realClock } from "@quorate/testkit";
+import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
+import type { Reader } from "./fixtures.ts";
+import { commandLine, type Release } from "./releases.ts";
+
+const NODE = "etcd/trustee-1";
+const LOG_NODE = "trustees/trustee-1";
+
+const textOf = (file: string): string => readFileSync(file, "utf8");
+export const jsonOf = (file: string) => JSON.parse(textOf(file));
+const ownerOf = (path) => ({ cluster: jsonOf(path(`${NODE}/node.json`)).charter });
+
+async function cryptoOf({ load }: Release) {
+  const { verifyEd25519, createVoteSigner } = await load("crypto-sodium/src/index.ts");
+  const { recoverSigner } = await load("chain-evm/src/index.ts");
+  return { verify: verifyEd25519, recover: recoverSigner, signerOf: createVoteSigner };
+}
+
+/** The formats that need no server. */
+export const FILE_READERS: Readonly<Record<string, Reader>> = {
+  "card, charter, proposal and certificate": async (release, path) => {
+    const core = await release.load("core/src/index.ts");
+    const text = (name: string) => textOf(path(`etcd/${name}.json`));
+    return {
+      card: unwrap(core.parseCardFile(text("trustee-1/card"), "card", await cryptoOf(release))),
+      charter: unwrap(core.parseCharterFile(text("charter"), "charter")),
+      proposal: unwrap(core.parseCharterFile(text("proposal"), "proposal")),
+      certificate: unwrap(core.parseJson(text("certificate"), "certificate", core.readCertificate)),
+    };
+  },
+
+  "evidence file": (release, path) =>
+    commandLine(release, path("etcd")).json(
+      "evidence",
+      "verify",
+      "evidence.json",
+      "--charter",
+      "charter.json",
+    ),
+
+  "node.json and submitter.json": async ({ load }, path) => {
+    const { loadSettings, nodeSchema, submitterSchema } = await load("settings/src/index.ts");
+    const read = (schema, name: string) =>
+      unwrap(loadSettings({ schema, file: path(name), env: {} }));
+    return [
+      read(nodeSchema, `${NODE}/node.json`),
+      read(nodeSchema, `${LOG_NODE}/node.json`),
+      read(submitterSchema, "etcd/submitter/submitter.json"),
+    ];
+  },
+
+  "keys and tokens": async ({ load }, path) => {
+    const { readSeed, readSecret } = await load("settings/src/index.ts");
+    const { loadKeyFile } = await load("chain-evm/src/index.ts");
+    const { readTokensFile, holderOf } = await load("telemetry/src/http/api-tokens.ts");
+    const tokens = readTokensFile(path(`${NODE}/tokens.json`));
+    return {
+      seed: readSeed(path(`${NODE}/node.key`)),
+      evmKey: await loadKeyFile(path(`${NODE}/evm.key`)),
+      tokens,
+      voter: holderOf(readSecret(path(`${NODE}/vote.token`), "token file"), tokens),
+    };
+  },
+
+  "charters.json": async ({ load }, path) => {
+    const { createCharterFile } = await load("settings/src/index.ts");
+    return await createCharterFile(path(`${NODE}/charters.json`)).load();
+  },
+
+  "votes.journal": async ({ load }, path) => {
+    const { createVoteJournal } = await load("node/src/journals/vote-journal.ts");
+    const journal = createVoteJournal(path(`${NODE}/votes.journal`), ownerOf(path));
+    await journal.open();
+    const reading = { votes: ALL_IDS.map((txId) => journal.get(txId)), hasGaps: journal.hasGaps };
+    await journal.close();
+    return reading;
+  },
+
+  "outcomes.journal": async ({ load }, path) => {
+    const { createOutcomeJournal } = await load("node/src/journals/outcome-journal.ts");
+    const file = path(`${NODE}/outcomes.journal`);
+    const txIds = textOf(file).match(/^[\w-]+(?= )/gm) ?? [];
+    const journal = createOutcomeJournal(file, ownerOf(path));
+    await journal.open();
+    const outcomes = new Map(txIds.map((txId) => [txId, journal.get(txId) ?? null]));
+    const { recordedAt } = journal;
+    await journal.close();
+    return { outcomes, recordedAt };
+  },
+
+  "accusations.journal and its bans": async ({ load }, path) => {
+    const { createAccusationJournal } = await load("node/src/journals/accusation-journal.ts");
+    const read = (name: string) => {
+      const onDamage = (line: number) => assert.fail(`line ${line} of ${name} is not readable`);
+      const journal = createAccusationJournal(path(`${NODE}/${name}`), onDamage);
+      return journal.load().finally(() => journal.close());
+    };
+    return [await read("accusations.journal"), await read("accusations.journal.bans")];
+  },
+
+  "a node's ledger": async (release, path) => {
+    const { LedgerCopy } = await release.load("ledger/src/index.ts");
+    const { createLedgerDirectory } = await release.load("ledger-io/src/index.ts");
+    const files = createLedgerDirectory(path(`${NODE}/ledger`));
+    const { head, fold } = await LedgerCopy.load(files, await cryptoOf(release));
+    return { head, shard: fold.state.shard, charters: fold.state.charters };
+  },
+
+  "an auditor's copy, policy and proof": async (release, path) => {
+    const reports = [];
+    for (const order of ["etcd", "trustees"]) {
+      const { json } = commandLine(release, path(order));
+      reports.push(await json("audit", "ledger-copy", "--charter", "charter.json"));
+      reports.push(await json("audit", "--proof", "result.proof", "--policy", "ledger.policy"));
+    }
+    return reports;
+  },
+
+  "a backup's manifest": async ({ load }, path) => {
+    const { goodBackup } = await load("backup/src/index.ts");
+    return await goodBackup(path("etcd/backup"), {});
+  },
+
+  "state.json of dev up": async ({ load }, path) => {
+    const { readState } = await load("cli/src/dev/state.ts");
+    return await readState(path("dev"));
+  },
+
+  "log.db and state.db": async ({ load }, path) => {
+    const { LogReader } = await load("ordering/src/index.ts");
+    const { readPacket } = await load("consensus/src/index.ts");
+    const log = new LogReader(path(`${LOG_NODE}/blocks`), true);
+    const finals = log.blocks.from(1).map((json: string) => JSON.parse(json));
+    const reading = {
+      blocks: unwrap(readPacket({ kind: "finals", finals }, "blocks")),
+      journal: log.blocks.loadJournal(),
+      tally: await readTally(log),
+    };
+    log.close();
+    return reading;
+  },
+
+  "blocks/new": async ({ load }, path) => {
+    const { LogReader } = await load("ordering/src/index.ts");
+    const log = new LogReader(path("trustees/trustee-5/blocks"), true);
+    const journal = log.blocks.loadJournal();
+    log.close();
+    return journal;
+  },
+
+  // V8's rows are not parsed, so a renamed field shows only in what the code writes.
+  "the log's blocks, replayed into the same rows": async (release, path) => {
+    await replayLog(release, path(LOG_NODE), path("replayed"));
+    using state = new DatabaseSync(path("replayed/state.db"));
+    const rowsOf = (table: string) =>
+      state
+        .prepare(`SELECT * FROM ${table} ORDER BY 1, 2`)
+        .all()
+        .map((row) => ({ ...row, value: deserialize(row.value) }));
+    return ["file", "tx", "vote", "violation"].map(rowsOf);
+  },
+};
+
+async function replayLog(release: Release, node: string, into: string): Promise<void> {
+  const { parseCharterFile } = await release.load("core/src/index.ts");
+  const { LogReader } = await release.load("ordering/src/index.ts");
+  const { StateStore } = await release.load("ordering/src/state-store.ts");
+  const { ReplicatedTally } = await release.load("ordering/src/tally.ts");
+  const { LogLedger } = await release.load("ordering/src/log-ledger.ts");
+  const { charter } = unwrap(parseCharterFile(textOf(`${node}/charter.json`), "charter"));
+  const { chainId, contractAddress } = jsonOf(`${node}/node.json`).chain;
+  const dependencies = {
+    ...(await cryptoOf(release)),
+    domain: { chainId, contract: contractAddress },
+    clock: realClock,
+    logger: memoryLogger(),
+    metrics: memoryMetrics(),
+  };
+  const log = new LogReader(`${node}/blocks`, true);
+  const state = new StateStore(into);
+  const tally = new ReplicatedTally(charter, state, dependencies);
+  const ledger = await LogLedger.load({ ...dependencies, store: { state, tally } });
+  for (const json of log.blocks.from(1)) ledger.apply(tally.execute(JSON.parse(json).block));
+  ledger.save();
+  state.putHead(tally.head);
+  state.db.close();
+  log.close();
+}
+
+/** All that the port `TallyStore` tells, in either order. */
+export async function readTally(store) {
+  const snapshots = [];
+  for (const txId of ALL_IDS) snapshots.push((await store.read(txId)).snapshot);
+  return {
+    snapshots,
+    charters: (await store.readConfig()).signed,
+    proposals: await store.readProposals(),
+    bans: (await store.readBans()).bans,
+    violations: (await store.listViolations({ after: null, limit: 100 })).violations,
+    transactions: await store.listTransactions({ after: null, limit: 100 }),
+    presence: await store.readPresence(),
+  };
+}

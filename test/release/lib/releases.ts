@@ -1,0 +1,126 @@
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rename, rm } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { postgresClientEnvironment } from "@quorate/devkit";
+import { type AppName, appCommand } from "@quorate/localcluster";
+import { VERSION } from "@quorate/settings/version";
+
+/** One version of Quorate, ready to run. */
+export interface Release {
+  readonly version: string;
+  /** The folder with its source. */
+  readonly root: string;
+  /** Node's arguments that run one of its programs. */
+  programOf(app: AppName | "@quorate/cli"): readonly string[];
+  /** Imports one of its modules, by the path below `packages`. */
+  load(path: string): Promise<Module>;
+}
+
+// oxlint-disable-next-line typescript/no-explicit-any -- its types are those of another commit
+type Module = Readonly<Record<string, any>>;
+
+const ROOT = join(import.meta.dirname, "..", "..", "..");
+const run = promisify(execFile);
+
+/** This checkout. */
+export const CURRENT: Release = {
+  version: VERSION,
+  root: ROOT,
+  programOf: appCommand,
+  load: (path) => import(join(ROOT, "packages", path)),
+};
+
+export const FIRST = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
+
+/** Without its tests, which vitest would find and run. */
+const SOURCES = [
+  "package.json",
+  "pnpm-*.yaml",
+  "tsconfig*.json",
+  "packages",
+  "scripts",
+  "sql",
+  "deploy/prometheus",
+  ":!*.test.ts",
+];
+const PROGRAMS = {
+  "@quorate/node": "node.cjs",
+  "@quorate/submitter": "submitter.cjs",
+  "@quorate/cli": "quorate.cjs",
+};
+
+/** Builds the first release from git history, with its own lock file and bundler. The result is cached. */
+export async function buildFirstRelease(say: (text: string) => void): Promise<Release> {
+  const root = join(ROOT, ".cache", "releases", FIRST.commit);
+  if (!existsSync(root)) {
+    say(`building ${FIRST.version} from git history`);
+    await mkdir(dirname(root), { recursive: true });
+    const draft = await mkdtemp(`${root}-`);
+    try {
+      await checkOut(draft);
+      await build(draft);
+      await rename(draft, root);
+    } catch (error) {
+      await rm(draft, { recursive: true, force: true });
+      // Another process may have built it meanwhile.
+      if (!existsSync(root)) throw error;
+    }
+  }
+  return {
+    version: FIRST.version,
+    root,
+    programOf: (app) => [join(root, "dist", PROGRAMS[app])],
+    load: (path) => import(join(root, "packages", path)),
+  };
+}
+
+async function checkOut(directory: string): Promise<void> {
+  const archive = join(directory, "source.tar");
+  try {
+    await run("git", ["archive", "--output", archive, FIRST.commit, "--", ...SOURCES], {
+      cwd: ROOT,
+    });
+  } catch (cause) {
+    const remedy = "In a shallow clone, run git fetch --unshallow";
+    throw new Error(`git can't read commit ${FIRST.commit}. ${remedy}`, { cause });
+  }
+  await run("tar", ["-xf", archive], { cwd: directory });
+  await rm(archive);
+}
+
+async function build(cwd: string): Promise<void> {
+  const { findPnpm, installEnv } = createRequire(`${cwd}/`)("./scripts/lib/pnpm.mjs");
+  const pnpm = await findPnpm();
+  // The install scripts fetch only Node and Anvil, and this checkout's are used.
+  const install = ["install", "--frozen-lockfile", "--prefer-offline", "--ignore-scripts"];
+  await run(pnpm.command, [...pnpm.prefix, ...install], { cwd, env: installEnv });
+  await run(process.execPath, ["scripts/bundle.mjs"], { cwd });
+}
+
+const COMMAND_TIMEOUT_MS = 120_000;
+
+/** A release's `quorate`, typed in a folder. It finds configuration and tokens there. */
+export function commandLine(release: Release, cwd: string) {
+  /** Resolves with any exit code. */
+  const attempt = async (...words: readonly string[]) => {
+    const variables = Object.entries(await postgresClientEnvironment());
+    const env = Object.fromEntries(variables.filter(([name]) => !name.startsWith("QUORATE_")));
+    const args = [...release.programOf("@quorate/cli"), ...words];
+    const running = run(process.execPath, args, { cwd, env, timeout: COMMAND_TIMEOUT_MS });
+    const { code = 0, stdout, stderr } = await running.catch((failure) => failure);
+    return { code, stdout: String(stdout), output: `${stdout}${stderr}`.trim() };
+  };
+  /** @returns its standard output @throws unless it exits with 0 */
+  const succeed = async (...words: readonly string[]) => {
+    const { code, stdout, output } = await attempt(...words);
+    if (code === 0) return stdout;
+    throw new Error(
+      `quorate ${words.join(" ")} (${release.version}) exits with ${code}: ${output}`,
+    );
+  };
+  const json = async (...words: readonly string[]) => JSON.parse(await succeed(...words, "--json"));
+  return { attempt, run: succeed, json };
+}

@@ -1,0 +1,73 @@
+import { postgresClientEnvironment, startEtcd, startPostgres } from "@quorate/devkit";
+import { memoryLogger, realClock } from "@quorate/testkit";
+import { Etcd3 } from "etcd3";
+import { ALL_IDS } from "../../scenarios/lib/release/history.ts";
+import { jsonOf, readTally } from "./file-readers.ts";
+import type { Reader } from "./fixtures.ts";
+
+const dependencies = { clock: realClock, logger: memoryLogger() };
+
+/** The formats that need a real server. */
+export const SERVER_READERS: Readonly<Record<string, Reader>> = {
+  "etcd's keys": async ({ load }, path) => {
+    const { createEtcdTallyStore } = await load("store-etcd/src/index.ts");
+    await using started = new AsyncDisposableStack();
+    const etcd = await startEtcd({ dataDir: path("server"), members: 1 });
+    started.defer(() => etcd.stop());
+    const hosts = [...etcd.endpoints];
+    const client = started.adopt(new Etcd3({ hosts }), (opened) => opened.close());
+    for (const { key, value } of jsonOf(path("etcd/keys.json"))) await client.put(key).value(value);
+
+    const { clusterId } = jsonOf(path("etcd/trustee-1/node.json"));
+    const timeouts = { requestTimeoutMs: 20_000, dialTimeoutMs: 20_000 };
+    const store = createEtcdTallyStore({ hosts, clusterId, ...timeouts }, dependencies);
+    started.defer(() => store.stop());
+    await store.start();
+    return {
+      ...(await readTally(store)),
+      receipts: await store.readReceipts(100),
+      batches: await store.asked(),
+      ledgerRequest: await store.readRequest(),
+    };
+  },
+
+  "PostgreSQL's rows, from a backup": async ({ load }, path) => {
+    const { restorePostgres } = await load("backup/src/index.ts");
+    const stores = await load("store-postgres/src/index.ts");
+    await using started = new AsyncDisposableStack();
+    const postgres = await startPostgres({ dataDir: path("server") });
+    started.defer(() => postgres.stop());
+    const { url } = postgres;
+    const backup = { directory: path("etcd/backup"), url, env: await postgresClientEnvironment() };
+    const { schema } = await restorePostgres(backup, dependencies);
+    const pool = stores.createPool({ url, schema, ...dependencies });
+    started.defer(() => pool.end());
+
+    const store = stores.createSubmissionStore(pool);
+    const submissions = [];
+    for (const txId of ALL_IDS)
+      submissions.push([await store.detail(txId), await store.certificateOf(txId)]);
+    const tables = new Map();
+    for (const { name } of jsonOf(path("etcd/backup/manifest.json")).postgres.tables)
+      tables.set(name, await readTable(pool, name));
+    return {
+      submissions,
+      counts: await store.counts(),
+      reputations: await stores.createAuditLog(pool).reputations(),
+      ledger: await stores.createLedgerDatabase(pool).head(),
+      tables,
+    };
+  },
+};
+
+/** A restore or a migration writes to these. */
+const REWRITTEN = ["schema_version", "operator_log"];
+
+/** Operators query the tables themselves, so the columns of an empty one count too. */
+async function readTable(pool, table: string) {
+  const { fields, rows } = await pool.query(
+    `SELECT * FROM ${table} t ORDER BY t::text COLLATE "C"`,
+  );
+  const columns = new Map(fields.map(({ name }) => [name, true]));
+  return REWRITTEN.includes(table) ? { columns } : { columns, rows };
+}

@@ -1,0 +1,74 @@
+import { join } from "node:path";
+import { waitUntil } from "@quorate/devkit";
+import { type LocalApp, startLocalServers } from "@quorate/localcluster";
+import { buildFirstRelease, commandLine, type Release } from "../../../release/lib/releases.ts";
+import { Stage } from "../attack/stage.ts";
+import type { ScenarioContext } from "../scenario.ts";
+
+export type Order = "etcd" | "trustees";
+export type OldCluster = Awaited<ReturnType<typeof startOldCluster>>;
+
+/** Votes twice, and is then removed. Its node never runs. */
+export const OFFENDER = "trustee-5";
+/** Ids stay open for the whole drill, and no replaced node may miss a deadline. */
+const DEADLINE_MS = 1_200_000;
+const WAIT = { timeoutMs: 60_000, pollMs: 250 };
+
+/**
+ * Starts a cluster of five trustees, with t = 3, that the first release has created: keys,
+ * configurations, contract and stores. It has servers of its own, because a restore replaces them.
+ */
+export async function startOldCluster(context: ScenarioContext, order: Order) {
+  const old = await buildFirstRelease(context.say);
+  const { startCluster } = await old.load("localcluster/src/index.ts");
+  const servers = await startLocalServers({
+    directory: join(context.directory, "servers"),
+    etcdMembers: order === "etcd" ? 1 : 0,
+    signal: context.signal,
+  });
+  context.atEnd(() => servers.stop());
+
+  /** The release of the next process that starts. */
+  let installed = old;
+  const stage = await Stage.set(context, {
+    servers,
+    evil: [OFFENDER],
+    submitters: 2,
+    ledger: true,
+    confirmations: 1,
+    protocol: { deadlineMs: DEADLINE_MS },
+    nodeSettings: order === "trustees" ? { consensus: { turnMs: 5_000 } } : {},
+    stepsDirectory: null,
+    startCluster: (parameters) =>
+      startCluster({ ...parameters, programOf: (app) => installed.programOf(app) }),
+  });
+  const { cluster } = stage;
+
+  return {
+    old,
+    order,
+    stage,
+    cluster,
+    nodes: stage.honest,
+    /** The client library of the old release. */
+    oldApi: await old.load("api/src/index.ts"),
+    /** A path in the cluster's folder. */
+    path: (...names: readonly string[]) => join(cluster.directory, ...names),
+    /** A release's command line, in the folder of one process. */
+    cli: (release: Release, app: LocalApp) =>
+      commandLine(release, join(cluster.directory, app.name)),
+    until: (what: string, holds: () => boolean | Promise<boolean>) =>
+      waitUntil(holds, { ...WAIT, what, signal: context.signal }),
+    /** Stops these processes, and then starts a release on their files. */
+    async replace(apps: readonly LocalApp[], release: Release, how: "stop" | "kill" = "stop") {
+      stage.say(`${apps.map(({ name }) => name).join(", ")}: ${how}, start ${release.version}`);
+      await Promise.all(apps.map((app) => app[how]()));
+      installed = release;
+      await Promise.all(apps.map((app) => app.start({ signal: context.signal })));
+      for (const app of apps) {
+        const { version } = await (await fetch(`${app.url}/health`)).json();
+        stage.expect(version === release.version, `${app.name} runs ${version}`);
+      }
+    },
+  };
+}
