@@ -20,6 +20,10 @@ type StartAnvilParameters = {
   readonly chainId?: number;
   /** Keeps the state of only so many newest blocks, and none on disk. */
   readonly statesMax?: number;
+  /** Such as "london". Default: the newest. */
+  readonly hardfork?: string;
+  /** Default: a free one. */
+  readonly port?: number | undefined;
   /** Chain state is loaded from here and written back on `stop`. Without it `restart` begins a new chain. */
   readonly stateFile?: string | undefined;
   /** Default: a temporary file, removed on `stop` and `kill`. */
@@ -44,9 +48,10 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
   const cleanUp = (): Promise<void> => rm(scratch, { recursive: true, force: true });
   const logFile = resolve(parameters.logFile ?? join(scratch, "anvil.log"));
   const start = async (): Promise<AnvilServer> => {
-    const port = await freePort({ signal });
+    const port = parameters.port ?? (await freePort({ signal }));
     const rpcUrl = `http://127.0.0.1:${port}`;
     const configFile = join(dirname(logFile), `anvil-${port}.json`);
+    await rm(configFile, { force: true });
     const args = [
       ["--host", "127.0.0.1"],
       ["--port", String(port)],
@@ -57,6 +62,7 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       ["--slots-in-an-epoch", "32"],
       ["--config-out", configFile],
       blockTimeSeconds === undefined ? [] : ["--block-time", String(blockTimeSeconds)],
+      parameters.hardfork === undefined ? [] : ["--hardfork", parameters.hardfork],
       stateFile === undefined ? [] : ["--state", resolve(stateFile)],
       statesMax === undefined ? [] : ["--prune-history", String(statesMax)],
     ].flat();
@@ -83,7 +89,8 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       kill: (options?: Cancellable) => kill(options).then(cleanUp),
     });
   };
-  return await onFreePorts(start).catch(async (error: unknown) => {
+  const isFixed = parameters.port !== undefined;
+  return await onFreePorts(start, { isFixed }).catch(async (error: unknown) => {
     await cleanUp();
     throw error;
   });
