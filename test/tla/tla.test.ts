@@ -15,6 +15,9 @@ const SMALL_INSTANCES = [
   "Charters-rivals.cfg",
   "Consensus-five-lockstep.cfg",
   "Consensus-four-lockstep.cfg",
+  "Retirement-etcd.cfg",
+  "Retirement-logs.cfg",
+  "Retirement-outage.cfg",
   "Submission-crash.cfg",
   "Submission-stranger.cfg",
   // The only one of these that has Table 12's Liveness.
@@ -69,6 +72,7 @@ describe("the model", () => {
       "Charters",
       "Certificates",
       "Consensus",
+      "Retirement",
     ].map((module) => readFileSync(join(TLA_DIRECTORY, `${module}.tla`), "utf8"));
     const planted = [...modules.join("").matchAll(/Flawed\("([\w-]+)"\)/g)].map(([, name]) => name);
     expect(new Set(planted)).toEqual(new Set(twins().map(({ defect }) => defect)));
