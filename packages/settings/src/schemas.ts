@@ -132,7 +132,7 @@ const etcd = z.strictObject({
   requestTimeoutMs: ms(60_000).default(5_000).meta({ help: "one request" }),
   dialTimeoutMs: ms(60_000).default(5_000).meta({ help: "the first connection" }),
   quotaBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
-    help: "the members' --quota-backend-bytes, which etcd tells nobody: above a share of it the submitter purges early",
+    help: "the members' --quota-backend-bytes, which etcd tells nobody: above a share of it the submitter purges early. If unset, it is estimated",
   }),
   ...access,
 });
@@ -317,6 +317,11 @@ const periods = z.strictObject({
   recordsMs: ageMs
     .default(DEFAULT_RETENTION.recordsMs)
     .meta({ help: "life of a transaction's status in etcd after its end" }),
+  earlyAfterMs: whole(5_000, 36_500 * 86_400_000)
+    .default(DEFAULT_RETENTION.earlyAfterMs)
+    .meta({
+      help: "shortest life of votes and status in etcd, which applies when it is nearly full",
+    }),
   submissionsMs: ageMs
     .default(DEFAULT_RETENTION.submissionsMs)
     .meta({ help: "how long a confirmed submission stays among the active ones" }),
@@ -329,11 +334,10 @@ const periods = z.strictObject({
     .meta({ help: "what becomes of older votes" }),
 });
 
-const { earlyAfterMs } = DEFAULT_RETENTION;
 const retention = periods
-  .refine(({ votesMs }) => votesMs >= earlyAfterMs, {
+  .refine(({ votesMs, earlyAfterMs }) => votesMs >= earlyAfterMs, {
     path: ["votesMs"],
-    message: `must be at least ${earlyAfterMs} ms`,
+    message: `must be at least retention.earlyAfterMs, by default ${DEFAULT_RETENTION.earlyAfterMs} ms`,
   })
   .refine(({ votesMs, recordsMs }) => recordsMs >= votesMs, {
     path: ["recordsMs"],
