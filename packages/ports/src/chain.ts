@@ -88,6 +88,13 @@ export type RecordEvent =
       readonly same: boolean;
     };
 
+/** What the contract recorded in a span of blocks. */
+export interface RecordedKeys {
+  readonly keys: readonly { readonly key: Hex; readonly value: Value }[];
+  /** The contract was deployed in this span, so no earlier block has a record. */
+  readonly hasDeployment: boolean;
+}
+
 export interface ChainReceipt {
   readonly hash: Hex;
   readonly status: "success" | "reverted";
@@ -205,6 +212,8 @@ export interface Chain extends Lifecycle {
     at: "latest" | bigint,
     options?: ReadOptions,
   ): Promise<readonly (ChainRecord | null)[]>;
+  /** The `Recorded` events of these blocks, both included. Rejects for a future block, and for a span that endpoints find too wide. */
+  recordedIn(fromBlock: bigint, toBlock: bigint, options?: ReadOptions): Promise<RecordedKeys>;
   /** What each endpoint says, for a person who looks for trouble. Never rejects for an endpoint. */
   endpointReports(
     address: EvmAddress,

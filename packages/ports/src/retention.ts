@@ -1,4 +1,4 @@
-import type { TxId } from "@quorate/core";
+import type { TxId, Value } from "@quorate/core";
 import type { AbortOptions } from "./lifecycle.ts";
 import type { PurgeLevel } from "./tally-store.ts";
 
@@ -6,6 +6,14 @@ export interface PurgeablePage {
   readonly txIds: readonly TxId[];
   /** Where the next page begins; null at the end. */
   readonly next: string | null;
+}
+
+/** A final result whose record has been purged from the tally. */
+export interface PurgedResult {
+  readonly txId: TxId;
+  readonly value: Value;
+  /** A block at which the contract held it; null when the database names none. */
+  readonly blockNumber: bigint | null;
 }
 
 /** A transaction that collects votes is overdue when history took its record longer ago, or its epoch is an earlier one. */
@@ -39,6 +47,10 @@ export interface RetentionStore {
   ): Promise<PurgeablePage>;
   /** Notes that the tally holds these no more at this level. "all" implies "votes". */
   notePurged(txIds: readonly TxId[], level: PurgeLevel, options?: AbortOptions): Promise<void>;
+  /** Those of these ids that are final with a tombstone, and were noted as purged at level "all". In any order. */
+  purgedResults(txIds: readonly TxId[], options?: AbortOptions): Promise<readonly PurgedResult[]>;
+  /** The block of the active submission that was confirmed last; 0 when there is none. */
+  newestResultBlock(options?: AbortOptions): Promise<bigint>;
   /** Overdue transactions that `noteDropped` was not told of since they last opened, in the order of ids. */
   overdue(
     query: Overdue & { readonly after: TxId | null; readonly limit: number },

@@ -1,6 +1,6 @@
 import type { PurgeLevel, RetentionStore } from "@quorate/ports";
 import type { Pool } from "pg";
-import { numberOf, textOf, txIdOf } from "./row.ts";
+import { bigintOrNull, numberOf, textOf, txIdOf, valueOf } from "./row.ts";
 import { Database } from "./session.ts";
 import { refused } from "./store-error.ts";
 
@@ -34,6 +34,22 @@ const NOTE_PURGED = `
     purged_at = CASE WHEN $2 THEN COALESCE(purged_at, now()) ELSE purged_at END
   WHERE tx_id = ANY ($1::text[]) AND settled_at IS NOT NULL
     AND (votes_purged_at IS NULL OR ($2 AND purged_at IS NULL))`;
+
+// The lateral join makes each id a lookup by primary key, whatever the planner estimates.
+const PURGED_RESULTS = `
+  SELECT t.tx_id, s.value, s.finalized_block
+  FROM transaction_history t, LATERAL (
+    SELECT value, finalized_block FROM submission WHERE tx_id = t.tx_id AND state = 'FINALIZED'
+    UNION ALL
+    SELECT value, finalized_block FROM submission_archive WHERE tx_id = t.tx_id
+    LIMIT 1
+  ) s
+  WHERE t.tx_id = ANY ($1::text[]) AND t.purged_at IS NOT NULL
+    AND s.value = (SELECT value FROM tombstone WHERE tx_id = t.tx_id)`;
+
+const NEWEST_RESULT_BLOCK = `
+  SELECT finalized_block FROM submission WHERE confirmed_at IS NOT NULL
+  ORDER BY confirmed_at DESC LIMIT 1`;
 
 const IS_OVERDUE = `status = 'COLLECTING' AND recorded_at IS NOT NULL
   AND (recorded_at < now() - make_interval(secs => $1) OR epoch < $2)`;
@@ -106,6 +122,18 @@ export function createRetentionStore(pool: Pool): RetentionStore {
       // In the order of ids: the projector locks them in that order too.
       const values = [txIds.toSorted(), level === "all"];
       await db.rows(options, "noting what is purged", NOTE_PURGED, values);
+    },
+    purgedResults: async (txIds, options) => {
+      const rows = await db.rows(options, "reading purged results", PURGED_RESULTS, [txIds]);
+      return rows.map((row) => ({
+        txId: txIdOf(row, "tx_id"),
+        value: valueOf(row, "value"),
+        blockNumber: bigintOrNull(row, "finalized_block"),
+      }));
+    },
+    newestResultBlock: async (options) => {
+      const [row] = await db.rows(options, "reading the newest result", NEWEST_RESULT_BLOCK, []);
+      return (row && bigintOrNull(row, "finalized_block")) ?? 0n;
     },
     overdue: async ({ waitingForMs, beforeEpoch, after, limit }, options) => {
       const values = [waitingForMs / 1_000, beforeEpoch, after ?? "", limit];

@@ -29,6 +29,7 @@ import {
 import { reportEndpoints } from "./endpoint-reports.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
 import { createHeadWatch } from "./head-watch.ts";
+import { recordedIn } from "./recorded-in.ts";
 import * as codec from "../recorder/recorder-codec.ts";
 import * as reads from "./chain-reads.ts";
 import * as gas from "./gas.ts";
@@ -116,6 +117,8 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
     balanceWei: (address, how) => read("balance", (call) => reads.balanceOf(call, address), how),
     charterInForce: (at, how) => view("charter", codec.IN_FORCE, at, how),
     charterAt: (epoch, at, how) => view("charter", codec.charterAtView(epoch), at, how),
+    recordedIn: (from, to, how) =>
+      read("events", (call) => recordedIn(call, contract, from, to), how),
     endpointReports: (address, mode, how) =>
       reportEndpoints(pool, { address, contract, mode }, how),
     suggestFees: async (how) =>

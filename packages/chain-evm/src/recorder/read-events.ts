@@ -78,7 +78,7 @@ export function contractEventsAt(
   };
 }
 
-function eventOf(log: ReturnType<typeof readLogs>[number]): ContractEvent[] {
+export function eventOf(log: ReturnType<typeof readLogs>[number]): ContractEvent[] {
   const { block, txHash, topics, data } = log;
   const [at, number] = [{ block, txHash }, Number(topics[1])];
   if (topics[0] === ADVANCED)

@@ -272,6 +272,16 @@ export class MemoryChain implements Chain {
     );
   }
 
+  recordedIn: Chain["recordedIn"] = async (fromBlock, toBlock, options) => {
+    if (toBlock > this.tip.number)
+      throw new ChainError("RPC_ERROR", `there is no block ${toBlock} yet`, { retryable: true });
+    const events = await this.recordedEvents(fromBlock, toBlock, options);
+    return {
+      keys: events.map(({ key, value }) => ({ key, value })),
+      hasDeployment: fromBlock === 0n,
+    };
+  };
+
   endpointReports: Chain["endpointReports"] = async (address, mode, options) => {
     const report = await this.#call("read", options, () => ({
       problem: null,

@@ -198,6 +198,20 @@ function recordLaws(): void {
     expect(await chain.recordsOf([], "latest")).toEqual([]);
   });
 
+  test("a span of blocks tells the keys first recorded in it, and whether the contract began there", async () => {
+    const first = (await mined([item("a", 7n)])).blockNumber;
+    const second = (await mined([item("a", 8n), item("b", 0n)])).blockNumber;
+    expect(await chain.recordedIn(0n, first, AGREED)).toEqual({
+      keys: [{ key: keyOf("a"), value: 7n }],
+      hasDeployment: true,
+    });
+    expect(await chain.recordedIn(second, second, AGREED)).toEqual({
+      keys: [{ key: keyOf("b"), value: 0n }],
+      hasDeployment: false,
+    });
+    await expect(chain.recordedIn(second, second + 1n)).rejects.toMatchObject({ retryable: true });
+  });
+
   test("as many records as a batch holds are read at once, and more are refused", async () => {
     const ids = items(LIMITS.chainBatchMax + 1).map(({ txId }) => txId);
     const some = ids.slice(1);

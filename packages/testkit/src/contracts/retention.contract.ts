@@ -14,6 +14,7 @@ export interface RetentionWorld {
     txId: TxId,
     status: "COLLECTING" | "SUBMITTED" | "CONFIRMED" | "ABORTED_BYZANTINE",
   ): Promise<void>;
+  /** With the value 7, final at block 5. */
   submission(txId: TxId, stage: "queued" | "finalized" | "confirmed"): Promise<void>;
   /** The projector sees a vote. */
   vote(txId: TxId): Promise<void>;
@@ -61,6 +62,20 @@ function laws(makeWorld: () => Promise<RetentionWorld>): void {
     await confirm(C);
     for (const level of LEVELS)
       expect([await listed(level), await listed(level, HOUR_MS)]).toEqual([[B, A, C], []]);
+  });
+
+  test("a result counts as purged once its record is, also from the archive, and an abort never", async () => {
+    expect(await store.newestResultBlock()).toBe(0n);
+    await confirm(A, B);
+    expect(await store.newestResultBlock()).toBe(5n);
+    await world.transaction(C, "ABORTED_BYZANTINE");
+    await store.notePurged([A, C], "all");
+    await store.notePurged([B], "votes");
+    const results = [{ txId: A, value: 7n, blockNumber: 5n }];
+    expect(await store.purgedResults([A, B, C])).toEqual(results);
+    expect(await archive(0, 10)).toBe(2);
+    expect(await store.purgedResults([A, B, C])).toEqual(results);
+    expect(await store.purgedResults([B, C])).toEqual([]);
   });
 
   test("what collects votes is overdue by age or epoch until it is dropped, and young when it opens again", async () => {

@@ -1,7 +1,9 @@
 import type { TxId } from "@quorate/core";
 import type { Clock, Overdue, PurgeLevel, RetentionStore } from "@quorate/ports";
+import { valueOf } from "../builders.ts";
 
 type Query<Name extends keyof RetentionStore> = Parameters<RetentionStore[Name]>[0];
+type PurgedResult = Awaited<ReturnType<RetentionStore["purgedResults"]>>[number];
 
 interface Settled {
   readonly status: "CONFIRMED" | "ABORTED_BYZANTINE";
@@ -18,6 +20,7 @@ export class MemoryRetentionStore implements RetentionStore {
   readonly #waiting = new Map<TxId, { readonly epoch: number; readonly atMs: number }>();
   /** When each was confirmed; null while it is not. */
   readonly #active = new Map<TxId, number | null>();
+  readonly #results = new Map<TxId, PurgedResult>();
   #votes: { readonly txId: TxId; readonly atMs: number }[] = [];
 
   /** @param clock the store's own, which tells all ages */
@@ -34,8 +37,12 @@ export class MemoryRetentionStore implements RetentionStore {
     if (!this.#settled.has(txId)) this.#settled.set(txId, { status, atMs, purged: null });
   }
 
-  submit(row: { readonly txId: TxId; readonly confirmedAtMs: number | null }): void {
-    this.#active.set(row.txId, row.confirmedAtMs);
+  submit(
+    row: { readonly txId: TxId; readonly confirmedAtMs: number | null } & Partial<PurgedResult>,
+  ): void {
+    const { txId, confirmedAtMs, value = valueOf(7), blockNumber = 5n } = row;
+    this.#active.set(txId, confirmedAtMs);
+    if (confirmedAtMs !== null) this.#results.set(txId, { txId, value, blockNumber });
   }
 
   recordVote(txId: TxId, atMs: number): void {
@@ -69,6 +76,17 @@ export class MemoryRetentionStore implements RetentionStore {
   async notePurged(txIds: readonly TxId[], level: PurgeLevel) {
     for (const row of txIds.map((txId) => this.#settled.get(txId)))
       if (row !== undefined && row.purged !== "all") row.purged = level;
+  }
+
+  async purgedResults(txIds: readonly TxId[]): Promise<PurgedResult[]> {
+    const purged = txIds.filter((txId) => this.purgedOf(txId) === "all");
+    return purged.flatMap((txId) => this.#results.get(txId) ?? []);
+  }
+
+  async newestResultBlock() {
+    return (
+      [...this.#results.values()].findLast(({ txId }) => this.#active.has(txId))?.blockNumber ?? 0n
+    );
   }
 
   async overdue(query: Query<"overdue">) {
