@@ -65,6 +65,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:packages/engine
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:packages/files
       '@quorate/ledger':
         specifier: workspace:*
         version: link:packages/ledger
@@ -205,6 +208,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -254,6 +260,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
       '@quorate/ledger':
         specifier: workspace:*
         version: link:../ledger
@@ -373,6 +382,21 @@ importers:
       '@quorate/testkit':
         specifier: workspace:*
         version: link:../testkit
+
+  packages/files:
+    dependencies:
+      '@humanwhocodes/momoa':
+        specifier: 3.3.15
+        version: 3.3.15
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/sqlite':
+        specifier: workspace:*
+        version: link:../sqlite
 
   packages/ledger:
     dependencies:
@@ -539,6 +563,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
       '@quorate/ledger-io':
         specifier: workspace:*
         version: link:../ledger-io
@@ -649,6 +676,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -788,6 +818,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
@@ -1176,6 +1209,10 @@ packages:
     resolution: {integrity: sha512-wtF6h+DY6M3YaDBPAmvuuA6jV8Sif9MjtOI5euKFWRgCDl5PeDpPsHR9u2l6St5ceY8AZgoNDww5+HvEsXFsGg==}
     engines: {node: '>=6'}
     hasBin: true
+
+  '@humanwhocodes/momoa@3.3.15':
+    resolution: {integrity: sha512-hdgsC0locD2iTog8xzA/gl/d/vlyh0OUj4hWKSrmFA3OOLT9ykxsSCVN8BWuyz0qkunbSGtsPSeJduK7r3hihQ==}
+    engines: {node: '>=18'}
 
   '@jridgewell/resolve-uri@3.1.3':
     resolution: {integrity: sha512-lhTtjtoEArWBjismtfS761S9Hlyn+nIZqOZVYoZ1Xn82PMNMVnk+jj/NhC4fAXGTs7ydONcJiR5vyQBTMDu27g==}
@@ -3403,6 +3440,8 @@ snapshots:
       long: 5.3.2
       protobufjs: 7.6.6
       yargs: 17.7.3
+
+  '@humanwhocodes/momoa@3.3.15': {}
 
   '@jridgewell/resolve-uri@3.1.3': {}
 

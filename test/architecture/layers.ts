@@ -1,7 +1,7 @@
 const BASE = ["core", "ports"];
 const LEDGER = [...BASE, "tlog", "ledger"];
 const STORES = ["store-etcd", "store-postgres"];
-const SERVICE = [...BASE, "api", "chain-evm", "crypto-sodium", "store-etcd", "telemetry"];
+const SERVICE = [...BASE, "api", "chain-evm", "crypto-sodium", "files", "store-etcd", "telemetry"];
 const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
 /** They start servers and kill processes. The command line needs them for `demo` and `dev`. */
 export const LOCAL_CLUSTERS = ["devkit", "localcluster"];
@@ -17,17 +17,18 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   consensus: ["core"],
   ordering: [...LEDGER, "consensus", "engine", "sqlite"],
   sqlite: ["core"],
+  files: [...BASE, "sqlite"],
   // The HTTP contracts and their clients. An integrator installs it alone.
   api: [],
   // Adapters: around one vendor family each, never each other, never the engine.
-  "chain-evm": BASE,
+  "chain-evm": [...BASE, "files"],
   "crypto-sodium": BASE,
   "network-libp2p": BASE,
   "store-etcd": BASE,
   "store-postgres": LEDGER,
-  telemetry: [...BASE, "api"],
+  telemetry: [...BASE, "api", "files"],
   "ledger-io": [...LEDGER, "api", "sqlite", "telemetry"],
-  settings: BASE,
+  settings: [...BASE, "files"],
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
   // For tests and local clusters.

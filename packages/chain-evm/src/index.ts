@@ -6,6 +6,6 @@ export { createAnchorReader, createAnchorSender } from "./recorder/anchors.ts";
 export { contractEventsAt, readRecordedEvents } from "./recorder/read-events.ts";
 export { recorderAbi } from "./recorder/recorder.generated.ts";
 export { createCertificateSigner, recoverSigner } from "./signer/certificate-signer.ts";
-export { loadKeyFile } from "./signer/key-file.ts";
+export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";
 export { openSigner } from "./signer/open-signer.ts";

@@ -1,5 +1,7 @@
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { isRecord } from "@quorate/core";
+import { readJson } from "@quorate/files";
 import { type ApiKind, DEV_DIRECTORY_DEFAULT, type Env } from "./options.ts";
 
 /** A token's file, and the only URL that may get the token. */
@@ -47,7 +49,8 @@ interface Config {
 
 /** Null when it can't be read: its own process reports why. */
 export function peekConfig(file: string): Config | null {
-  return attempt((): Config => JSON.parse(readFileSync(file, "utf8")));
+  const json = readJson(file);
+  return json.ok && isRecord(json.value) ? json.value : null;
 }
 
 /** @param env wins over the file, as it does for the process */

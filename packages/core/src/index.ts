@@ -73,7 +73,7 @@ export {
   thresholdProblems,
   type Trustee,
 } from "./charter/charter.ts";
-export { DEFAULT_RULES, type DissentPolicy, type Rules } from "./charter/rules.ts";
+export { DEFAULT_RULES, type DissentPolicy, RULES_VERSION, type Rules } from "./charter/rules.ts";
 export { type EvidenceFile, evidenceOf } from "./evidence-file/evidence-file-shape.ts";
 export {
   type EvidenceFileInput,
@@ -120,6 +120,7 @@ export {
   VIOLATION_TYPES,
   type ViolationType,
 } from "./evidence/violation.ts";
+export { type FormatName, formatMark, markedVersion, whyNewer } from "./format-mark.ts";
 export { type Card, makeCard, parseCardFile } from "./governance/card.ts";
 export {
   addTrustee,

@@ -1,7 +1,17 @@
-import { existsSync } from "node:fs";
-import { charterToJson, fieldsOf, listOf, parseJson, readCharter } from "@quorate/core";
-import type { CharterFile } from "@quorate/ports";
-import { readExisting, replaceFile } from "./replace-file.ts";
+import {
+  charterToJson,
+  fieldsOf,
+  formatMark,
+  isRecord,
+  listOf,
+  ok,
+  parseJson,
+  readCharter,
+  whyNewer,
+} from "@quorate/core";
+import { FILE_BYTES_MAX, readText, whyCharterIsNewer } from "@quorate/files";
+import type { CharterFile, KeptCharters } from "@quorate/ports";
+import { replaceFile } from "./replace-file.ts";
 import { SettingFileError } from "./setting-file.ts";
 
 const charterList = listOf(readCharter, Number.POSITIVE_INFINITY);
@@ -10,18 +20,38 @@ const keptCharters = fieldsOf({ charters: charterList, approved: charterList });
 /** The charters in a JSON file. `load` throws SettingFileError when it holds anything else. */
 export function createCharterFile(path: string): CharterFile {
   return {
-    load: async () => {
-      const text = await readExisting(path);
-      if (text === "" && !existsSync(path)) return { charters: [], approved: [] };
-      const kept = parseJson(text, "its content", keptCharters);
-      if (kept.ok) return kept.value;
-      throw new SettingFileError(
-        `the file of charters ${path} is damaged: ${kept.error}. Remove it: this process then verifies the charters anew`,
-      );
-    },
+    load: async () => loadCharters(path),
     save: ({ charters, approved }) => {
-      const kept = { charters: charters.map(charterToJson), approved: approved.map(charterToJson) };
+      const kept = {
+        format: formatMark("charters"),
+        charters: charters.map(charterToJson),
+        approved: approved.map(charterToJson),
+      };
       return replaceFile(path, `${JSON.stringify(kept)}\n`);
     },
   };
+}
+
+function loadCharters(path: string): KeptCharters {
+  const name = `the file of charters ${path}`;
+  const damaged = (why: string): SettingFileError =>
+    new SettingFileError(
+      `${name} is damaged: ${why}. Remove it, and no other file. Then start this process while its chain endpoints answer: it verifies the charters anew`,
+    );
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.kept });
+  if (!text.ok) {
+    const { kind, why } = text.error;
+    if (kind === "missing") return { charters: [], approved: [] };
+    throw kind === "unreadable" ? new SettingFileError(`${name} ${why}`) : damaged(`it ${why}`);
+  }
+  const json = parseJson(text.value, "its content", ok);
+  if (!json.ok) throw damaged(json.error);
+  const charters = isRecord(json.value) ? Object.values(json.value).flat() : [];
+  const newer =
+    whyNewer(json.value, "charters", name) ??
+    charters.map((charter) => whyCharterIsNewer(charter, `a charter in ${path}`)).find(Boolean);
+  if (newer) throw new SettingFileError(newer);
+  const kept = keptCharters(json.value, "its content");
+  if (!kept.ok) throw damaged(kept.error);
+  return kept.value;
 }

@@ -1,6 +1,6 @@
-import { readFileSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { err, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
+import { err, formatMark, isRecord, ok, type Result, whyNewer } from "@quorate/core";
+import { readJson } from "@quorate/files";
 import type { z } from "zod";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
@@ -80,24 +80,15 @@ function readTree(file: string, problems: Problem[]): Tree {
     problems.push({ path: "(file)", source: file, message });
     return {};
   };
-  let text = "";
-  try {
-    // Some editors begin a file with a byte order mark.
-    text = readFileSync(file, "utf8").replace(/^\uFEFF/, "");
-    const json: unknown = JSON.parse(text);
-    return isRecord(json) ? json : problem("must hold one JSON object");
-  } catch (error) {
-    if (error instanceof SyntaxError)
-      return problem(`is not valid JSON, near line ${lineOf(error, text)}`);
-    return problem(whyUnreadable(error, process.getuid?.()));
-  }
-}
-
-/** V8 names the place, or quotes what stands around it, which may be a password. */
-function lineOf({ message }: SyntaxError, text: string): string {
-  const quoted = /"(.*)"/s.exec(message)?.[1] ?? "";
-  const place = text.indexOf(quoted) + quoted.length / 2;
-  return /\(line (\d+) /.exec(message)?.[1] ?? String(text.slice(0, place).split("\n").length);
+  const json = readJson(file);
+  if (!json.ok) return problem(json.error.why);
+  const tree = json.value;
+  if (!isRecord(tree)) return problem("must hold one JSON object");
+  const newer = whyNewer(tree, "configuration", "it");
+  if (newer !== null) return problem(newer);
+  // The mark is read but never written, because release 0.1.0 refuses it as an unknown setting.
+  if (tree["format"] === formatMark("configuration")) delete tree["format"];
+  return tree;
 }
 
 /** The texts of `--set` by their paths. A path that is none is repeated only when it is nearly one. */

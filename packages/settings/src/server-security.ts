@@ -15,12 +15,14 @@ export function securityOf(server: ServerAccess): ServerSecurity {
   const { caFile, certFile, keyFile, userName, passwordFile } = server;
   const certificate = (path: string, what: string): Uint8Array => {
     const { text } = readSettingFile(path, what);
+    refuseIfCut(text, `${what} ${path}`);
     if (text.includes("-----BEGIN CERTIFICATE-----")) return Buffer.from(text);
     throw new SettingFileError(`${what} ${path} holds no certificate in PEM`);
   };
   const pair = (certPath: string, keyPath: string): ServerSecurity => {
     const cert = Buffer.from(certificate(certPath, "certificate file"));
     const key = Buffer.from(readSecret(keyPath, "certificate's key file"));
+    refuseIfCut(key.toString(), `certificate's key file ${keyPath}`);
     try {
       createSecureContext({ cert, key });
     } catch (cause) {
@@ -37,4 +39,10 @@ export function securityOf(server: ServerAccess): ServerSecurity {
       ? {}
       : { user: { name: userName, password: readSecret(passwordFile, "password file") } }),
   };
+}
+
+/** TLS libraries report such a file without its name. */
+function refuseIfCut(pem: string, name: string): void {
+  const isCut = pem.includes("-----BEGIN") && !/-----END [\w ]+-----/.test(pem);
+  if (pem === "" || isCut) throw new SettingFileError(`${name} is empty or cut: copy it again`);
 }

@@ -111,3 +111,4 @@ export {
 } from "./tally/memory-tally-store.ts";
 export { TallyFold } from "./tally/tally-fold.ts";
 export type { TallyClient } from "./tally/tally-streams.ts";
+export { JSON_SAVINGS, TEXT_SAVINGS } from "./savings.ts";

@@ -1,47 +1,49 @@
-import { constants } from "node:fs";
-import { open } from "node:fs/promises";
-import { isExposed, whyUnreadable } from "@quorate/core";
+import { decodeText, FILE_BYTES_MAX, type FileProblem, readBytes } from "@quorate/files";
 import type { Hex } from "@quorate/ports";
 import { KeyError, parsePrivateKey } from "./local-signer.ts";
 
-// 0x, 64 digits and a line end fit; a whole other file does not.
-const KEY_FILE_BYTES_MAX = 128;
+const CODES: Readonly<Record<FileProblem["kind"], KeyError["code"]>> = {
+  missing: "KEY_FILE_UNREADABLE",
+  unreadable: "KEY_FILE_UNREADABLE",
+  exposed: "KEY_FILE_EXPOSED",
+  "too-large": "KEY_INVALID",
+  malformed: "KEY_INVALID",
+};
 
 /**
  * Reads a private key from a file: 64 hexadecimal digits, with or without 0x and a final line end.
  * The file must be readable by its owner alone.
  * @throws KeyError KEY_FILE_UNREADABLE, KEY_FILE_EXPOSED or KEY_INVALID; none holds the key.
  */
+export function readKeyFile(path: string, what = "key file"): Hex {
+  const { text } = readSecretFile(path, what, FILE_BYTES_MAX.secret);
+  try {
+    return parsePrivateKey(text.trim().toLowerCase());
+  } catch (error) {
+    if (!(error instanceof KeyError)) throw error;
+    throw new KeyError(error.code, `${what} ${path}: ${error.message}`);
+  }
+}
+
+/** Like `readKeyFile`, but it rejects where that throws. */
 export async function loadKeyFile(path: string): Promise<Hex> {
-  const text = await readSecretFile(path, "key file", KEY_FILE_BYTES_MAX);
-  return parsePrivateKey(text.trim());
+  return readKeyFile(path);
 }
 
 /**
  * Reads a file that others than its owner may not even read.
- * @throws KeyError KEY_FILE_UNREADABLE, KEY_FILE_EXPOSED, or KEY_INVALID when it is too long.
+ * @throws KeyError KEY_FILE_UNREADABLE, KEY_FILE_EXPOSED, or KEY_INVALID when it is too long or no text.
  */
-export async function readSecretFile(
+export function readSecretFile(
   path: string,
   what: string,
   bytesMax: number,
-): Promise<string> {
-  await using file = await open(path, constants.O_RDONLY).catch((error: unknown) => {
-    const why = whyUnreadable(error, process.getuid?.());
-    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} ${why}`);
-  });
-  // Asked of the open file, not of the path: nobody can swap it in between.
-  const status = await file.stat();
-  if (!status.isFile())
-    throw new KeyError("KEY_FILE_UNREADABLE", `${what} ${path} is not a regular file`);
-  const mode = status.mode & 0o777;
-  if (isExposed({ mode, uid: status.uid }, process.getuid?.())) {
-    throw new KeyError(
-      "KEY_FILE_EXPOSED",
-      `${what} ${path} has mode ${mode.toString(8).padStart(4, "0")}: others than its owner have access. Run: chmod 600 ${path}`,
-    );
-  }
-  if (status.size > bytesMax)
-    throw new KeyError("KEY_INVALID", `${what} ${path} is too long: more than ${bytesMax} bytes`);
-  return await file.readFile("utf8");
+): { readonly text: string; readonly bytes: Buffer } {
+  const refusal = ({ kind, why }: FileProblem): KeyError =>
+    new KeyError(CODES[kind], `${what} ${path} ${why}`);
+  const bytes = readBytes(path, { bytesMax, isSecret: true });
+  if (!bytes.ok) throw refusal(bytes.error);
+  const text = decodeText(bytes.value);
+  if (!text.ok) throw refusal(text.error);
+  return { text: text.value, bytes: bytes.value };
 }

@@ -1,4 +1,5 @@
-import { isRecord, ok, parseJson } from "@quorate/core";
+import { isRecord } from "@quorate/core";
+import { parseSavedJson } from "@quorate/files";
 import type { Hex } from "@quorate/ports";
 import { pad } from "viem";
 import { z } from "zod";
@@ -90,16 +91,31 @@ export function decryptKeystore(text: string, password: string): Hex {
  * @throws KeyError KEY_FILE_*, KEY_INVALID or KEYSTORE_*; none holds the key or the password.
  */
 export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
-  const text = await readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX);
-  const password = await readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX);
-  return decryptKeystore(text, password.replace(/\r?\n$/, ""));
+  const { text } = readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX);
+  const saved = readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX);
+  // A tool that made the keystore from this file took a byte order mark as part of the password.
+  const literal = saved.bytes.toString("utf8");
+  const openWith = (password: string): Hex => {
+    try {
+      return decryptKeystore(text, password.replace(/\r?\n$/, ""));
+    } catch (error) {
+      if (!(error instanceof KeyError)) throw error;
+      if (error.code === "KEYSTORE_PASSWORD_WRONG" && password !== literal)
+        return openWith(literal);
+      throw new KeyError(error.code, `${file}: ${error.message}`);
+    }
+  };
+  return openWith(saved.text);
 }
 
 function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
   // Not by JSON.parse alone: its error would quote the text.
-  const json = parseJson(text, "it", ok);
+  const json = parseSavedJson(text);
   if (!json.ok)
-    throw new KeyError("KEYSTORE_INVALID", `the file is no keystore of version 3: ${json.error}`);
+    throw new KeyError(
+      "KEYSTORE_INVALID",
+      `the file is no keystore of version 3: it ${json.error}`,
+    );
   const file = json.value;
   // Old files of geth write Crypto.
   const parsed = keystoreSchema.safeParse(isRecord(file) && { crypto: file["Crypto"], ...file });

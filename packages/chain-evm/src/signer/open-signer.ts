@@ -45,9 +45,9 @@ export async function openSigner(
       return local(await loadKeystore(source.file, source.passwordFile));
     case "remote": {
       const { url, address, timeoutMs, authorizationFile: file } = source;
-      const read = (path: string): Promise<string> =>
-        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX);
-      const authorization = file === undefined ? undefined : (await read(file)).trim();
+      const read = (path: string): string =>
+        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX).text;
+      const authorization = file === undefined ? undefined : read(file).trim();
       const remote = createRemoteSigner({ url, address, timeoutMs, authorization }, dependencies);
       return { signer: remote, check: (checkOptions) => remote.check(checkOptions) };
     }

@@ -1,12 +1,10 @@
 import { recoverSigner } from "@quorate/chain-evm";
-import { type Card, parseCardFile } from "@quorate/core";
+import type { Card } from "@quorate/core";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
+import { loadCard } from "@quorate/files";
 import { must } from "../failure.ts";
-import { readText } from "../signed-files.ts";
 
 /** Reads a trustee's card and checks both signatures. @throws CliError */
 export async function readCard(file: string): Promise<Card> {
-  return must(
-    parseCardFile(await readText("card", file), file, { verify, recover: recoverSigner }),
-  );
+  return must(loadCard(file, { verify, recover: recoverSigner }));
 }

@@ -11,7 +11,7 @@ import {
 import { InvalidArgumentError } from "commander";
 import { command, flag, group, required } from "../command.ts";
 import { CliError } from "../failure.ts";
-import { readText } from "../signed-files.ts";
+import { readSavedText } from "../signed-files.ts";
 
 const create = command({
   about: "make a token: it is shown once, and its file keeps only its hash",
@@ -29,7 +29,7 @@ operate may also retry, freeze and unfreeze. The file is api.tokensFile in the c
 read again when it changes.`,
   run: async ({ name, role, file }, out) => {
     const made = createApiToken(name, role);
-    if (file !== undefined) await addToFile(file, made.entry);
+    if (file !== undefined) addToFile(file, made.entry);
     if (!out.json)
       out.note(
         file === undefined
@@ -42,8 +42,8 @@ read again when it changes.`,
 
 export const COMMANDS = { token: group({ create }) };
 
-async function addToFile(path: string, entry: ApiToken): Promise<void> {
-  const present = parseTokenList(existsSync(path) ? await readText("token file", path) : "[]");
+function addToFile(path: string, entry: ApiToken): void {
+  const present = parseTokenList(existsSync(path) ? readSavedText("token file", path) : "[]");
   if (!present.ok) throw new CliError(`${path} ${present.error}; nothing was changed`);
   const next = formatTokenList([...present.value, entry]);
   const checked = parseTokenList(next);

@@ -128,7 +128,7 @@ describe("a token file", () => {
       ["{}", "must be a JSON list"],
       ["[", "is not valid JSON"],
       [JSON.stringify([{ ...entry, role: "root" }]), "entry 1: role must be one of"],
-      [JSON.stringify([{ ...entry, sha256: "00" }]), "64 lower-case"],
+      [JSON.stringify([{ ...entry, sha256: "00" }]), "64 hexadecimal digits"],
       [JSON.stringify([entry, { ...made("read").entry, name: "my-read" }]), "entry 2: the name"],
       [JSON.stringify([entry, { ...entry, name: "other" }]), "entry 2: the same token"],
       [JSON.stringify([{ name: "x", role: "read", token }]), "holds a token itself"],

@@ -1,7 +1,7 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
-import { closeSync, fstatSync, openSync, readFileSync } from "node:fs";
-import { err, isExposed, isRecord, ok, parseJson, type Result, whyUnreadable } from "@quorate/core";
-import { systemErrorCode, TelemetryError } from "../errors.ts";
+import { err, isRecord, ok, type Result, whyNewer } from "@quorate/core";
+import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
+import { TelemetryError } from "../errors.ts";
 import { TELEMETRY_LIMITS } from "../limits.ts";
 
 /**
@@ -48,9 +48,12 @@ export function isApiRole(text: unknown): text is ApiRole {
 
 /** Reads a token file's text: a JSON list of `{name, role, sha256}`. The error says which entry is wrong, and never quotes one. */
 export function parseTokenList(text: string): Result<readonly ApiToken[], string> {
-  const json = parseJson(text, "it", ok);
-  if (!json.ok) return err("is not valid JSON");
+  const json = parseSavedJson(text);
+  if (!json.ok) return json;
   const list = json.value;
+  // Version 1 is a bare list. A later version is an object with a mark.
+  const newer = whyNewer(list, "tokens", "it");
+  if (newer !== null) return err(`is refused: ${newer}`);
   if (!Array.isArray(list)) return err("must be a JSON list of {name, role, sha256}");
   if (list.length > TELEMETRY_LIMITS.apiTokensMax)
     return err(`has more than ${TELEMETRY_LIMITS.apiTokensMax} tokens`);
@@ -74,9 +77,9 @@ function readEntry(item: unknown): ApiToken | string {
   if (Object.keys(rest).length > 0) return "has fields other than name, role and sha256";
   if (!isTokenName(name)) return "name must be 1 to 80 of A-Z a-z 0-9 . _ -";
   if (!isApiRole(role)) return `role must be one of ${API_ROLES.join(", ")}`;
-  if (typeof sha256 !== "string" || !/^[0-9a-f]{64}$/.test(sha256))
-    return "sha256 must be 64 lower-case hexadecimal digits";
-  return { name, role, sha256 };
+  if (typeof sha256 !== "string" || !/^[0-9a-f]{64}$/i.test(sha256))
+    return "sha256 must be 64 hexadecimal digits";
+  return { name, role, sha256: sha256.toLowerCase() };
 }
 
 /**
@@ -84,25 +87,16 @@ function readEntry(item: unknown): ApiToken | string {
  * @throws TelemetryError TOKENS_FILE naming the file and what to do
  */
 export function readTokensFile(path: string): readonly ApiToken[] {
-  const refuse = (why: string, cause?: unknown): TelemetryError =>
-    new TelemetryError("TOKENS_FILE", `token file ${path} ${why}`, cause);
-  let file: number;
-  try {
-    file = openSync(path, "r");
-  } catch (cause) {
+  const refuse = (why: string): TelemetryError =>
+    new TelemetryError("TOKENS_FILE", `token file ${path} ${why}`);
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.document, isSecret: true });
+  if (!text.ok) {
     const make = `: set api.tokensFile, or make it with quorate token create --file ${path}`;
-    const remedy = systemErrorCode(cause) === "ENOENT" ? make : "";
-    throw refuse(whyUnreadable(cause, process.getuid?.()) + remedy, cause);
+    throw refuse(text.error.why + (text.error.kind === "missing" ? make : ""));
   }
-  try {
-    if (isExposed(fstatSync(file), process.getuid?.()))
-      throw refuse(`can be read by others: run chmod 600 ${path}`);
-    const tokens = parseTokenList(readFileSync(file, "utf8"));
-    if (!tokens.ok) throw refuse(tokens.error);
-    return tokens.value;
-  } finally {
-    closeSync(file);
-  }
+  const tokens = parseTokenList(text.value);
+  if (!tokens.ok) throw refuse(tokens.error);
+  return tokens.value;
 }
 
 /** Whose token it is, or null. Takes as long for a wrong token as for a right one. */

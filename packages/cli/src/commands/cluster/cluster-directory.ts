@@ -1,5 +1,7 @@
-import { readFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { isRecord, whyNewer } from "@quorate/core";
+import { readJson } from "@quorate/files";
 import {
   describeProblems,
   loadSettings,
@@ -23,7 +25,10 @@ export async function openClusterDirectory(directory: string, needs: "etcd" | "c
     ({ nodeId }) => [nodeId, join(directory, nodeId, "node.json")] as const,
   );
   const [file, nodeFile = ""] = [join(directory, "submitter", "submitter.json"), nodes[0]?.[1]];
-  const hasSubmitter = Object(peekConfig(nodeFile)).order !== "trustees";
+  // Without a submitter the node's file is all there is, so its mistakes must be reported.
+  const needsNodeFile = existsSync(nodeFile) && !existsSync(file);
+  const nodeConfig = needsNodeFile ? readConfig(nodeFile) : peekConfig(nodeFile);
+  const hasSubmitter = Object(nodeConfig).order !== "trustees";
   if (!hasSubmitter && needs === "etcd")
     throw new CliError(`the cluster in ${directory} has no etcd: leave this step out`);
   const loaded = hasSubmitter
@@ -41,9 +46,18 @@ export async function updateConfig(
   section: "chain" | "etcd",
   change: Readonly<Record<string, unknown>>,
 ): Promise<void> {
-  const config: Record<string, unknown> = JSON.parse(await readFile(file, "utf8"));
+  const config = readConfig(file);
   const updated = { ...config, [section]: { ...Object(config[section]), ...change } };
   // A configuration that says so already may be mounted read-only.
   if (JSON.stringify(updated) === JSON.stringify(config)) return;
   await replaceFile(file, `${JSON.stringify(updated, null, 2)}\n`);
+}
+
+function readConfig(file: string): Record<string, unknown> {
+  const json = readJson(file);
+  if (!json.ok) throw new CliError(`${file} ${json.error.why}`);
+  if (!isRecord(json.value)) throw new CliError(`${file} must hold one JSON object`);
+  const newer = whyNewer(json.value, "configuration", file);
+  if (newer !== null) throw new CliError(newer);
+  return json.value;
 }

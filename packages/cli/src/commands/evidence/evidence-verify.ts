@@ -1,9 +1,8 @@
-import { createReadStream } from "node:fs";
-import { buffer } from "node:stream/consumers";
-import { type EvidenceVerdict, LIMITS, parseBytes32, verifyEvidenceFile } from "@quorate/core";
+import { type EvidenceVerdict, parseBytes32, verifyEvidenceFile } from "@quorate/core";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
+import { loadEvidence } from "@quorate/files";
 import { argument, command, repeated } from "../../command.ts";
-import { codeOf, exitCodeIf, messageOf } from "../../failure.ts";
+import { exitCodeIf } from "../../failure.ts";
 import { readCharterFile } from "../../signed-files.ts";
 import type { Style } from "../../terminal.ts";
 
@@ -31,8 +30,7 @@ fingerprint under which it holds; with --charter every charter of the file must 
 named. Exit code 0: every file is good, 1: one is not.`,
   run: async ({ files, charter }, out) => {
     const pins = await pinsOf(charter);
-    const verdicts: FileVerdict[] = [];
-    for (const file of files) verdicts.push(await judgeFile(file, pins));
+    const verdicts = files.map((file) => judgeFile(file, pins));
     const ok = verdicts.every((verdict) => verdict.ok);
     const sentences = verdicts.map((verdict) => sentenceOf(verdict, out.dataStyle));
     out.answer({ ok, files: verdicts }, sentences.join("\n"));
@@ -49,19 +47,9 @@ async function pinsOf(charter: readonly string[]): Promise<ReadonlySet<string> |
   return named.length === 0 ? null : new Set(await Promise.all(named));
 }
 
-async function judgeFile(file: string, pins: ReadonlySet<string> | null): Promise<FileVerdict> {
-  let bytes: Uint8Array;
-  try {
-    // Never more than a byte beyond the limit: the file may be anything.
-    bytes = new Uint8Array(
-      await buffer(createReadStream(file, { end: LIMITS.evidenceFileBytesMax })),
-    );
-  } catch (error) {
-    const missing = codeOf(error) === "ENOENT";
-    const problem = missing ? "there is no such file" : `it can't be read: ${messageOf(error)}`;
-    return { file, ok: false, problem };
-  }
-  return judgeBytes(file, bytes, pins);
+function judgeFile(file: string, pins: ReadonlySet<string> | null): FileVerdict {
+  const bytes = loadEvidence(file);
+  return bytes.ok ? judgeBytes(file, bytes.value, pins) : { file, ok: false, problem: bytes.error };
 }
 
 /** @param pins fingerprints of the charters that are trusted; null to take the file's own as they are */

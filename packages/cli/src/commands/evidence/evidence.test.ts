@@ -3,11 +3,11 @@ import {
   charterToJson,
   doubleVotingEvidence,
   emptySnapshot,
-  LIMITS,
   makeEvidenceFile,
   parseEvidenceId,
   unwrap,
 } from "@quorate/core";
+import { FILE_BYTES_MAX } from "@quorate/files";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { onlySet, nodeAt, testCluster, txIdOf, vote } from "@quorate/testkit";
 import { beforeAll, describe, expect, it } from "vitest";
@@ -72,18 +72,21 @@ describe("quorate evidence verify", () => {
   it("names a charter file that is missing or no JSON", async () => {
     expect(await under(["none.json"])).toEqual(failure(1, "none.json does not exist"));
     await writeFile(at("cut.json"), "{");
-    expect(await under(["cut.json"])).toEqual(failure(1, "cut.json is not JSON"));
+    expect(await under(["cut.json"])).toEqual(
+      failure(1, "cut.json is not valid JSON at line 1, column 2"),
+    );
   });
 
   it("judges every file and fails when one is not good, each in one line", async () => {
-    await writeFile(at("huge.json"), " ".repeat(LIMITS.evidenceFileBytesMax + 10));
+    await writeFile(at("huge.json"), " ".repeat(FILE_BYTES_MAX.document + 10));
     const said = Object.entries({
       "good.json": ": GOOD, PROOF",
       "bad.json": "NOT GOOD: the file is not as node-001 exported it",
       "none.json": "NOT GOOD: there is no such file",
       "huge.json": "NOT GOOD: the file is larger than",
-      ".": "NOT GOOD: it can't be read",
-      "charter.json": "NOT GOOD: the file must have the keys",
+      ".": "NOT GOOD: the file can't be read (EISDIR)",
+      "charter.json":
+        "NOT GOOD: the file must have the format quorate-evidence/2, but has quorate-charter/1",
     });
     const { code, stdout } = await quorate("evidence", "verify", ...said.map(([name]) => at(name)));
     expect(code).toBe(1);

@@ -1,12 +1,12 @@
 import { writeFile } from "node:fs/promises";
 import { recoverSigner } from "@quorate/chain-evm";
-import { checkCertificate, parseJson, readCertificate } from "@quorate/core";
+import { checkCertificate } from "@quorate/core";
+import { loadCertificate } from "@quorate/files";
 import { ChainError } from "@quorate/ports";
 import { nodeClientFrom, submitterClientFrom } from "../../clients.ts";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
 import { argument, command, flag } from "../../command.ts";
 import { CliError, must, usageError } from "../../failure.ts";
-import { readText } from "../../signed-files.ts";
 import { httpUrl, SUBMITTER, TX } from "../../options.ts";
 import { jsonDocument } from "../../terminal.ts";
 
@@ -50,8 +50,7 @@ const deliver = command({
   },
   examples: ["quorate deliver tx-1.json --pay-with funded.key"],
   run: onCluster(async ({ file, payWith }, out, { chain, config, evmKeyFile, send }) => {
-    const text = await readText("certificate", file);
-    const { batch, signatures } = must(parseJson(text, file, readCertificate));
+    const { batch, signatures } = must(loadCertificate(file));
     if (batch.kind !== "results")
       throw new CliError(
         `${file} says that transactions are aborted: the contract records values only`,

@@ -1,4 +1,5 @@
-import { readFile, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
 import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
 import {
   type Charter,
@@ -6,7 +7,6 @@ import {
   checkProposal,
   type EvmAddress,
   parseBytes32,
-  parseCharterFile,
   progressOf,
   proposalsToDrop,
   type Signature,
@@ -14,6 +14,7 @@ import {
   type SigningDomain,
   signingDigest,
 } from "@quorate/core";
+import { loadCharter } from "@quorate/files";
 import { ChainError, type CharterProposal, StoreError } from "@quorate/ports";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
@@ -205,10 +206,9 @@ async function joinApprovals(
 }
 
 async function readApprovals(file: string): Promise<SignedCharter> {
-  const text = await readFile(file, "utf8").catch(() => {
-    throw usageError(`${file} can't be read: name a proposal by its whole hash or by a file`);
-  });
-  const read = parseCharterFile(text, file);
+  if (!existsSync(file))
+    throw usageError(`${file} does not exist: name a proposal by its whole hash or by a file`);
+  const read = loadCharter(file, "proposal");
   if (read.ok) return read.value;
-  throw new CliError(`${file} holds no proposal: ${read.error}`);
+  throw new CliError(read.error);
 }

@@ -1,0 +1,33 @@
+import { FORMATS, newerFormatMessage } from "./formats.ts";
+import { isRecord } from "./strict-json.ts";
+
+// A mark names a format and its version, as in "quorate-card/1". A JSON file has it under the key
+// "format", and the outcome journal at the start of its first line.
+
+export type FormatName = keyof typeof FORMATS;
+
+function prefixOf(format: FormatName): string {
+  return `quorate-${format.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}/`;
+}
+
+/** The mark of the newest version that this release knows. */
+export function formatMark(format: FormatName): string {
+  return `${prefixOf(format)}${FORMATS[format]}`;
+}
+
+/** The version that a parsed file names. Null if it has no mark of this format. */
+export function markedVersion(json: unknown, format: FormatName): number | null {
+  const mark = isRecord(json) ? json["format"] : null;
+  if (typeof mark !== "string" || !mark.startsWith(prefixOf(format))) return null;
+  const digits = mark.slice(prefixOf(format).length);
+  return /^\d{1,9}$/.test(digits) ? Number(digits) : null;
+}
+
+/**
+ * Says that a newer release wrote a parsed file, or else gives null. Ask this before checking the
+ * shape: a newer file may have any shape, and must not be taken for a damaged one.
+ */
+export function whyNewer(json: unknown, format: FormatName, subject: string): string | null {
+  const version = markedVersion(json, format) ?? 1;
+  return version > FORMATS[format] ? newerFormatMessage(subject, version, FORMATS[format]) : null;
+}

@@ -1,0 +1,82 @@
+import { parse, type ValueNode } from "@humanwhocodes/momoa";
+import { err, isRecord, ok, type Result } from "@quorate/core";
+import { FILE_BYTES_MAX, JSON_VALUES_MAX } from "./limits.ts";
+import { type FileProblem, placeOf, readText } from "./read-file.ts";
+
+/** Reads a JSON file that a person may have saved. */
+export function readJson(path: string): Result<unknown, FileProblem> {
+  const text = readText(path, { bytesMax: FILE_BYTES_MAX.document });
+  if (!text.ok) return text;
+  const json = parseSavedJson(text.value);
+  return json.ok ? json : err({ kind: "malformed", why: json.error });
+}
+
+/**
+ * Parses JSON, and refuses a repeated key. The error ends a sentence that begins with the file's
+ * name. It is never a parser's own message, since those quote text that may be a password.
+ */
+export function parseSavedJson(text: string): Result<unknown, string> {
+  if (text.trim() === "") return err("is empty");
+  const undecoded = text.indexOf("\uFFFD");
+  if (undecoded !== -1)
+    return err(`has an unknown encoding at ${placeOf(text, undecoded)}: save it as UTF-8`);
+  if (text.split(/[,[{]/, JSON_VALUES_MAX + 1).length > JSON_VALUES_MAX)
+    return err(`has more than ${JSON_VALUES_MAX} values`);
+  try {
+    const repeated = findRepeatedKey(parse(text).body);
+    if (repeated === null) return ok(JSON.parse(text));
+    const { key, offset } = repeated;
+    return err(`repeats the key ${showKey(key)} at ${placeOf(text, offset)}: keep one of them`);
+  } catch (error) {
+    if (error instanceof RangeError) return err("is nested too deeply");
+    const offset = offsetOf(error, text);
+    return err(`is not valid JSON at ${placeOf(text, offset)}: ${causeAt(text, offset)}`);
+  }
+}
+
+/** A key for a message. One that looks like no name may be a secret in the wrong place. */
+export function showKey(key: string): string {
+  return /^[$A-Za-z_-]{1,30}\d{0,3}$/.test(key) ? `"${key}"` : "(not shown)";
+}
+
+function findRepeatedKey(node: ValueNode): { key: string; offset: number } | null {
+  if (node.type !== "Object" && node.type !== "Array") return null;
+  const keys = new Set<string>();
+  for (const child of node.type === "Object" ? node.members : node.elements) {
+    if (child.type === "Member" && child.name.type === "String") {
+      const key = child.name.value;
+      if (keys.has(key)) return { key, offset: child.loc.start.offset };
+      keys.add(key);
+    }
+    const repeated = findRepeatedKey(child.value);
+    if (repeated !== null) return repeated;
+  }
+  return null;
+}
+
+/** V8 is the stricter parser and finds the first mistake, but does not always name its place. */
+function offsetOf(treeError: unknown, text: string): number {
+  try {
+    JSON.parse(text);
+  } catch (error) {
+    if (String(error).endsWith("Unexpected end of JSON input")) return text.length;
+    const position = / at position (\d+) \(line \d+ column \d+\)$/.exec(String(error))?.[1];
+    if (position !== undefined) return Number(position);
+  }
+  const offset = isRecord(treeError) ? treeError["offset"] : null;
+  return typeof offset === "number" ? offset : 0;
+}
+
+function causeAt(text: string, offset: number): string {
+  const before = text.slice(0, offset).trimEnd();
+  const rest = text.slice(offset);
+  if (rest.trim() === "") return "it ends too early, so it may have been cut";
+  if (/^,?\s*[\]}]/.test(rest) && (before.endsWith(",") || rest.startsWith(",")))
+    return "remove the comma before the closing bracket";
+  if (/^(?:\/[/*]|#)/.test(rest)) return "JSON has no comments";
+  if (/^['‘’“”„]/.test(rest)) return "use straight double quotes";
+  if (before.endsWith("\\")) return "write a backslash twice";
+  if (/^[\r\n\t]/.test(rest)) return "a text lacks its closing quote, or holds a tab";
+  if (/^\s/.test(rest)) return "replace this invisible character by a space";
+  return "look for a missing comma, colon, quote or bracket";
+}

@@ -1,0 +1,126 @@
+import {
+  err,
+  isRecord,
+  newerFormatMessage,
+  ok,
+  RULES_VERSION,
+  VIOLATION_TYPES,
+  type ViolationType,
+  whyNewer,
+} from "@quorate/core";
+import { asIs, each, hex, marked, type Normaliser, ordered } from "./normalise.ts";
+
+// The key order of each signed file, and which of its values are hexadecimal.
+
+export const CARD: Normaliser = marked("card", {
+  nodeId: asIs,
+  publicKey: hex,
+  evmAddress: hex,
+  address: asIs,
+  nodeSignature: hex,
+  evmSignature: hex,
+});
+
+export const CERTIFICATE: Normaliser = marked("certificate", {
+  kind: asIs,
+  charter: hex,
+  items: asIs,
+  signatures: each(hex),
+});
+
+/** Says that a charter's format or its rules are of a newer release, or else gives null. */
+export function whyCharterIsNewer(json: unknown, subject: string): string | null {
+  const document = isRecord(json) ? json["document"] : null;
+  const rules = isRecord(document) ? document["rules"] : null;
+  const version = isRecord(rules) ? rules["version"] : null;
+  if (typeof version === "number" && version > RULES_VERSION)
+    return newerFormatMessage(`${subject}: the section "rules"`, version, RULES_VERSION);
+  return whyNewer(json, "charter", subject);
+}
+
+const charterFields = marked("charter", {
+  epoch: asIs,
+  previous: hex,
+  threshold: asIs,
+  validUntil: asIs,
+  document: ordered({
+    clusterId: asIs,
+    chainId: asIs,
+    trustees: each(ordered({ nodeId: asIs, publicKey: hex, evmAddress: hex })),
+    rules: ordered({ version: asIs, policy: asIs, settleMs: asIs, deadlineMs: asIs }),
+  }),
+  signatures: each(hex),
+});
+
+/** A proposal has this layout too. */
+export const CHARTER: Normaliser = (input, at) => {
+  const newer = whyCharterIsNewer(input, at);
+  return newer === null ? charterFields(input, at) : err(newer);
+};
+
+const vote = ordered({
+  value: asIs,
+  timestamp: asIs,
+  signature: asIs,
+  peer_id: asIs,
+  leaf: asIs,
+  index: asIs,
+  size: asIs,
+  path: asIs,
+});
+
+const VIOLATIONS: Readonly<Record<ViolationType, Normaliser>> = {
+  DOUBLE_VOTING: ordered({ type: asIs, first: vote, second: vote }),
+  MINORITY_VOTE: ordered({ type: asIs, vote, threshold: asIs, majority: each(vote) }),
+  INVALID_SIGNATURE: ordered({
+    type: asIs,
+    envelope: ordered({ from: asIs, data: asIs, seqno: asIs, topic: asIs, signature: asIs }),
+  }),
+  SILENT_FAILURE: ordered({
+    type: asIs,
+    nodeId: asIs,
+    openedAtMs: asIs,
+    deadlineAtMs: asIs,
+    voted: asIs,
+  }),
+};
+
+const violation: Normaliser = (input, at) => {
+  const type = VIOLATION_TYPES.find((known) => isRecord(input) && input["type"] === known);
+  return type === undefined ? ok(input) : VIOLATIONS[type](input, at);
+};
+
+const record = ordered({
+  epoch: asIs,
+  excluded: asIs,
+  openedAtMs: asIs,
+  deadlineAtMs: asIs,
+  value: asIs,
+  unanimous: asIs,
+  thresholdAtMs: asIs,
+  reason: asIs,
+  offenders: asIs,
+  absent: asIs,
+  chain: ordered({ txHash: hex, blockNumber: asIs }),
+});
+
+export const EVIDENCE: Normaliser = marked("evidence", {
+  clusterId: asIs,
+  id: asIs,
+  accused: ordered({ nodeId: asIs, peerId: asIs, publicKey: hex }),
+  type: asIs,
+  grade: asIs,
+  rule: asIs,
+  detectedAt: asIs,
+  charters: each(CHARTER),
+  evidence: violation,
+  tally: ordered({
+    revision: asIs,
+    status: asIs,
+    record,
+    votes: each(ordered({ nodeId: asIs, vote })),
+  }),
+  finding: asIs,
+  exportedBy: ordered({ nodeId: asIs, peerId: asIs, at: asIs }),
+  signature: asIs,
+});

@@ -1,0 +1,64 @@
+import {
+  err,
+  type FormatName,
+  formatMark,
+  isRecord,
+  listOf,
+  markedVersion,
+  ok,
+  type Reader,
+  whyNewer,
+} from "@quorate/core";
+import { showKey } from "./json.ts";
+
+/**
+ * Undoes what editors and tools do to JSON without changing its meaning. It judges no value:
+ * whatever has the wrong type passes through, and the strict reader refuses it afterwards.
+ */
+export type Normaliser = Reader<unknown>;
+
+/** For numbers, ids, sentences and base64, in which case matters. */
+export const asIs: Normaliser = ok;
+
+export const hex: Normaliser = (input) =>
+  ok(typeof input === "string" && /^(?:0x)?[\da-f]+$/i.test(input) ? input.toLowerCase() : input);
+
+export function each(item: Normaliser): Normaliser {
+  return listOf(item, Number.POSITIVE_INFINITY);
+}
+
+/** Puts an object's keys into this order. Refuses unknown and missing ones. */
+export function ordered(fields: Readonly<Record<string, Normaliser>>): Normaliser {
+  return (input, at) => {
+    if (!isRecord(input)) return ok(input);
+    const unknown = Object.keys(input).find((key) => !Object.hasOwn(fields, key));
+    if (unknown !== undefined) return err(`${at} has the unknown key ${showKey(unknown)}`);
+    const result: Record<string, unknown> = {};
+    for (const [key, normalise] of Object.entries(fields)) {
+      if (!Object.hasOwn(input, key)) return err(`${at} lacks the key "${key}"`);
+      const value = normalise(input[key], `${at}.${key}`);
+      if (!value.ok) return value;
+      result[key] = value.value;
+    }
+    return ok(result);
+  };
+}
+
+/** Like `ordered`, for an object that begins with a format's mark. */
+export function marked(
+  format: FormatName,
+  fields: Readonly<Record<string, Normaliser>>,
+): Normaliser {
+  const normalise = ordered({ format: asIs, ...fields });
+  return (input, at) => {
+    const mark = isRecord(input) ? input["format"] : null;
+    if (mark === formatMark(format)) return normalise(input, at);
+    const newer = whyNewer(input, format, at);
+    if (newer !== null) return err(newer);
+    const isOurs = typeof mark === "string" && /^quorate-[a-z-]{1,30}\/\d{1,9}$/.test(mark);
+    const found = isOurs ? `, but has ${mark}` : "";
+    const remedy =
+      markedVersion(input, format) === null ? "" : ": use the older release that wrote it";
+    return err(`${at} must have the format ${formatMark(format)}${found}${remedy}`);
+  };
+}

@@ -1,0 +1,87 @@
+import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { err, isExposed, isRecord, ok, type Result, whyUnreadable } from "@quorate/core";
+
+export interface FileProblem {
+  readonly kind: "missing" | "unreadable" | "exposed" | "too-large" | "malformed";
+  /** Ends a sentence that begins with the file's name. It quotes no value from the file. */
+  readonly why: string;
+}
+
+export interface ReadOptions {
+  readonly bytesMax: number;
+  /** Refuses the file if others than its owner have access. */
+  readonly isSecret?: boolean;
+}
+
+const CHUNK_BYTES = 65_536;
+
+/** Reads a file or a pipe. A file that is too large is refused before any of it is read. */
+export function readBytes(path: string, options: ReadOptions): Result<Buffer, FileProblem> {
+  try {
+    const file = openSync(path, "r");
+    try {
+      return readOpenFile(file, path, options);
+    } finally {
+      closeSync(file);
+    }
+  } catch (error) {
+    const kind = isRecord(error) && error["code"] === "ENOENT" ? "missing" : "unreadable";
+    return err({ kind, why: whyUnreadable(error, process.getuid?.()) });
+  }
+}
+
+function readOpenFile(
+  file: number,
+  path: string,
+  { bytesMax, isSecret = false }: ReadOptions,
+): Result<Buffer, FileProblem> {
+  // Asked of the open file, so that it can't be swapped between the check and the read.
+  const status = fstatSync(file);
+  if (status.isDirectory()) return err({ kind: "unreadable", why: "can't be read (EISDIR)" });
+  if (isSecret && isExposed(status, process.getuid?.())) {
+    const mode = (status.mode & 0o777).toString(8).padStart(4, "0");
+    const why = `has mode ${mode} and can be read by others: run chmod 600 ${path}`;
+    return err({ kind: "exposed", why });
+  }
+  // A pipe reports no size, so the bytes are counted too.
+  const chunks: Buffer[] = [];
+  const buffer = Buffer.alloc(CHUNK_BYTES);
+  let total = 0;
+  while (Math.max(total, status.size) <= bytesMax) {
+    const count = readSync(file, buffer);
+    if (count === 0) return ok(Buffer.concat(chunks));
+    chunks.push(Buffer.from(buffer.subarray(0, count)));
+    total += count;
+  }
+  const why = `is larger than ${bytesMax} bytes, the limit for such a file`;
+  return err({ kind: "too-large", why });
+}
+
+/** Reads text as editors and shells save it. Line ends stay as they are. */
+export function readText(path: string, options: ReadOptions): Result<string, FileProblem> {
+  const bytes = readBytes(path, options);
+  return bytes.ok ? decodeText(bytes.value) : bytes;
+}
+
+/** Decodes UTF-8 or UTF-16, with or without a byte order mark. */
+export function decodeText(bytes: Uint8Array): Result<string, FileProblem> {
+  const text = new TextDecoder(encodingOf(bytes)).decode(bytes);
+  if (!text.includes("\0")) return ok(text);
+  const why = bytes.every((byte) => byte === 0)
+    ? "holds only zero bytes, as after a crash or a failed copy"
+    : `is not text in UTF-8 or UTF-16: it has a zero byte at ${placeOf(text, text.indexOf("\0"))}`;
+  return err({ kind: "malformed", why });
+}
+
+/** Our files begin with an ASCII character. In UTF-16 one of its two bytes is zero. */
+function encodingOf([first, second]: Uint8Array): string {
+  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
+  return "utf-8";
+}
+
+/** An offset as an editor shows it. */
+export function placeOf(text: string, offset: number): string {
+  const lines = text.slice(0, offset).split(/\r\n|\r|\n/);
+  return `line ${lines.length}, column ${(lines.at(-1) ?? "").length + 1}`;
+}

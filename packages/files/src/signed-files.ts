@@ -1,0 +1,56 @@
+import {
+  type Card,
+  type Certificate,
+  err,
+  ok,
+  parseCardFile,
+  type Recover,
+  type Result,
+  readCertificate,
+  readCharter,
+  type SignedCharter,
+  utf8,
+  type Verify,
+} from "@quorate/core";
+import { readJson } from "./json.ts";
+import { CARD, CERTIFICATE, CHARTER, EVIDENCE } from "./layouts.ts";
+import type { Normaliser } from "./normalise.ts";
+
+// A signed file is normalised, and then read by the same strict reader as data from the network.
+
+function load(what: string, path: string, normalise: Normaliser): Result<unknown, string> {
+  const json = readJson(path);
+  return json.ok ? normalise(json.value, path) : err(`${what} ${path} ${json.error.why}`);
+}
+
+/** Reads a trustee's card, and verifies both of its signatures. */
+export function loadCard(
+  path: string,
+  crypto: { readonly verify: Verify; readonly recover: Recover },
+): Result<Card, string> {
+  const json = load("card", path, CARD);
+  return json.ok ? parseCardFile(JSON.stringify(json.value), path, crypto) : json;
+}
+
+/** Reads a charter or a proposal. Its signatures are not verified. */
+export function loadCharter(path: string, what = "charter file"): Result<SignedCharter, string> {
+  const json = load(what, path, CHARTER);
+  return json.ok ? readCharter(json.value, path) : json;
+}
+
+/** Reads a certificate. Its signatures are not verified. */
+export function loadCertificate(path: string): Result<Certificate, string> {
+  const json = load("certificate", path, CERTIFICATE);
+  return json.ok ? readCertificate(json.value, path) : json;
+}
+
+/** Restores the bytes that were exported, for `verifyEvidenceFile`. The caller names the file. */
+export function loadEvidence(path: string): Result<Uint8Array, string> {
+  const read = readJson(path);
+  if (!read.ok)
+    return err(
+      read.error.kind === "missing" ? "there is no such file" : `the file ${read.error.why}`,
+    );
+  const json = EVIDENCE(read.value, "the file");
+  return json.ok ? ok(utf8(`${JSON.stringify(json.value, null, 2)}\n`)) : json;
+}

@@ -1,0 +1,33 @@
+import { writeFileSync } from "node:fs";
+import { unwrap } from "@quorate/core";
+import { loadEvidence } from "@quorate/files";
+import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { INPUTS, placesIn, TYPES, textOf } from "./evidence-cases.ts";
+
+function load(content) {
+  const path = scratchFile("evidence.json");
+  writeFileSync(path, content);
+  return loadEvidence(path);
+}
+
+test.each(TYPES)("evidence of %s gives the exported bytes, however it was saved", (type) => {
+  const exported = textOf(INPUTS[type]);
+  for (const [how, save] of Object.entries(JSON_SAVINGS))
+    expect(Buffer.from(unwrap(load(save(exported)))).toString(), how).toBe(exported);
+});
+
+test.each(TYPES)("no object in evidence of %s can carry an unsigned key", (type) => {
+  const file = JSON.parse(textOf(INPUTS[type]));
+  const holders = new Set(placesIn(file).map(({ holder }) => holder));
+  for (const holder of [...holders].filter((one) => !Array.isArray(one))) {
+    holder.note = "unsigned";
+    expect(load(JSON.stringify(file)).error).toContain('unknown key "note"');
+    delete holder.note;
+  }
+});
+
+test("evidence of another release is named as such", () => {
+  expect(load('{"format": "quorate-evidence/3"}').error).toMatch(/version 3, .* version 2\b/);
+  expect(load('{"format": "quorate-evidence/1"}').error).toContain("older release");
+});
