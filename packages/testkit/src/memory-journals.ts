@@ -85,6 +85,10 @@ export function memoryOutcomeJournal(
     },
     get: (txId) => known.get(txId),
     all: () => known,
+    certifiedAborts: () =>
+      [...known]
+        .filter(([, outcome]) => outcome.kind === "abort" && outcome.certifiedUnder !== undefined)
+        .map(([txId]) => txId),
     async put(entries) {
       for (const { txId, outcome } of entries) known.set(txId, outcome);
       broken ||= this.isFull;

@@ -1,7 +1,6 @@
 import { closeSync, fdatasyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
-import { isRecord, ok, parseJson } from "@quorate/core";
-import type { Accusation, AccusationJournal } from "@quorate/ports";
-import { readExisting } from "@quorate/settings";
+import { readAccusations } from "@quorate/files/journals";
+import type { AccusationJournal } from "@quorate/ports";
 
 /**
  * An accusation journal in a text file: a JSON line each, synced before `append` returns, cut to
@@ -17,21 +16,13 @@ export function createAccusationJournal(
   let damaged = false;
   return {
     load: async () => {
-      const lines = (await readExisting(path)).split("\n");
-      const found = lines.flatMap((line, index) => {
-        if (line === "") return [];
-        const accusation = parseAccusation(line);
-        // What follows the last line end is torn, not damaged.
-        if (accusation === null && index < lines.length - 1) {
-          damaged = true;
-          onDamage(index + 1);
-        }
-        return accusation === null ? [] : [accusation];
-      });
+      const { accusations, damagedLines, isTorn } = readAccusations(path);
+      damaged = damagedLines.length > 0;
+      for (const line of damagedLines) onDamage(line);
       fd = openSync(path, "a", 0o600);
       // A torn line must not run into the next one.
-      if (lines.at(-1) !== "" && lines.length > 0) writeSync(fd, "\n");
-      return found;
+      if (isTorn) writeSync(fd, "\n");
+      return accusations;
     },
     append: (accusation) => {
       if (fd === null) throw new Error("the accusation journal is not open");
@@ -47,14 +38,4 @@ export function createAccusationJournal(
       fd = null;
     },
   };
-}
-
-/** The shape only: whoever takes up an accusation verifies its signatures again. */
-function parseAccusation(line: string): Accusation | null {
-  const read = parseJson(line, "the line", ok);
-  if (!read.ok || !isRecord(read.value)) return null;
-  const { kind, entry, first, second } = read.value;
-  const isViolation = kind === "violation" && isRecord(entry);
-  const isConflict = kind === "conflict" && isRecord(first) && isRecord(second);
-  return isViolation || isConflict ? (read.value as Accusation) : null;
 }

@@ -1,5 +1,13 @@
-import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
 import { open } from "node:fs/promises";
+import { verifyOutcomeJournal } from "@quorate/files/journals";
 import {
   outcomeJournalContract,
   testCluster,
@@ -7,7 +15,7 @@ import {
   valueOf,
   scratchFile,
 } from "@quorate/testkit";
-import { beforeEach, expect, test, vi } from "vitest";
+import { beforeEach, describe, expect, test, vi } from "vitest";
 import { beginJournal, createOutcomeJournal } from "./outcome-journal.ts";
 
 const { set } = testCluster({ trustees: 4, threshold: 3 });
@@ -20,13 +28,15 @@ beforeEach(async () => {
   await beginJournal(path, OWNER);
 });
 
+const unsealed = () => readFileSync(path, "utf8").replace(/^index:\w+ gone\n/m, "");
+
 outcomeJournalContract("file", () => createOutcomeJournal(path, OWNER));
 
 test("is readable by its owner alone, and has an entry on disk when `put` resolves", async () => {
   const journal = createOutcomeJournal(path, OWNER);
   await journal.open();
   await journal.put([{ txId: txIdOf("a"), outcome: { kind: "abort", final: false } }]);
-  expect(readFileSync(path, "utf8")).toBe(`${FIRST}a abort\n`);
+  expect(unsealed()).toBe(`${FIRST}a abort\n`);
   expect(statSync(path).mode & 0o077).toBe(0);
   await journal.close();
 });
@@ -53,7 +63,7 @@ test("a last line that a crash tore is dropped: no signature followed from it", 
   await journal.open();
   expect(journal.get(txIdOf("b"))).toBeUndefined();
   await journal.close();
-  expect(readFileSync(path, "utf8")).toBe(`${FIRST}a abort\n`);
+  expect(unsealed()).toBe(`${FIRST}a abort\n`);
 });
 
 test("what is not on disk lets nothing through, an empty `put` neither", async () => {
@@ -90,6 +100,95 @@ test("after a full disk the next `put` makes the file whole, with what had faile
   const outcome = { kind: "abort", final: false } as const;
   await expect(journal.put([{ txId: txIdOf("a"), outcome }])).rejects.toThrow("no space");
   await journal.put([]);
-  expect(readFileSync(path, "utf8")).toBe(`${FIRST}a abort\n`);
+  expect(unsealed()).toBe(`${FIRST}a abort\n`);
   await journal.close();
+});
+
+describe("with its index", () => {
+  const ABORT = { kind: "abort", final: false };
+  const FINAL = { kind: "abort", final: true };
+  const RESULT = { kind: "result", value: valueOf(7), epoch: 1 };
+
+  /** One run of a node. @returns all that the journal knows at its end */
+  async function run(outcomes = {}) {
+    const journal = createOutcomeJournal(path, OWNER);
+    await journal.open();
+    await journal.put(Object.entries(outcomes).map(([txId, outcome]) => ({ txId, outcome })));
+    const all = Object.fromEntries(journal.all());
+    await journal.close();
+    return all;
+  }
+
+  test("a start neither reads nor rewrites indexed lines, and doctor reads them all", async () => {
+    await run({ a: ABORT, b: RESULT });
+    const spoiled = readFileSync(path, "utf8").replace("a abort", "???????");
+    writeFileSync(path, spoiled);
+    expect(await run()).toEqual({ a: ABORT, b: RESULT });
+    expect(readFileSync(path, "utf8")).toBe(spoiled);
+    await expect(verifyOutcomeJournal(path, OWNER.cluster)).rejects.toThrow("damaged at line 3");
+  });
+
+  test("lines that a crash kept from the index are indexed, and a torn one is dropped", async () => {
+    await run({ a: RESULT });
+    appendFileSync(path, "# recorded 5\na gone\nb abort\nc abo");
+    expect(await run({ d: FINAL })).toEqual({ b: ABORT, d: FINAL });
+    expect(unsealed()).toMatch(/b abort\nd aborted\n$/);
+  });
+
+  test("what release 0.1.0 did after a rollback counts", async () => {
+    await run({ a: ABORT, b: RESULT, c: RESULT });
+    writeFileSync(path, `${unsealed()}a aborted\n# recorded 9\nb gone\nc abort\nd result 7 1\n`);
+    expect(await run()).toEqual({ a: FINAL, c: ABORT, d: RESULT });
+    expect(unsealed()).toBe(`${FIRST}# recorded 9\na aborted\nc abort\nd result 7 1\n`);
+  });
+
+  test("an older text weakens no entry of the index", async () => {
+    const known = await run({ a: FINAL, b: { ...RESULT, epoch: 2 }, c: RESULT });
+    writeFileSync(path, `${FIRST}a result 7 1\na gone\na abort\nb result 7 1\n`);
+    expect(await run()).toEqual(known);
+  });
+
+  test("a journal that is cut or zeroed in or after any line is refused, and left as it is", async () => {
+    await run({ a: ABORT, b: RESULT });
+    const whole = readFileSync(path);
+    const remedy = /outcomes\.journal .*new keys/;
+    const lineEnds = [...whole.keys()].filter((i) => whole[i] === 0x0a);
+    const lengths = [0, ...lineEnds.flatMap((end) => [end - 3, end, end + 1])].slice(0, -1);
+    for (const length of lengths)
+      for (const damaged of [whole.subarray(0, length), Buffer.from(whole).fill(0, length)]) {
+        writeFileSync(path, damaged);
+        await beginJournal(path, OWNER);
+        await expect(run(), `at ${length}`).rejects.toThrow(remedy);
+        await expect(verifyOutcomeJournal(path, OWNER.cluster)).rejects.toThrow(remedy);
+        expect(readFileSync(path)).toEqual(damaged);
+      }
+    writeFileSync(path, whole);
+    expect(await run()).toEqual({ a: ABORT, b: RESULT });
+  });
+
+  test.each([
+    ["removed", (file) => rmSync(file)],
+    ["emptied", (file) => truncateSync(file)],
+    ["cut", (file) => truncateSync(file, 5_000)],
+    ["zeroed", (file) => writeFileSync(file, readFileSync(file).fill(0))],
+    [
+      "zeroed after its first page",
+      (file) => writeFileSync(file, readFileSync(file).fill(0, 4_096)),
+    ],
+  ])("an index that was %s is rebuilt", async (_, damage) => {
+    const known = await run({ a: FINAL, b: RESULT });
+    damage(`${path}.index`);
+    await verifyOutcomeJournal(path, OWNER.cluster);
+    expect(await run()).toEqual(known);
+  });
+
+  test("forgotten results leave the file, and all else stays", async () => {
+    const aborts = Object.fromEntries(Array.from({ length: 2_500 }, (_, i) => [`a-${i}`, FINAL]));
+    await run(aborts);
+    appendFileSync(path, "old result 7 1\nold gone\n".repeat(50_000));
+    await run({ b: RESULT });
+    expect(unsealed()).not.toContain("old");
+    rmSync(`${path}.index`);
+    expect(await run()).toEqual({ ...aborts, b: RESULT });
+  });
 });

@@ -1,0 +1,11 @@
+// What a node and `doctor` share of the journals. An entry of its own, because it loads SQLite.
+export { ACCUSATIONS_REMEDY, readAccusations } from "./journals/accusations.ts";
+export {
+  bansPathOf,
+  hasRunBefore,
+  type NodeFiles,
+  verifyOutcomeJournal,
+} from "./journals/outcome-check.ts";
+export { formatLine, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
+export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
+export { OutcomeReader } from "./journals/outcome-reader.ts";

@@ -1,0 +1,52 @@
+import { isRecord, ok, parseJson, whyNewer } from "@quorate/core";
+import type { Accusation } from "@quorate/ports";
+import { FILE_BYTES_MAX } from "../limits.ts";
+import { readBytes } from "../read-file.ts";
+
+/** For the accusation journal and the journal of bans. Neither guards a signature of this trustee. */
+export const ACCUSATIONS_REMEDY =
+  "stop the node, keep a copy of the file as evidence, and delete only the unreadable lines: recorded bans come back from the cluster";
+
+export interface SavedAccusations {
+  readonly accusations: Accusation[];
+  /** Counted from 1. */
+  readonly damagedLines: readonly number[];
+  /** The file ends within a line, as after a crash in the middle of an append. */
+  readonly isTorn: boolean;
+}
+
+/**
+ * Reads a journal with a JSON line for each accusation. A later version has a line with its mark.
+ * @throws if the file is unreadable, too large, or of a newer release
+ */
+export function readAccusations(path: string): SavedAccusations {
+  const name = `the journal ${path}`;
+  const bytes = readBytes(path, { bytesMax: FILE_BYTES_MAX.kept });
+  if (!bytes.ok && bytes.error.kind !== "missing") {
+    const remedy = bytes.error.kind === "too-large" ? `: ${ACCUSATIONS_REMEDY}` : "";
+    throw new Error(`${name} ${bytes.error.why}${remedy}`);
+  }
+  const lines = (bytes.ok ? bytes.value.toString() : "").split("\n");
+  const accusations: Accusation[] = [];
+  const damagedLines: number[] = [];
+  for (const [index, line] of lines.entries()) {
+    if (line === "") continue;
+    const parsed = parseJson(line, "the line", ok);
+    const json = parsed.ok ? parsed.value : null;
+    const newer = whyNewer(json, "accusationJournal", name) ?? whyNewer(json, "bans", name);
+    if (newer !== null) throw new Error(newer);
+    // Nothing was done about a torn line yet. Zeros may have replaced whole lines.
+    const isTornLine = index === lines.length - 1 && !line.includes("\0");
+    if (isAccusation(json)) accusations.push(json);
+    else if (!isTornLine) damagedLines.push(index + 1);
+  }
+  return { accusations, damagedLines, isTorn: lines.at(-1) !== "" };
+}
+
+/** The shape only: the engine verifies an accusation's signatures again. */
+function isAccusation(json: unknown): json is Accusation {
+  if (!isRecord(json)) return false;
+  const { kind, entry, first, second } = json;
+  if (kind === "violation") return isRecord(entry) && isRecord(entry["ban"]);
+  return kind === "conflict" && isRecord(first) && isRecord(second);
+}

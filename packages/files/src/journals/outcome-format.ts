@@ -1,0 +1,59 @@
+import { randomBytes } from "node:crypto";
+import { parseEpoch, parseTxId, parseValue, type TxId } from "@quorate/core";
+import type { Outcome } from "@quorate/ports";
+
+// The outcome journal is text. Its first line is the fingerprint of the cluster's first charter.
+// The others are these, and the last one of an id counts:
+//
+//   ID result VALUE EPOCH   this trustee has signed the value
+//   ID abort                this trustee has signed the abort
+//   ID abort EPOCH          enough trustees of that charter have signed it
+//   ID aborted              the abort is final
+//   ID gone                 the result is forgotten, because the contract holds it
+//   # recorded BLOCK        the contract held all forgotten results at this final block
+
+export type OutcomeLine =
+  /** A null outcome is forgotten. */
+  { readonly txId: TxId; readonly outcome: Outcome | null } | { readonly recordedAt: bigint };
+
+/**
+ * A second line that ties one journal file to its index. To release 0.1.0 it is a forgotten id, and
+ * that release drops it when it rewrites the file at its start. So a rollback is always noticed.
+ */
+export function newSeal(): string {
+  return `index:${randomBytes(16).toString("hex")} gone`;
+}
+
+export function formatLine(line: OutcomeLine): string {
+  if ("recordedAt" in line) return `# recorded ${line.recordedAt}\n`;
+  return `${line.txId} ${line.outcome === null ? "gone" : formatOutcome(line.outcome)}\n`;
+}
+
+export function formatOutcome(outcome: Outcome): string {
+  if (outcome.kind === "result") return `result ${outcome.value} ${outcome.epoch}`;
+  if (outcome.final) return "aborted";
+  return outcome.certifiedUnder === undefined ? "abort" : `abort ${outcome.certifiedUnder}`;
+}
+
+/** Null for a damaged line. */
+export function parseLine(text: string): OutcomeLine | null {
+  const block = /^# recorded (\d+)$/.exec(text)?.[1];
+  if (block !== undefined) return { recordedAt: BigInt(block) };
+  const [, id, rest = ""] = /^(\S+) (.*)$/.exec(text) ?? [];
+  const txId = parseTxId(id);
+  if (!txId.ok) return null;
+  if (rest === "gone") return { txId: txId.value, outcome: null };
+  const outcome = parseOutcome(rest);
+  return outcome && { txId: txId.value, outcome };
+}
+
+/** Null for damaged text. */
+export function parseOutcome(text: string): Outcome | null {
+  if (text === "abort" || text === "aborted") return { kind: "abort", final: text === "aborted" };
+  const [, digits, number] = /^(?:abort|result (\d+)) (\d+)$/.exec(text) ?? [];
+  const epoch = parseEpoch(Number(number));
+  if (!epoch.ok) return null;
+  if (digits === undefined) return { kind: "abort", final: false, certifiedUnder: epoch.value };
+  const value = parseValue(digits);
+  return value.ok ? { kind: "result", value: value.value, epoch: epoch.value } : null;
+}

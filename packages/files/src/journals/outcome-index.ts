@@ -1,0 +1,149 @@
+import { appendFileSync, existsSync, rmSync } from "node:fs";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { parseTxId, type TxId, unwrap } from "@quorate/core";
+import type { Outcome, OutcomeEntry } from "@quorate/ports";
+import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { formatOutcome, type OutcomeLine, parseOutcome } from "./outcome-format.ts";
+
+const IS_CERTIFIED = "text GLOB 'abort *'";
+
+const FORMAT: SqliteFormat = {
+  name: "the outcome journal's index",
+  migrations: [
+    `CREATE TABLE outcome (tx_id TEXT PRIMARY KEY, text TEXT NOT NULL) WITHOUT ROWID;
+     CREATE INDEX certified ON outcome (tx_id) WHERE ${IS_CERTIFIED};
+     CREATE TABLE coverage (
+       id INTEGER PRIMARY KEY, seal TEXT, bytes INTEGER, lines INTEGER, compacted_lines INTEGER, recorded_at TEXT)`,
+  ],
+  remedies: {
+    damaged:
+      "stop the node, remove the index with its -wal file, and keep the journal: the node builds a new index from it",
+  },
+};
+
+/** Entries that are in memory at once while all are listed. */
+const PAGE_ENTRIES = 2_000;
+
+/** The part of the journal that the index holds. That part was synced before it was indexed. */
+export interface Coverage {
+  /** The journal's second line. */
+  readonly seal: string;
+  readonly bytes: number;
+  readonly lines: number;
+  /** The journal's length just after its last compaction. */
+  readonly compactedLines: number;
+  readonly recordedAt: bigint;
+}
+
+export const indexPathOf = (journalPath: string): string => `${journalPath}.index`;
+
+export const isDamagedIndex = (error: unknown): boolean =>
+  error instanceof SqliteFileError && error.code === "damaged";
+
+/** The newest outcome of each id, in SQLite. It needs no sync: the journal can complete it. */
+export class OutcomeIndex {
+  readonly #path: string;
+  readonly #database: DatabaseSync;
+  readonly #statements = new Map<string, StatementSync>();
+
+  /** @throws SqliteFileError, NewerFormatError */
+  constructor(journalPath: string, access: "owner" | "guest") {
+    this.#path = indexPathOf(journalPath);
+    if (access === "owner" && !existsSync(this.#path))
+      appendFileSync(this.#path, "", { mode: 0o600 });
+    this.#database = openSqlite(this.#path, FORMAT, access);
+  }
+
+  static remove(journalPath: string): void {
+    for (const suffix of ["-wal", "-shm", ""])
+      rmSync(indexPathOf(journalPath) + suffix, { force: true });
+  }
+
+  /** Null until it has been built. */
+  coverage(): Coverage | null {
+    const [row] = this.#query("SELECT * FROM coverage");
+    if (row === undefined) return null;
+    return {
+      seal: String(row["seal"]),
+      bytes: Number(row["bytes"]),
+      lines: Number(row["lines"]),
+      compactedLines: Number(row["compacted_lines"]),
+      recordedAt: BigInt(String(row["recorded_at"])),
+    };
+  }
+
+  get(txId: TxId): Outcome | undefined {
+    const [row] = this.#query("SELECT text FROM outcome WHERE tx_id = ?", txId);
+    return row && this.#outcomeOf(row["text"]);
+  }
+
+  certifiedAborts(): TxId[] {
+    const rows = this.#query(
+      `SELECT tx_id FROM outcome INDEXED BY certified WHERE ${IS_CERTIFIED}`,
+    );
+    return rows.map((row) => unwrap(parseTxId(row["tx_id"])));
+  }
+
+  /** Reads the whole index. */
+  countAborts(): number {
+    const [row] = this.#query("SELECT count(*) AS n FROM outcome WHERE text GLOB 'abort*'");
+    return Number(row?.["n"]);
+  }
+
+  /** All entries, in the order of their ids. */
+  *pages(): Generator<OutcomeEntry[]> {
+    const sql = `SELECT * FROM outcome WHERE tx_id > ? ORDER BY tx_id LIMIT ${PAGE_ENTRIES}`;
+    let after: string | undefined = "";
+    while (after !== undefined) {
+      const page: OutcomeEntry[] = this.#query(sql, after).map((row) => ({
+        txId: unwrap(parseTxId(row["tx_id"])),
+        outcome: this.#outcomeOf(row["text"]),
+      }));
+      yield page;
+      after = page.at(-1)?.txId;
+    }
+  }
+
+  /** Stores lines and the coverage that they lead to, in one transaction. Null keeps the coverage. */
+  apply(lines: Iterable<OutcomeLine>, coverage: Coverage | null): void {
+    this.#query("BEGIN IMMEDIATE");
+    try {
+      for (const line of lines) {
+        if (!("txId" in line)) continue;
+        if (line.outcome === null) this.#query("DELETE FROM outcome WHERE tx_id = ?", line.txId);
+        else
+          this.#query("REPLACE INTO outcome VALUES (?, ?)", line.txId, formatOutcome(line.outcome));
+      }
+      if (coverage !== null) this.#setCoverage(coverage);
+      this.#query("COMMIT");
+    } finally {
+      if (this.#database.isTransaction) this.#database.exec("ROLLBACK");
+    }
+  }
+
+  close(): void {
+    this.#database.close();
+  }
+
+  #setCoverage({ seal, bytes, lines, compactedLines, recordedAt }: Coverage): void {
+    const sql = "REPLACE INTO coverage VALUES (1, ?, ?, ?, ?, ?)";
+    this.#query(sql, seal, bytes, lines, compactedLines, String(recordedAt));
+  }
+
+  #outcomeOf(text: unknown): Outcome {
+    const outcome = parseOutcome(String(text));
+    if (outcome !== null) return outcome;
+    throw new Error(`${FORMAT.name} ${this.#path} is damaged: ${FORMAT.remedies.damaged}`);
+  }
+
+  /** Damage may show at any query, so each failure names the file and its remedy. */
+  #query(sql: string, ...values: (string | number)[]): Record<string, unknown>[] {
+    try {
+      const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
+      this.#statements.set(sql, statement);
+      return statement.all(...values);
+    } catch (cause) {
+      throw new SqliteFileError(this.#path, FORMAT, cause);
+    }
+  }
+}

@@ -1,0 +1,133 @@
+import { type FileHandle, open } from "node:fs/promises";
+import {
+  type Bytes32,
+  FORMATS,
+  isRecord,
+  markedVersion,
+  NewerFormatError,
+  whyUnreadable,
+} from "@quorate/core";
+import { type OutcomeLine, parseLine } from "./outcome-format.ts";
+import type { Coverage } from "./outcome-index.ts";
+
+/** Holds the fingerprint and the seal. */
+const HEADER_BYTES = 256;
+/** Also the longest torn end. A crash can turn a whole append into zeros. */
+const CHUNK_BYTES = 1024 * 1024;
+
+const MISSING = "is missing or empty, though this trustee has run before";
+
+/** The start of a line: the bytes and the lines before it. */
+export interface Position {
+  readonly bytes: number;
+  readonly lines: number;
+}
+
+function lost(path: string, what: string): Error {
+  return new Error(
+    `the outcome journal ${path} ${what}: without all of it, this trustee could sign the opposite of what it has signed. Put the whole, current file back, and remove no other file. If it is lost, give the trustee new keys (docs/TRUSTEE.md#replace-the-keys)`,
+  );
+}
+
+/** Reads an outcome journal in bounded steps, and never changes it. */
+export class OutcomeReader implements AsyncDisposable {
+  readonly #path: string;
+  readonly #file: FileHandle;
+  #firstLine = "";
+  #secondLine: string | undefined;
+
+  private constructor(path: string, file: FileHandle) {
+    this.#path = path;
+    this.#file = file;
+  }
+
+  /** Rejects unless the file begins like a journal of this cluster, in a known version. */
+  static async open(path: string, cluster: Bytes32): Promise<OutcomeReader> {
+    const file = await open(path, "r").catch((error: unknown) => {
+      if (isRecord(error) && error["code"] === "ENOENT") throw lost(path, MISSING);
+      throw new Error(`the outcome journal ${path} ${whyUnreadable(error, process.getuid?.())}`);
+    });
+    const reader = new OutcomeReader(path, file);
+    try {
+      await reader.#readHeader(cluster);
+      return reader;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  /** Whether the index was built from this very file. Rejects if so, and the file has lost its end. */
+  async continues(coverage: Coverage): Promise<boolean> {
+    if (this.#secondLine !== coverage.seal) return false;
+    if ((await this.#read(coverage.bytes - 1, 1)) === "\n") return true;
+    throw lost(this.#path, `was cut, or is an older copy (it had ${coverage.bytes} bytes)`);
+  }
+
+  /**
+   * Reads every line. Rejects if one is damaged, or if the journal has less than its index:
+   * no release forgets an abort or lowers the recorded block.
+   * @returns the recorded block
+   */
+  async verify(least: { readonly aborts: number; readonly recordedAt: bigint }): Promise<bigint> {
+    let aborts = 0;
+    let recordedAt = 0n;
+    for await (const { lines } of this.batches())
+      for (const line of lines) {
+        if ("recordedAt" in line) recordedAt = line.recordedAt;
+        else if (line.outcome?.kind === "abort") aborts++;
+      }
+    if (aborts >= least.aborts && recordedAt >= least.recordedAt) return recordedAt;
+    throw lost(this.#path, "was cut, or is an older copy (its index has later entries)");
+  }
+
+  /** The whole lines from a position on. A torn last line is left out: no signature followed it. */
+  async *batches(from?: Position): AsyncGenerator<{ lines: OutcomeLine[]; end: Position }> {
+    let position = from ?? { bytes: this.#firstLine.length + 1, lines: 1 };
+    const damaged = (offset: number): Error =>
+      lost(this.#path, `is damaged at line ${position.lines + offset + 1}`);
+    for (;;) {
+      const chunk = await this.#read(position.bytes, CHUNK_BYTES);
+      const length = chunk.lastIndexOf("\n") + 1;
+      if (length === 0 && chunk.length === CHUNK_BYTES) throw damaged(0);
+      if (length === 0) return;
+      const lines: OutcomeLine[] = [];
+      for (const text of chunk.slice(0, length - 1).split("\n")) {
+        const line = parseLine(text);
+        if (line === null) throw damaged(lines.length);
+        lines.push(line);
+      }
+      position = { bytes: position.bytes + length, lines: position.lines + lines.length };
+      yield { lines, end: position };
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.#file.close();
+  }
+
+  async #readHeader(cluster: Bytes32): Promise<void> {
+    const name = `the outcome journal ${this.#path}`;
+    const header = await this.#read(0, HEADER_BYTES);
+    if (header === "") throw lost(this.#path, MISSING);
+    const [first = "", second] = header.split("\n");
+    const version = markedVersion({ format: first.split(" ")[0] }, "outcomeJournal") ?? 1;
+    if (version > FORMATS.outcomeJournal)
+      throw new NewerFormatError(name, version, FORMATS.outcomeJournal);
+    if (second === undefined || !/^0x[\da-f]{64}$/.test(first))
+      throw lost(this.#path, "is damaged at line 1");
+    // The line is not quoted: a key file looks the same.
+    if (first !== cluster)
+      throw new Error(
+        `${name} is not of this cluster: its first line is not the first charter's fingerprint ${cluster}. Correct "outcomesFile" or "charter"`,
+      );
+    this.#firstLine = first;
+    this.#secondLine = second;
+  }
+
+  /** In Latin-1, so that each character is one byte even where the file is damaged. */
+  async #read(position: number, length: number): Promise<string> {
+    const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(length), 0, length, position);
+    return buffer.toString("latin1", 0, bytesRead);
+  }
+}
