@@ -147,7 +147,8 @@ async function readLineage({ hosts, keys }: Etcd, options?: CallOptions) {
 /** Resolves once a member with a quorum behind it answers; rejects after `dialTimeoutMs` and names the hosts. */
 async function dial(etcd: Etcd, dialTimeoutMs: number, { signal }: AbortOptions): Promise<void> {
   const { hosts, clock } = etcd;
-  const untilMs = clock.monotonicMs() + dialTimeoutMs;
+  let untilMs = clock.monotonicMs() + dialTimeoutMs;
+  let otherHosts = hosts.urls.length - 1;
   let reason: StoreError | null = null;
   for (;;) {
     const timeoutMs = Math.min(untilMs - clock.monotonicMs(), hosts.requestTimeoutMs);
@@ -158,6 +159,11 @@ async function dial(etcd: Etcd, dialTimeoutMs: number, { signal }: AbortOptions)
       signal?.throwIfAborted();
       const failure = storeErrorOf(error, "status");
       if (!failure.retryable) throw failure;
+      // A silent member must not use up the time of those that have not been asked yet.
+      if (failure.code === "TIMEOUT" && otherHosts > 0) {
+        otherHosts--;
+        untilMs += timeoutMs;
+      }
       // The last attempt has little time, and says no more than that.
       if (reason === null || failure.code !== "TIMEOUT") reason = failure;
       if (clock.monotonicMs() + REDIAL_MS >= untilMs)
