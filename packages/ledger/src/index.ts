@@ -1,5 +1,5 @@
 export { audit, type AuditOptions, type AuditReport, auditWithIndex } from "./audit.ts";
-export type { AuditIndex, AuditProgress, CountedVote, Table } from "./audit-index.ts";
+export type { AuditIndex, AuditProgress, CountedVote } from "./audit-index.ts";
 export { claimsOf, receiptsDigest, voteClaims } from "./claims.ts";
 export { beginsWith, LedgerCopy, StaleLedgerError } from "./copy.ts";
 export { cosignerKey, MANIFEST, originOf, policyOf } from "./documents.ts";
@@ -31,3 +31,4 @@ export {
   type ShardHead,
   shardsOf,
 } from "./shard.ts";
+export type { Table } from "./table.ts";

@@ -1,7 +1,7 @@
 import type { AbortReason, TxId, Value } from "@quorate/core";
-import type { Table } from "./audit-index.ts";
 import type { Claim, Decision } from "./entry.ts";
 import type { Divergence } from "./fold.ts";
+import type { Table } from "./table.ts";
 
 /** How an id has ended, by the ledger. */
 export interface Outcome {
