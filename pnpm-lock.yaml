@@ -4,10 +4,12 @@ settings:
   autoInstallPeers: true
   excludeLinksFromLockfile: false
 
+packageExtensionsChecksum: sha256-QHg6CRJbfnxuM88aJPjx9ynpO16JBshODHbh/L1C19o=
+
 importers:
 
   .:
-    devDependencies:
+    dependencies:
       '@biomejs/biome':
         specifier: 2.6.8
         version: 2.6.8
@@ -20,9 +22,6 @@ importers:
       '@chainsafe/libp2p-yamux':
         specifier: 8.0.1
         version: 8.0.1
-      '@foundry-rs/anvil':
-        specifier: 1.7.1
-        version: 1.7.1
       '@libp2p/crypto':
         specifier: 5.1.23
         version: 5.1.23
@@ -1156,45 +1155,6 @@ packages:
 
   '@fastify/websocket@11.3.6':
     resolution: {integrity: sha512-5Hg0mokH6vcDc7s0CHtlhuHdcbknFDUE3bGY4IM4Pn+2YQbS5XGztMBxsgYvCODWz6P+fOYxcwxnUnBXjd0NbA==}
-
-  '@foundry-rs/anvil-darwin-amd64@1.7.1':
-    resolution: {integrity: sha512-OgwzwY+FsGrsPyDv4mmbhOwARO8s37YHrm2qaNzgSH4VlKnXgJCrnoT7bpgOhLyBPtxXjBT8L2E3b79deesXRg==}
-    engines: {node: '>=20'}
-    cpu: [x64]
-    os: [darwin]
-    hasBin: true
-
-  '@foundry-rs/anvil-darwin-arm64@1.7.1':
-    resolution: {integrity: sha512-JNeu3+A3f/npXLn8SR8EahVcqE7BpO9VQZMcPvSIy27/RNc1GsoEBvSLR99aSvt8sGKWAgNg/EzrtjAPq6mxcA==}
-    engines: {node: '>=20'}
-    cpu: [arm64]
-    os: [darwin]
-    hasBin: true
-
-  '@foundry-rs/anvil-linux-amd64@1.7.1':
-    resolution: {integrity: sha512-+XmShybEaxfCrr0OUUZwYEy2OnYZt5pHH9TzBtLv3+VrK0O/ANuNSVEahqNhKHlgX7GRJ59383ofNhxkRWIYTg==}
-    engines: {node: '>=20'}
-    cpu: [x64]
-    os: [linux]
-    hasBin: true
-
-  '@foundry-rs/anvil-linux-arm64@1.7.1':
-    resolution: {integrity: sha512-ykHJmFOGdBR8+9smOKBm9ZZDCCCkLQctiHOAddLvmYx9mPeBDMfq6jP51hKYsO5MG8ClPLSlWe+JpiXPjoXgBQ==}
-    engines: {node: '>=20'}
-    cpu: [arm64]
-    os: [linux]
-    hasBin: true
-
-  '@foundry-rs/anvil-win32-amd64@1.7.1':
-    resolution: {integrity: sha512-IeuBcmQ+AQKUxXA77czSVIfpST+KLBdXaL71JlK/h6e0DoP2CYnmVZn8WE/fuQfjAU2zaWw7PDXmq1kedbIUGA==}
-    engines: {node: '>=20'}
-    cpu: [x64]
-    os: [win32]
-    hasBin: true
-
-  '@foundry-rs/anvil@1.7.1':
-    resolution: {integrity: sha512-rcy+hu8e90DNizfh5WpbJjMiadgDBtV3JHe2M6OsdmIzoDH77Gk0sVgNxr7LnBiKpkzt6pV2XEOI7XMXmJo1Kg==}
-    hasBin: true
 
   '@grpc/grpc-js@1.14.7':
     resolution: {integrity: sha512-W4W/fcBMGRVtG6dW2c7cw2mnpS3hvbBd+oQXjh2iYFTZDk1JJmcNqkM5KSaPubQpamlUUurrlb7G1s9NJeERmQ==}
@@ -3398,29 +3358,6 @@ snapshots:
     transitivePeerDependencies:
       - bufferutil
       - utf-8-validate
-
-  '@foundry-rs/anvil-darwin-amd64@1.7.1':
-    optional: true
-
-  '@foundry-rs/anvil-darwin-arm64@1.7.1':
-    optional: true
-
-  '@foundry-rs/anvil-linux-amd64@1.7.1':
-    optional: true
-
-  '@foundry-rs/anvil-linux-arm64@1.7.1':
-    optional: true
-
-  '@foundry-rs/anvil-win32-amd64@1.7.1':
-    optional: true
-
-  '@foundry-rs/anvil@1.7.1':
-    optionalDependencies:
-      '@foundry-rs/anvil-darwin-amd64': 1.7.1
-      '@foundry-rs/anvil-darwin-arm64': 1.7.1
-      '@foundry-rs/anvil-linux-amd64': 1.7.1
-      '@foundry-rs/anvil-linux-arm64': 1.7.1
-      '@foundry-rs/anvil-win32-amd64': 1.7.1
 
   '@grpc/grpc-js@1.14.7':
     dependencies:

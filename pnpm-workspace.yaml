@@ -1,11 +1,67 @@
 packages:
   - packages/*
-# Install scripts run only for the packages named here: each of them places a
-# binary (Node 24, Anvil) that a newcomer's machine does not have.
+# Only this install script runs. It places Node 24, which a newcomer's machine may lack.
 onlyBuiltDependencies:
   - node
-  - "@foundry-rs/anvil"
 ignoredBuiltDependencies:
   - protobufjs
   - esbuild
   - msgpackr-extract
+# The tools and test libraries of the checkout's root. They are not in package.json, because
+# `npm install git+URL` would install them from there: without the lock file, and with all
+# their install scripts. npm also refuses `workspace:`.
+packageExtensions:
+  quorate:
+    dependencies:
+      "@biomejs/biome": 2.6.8
+      "@chainsafe/libp2p-gossipsub": npm:@libp2p/gossipsub@17.1.1
+      "@chainsafe/libp2p-noise": 17.0.0
+      "@chainsafe/libp2p-yamux": 8.0.1
+      "@libp2p/crypto": 5.1.23
+      "@libp2p/interface": 3.3.0
+      "@libp2p/tcp": 11.0.28
+      "@multiformats/multiaddr": 13.0.3
+      "@noble/hashes": 2.4.0
+      "@quorate/api": workspace:*
+      "@quorate/backup": workspace:*
+      "@quorate/chain-evm": workspace:*
+      "@quorate/cli": workspace:*
+      "@quorate/consensus": workspace:*
+      "@quorate/core": workspace:*
+      "@quorate/crypto-sodium": workspace:*
+      "@quorate/devkit": workspace:*
+      "@quorate/engine": workspace:*
+      "@quorate/files": workspace:*
+      "@quorate/ledger": workspace:*
+      "@quorate/ledger-io": workspace:*
+      "@quorate/localcluster": workspace:*
+      "@quorate/network-libp2p": workspace:*
+      "@quorate/node": workspace:*
+      "@quorate/ordering": workspace:*
+      "@quorate/ports": workspace:*
+      "@quorate/settings": workspace:*
+      "@quorate/store-etcd": workspace:*
+      "@quorate/store-postgres": workspace:*
+      "@quorate/submitter": workspace:*
+      "@quorate/telemetry": workspace:*
+      "@quorate/testkit": workspace:*
+      "@quorate/tlog": workspace:*
+      "@types/node": 24.19.2
+      "@types/pg": 8.23.1
+      axe-core: 4.14.1
+      commander: 15.1.0
+      etcd3: 1.1.2
+      fast-check: 4.10.2
+      it-length-prefixed: 11.0.1
+      libp2p: 3.3.11
+      node: 24.21.0
+      oxlint: 1.94.0
+      oxlint-tsgolint: 7.0.2007
+      pg: 8.23.1
+      playwright-core: 1.65.1
+      rolldown: 1.2.19
+      tla-checker: 0.9.0
+      typescript: 7.0.2
+      viem: 2.57.1
+      vitest: 5.1.1
+      yaml: 2.9.1

@@ -10,23 +10,27 @@ ARG NODE_IMAGE=node:24-trixie-slim
 FROM ${NODE_IMAGE} AS built
 ENV CI=true
 WORKDIR /app
-COPY package.json pnpm-lock.yaml pnpm-workspace.yaml ./
+COPY LICENSE package.json pnpm-lock.yaml pnpm-workspace.yaml ./
 COPY packages packages
 COPY sql sql
 COPY scripts scripts
 COPY deploy/npm-secrets.sh deploy/
-# No install scripts: they fetch Node and Anvil for development. Of those only Anvil's program is used, by
-# its own image, and that lies ready in its package.
+# No install scripts: they would fetch a second Node.
 RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc --mount=type=cache,target=/pnpm-store \
     . deploy/npm-secrets.sh \
  && npm install --global "$(node -p 'require("./package.json").packageManager')" \
  && pnpm install --frozen-lockfile --ignore-scripts --store-dir /pnpm-store \
- && node scripts/bundle.mjs \
- && cp node_modules/.pnpm/@foundry-rs+anvil-linux-*/node_modules/@foundry-rs/anvil-linux-*/bin/anvil /usr/local/bin/
+ && node scripts/bundle.mjs
+
+FROM built AS anvil-fetched
+RUN --mount=type=secret,id=ca --mount=type=secret,id=npmrc \
+    . deploy/npm-secrets.sh \
+ && node scripts/fetch.mjs anvil \
+ && cp .cache/anvil-*/bin/anvil /usr/local/bin/
 
 # A chain for rehearsals, for compose's profile `anvil`.
 FROM ${NODE_IMAGE} AS anvil
-COPY --from=built /usr/local/bin/anvil /usr/local/bin/
+COPY --from=anvil-fetched /usr/local/bin/anvil /usr/local/bin/
 # It keeps its state on a volume, and its temporary files in what is its home.
 ENV HOME=/tmp
 RUN mkdir /state && chmod 1777 /state

@@ -7,6 +7,10 @@ import { compileServices } from "./grpc-services.mjs";
 import { CACHE, ROOT } from "./paths.mjs";
 
 const RELEASE = { node: "node", submitter: "submitter", quorate: "cli" };
+/** Files of the checkout that a release carries as they are. */
+const SHIPPED = ["LICENSE", "sql/grants.sql"];
+/** A release has libsodium's addon for each, so that it can be packed on one and installed on another. */
+const PLATFORMS = ["linux-x64", "linux-arm64", "darwin-x64", "darwin-arm64"];
 const BUNDLES = join(CACHE, "bundles");
 /** A cached bundle is removed when no process has asked for it for this long. */
 const UNUSED_MS_MAX = 6 * 3_600_000;
@@ -40,14 +44,38 @@ export async function bundleRelease(release = join(ROOT, "dist")) {
     // The first run leaves the compiled code, which a read-only installation could not save.
     execFileSync(process.execPath, [join(directory, `${name}.cjs`), "--help"]);
   }
-  const { name, version, description, license } = JSON.parse(read(join(ROOT, "package.json")));
-  const manifest = { name, version, description, license, bin: { quorate: "quorate.cjs" } };
-  // The native addon is this machine's.
-  const needs = { engines: { node: ">=24" }, os: [process.platform], cpu: [process.arch] };
-  fs.writeFileSync(join(directory, "package.json"), JSON.stringify({ ...manifest, ...needs }));
+  await bundleRelaunch(directory);
+  for (const file of SHIPPED) fs.cpSync(join(ROOT, file), join(directory, file));
+  const { name, version, description, license, engines } = JSON.parse(
+    read(join(ROOT, "package.json")),
+  );
+  const manifest = {
+    name,
+    version,
+    description,
+    license,
+    engines,
+    bin: { quorate: "quorate.cjs" },
+  };
+  fs.writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`);
   fs.rmSync(release, { recursive: true, force: true });
   fs.renameSync(directory, release);
   return release;
+}
+
+/** Writes relaunch.cjs, which the launchers run on a Node that is too old for the programs. */
+async function bundleRelaunch(directory) {
+  const { build } = await import("rolldown");
+  await build({
+    input: join(ROOT, "packages", "cli", "src", "relaunch.ts"),
+    cwd: ROOT,
+    platform: "node",
+    tsconfig: false,
+    resolve: { conditionNames: ["@quorate/source", "node", "default"] },
+    treeshake: { moduleSideEffects: false },
+    transform: { target: "node20", define: { INSTALLED_IN: "__dirname" } },
+    output: { file: join(directory, "relaunch.cjs"), format: "cjs", codeSplitting: false },
+  });
 }
 
 /** Resolves to the file that runs `entry`. Its folder is named by the hash of the sources, so it is never stale. */
@@ -102,7 +130,7 @@ async function bundle({ entry, directory, name, installed, sources }) {
   const load = (file) => {
     if (!file.startsWith(ROOT)) return null;
     if (file.includes("/node_modules/")) {
-      const text = adaptLibrary(file, directory);
+      const text = adaptLibrary(file, directory, installed);
       // Most of the peer store's files have nothing to change.
       if (text !== null && text === read(file) && !file.includes("/@libp2p/peer-store/"))
         throw new Error(`${file} has changed: see adaptLibrary in bundler.mjs`);
@@ -174,12 +202,13 @@ function adaptSource(file, readSource, place) {
 }
 
 /** Patches libraries that load files from their own folders, or waste CPU. Null for all others. */
-function adaptLibrary(file, directory) {
+function adaptLibrary(file, directory, installed) {
   if (file.endsWith("/sodium-native/binding.js")) {
-    const platform = `${process.platform}-${process.arch}`;
-    const addon = join(dirname(file), "prebuilds", platform, "sodium-native.node");
-    fs.copyFileSync(addon, join(directory, "sodium-native.node"));
-    return 'module.exports = require("./sodium-native.node");';
+    for (const platform of installed ? PLATFORMS : [`${process.platform}-${process.arch}`]) {
+      const addon = join(dirname(file), "prebuilds", platform, "sodium-native.node");
+      fs.copyFileSync(addon, join(directory, `sodium-${platform}.node`));
+    }
+    return "module.exports = require(`${__dirname}/sodium-${process.platform}-${process.arch}.node`);";
   }
   if (file.endsWith("/etcd3/lib/connection-pool.js"))
     return read(file).replace(

@@ -49,9 +49,9 @@ export function failureText(command, args, code, output) {
 }
 
 /** Runs a program on this terminal; resolves to the exit code a shell would report. */
-export function runAttached(command, args, { env = process.env } = {}) {
+export function runAttached(command, args, { cwd = ROOT, env = process.env } = {}) {
   return new Promise((resolve) => {
-    const child = spawn(command, args, { cwd: ROOT, env, stdio: "inherit" });
+    const child = spawn(command, args, { cwd, env, stdio: "inherit" });
     const unforward = forwardSignals(child);
     child.on("error", (error) => {
       unforward();

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { delimiter, join } from "node:path";
 
-import { fetchFromDebian } from "./debian.mjs";
-import { capture } from "./exec.mjs";
+import { fetchFromDebian } from "../../packages/devkit/src/fetch/debian.ts";
+import { mustRun } from "./exec.mjs";
 import { SetupError } from "./log.mjs";
 import { CACHE } from "./paths.mjs";
 
@@ -14,13 +14,16 @@ const PACKAGES = ["golang-go", "golang-golang-x-mod-dev"];
  */
 export async function findGo() {
   const root = join(CACHE, "go");
-  if ((await whyNot(root)) === null) return goIn(root);
-  const reason = await fetchFromDebian({ packages: PACKAGES, name: "go", check: whyNot });
-  if (reason === null) return goIn(root);
-  throw new SetupError(
-    `Go could not be fetched (${reason}).\n` +
-      "Put go on PATH, and the source of golang.org/x/mod into $GOPATH/src/golang.org/x/mod.",
-  );
+  const go = { name: "Go", packages: PACKAGES, directory: root, verify };
+  try {
+    await verify(root).catch(() => fetchFromDebian(go));
+  } catch (error) {
+    throw new SetupError(
+      `Go could not be fetched (${error.message}).\n` +
+        "Put go on PATH, and the source of golang.org/x/mod into $GOPATH/src/golang.org/x/mod.",
+    );
+  }
+  return goIn(root);
 }
 
 function goIn(root) {
@@ -40,8 +43,7 @@ function goIn(root) {
   return { command: unpacked ?? "go", env };
 }
 
-async function whyNot(root) {
+async function verify(root) {
   const { command, env } = goIn(root);
-  const { code, output } = await capture(command, ["list", "golang.org/x/mod/sumdb/tlog"], { env });
-  return code === 0 ? null : `does not run: ${output.trim()}`;
+  await mustRun(command, ["list", "golang.org/x/mod/sumdb/tlog"], { env });
 }

@@ -68,22 +68,23 @@ function saveLater(script, seed) {
   };
 }
 
-const { run, isCached, finishCache } = load();
-
-// A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
-// and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
-if (isCached) {
-  for (const name of BUILTINS.split(" ")) require(`node:${name}`);
-  // The count is Maglev's own. With the default, what runs now would wait eight times as long for Maglev later.
-  setFlagsFromString("--no-maglev --no-turbofan --invocation-count-for-turbofan=400");
+function start() {
+  const { run, isCached, finishCache } = load();
+  // A cache, Node's own too, is valid only for the flags that it was made under. So they stay until Node's modules are loaded,
+  // and until the cache is saved. Optimizing the code of the start would take a tenth of its CPU.
+  if (isCached) {
+    for (const name of BUILTINS.split(" ")) require(`node:${name}`);
+    // The count is Maglev's own. With the default, what runs now would wait eight times as long for Maglev later.
+    setFlagsFromString("--no-maglev --no-turbofan --invocation-count-for-turbofan=400");
+  }
+  limitHeap(finishCache);
+  run(exports, require, module, __filename, __dirname);
+  setTimeout(() => tuneV8(isCached, finishCache), isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 }
-limitHeap();
-run(exports, require, module, __filename, __dirname);
-setTimeout(tuneV8, isCached ? STARTED_MS.usual : STARTED_MS.first).unref();
 
 // V8 sizes its heap by the machine. On a large one a busy process takes 128 MiB for young objects,
 // and four times its live objects for old ones. The sizes are fixed by now, but their growth is not.
-function limitHeap() {
+function limitHeap(finishCache) {
   // Under a memory limit V8's own choices are tighter.
   if (getHeapStatistics().heap_size_limit < 2 ** 30) return;
   let factor = 2;
@@ -98,7 +99,7 @@ function limitHeap() {
   }).observe({ type: "gc" });
 }
 
-function tuneV8() {
+function tuneV8(isCached, finishCache) {
   finishCache();
   if (isCached) setFlagsFromString("--maglev --turbofan");
   // By default V8's last compiler takes a sixth of a node's CPU for minutes, mostly for code that gains nothing.
@@ -113,4 +114,12 @@ function tuneV8() {
     before = process.cpuUsage();
     setFlagsFromString(`--${isBusy ? "no-" : ""}memory-reducer-favors-memory`);
   }, BUSY.everyMs).unref();
+}
+
+const major = Number.parseInt(process.versions.node, 10);
+if (major >= 24) start();
+else if (major >= 20) require("./relaunch.cjs");
+else {
+  process.stderr.write(`quorate: Node 20 or later is needed, and this is ${process.version}\n`);
+  process.exitCode = 1;
 }

@@ -1,10 +1,9 @@
 import { delimiter, join } from "node:path";
 
 import { mustRun, runAttached } from "./exec.mjs";
-import { elapsed, SetupError, say, step } from "./log.mjs";
+import { elapsed, SetupError, say } from "./log.mjs";
 import { ETCD_CACHE_BIN, PROMETHEUS_CACHE_BIN, ROOT } from "./paths.mjs";
-import { fetchPrometheus, prometheusIsPresent } from "./prometheus.mjs";
-import { setup } from "./setup.mjs";
+import { SERVERS, setup, tryToFetch } from "./setup.mjs";
 import { runChecks, runTests, summaryLine } from "./tests.mjs";
 
 const HELP = `Usage: node scripts/bootstrap.mjs <command> [args…]
@@ -14,6 +13,7 @@ Commands:
   setup     fetch what is needed into this checkout (packages, servers) and stop
   demo      run the whole system on this machine and show it working
   build     bundle node, submitter and command line into dist/, for an installation
+  prepare   the same; npm runs it for npm pack and for an installation from git
   pack:client
             pack the TypeScript client into one file, for npm install FILE
   check     check format, types and lint only
@@ -51,27 +51,29 @@ const PROGRAMS = ["cli", "node", "submitter"];
 const BUNDLING_TOLD_MS = 1_500;
 const COMMANDS = {
   setup: runSetup,
-  demo: (args) => runCommandLine(["demo", ...args], { serversOptional: false }),
-  quorate: (args) => runCommandLine(args, { serversOptional: true }),
-  build: () => runSource("scripts/bundle.mjs", [], { serversOptional: true }),
-  "pack:client": (args) => runSource("scripts/pack-client.mjs", args, { serversOptional: true }),
-  fuzz: (args) => runSource("test/fuzz/main.ts", args, { serversOptional: true }),
+  demo: (args) => runCommandLine(["demo", ...args]),
+  quorate: (args) => runCommandLine(args),
+  build: () => runSource("scripts/bundle.mjs", []),
+  prepare: runPrepare,
+  "pack:client": (args) => runSource("scripts/pack-client.mjs", args),
+  fuzz: (args) => runSource("test/fuzz/main.ts", args),
   scenarios: playScenarios,
   attacks: (args) => playScenarios(["--group", "attacks", ...args]),
   chaos: (args) => playScenarios(["--group", "chaos", ...args]),
   "chaos:submitter": (args) => playScenarios(["--group", "submitter", ...args]),
   load: (args) => playScenarios(["--group", "load", ...args]),
   profiles: (args) => playScenarios(["--group", "profiles", ...args]),
-  bench: (args) => runSource("test/scenarios/bench.ts", args, {}),
+  bench: (args) => runSource("test/scenarios/bench.ts", args, SERVERS),
   "bench:chain": (args) => playScenarios(["--group", "bench", "gas", "chain", ...args]),
-  sim: (args) => runSource("test/simulation/main.ts", args, { serversOptional: true }),
-  "sim:consensus": (args) => runSource("test/consensus/main.ts", args, { serversOptional: true }),
-  "check:tla": (args) => runSource("test/tla/main.ts", args, { serversOptional: true }),
+  sim: (args) => runSource("test/simulation/main.ts", args),
+  "sim:consensus": (args) => runSource("test/consensus/main.ts", args),
+  "check:tla": (args) => runSource("test/tla/main.ts", args),
   "check:trace": (args) =>
-    runSource("test/trace/main.ts", args, { serversOptional: !args.includes("--demo") }),
-  "test:compose": (args) => runSource("test/compose/main.ts", args, { serversOptional: true }),
-  "test:browser": (args) => runSource("test/browser/main.ts", args, {}),
-  "check:observability": runObservabilityCheck,
+    runSource("test/trace/main.ts", args, args.includes("--demo") ? SERVERS : []),
+  "test:compose": (args) => runSource("test/compose/main.ts", args),
+  "test:browser": (args) => runSource("test/browser/main.ts", args, SERVERS),
+  "check:observability": (args) =>
+    runSource("packages/observability/src/check.ts", args, [...SERVERS, "prometheus"]),
   check: runStaticChecks,
   test: (args) => runTestCommand(args, { all: false }),
   "test:all": (args) => runTestCommand(args, { all: true }),
@@ -99,22 +101,38 @@ export async function main([command, ...args]) {
 
 async function runSetup() {
   const startedMs = performance.now();
-  await bundle(await setup({ serversOptional: false }), PROGRAMS);
-  say(`[5/5] ready, ${elapsed(startedMs)}. Next: npm run demo`);
+  await bundle(await setup(SERVERS), PROGRAMS);
+  say(`ready, ${elapsed(startedMs)}. Next: npm run demo`);
   return 0;
 }
 
-async function runSource(file, args, { serversOptional = false }) {
-  const node = await setup({ serversOptional });
-  return runAttached(node, ["--conditions=@quorate/source", join(ROOT, file), ...args], {
-    env: childEnv(),
-  });
+async function runPrepare() {
+  // pnpm runs this script too, at the end of the very installation that `setup` starts.
+  if (process.env.npm_config_user_agent?.startsWith("pnpm/")) return 0;
+  const node = await setup();
+  say("bundling the programs into dist/…");
+  await mustRun(node, [join(ROOT, "scripts", "bundle.mjs")]);
+  return 0;
 }
 
-async function runCommandLine(args, { serversOptional }) {
-  const node = await setup({ serversOptional });
+async function runSource(file, args, needs = []) {
+  const node = await setup(needs);
+  return runForUser(node, ["--conditions=@quorate/source", join(ROOT, file), ...args]);
+}
+
+/** `demo` and `dev up` fetch their servers themselves. */
+async function runCommandLine(args) {
+  const node = await setup();
   const [program] = await bundle(node, args[0] === "demo" ? PROGRAMS : ["cli"]);
-  return runAttached(node, [program, ...args], { env: childEnv() });
+  return runForUser(node, [program, ...args]);
+}
+
+/** Runs a program in the directory where the user typed the command, so that relative paths count from there. */
+function runForUser(node, args) {
+  // npm has changed to the checkout's root. Under another script, INIT_CWD is that script's.
+  const isNpmScript = process.env.npm_lifecycle_event === process.argv[2] && process.cwd() === ROOT;
+  const cwd = (isNpmScript && process.env.INIT_CWD) || process.cwd();
+  return runAttached(node, args, { cwd, env: childEnv() });
 }
 
 /** Resolves to the files that run these programs. It is quick when their sources have not changed. */
@@ -128,31 +146,25 @@ async function bundle(node, names) {
 }
 
 async function playScenarios(args) {
-  await tryPrometheus();
-  return runSource("test/scenarios/main.ts", args, {});
+  await tryPrometheus(await setup());
+  return runSource("test/scenarios/main.ts", args, SERVERS);
 }
 
 /** Without it what looks at alerts is not run, and says so. */
-async function tryPrometheus() {
-  if (!prometheusIsPresent())
-    await step("fetching Prometheus", fetchPrometheus).catch((error) => say(error.message));
-}
-
-async function runObservabilityCheck(args) {
-  if (!prometheusIsPresent()) await step("fetching Prometheus", fetchPrometheus);
-  return runSource("packages/observability/src/check.ts", args, {});
+async function tryPrometheus(node) {
+  await tryToFetch(node, ["prometheus"]);
 }
 
 async function runStaticChecks() {
-  await setup({ serversOptional: true });
+  await setup();
   return runChecks({ env: childEnv() });
 }
 
 async function runTestCommand(args, { all }) {
   let node;
   try {
-    node = await setup({ serversOptional: false });
-    await tryPrometheus();
+    node = await setup(SERVERS);
+    await tryPrometheus(node);
   } catch (error) {
     // Whoever reads only the last line must not take silence for success.
     say(error instanceof SetupError ? error.message : error.stack);

@@ -8,20 +8,23 @@ import { CACHE, ROOT } from "./paths.mjs";
 import { installEnv } from "./pnpm.mjs";
 
 const STAMP = join(CACHE, "installed.sha256");
+const MODULES = join(ROOT, "node_modules");
 const RUNTIME_MAJOR = 24;
 
 /** Whether node_modules is what the lock file and the manifests ask for. */
 export function packagesAreCurrent() {
-  return (
-    existsSync(join(ROOT, "node_modules", ".modules.yaml")) &&
-    existsSync(STAMP) &&
-    readFileSync(STAMP, "utf8") === installHash()
-  );
+  return isLinkedByPnpm() && existsSync(STAMP) && readFileSync(STAMP, "utf8") === installHash();
+}
+
+/** `npm install` removes the packages that pnpm has linked, but leaves pnpm's record of them. */
+function isLinkedByPnpm() {
+  return [".modules.yaml", "rolldown"].every((name) => existsSync(join(MODULES, name)));
 }
 
 /** Installs exactly what the lock file names. */
 export async function installPackages(pnpm) {
   rmSync(STAMP, { force: true });
+  if (!isLinkedByPnpm()) rmSync(MODULES, { recursive: true, force: true });
   // --prod=false: an inherited production setting must not leave out the tools.
   const args = [...pnpm.prefix, "install", "--frozen-lockfile", "--prod=false"];
   await mustRun(pnpm.command, args, { env: installEnv });
@@ -31,7 +34,7 @@ export async function installPackages(pnpm) {
 
 /** Path of the Node that runs the project: the installed one, or this one if it is new enough. */
 export async function findRuntime() {
-  const installed = join(ROOT, "node_modules", "node", "bin", "node");
+  const installed = join(MODULES, "node", "bin", "node");
   const { code, output } = await capture(installed, ["--version"]);
   if (code === 0 && majorOf(output) >= RUNTIME_MAJOR) return installed;
   if (majorOf(process.version) >= RUNTIME_MAJOR) return process.execPath;

@@ -5,9 +5,13 @@ import { pinnedPnpm } from "./paths.mjs";
 // Corepack fetches pnpm itself, and hangs where only a mirror is reachable.
 const PROBE_TIMEOUT_MS = 60_000;
 
+/** Settings of an outer `npm pack` or `npm install`. They are meant for Quorate, not for its build tools. */
+const OUTER_FLAGS =
+  /^npm_config_(dry_run|force|global|location|omit|user_agent|package_lock(_only)?)$/;
+
 /** The environment packages are installed in: no questions, development tools included. */
 export const installEnv = {
-  ...process.env,
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !OUTER_FLAGS.test(name))),
   CI: "true",
   COREPACK_ENABLE_DOWNLOAD_PROMPT: "0",
   // Set on some servers; it would leave out everything needed here.

@@ -1,50 +1,40 @@
-import { etcdIsPresent, fetchEtcd } from "./etcd.mjs";
+import { join } from "node:path";
+
+import { runAttached } from "./exec.mjs";
 import { SetupError, say, step } from "./log.mjs";
 import { findRuntime, installPackages, packagesAreCurrent } from "./packages.mjs";
+import { ROOT } from "./paths.mjs";
 import { findPnpm } from "./pnpm.mjs";
-import { fetchPostgres, postgresIsPresent } from "./postgres.mjs";
 
 const PLATFORMS = ["linux", "darwin"];
-const SERVERS = [
-  { name: "etcd", isPresent: etcdIsPresent, fetch: fetchEtcd },
-  { name: "PostgreSQL", isPresent: postgresIsPresent, fetch: fetchPostgres },
-];
+export const SERVERS = ["etcd", "postgres", "anvil"];
 
 /**
- * Makes the checkout runnable; silent and quick when it already is.
- *
- * Resolves to the path of the Node to run the project with. With
- * `serversOptional`, a missing server is said but does not stop what needs none.
+ * Makes the checkout runnable, with the programs in `needs`. It is silent and quick when they are there.
+ * Resolves to the path of the Node to run the project with.
  */
-export async function setup({ serversOptional }) {
-  const current = packagesAreCurrent();
+export async function setup(needs = []) {
   if (!PLATFORMS.includes(process.platform)) {
     throw new SetupError(
       `Quorate runs on Linux and macOS (${process.platform} here). On Windows use WSL 2.`,
     );
   }
-  if (!current) {
-    say(
-      `[1/5] checking this machine… ${process.platform} ${process.arch}, Node ${process.version}`,
-    );
+  if (!packagesAreCurrent()) {
+    say(`setting up on ${process.platform} ${process.arch}, Node ${process.version}`);
     let pnpm;
-    await step("[2/5] finding pnpm", async () => {
+    await step("finding pnpm", async () => {
       pnpm = await findPnpm();
       return pnpm.name;
     });
-    await step("[3/5] installing packages (about a minute at first)", () => installPackages(pnpm));
+    await step("installing packages (about a minute at first)", () => installPackages(pnpm));
   }
-  for (const { name, isPresent, fetch } of SERVERS) {
-    if (await isPresent()) {
-      if (!current) say(`[4/5] ${name}… present`);
-      continue;
-    }
-    try {
-      await step(`[4/5] fetching ${name}`, fetch);
-    } catch (error) {
-      if (!serversOptional || !(error instanceof SetupError)) throw error;
-      say(error.message);
-    }
-  }
-  return findRuntime();
+  const node = await findRuntime();
+  if (needs.length > 0 && !(await tryToFetch(node, needs)))
+    throw new SetupError(`This command needs ${needs.join(", ")}.`);
+  return node;
+}
+
+/** Fetches those of the programs that are missing. If that fails, it prints why and resolves to false. */
+export async function tryToFetch(node, programs) {
+  return (await runAttached(node, [join(ROOT, "scripts", "fetch.mjs"), ...programs])) === 0;
 }

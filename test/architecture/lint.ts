@@ -2,6 +2,7 @@ import { spawnSync } from "node:child_process";
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { parse } from "yaml";
 import { ENGINE_FOLDERS, LAYERS, NODE_BUILTINS } from "./layers.ts";
 
 export const REPOSITORY = join(import.meta.dirname, "../..");
@@ -15,6 +16,10 @@ export const find = (...patterns: readonly string[]): readonly string[] =>
 export const declared = (folder: string, section = "dependencies"): readonly string[] =>
   Object.keys(JSON.parse(read(`${folder}/package.json`))[section] ?? {});
 
+const ROOT_TOOLS = Object.keys(
+  parse(read("pnpm-workspace.yaml")).packageExtensions.quorate.dependencies,
+);
+
 /** It runs before a release, with the tools of development. */
 const BUILD = "build-page.ts";
 
@@ -25,7 +30,7 @@ const BUILD = "build-page.ts";
 function restricted(name: string, files: string, folders: readonly string[] = ["**"]) {
   const isSupport = files.includes("testing") || files === BUILD;
   const own = `packages/${name}`;
-  const forTests = [...declared(own, "devDependencies"), ...declared(".", "devDependencies")];
+  const forTests = [...declared(own, "devDependencies"), ...ROOT_TOOLS];
   const packages = [...(LAYERS[name] ?? []), ...(isSupport ? ["testkit", "devkit"] : [])];
   const allowed = [...declared(own), ...(isSupport ? forTests : [])]
     .filter((one) => !one.startsWith("@quorate/") || packages.includes(one.split("/")[1]!))

@@ -1,4 +1,14 @@
 import { INSTALLATION } from "@quorate/localcluster/apps";
+import { shellWord } from "./render/shell-word.ts";
 
-/** How to call this command again from where it runs: a checkout has it behind npm, an installation on PATH. */
-export const COMMAND: string = INSTALLATION === null ? "npm run -s quorate --" : "quorate";
+/** How the user can call this command again, from the same directory. */
+export const COMMAND: string = commandName(process.env);
+
+function commandName(env: NodeJS.ProcessEnv): string {
+  if (INSTALLATION !== null) return env["npm_command"] === "exec" ? "npx quorate" : "quorate";
+  const isOwnScript = ["quorate", "demo"].includes(env["npm_lifecycle_event"] ?? "");
+  const checkout = env["npm_config_local_prefix"];
+  if (!isOwnScript || checkout === undefined || checkout === process.cwd())
+    return "npm run -s quorate --";
+  return `npm run -s --prefix ${shellWord(checkout)} quorate --`;
+}

@@ -2,6 +2,8 @@ import { constants } from "node:os";
 import { EXIT } from "./failure.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+/** npm and the launcher pass signals on. So one signal to the process group can arrive several times. */
+const ECHO_MS = 500;
 
 /** Runs a task during which these signals call `handle` and do not end the process. */
 export async function handlingSignals<T>(
@@ -22,10 +24,14 @@ export function interruptible<T>(
   task: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const stop = new AbortController();
-  return handlingSignals(
-    (name) => (stop.signal.aborted ? process.exit(EXIT.failed) : stop.abort(onSignal(name))),
-    () => task(stop.signal),
-  );
+  let firstMs = 0;
+  const handle = (name: NodeJS.Signals): void => {
+    if (!stop.signal.aborted) {
+      firstMs = performance.now();
+      stop.abort(onSignal(name));
+    } else if (performance.now() - firstMs > ECHO_MS) process.exit(EXIT.failed);
+  };
+  return handlingSignals(handle, () => task(stop.signal));
 }
 
 /** The exit code that a shell reports for a process that this signal ended. */

@@ -3,6 +3,7 @@ export type DevkitErrorCode =
   | "ETCD_NOT_FOUND"
   | "POSTGRES_NOT_FOUND"
   | "ANVIL_NOT_FOUND"
+  | "FETCH_FAILED"
   | "NO_UNPRIVILEGED_USER"
   | "DATA_DIR_MISMATCH"
   | "PORT_TAKEN"

@@ -14,9 +14,12 @@ export function appInvocation([name = "", ...args]: readonly string[]) {
   return app === undefined ? null : () => runAttached([...appCommand(app), ...args]);
 }
 
-/** Runs a program of this Node's as a child on this terminal. @returns the exit code that a shell would report */
-export async function runAttached(args: readonly string[]): Promise<number> {
-  const child = spawn(process.execPath, args, { stdio: "inherit" });
+/** Runs a Node program as a child on this terminal. @returns the exit code that a shell would report */
+export async function runAttached(
+  args: readonly string[],
+  node: string = process.execPath,
+): Promise<number> {
+  const child = spawn(node, args, { stdio: "inherit" });
   const forward = (name: NodeJS.Signals): void => {
     // Ctrl-C at a terminal reaches the child by itself; twice would look impatient.
     if (name !== "SIGINT" || !process.stdin.isTTY) child.kill(name);

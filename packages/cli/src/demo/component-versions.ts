@@ -1,39 +1,41 @@
 import { readFileSync } from "node:fs";
-import { findPackageJSON } from "node:module";
-import { join } from "node:path";
-import { serverVersions } from "@quorate/devkit";
 import { VERSION } from "@quorate/settings/version";
 
-/** Each library's package of ours, and its name in npm. */
+/** They pin exact versions. The bundler takes these files in, so an installation has them too. */
+const MANIFESTS: readonly string[] = [
+  readFileSync(new URL("../../../network-libp2p/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../store-etcd/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../store-postgres/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../chain-evm/package.json", import.meta.url), "utf8"),
+  readFileSync(new URL("../../../crypto-sodium/package.json", import.meta.url), "utf8"),
+];
+
+/** Each library's name in npm. */
 const LIBRARIES = {
-  libp2p: ["network-libp2p", "libp2p"],
-  gossipsub: ["network-libp2p", "@chainsafe/libp2p-gossipsub"],
-  noise: ["network-libp2p", "@chainsafe/libp2p-noise"],
-  yamux: ["network-libp2p", "@chainsafe/libp2p-yamux"],
-  "kad-dht": ["network-libp2p", "@libp2p/kad-dht"],
-  etcd3: ["store-etcd", "etcd3"],
-  pg: ["store-postgres", "pg"],
-  viem: ["chain-evm", "viem"],
-  "sodium-native": ["crypto-sodium", "sodium-native"],
+  libp2p: "libp2p",
+  gossipsub: "@chainsafe/libp2p-gossipsub",
+  noise: "@chainsafe/libp2p-noise",
+  yamux: "@chainsafe/libp2p-yamux",
+  "kad-dht": "@libp2p/kad-dht",
+  etcd3: "etcd3",
+  pg: "pg",
+  viem: "viem",
+  "sodium-native": "sodium-native",
 } as const;
 
-/** The versions of what really runs: servers as their binaries say, libraries as they are installed. */
-export async function componentVersions(): Promise<Readonly<Record<string, string>>> {
-  const libraries = Object.entries(LIBRARIES).map(([name, [owner, library]]) => [
-    name,
-    versionOf(owner, library),
-  ]);
-  const own = { quorate: VERSION, node: process.versions.node };
-  return { ...own, ...(await serverVersions()), ...Object.fromEntries(libraries) };
-}
+type Versions = Readonly<Record<string, string>>;
 
-/** As installed for the package that uses it. */
-function versionOf(owner: string, library: string): string {
-  try {
-    const manifest =
-      findPackageJSON(library, join(import.meta.dirname, "../../..", owner, "package.json")) ?? "";
-    return JSON.parse(readFileSync(manifest, "utf8")).version;
-  } catch {
-    return "unknown";
-  }
+/** The versions of all that the demo runs. @param servers as their binaries report them */
+export function componentVersions(servers: Versions): Versions {
+  const pinned: Versions = Object.assign(
+    {},
+    ...MANIFESTS.map((text) => JSON.parse(text).dependencies),
+  );
+  // An alias is written npm:NAME@VERSION.
+  const libraries = Object.entries(LIBRARIES).map(([name, library]) => [
+    name,
+    pinned[library]?.split("@").at(-1) ?? "unknown",
+  ]);
+  const own = { quorate: VERSION, node: process.versions.node, etcd: "unused", postgres: "unused" };
+  return { ...own, ...servers, ...Object.fromEntries(libraries) };
 }

@@ -4,8 +4,9 @@ import { dirname, join } from "node:path";
 import { parseClusterId, unwrap } from "@quorate/core";
 import type { LocalServers, StartClusterParameters } from "@quorate/localcluster";
 import { COMMAND } from "../command-name.ts";
-import { withPlayground } from "../dev/playground.ts";
+import { ensureServersOf, withPlayground } from "../dev/playground.ts";
 import { CliError, exitCodeIf, usageError } from "../failure.ts";
+import { shellWord } from "../render/shell-word.ts";
 import { table } from "../render/table.ts";
 import { exitCodeAfter, interruptible } from "../signals.ts";
 import { outputOf, type Style, type Terminal } from "../terminal.ts";
@@ -55,7 +56,8 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
     const startedMs = performance.now();
     try {
       const hasEtcd = options.order !== "trustees";
-      const components = await componentVersions();
+      const found = await ensureServersOf(options.order ?? "etcd", out, signal);
+      const components = componentVersions(found);
       const versions = Object.entries(components)
         .filter(([name]) => hasEtcd || !/^(etcd|p[og])/.test(name))
         .map((pair) => pair.join(" "));
@@ -97,7 +99,7 @@ export async function runDemo(options: DemoOptions, terminal: Terminal): Promise
         const verdict = `${good} of ${results.length} scenarios ended as they must, in ${seconds} s`;
         say(ok ? style.good(verdict) : style.bad(verdict));
         const ledger = join(directory, scenarios[0]?.name ?? "", "trustee-1", "ledger");
-        const audit = `${COMMAND} audit ${ledger} --charter ${join(ledger, "../../charter.json")}`;
+        const audit = `${COMMAND} audit ${shellWord(ledger)} --charter ${shellWord(join(ledger, "../../charter.json"))}`;
         if (options.keep && hasEtcd)
           say(`\nEach cluster's folder has a ledger, such as:\n  ${audit}`);
         say(

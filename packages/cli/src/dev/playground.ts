@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { stopAll, stopEach } from "@quorate/devkit";
+import { ensureServers, stopAll, stopEach } from "@quorate/devkit";
 import {
   type LocalCluster,
   type LocalServers,
@@ -15,21 +15,42 @@ const STOP_BUDGET_MS = 28_000;
 
 type Wanted = Omit<StartClusterParameters, "servers" | "signal">;
 
+/** Hands over a cluster that the task has started itself, to be stopped before the servers. */
+export type StopLater = (cluster: Stoppable) => void;
+type Stoppable = Pick<LocalCluster, "stop">;
+
+/** Fetches the servers of this order that the machine lacks. Resolves to their versions. */
+export async function ensureServersOf(
+  order: LocalServers["order"],
+  terminal: Terminal,
+  signal: AbortSignal,
+): Promise<Record<string, string>> {
+  const stores = order === "etcd" ? (["etcd", "postgres"] as const) : [];
+  const versions = await ensureServers([...stores, "anvil"], { signal, onProgress: terminal.note });
+  signal.throwIfAborted();
+  return versions;
+}
+
 /** Starts the servers for a task that starts clusters on them. Afterwards stops clusters, then servers, whatever state they are in. */
 export async function withPlayground<T>(
   place: Parameters<typeof startLocalServers>[0],
   terminal: Terminal,
-  task: (servers: LocalServers, start: (wanted: Wanted) => Promise<LocalCluster>) => Promise<T>,
+  task: (
+    servers: LocalServers,
+    start: (wanted: Wanted) => Promise<LocalCluster>,
+    stopLater: StopLater,
+  ) => Promise<T>,
 ): Promise<T> {
   const { signal, directory } = place;
   const servers = await startLocalServers({ ...place, directory: join(directory, "servers") });
-  const starting: Promise<LocalCluster | null>[] = [];
+  const starting: Promise<Stoppable | null>[] = [];
+  const start = (parameters: Wanted): Promise<LocalCluster> => {
+    const cluster = startCluster({ ...parameters, servers, signal });
+    starting.push(cluster.catch(() => null));
+    return cluster;
+  };
   try {
-    return await task(servers, (parameters) => {
-      const cluster = startCluster({ ...parameters, servers, signal });
-      starting.push(cluster.catch(() => null));
-      return cluster;
-    });
+    return await task(servers, start, (cluster) => starting.push(Promise.resolve(cluster)));
   } finally {
     const clusters = (await Promise.all(starting)).filter((cluster) => cluster !== null);
     // `stopAll` ends what a failed start may have left.
