@@ -7,6 +7,7 @@ export {
   type LocalApp,
   type LocalCluster,
   type LocalNode,
+  managedApp,
   type Settings,
   type StartClusterParameters,
   startCluster,

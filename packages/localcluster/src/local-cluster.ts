@@ -287,8 +287,11 @@ function withSettings(file: PlannedFile, layers: AppPlace["settings"] = []): Pla
   return configFileOf(file.path, config);
 }
 
-function managedApp(
-  { directory, onDeath, programOf = appCommand, placeOf }: StartClusterParameters,
+type AppHome = Pick<StartClusterParameters, "directory" | "onDeath" | "programOf" | "placeOf">;
+
+/** An app whose files are in the cluster's directory. It does not run until its `start`. */
+export function managedApp(
+  { directory, onDeath, programOf = appCommand, placeOf }: AppHome,
   app: AppName,
   name: string,
   api: NodeAddresses["api"],

@@ -20,6 +20,9 @@ export interface StartLocalServersParameters {
   readonly etcdMembers: 0 | 1 | 3;
   /** Where the chain is kept while Anvil is stopped. */
   readonly chainFile?: string;
+  /** To resume servers that ran in this directory: their ports. etcd remembers its own. */
+  readonly anvilPort?: number | undefined;
+  readonly postgresPort?: number | undefined;
   /** Told as each one is up. */
   readonly onStarted?: (message: string) => void;
   /** Cancels the start-up only. */
@@ -51,7 +54,13 @@ export async function startLocalServers(
     return server;
   };
   const at = (name: string): string => join(directory, name);
-  const chain = { blockTimeSeconds: 1, logFile: at("anvil.log"), stateFile: chainFile };
+  const chain = {
+    blockTimeSeconds: 1,
+    logFile: at("anvil.log"),
+    stateFile: chainFile,
+    port: parameters.anvilPort,
+  };
+  const database = { dataDir: at("postgres"), resumeOnPort: parameters.postgresPort };
   if (etcdMembers === 0) {
     await mkdir(directory, { recursive: true });
     const anvil = await told("Anvil", startAnvil({ ...chain, signal: parameters.signal }));
@@ -70,7 +79,7 @@ export async function startLocalServers(
   const [etcd, postgres, anvil] = await startTogether<[EtcdCluster, PostgresServer, AnvilServer]>(
     [
       (signal) => told("etcd", startEtcd({ dataDir: at("etcd"), members: etcdMembers, signal })),
-      (signal) => told("PostgreSQL", startPostgres({ dataDir: at("postgres"), signal })),
+      (signal) => told("PostgreSQL", startPostgres({ ...database, signal })),
       (signal) => told("Anvil", startAnvil({ ...chain, signal })),
     ],
     parameters,

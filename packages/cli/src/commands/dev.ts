@@ -1,28 +1,22 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { hostOf, signingDigest, thresholdProblems } from "@quorate/core";
+import { hostOf, signingDigest } from "@quorate/core";
 import { askRpc, isEtcdHealthy } from "@quorate/devkit";
-import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, group, toggle } from "../command.ts";
 import { COMMAND } from "../command-name.ts";
 import { type Action, order } from "../dev/control.ts";
-import { startDetached } from "../dev/detach.ts";
 import { endsWithin, isAlive, signalProcess } from "../dev/process-ref.ts";
 import { type DevComponent, isNamed, readState, runningState } from "../dev/state.ts";
-import { type DevSummary, renderSummary } from "../dev/summary.ts";
-import { supervise } from "../dev/supervise.ts";
+import { dirFlag } from "../dev/summary.ts";
 import { canDial } from "../doctor/network.ts";
-import { CliError, exitCodeIf, usageError, usageErrors } from "../failure.ts";
-import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
+import { CliError, exitCodeIf, usageError } from "../failure.ts";
+import { DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
 import { table } from "../render/table.ts";
 import type { Output } from "../terminal.ts";
 import { runAttached } from "./app.ts";
+import { ETCD, up } from "./dev-up.ts";
 import { askHealth } from "./healthcheck.ts";
 
-const ETCD = flagOr(1, "--etcd <members>", "etcd members, 1 or 3", (text): 1 | 3 => {
-  if (text === "1" || text === "3") return text === "1" ? 1 : 3;
-  throw new InvalidArgumentError("It must be 1 or 3.");
-});
 const DIR = flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "the directory given to `dev up`");
 /** A little more than the supervisor gives itself. */
 const STOP_TIMEOUT_MS = 35_000;
@@ -30,50 +24,9 @@ const KILL_TIMEOUT_MS = 5_000;
 const PROBE_TIMEOUT_MS = 3_000;
 const KIT = "test/scenarios/main.ts";
 
-const up = command({
-  about: "start etcd, PostgreSQL, Anvil, the trustees' nodes and the submitter; Ctrl-C stops all",
-  inputs: {
-    trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
-    threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
-    etcd: ETCD,
-    order: ORDER,
-    detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
-    dir: flagOr(
-      DEV_DIRECTORY_DEFAULT,
-      "--dir <dir>",
-      "where data, keys and logs go; begins anew each time",
-    ),
-  },
-  json: "print one JSON document once all is ready",
-  examples: [
-    "quorate dev up",
-    "quorate dev up --order trustees",
-    "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
-  ],
-  run: async ({ detach, dir, ...size }, out) => {
-    const problems = thresholdProblems(size.trustees, size.threshold);
-    if (problems.length > 0) throw usageErrors(problems);
-    const options = { ...size, dir: resolve(dir) };
-    const running = await runningState(options.dir);
-    if (running !== null)
-      throw new CliError(
-        `a cluster runs in ${options.dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down --dir ${dir}`,
-      );
-    const tell = (summary: DevSummary) =>
-      out.answer(summary, renderSummary(summary, out.dataStyle));
-    if (detach) return tell(await startDetached(options, out));
-    await supervise(options, out, (summary) => {
-      tell(summary);
-      // Behind --detach there is a parent that waits for it.
-      if (process.connected) process.send?.(summary);
-      else out.note(out.style.dim("\nrunning; use a second terminal. Ctrl-C stops everything"));
-    });
-  },
-});
-
 /** Only processes that are still the ones of the state file are signalled: a number may belong to another by now. */
 const down = command({
-  about: "stop what `dev up` started",
+  about: "stop what `dev up` started; `dev up --keep` resumes it",
   inputs: { dir: DIR },
   examples: ["quorate dev down"],
   run: async ({ dir }, out) => {
@@ -101,6 +54,10 @@ const down = command({
       { directory, stopped, killed },
       stopped ? `stopped the cluster in ${directory}` : otherwise,
     );
+    if (stopped)
+      out.note(
+        `resume it with: ${COMMAND} dev up --keep${dirFlag(dir)}\nwithout --keep, dev up deletes it`,
+      );
   },
 });
 
@@ -253,7 +210,7 @@ async function showParts(dir: string, out: Output) {
 }
 
 async function healthOfPart({ name, kind, url, process: ref, logFile }: DevComponent, dir: string) {
-  const start = `${COMMAND} dev restart ${name}${dir === DEV_DIRECTORY_DEFAULT ? "" : ` --dir ${dir}`}`;
+  const start = `${COMMAND} dev restart ${name}${dirFlag(dir)}`;
   if (!(await isAlive(ref)))
     return { ok: false, detail: `does not run (log: ${logFile}); start it with: ${start}` };
   if (kind === "node" || kind === "submitter") return await askHealth(url, "/ready");

@@ -13,12 +13,14 @@ export async function startDetached(options: SuperviseOptions, terminal: Termina
   await mkdir(options.dir, { recursive: true });
   const logFile = join(options.dir, "supervisor.log");
   await using log = await open(logFile, "w", 0o600);
-  const flags = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
+  const flags = Object.entries(options.shape).map(([name, value]) => `--${name}=${value}`);
+  flags.push(`--dir=${options.dir}`);
+  if (options.last !== null) flags.push("--keep");
   const child = spawn(process.execPath, [...appCommand("@quorate/cli"), "dev", "up", ...flags], {
     detached: true,
     stdio: ["ignore", log.fd, log.fd, "ipc"],
   });
-  terminal.note(`starting ${options.trustees} trustees and their servers (log: ${logFile})…`);
+  terminal.note(`starting ${options.shape.trustees} trustees and their servers (log: ${logFile})…`);
   const ended = once(child, "exit").then(() => []);
   const [summary]: DevSummary[] = await Promise.race([once(child, "message"), ended]);
   if (summary === undefined)

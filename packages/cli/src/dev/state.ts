@@ -20,7 +20,7 @@ export interface DevState {
   readonly phase: "starting" | "ready" | "stopping";
   readonly supervisor: ProcessRef;
   readonly components: readonly DevComponent[];
-  /** These two come when it is ready. */
+  /** These two come when it is ready. The summary stays afterwards: `dev up --keep` resumes from it. */
   readonly summary?: DevSummary;
   readonly controlUrl?: string;
 }

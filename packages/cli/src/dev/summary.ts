@@ -4,6 +4,7 @@ import type { LocalCluster, LocalServers } from "@quorate/localcluster";
 import { schemaOf } from "@quorate/store-postgres";
 import { COMMAND } from "../command-name.ts";
 import { apiUrlFrom, DEV_DIRECTORY_DEFAULT } from "../options.ts";
+import { shellWord } from "../render/shell-word.ts";
 import { fields } from "../render/table.ts";
 import type { Style } from "../terminal.ts";
 
@@ -16,6 +17,8 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
   return {
     clusterId: cluster.clusterId,
     directory,
+    resumed: false,
+    warnings: [] as string[],
     supervisorPid: process.pid,
     threshold: cluster.set.threshold,
     // With a token that only reads.
@@ -37,6 +40,10 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
   };
 }
 
+/** What must follow a `dev` command so that it finds this directory. Empty for the usual one. */
+export const dirFlag = (dir: string): string =>
+  resolve(dir) === resolve(DEV_DIRECTORY_DEFAULT) ? "" : ` --dir ${shellWord(dir)}`;
+
 /** The running cluster for a person: addresses, and lines to try. */
 export function renderSummary(summary: DevSummary, style: Style): string {
   const { clusterId, nodes, threshold, etcd, postgres, submitter, chain } = summary;
@@ -44,10 +51,14 @@ export function renderSummary(summary: DevSummary, style: Style): string {
   const victim = postgres ? "postgres" : nodes.at(-1)?.nodeId;
   const home = join(summary.directory, "cluster");
   const { nodeId: first = "", url } = nodes[0] ?? {};
-  const isUsual = dirname(summary.directory) === resolve(DEV_DIRECTORY_DEFAULT);
-  const dir = isUsual ? "" : `--dir '${dirname(summary.directory)}'`;
+  const dir = dirFlag(dirname(summary.directory));
+  // A charter may have changed the trustees and the threshold of a resumed cluster.
+  const headline = summary.resumed
+    ? `cluster ${clusterId} is resumed, with its ${nodes.length} nodes and its chain`
+    : `cluster ${clusterId} is ready: ${nodes.length} trustees, threshold ${threshold}`;
   const lines = [
-    style.bold(`cluster ${clusterId} is ready: ${nodes.length} trustees, threshold ${threshold}`),
+    style.bold(headline),
+    ...summary.warnings.map((warning) => style.bad(warning)),
     "",
     fields([
       ["web page", summary.pageUrl],
@@ -65,23 +76,23 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     ]),
     "",
     style.bold("Look inside:"),
-    `  ${COMMAND} trustee list --config ${join(home, first, "node.json")}`,
-    `  ${COMMAND} audit ${url} --charter ${join(home, "charter.json")}`,
+    `  ${COMMAND} trustee list --config ${shellWord(join(home, first, "node.json"))}`,
+    `  ${COMMAND} audit ${url} --charter ${shellWord(join(home, "charter.json"))}`,
     ...(etcd && postgres
       ? [
-          `  ETCDCTL_API=3 ${etcd.etcdctl ?? "etcdctl"} --endpoints=${etcd.endpoints.join(",")} get --prefix /quorate/${clusterId}/`,
-          `  ${postgres.psql ?? "psql"} '${postgres.url}?options=${search}' -c 'SELECT * FROM blockchain_submissions'`,
+          `  ETCDCTL_API=3 ${shellWord(etcd.etcdctl ?? "etcdctl")} --endpoints=${etcd.endpoints.join(",")} get --prefix /quorate/${clusterId}/`,
+          `  ${shellWord(postgres.psql ?? "psql")} '${postgres.url}?options=${search}' -c 'SELECT * FROM blockchain_submissions'`,
         ]
       : []),
     "",
     style.bold("Try next, with the web page open:"),
-    ...(isUsual ? [] : [`  export QUORATE_CLUSTER_DIR='${home}'`]),
+    ...(dir === "" ? [] : [`  export QUORATE_CLUSTER_DIR=${shellWord(home)}`]),
     ...(url === apiUrlFrom("node", undefined, process.env) ? [] : [`  export QUORATE_NODE=${url}`]),
     `  ${COMMAND} vote tx-1 42 --all --wait`,
-    `  ${COMMAND} dev stop ${victim} ${dir}`,
+    `  ${COMMAND} dev stop ${victim}${dir}`,
     `  ${COMMAND} status`,
-    `  ${COMMAND} dev restart ${victim} ${dir}`,
-    `  ${COMMAND} dev down ${dir}`,
+    `  ${COMMAND} dev restart ${victim}${dir}`,
+    `  ${COMMAND} dev down${dir}`,
   ];
   return lines.map((line) => line.trimEnd()).join("\n");
 }

@@ -1,4 +1,3 @@
-import { mkdir, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseClusterId, unwrap } from "@quorate/core";
@@ -6,7 +5,6 @@ import { listenProblem, type ProcessExit, stopEach } from "@quorate/devkit";
 import {
   BASE_PORT_DEFAULT,
   type LocalApp,
-  type LocalCluster,
   type LocalServers,
   portsFrom,
 } from "@quorate/localcluster";
@@ -14,22 +12,21 @@ import { CliError } from "../failure.ts";
 import { interruptible } from "../signals.ts";
 import type { Terminal } from "../terminal.ts";
 import { takeOrders } from "./control.ts";
+import { beginRun, type ClusterShape, chainFileOf, portOf } from "./last-run.ts";
 import { withPlayground } from "./playground.ts";
 import { processRef } from "./process-ref.ts";
-import { type DevComponent, type DevState, isNamed, readState, writeState } from "./state.ts";
+import { type RunningCluster, resumeCluster } from "./resume.ts";
+import { type DevComponent, type DevState, isNamed, writeState } from "./state.ts";
 import { type DevSummary, summaryOf } from "./summary.ts";
 
-/** The flags of `dev up`. */
 export interface SuperviseOptions {
   readonly dir: string;
-  readonly trustees: number;
-  readonly threshold: number;
-  readonly etcd: 1 | 3;
-  readonly order: LocalServers["order"];
+  readonly shape: ClusterShape;
+  /** The cluster to resume. Null begins anew. */
+  readonly last: DevSummary | null;
 }
 
 const CLUSTER_ID = unwrap(parseClusterId("dev"));
-const RUN_PREFIX = "run-";
 const WATCH_INTERVAL_MS = 1_000;
 /** An app that is not ready by then waits for another part. It keeps running. */
 const RESTART_WAIT_MS = 20_000;
@@ -47,27 +44,40 @@ export function supervise(
     return new Error("stopped while it was starting");
   };
   return interruptible(onSignal, async (signal) => {
-    const { dir, trustees, threshold } = options;
-    const etcdMembers = options.order === "etcd" ? options.etcd : 0;
+    const { dir, shape, last } = options;
     const supervisor = await processRef(process.pid);
     if (supervisor === null) throw new CliError("this system does not tell when a process started");
-    const directory = await prepareDirectory(dir);
+    const directory = last?.directory ?? (await beginRun(dir));
     let state: DevState = { phase: "starting", supervisor, components: [] };
     const update = (now: Partial<DevState>) => writeState(dir, (state = { ...state, ...now }));
-    await update({});
-    const chainFile = join(directory, "chain.json");
-    const place = { directory, etcdMembers, chainFile, signal, onStarted: terminal.note } as const;
-    await withPlayground(place, terminal, async (servers, start) => {
-      const cluster = await start({
-        directory: join(directory, "cluster"),
-        clusterId: CLUSTER_ID,
-        trustees,
-        threshold,
-        ledger: { anchorMs: 60_000 },
-        ...(await usualPorts(trustees, terminal)),
-        onProgress: terminal.note,
-        onDeath: (app, exit) => void reportDeath(app, exit, terminal),
-      });
+    await update(last === null ? {} : { summary: last });
+    const place = {
+      directory,
+      etcdMembers: shape.order === "etcd" ? shape.etcd : 0,
+      chainFile: chainFileOf(directory),
+      anvilPort: last === null ? undefined : portOf(last.chain.rpcUrl),
+      postgresPort: last?.postgres && portOf(last.postgres.url),
+      signal,
+      onStarted: terminal.note,
+    } as const;
+    const onDeath = (app: LocalApp, exit: ProcessExit) => void reportDeath(app, exit, terminal);
+    await withPlayground(place, terminal, async (servers, start, stopLater) => {
+      const begin = async (): Promise<RunningCluster> => {
+        const made = await start({
+          directory: join(directory, "cluster"),
+          clusterId: CLUSTER_ID,
+          trustees: shape.trustees,
+          threshold: shape.threshold,
+          ledger: { anchorMs: 60_000 },
+          ...(await usualPorts(shape.trustees, terminal)),
+          onProgress: terminal.note,
+          onDeath,
+        });
+        const summary = await summaryOf(directory, servers, made);
+        return { nodes: made.nodes, submitters: made.submitters, summary };
+      };
+      const cluster =
+        last === null ? await begin() : await resumeCluster(last, { onDeath, stopLater, signal });
       const parts = partsOf(servers, cluster);
       const components = await Promise.all(parts.map(componentOf));
       const running = new Set(parts);
@@ -85,7 +95,7 @@ export function supervise(
         await update({ components });
         await Promise.all(starts);
       });
-      const summary = await summaryOf(directory, servers, cluster);
+      const { summary } = cluster;
       await update({ phase: "ready", summary, components, controlUrl: control.url });
       onReady(summary);
       await watchServers(running, terminal, signal);
@@ -94,24 +104,6 @@ export function supervise(
       if (!signal.aborted) throw error;
     });
   });
-}
-
-/** A run's own folder, so that no old data is taken for new. Earlier runs are removed. */
-async function prepareDirectory(directory: string): Promise<string> {
-  await mkdir(directory, { recursive: true });
-  const entries = await readdir(directory);
-  const known = (name: string): boolean =>
-    name.startsWith(RUN_PREFIX) || name.startsWith("state.json") || name === "supervisor.log";
-  const foreign = entries.find((name) => !known(name));
-  if (foreign !== undefined && (await readState(directory)) === null)
-    throw new CliError(
-      `${directory} holds something else (${foreign}); choose another directory with --dir`,
-    );
-  for (const name of entries.filter((entry) => entry.startsWith(RUN_PREFIX)))
-    await rm(join(directory, name), { recursive: true, force: true });
-  const run = join(directory, `${RUN_PREFIX}${Date.now()}-${process.pid}`);
-  await mkdir(run);
-  return run;
 }
 
 async function reportDeath(app: LocalApp, { code, signal }: ProcessExit, terminal: Terminal) {
@@ -138,7 +130,7 @@ async function watchServers(running: Set<Part>, out: Terminal, signal: AbortSign
     }
 }
 
-function partsOf(servers: LocalServers, { nodes, submitters }: LocalCluster) {
+function partsOf(servers: LocalServers, { nodes, submitters }: RunningCluster) {
   const { etcd, postgres } = servers.order === "etcd" ? servers : {};
   return [
     ...(etcd?.members ?? []).map(

@@ -1,7 +1,8 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasCode } from "../errors.ts";
+import { DevkitError, hasCode } from "../errors.ts";
 import { freePort, onFreePorts } from "../free-port.ts";
 import { locatePostgres, locatePsql, postgresEnvironment, postgresVersion } from "../locate.ts";
 import { type Server, startServer } from "../server.ts";
@@ -15,7 +16,8 @@ const RETRY_PAUSE_MS = 50;
 type StartPostgresParameters = {
   /** Database, log; a database that already lives there is started again. */
   readonly dataDir: string;
-
+  /** Listens there and not on a free port, and refuses to make a new database. */
+  readonly resumeOnPort?: number | undefined;
   /** Cancels the start-up only. */
   readonly signal?: AbortSignal | undefined;
 };
@@ -43,19 +45,21 @@ export type PostgresServer = Server & {
  * @throws DevkitError
  */
 export async function startPostgres(parameters: StartPostgresParameters): Promise<PostgresServer> {
-  const { signal } = parameters;
+  const { signal, resumeOnPort } = parameters;
   const dataDir = resolve(parameters.dataDir);
   const user = await unprivilegedUser();
   const binDir = await usableBinDir(await locatePostgres(), user);
   const files = await databaseDir(dataDir, user);
+  if (resumeOnPort !== undefined && !existsSync(files))
+    throw new DevkitError("DATA_DIR_MISMATCH", `PostgreSQL can't be resumed: ${files} is missing`);
   await createDatabase(files, { binDir, user, signal });
 
   const env = await postgresEnvironment(binDir);
   const pidFile = join(files, "postmaster.pid");
   const isReady = async (_signal: AbortSignal, pid: number): Promise<boolean> =>
     isPostmasterReady(await readFile(pidFile, "utf8").catch(() => ""), pid);
-  return await onFreePorts(async () => {
-    const port = await freePort({ signal });
+  const start = async (): Promise<PostgresServer> => {
+    const port = resumeOnPort ?? (await freePort({ signal }));
     const program = {
       name: "postgres",
       command: join(binDir, "postgres"),
@@ -78,7 +82,8 @@ export async function startPostgres(parameters: StartPostgresParameters): Promis
       databaseDir: files,
       restart: (options?: Cancellable) => afterPredecessor(() => restart(options)),
     });
-  });
+  };
+  return await onFreePorts(start, { isFixed: resumeOnPort !== undefined });
 }
 
 /** Waits out a killed predecessor, whose sessions notice their postmaster's death a moment later and hold its shared memory until then. */

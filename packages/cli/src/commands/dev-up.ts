@@ -1,0 +1,98 @@
+import { resolve } from "node:path";
+import { thresholdProblems } from "@quorate/core";
+import { InvalidArgumentError } from "commander";
+import { command, flagOr, type Input, toggle } from "../command.ts";
+import { COMMAND } from "../command-name.ts";
+import { startDetached } from "../dev/detach.ts";
+import {
+  type ClusterShape,
+  findResumable,
+  runsIn,
+  shapeOf,
+  unsavedSeconds,
+} from "../dev/last-run.ts";
+import { ensureServersOf } from "../dev/playground.ts";
+import { runningState } from "../dev/state.ts";
+import { type DevSummary, dirFlag, renderSummary } from "../dev/summary.ts";
+import { supervise } from "../dev/supervise.ts";
+import { CliError, usageErrors } from "../failure.ts";
+import { anyNumber, DEV_DIRECTORY_DEFAULT, ORDER } from "../options.ts";
+import { exitCodeAfter, interruptible } from "../signals.ts";
+
+export const ETCD = flagOr(1, "--etcd <members>", "etcd members, 1 or 3", (text): 1 | 3 => {
+  if (text === "1" || text === "3") return text === "1" ? 1 : 3;
+  throw new InvalidArgumentError("It must be 1 or 3.");
+});
+
+/** The flags that the user typed, without the defaults of the others. */
+const TYPED: Input<Partial<ClusterShape>> = {
+  declare: (self) => () =>
+    Object.fromEntries(
+      Object.entries(self.opts()).filter(([name]) => self.getOptionValueSource(name) === "cli"),
+    ),
+};
+
+export const up = command({
+  about: "start etcd, PostgreSQL, Anvil, the trustees' nodes and the submitter; Ctrl-C stops all",
+  inputs: {
+    trustees: flagOr(5, "--trustees <n>", "number of trustees", anyNumber),
+    threshold: flagOr(4, "--threshold <t>", "identical votes that decide", anyNumber),
+    etcd: ETCD,
+    order: ORDER,
+    keep: toggle("--keep", "resume the last cluster with its chain; without this it is deleted"),
+    detach: toggle("--detach", "return once all is ready; `quorate dev down` stops it"),
+    dir: flagOr(DEV_DIRECTORY_DEFAULT, "--dir <dir>", "where data, keys and logs go"),
+    typed: TYPED,
+  },
+  json: "print one JSON document once all is ready",
+  examples: [
+    "quorate dev up",
+    "quorate dev up --keep",
+    "quorate dev up --order trustees",
+    "quorate dev up --trustees 7 --threshold 5 --etcd 3 --detach",
+  ],
+  notes: "Servers that this machine lacks are fetched first. That needs no root.",
+  run: async ({ keep, detach, dir: given, typed, ...flags }, out) => {
+    const dir = resolve(given);
+    const running = await runningState(dir);
+    if (running !== null)
+      throw new CliError(
+        `a cluster runs in ${dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down${dirFlag(dir)}`,
+      );
+    const last = keep ? await findResumable(dir) : null;
+    const shape = last === null ? flags : shapeOf(last, typed);
+    const problems = thresholdProblems(shape.trustees, shape.threshold);
+    if (problems.length > 0) throw usageErrors(problems);
+    // Before the last cluster is deleted, and where the user sees the progress.
+    await interruptible(
+      (name) => new CliError(`interrupted by ${name}`, { exitCode: exitCodeAfter(name) }),
+      (signal) => ensureServersOf(shape.order, out, signal),
+    );
+    out.note(last === null ? await anewNotice(dir, keep === true) : await resumeNotice(last));
+
+    const options = { dir, shape, last };
+    const tell = (summary: DevSummary) =>
+      out.answer(summary, renderSummary(summary, out.dataStyle));
+    if (detach) return tell(await startDetached(options, out));
+    await supervise(options, out, (summary) => {
+      tell(summary);
+      // Behind --detach there is a parent that waits for it.
+      if (process.connected) process.send?.(summary);
+      else out.note(out.style.dim("\nrunning; use a second terminal. Ctrl-C stops everything"));
+    });
+  },
+});
+
+async function anewNotice(dir: string, keep: boolean): Promise<string> {
+  if (keep) return `beginning anew: ${dir} has no cluster to resume`;
+  if ((await runsIn(dir)).length === 0)
+    return "beginning anew, with new keys and an empty chain; next time, --keep resumes this cluster";
+  return `beginning anew: the last cluster in ${dir} is deleted with its chain; use --keep to resume a cluster`;
+}
+
+async function resumeNotice(last: DevSummary): Promise<string> {
+  const notice = `resuming the cluster in ${last.directory}`;
+  const seconds = await unsavedSeconds(last);
+  if (seconds === 0) return notice;
+  return `${notice}\nwarning: Anvil was killed, and the blocks of its last ${seconds} s are lost. To the cluster this is a reorg of final blocks: see ${COMMAND} status`;
+}

@@ -1,0 +1,117 @@
+import { existsSync } from "node:fs";
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
+import { basename, join } from "node:path";
+import { listenProblem } from "@quorate/devkit";
+import type { LocalServers } from "@quorate/localcluster";
+import { CliError, usageError } from "../failure.ts";
+import { readState } from "./state.ts";
+import type { DevSummary } from "./summary.ts";
+
+// The directory of `dev up` holds the state file and one run: a folder with a cluster and its servers' data.
+
+const RUN_PREFIX = "run-";
+/** Anvil logs a block each second, and saves the chain as its last act. */
+const SAVE_DELAY_MS_MAX = 1_000;
+const BEGIN_ANEW = "Without --keep, dev up deletes this cluster and begins anew";
+
+/** The flags of `dev up` that a cluster keeps for life. */
+export interface ClusterShape {
+  readonly trustees: number;
+  readonly threshold: number;
+  readonly etcd: 1 | 3;
+  readonly order: LocalServers["order"];
+}
+
+export const chainFileOf = (run: string): string => join(run, "chain.json");
+export const portOf = (url: string): number => Number(new URL(url).port);
+
+export async function runsIn(directory: string): Promise<string[]> {
+  const entries = existsSync(directory) ? await readdir(directory) : [];
+  return entries.filter((name) => name.startsWith(RUN_PREFIX));
+}
+
+/** Removes earlier runs, and makes the folder of a new one. So no old data is taken for new. */
+export async function beginRun(directory: string): Promise<string> {
+  await mkdir(directory, { recursive: true });
+  const isOurs = (name: string): boolean =>
+    name.startsWith(RUN_PREFIX) || name.startsWith("state.json") || name === "supervisor.log";
+  const foreign = (await readdir(directory)).find((name) => !isOurs(name));
+  if (foreign !== undefined && (await readState(directory)) === null)
+    throw new CliError(
+      `${directory} holds something else (${foreign}); choose another directory with --dir`,
+    );
+  for (const name of await runsIn(directory))
+    await rm(join(directory, name), { recursive: true, force: true });
+  const run = join(directory, `${RUN_PREFIX}${Date.now()}-${process.pid}`);
+  await mkdir(run);
+  return run;
+}
+
+/**
+ * The cluster that last ran in the directory. Null if none has ever become ready there.
+ * @throws CliError if there is one, and it can't be resumed now. Nothing is changed then.
+ */
+export async function findResumable(directory: string): Promise<DevSummary | null> {
+  if ((await runsIn(directory)).length === 0) return null;
+  const state = await readState(directory);
+  if (state === null) throw missing(join(directory, "state.json"));
+  if (state.summary === undefined) return null;
+  // The directory may have been moved since.
+  const run = join(directory, basename(state.summary.directory));
+  const last = { ...state.summary, directory: run };
+  if (!existsSync(chainFileOf(run)))
+    throw new CliError(
+      `the cluster can't be resumed: ${chainFileOf(run)} is missing. Anvil saves the chain there once a minute and when it stops. ${BEGIN_ANEW}`,
+    );
+  const folders = last.etcd ? ["cluster", "servers/etcd", "servers/postgres"] : ["cluster"];
+  for (const folder of folders)
+    if (!existsSync(join(run, folder))) throw missing(join(run, folder));
+  await requireFreePorts(last);
+  return last;
+}
+
+const missing = (path: string): CliError =>
+  new CliError(`the cluster can't be resumed: ${path} is missing. ${BEGIN_ANEW}`);
+
+/** The configurations name these ports, and so may the user's own programs. */
+async function requireFreePorts({
+  nodes,
+  submitter,
+  etcd,
+  postgres,
+  chain,
+}: DevSummary): Promise<void> {
+  const apps = [...nodes, submitter].map((app) => app?.url);
+  const taken: number[] = [];
+  for (const url of [...apps, ...(etcd?.endpoints ?? []), postgres?.url, chain.rpcUrl])
+    if (url !== undefined && (await listenProblem(portOf(url))) !== null) taken.push(portOf(url));
+  if (taken.length > 0)
+    throw new CliError(
+      `the cluster resumes on its old ports, and these are in use: ${taken.join(", ")}. Stop what listens there, and try again`,
+    );
+}
+
+/** The shape of a cluster that is to be resumed. @throws CliError if a flag asks for another */
+export function shapeOf(last: DevSummary, asked: Partial<ClusterShape>): ClusterShape {
+  const members = last.etcd?.endpoints.length ?? asked.etcd;
+  const shape: ClusterShape = {
+    trustees: last.nodes.length,
+    threshold: last.threshold,
+    etcd: members === 3 ? 3 : 1,
+    order: last.etcd ? "etcd" : "trustees",
+  };
+  for (const name of ["order", "trustees", "threshold", "etcd"] as const)
+    if (asked[name] !== undefined && asked[name] !== shape[name])
+      throw usageError(
+        `the last cluster was made with --${name} ${shape[name]}, not ${asked[name]}: leave --${name} out to resume it. ${BEGIN_ANEW}`,
+      );
+  return shape;
+}
+
+/** For how long Anvil went on after it last saved the chain. That is 0 unless it was killed. */
+export async function unsavedSeconds({ directory }: DevSummary): Promise<number> {
+  const saved = await stat(chainFileOf(directory));
+  const logged = await stat(join(directory, "servers", "anvil.log")).catch(() => saved);
+  const unsavedMs = logged.mtimeMs - saved.mtimeMs;
+  return unsavedMs > SAVE_DELAY_MS_MAX ? Math.ceil(unsavedMs / 1_000) : 0;
+}
