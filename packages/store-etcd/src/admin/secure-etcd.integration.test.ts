@@ -127,7 +127,7 @@ const SUBMITTERS: readonly string[] = [
 function bothAt(url: string): EtcdTallyStore {
   const [node, submitter] = [openAs(NODE, url), openAs(SUBMITTER, url)];
   const commit: EtcdTallyStore["commit"] = (commits: readonly TxCommit[], ...rest) => {
-    const isClaim = commits.some(({ writes }) => claimOf(writes) !== null);
+    const isClaim = commits.some(({ writes, removes }) => removes || claimOf(writes) !== null);
     return (isClaim ? submitter : node).commit(commits, ...rest);
   };
   const stop = async (): Promise<void> => void (await Promise.all([node.stop(), submitter.stop()]));

@@ -71,7 +71,8 @@ export async function secureEtcd(
     const { user: _, ...certificates } = parameters.security ?? {};
     const security = user === undefined ? certificates : { ...certificates, user };
     const etcd = new EtcdHosts({ hosts, requestTimeoutMs: TIMEOUT_MS, security }, dependencies);
-    const ask: Ask = (call) => etcd.idempotent("maintenance", call, { signal });
+    const ask: Ask = (call) =>
+      etcd.idempotent("maintenance", call, { signal, retriesTimeout: true });
     return task(ask).finally(() => etcd.close());
   };
   const root = { name: ROOT, password: rootPassword };
@@ -89,7 +90,7 @@ export async function secureEtcd(
     await parameters.keepRootPassword?.();
     return await withUser(undefined, async (ask) => {
       const found = await prepare(ask);
-      await ask((client) => client.auth.authEnable());
+      await ask(({ auth }, call) => auth.authEnable(call));
       return found;
     });
   });

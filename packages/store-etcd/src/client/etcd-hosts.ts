@@ -11,7 +11,14 @@ import {
   type StoreError,
 } from "@quorate/ports";
 import { noop } from "cockatiel";
-import { Etcd3, type IOptions, type IRangeRequest, type ITxnRequest } from "etcd3";
+import {
+  Etcd3,
+  GRPCDeadlineExceededError,
+  type IOptions,
+  type IRangeRequest,
+  type ITxnRequest,
+} from "etcd3";
+import { Login } from "./login.ts";
 import { isHostFailure, isOldLogin, refused, storeErrorOf } from "./store-error.ts";
 
 export type EtcdOperation = (typeof ETCD_OPERATIONS)[number];
@@ -61,9 +68,11 @@ export interface HostsOptions {
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   readonly timeoutMs?: number;
+  /** Has `idempotent` ask the next host after a timeout too: for commands, which have no retry loop. */
+  readonly retriesTimeout?: boolean;
 }
 
-type Host = { readonly url: string; client: Etcd3 };
+type Host = { readonly url: string; readonly client: Etcd3; readonly login: Login | null };
 export type Attempt<T> = (client: Etcd3, call: { readonly deadline: number }) => Promise<T>;
 
 // Larger than any reply to honest trustees' data; grpc-js would stop at 4 MiB.
@@ -99,7 +108,6 @@ export class EtcdHosts {
   readonly requestTimeoutMs: number;
   readonly logger: Logger;
   readonly #hosts: readonly Host[];
-  readonly #open: (url: string) => Etcd3;
   readonly #clock: Clock;
   readonly #durations: Histogram<"operation"> | null;
   #current = 0;
@@ -122,15 +130,18 @@ export class EtcdHosts {
     const members = options.hosts.map((host) => memberAddress(host, security));
     // One user for all members: it is the cluster's, whichever address names it.
     const user = security.user ?? members.find((member) => member.user !== null)?.user ?? null;
-    this.#open = (url) =>
-      new Etcd3({
-        hosts: url,
-        grpcOptions: CHANNEL_OPTIONS,
-        faultHandling: { global: noop, host: () => noop },
-        ...tlsOptions(security),
-        ...(user === null ? {} : { auth: { username: user.name, password: user.password } }),
-      });
-    this.#hosts = members.map(({ url }) => ({ url, client: this.#open(url) }));
+    this.#hosts = members.map(({ url }) => {
+      const connect = (): Etcd3 =>
+        new Etcd3({
+          hosts: url,
+          grpcOptions: CHANNEL_OPTIONS,
+          faultHandling: { global: noop, host: () => noop },
+          ...tlsOptions(security),
+        });
+      const client = connect();
+      const timeoutMs = this.requestTimeoutMs;
+      return { url, client, login: user && new Login(client, { user, timeoutMs, connect }) };
+    });
   }
 
   /** One attempt at one host: for whatever may have taken effect when the reply is lost. */
@@ -141,16 +152,13 @@ export class EtcdHosts {
   ): Promise<T> {
     signal?.throwIfAborted();
     const index = this.#current;
-    const { client } = this.#host(index);
     const startedMs = this.#clock.monotonicMs();
     try {
-      // grpc takes a Date or ms since the epoch, by the machine's own clock.
-      const call = attempt(client, { deadline: Date.now() + timeoutMs });
-      return await untilAborted(call, signal);
+      return await untilAborted(this.#call(this.#host(index), attempt, timeoutMs), signal);
     } catch (error) {
       signal?.throwIfAborted();
       const failure = storeErrorOf(error, operation);
-      if (isOldLogin(failure)) this.#loginAgain(index, client);
+      if (isOldLogin(failure)) this.#host(index).login?.invalidateMetadata();
       else if (isHostFailure(failure)) this.#failed(index, failure);
       throw failure;
     } finally {
@@ -170,7 +178,10 @@ export class EtcdHosts {
       } catch (error) {
         options.signal?.throwIfAborted();
         const failure = storeErrorOf(error, operation);
-        if (failure.code !== "UNAVAILABLE" || retries === 0) throw failure;
+        const triesNext = options.retriesTimeout
+          ? isHostFailure(failure)
+          : failure.code === "UNAVAILABLE";
+        if (!triesNext || retries === 0) throw failure;
       }
     }
   }
@@ -201,14 +212,16 @@ export class EtcdHosts {
   ): Promise<readonly { readonly url: string; readonly answer: T }[]> {
     const answers: { readonly url: string; readonly answer: T }[] = [];
     let failure: StoreError | null = null;
-    for (const { url, client } of this.#hosts.filter((host) => among(host.url))) {
+    for (const host of this.#hosts.filter(({ url }) => among(url))) {
+      const { url } = host;
       signal?.throwIfAborted();
       try {
-        const call = attempt(client, { deadline: Date.now() + timeoutMs });
+        const call = this.#call(host, attempt, timeoutMs);
         answers.push({ url, answer: await untilAborted(call, signal) });
       } catch (error) {
         signal?.throwIfAborted();
         failure = storeErrorOf(error, `${operation} at ${url}`);
+        if (isOldLogin(failure)) host.login?.invalidateMetadata();
         this.logger.warn("etcd member is passed over", { url, error: failure.message });
       }
     }
@@ -220,11 +233,13 @@ export class EtcdHosts {
   stream(): { readonly client: Etcd3; readonly moved: AbortSignal; failed(error: unknown): void } {
     const index = this.#current;
     const moved = this.#failover.signal;
-    return {
-      client: this.#host(index).client,
-      moved,
-      failed: (error) => this.#failed(index, storeErrorOf(error, "stream")),
+    const { client, login } = this.#host(index);
+    const failed = (error: unknown): void => {
+      // Whatever the error says: etcd 3.4 answers a watch with a void token by "permission denied".
+      login?.invalidateMetadata();
+      this.#failed(index, storeErrorOf(error, "stream"));
     };
+    return { client, moved, failed };
   }
 
   /** Where the members are; holds no password. */
@@ -233,7 +248,23 @@ export class EtcdHosts {
   }
 
   close(): void {
-    for (const { client } of this.#hosts) client.close();
+    for (const { client, login } of this.#hosts) {
+      login?.close();
+      client.close();
+    }
+  }
+
+  #call<T>({ client, login }: Host, attempt: Attempt<T>, timeoutMs: number): Promise<T> {
+    // grpc takes a Date or ms since the epoch, by the machine's own clock.
+    const call = attempt(client, { deadline: Date.now() + timeoutMs });
+    if (login === null) return call;
+    // That deadline does not end the wait for a login, which calls with different deadlines share.
+    return new Promise<T>((resolve, reject) => {
+      const cancelTimer = this.#clock.schedule(Math.max(0, timeoutMs), () =>
+        reject(new GRPCDeadlineExceededError(`no answer within ${Math.round(timeoutMs)} ms`)),
+      );
+      call.finally(cancelTimer).then(resolve, reject);
+    });
   }
 
   #host(index: number): Host {
@@ -249,20 +280,6 @@ export class EtcdHosts {
     this.#current = (index + 1) % this.#hosts.length;
     const to = this.#host(this.#current).url;
     this.logger.warn("etcd host failed, using the next", { from, to, error: failure.message });
-    this.#moveStreams();
-  }
-
-  /** A client keeps its token, and logs in by a new one only. */
-  #loginAgain(index: number, client: Etcd3): void {
-    const host = this.#host(index);
-    // Of many calls that fail together only the first opens another.
-    if (host.client !== client) return;
-    host.client = this.#open(host.url);
-    this.#moveStreams();
-    client.close();
-  }
-
-  #moveStreams(): void {
     const before = this.#failover;
     this.#failover = new AbortController();
     before.abort();

@@ -3,7 +3,7 @@ import { copyFile, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { openAuthority, startEtcd } from "@quorate/devkit";
-import { memoryLogger, TallyFixture, testClusterId, Watched } from "@quorate/testkit";
+import { memoryLogger, TallyFixture, tcpStandIn, testClusterId, Watched } from "@quorate/testkit";
 import { Etcd3 } from "etcd3";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { castFirstVote, storeAt, useEtcd } from "../testing/use-etcd.ts";
@@ -90,6 +90,25 @@ describe("TLS", () => {
     await refused(tlsUrl, sentence, security, { retryable: false });
   });
 
+  test("a member at an IPv6 address is verified by that address", async () => {
+    const relay = await tcpStandIn(
+      tlsUrl,
+      (client, dial) => client.pipe(dial()).pipe(client),
+      "::1",
+    );
+    onTestFinished(() => relay.close());
+    const { certFile, keyFile } = await authority.issue("client", { hosts: [] });
+    const own = {
+      ...ca,
+      certificateChain: await readFile(certFile),
+      privateKey: await readFile(keyFile),
+    };
+    await refused(relay.url, "for another host name", own);
+    await show("ipv6", ["::1"]);
+    onTestFinished(() => show("good", ["127.0.0.1"]));
+    expect(await (await started([relay.url], own)).revision()).toBeGreaterThan(0n);
+  });
+
   test("where only one side speaks it, the error says so", async () => {
     await refused(plainUrl, /(perhaps|if) it speaks plain text/, ca);
     await refused(tlsUrl.replace("https", "http"), "if it wants TLS, write https://");
@@ -122,8 +141,10 @@ describe("users", () => {
     await expect.poll(() => castFirstVote(store, fixture, "tx-2")).toBeDefined();
     await expect.poll(seen).toContain("tx-2");
     await store.campaign("submitter", "me", 5, async () => {});
-    expect(await store.compact((await store.revision()) - 1n)).toBe(true);
-    expect((await store.storage()).alarms).toEqual([]);
+    // Since etcd 3.5.28 maintenance takes the role root, which the submitter's user has.
+    const root = await started([tlsUrl], { ...own, user: { name: "root", password: "root" } });
+    expect(await root.compact((await store.revision()) - 1n)).toBe(true);
+    expect((await root.storage()).alarms).toEqual([]);
     await watched.stop();
     expect(seen()).toEqual(["tx-1", "tx-2"]);
     await (await started([tlsUrl], { ...own, user: USER })).readConfig();

@@ -60,7 +60,7 @@ export async function keepLease(
     if (leftMs <= 0) return;
     try {
       const timeoutMs = Math.min(leftMs, intervalMs);
-      const ttlSeconds = await renew(hosts, lease, { signal, timeoutMs });
+      const ttlSeconds = await renewLease(hosts, lease, { signal, timeoutMs });
       if (ttlSeconds <= 0) return;
       aliveUntilMs = askedMs + ttlSeconds * 1_000;
       waitMs = intervalMs;
@@ -72,7 +72,7 @@ export async function keepLease(
 }
 
 /** One renewal. @returns the seconds it lives now; 0 or less when it is gone. */
-function renew(hosts: EtcdHosts, lease: Lease, options: CallOptions): Promise<number> {
+export function renewLease(hosts: EtcdHosts, lease: Lease, options: CallOptions): Promise<number> {
   const attempt: Attempt<number> = async (client, call) => {
     const stream = await client.leaseClient.leaseKeepAlive(call);
     const reply = new Promise<ILeaseKeepAliveResponse>((resolve, reject) => {

@@ -28,7 +28,7 @@ const says =
 /** What keeps this process out until a person changes it. REFUSED is for single requests. */
 const keptOut = (when: Row[0], message: string): Row => [when, "UNAVAILABLE", false, message];
 
-const OLD_LOGIN = "revision of auth store is old";
+const OLD_LOGIN = ["revision of auth store is old", "invalid auth token"];
 const WITHOUT_USERS = "authentication is not enabled";
 
 /** The only place that reads etcd's error text. First match wins; what matches nothing is UNAVAILABLE. */
@@ -43,7 +43,7 @@ const TABLE: readonly Row[] = [
   ],
   [says("too many operations", "duplicate key", "request is too large"), "REFUSED", false],
   // Somebody changes users or roles at this moment.
-  [says(OLD_LOGIN), "UNAVAILABLE", true],
+  [says(...OLD_LOGIN), "UNAVAILABLE", true],
   keptOut(
     is(EtcdAuthenticationFailedError),
     "it does not know this user with this password: see etcd.userName and passwordFile",
@@ -109,8 +109,8 @@ export const hasCode = (error: unknown, code: StoreError["code"]): boolean =>
 const causeThat = (when: Row[0]) => (error: unknown) =>
   error instanceof StoreError && error.cause instanceof Error && when(error.cause);
 
-/** Whether users or roles were changed since the client logged in: where tokens are JWTs, it must do so anew. */
-export const isOldLogin = causeThat(says(OLD_LOGIN));
+/** Whether the client must log in again: its token has expired, or users or roles were changed since. */
+export const isOldLogin = causeThat(says(...OLD_LOGIN));
 
 /** Whether etcd was asked as a user while its authentication is off. */
 export const isWithoutUsers = causeThat(says(WITHOUT_USERS));

@@ -1,0 +1,74 @@
+import type { ServerSecurity } from "@quorate/ports";
+import type { Etcd3 } from "etcd3";
+
+/** The headers of a gRPC call. */
+interface Metadata {
+  set(name: string, value: string): void;
+}
+
+/** What etcd3's connection pool asks before each call, and tells when etcd refuses the token. */
+interface Authenticator {
+  getMetadata(): Promise<Metadata>;
+  invalidateMetadata(): void;
+}
+
+export interface LoginOptions {
+  readonly user: NonNullable<ServerSecurity["user"]>;
+  readonly timeoutMs: number;
+  /** Makes another client of the same member, without a user. */
+  readonly connect: () => Etcd3;
+}
+
+/**
+ * A client's token at one member. It replaces etcd3's own login, which has no deadline and ignores
+ * the channel options, so that it hangs at a silent member and goes through the machine's web proxy.
+ */
+export class Login implements Authenticator {
+  readonly #options: LoginOptions;
+  readonly #anonymous: Authenticator;
+  #metadata: Promise<Metadata> | null = null;
+  /** The connection of the login that is under way. */
+  #connection: Etcd3 | null = null;
+
+  /** @param client a client without a user. All its calls carry the token from now on. */
+  constructor(client: Etcd3, options: LoginOptions) {
+    this.#options = options;
+    const pool: { authenticator: Authenticator } = Reflect.get(client, "pool");
+    this.#anonymous = pool.authenticator;
+    pool.authenticator = this;
+  }
+
+  getMetadata(): Promise<Metadata> {
+    this.#metadata ??= this.#logIn().catch((error: unknown) => {
+      this.#metadata = null;
+      throw error;
+    });
+    return this.#metadata;
+  }
+
+  /** Makes the next call log in. Calls that are refused together share one login: each costs etcd a bcrypt. */
+  invalidateMetadata(): void {
+    if (this.#connection === null) this.#metadata = null;
+  }
+
+  close(): void {
+    this.#connection?.close();
+  }
+
+  async #logIn(): Promise<Metadata> {
+    const { user, timeoutMs, connect } = this.#options;
+    const connection = connect();
+    this.#connection = connection;
+    try {
+      const request = { name: user.name, password: user.password };
+      const deadline = Date.now() + timeoutMs;
+      const { token } = await connection.auth.authenticate(request, { deadline });
+      const metadata = await this.#anonymous.getMetadata();
+      metadata.set("token", token);
+      return metadata;
+    } finally {
+      this.#connection = null;
+      connection.close();
+    }
+  }
+}
