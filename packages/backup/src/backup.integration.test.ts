@@ -32,6 +32,7 @@ import {
 } from "@quorate/testkit";
 import type { Pool } from "pg";
 import { afterAll, expect, onTestFinished, test } from "vitest";
+import { findRestoreTool } from "./restore-tool.ts";
 import { createFile } from "./files.ts";
 import { type MakeBackupParameters, makeBackup } from "./make-backup.ts";
 import { MANIFEST_FILE, manifestText } from "./manifest.ts";
@@ -341,7 +342,8 @@ test("a failed restore leaves the database as it was", async () => {
 });
 
 test("a snapshot is one that etcd starts from, as another cluster with all that was in it", async () => {
-  const tool = (await locateEtcd()).etcdctl ?? expect.fail("the machine has no etcdctl");
+  const found = await findRestoreTool(process.env, (await locateEtcd()).etcd);
+  const tool = found ?? expect.fail("the machine has neither etcdutl nor etcdctl");
   const home = join(directory, "restored-etcd");
   const replace = async (member: EtcdMember): Promise<void> => {
     await member.stop();

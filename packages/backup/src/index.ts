@@ -7,4 +7,5 @@ export {
   restoreEtcdMember,
 } from "./restore-etcd.ts";
 export { restorePostgres } from "./restore-postgres.ts";
+export { findRestoreTool } from "./restore-tool.ts";
 export { goodBackup, verifyBackup } from "./verify-backup.ts";

@@ -38,7 +38,11 @@ export function freshToken(clusterId: ClusterId): string {
   return `quorate-${clusterId}-${randomBytes(8).toString("hex")}`;
 }
 
-function argumentsOf({ directory, tool, token, members, member, dataDir }: EtcdRestore): string[] {
+/**
+ * Without etcdutl's `--bump-revision` and `--mark-compacted`: the projector needs the revisions between
+ * the dump and the snapshot, and processes detect a restore by the cluster's new id.
+ */
+function argumentsOf({ directory, token, members, member, dataDir }: EtcdRestore): string[] {
   return [
     ["snapshot", "restore", join(directory, ETCD_FILE)],
     ["--name", member.name],
@@ -46,8 +50,6 @@ function argumentsOf({ directory, tool, token, members, member, dataDir }: EtcdR
     ["--initial-cluster", members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",")],
     ["--initial-cluster-token", token],
     ["--initial-advertise-peer-urls", member.peerUrl],
-    // Where it can, the new history does not even share revisions with the old one.
-    isEtcdutl(tool) ? ["--bump-revision", "1000000000", "--mark-compacted"] : [],
   ].flat();
 }
 

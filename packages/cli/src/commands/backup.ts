@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import {
   type EtcdRestore,
   etcdRestoreCommand,
+  findRestoreTool,
   freshToken,
   goodBackup,
   type Manifest,
@@ -165,7 +166,8 @@ const restore = command({
   notes: `Stop all nodes and submitters first. The backup is checked before anything is changed. What is on
 the chain and not in the backup is found again when the submitter starts.
 docs/OPERATIONS.md#restore has the steps. PostgreSQL needs pg_restore and psql, on PATH or in
-QUORATE_PG_BIN. A forged dump runs as SQL: restore only files that you kept safe.
+QUORATE_PG_BIN. etcd needs etcdutl (etcdctl for 3.4), on PATH or named by QUORATE_ETCDCTL.
+A forged dump runs as SQL: restore only files that you kept safe.
 PostgreSQL's certificates and password: QUORATE_POSTGRES_CA_FILE, _CERT_FILE, _KEY_FILE, _USER_NAME, _PASSWORD_FILE.`,
   run: ({ directory, url, schema, replace = false, clusterId, dataDir, ...own }, out) =>
     untilInterrupted(async (signal) => {
@@ -207,9 +209,9 @@ async function restoreEtcd(
   const { token, members, dataDir } = request;
   const member = members.find((each) => each.name === name);
   if (member === undefined) throw usageError(`--etcd-members does not name ${name}`);
-  const tool =
-    process.env["QUORATE_ETCDCTL"] ?? (await locateEtcd().catch(() => null))?.etcdctl ?? null;
-  const own = { ...request, tool: tool ?? "etcdctl", member };
+  const server = await locateEtcd().catch(() => null);
+  const tool = await findRestoreTool(process.env, server?.etcd ?? null);
+  const own = { ...request, tool: tool ?? "etcdutl", member };
   const commands = members
     .filter((each) => each !== member)
     .map((each) =>
@@ -218,7 +220,9 @@ async function restoreEtcd(
   if (tool === null) commands.unshift(etcdRestoreCommand(own));
   else await restoreEtcdMember(own);
   if (tool === null)
-    out.note("neither etcdctl nor etcdutl is on this machine; run this where it is:");
+    out.note(
+      "etcd was NOT restored: this machine has no etcdutl. Run this where it is (with etcd 3.4, write etcdctl):",
+    );
   else out.note(`etcd: ${dataDir} was made for ${member.name}`);
   if (tool !== null && commands.length > 0)
     out.note("run this for the other members, each with the snapshot on its own machine:");
