@@ -22,7 +22,7 @@ GRANT DELETE ON submission, slot, attempt TO :"submitter";
 GRANT UPDATE ON projector_position TO :"projector";
 GRANT INSERT ON vote_history, byzantine_violations, discard_receipts TO :"projector";
 GRANT INSERT ON history_restart, history_contradiction TO :"projector";
-GRANT INSERT, UPDATE ON banned_peers, transaction_history, node_reputation TO :"projector";
+GRANT INSERT, UPDATE ON banned_peers, transaction_history, node_reputation, absence TO :"projector";
 GRANT UPDATE ON ledger_head TO :"projector";
 GRANT INSERT ON ledger_tile TO :"projector";
 GRANT INSERT, UPDATE ON ledger_document TO :"projector";
@@ -33,6 +33,12 @@ GRANT USAGE ON SEQUENCE byzantine_violations_id_seq TO :"projector";
 GRANT DELETE ON vote_history TO :"submitter";
 GRANT INSERT ON vote_history_archive TO :"submitter";
 GRANT UPDATE (recorded_at, votes_purged_at, purged_at) ON transaction_history TO :"submitter";
+
+-- Only with retention.deliveriesMs, remove the dashes before these two:
+-- GRANT UPDATE (body) ON certificate TO :"submitter";
+-- GRANT DELETE ON slot_history TO :"submitter";
+-- And with retention.receiptsMs before this one:
+-- GRANT DELETE ON discard_receipts TO :"submitter";
 
 -- Backups are made with the submitter's configuration: its role says that there is one.
 -- pg_dump reads the sequences too.

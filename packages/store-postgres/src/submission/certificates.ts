@@ -49,7 +49,7 @@ const UNCERTIFY = `
   FROM going_back WHERE s.tx_id = going_back.tx_id`;
 
 const CERTIFICATE_OF = `
-  SELECT id, body FROM certificate WHERE id IN (
+  SELECT id, body FROM certificate WHERE body IS NOT NULL AND id IN (
     SELECT certificate FROM submission WHERE tx_id = $1
     UNION ALL SELECT certificate FROM submission_archive WHERE tx_id = $1
     UNION ALL SELECT certificate FROM aborted WHERE tx_id = $1)`;

@@ -49,6 +49,7 @@ const HELD = `
 const SLOTS = `${SLOT_WITH_ATTEMPTS}
   JOIN (${HELD}) held
     ON held.chain_id = l.chain_id AND held.sender = l.sender AND held.nonce = l.nonce
+  WHERE l.pruned_at IS NULL
   ORDER BY l.created_at, l.nonce, a.seq`;
 
 const HISTORY = `
