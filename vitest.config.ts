@@ -27,7 +27,7 @@ const SERVERS = [
 ];
 /** Clusters under load, the compose stack, and a second `dev` on the usual ports: each has the machine to itself. */
 const ALONE = [
-  "test/integration/clients.test.ts",
+  "test/integration/{clients,dev-keep,package}.test.ts",
   "test/scenarios/scenarios.integration.test.ts",
   "test/compose/**/*.integration.test.ts",
 ];

@@ -1,0 +1,90 @@
+import { execFile } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { rename } from "node:fs/promises";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { askRpc } from "@quorate/devkit";
+import { appCommand } from "@quorate/localcluster";
+import { expect, onTestFinished, test } from "vitest";
+import { newDirectory } from "./world.ts";
+
+const run = promisify(execFile);
+const SLOW = { timeout: 400_000 };
+
+async function inNewDirectory() {
+  const cwd = await newDirectory();
+  const quorate = (line: string) =>
+    run(process.execPath, [...appCommand("@quorate/cli"), ...line.split(" ")], { cwd });
+  onTestFinished(async () => void (await quorate("dev down")), 60_000);
+  const up = async (flags: string) => {
+    const { stdout, stderr } = await quorate(`dev up --detach --json ${flags}`);
+    return { ...JSON.parse(stdout), stderr };
+  };
+  return { quorate, up };
+}
+
+test.for(["etcd", "trustees"])(
+  "--keep resumes a cluster ordered by %s, with its chain",
+  SLOW,
+  async (order) => {
+    const { quorate, up } = await inNewDirectory();
+    const first = await up(`--keep --order=${order} --trustees=3 --threshold=3`);
+    expect(first.stderr).toContain("no cluster to resume");
+    const node = `--node=${first.nodes[0].url}`;
+    const filter = { address: first.chain.contractAddress, fromBlock: "0x0" };
+    const logs = async () => (await askRpc(first.chain.rpcUrl, "eth_getLogs", [filter])).result;
+    await quorate("vote old 42 --all --wait");
+    await quorate(`vote open 7 ${node}`);
+    const recorded = await logs();
+    expect(recorded).not.toEqual([]);
+    expect((await quorate("dev down")).stderr).toContain("dev up --keep");
+
+    const second = await up("--keep");
+    expect(second).toMatchObject({ resumed: true, warnings: [], chain: first.chain });
+    expect(second.stderr).not.toContain("warning");
+    expect(await logs()).toEqual(recorded);
+    await expect(quorate(`vote open 8 ${node}`)).rejects.toThrow("ALREADY_VOTED");
+    expect((await quorate("vote open 7 --all --wait")).stdout).toContain("CONFIRMED");
+    expect((await quorate(`tx old ${node}`)).stdout).toContain("CONFIRMED");
+  },
+);
+
+test(
+  "a refused --keep loses nothing, and dev up without it says what it deletes",
+  SLOW,
+  async () => {
+    const { quorate, up } = await inNewDirectory();
+    const flags = "--order=trustees --trustees=1 --threshold=1";
+    const first = await up(flags);
+    expect(first.stderr).toContain("beginning anew");
+    await quorate("dev down");
+
+    await expect(up("--keep --order=etcd")).rejects.toThrow("made with --order trustees, not etcd");
+    const { port } = new URL(first.chain.rpcUrl);
+    const other = createServer().listen(Number(port), "127.0.0.1");
+    await once(other, "listening");
+    await expect(up("--keep").finally(() => other.close())).rejects.toThrow(`in use: ${port}`);
+    for (const name of ["chain.json", "../state.json", "cluster/trustee-1/node.key"]) {
+      const file = join(first.directory, name);
+      await rename(file, `${file}.away`);
+      await expect(up("--keep")).rejects.toThrow(file);
+      await rename(`${file}.away`, file);
+    }
+    expect(await up(`--keep ${flags}`)).toMatchObject({ resumed: true, chain: first.chain });
+    await quorate("dev down");
+
+    const second = await up(flags);
+    expect(second.stderr).toMatch(/beginning anew: the last cluster .* is deleted.*--keep/);
+    expect([second.resumed, existsSync(first.directory)]).toEqual([false, false]);
+  },
+);
+
+test("a checkout's command counts relative paths from the user's directory", SLOW, async () => {
+  const cwd = await newDirectory();
+  const alias = ["run", "-s", "--prefix", join(import.meta.dirname, "../.."), "quorate", "--"];
+  await expect(run("npm", [...alias, "dev", "status", "--dir=here"], { cwd })).rejects.toThrow(
+    `no cluster runs in ${cwd}/here; start one with: npm run -s --prefix `,
+  );
+});
