@@ -29,6 +29,7 @@ import {
   securityOf,
   submitterSchema,
 } from "@quorate/settings";
+import type { EtcdTallyStore } from "@quorate/store-etcd";
 import { flag } from "./command.ts";
 import { CliError, usageError } from "./failure.ts";
 import { peekConfig } from "./find-tokens.ts";
@@ -39,6 +40,8 @@ import type { Output } from "./terminal.ts";
 export interface ClusterAccess {
   readonly store: CharterProposals &
     Pick<TallyStore, "readConfig" | "readPresence" | "listOpen" | "listStored" | "read">;
+  /** The same store where it is etcd; absent with the trustees' order. */
+  readonly etcd?: EtcdTallyStore | undefined;
   readonly chain: Pick<Chain, "domain" | "encodeAdvance" | "encodeDelivery" | "balanceWei">;
   /** The charters as signatures and the contract support them, never as etcd alone tells them. */
   readonly config: ClusterConfig;
@@ -88,7 +91,7 @@ export async function withCluster<T>(
   await chain.start();
   try {
     const where = { clusterId, etcdHosts: etcd.hosts, security: securityOf(etcd) };
-    const run = async (store: LogReader | (TallyStore & CharterProposals)): Promise<T> => {
+    const run = async (store: LogReader | EtcdTallyStore): Promise<T> => {
       const charters = new TrustedCharters(
         { clusterId, first, finality },
         {
@@ -105,6 +108,7 @@ export async function withCluster<T>(
       if (charters.problem !== null) out.warn(charters.problem);
       return await task({
         store,
+        etcd: store instanceof LogReader ? undefined : store,
         chain,
         config: verified,
         bans: bansInForce((await store.readBans()).bans, verified, verify),

@@ -1,3 +1,5 @@
+import { err, ok, type Result } from "./result.ts";
+
 /**
  * The newest version of each file that this release reads. A file without a mark is version 1.
  * A database's version is that of its last migration, so it stands beside its migrations.
@@ -29,6 +31,12 @@ export const DATA_VERSIONS = {
   /** What a new cluster begins with. */
   newest: 3,
 } as const;
+
+/** Reads the number of a format's version from JSON. */
+export function readFormatVersion(input: unknown, at: string): Result<number, string> {
+  const isVersion = typeof input === "number" && Number.isSafeInteger(input) && input >= 1;
+  return isVersion ? ok(input) : err(`${at} is not a version number`);
+}
 
 /** Says why data of a newer release is refused. @param subject names the file or the store */
 export function newerFormatMessage(subject: string, found: number, supported: number): string {

@@ -249,4 +249,10 @@ export {
   type VoteFrame,
 } from "./vote/vote.ts";
 export { awaitsVotes, indexChangeOf } from "./tally/open-index.ts";
-export { DATA_VERSIONS, FORMATS, NewerFormatError, newerFormatMessage } from "./formats.ts";
+export {
+  DATA_VERSIONS,
+  FORMATS,
+  NewerFormatError,
+  newerFormatMessage,
+  readFormatVersion,
+} from "./formats.ts";

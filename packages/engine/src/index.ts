@@ -29,3 +29,4 @@ export { Job, runTogether } from "./util/job.ts";
 export { News } from "./util/news.ts";
 export type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 export { verifyOnce } from "./util/verify-once.ts";
+export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";

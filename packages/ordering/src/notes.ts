@@ -14,6 +14,7 @@ import {
   type Reader,
   readCertificate,
   readCharter,
+  readFormatVersion,
   textLike,
   timeMs,
 } from "@quorate/core";
@@ -35,6 +36,9 @@ const presence = fieldsOf({
   startedAtMs: timeMs,
   answers: optional(timeMs),
   signature: optional(text(88)),
+  formats: optional(
+    fieldsOf({ data: readFormatVersion, rules: readFormatVersion, signature: text(88) }),
+  ),
 });
 const approvals = listOf(
   fieldsOf({ signer: parsedBy(parseEvmAddress), signature }),

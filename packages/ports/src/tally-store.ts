@@ -63,6 +63,17 @@ export interface StandaloneViolation {
   readonly ban: BanEntry;
 }
 
+/** The newest versions that a node understands: of etcd's data, and of a charter's rules. */
+export interface NodeFormats {
+  readonly data: number;
+  readonly rules: number;
+}
+
+export interface SignedFormats extends NodeFormats {
+  /** By the node's key, in base64. The store does not check it. */
+  readonly signature: string;
+}
+
 /** A live node, as its lease says. */
 export interface Presence {
   readonly peerId: PeerId;
@@ -73,8 +84,10 @@ export interface Presence {
   readonly startedAtMs: number;
   /** The `startedAtMs` of another process with this key, which this one has seen. */
   readonly answers?: number | undefined;
-  /** By the node's key over the other fields, in base64. The store does not check it. */
+  /** By the node's key over the fields above, in base64. The store does not check it. */
   readonly signature?: string | undefined;
+  /** Absent for a node of release 0.1.0. */
+  readonly formats?: SignedFormats | undefined;
 }
 
 export type Change =

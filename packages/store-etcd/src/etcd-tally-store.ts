@@ -13,6 +13,7 @@ import {
   type TallyMaintenance,
   type TallyStore,
 } from "@quorate/ports";
+import { raiseDataVersion } from "./admin/data-version.ts";
 import { maintenanceOf } from "./admin/maintenance.ts";
 import {
   type CallOptions,
@@ -27,6 +28,11 @@ import { changeOfEvent, type Etcd } from "./layout/changes.ts";
 import { keysOf } from "./layout/keys.ts";
 import { announcePresence } from "./presence/announce.ts";
 import { campaign, readQueue } from "./presence/election.ts";
+import {
+  readSubmitters,
+  type RunningSubmitter,
+  type SubmitterFormats,
+} from "./presence/submitters.ts";
 import { chartersIn } from "./tally/cluster-config.ts";
 import { commitsIn } from "./tally/commit.ts";
 import { listsIn } from "./tally/listing.ts";
@@ -41,6 +47,14 @@ export interface EtcdTallyStoreOptions extends HostsOptions {
   readonly dialTimeoutMs: number;
   /** The members' `--quota-backend-bytes`, which etcd tells nobody; purging early goes by it. */
   readonly quotaBytes?: number | undefined;
+  /** What this process announces when it stands for election. */
+  readonly formats?: SubmitterFormats;
+}
+
+/** What an upgrade needs of etcd. */
+interface Upgrades {
+  readSubmitters(options?: AbortOptions): Promise<readonly RunningSubmitter[]>;
+  raiseDataVersion(version: number, options?: AbortOptions): Promise<void>;
 }
 
 interface Dependencies {
@@ -55,6 +69,7 @@ export type EtcdTallyStore = TallyStore &
   CharterProposals &
   CheckpointExchange &
   PastVotes &
+  Upgrades &
   SignatureExchange;
 
 const REDIAL_MS = 100;
@@ -69,7 +84,7 @@ export function createEtcdTallyStore(
   settings: EtcdTallyStoreOptions,
   { clock, logger, metrics }: Dependencies,
 ): EtcdTallyStore {
-  const { clusterId } = settings;
+  const { clusterId, formats } = settings;
   const durations = metrics === undefined ? null : etcdMetrics(metrics);
   const hosts = new EtcdHosts(settings, { clock, logger, durations });
   const keys = keysOf(clusterId);
@@ -99,13 +114,19 @@ export function createEtcdTallyStore(
     start: (options = {}) => dial(etcd, settings.dialTimeoutMs, options),
     revision: async (options) => (await readLineage(etcd, options)).revision,
     lineage: (options) => readLineage(etcd, options),
+    readSubmitters: (options) => readSubmitters(etcd, options),
+    raiseDataVersion: (version, options) => raiseDataVersion(etcd, version, options),
     leader: async (name, options) =>
       (await readQueue(etcd, name, options)).queue[0]?.candidate ?? null,
     announce: (presence, ttlSeconds, options) =>
       untilStopped(options, (signal) => announcePresence(etcd, presence, ttlSeconds, signal)),
     campaign: (name, candidate, ttlSeconds, lead, options = {}) =>
       untilStopped(options, (signal) =>
-        campaign(etcd, { name, candidate, ttlSeconds, signal, stopping: stopping.signal }, lead),
+        campaign(
+          etcd,
+          { name, candidate, formats, ttlSeconds, signal, stopping: stopping.signal },
+          lead,
+        ),
       ),
     watch: (after, onChanges, options) =>
       untilStopped(options, (signal) =>

@@ -3,3 +3,4 @@ export { secureEtcd } from "./admin/secure-etcd.ts";
 export { etcdMetrics } from "./client/etcd-hosts.ts";
 export { isWrongPassword } from "./client/store-error.ts";
 export { createEtcdTallyStore, type EtcdTallyStore } from "./etcd-tally-store.ts";
+export type { RunningSubmitter } from "./presence/submitters.ts";

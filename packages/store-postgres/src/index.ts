@@ -4,6 +4,7 @@ export { type DumpFacts, dumpPostgres } from "./backup/dump.ts";
 export { loadPostgres } from "./backup/load.ts";
 export { createLedgerDatabase } from "./ledger-store.ts";
 export { migrate, type SchemaState, schemaState } from "./migrate.ts";
+export { SCHEMA_VERSION } from "./migrations.ts";
 export { createPool, type PoolOptions } from "./pool.ts";
 export { postgresMetrics } from "./postgres-metrics.ts";
 export { createRetentionStore } from "./retention-store.ts";

@@ -9,7 +9,7 @@ import {
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
-import { DEFAULT_RETENTION } from "@quorate/core";
+import { DATA_VERSIONS, DEFAULT_RETENTION, RULES_VERSION } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import {
@@ -50,6 +50,7 @@ import {
   lastBackupSeconds,
   migrate,
   postgresMetrics,
+  SCHEMA_VERSION,
   schemaOf,
 } from "@quorate/store-postgres";
 import {
@@ -62,6 +63,7 @@ import {
   tokensOf,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
+import { refuseOlderSubmitters } from "./older-submitters.ts";
 
 /** Where a submitter changes the world. */
 export interface SubmitterPorts {
@@ -108,7 +110,8 @@ export async function composeSubmitter(
   });
   const { signer, check: checkSigner } = await openSigner(settings.signer, shared);
   const etcd = { ...settings.etcd, security: securityOf(settings.etcd), clusterId };
-  const store = createEtcdTallyStore(etcd, shared);
+  const formats = { data: DATA_VERSIONS.newest, rules: RULES_VERSION, schema: SCHEMA_VERSION };
+  const store = createEtcdTallyStore({ ...etcd, formats }, shared);
   const schema = settings.postgres.schema ?? schemaOf(clusterId);
   const postgres = { url: settings.postgres.url, security: securityOf(settings.postgres) };
   const pool = createPool({ ...postgres, schema, applicationName: "quorate-submitter", logger });
@@ -234,7 +237,10 @@ export async function composeSubmitter(
       await checkSigner(options);
       // Before all others: on the wrong chain, or without the contract, no schema is touched.
       await startUp.reach(() => chain.start(options), options);
-      await startUp.reach(() => migrate({ ...postgres, schema, logger, ...options }), options);
+      const beforeMigrating = async (): Promise<void> =>
+        refuseOlderSubmitters(await store.readSubmitters(options));
+      const migration = { ...postgres, schema, logger, beforeMigrating, ...options };
+      await startUp.reach(() => migrate(migration), options);
       await startUp.reach(() => service.start(options), options);
       // An account without money is to be known before the first vote comes.
       await gauges.look(options);

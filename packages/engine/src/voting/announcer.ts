@@ -1,9 +1,11 @@
 import { type ClusterId, fromBase64, toBase64, utf8 } from "@quorate/core";
 import type { AbortOptions, Presence, TallyStore } from "@quorate/ports";
 import type { NodeUses } from "../dependencies/uses.ts";
+import { signFormats } from "../tally/announced-formats.ts";
 import { News } from "../util/news.ts";
 
-export interface AnnouncerOptions extends Omit<Presence, "addresses" | "answers" | "signature"> {
+export interface AnnouncerOptions
+  extends Omit<Presence, "addresses" | "answers" | "signature" | "formats"> {
   readonly clusterId: ClusterId;
   /** Life of the presence lease, in seconds. */
   readonly presenceTtlSeconds: number;
@@ -115,7 +117,9 @@ export class Announcer {
   #signed(addresses: readonly string[], answers: number | undefined): Presence {
     const { peerId, nodeId, apiUrl, version, startedAtMs } = this.#options;
     const presence = { peerId, nodeId, apiUrl, version, startedAtMs, addresses, answers };
-    return { ...presence, signature: toBase64(this.#deps.signer.sign(this.#bytesOf(presence))) };
+    const { signer } = this.#deps;
+    const formats = signFormats(this.#options.clusterId, startedAtMs, signer);
+    return { ...presence, signature: toBase64(signer.sign(this.#bytesOf(presence))), formats };
   }
 
   #isOther(presence: Presence): boolean {

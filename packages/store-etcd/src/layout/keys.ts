@@ -91,6 +91,8 @@ export function keysOf(clusterId: ClusterId) {
     /** All candidates for one leadership. @param name any text; it is escaped. */
     candidates,
     candidate: (name: string, leaseId: string) => `${candidates(name)}${leaseId}`,
+    /** What the process behind a candidate's key understands. It is on the same lease. */
+    formatsOf: (candidateKey: string) => `${candidateKey}/formats`,
   };
 }
 

@@ -40,6 +40,7 @@ import {
   textLike,
   timeMs,
   wordOf,
+  readFormatVersion,
 } from "@quorate/core";
 import type { Presence, StandaloneViolation } from "@quorate/ports";
 
@@ -196,8 +197,19 @@ export function writePresence(presence: Presence): string {
     started_at: isoTime(presence.startedAtMs),
     answers: presence.answers,
     signature: presence.signature,
+    formats: presence.formats && {
+      data: presence.formats.data,
+      rules: presence.formats.rules,
+      signature: presence.formats.signature,
+    },
   });
 }
+
+const storedFormats = fieldsOf({
+  data: readFormatVersion,
+  rules: readFormatVersion,
+  signature: anyText,
+});
 
 const storedPresence = fieldsOf({
   node_id: parsedBy(parseNodeId),
@@ -208,6 +220,8 @@ const storedPresence = fieldsOf({
   started_at: isoTimeMs,
   answers: (input: unknown) => ok(typeof input === "number" ? input : undefined),
   signature: (input: unknown) => ok(typeof input === "string" ? input : undefined),
+  formats: (input: unknown, at: string): Read<Presence["formats"]> =>
+    input === undefined ? ok(undefined) : storedFormats(input, at),
 });
 
 export function readPresence(text: string, peerId: PeerId): Read<Presence> {

@@ -5,6 +5,7 @@ import type { Etcd } from "../layout/changes.ts";
 import { grantLease, keepLease, type Lease, revokeLease } from "../client/lease.ts";
 import { absent, below, put, textOf } from "../client/ops.ts";
 import { watchRevisions } from "../client/watch.ts";
+import { type SubmitterFormats, writeSubmitterFormats } from "./submitters.ts";
 
 const RETRY_MS_MIN = 250;
 const RETRY_MS_MAX = 5_000;
@@ -20,6 +21,7 @@ interface Candidacy {
 export interface Campaign {
   readonly name: string;
   readonly candidate: string;
+  readonly formats: SubmitterFormats | undefined;
   readonly ttlSeconds: number;
   /** Ends the wait. */
   readonly signal: AbortSignal;
@@ -80,7 +82,7 @@ async function becomeFirst(etcd: Etcd, parameters: Campaign): Promise<Candidacy>
 
 async function stand(
   { hosts, keys, clock }: Etcd,
-  { name, candidate, ttlSeconds, signal, stopping }: Campaign,
+  { name, candidate, formats, ttlSeconds, signal, stopping }: Campaign,
 ): Promise<Candidacy> {
   const lease = await grantLease(hosts, clock, ttlSeconds, { signal });
   const over = new AbortController();
@@ -95,8 +97,10 @@ async function stand(
   };
   try {
     const key = keys.candidate(name, lease.id);
+    const success = [put(key, candidate, lease.id)];
+    if (formats) success.push(put(keys.formatsOf(key), writeSubmitterFormats(formats), lease.id));
     // Guarded only so that a repetition after a lost reply keeps the place in the queue.
-    const request = { compare: [absent(key)], success: [put(key, candidate, lease.id)] };
+    const request = { compare: [absent(key)], success };
     await hosts.txn("election", request, { signal });
   } catch (error) {
     await resign();

@@ -14,6 +14,7 @@ import { charterSummary } from "../../render/charter.ts";
 import { DIRECTORY, openClusterDirectory, updateConfig } from "./cluster-directory.ts";
 import { createCluster } from "./create-cluster.ts";
 import { secure } from "./secure-etcd.ts";
+import { upgradeCluster } from "./upgrade.ts";
 
 const init = command({
   about: "write a cluster's first charter into etcd; one that stands is never replaced",
@@ -79,5 +80,6 @@ export const COMMANDS = {
     "deploy-contract": deployContract,
     init,
     "secure-etcd": secure,
+    upgrade: upgradeCluster,
   }),
 };

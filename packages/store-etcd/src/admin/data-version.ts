@@ -1,0 +1,26 @@
+import type { AbortOptions } from "@quorate/ports";
+import * as op from "../client/ops.ts";
+import type { Etcd } from "../layout/changes.ts";
+import { dataVersionOf } from "../tally/cluster-config.ts";
+
+/**
+ * Marks the cluster's keys with a data version. Idempotent, and never lowers the mark.
+ * @throws StoreError SCHEMA when a newer release has marked them
+ */
+export async function raiseDataVersion(
+  etcd: Etcd,
+  version: number,
+  options?: AbortOptions,
+): Promise<void> {
+  const { hosts, keys } = etcd;
+  for (;;) {
+    const { kvs } = await hosts.range("config", { key: op.keyBytes(keys.dataVersion) }, options);
+    const [mark] = kvs;
+    const present = dataVersionOf(etcd, mark);
+    if (!present.ok) throw present.error;
+    if (present.value !== undefined && present.value >= version) return;
+    const compare = [op.unchanged(keys.dataVersion, BigInt(mark?.mod_revision ?? 0))];
+    const success = [op.put(keys.dataVersion, String(version))];
+    if ((await hosts.write("config", { compare, success }, options)).succeeded) return;
+  }
+}

@@ -1,0 +1,50 @@
+import { fieldsOf, parseJson, readFormatVersion } from "@quorate/core";
+import type { AbortOptions } from "@quorate/ports";
+import { below, textOf } from "../client/ops.ts";
+import type { Etcd } from "../layout/changes.ts";
+
+/** The newest versions that a submitter understands: of etcd's data, the rules and the SQL schema. */
+export interface SubmitterFormats {
+  readonly data: number;
+  readonly rules: number;
+  readonly schema: number;
+}
+
+export interface RunningSubmitter {
+  /** Its name as a candidate: host, process id and a random part. */
+  readonly name: string;
+  readonly formats: SubmitterFormats;
+}
+
+/** What release 0.1.0 understands. It announces nothing. */
+const UNANNOUNCED: SubmitterFormats = { data: 2, rules: 1, schema: 4 };
+
+const storedFormats = fieldsOf({
+  data: readFormatVersion,
+  rules: readFormatVersion,
+  schema: readFormatVersion,
+});
+
+export function writeSubmitterFormats({ data, rules, schema }: SubmitterFormats): string {
+  return JSON.stringify({ data, rules, schema });
+}
+
+/** Every submitter that leads or stands by. One that was killed is listed until its lease ends. */
+export async function readSubmitters(
+  { hosts, keys }: Etcd,
+  options?: AbortOptions,
+): Promise<readonly RunningSubmitter[]> {
+  const { kvs } = await hosts.range("election", below(keys.elections), options);
+  const values = new Map(kvs.map((kv) => [textOf(kv.key), textOf(kv.value)]));
+  // One process stands in several elections.
+  const byName = new Map<string, RunningSubmitter>();
+  for (const kv of kvs) {
+    const key = textOf(kv.key);
+    const isCandidate = kv.lease !== "0" && key.endsWith(`/${kv.lease}`);
+    if (!isCandidate) continue;
+    const name = textOf(kv.value);
+    const announced = parseJson(values.get(keys.formatsOf(key)) ?? "", "formats", storedFormats);
+    byName.set(name, { name, formats: announced.ok ? announced.value : UNANNOUNCED });
+  }
+  return [...byName.values()];
+}

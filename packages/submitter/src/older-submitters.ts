@@ -1,0 +1,19 @@
+import { StoreError } from "@quorate/ports";
+import type { RunningSubmitter } from "@quorate/store-etcd";
+import { SCHEMA_VERSION } from "@quorate/store-postgres";
+
+/**
+ * Holds a migration back while a submitter runs that does not know the new schema. Such a process
+ * checked the version only at its start, and would go on writing.
+ * @throws StoreError that is retryable, so that the start waits for them to stop
+ */
+export function refuseOlderSubmitters(running: readonly RunningSubmitter[]): void {
+  const older = running.filter(({ formats }) => formats.schema < SCHEMA_VERSION);
+  if (older.length === 0) return;
+  const names = older.map(({ name }) => name).join(", ");
+  throw new StoreError(
+    "SCHEMA",
+    `the schema is migrated to version ${SCHEMA_VERSION} once no older submitter runs. Stop ${names}`,
+    { retryable: true },
+  );
+}
