@@ -1,11 +1,11 @@
-import { mkdir, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { isRecord } from "@quorate/core";
 import { judgeAppend, tileIn } from "@quorate/ledger";
 import type { LedgerHead, RewindableLedgerStore } from "@quorate/ports";
 import { cutTile, TILE_WIDTH, tilePath } from "@quorate/tlog";
+import { formatHead, HEAD, parseHead, readLedgerFile } from "./state-files.ts";
 
-const HEAD = "head.json";
 const LEVELS = ["entries", 0, 1, 2, 3] as const;
 /** One append has fewer tiles of a level. A crash may have left any of them. */
 const APPENDED_MAX = 128;
@@ -23,8 +23,11 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
   /** The texts that this process has written. Each round reads them again. */
   const texts = new Map<string, Buffer>();
   const file = async (path: string) =>
-    texts.get(path) ?? (await readFile(join(directory, path)).catch(orNull));
-  const head = async (): Promise<LedgerHead | null> => JSON.parse(String(await file(HEAD)));
+    texts.get(path) ?? (await readLedgerFile(join(directory, path)).catch(orNull));
+  const head = async (): Promise<LedgerHead | null> => {
+    const bytes = await file(HEAD);
+    return bytes && parseHead(bytes, join(directory, HEAD));
+  };
 
   const write = async (files: readonly (readonly [string, string | Uint8Array])[]) => {
     const folders = new Set<string>();
@@ -100,7 +103,7 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
     read,
     rewind: (earlier) => {
       cleanYear = null;
-      return write([[HEAD, JSON.stringify(earlier)]]);
+      return write([[HEAD, formatHead(earlier)]]);
     },
     put: (path, text) => write([[path, text]]),
     append: async (append) => {
@@ -112,7 +115,7 @@ export function createLedgerDirectory(directory: string): RewindableLedgerStore 
       if (cleanYear !== year) await removeBeyond(year, size);
       cleanYear = null;
       await write([...tiles, ...append.documents]);
-      await write([[HEAD, JSON.stringify(append.head)]]);
+      await write([[HEAD, formatHead(append.head)]]);
       for (const [path] of tiles.filter(([name]) => !name.includes(".p/")))
         await rm(join(directory, `${path}.p`), { recursive: true, force: true });
       cleanYear = year;

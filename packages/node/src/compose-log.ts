@@ -1,11 +1,10 @@
-import { readFileSync } from "node:fs";
-import { recoverSigner, sendCall } from "@quorate/chain-evm";
-import { type Charter, type PeerId, parseCharterFile, parsePeerId } from "@quorate/core";
+import { readKeyFile, recoverSigner, sendCall } from "@quorate/chain-evm";
+import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import type { NodeStore } from "@quorate/engine";
 import { type LogDependencies, TrusteesLog } from "@quorate/ordering";
 import type { Chain, CharterProposals, Gossip, PeerLink } from "@quorate/ports";
-import { type NodeSettings, readSecret, SettingFileError } from "@quorate/settings";
+import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 
 type Parts = Pick<LogDependencies, "clock" | "logger" | "metrics" | "signer" | "verify"> & {
   readonly chain: Chain;
@@ -18,7 +17,7 @@ export function composeLog(
   parts: Parts,
 ): { log: TrusteesLog; store: NodeStore & CharterProposals } {
   const [{ directory, delivers, turnMs }, { chain, gossip }] = [settings.consensus, parts];
-  const payer = { ...settings.chain, privateKey: readSecret(settings.evmKeyFile, "EVM key file") };
+  const payer = { ...settings.chain, privateKey: readKeyFile(settings.evmKeyFile, "EVM key file") };
   const send: LogDependencies["send"] = (certificate, charter, options) => {
     const data = chain.encodeDelivery({ certificate, charter });
     return sendCall(payer, { to: chain.contractAddress, data }, parts, options).catch((cause) => {
@@ -27,30 +26,12 @@ export function composeLog(
       throw new Error(`this trustee can't pay: fund its account ${own}`, { cause });
     });
   };
-  const place = { directory, first: firstCharterOf(settings), peers: peersOf(settings) };
+  const place = { directory, first: readFirstCharter(settings), peers: peersOf(settings) };
   const keys = { self: gossip.localPeerId, recover: recoverSigner, signerOf: createVoteSigner };
   const delivery = { domain: chain.domain, send: delivers ? send : null, turnMs };
   const log = new TrusteesLog({ ...parts, ...place, ...keys, ...delivery });
   const { answer, asked } = log.exchange;
   return { log, store: Object.assign(log.store, { answer, asked }) };
-}
-
-function firstCharterOf({ consensus: { charterFile: file }, charter }: NodeSettings): Charter {
-  const problem = (why: string) =>
-    new SettingFileError(
-      `consensus.charterFile: ${why}. Get the cluster's first charter.json from any trustee`,
-    );
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8");
-  } catch {
-    throw problem(`${file} can't be read`);
-  }
-  const read = parseCharterFile(text, file);
-  if (!read.ok) throw problem(read.error);
-  if (read.value.charter.fingerprint !== charter)
-    throw problem(`${file} is not charter ${charter}`);
-  return read.value.charter;
 }
 
 function peersOf({ consensus }: NodeSettings): ReadonlyMap<PeerId, readonly string[]> {

@@ -4,6 +4,7 @@ import {
   createAnchorReader,
   createCertificateSigner,
   createEvmChain,
+  readKeyFile,
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
@@ -11,6 +12,7 @@ import type { TxStatus } from "@quorate/core";
 import { chaCha20Poly1305, verifyEd25519, createVoteSigner } from "@quorate/crypto-sodium";
 import { dashboardAssets } from "@quorate/dashboard";
 import { type NodeStore, TrustedCharters, TrusteeNode, verifyOnce } from "@quorate/engine";
+import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
 import type { AccusationJournal, CharterProposals } from "@quorate/ports";
@@ -43,12 +45,13 @@ import { createAccusationJournal } from "./journals/accusation-journal.ts";
 import { addCertificateRoute } from "./http/certificate-route.ts";
 import { emptyAcceptQueue } from "./http/empty-accept-queue.ts";
 import { feedEvents, helloOf } from "./http/events.ts";
-import { beginJournal, createOutcomeJournal } from "./journals/outcome-journal.ts";
+import { createOutcomeJournal } from "./journals/outcome-journal.ts";
 import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
+import { prepareKeptFiles } from "./kept-files.ts";
 
 /** Lower bounds: the engine widens the waits under load. */
 const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
@@ -89,11 +92,11 @@ export function composeNode(
   const seed = readSeed(settings.keyFile);
   const keys = { signer: createVoteSigner(seed), verify: verifyOnce(verifyEd25519) };
   const certifier = createCertificateSigner({
-    privateKey: readSecret(settings.evmKeyFile, "EVM key file"),
+    privateKey: readKeyFile(settings.evmKeyFile, "EVM key file"),
   });
   const journalAt = (file: string, what: string): AccusationJournal =>
     createAccusationJournal(file, (line) =>
-      logger.error(`a line of ${what} is not readable`, { line }),
+      logger.error(`a line of ${what} is not readable`, { file, line, remedy: ACCUSATIONS_REMEDY }),
     );
   const { rpcUrls, factoryAddress, finality, pollMs: headPollIntervalMs } = settings.chain;
   const chain = createEvmChain({ ...settings.chain, clusterId, headPollIntervalMs }, shared);
@@ -138,6 +141,9 @@ export function composeNode(
         };
   const fatal = Promise.withResolvers<unknown>();
   const owner = { cluster: settings.charter };
+  const bansFile = bansPathOf(settings.accusationsFile);
+  // A start makes both after the vote journal. An operator may have removed the first as damaged.
+  const mayHaveVoted = existsSync(settings.chartersFile) || existsSync(bansFile);
   const startUp = new StartUp(shared);
   let diskProblem = (): string | null => null;
   const node = new TrusteeNode(
@@ -159,9 +165,9 @@ export function composeNode(
       certifier,
       ledger,
       order: log,
-      journal: createVoteJournal(settings.journalFile, owner, existsSync(settings.chartersFile)),
+      journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
-      bans: journalAt(`${settings.accusationsFile}.bans`, "the journal of bans"),
+      bans: journalAt(bansFile, "the journal of bans"),
       onFatal: fatal.resolve,
       diskProblem: () => diskProblem(),
       tracer: tracing.tracer,
@@ -209,8 +215,7 @@ export function composeNode(
     fatal: fatal.promise,
     start: async (options = {}) => {
       await tracing.start();
-      // Where it has charters this trustee has run before, and may have signed: etcd can't tell which outcomes.
-      if (!existsSync(settings.chartersFile)) await beginJournal(settings.outcomesFile, owner);
+      await prepareKeptFiles(settings, logger);
       // First, so that others can ask what this one waits for.
       await server.start(options);
       const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;

@@ -20,7 +20,12 @@ export function readSecret(path: string, what: string): string {
 
 /** An Ed25519 seed, from a file that only its owner may read. @throws SettingFileError */
 export function readSeed(file: string): Uint8Array {
-  const text = readSecret(file, "key file").replace(/^0x/i, "");
+  return parseSeed(readSecret(file, "key file"), file);
+}
+
+/** The seed in a key file's content, with or without 0x. @throws SettingFileError */
+export function parseSeed(content: string, file: string): Uint8Array {
+  const text = content.trim().replace(/^0x/i, "");
   if (/^[0-9a-fA-F]{64}$/.test(text)) return hexToBytes(text);
   throw new SettingFileError(
     `key file ${file} must hold 64 hexadecimal digits (its content is not shown)`,

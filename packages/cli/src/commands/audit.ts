@@ -1,8 +1,9 @@
-import { mkdir, readFile, rm, stat } from "node:fs/promises";
+import { mkdir, rm, stat } from "node:fs/promises";
 import { contractEventsAt, recoverSigner } from "@quorate/chain-evm";
 import { parseBytes32 } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 } from "@quorate/crypto-sodium";
 import { verifyOnce } from "@quorate/engine";
+import { parseSavedJson } from "@quorate/files";
 import {
   type AuditOptions,
   type AuditReport,
@@ -18,7 +19,7 @@ import { type Policy, parsePolicy, parseProofFile, verifyProofFile } from "@quor
 import { argument, command, flag, toggle } from "../command.ts";
 import { CliError, exitCodeIf, messageOf, usageError } from "../failure.ts";
 import { table } from "../render/table.ts";
-import { readCharterFile } from "../signed-files.ts";
+import { readCharterFile, readSavedText } from "../signed-files.ts";
 import type { Output } from "../terminal.ts";
 
 const EXIT_CODES = { PASS: 0, FAIL: 1, UNFINISHED: 2 } as const;
@@ -98,8 +99,8 @@ async function optionsOf(
 ) {
   const { rpc: rpcUrl, fromBlock = "0", charter, since } = values;
   const policy =
-    values.policy === undefined ? null : parsePolicy(await readFile(values.policy, "utf8"));
-  if (policy?.ok === false) throw new Error(policy.error);
+    values.policy === undefined ? null : parsePolicy(readSavedText("policy", values.policy));
+  if (policy?.ok === false) throw new Error(`${values.policy}: ${policy.error}`);
   if (!/^\d+$/.test(fromBlock)) throw new Error("--from-block must be a whole number");
   const fingerprint = parseBytes32(charter);
   const file = charter === undefined || fingerprint.ok ? null : await readCharterFile(charter);
@@ -159,8 +160,10 @@ function render(report: AuditReport, { dataStyle: style }: Output): string {
 /** @param file the proof, or the API's answer with it */
 async function verifyProof(file: string, policy: Policy | undefined, out: Output): Promise<number> {
   if (policy === undefined) throw new Error("--proof needs --policy: whose signatures you trust");
-  const text = await readFile(file, "utf8");
-  const proof = parseProofFile(text.startsWith("{") ? String(JSON.parse(text).proof) : text);
+  const text = readSavedText("proof", file);
+  const answer = text.trimStart().startsWith("{") ? parseSavedJson(text) : null;
+  if (answer?.ok === false) throw new Error(`${file} ${answer.error}`);
+  const proof = parseProofFile(answer === null ? text : String(Object(answer.value).proof));
   if (!proof.ok) throw new Error(`${file}: ${proof.error}`);
   const { index, extra = new Uint8Array() } = proof.value;
   const [verified, entry] = [

@@ -1,15 +1,23 @@
 import { constants, createReadStream } from "node:fs";
-import { access, readFile, stat } from "node:fs/promises";
+import { access, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
-import { hexToBytes, isExposed, whyUnreadable } from "@quorate/core";
+import { isExposed, whyUnreadable } from "@quorate/core";
 import { type NodeSettings, readSecret } from "@quorate/settings";
+import { parseSeed, readSettingFile } from "@quorate/settings/setting-file";
 import { readTokensFile, roleOfToken } from "@quorate/telemetry/api-tokens";
 import { codeOf, messageOf } from "../failure.ts";
 import { check, type DoctorCheck, type Probe, probe, verdicts } from "./check.ts";
 
-/** Whether a file with a secret is there, readable by this user and closed to all others. Nothing of it is shown. */
-export async function checkSecretFile(name: string, path: string): Promise<DoctorCheck> {
+/**
+ * Whether a file with a secret is there, readable by this user and closed to all others. Nothing of it is shown.
+ * @param read the process's own reader, which throws if the content is unusable
+ */
+export async function checkSecretFile(
+  name: string,
+  path: string,
+  read: (path: string, what: string) => unknown = readSecret,
+): Promise<DoctorCheck> {
   const { ok, fail } = verdicts(name);
   try {
     await access(path, constants.R_OK);
@@ -19,20 +27,20 @@ export async function checkSecretFile(name: string, path: string): Promise<Docto
   }
   const file = await stat(path);
   const octal = (file.mode & 0o777).toString(8).padStart(4, "0");
-  if (!isExposed(file, process.getuid?.())) return ok(`${path}, permissions ${octal}`);
-  return fail(
-    `${path} has permissions ${octal}: others than its owner can use it`,
-    `chmod 600 ${path}; if others may have read it, change the key`,
-  );
+  if (isExposed(file, process.getuid?.()))
+    return fail(
+      `${path} has permissions ${octal}: others than its owner can use it`,
+      `chmod 600 ${path}; if others may have read it, change the key`,
+    );
+  const content = await probe(async () => read(path, name));
+  return content.ok
+    ? ok(`${path}, permissions ${octal}`)
+    : fail(content.problem, "put the original file back: the process does not start with this one");
 }
 
-/** A node's seed; a problem never holds any of it. */
+/** A node's seed, also from a file that others can read; a problem never holds any of it. */
 export const readSeedFile = (path: string): Promise<Probe<Uint8Array>> =>
-  probe(async () => {
-    const text = (await readFile(path, "utf8")).trim();
-    if (/^[0-9a-fA-F]{64}$/.test(text)) return hexToBytes(text);
-    throw new Error(`${path} must hold 64 hexadecimal digits (not shown)`);
-  });
+  probe(async () => parseSeed(readSettingFile(path, "key file").text, path));
 
 /** Whether a journal can be written, or made where there is none yet. */
 export async function checkJournal(name: string, path: string): Promise<DoctorCheck> {

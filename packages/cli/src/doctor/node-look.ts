@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { createEvmChain } from "@quorate/chain-evm";
+import { createEvmChain, readKeyFile } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
@@ -10,18 +10,12 @@ import {
   SILENT,
   type TallyStore,
 } from "@quorate/ports";
-import type { NodeSettings } from "@quorate/settings";
-import { check, type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
+import { type NodeSettings, readSeed } from "@quorate/settings";
+import { type DoctorCheck, notChecked, type Probe, probe, verdicts } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
-import {
-  checkJournal,
-  checkSecretFile,
-  checkSubmitterToken,
-  checkTokens,
-  checkVoteJournal,
-  readSeedFile,
-} from "./key-file.ts";
+import { checkKeptFiles } from "./kept-files.ts";
+import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
 import { askProblems, checkPeers, lookAtPorts, reach } from "./network.ts";
 
 /** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
@@ -31,18 +25,15 @@ export async function lookAtNode(
   clock: Clock,
 ): Promise<readonly DoctorCheck[]> {
   const { clusterId, api, network } = settings;
-  const keyFile = await checkSecretFile("key file", settings.keyFile);
+  const keyFile = await checkSecretFile("key file", settings.keyFile, readSeed);
   const seed = await readSeedFile(settings.keyFile);
   const peerId = seed.ok ? peerIdOf(createVoteSigner(seed.value).publicKey) : null;
   const look = tally && (await lookAtEtcd(settings, tally, clock, peerId));
   const { ports, runsHere } = await lookAtPorts(api, network.listen);
   const local = [
     keyFile,
-    await checkSecretFile("EVM key file", settings.evmKeyFile),
-    ...(!seed.ok && keyFile.level === "ok" ? [check("key", "fail", seed.problem)] : []),
-    await checkVoteJournal(settings.journalFile),
-    await checkJournal("outcome journal", settings.outcomesFile),
-    await checkJournal("accusation journal", settings.accusationsFile),
+    await checkSecretFile("EVM key file", settings.evmKeyFile, readKeyFile),
+    ...(await checkKeptFiles(settings, runsHere)),
     checkTokens(api.tokensFile),
     ...(await checkSubmitterToken(settings.submitter)),
     ports,

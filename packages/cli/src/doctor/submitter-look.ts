@@ -1,6 +1,6 @@
-import { createEvmChain, openSigner } from "@quorate/chain-evm";
+import { createEvmChain, openSigner, readKeyFile } from "@quorate/chain-evm";
 import { type Clock, SILENT } from "@quorate/ports";
-import { type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
+import { readSeed, type SubmitterSettings, securityOf, weiOfGwei } from "@quorate/settings";
 import type { EtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
@@ -12,6 +12,7 @@ import {
 import { type DoctorCheck, notChecked } from "./check.ts";
 import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
+import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";
 import { askProblems, lookAtPorts } from "./network.ts";
 import { checkProjector } from "./projector.ts";
@@ -73,6 +74,8 @@ export async function lookAtSubmitter(
     const missing = look.config.ok ? "PostgreSQL is not ready" : "the cluster is not known";
     return [
       ...(await Promise.all(checkSecrets(settings))),
+      ...(await checkLedgerKeys(settings.ledger)),
+      await checkCharters(settings.chartersFile),
       checkTokens(api.tokensFile),
       ports,
       look.etcd,
@@ -92,7 +95,7 @@ export async function lookAtSubmitter(
 }
 
 function checkSecrets({ signer }: SubmitterSettings): readonly Promise<DoctorCheck>[] {
-  if (signer.kind === "keyFile") return [checkSecretFile("key file", signer.file)];
+  if (signer.kind === "keyFile") return [checkSecretFile("key file", signer.file, readKeyFile)];
   if (signer.kind === "keystore")
     return [
       checkSecretFile("keystore", signer.file),
@@ -100,4 +103,15 @@ function checkSecrets({ signer }: SubmitterSettings): readonly Promise<DoctorChe
     ];
   const { authorizationFile: file } = signer;
   return file === undefined ? [] : [checkSecretFile("authorization file", file)];
+}
+
+async function checkLedgerKeys({
+  keyFile,
+  anchorKeyFile,
+}: SubmitterSettings["ledger"]): Promise<readonly DoctorCheck[]> {
+  const checks: DoctorCheck[] = [];
+  if (keyFile) checks.push(await checkSecretFile("ledger key file", keyFile, readSeed));
+  if (anchorKeyFile)
+    checks.push(await checkSecretFile("anchor key file", anchorKeyFile, readKeyFile));
+  return checks;
 }

@@ -148,9 +148,7 @@ export class Cosigner {
 
   /** Signs until aborted. */
   run(options: { readonly signal: AbortSignal }): Promise<void> {
-    for (const [txId, outcome] of this.#deps.journal.all())
-      if (outcome.kind === "abort" && outcome.certifiedUnder !== undefined)
-        this.#certified.add(txId);
+    for (const txId of this.#deps.journal.certifiedAborts()) this.#certified.add(txId);
     return this.#job.run(options);
   }
 

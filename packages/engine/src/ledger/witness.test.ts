@@ -170,6 +170,21 @@ test("it gives up stored entries for a restored writer's, but no cosigned ones",
   expect([bound.replies, (await cosigned.head())?.size]).toEqual([[], 5]);
 });
 
+test("with only its pledge left, it cosigns the same history again, and no other", async () => {
+  const afterLoss = async (told: Told) => {
+    const [lost, files] = [createMemoryLedgerStore(), createMemoryLedgerStore()];
+    const before = await ask(told, { files: lost });
+    await expect.poll(() => before.replies).toHaveLength(1);
+    await files.put("pledge.json", new TextDecoder().decode(await lost.read("pledge.json")));
+    return await ask(HONEST, { files });
+  };
+  const same = await afterLoss(HONEST.slice(0, 2));
+  await expect.poll(() => same.replies).toHaveLength(1);
+  const forked = await afterLoss([...HONEST.slice(0, 1), [2, GAP, true]]);
+  await expect.poll(forked.detail).toContain("does not extend the one in pledge.json");
+  expect(forked.replies).toEqual([]);
+});
+
 test.each([
   ["hides the dissent", [...HONEST.slice(0, 2), [5, RESULT]], /entry 5 .* left out the votes/],
   ["invents a commit", [...HONEST, [4, RESULT]], /entry 6 .* no such commit/],

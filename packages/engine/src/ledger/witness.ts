@@ -2,6 +2,8 @@ import {
   anchorIdOf,
   bytes32Of,
   type Charter,
+  formatMark,
+  fromBase64,
   type NodeId,
   quorumOf,
   signingDigest,
@@ -77,6 +79,7 @@ interface Pledge {
   readonly checkpoint: string | null;
 }
 const PLEDGE = "pledge.json";
+const REMEDY = "see docs/FILES.md#the-ledger";
 /** A replay costs a second, so a writer that stays wrong gets one only so often. In ms. */
 const REPLAY_MS = 15_000;
 const CLOCK_SLACK_MS = 86_400_000;
@@ -99,6 +102,8 @@ export class Witness {
   /** A restored writer may have other entries than those that were stored here and never cosigned. */
   #mustRewind = false;
   #isDamaged = false;
+  /** Whether the loaded copy is known to begin with the pledged tree. */
+  #extendsPledge = false;
   #lineage = "";
 
   constructor(nodeId: NodeId, dependencies: WitnessDependencies) {
@@ -169,7 +174,11 @@ export class Witness {
 
   async #pledge(options: Options): Promise<Pledge> {
     const text = await readText(this.#deps.files, PLEDGE, options);
-    return text === null ? { head: null, checkpoint: null } : JSON.parse(text);
+    try {
+      return text === null ? { head: null, checkpoint: null } : JSON.parse(text);
+    } catch {
+      throw new Error(`${PLEDGE} in ${this.#deps.files.name} is damaged: ${REMEDY}`);
+    }
   }
 
   #reply(reply: Reply, options: Options): Promise<void> {
@@ -181,7 +190,11 @@ export class Witness {
     if (clock.monotonicMs() < this.#replayAtMs) throw new Error("a verified replay comes first");
     this.#lineage = (await store.lineage(options)).id;
     if (this.#mustRewind) await files.rewind((await this.#pledge(options)).head, options);
-    const copy = await LedgerCopy.load(files, this.#deps, options);
+    const copy = await LedgerCopy.load(files, this.#deps, options).catch((error: unknown) => {
+      if (error instanceof LedgerError && error.isDamage) error.message += `: ${REMEDY}`;
+      throw error;
+    });
+    this.#extendsPledge = false;
     this.#health.modes.replayed();
     this.#feed.seek(copy.fold.cursor);
     this.#copy = copy;
@@ -206,13 +219,18 @@ export class Witness {
     if (copy.head !== null && isLonger(copy.head, target))
       throw new LedgerError({ invariant: "S1", message }, null);
     await this.#fetch(copy, target, request, options);
+    if (!this.#extendsPledge) await this.#verifyPledge(pledge, target, options);
     const { text, signatures } = note.value;
     const charter = this.#charterOf(copy, request);
     const own = charter.byNodeId.get(this.#nodeId);
     const isSigned = pledge.checkpoint?.startsWith(text) === true;
     const head = await files.head(options);
     const keep = (checkpoint: string | null): Promise<void> =>
-      files.put(PLEDGE, JSON.stringify({ head, checkpoint } satisfies Pledge), options);
+      files.put(
+        PLEDGE,
+        JSON.stringify({ format: formatMark("ledgerPledge"), head, checkpoint }),
+        options,
+      );
     if (own === undefined) await keep(pledge.checkpoint);
     const isCertified = request.certified?.startsWith(text) === true;
     if (own !== undefined && !(isSigned && isCertified && !request.anchor)) {
@@ -228,6 +246,22 @@ export class Witness {
     }
     await copy.publish(request.certified, options);
     this.#health.succeed();
+  }
+
+  /** After damage an operator removes all files but the pledge. It binds the entries that are fetched then. */
+  async #verifyPledge({ head }: Pledge, target: ShardHead, options: Options): Promise<void> {
+    if (head !== null) {
+      const [shard] = await shardsOf(this.#deps.files, target, { ...options, fromYear: head.year });
+      const root = fromBase64(head.root) ?? new Uint8Array();
+      if (!(await beginsWith(shard, { ...head, root }))) {
+        const message = `the writer's ledger does not extend the one in ${PLEDGE}`;
+        throw new LedgerError(
+          { invariant: "S1", message },
+          { year: head.year, entry: head.size - 1 },
+        );
+      }
+    }
+    this.#extendsPledge = true;
   }
 
   async #fetch(copy: LedgerCopy, target: ShardHead, request: Request, options: Options) {

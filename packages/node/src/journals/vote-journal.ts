@@ -1,27 +1,15 @@
 import { appendFile, type FileHandle, open } from "node:fs/promises";
 import { assert, parseEpoch, parseValue, unwrap } from "@quorate/core";
+import { VOTE_JOURNAL } from "@quorate/files/journals";
 import type { VoteJournal } from "@quorate/ports";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { openSqlite, SqliteFileError } from "@quorate/sqlite";
 import type { JournalOwner } from "./outcome-journal.ts";
 
 // With `synchronous = FULL` SQLite would sync each commit on the event loop. `append` syncs the write-ahead log off it.
 // The exclusive lock keeps a second process out, and that log in place.
-const SCHEMA = `
-  CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
-  CREATE TABLE IF NOT EXISTS vote (tx_id TEXT PRIMARY KEY, value TEXT, epoch INTEGER) WITHOUT ROWID;`;
 const INSERT = `
   INSERT INTO vote SELECT value ->> 0, value ->> 1, value ->> 2 FROM json_each(?) WHERE true
   ON CONFLICT DO UPDATE SET epoch = excluded.epoch WHERE value = excluded.value`;
-
-const FORMAT: SqliteFormat = {
-  name: "the vote journal",
-  migrations: [SCHEMA],
-  remedies: {
-    damaged: "move it and its -wal file aside: the node then completes a new one from etcd",
-    locked: "another process runs with this key and this journal. Stop it first",
-    other: 'check its disk, "journalFile" and "charter"',
-  },
-};
 
 /**
  * A vote journal in an SQLite file: it grows for ever, and the node's memory does not.
@@ -72,7 +60,7 @@ export function createVoteJournal(
 }
 
 function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boolean) {
-  const database = openSqlite(path, FORMAT, "exclusive");
+  const database = openSqlite(path, VOTE_JOURNAL, "exclusive");
   try {
     database
       .prepare("INSERT OR IGNORE INTO journal VALUES (1, ?, ?)")
@@ -87,6 +75,6 @@ function openDatabase(path: string, { cluster }: JournalOwner, hasRunBefore: boo
     };
   } catch (cause) {
     database.close();
-    throw new SqliteFileError(path, FORMAT, cause);
+    throw new SqliteFileError(path, VOTE_JOURNAL, cause);
   }
 }

@@ -1,0 +1,99 @@
+import { existsSync, statSync } from "node:fs";
+import { join } from "node:path";
+import {
+  ACCUSATIONS_REMEDY,
+  bansPathOf,
+  hasRunBefore,
+  readAccusations,
+  verifyOutcomeJournal,
+  verifyVoteJournal,
+} from "@quorate/files/journals";
+import { findLedgerDamage } from "@quorate/ledger-io";
+import { LogReader } from "@quorate/ordering";
+import { createCharterFile, type NodeSettings, readFirstCharter } from "@quorate/settings";
+import { messageOf } from "../failure.ts";
+import { check, type DoctorCheck } from "./check.ts";
+import { checkJournal, checkVoteJournal } from "./key-file.ts";
+
+/** Reads each file that a node keeps with the node's own reader. @param isRunning then the node has locked its vote journal */
+export async function checkKeptFiles(
+  settings: NodeSettings,
+  isRunning: boolean,
+): Promise<readonly DoctorCheck[]> {
+  const { journalFile, outcomesFile, accusationsFile, charter } = settings;
+  return [
+    await withContent(await checkVoteJournal(journalFile), () => {
+      if (!isRunning) verifyVoteJournal(journalFile);
+    }),
+    await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
+      if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);
+    }),
+    await checkAccusations("accusation journal", accusationsFile),
+    await checkAccusations("journal of bans", bansPathOf(accusationsFile)),
+    await checkCharters(settings.chartersFile),
+    ...(settings.order === "trustees" ? await checkLog(settings) : await checkLedger(settings)),
+  ];
+}
+
+export function checkCharters(path: string): Promise<DoctorCheck> {
+  return withContent(named("file of charters", path), async () => {
+    await createCharterFile(path).load();
+  });
+}
+
+async function checkAccusations(name: string, path: string): Promise<DoctorCheck> {
+  return await withContent(await checkJournal(name, path), () => {
+    const [line] = readAccusations(path).damagedLines;
+    if (line === undefined) return undefined;
+    return check(name, "warn", `line ${line} of ${path} is not readable`, ACCUSATIONS_REMEDY);
+  });
+}
+
+async function checkLog(settings: NodeSettings): Promise<readonly DoctorCheck[]> {
+  const { directory, charterFile } = settings.consensus;
+  return [
+    await withContent(named("first charter", charterFile), () => {
+      readFirstCharter(settings);
+    }),
+    await withContent(named("blocks", directory), () => {
+      // Opening a missing file would create it.
+      const has = (name: string): boolean =>
+        Boolean(statSync(join(directory, name), { throwIfNoEntry: false })?.size);
+      if (!has("state.db")) return;
+      if (!has("log.db"))
+        throw new Error(
+          `log.db is missing or empty: move ${directory} aside, and the node rejoins`,
+        );
+      new LogReader(directory).close();
+    }),
+  ];
+}
+
+async function checkLedger({ ledger }: NodeSettings): Promise<readonly DoctorCheck[]> {
+  if (ledger.sources.length === 0) return [];
+  const name = "ledger files";
+  const verdict = await withContent(named(name, ledger.directory), async () => {
+    const damage = await findLedgerDamage(ledger.directory);
+    if (damage === null) return undefined;
+    if (damage.repair === null) return check(name, "fail", damage.problem);
+    return check(name, "warn", damage.problem, "the node rebuilds it at its next start");
+  });
+  return [verdict];
+}
+
+function named(name: string, path: string): DoctorCheck {
+  return check(name, "ok", existsSync(path) ? path : `${path} will be made`);
+}
+
+/** Reads a file whose place is in order. A reader's error names file and remedy, so it is the verdict. */
+async function withContent(
+  place: DoctorCheck,
+  read: () => DoctorCheck | void | Promise<DoctorCheck | void>,
+): Promise<DoctorCheck> {
+  if (place.level !== "ok") return place;
+  try {
+    return (await read()) ?? place;
+  } catch (error) {
+    return check(place.name, "fail", messageOf(error));
+  }
+}

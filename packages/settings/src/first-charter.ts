@@ -1,0 +1,14 @@
+import type { Charter } from "@quorate/core";
+import { loadCharter } from "@quorate/files";
+import type { NodeSettings } from "./schemas.ts";
+import { SettingFileError } from "./setting-file.ts";
+
+/** The charter with which the trustees' own log begins. @throws SettingFileError */
+export function readFirstCharter({ consensus, charter }: NodeSettings): Charter {
+  const read = loadCharter(consensus.charterFile);
+  if (read.ok && read.value.charter.fingerprint === charter) return read.value.charter;
+  const why = read.ok ? `${consensus.charterFile} is not charter ${charter}` : read.error;
+  throw new SettingFileError(
+    `consensus.charterFile: ${why}. Get the cluster's first charter.json from any trustee`,
+  );
+}
