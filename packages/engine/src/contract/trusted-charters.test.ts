@@ -120,6 +120,17 @@ describe("the first charter", () => {
 });
 
 describe("the next charter", () => {
+  test("is adopted after an absence, though the one after it is not final yet", async () => {
+    world = new TrustWorld(FIRST, 90);
+    await world.enact(NEXT);
+    await world.pass(1_000);
+    world.chain.mine(100);
+    await world.pass(1_000);
+    world.putInForce(after(NEXT, { threshold: 3 }));
+    world.chain.mine(20);
+    await expectFollows(world.charters(), NEXT, FIRST);
+  });
+
   test.for([1, 1_000])(
     "comes from a proposal once the contract holds it %i blocks deep, without old state, and is noted in etcd for all others",
     async (depth) => {

@@ -427,12 +427,13 @@ export class TrustedCharters {
     return { count, isWhole: count > 0 && !told.slice(0, count).includes(false) };
   }
 
-  async #lookAtContract(options: AbortOptions): Promise<Look> {
+  async #lookAtContract(options: AbortOptions, at: "recent" | "final" = "recent"): Promise<Look> {
     const { chain, clock } = this.#deps;
     const agreed = { ...options, agreed: true };
     const atSeconds = clock.monotonicMs() / 1_000;
     const final = await chain.finalizedHead(this.#options.finality, agreed);
-    const block = final && (await recentBlock(chain, final, options));
+    const block =
+      final !== null && at === "recent" ? await recentBlock(chain, final, options) : final;
     const inForce = block && (await chain.charterInForce(block.number, agreed));
     if (final === null || block === null || inForce === null)
       throw new ChainError("NO_CONTRACT", "the contract is in no final block yet", {
@@ -444,8 +445,11 @@ export class TrustedCharters {
     // What a newer block holds held at the final one if it is in force since before that one's time.
     if (block.number > final.number && sinceSeconds >= blockSeconds) {
       if (before !== null) return before;
-      throw new ChainError("NO_CONTRACT", `the contract's charter ${epoch} is not final yet`, {
-        retryable: true,
+      // A process that was away may have missed earlier charters, which are final.
+      return await this.#lookAtContract(options, "final").catch((cause: unknown) => {
+        if (!(cause instanceof ChainError)) throw cause;
+        const message = `the contract's charter ${epoch} is not final yet`;
+        throw new ChainError("NO_CONTRACT", message, { retryable: true, cause });
       });
     }
     // A chain may stand still: time goes on all the same.
