@@ -59,6 +59,7 @@ export function jsonRpcFace(cluster: TestCluster, clock: Clock) {
       const block = at === "latest" || at === "pending" ? at : BigInt(at);
       return quantity(await chain.transactionCount(addressOf(account), block));
     },
+    eth_syncing: () => false,
     eth_getCode: () => "0x60",
     eth_feeHistory: () => {
       const baseFeePerGas = [quantity(chain.tip.baseFeePerGasWei)];

@@ -8,6 +8,7 @@ const BACK_MS = 60 * SECOND;
 const METHODS = {
   eth_chainId: "queued",
   eth_getCode: "queued",
+  eth_syncing: "confirmed",
   eth_getBalance: "confirmed",
   eth_getTransactionCount: "confirmed",
   eth_feeHistory: "confirmed",

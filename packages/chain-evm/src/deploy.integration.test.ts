@@ -1,14 +1,16 @@
 import { parseEvmAddress, unwrap } from "@quorate/core";
-import { startAnvil } from "@quorate/devkit";
+import { askRpc, startAnvil } from "@quorate/devkit";
 import type { Hex } from "@quorate/ports";
 import { signedCharter } from "@quorate/testkit";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { lookAtChain } from "./client/look-at-chain.ts";
 import { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 import { type PayerOptions, sendCall } from "./payer.ts";
 import { recorderRuntimeBytecode } from "./recorder/recorder.generated.ts";
 import { evmCluster, useAnvilWorld } from "./testing/anvil-world.ts";
 import { failure } from "./testing/scripted-chain.ts";
-import { item, parts } from "./testing/test-world.ts";
+import { serve } from "./testing/scripted-rpc.ts";
+import { hex, item, items, parts } from "./testing/test-world.ts";
 
 const world = await useAnvilWorld();
 
@@ -86,7 +88,47 @@ describe("a deployment", () => {
   });
 });
 
+test.for([
+  ["london", 30_000_000, "Shanghai"],
+  ["shanghai", 900_000, "raise the gas limit"],
+  ["shanghai", 30_000_000, null],
+] as const)(
+  "a %s chain with blocks of %i gas is tried before anything is paid",
+  async ([hardfork, gas, why]) => {
+    const anvil = await startAnvil({ hardfork });
+    onTestFinished(() => anvil.stop());
+    const url = anvil.rpcUrl;
+    await askRpc(url, "anvil_setCode", [WELL_KNOWN_FACTORY, "0x"]);
+    await askRpc(url, "evm_setBlockGasLimit", [hex(gas)]);
+    await askRpc(url, "evm_mine", []);
+    const { recorder } = await lookAtChain({ url, timeoutMs: 10_000 }, parts());
+    expect(recorder.kind).toBe(why === null ? "supported" : "unsupported");
+    const deploying = deploy({ first: world.cluster.set }, { rpcUrls: [url] });
+    if (why === null) {
+      const chain = world.connect({ rpcUrls: [url], contractAddress: (await deploying).address });
+      expect(await chain.charterInForce("latest")).toMatchObject({ epoch: 1 });
+      return;
+    }
+    await failure(deploying, { code: "WRONG_CHAIN" }, why);
+    const sent = await askRpc(url, "eth_getTransactionCount", [world.payer(3).address, "pending"]);
+    expect(sent?.result).toBe("0x0");
+  },
+);
+
 describe("a single call", () => {
+  test("that runs out of gas is sent again with more", async () => {
+    const { url, count } = await serve({
+      "*": async ({ method, params }) => {
+        const result = await world.rpc(method, ...params);
+        return method === "eth_estimateGas" ? hex(BigInt(result) / 4n) : result;
+      },
+    });
+    const data = world.chain.encodeDelivery(world.delivery(items("starved", 40)));
+    const payer = { ...world.payer(6), rpcUrls: [url] };
+    const receipt = await sendCall(payer, { to: world.recorder.address, data }, parts());
+    expect([receipt.events.length, count("eth_sendRawTransaction")]).toEqual([40, 3]);
+  });
+
   test("delivers a batch from any account, and again without harm", async () => {
     const data = world.chain.encodeDelivery(world.delivery([item("by-hand", 7n)]));
     const first = await call(data);

@@ -11,8 +11,10 @@ import type { AbortOptions, Hex } from "@quorate/ports";
 import { concatHex, encodeDeployData, getContractAddress } from "viem";
 import { codeAt } from "./client/chain-reads.ts";
 import { lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
+import { checkNotSyncing } from "./client/sync-status.ts";
 import { createPayer, type PayerOptions } from "./payer.ts";
 import { charterStruct } from "./recorder/recorder-codec.ts";
+import { probeRecorderSupport } from "./recorder/recorder-support.ts";
 import { recorderAbi, recorderBytecode } from "./recorder/recorder.generated.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { quantity } from "./rpc/rpc-shapes.ts";
@@ -64,7 +66,8 @@ export interface DeployedRecorder {
  * Deploys the contract of a cluster and waits until it is in a block (not until that is final). Idempotent: when it is there
  * already, nothing is sent.
  * @param request `factory`: one that was made before. By default the well-known one, or a new one where the chain lacks it.
- * @throws ChainError as `sendCall` does; NO_CONTRACT when the factory is none.
+ * @throws ChainError as `sendCall` does; NO_CONTRACT when the factory is none; WRONG_CHAIN, before
+ * anything is paid, when the chain can't run the contract.
  */
 export async function deployRecorder(
   payerOptions: PayerOptions,
@@ -74,9 +77,21 @@ export async function deployRecorder(
 ): Promise<DeployedRecorder> {
   const payer = createPayer(payerOptions, dependencies);
   const hasCode = (address: EvmAddress, block = "latest"): Promise<boolean> =>
-    payer.pool.read(async (call) => (await codeAt(call, address, block)) !== "0x", options);
+    payer.pool.read(async (call) => {
+      if ((await codeAt(call, address, block)) !== "0x") return true;
+      await checkNotSyncing(call);
+      return false;
+    }, options);
 
   let factory = given ?? WELL_KNOWN_FACTORY;
+  const expected = recorderAddressOf(first, factory);
+  if (await hasCode(expected)) return { address: expected, factory, made: null };
+  const support = await payer.pool.read(probeRecorderSupport, options);
+  if (support.kind === "unsupported")
+    throw lasting(
+      "WRONG_CHAIN",
+      `chain ${payerOptions.chainId} can't run the contract: ${support.why}`,
+    );
   if (!(await hasCode(factory))) {
     if (given !== undefined)
       throw lasting("NO_CONTRACT", `there is no code at the factory's address ${factory}`);
@@ -86,7 +101,6 @@ export async function deployRecorder(
     dependencies.logger.info("CREATE2 factory deployed", { factory });
   }
   const address = recorderAddressOf(first, factory);
-  if (await hasCode(address)) return { address, factory, made: null };
   const call = { to: factory, data: concatHex([SALT, creationCodeOf(first)]) };
   const { receipt } = await payer.send(call, options);
   // At that block: of several endpoints behind one name another may answer, which is not there yet.

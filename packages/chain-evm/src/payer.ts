@@ -2,13 +2,10 @@ import type { EvmAddress } from "@quorate/core";
 import { type AbortOptions, ChainError, type ChainReceipt, type Hex } from "@quorate/ports";
 import { getContractAddress, keccak256 } from "viem";
 import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
-import {
-  createEndpointPool,
-  lasting,
-  type PoolDependencies,
-  type Work,
-} from "./client/endpoint-pool.ts";
+import { createEndpointPool, lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { feesFor, readMarket } from "./client/fees.ts";
+import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./client/gas.ts";
+import { max, min } from "./rpc/figures.ts";
 import { addressHex, toEvmAddress } from "./rpc/hex.ts";
 import { toAccount } from "./signer/local-signer.ts";
 
@@ -31,7 +28,8 @@ const WAIT_MS = 120_000;
 const POLL_MS = 200;
 // From 0.001 gwei doubled each time: above what any known chain asks for.
 const OFFERS_MAX = 20;
-const GAS_HEADROOM_PERCENT = 120n;
+/** How often a call that ran out of gas is sent again with twice as much. Each try is paid for. */
+const GAS_RAISES_MAX = 3;
 
 /**
  * Sends one call from a key and waits until it is in a block (not until that is final). It is simulated first, so that what
@@ -57,14 +55,39 @@ export function createPayer(options: PayerOptions, dependencies: PoolDependencie
   const pool = createEndpointPool(settings, dependencies);
 
   /** @returns the receipt with the events of `to`, and the contract that it made, if any */
-  const send = async ({ to, data }: OneCall, { signal }: AbortOptions = {}) => {
+  const send = async ({ to, data }: OneCall, options: AbortOptions = {}) => {
+    const transaction = { from, data, ...(to === null ? {} : { to: addressHex(to) }) };
+    const estimates = await gatherEstimates(
+      pool,
+      (call) => estimateGas(call, transaction),
+      options,
+    );
+    const block = await blockGas(pool, options);
+    let needed = chooseEstimate(estimates, block);
+    for (let raises = 0; ; raises++) {
+      const gas =
+        block === null ? withHeadroom(needed) : min(withHeadroom(needed), max(block, needed));
+      const sent = await sendWith(gas, { to, data }, options);
+      const { hash, status, blockNumber, gasUsed } = sent.receipt;
+      if (status === "success") return sent;
+      const ranOutOfGas = gasUsed >= needed;
+      const canRaise = raises < GAS_RAISES_MAX && (block === null || gas < block);
+      if (!ranOutOfGas || !canRaise) {
+        const why = ranOutOfGas
+          ? `${gas} gas was too little, though the endpoints estimate less: use another endpoint`
+          : "the contract's state has changed since it was simulated";
+        throw lasting("REVERTED", `transaction ${hash} reverted in block ${blockNumber}: ${why}`);
+      }
+      dependencies.logger.warn("a transaction ran out of gas, and is sent again with more", {
+        hash,
+      });
+      needed = block === null ? 2n * gasUsed : min(2n * gasUsed, block);
+    }
+  };
+
+  const sendWith = async (gas: bigint, { to, data }: OneCall, { signal }: AbortOptions) => {
     const target = to === null ? {} : { to: addressHex(to) };
-    const prepare: Work<{ nonce: bigint; gas: bigint }> = async (call) => {
-      const estimate = await estimateGas(call, { from, data, ...target });
-      const nonce = await transactionCountAt(call, from, "pending");
-      return { nonce, gas: (estimate * GAS_HEADROOM_PERCENT) / 100n };
-    };
-    const { nonce, gas } = await pool.read(prepare, { signal });
+    const nonce = await pool.read((call) => transactionCountAt(call, from, "pending"), { signal });
     const offer = async () => {
       const fees = feesFor(await pool.read(readMarket, { signal }), pool.tips.leastWei);
       const raw = await account.signTransaction({
@@ -89,11 +112,6 @@ export function createPayer(options: PayerOptions, dependencies: PoolDependencie
       });
     const created = to === null ? toEvmAddress(getContractAddress({ from, nonce })) : null;
     const receipt = await receiptOf(hash, to ?? created, { signal });
-    if (receipt.status === "reverted")
-      throw lasting(
-        "REVERTED",
-        `transaction ${hash} reverted in block ${receipt.blockNumber}: the contract's state has changed since it was simulated`,
-      );
     return { receipt, created };
   };
 

@@ -238,6 +238,8 @@ export interface Chain extends Lifecycle {
   ): Promise<{ readonly gasLimit: bigint }>;
   /** The gas limit for a transfer of nothing from the account to itself, as the chain estimates it. Never below 21,000. */
   emptyTransferGas(address: EvmAddress, options?: AbortOptions): Promise<bigint>;
+  /** About the gas that one more new result adds to a batch, as the chain estimates it. Null if endpoints refuse to. */
+  resultGas(address: EvmAddress, options?: AbortOptions): Promise<bigint | null>;
   /** Sends raw bytes to every endpoint. Never rejects for what an endpoint answers. Sending again is harmless. */
   send(raw: Uint8Array, options?: AbortOptions): Promise<SendOutcome>;
   /** Calls back at each new head, the highest that any endpoint names; resolves when aborted. Heads may be skipped; never called concurrently. */

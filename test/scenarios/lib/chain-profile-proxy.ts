@@ -12,6 +12,7 @@ import {
 import { serve } from "../../lib/serve.ts";
 import { type ChainProfile, GETH_WORDS, type Node, type Refusal } from "./chain-profile.ts";
 import type { ProfileBlocks } from "./chain-profile-blocks.ts";
+import { RECORDED } from "./check/find.ts";
 import { type Hex, isRecord, quantity } from "./json-rpc.ts";
 
 /**
@@ -42,6 +43,7 @@ const back = (head: bigint, blocks = 0): bigint => (head > blocks ? head - BigIn
 /** An endpoint before Anvil that behaves as a profile says: it refuses what such a chain refuses, and answers as it does. */
 export async function startProxy(profile: ChainProfile, blocks: ProfileBlocks) {
   const { finalized, blockBelow, nodes = [{}], statesKept = Infinity, dataGas = 0n } = profile;
+  const { slotGas = 0n } = profile;
   const words = { ...GETH_WORDS, ...profile.words };
   /** How often it refused for which reason. */
   const refused: Partial<Record<keyof typeof words, number>> = {};
@@ -100,7 +102,8 @@ export async function startProxy(profile: ChainProfile, blocks: ProfileBlocks) {
     const asked = tag === "pending" && behind === undefined ? tag : quantity(number);
     const result = await forward(method, ...params.toSpliced(at, 1, asked));
     if (isBlock) return withFields(result, profile.blockFields);
-    if (method === "eth_estimateGas") return quantity(BigInt(String(result)) + dataGas);
+    if (method === "eth_estimateGas")
+      return quantity(BigInt(String(result)) + dataGas + (await slotGasOf(params[0], asked)));
     const isRecords =
       method === "eth_call" && String(Object(params[0]).data).startsWith(RECORDS_OF);
     // Before its deployment a contract answers nothing.
@@ -112,12 +115,27 @@ export async function startProxy(profile: ChainProfile, blocks: ProfileBlocks) {
     return encodeFunctionResult({ ...call, result: below });
   }
 
+  /** The surcharge for the storage slots that a call would fill. */
+  async function slotGasOf(call: unknown, block: string): Promise<bigint> {
+    if (slotGas === 0n || profile.underestimates) return 0n;
+    const tracer = { tracer: "prestateTracer", tracerConfig: { diffMode: true } };
+    const { pre, post } = Object(await forward("debug_traceCall", call, block, tracer));
+    const filled = Object.keys(post).flatMap((address) =>
+      Object.keys(post[address].storage ?? {}).filter(
+        (slot) => BigInt(pre[address]?.storage?.[slot] ?? 0) === 0n,
+      ),
+    );
+    return slotGas * BigInt(filled.length);
+  }
+
   async function receipt(hash: unknown, { indexing, behind }: Node): Promise<unknown> {
     if (indexing === true) throw refusal({ message: "transaction indexing is in progress" });
     const found = await forward("eth_getTransactionReceipt", hash);
     const number = BigInt(Object(found).blockNumber ?? 0);
     const isAhead = behind !== undefined && number > back(blocks.head(), behind);
-    return isAhead ? null : withFields(found, profile.receiptFields);
+    if (isAhead || found === null) return null;
+    const gasUsed = quantity(gasUsedBy(found, profile));
+    return withFields(found, { ...profile.receiptFields, gasUsed });
   }
 
   /** Others fill half of each block and pay the market's tip. */
@@ -182,6 +200,13 @@ export async function startProxy(profile: ChainProfile, blocks: ProfileBlocks) {
     if (next !== "isolated") held.clear();
   };
   return { ...server, refused, setOutage };
+}
+
+/** What a transaction has used at the profile's prices. Each recorded result fills one slot. */
+export function gasUsedBy(receipt: unknown, { slotGas = 0n }: ChainProfile): bigint {
+  const { gasUsed, logs } = Object(receipt);
+  const recorded = logs.filter(({ topics }) => topics[0] === RECORDED);
+  return BigInt(gasUsed) + slotGas * BigInt(recorded.length);
 }
 
 type Offer = { readonly hash: string; readonly maxFee: bigint; readonly tip: bigint };

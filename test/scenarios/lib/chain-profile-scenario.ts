@@ -1,10 +1,11 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { createNodeClient } from "@quorate/api";
 import { privateKeyToAccount } from "viem/accounts";
 import type { ChainProfile } from "./chain-profile.ts";
 import { startBlocks } from "./chain-profile-blocks.ts";
-import { startProxy } from "./chain-profile-proxy.ts";
+import { gasUsedBy, startProxy } from "./chain-profile-proxy.ts";
 import { readLogs } from "./check/find.ts";
 import { checkLedger } from "./check/ledger.ts";
 import type { Cluster } from "./cluster/cluster.ts";
@@ -23,7 +24,13 @@ const RECORDED_MS_MAX = 10_000;
 const CONFIRMED_MS_MAX = 30_000;
 const PAID_RATIO_MAX = 2;
 
-/** The same run on each kind of chain: 60 results, a reorg, an outage longer than the cancel time, a restart. */
+/** As many nodes as must run to be ready. */
+const NODES = ["trustee-1", "trustee-2", "trustee-3"];
+
+/**
+ * The same run on each kind of chain: 60 results, a reorg, an outage longer than the cancel time, a restart. Nodes
+ * start before the last results, each behind an endpoint of its own, and must confirm both those and the earlier ones.
+ */
 export function profileScenario(name: string, profile: ChainProfile): Scenario {
   const { summary, short = false } = profile;
   return { name, summary, short, minutesMax: 3, play: (context) => play(name, profile, context) };
@@ -34,13 +41,28 @@ async function play(name: string, profile: ChainProfile, context: ScenarioContex
   const servers = await context.servers({ etcdMembers: 1 });
   const blocks = await startBlocks(profile, { logFile: join(directory, "anvil.log"), signal });
   context.atEnd(() => blocks.stop());
-  const proxy = await startProxy(profile, blocks);
-  context.atEnd(() => proxy.stop());
+  const startEndpoint = async (differences: Partial<ChainProfile> = {}) => {
+    const proxy = await startProxy({ ...profile, ...differences }, blocks);
+    context.atEnd(() => proxy.stop());
+    return proxy;
+  };
+  const proxies = await Promise.all((profile.endpoints ?? [{}]).map(startEndpoint));
+  const nodeProxies = await Promise.all(NODES.map(() => startEndpoint()));
+  const chainAt = (some: typeof proxies) => ({
+    rpcUrls: some.map(({ url }) => url),
+    finality: "finalized",
+    ...profile.settings,
+  });
   const cluster = await context.cluster({
     servers: { ...servers, anvil: blocks.anvil },
     absent: "all",
+    placeOf: (app) => {
+      const proxy = nodeProxies[NODES.indexOf(app)];
+      // The stand-ins go on cosigning the ledger.
+      return proxy ? { settings: [{ chain: chainAt([proxy]), ledger: { sources: [] } }] } : {};
+    },
     submitterSettings: {
-      chain: { rpcUrls: [proxy.url], finality: "finalized", ...profile.settings },
+      chain: chainAt(proxies),
       sender: { resendMs: 500, bumpAfterMs: BUMP_AFTER_MS, cancelAfterMs: CANCEL_AFTER_MS },
     },
   });
@@ -63,17 +85,19 @@ async function play(name: string, profile: ChainProfile, context: ScenarioContex
   const takenBack = before - (await recorded());
   say(`${before} results were recorded, and a reorg took ${takenBack} back`);
 
-  proxy.setOutage("isolated");
+  for (const proxy of proxies) proxy.setOutage("isolated");
   await decide(WAVES[1]);
   await sleep(ISOLATED_MS, undefined, { signal });
-  proxy.setOutage("away");
+  for (const proxy of proxies) proxy.setOutage("away");
   await sleep(AWAY_MS, undefined, { signal });
-  proxy.setOutage("none");
+  for (const proxy of proxies) proxy.setOutage("none");
   await within(RECORDED_MS_MAX, async () => (await recorded()) > WAVES[0], polled);
   say(`${await recorded()} results are recorded after an outage; the submitter is restarted`);
 
   await submitter.stop();
   const foreignHashes = profile.keyUsedElsewhere === true ? [await useKey(cluster, profile)] : null;
+  const nodes = cluster.nodes.filter((node) => NODES.includes(node.name));
+  await Promise.all(nodes.map((node) => node.start({ signal })));
   await decide(WAVES[2]);
   await submitter.start({ signal });
   const values = new Map(trustees.decided.map(({ txId, value }) => [txId, String(value)]));
@@ -85,18 +109,41 @@ async function play(name: string, profile: ChainProfile, context: ScenarioContex
     polled,
   );
   const { recordedOnChain: results, duplicates, missing, stuck } = report.figures;
-  const paidRatio = await paidRatioOf(cluster, profile);
+  const { paidRatio, starved } = await reviewTransactions(cluster, profile);
+  const unconfirmed = await Promise.all(nodes.map((node) => unconfirmedAt(node, values, signal)));
   const problems = [
+    ...unconfirmed.flat(),
+    ...(starved === 0 ? [] : [`${starved} transactions had too little gas at this chain's prices`]),
     ...(results === values.size ? [] : [`${results} of ${values.size} results are on the chain`]),
     ...(paidRatio <= PAID_RATIO_MAX ? [] : [`it paid ${paidRatio} times what is needed`]),
     ...report.violations,
     ...(await checkLedger(cluster)),
   ];
-  const { refused } = proxy;
+  const { refused } = proxies[0];
   return {
     problems,
     detail: { results, duplicates, missing, stuck, paidRatio, takenBack, refused },
   };
+}
+
+/** Waits until a node's API calls all values confirmed. @returns the problem, if it does not */
+async function unconfirmedAt(
+  node: Cluster["nodes"][number],
+  values: ReadonlyMap<string, string>,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const client = createNodeClient(node);
+  const open = new Set(values.keys());
+  const ask = async (txId: string): Promise<void> => {
+    const found = await client.transaction(txId);
+    if (found?.status === "CONFIRMED" && found.value === values.get(txId)) open.delete(txId);
+  };
+  const areConfirmed = async (): Promise<boolean> => {
+    await Promise.all([...open].map(ask));
+    return open.size === 0;
+  };
+  await within(CONFIRMED_MS_MAX, areConfirmed, { pollMs: 500, signal });
+  return open.size === 0 ? [] : [`${node.name} does not confirm ${open.size} results`];
 }
 
 /** Sends a transaction with the submitter's key behind its back. @returns its hash */
@@ -122,21 +169,27 @@ async function useKey(
   return String(await jsonRpc(anvil.rpcUrl, "eth_sendRawTransaction", [raw]));
 }
 
-/** The dearest of the submitter's transactions, in terms of the least that the profile takes. */
-async function paidRatioOf(
+/**
+ * The dearest of the submitter's transactions, in terms of the least that the profile takes, and how many would have
+ * run out of gas: Anvil executes them at its own prices.
+ */
+async function reviewTransactions(
   { places: { rpcUrl, contract, senderAddress } }: Cluster,
-  { leastTipWei }: ChainProfile,
-): Promise<number> {
+  profile: ChainProfile,
+) {
   const head = await readQuantity(rpcUrl, "eth_blockNumber", []);
   let highest = 0;
+  let starved = 0;
   for (let number = contract.blockNumber; number <= head; number++) {
     const block = Object(await jsonRpc(rpcUrl, "eth_getBlockByNumber", [quantity(number), true]));
-    const least = Number(BigInt(block.baseFeePerGas) + leastTipWei);
-    for (const { from, gasPrice } of block.transactions) {
+    const least = Number(BigInt(block.baseFeePerGas) + profile.leastTipWei);
+    for (const { from, gasPrice, gas, hash } of block.transactions) {
       if (from.toLowerCase() !== senderAddress.toLowerCase()) continue;
+      const receipt = await jsonRpc(rpcUrl, "eth_getTransactionReceipt", [hash]);
+      if (gasUsedBy(receipt, profile) > BigInt(gas)) starved++;
       const paid = Number(gasPrice);
       highest = Math.max(highest, paid === least ? 1 : paid / least);
     }
   }
-  return Math.round(highest * 100) / 100;
+  return { paidRatio: Math.round(highest * 100) / 100, starved };
 }

@@ -31,6 +31,12 @@ export interface ChainProfile {
   readonly gasLimit?: bigint;
   /** Gas that each transaction needs beyond Ethereum's, for its data on the chain below. */
   readonly dataGas?: bigint;
+  /** Gas that a new storage slot costs beyond Anvil's price. Estimates and receipts include it. */
+  readonly slotGas?: bigint;
+  /** The submitter's endpoints, each with what differs there. Default: one. */
+  readonly endpoints?: readonly Partial<ChainProfile>[];
+  /** Whether estimates leave `slotGas` out. */
+  readonly underestimates?: boolean;
   /** Most that gas limit × max fee may come to (geth's --rpc.txfeecap). Default 1 ether. */
   readonly feeCapWei?: bigint;
   /** Blocks whose state can be read. Default: all. */

@@ -11,6 +11,14 @@ const USUAL = {
 };
 
 const PROFILES: Record<string, Partial<ChainProfile> & { readonly summary: string }> = {
+  // EIP-8037 and EIP-8038: a new slot costs 97,920 state gas and 12,100 more, where it cost 22,100 before.
+  amsterdam: {
+    summary:
+      "Ethereum after Amsterdam: 113,000 gas a result, and one endpoint of three with old prices",
+    blockMs: 500,
+    slotGas: 97_920n + 12_100n - 22_100n,
+    endpoints: [{ underestimates: true }, {}, {}],
+  },
   // Gas holds a part for the data on the chain below; 2^50 gas a block; tips are ignored; no blocks without transactions:
   // docs.arbitrum.io, gas and fees, block numbers and time. Later nonces are refused after a second: docs.arbitrum.io, nonce
   // management. Final with the chain below: docs.arbitrum.io, finality and reorgs.
@@ -168,9 +176,9 @@ const PROFILES: Record<string, Partial<ChainProfile> & { readonly summary: strin
     },
   },
   // 4,700,000 gas (0x47b760) in the genesis files that geth's puppeth and Besu's IBFT tutorial write: too little for 200 results. The
-  // run has 40 at once, so the blocks have a fifth. Clique calls no block final: geth says so as in ethereum/execution-apis#879.
+  // run has 40 at once, so the blocks have a fifth. No block is called final, in the words of ethereum/execution-apis#879.
   "small-blocks": {
-    summary: "A private geth network: blocks too small for a full batch, no finalized block",
+    summary: "A private network: blocks too small for a full batch, no finalized block",
     finalized: null,
     gasLimit: 940_000n,
     marketTipWei: 1n,

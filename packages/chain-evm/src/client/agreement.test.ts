@@ -42,7 +42,7 @@ describe("an agreed read", () => {
     const twice = await chainOf([counting(7)], {}, (url) => [url, url]);
     expect(await countOf(twice)).toBe(7n);
     const methods = twice.at(0).seen.map(({ method }) => method);
-    expect(methods).toEqual(["eth_chainId", "eth_getTransactionCount"]);
+    expect(methods).toEqual(["eth_chainId", "eth_syncing", "eth_getTransactionCount"]);
   });
 
   test("does not wait for a silent third", async () => {

@@ -17,6 +17,7 @@ import {
 } from "../rpc/rpc-errors.ts";
 import { quantity, readBlock, readData, readQuantity, readReceipt } from "../rpc/rpc-shapes.ts";
 import { lasting, passing, type Work } from "./endpoint-pool.ts";
+import { checkNotSyncing } from "./sync-status.ts";
 
 // Reads against ONE endpoint; the pool decides against which.
 
@@ -24,6 +25,7 @@ import { lasting, passing, type Work } from "./endpoint-pool.ts";
 export async function newestBlock(call: RpcCall): Promise<BlockRef> {
   const answer = await call("eth_getBlockByNumber", ["latest", false]);
   if (isRecord(answer) && (answer["baseFeePerGas"] ?? null) === null) {
+    await checkNotSyncing(call);
     throw lasting(
       "WRONG_CHAIN",
       "the chain's newest block has no baseFeePerGas: it lacks EIP-1559, which the submitter's transactions need",
@@ -151,7 +153,10 @@ export async function codeAt(call: RpcCall, contract: string, block: string): Pr
 
 /** Passes when a recorder stands at the address. @throws ChainError NO_CONTRACT. */
 export async function checkContract(call: RpcCall, label: string, contract: string): Promise<void> {
-  if ((await codeAt(call, contract, "latest")) === "0x") throw noContract(label, contract);
+  if ((await codeAt(call, contract, "latest")) === "0x") {
+    await checkNotSyncing(call);
+    throw noContract(label, contract);
+  }
   try {
     // One of an earlier build has no charter.
     const answer = await callContract(call, contract, IN_FORCE.data, "latest");
@@ -170,7 +175,7 @@ export async function checkContract(call: RpcCall, label: string, contract: stri
 export function noContract(label: string, contract: string): ChainError {
   return passing(
     "NO_CONTRACT",
-    `endpoint ${label} has no code at ${contract}: expected the QuorateRecorder contract there; unless it was deployed a moment ago, correct chain.contractAddress`,
+    `endpoint ${label} has no code at ${contract}: expected the QuorateRecorder contract there; unless it was deployed a moment ago or the endpoint is behind, correct chain.contractAddress`,
   );
 }
 

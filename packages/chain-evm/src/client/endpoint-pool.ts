@@ -13,6 +13,7 @@ import { createRpcEndpoint, type RpcCall, type RpcEndpoint, RpcFailure } from ".
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { parseRpcUrl } from "../rpc/rpc-url.ts";
 import { leastTipOf, mergeOutcomes, offeredTip, type Said, sendOnce } from "../rpc/send-raw.ts";
+import { checkCaughtUp } from "./sync-status.ts";
 import { TipMemory } from "./tip-memory.ts";
 
 /** What is wrong with one endpoint only: the next one may be on the right chain, or keep the state of old blocks. */
@@ -23,6 +24,9 @@ const ELSEWHERE_BETTER: readonly ChainError["code"][] = [
 ];
 /** What makes an endpoint useless, until it says otherwise. */
 const USELESS: readonly ChainError["code"][] = ["WRONG_CHAIN", "NO_CONTRACT"];
+
+/** An endpoint may begin to sync anew between two reads, so it is asked again this often, in ms. */
+const SYNC_CHECK_MS = 60_000;
 
 /** Which endpoint, for those who judge several answers. */
 export type EndpointIndex = number;
@@ -44,6 +48,8 @@ export type EndpointPool = ReturnType<typeof createEndpointPool>;
 interface Member extends RpcEndpoint {
   /** Its chain id was seen to be right since it last failed. */
   verified: boolean;
+  /** When it is asked again whether it is syncing, in monotonic ms. */
+  syncCheckDueMs: number;
   /** Tried last until then, in monotonic ms. What disagreed is not cleared by an answer that nobody held against another. */
   aside: Readonly<{ untilMs: number; trouble: EndpointTrouble; text: string }> | null;
   /** Why it is behind the others, for as long as it is. */
@@ -83,7 +89,15 @@ export function createEndpointPool(
     hosts.set(endpoint.label, nth);
     const label = nth === 1 ? endpoint.label : `${endpoint.label} (${nth})`;
     const troubles = { failed: 0, disagreed: 0 };
-    return { ...endpoint, label, verified: false, aside: null, lag: null, troubles };
+    return {
+      ...endpoint,
+      label,
+      verified: false,
+      syncCheckDueMs: 0,
+      aside: null,
+      lag: null,
+      troubles,
+    };
   });
   const pace = new LogPace();
   const underWay = new Set<Promise<unknown>>();
@@ -123,7 +137,14 @@ export function createEndpointPool(
   };
 
   const verify = async (member: Member, { signal }: AbortOptions): Promise<void> => {
-    if (member.verified) return;
+    if (member.verified && clock.monotonicMs() < member.syncCheckDueMs) return;
+    member.syncCheckDueMs = clock.monotonicMs() + SYNC_CHECK_MS;
+    if (!member.verified) await checkChainId(member, { signal });
+    await checkCaughtUp((method, params) => member.call(method, params, { signal }), clock);
+    member.verified = true;
+  };
+
+  const checkChainId = async (member: Member, { signal }: AbortOptions): Promise<void> => {
     const actual = readQuantity(await member.call("eth_chainId", [], { signal }), "chain id");
     if (actual !== BigInt(options.chainId)) {
       throw lasting(
@@ -131,7 +152,6 @@ export function createEndpointPool(
         `endpoint ${member.label} is on chain ${actual}, but chain ${options.chainId} was expected`,
       );
     }
-    member.verified = true;
   };
 
   /** @param clears whether an answer ends the time aside of an endpoint that failed */

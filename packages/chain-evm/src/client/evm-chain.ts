@@ -26,10 +26,12 @@ import {
   summarize,
   type Work,
 } from "./endpoint-pool.ts";
+import { DeliveryGas } from "./delivery-gas.ts";
 import { reportEndpoints } from "./endpoint-reports.ts";
 import { createMarketReader, type FeePolicy, feesFor } from "./fees.ts";
 import { createHeadWatch } from "./head-watch.ts";
 import { recordedIn } from "./recorded-in.ts";
+import { checkNotSyncing } from "./sync-status.ts";
 import * as codec from "../recorder/recorder-codec.ts";
 import * as reads from "./chain-reads.ts";
 import * as gas from "./gas.ts";
@@ -75,6 +77,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
   const settings = { ...options, unhealthyMs, stopSignal: stopped.signal };
   const pool = createEndpointPool(settings, { ...dependencies, logger });
   const readMarket = createMarketReader(pool);
+  const deliveryGas = new DeliveryGas(pool, contract);
   // An id is asked for every second until it is final.
   const recordKeys = new LRUCache<TxId, Bytes32>({
     maxSize: LIMITS.viewTransactionsMax,
@@ -101,6 +104,7 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
       if (answer !== "0x") return asked.decode(answer);
       // Nothing answered. Other than before the deployment an empty answer must not pass for "not recorded".
       if (at !== "latest" && (await reads.codeAt(call, contract, block)) === "0x") return null;
+      await checkNotSyncing(call);
       throw reads.noContract(label, contract);
     };
     return read(what, reads.keptBy(work, at), how);
@@ -124,7 +128,12 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
     suggestFees: async (how) =>
       feesFor(await readMarket(how), pool.tips.leastWei, options.feePolicy),
     emptyTransferGas: (address, how = {}) => gas.transferGas(pool, address, how),
-    send: (raw, how) => pool.sendRaw(bytesToHex(raw), how),
+    resultGas: (address, how = {}) => gas.resultGas(pool, address, how),
+    send: (bytes, how) => {
+      const raw = bytesToHex(bytes);
+      deliveryGas.noteSent(raw);
+      return pool.sendRaw(raw, how);
+    },
 
     start: async ({ signal } = {}) => {
       if (started) return;
@@ -186,7 +195,13 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
 
     receipt: async (hash, how) => {
       try {
-        return await read("receipt", (call) => reads.canonicalReceipt(call, hash, contract), how);
+        const receipt = await read(
+          "receipt",
+          (call) => reads.canonicalReceipt(call, hash, contract),
+          how,
+        );
+        if (receipt !== null && how?.agreed === true) deliveryGas.noteReceipt(receipt);
+        return receipt;
       } catch (error) {
         const why = error instanceof ChainError ? error.cause : null;
         if (how?.agreed !== true && why instanceof RpcFailure && isIndexing(why.words)) return null;
@@ -202,15 +217,9 @@ export function createEvmChain(options: EvmChainOptions, dependencies: PoolDepen
       return (await view("records", codec.recordsView(keys), at, how)) ?? txIds.map(() => null);
     },
 
-    simulateDelivery: async (from, delivery, how = {}) => {
-      const transaction = { from, to: contract, data: codec.encodeDelivery(delivery) };
-      const estimate: Work<bigint> = (call) => reads.estimateGas(call, transaction);
-      const needed = { least: gas.gasLeast(delivery), floor: gas.gasFloor(delivery) };
-      const taken = await gas.estimateAmong(pool, estimate, needed, how);
-      const gasLimit = gas.gasLimitFor(taken, needed.floor);
-      await gas.checkFitsBlock(pool, gasLimit, how);
-      return { gasLimit };
-    },
+    simulateDelivery: async (from, delivery, how = {}) => ({
+      gasLimit: await deliveryGas.limitFor(from, delivery, how),
+    }),
 
     watchHeads: async (onHead, { signal }) => {
       const ended = AbortSignal.any([stopped.signal, ...(signal === undefined ? [] : [signal])]);

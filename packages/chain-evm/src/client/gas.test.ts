@@ -1,16 +1,15 @@
 import { AssertionError } from "@quorate/core";
 import { testCluster } from "@quorate/testkit";
-import { encodeErrorResult } from "viem";
+import { encodeErrorResult, hexToBytes, keccak256, serializeTransaction } from "viem";
 import { describe, expect, test } from "vitest";
 import { recorderAbi } from "../recorder/recorder.generated.ts";
 import { HANG, http, refusal, type Script } from "../testing/scripted-rpc.ts";
 import { hex, items } from "../testing/test-world.ts";
-import { gasFloor, gasLeast } from "./gas.ts";
 import * as on from "../testing/scripted-chain.ts";
 
 const { CONTRACT, chainOf, delivery, failure } = on;
 const BATCH = delivery(items("gas", 100));
-const [HONEST, HIGHEST, LIE] = [3_000_000n, 2n * gasFloor(BATCH), 60_000_000n];
+const [HONEST, LIE, BLOCK] = [3_000_000n, 60_000_000n, 60_000_000n];
 const TOO_LARGE = { code: "BATCH_TOO_LARGE", retryable: false } as const;
 const REVERTED = { code: "REVERTED", retryable: false } as const;
 
@@ -29,20 +28,19 @@ async function limitOf(scripts: readonly Script[], batch = BATCH): Promise<bigin
 }
 
 describe("a gas estimate", () => {
-  test("up to twice the worst case is one endpoint's word, and no other is asked", async () => {
-    const chain = await chainOf([says(HIGHEST), says(HONEST)]);
-    expect(await chain.simulateDelivery(CONTRACT, BATCH)).toEqual({ gasLimit: padded(HIGHEST) });
-    expect(chain.at(1).count("eth_estimateGas")).toBe(0);
+  test("is the median of three, whatever storage costs", async () => {
+    const full = delivery(items("gas", 200));
+    const amsterdam = says(22_600_000n, BLOCK);
+    for (const at of [0, 1, 2])
+      for (const wrong of [1n, 5_000_000n, 30_000_000n]) {
+        const scripts = [amsterdam, amsterdam].toSpliced(at, 0, says(wrong, BLOCK));
+        expect(await limitOf(scripts, full)).toBe(padded(22_600_000n));
+      }
   });
 
   test.each([
-    ["above that gives way to a lower one", [says(HIGHEST + 1n), says(HONEST)], HONEST],
-    [
-      "that is too high gives way to the lowest",
-      [says(LIE), says(HONEST + 1n), says(HONEST)],
-      HONEST,
-    ],
-    ["is the lower of two that are too high", [says(LIE), says(LIE - 1n)], LIE - 1n],
+    ["is the higher of two", [says(1n, BLOCK), says(HONEST, BLOCK)], HONEST],
+    ["that fits no block gives way to the other", [says(LIE, BLOCK), says(HONEST, BLOCK)], HONEST],
     ["that is too high stands alone", [says(LIE)], LIE],
     ["that is too high stands while no other has one", [says(LIE), reverts, dead], LIE],
     ["stands against a refusal", [reverts, says(HONEST)], HONEST],
@@ -52,20 +50,18 @@ describe("a gas estimate", () => {
     expect(await limitOf(scripts)).toBe(padded(gas));
   });
 
-  test("below what the signatures and records cost is not believed while another endpoint has a higher one", async () => {
-    // Where data costs gas too a batch needs more than the worst case on Ethereum.
-    const honest = says(HIGHEST - 1n);
-    for (const liar of [says(1n), says(21_000n), says(gasLeast(BATCH) - 1n)]) {
-      expect(await limitOf([liar, honest])).toBe(padded(HIGHEST - 1n));
-      expect(await limitOf([liar, liar, honest])).toBe(padded(HIGHEST - 1n));
-    }
-    // Nobody has a higher one: the contract holds a part of it.
-    expect(await limitOf([says(1n), says(21_000n)])).toBe(gasFloor(BATCH));
+  test("covers the results that the contract holds, at the price that the chain names", async () => {
+    const held = { value: 7n, blockNumber: 1n };
+    const script: Script = {
+      eth_call: on.recordsAnswer(held, null, held),
+      eth_estimateGas: ({ params: [{ to, data }] }) =>
+        hex(to ? 200_000 : data === "0x00" ? 50_000 : 50_000 + 4 * 113_000),
+    };
+    expect(await limitOf([script], delivery(items("g", 3)))).toBe(padded(200_000n + 2n * 113_000n));
   });
 
-  test("gets headroom, and covers fresh keys even when all were duplicates as it was simulated", async () => {
-    expect(await limitOf([says(1_000_000n)], delivery(items("g", 2)))).toBe(1_220_000n);
-    expect(await limitOf([says(50_000n)])).toBeGreaterThan(100n * 25_200n + 21_000n);
+  test("of one endpoint does not stand against two that call the batch too large", async () => {
+    await failure(limitOf([says(HONEST), refuses("out of gas"), refuses("out of gas")]), TOO_LARGE);
   });
 
   test("that nobody has is a refusal if one endpoint refuses, and no endpoint is asked twice", async () => {
@@ -92,6 +88,69 @@ describe("a gas estimate", () => {
     const foreign = { ...BATCH, charter: testCluster({ trustees: 3, threshold: 2 }).set };
     for (const impossible of [delivery([]), delivery(items("g", 201)), foreign])
       await expect(limitOf([{}], impossible)).rejects.toThrow(AssertionError);
+  });
+});
+
+describe("a receipt", () => {
+  const ONE = delivery(items("one", 1));
+
+  /** Two endpoints with estimates that a test can change. */
+  async function start(estimates = [100_000n, 100_000n], blockGas = BLOCK) {
+    let receipt;
+    const chain = await chainOf(
+      [0, 1].map((i) => ({
+        ...says(0n, blockGas),
+        eth_estimateGas: () => hex(estimates[i]),
+        eth_getTransactionReceipt: () => receipt,
+      })),
+    );
+    const limit = async () => (await chain.simulateDelivery(CONTRACT, ONE)).gasLimit;
+    /** Sends the delivery, and reads a receipt that says so. */
+    const mine = async (status, gasUsed, how = on.AGREED) => {
+      const data = chain.encodeDelivery(ONE);
+      const raw = serializeTransaction({ type: "eip1559", chainId: 1, data, gas: await limit() });
+      const transactionHash = keccak256(raw);
+      const outcome =
+        status === "reverted"
+          ? { status: "0x0", logs: [] }
+          : { logs: [on.log({ transactionHash })] };
+      receipt = on.receipt({ transactionHash, gasUsed: hex(gasUsed), ...outcome });
+      await chain.send(hexToBytes(raw));
+      expect(await chain.receipt(transactionHash, how)).toMatchObject({ status });
+    };
+    return { limit, mine, estimates };
+  }
+
+  test("without gas left doubles the limit, and a success sets it to what was needed", async () => {
+    const { limit, mine } = await start();
+    await mine("reverted", 140_000);
+    expect(await limit()).toBe(padded(280_000n));
+    await mine("success", 150_000);
+    expect(await limit()).toBe(padded(150_000n));
+    await mine("success", 90_000);
+    expect(await limit()).toBe(padded(100_000n));
+  });
+
+  test("of another revert, or by one endpoint's word, changes nothing", async () => {
+    const { limit, mine } = await start();
+    await mine("reverted", 70_000);
+    await mine("reverted", 140_000, {});
+    expect(await limit()).toBe(padded(100_000n));
+  });
+
+  test("never makes a single result too large", async () => {
+    const { limit, mine } = await start(undefined, 400_000n);
+    await mine("reverted", 140_000);
+    expect(await limit()).toBe(300_000n);
+  });
+
+  test("bounds what one endpoint of two demands, but not what both do", async () => {
+    const { limit, mine, estimates } = await start();
+    await mine("success", 100_000);
+    estimates[0] = 20_000_000n;
+    expect(await limit()).toBe(padded(200_000n));
+    estimates.fill(450_000n);
+    expect(await limit()).toBe(padded(450_000n));
   });
 });
 

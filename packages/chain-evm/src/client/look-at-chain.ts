@@ -4,6 +4,8 @@ import { blockByNumber, finalBlock, newestBlock } from "./chain-reads.ts";
 import { createRpcEndpoint, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
 import { readQuantity } from "../rpc/rpc-shapes.ts";
 import { lasting, passing } from "./endpoint-pool.ts";
+import { probeRecorderSupport, type RecorderSupport } from "../recorder/recorder-support.ts";
+import { checkCaughtUp } from "./sync-status.ts";
 
 /** What an endpoint says of its chain, for those who choose settings for it. */
 export interface ChainLook {
@@ -13,6 +15,7 @@ export interface ChainLook {
   /** Whether it names a final block. */
   readonly namesFinal: boolean;
   readonly baseFeePerGasWei: bigint;
+  readonly recorder: RecorderSupport;
 }
 
 const BLOCKS = 100n;
@@ -28,7 +31,7 @@ export async function lookAtChain(
 ): Promise<ChainLook> {
   const { call, label } = createRpcEndpoint({ url, timeoutMs }, dependencies);
   try {
-    return await look((method, params) => call(method, params, options));
+    return await look((method, params) => call(method, params, options), dependencies.clock);
   } catch (error) {
     if (!(error instanceof RpcFailure)) throw error;
     const { kind, httpStatus } = error;
@@ -40,8 +43,9 @@ export async function lookAtChain(
   }
 }
 
-async function look(call: RpcCall): Promise<ChainLook> {
+async function look(call: RpcCall, clock: Clock): Promise<ChainLook> {
   const chainId = Number(readQuantity(await call("eth_chainId", []), "chain id"));
+  await checkCaughtUp(call, clock);
   const { number, timestampSeconds, baseFeePerGasWei } = await newestBlock(call);
   const blocks = number < BLOCKS ? number : BLOCKS;
   const earlier = blocks === 0n ? null : await blockByNumber(call, number - blocks);
@@ -54,5 +58,6 @@ async function look(call: RpcCall): Promise<ChainLook> {
         : Number((timestampSeconds - earlier.timestampSeconds) * 1_000n) / Number(blocks),
     namesFinal: final !== null,
     baseFeePerGasWei,
+    recorder: await probeRecorderSupport(call),
   };
 }

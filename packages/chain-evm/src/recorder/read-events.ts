@@ -1,6 +1,7 @@
 import type { EvmAddress, Value } from "@quorate/core";
 import type { AbortOptions, Clock, ContractEvent, ContractEvents, Hex } from "@quorate/ports";
 import { encodeEventTopics } from "viem";
+import { checkCaughtUp } from "../client/sync-status.ts";
 import { addressHex } from "../rpc/hex.ts";
 import { createRpcEndpoint, RpcFailure } from "../rpc/json-rpc.ts";
 import { isRateLimited } from "../rpc/rpc-errors.ts";
@@ -56,6 +57,7 @@ export function contractEventsAt(
     look: async (options) => {
       const block = readBlock(await call("eth_getBlockByNumber", ["latest", false], options));
       if (block === null) throw new Error("the endpoint has no newest block");
+      await checkCaughtUp((method, params) => call(method, params, options), dependencies.clock);
       const chainId = Number(readQuantity(await call("eth_chainId", [], options), "chain id"));
       return { chainId, block: block.number, timeMs: 1_000 * Number(block.timestampSeconds) };
     },

@@ -19,15 +19,13 @@ export interface ChainWorld {
   /** Asks whichever endpoint answers. */
   readonly chain: Pick<
     Chain,
-    "chainId" | "contractAddress" | "suggestFees" | "finalizedHead" | "blockAt"
+    "chainId" | "contractAddress" | "suggestFees" | "resultGas" | "finalizedHead" | "blockAt"
   >;
   /** One each, in the order of the configuration. */
   readonly endpoints: readonly Pick<Chain, "endpointReports" | "blockAt">[];
   readonly clock: Clock;
 }
 
-/** A new record's storage alone takes 22,100; the rest are its event, its calldata and its share of the signatures. */
-const GAS_PER_RESULT = 30_000n;
 /** Blocks over which the time of one is taken. */
 const RECENT_BLOCKS = 1_000n;
 
@@ -76,14 +74,22 @@ export async function lookAtChain(world: ChainWorld, key: Probe<EvmAddress>) {
   const isUp = reports.some(({ problem }) => problem === null);
   const ask: Look["ask"] = async (question) => (isUp ? probe(question) : unasked(NO_ENDPOINT));
   const look = { ...world, reports, ask, head: newestOf(reports.map(({ head }) => head)) };
-  const [fees, ...asked] = await Promise.all([
+  const [fees, resultGas, ...asked] = await Promise.all([
     ask((signal) => world.chain.suggestFees({ signal })),
+    ask((signal) => world.chain.resultGas(account, { signal })),
     checkAgreement(look),
     checkFinality(look),
     checkPolling(look),
   ]);
   const endpoints = reports.map((report) => checkEndpoint(look, report));
-  const checks = [...endpoints, ...asked, checkFees(look, fees), checkBalance(look, fees, key.ok)];
+  const batchGas =
+    resultGas.ok && resultGas.value !== null ? resultGas.value * BigInt(world.batchMax) : null;
+  const checks = [
+    ...endpoints,
+    ...asked,
+    checkFees(look, fees, batchGas),
+    checkBalance(look, fees, batchGas, key.ok),
+  ];
   return { checks, reports };
 }
 
@@ -199,11 +205,11 @@ async function checkPolling({ chain, pollMs, head, ask }: Look): Promise<DoctorC
   return warn(detail, `providers refuse who asks too often: set chain.pollMs to ${betterMs}`);
 }
 
-/** What a full batch may cost, about. */
-const batchWeiOf = (batchMax: number, { maxFeePerGasWei }: Fees): bigint =>
-  GAS_PER_RESULT * BigInt(batchMax) * maxFeePerGasWei;
-
-function checkFees({ batchMax, head, feeCapWei }: Look, fees: Probe<Fees>): DoctorCheck {
+function checkFees(
+  { head, feeCapWei }: Look,
+  fees: Probe<Fees>,
+  batchGas: bigint | null,
+): DoctorCheck {
   const { ok, warn, fail, skip } = verdicts("fees");
   if (!fees.ok) return skip(fees.problem);
   const { maxFeePerGasWei, maxPriorityFeePerGasWei } = fees.value;
@@ -215,7 +221,7 @@ function checkFees({ batchMax, head, feeCapWei }: Look, fees: Probe<Fees>): Doct
       `${detail}; that is above the cap of ${gweiOf(feeCapWei)} gwei, so nothing is mined`,
       "raise sender.feeCapGwei, or wait until gas is cheaper",
     );
-  const costWei = batchWeiOf(batchMax, fees.value);
+  const costWei = (batchGas ?? 0n) * maxFeePerGasWei;
   if (costWei > COST_CAP_WEI)
     return warn(
       `${detail}; a full batch may cost ${etherOf(costWei)} ETH, and geth refuses more than 1`,
@@ -224,7 +230,12 @@ function checkFees({ batchMax, head, feeCapWei }: Look, fees: Probe<Fees>): Doct
   return ok(detail);
 }
 
-function checkBalance({ reports, batchMax }: Look, fees: Probe<Fees>, hasKey: boolean) {
+function checkBalance(
+  { reports }: Look,
+  fees: Probe<Fees>,
+  batchGas: bigint | null,
+  hasKey: boolean,
+) {
   const { ok, warn, fail, skip } = verdicts("balance");
   const balanceWei = highestOf(reports.map((report) => report.balanceWei));
   if (balanceWei === null) return skip(hasKey ? "no endpoint tells it" : NO_KEY);
@@ -232,7 +243,8 @@ function checkBalance({ reports, batchMax }: Look, fees: Probe<Fees>, hasKey: bo
   if (fees.ok && fees.value.maxFeePerGasWei === 0n) return ok(`${has}; gas costs nothing here`);
   if (balanceWei === 0n) return fail("0 ETH", "send money to this account");
   if (!fees.ok) return warn(`${has}; fees are unknown: ${fees.problem}`);
-  const batches = balanceWei / batchWeiOf(batchMax, fees.value);
+  if (batchGas === null) return skip(`${has}; no endpoint estimates the gas of a result`);
+  const batches = balanceWei / (batchGas * fees.value.maxFeePerGasWei);
   const detail = `${has}, enough for about ${batches} full batches at present fees`;
   if (batches >= BATCHES_WARN) return ok(detail);
   return (batches === 0n ? fail : warn)(detail, "send money to this account");

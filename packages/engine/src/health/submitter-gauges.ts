@@ -59,7 +59,10 @@ export function submitterWatchMetrics(factory: MetricsFactory) {
 
 export interface SubmitterGaugesDependencies {
   readonly submissions: Pick<SubmissionStore, "senderState" | "list">;
-  readonly chain: Pick<Chain, "chainId" | "endpointReports" | "suggestFees">;
+  readonly chain: Pick<
+    Chain,
+    "chainId" | "endpointReports" | "suggestFees" | "emptyTransferGas" | "resultGas"
+  >;
   readonly signer: Pick<ChainSigner, "address">;
   /** When the newest backup was taken, in seconds since the Unix epoch; 0 when none ever was. */
   readonly lastBackupSeconds: (options: AbortOptions) => Promise<number>;
@@ -74,8 +77,8 @@ const INTERVAL_MS = 10_000;
 const LOOK_TIMEOUT_MS = 8_000;
 const WEI_PER_ETHER = 1e18;
 const MS_PER_SECOND = 1_000;
-/** Less than a transaction with one result needs: 21,000 for itself, 22,100 for the record, and its signatures. */
-const GAS_OF_ANY = 50_000n;
+/** How long an estimate of the smallest delivery is kept, in ms. Only a fork changes it much. */
+const LEAST_GAS_MS = 600_000;
 
 /**
  * Looks at the account, the queue and the servers from time to time, and says what is wrong with them: in a process that
@@ -85,6 +88,7 @@ export class SubmitterGauges {
   readonly #finality: FinalityMode;
   readonly #deps: SubmitterGaugesDependencies;
   readonly #metrics: ReturnType<typeof submitterWatchMetrics>;
+  #leastGas = { gas: 1n, untilMs: Number.NEGATIVE_INFINITY };
 
   constructor(finality: FinalityMode, dependencies: SubmitterGaugesDependencies) {
     this.#finality = finality;
@@ -169,9 +173,23 @@ export class SubmitterGauges {
     const fees = await chain.suggestFees(options).catch(() => null);
     if (fees === null) return;
     const { maxFeePerGasWei } = fees;
-    const isPoor = balanceWei < GAS_OF_ANY * maxFeePerGasWei;
+    const isPoor = balanceWei < (await this.#estimateLeastGas(options)) * maxFeePerGasWei;
     const text = `the submitter's account holds ${balanceWei} wei, which pays for no transaction: fund ${signer.address}`;
     problems.set("looking at the account", isPoor ? text : null, "account");
+  }
+
+  /** Less than the delivery of one result needs. While endpoints give no estimate, the last one stands. */
+  async #estimateLeastGas(options: AbortOptions): Promise<bigint> {
+    const { chain, signer, clock, logger } = this.#deps;
+    if (clock.monotonicMs() < this.#leastGas.untilMs) return this.#leastGas.gas;
+    try {
+      const transfer = await chain.emptyTransferGas(signer.address, options);
+      const result = (await chain.resultGas(signer.address, options)) ?? 0n;
+      this.#leastGas = { gas: transfer + result, untilMs: clock.monotonicMs() + LEAST_GAS_MS };
+    } catch (error) {
+      logger.debug("the gas of a delivery can't be estimated", { error });
+    }
+    return this.#leastGas.gas;
   }
 
   /** @param need what is in trouble when it fails; none when that says nothing of a server */

@@ -98,6 +98,8 @@ export class MemoryChain implements Chain {
   readonly terms = {
     /** Gas of a transaction that does nothing. */
     transferGas: 21_000n,
+    /** Gas that each result adds to a batch. */
+    resultGas: 25_000n,
     blockGasLimit: 30_000_000n,
     /** The tip that others pay, in wei per gas: what is suggested until a refusal asks for more. */
     marketTipWei: GWEI,
@@ -327,6 +329,9 @@ export class MemoryChain implements Chain {
       throw new ChainError("BATCH_TOO_LARGE", message, { retryable: false });
     });
 
+  resultGas: Chain["resultGas"] = (_address, options) =>
+    this.#call("simulate", options, () => this.terms.resultGas);
+
   emptyTransferGas: Chain["emptyTransferGas"] = (_address, options) =>
     this.#call("simulate", options, () => this.terms.transferGas);
 
@@ -415,7 +420,9 @@ export class MemoryChain implements Chain {
   /** The gas that a transaction uses. @param call null for one that does not call the contract */
   #gasOf(call: RecorderCall | null): bigint {
     const items = call?.kind === "record" ? call.certificate.batch.items.length : 4;
-    return this.terms.transferGas + (call === null ? 0n : 29_000n + 25_000n * BigInt(items));
+    return (
+      this.terms.transferGas + (call === null ? 0n : 29_000n + this.terms.resultGas * BigInt(items))
+    );
   }
 
   #finalized(mode: FinalityMode): BlockRef | null {

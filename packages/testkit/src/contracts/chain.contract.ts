@@ -403,6 +403,13 @@ function sendingLaws(): void {
     },
   );
 
+  test("the gas of a result is within a tenth of what one more in a batch uses", async () => {
+    const one = await mined("alone");
+    const used = Number((await mined(items(11))).gasUsed - one.gasUsed) / 10;
+    const estimate = Number(await chain.resultGas(signer.address));
+    expect(Math.abs(estimate - used)).toBeLessThan(used / 10);
+  });
+
   test("a transaction that runs out of gas is reverted: its nonce is used, and nothing is recorded", async () => {
     const receipt = await mined(items(10), { gasLimit: 100_000n });
     expect(receipt).toMatchObject({ status: "reverted", events: [] });

@@ -14,10 +14,13 @@ const hex = (number: number): string => `0x${number.toString(16)}`;
 async function rpcOf(chain: typeof MAINNET): Promise<readonly string[]> {
   const host = await serveRpc((method, [tag = ""]) => {
     if (method === "eth_chainId") return hex(chain.id);
+    if (method === "eth_syncing") return chain.syncing ?? false;
+    if (method === "eth_estimateGas") return chain.estimate ?? hex(1_500_000);
     if (tag === "finalized" && !chain.final) return null;
     const number = tag.startsWith("0x") ? Number(tag) : 1_000;
     return {
       number: hex(number),
+      gasLimit: hex(30_000_000),
       hash: `0x${"ab".repeat(32)}`,
       timestamp: hex(1_700_000_000 + Math.round(number * chain.blockSeconds)),
       baseFeePerGas: hex(Math.round(chain.baseFeeGwei * 1e9)),
@@ -54,6 +57,22 @@ test("a fast chain is looked at more often, and dear gas raises the fee cap", as
   const rpc = await rpcOf({ id: 25, blockSeconds: 2.4, baseFeeGwei: 400, final: true });
   const { chosen } = await create(...rpc, "--chain-id", "25");
   expect(chosen).toEqual({ chainId: 25, finality: "finalized", pollMs: 800, feeCapGwei: 4_000 });
+});
+
+test("a chain that can't run the contract is refused, and one that can't be tried is named", async () => {
+  const dear = await rpcOf({ ...MAINNET, id: 1_337, estimate: hex(40_000_000) });
+  for (const flags of [[], ["--chain-id", "1337"]])
+    expect(await create(...dear, ...flags)).toEqual(refusal("chain 1337 can't run the contract"));
+  const untried = await create(...(await rpcOf({ ...MAINNET, estimate: "no" })));
+  expect(untried).toMatchObject({ code: 0, said: expect.stringContaining("could not be tried") });
+});
+
+test("no setting is taken from an endpoint that is still syncing", async () => {
+  const syncing = { currentBlock: hex(1_000), highestBlock: hex(4_000) };
+  const rpc = await rpcOf({ ...MAINNET, syncing });
+  expect(await create(...rpc)).toEqual(refusal("still syncing (25 % of the blocks)"));
+  const { chosen } = await create(...rpc, "--chain-id", "1");
+  expect(chosen).toEqual({ chainId: 1, finality: "finalized" });
 });
 
 test("a chain that names no final block needs a person's word", async () => {

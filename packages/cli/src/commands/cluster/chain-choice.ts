@@ -27,16 +27,18 @@ const RUSH = 10;
 
 /**
  * Chooses for the chain at these endpoints. The first that answers is asked.
- * @throws CliError when the chain's id or its finality must be said by a flag
+ * @throws CliError when the chain's id or its finality must be said by a flag, or when it can't run the contract
  */
 export async function chooseChain(given: {
   readonly rpc: readonly string[];
   readonly chainId?: number | undefined;
   readonly finality?: Finality | undefined;
 }): Promise<ChainChoice> {
+  const look = await askFirst(given.rpc);
+  if ("recorder" in look && look.recorder.kind === "unsupported")
+    throw usageError(`chain ${look.chainId} can't run the contract: ${look.recorder.why}`);
   if (given.chainId !== undefined && DEVELOPMENT_CHAINS.includes(given.chainId))
     return forDevelopment(given.chainId, given.finality);
-  const look = await askFirst(given.rpc);
   const where = given.rpc.map(hostOf).join(", ");
   if ("problem" in look) {
     const { problem, mayComeLater } = look;
@@ -61,7 +63,7 @@ function forDevelopment(chainId: number, finality: Finality = 2): ChainChoice {
   return { chainId, finality, pollMs: 250, why: ["a chain for development"] };
 }
 
-function paceOf({ blockMs, baseFeePerGasWei }: ChainLook) {
+function paceOf({ blockMs, baseFeePerGasWei, recorder }: ChainLook) {
   const baseFeeGwei = Number(baseFeePerGasWei) / 1e9;
   const feeCapGwei = Math.ceil(baseFeeGwei * RUSH);
   const pollMs = Math.round(Math.min(POLL_MS.max, Math.max(POLL_MS.min, (blockMs ?? 0) / 3)));
@@ -71,6 +73,9 @@ function paceOf({ blockMs, baseFeePerGasWei }: ChainLook) {
     why: [
       ...(blockMs === null ? [] : [`a block takes ${(blockMs / 1_000).toFixed(1)} s`]),
       `gas costs ${Number(baseFeeGwei.toPrecision(2))} gwei`,
+      ...(recorder.kind === "unknown"
+        ? [`the contract could not be tried there: ${recorder.why}`]
+        : []),
     ],
   };
 }

@@ -14,6 +14,7 @@ import {
 import { parsePostgresUrl } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
+import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
 import { COMMAND } from "../../command-name.ts";
 import { usageError, usageErrors } from "../../failure.ts";
 import { anyNumber, httpUrls, ORDER, RULES, rulesFrom, wholeNumber } from "../../options.ts";
@@ -103,7 +104,9 @@ async function run(given: CreateOptions, terminal: Output): Promise<void> {
   const cards = await Promise.all(files.map(readCard));
   const clusterId = checkCreate(given, postgres, isCompose ? null : cards);
   // Where neither chain nor endpoint is named it is Anvil on this machine, which need not run yet.
-  const asked = given.rpc === undefined && given.chainId === undefined ? { chainId: 31_337 } : {};
+  const { chainId = 31_337 } = given;
+  const isLocal = given.rpc === undefined && DEVELOPMENT_CHAINS.includes(chainId);
+  const asked = isLocal ? { chainId, rpc: [] } : {};
   const { why, feeCapGwei, ...chain } = await chooseChain({ ...options, ...asked });
   const request: ClusterRequest = {
     clusterId,

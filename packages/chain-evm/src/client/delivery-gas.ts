@@ -1,0 +1,123 @@
+import { type EvmAddress, recordKeyOf } from "@quorate/core";
+import type { AbortOptions, ChainReceipt, Delivery, Hex } from "@quorate/ports";
+import { LRUCache } from "lru-cache";
+import { keccak256, parseTransaction } from "viem";
+import { encodeDelivery, recordsView } from "../recorder/recorder-codec.ts";
+import { max, min } from "../rpc/figures.ts";
+import { type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { callContract, estimateGas } from "./chain-reads.ts";
+import { type EndpointPool, lasting, type Work } from "./endpoint-pool.ts";
+import { blockGas, chooseEstimate, gatherEstimates, withHeadroom } from "./gas.ts";
+import { estimateResultGas } from "./result-gas.ts";
+
+/** The share of a block that a batch may take. Blocks hold other transactions, and their limit may fall. */
+const BLOCK_SHARE_PERCENT = 75n;
+/** Receipts raise an estimate at most to this, so that the account can still pay for the limit. */
+const CORRECTION_PERCENT_MAX = 1_600n;
+/** Deliveries that are remembered until their receipts are final. */
+const PENDING_MAX = 4_096;
+
+/**
+ * Chooses the gas limits of deliveries. It knows no price: a limit follows from the endpoints'
+ * estimates, corrected by the last final receipt. A restart forgets the receipts.
+ */
+export class DeliveryGas {
+  readonly #pool: EndpointPool;
+  readonly #contract: Hex;
+  readonly #estimateByCall = new LRUCache<Hex, bigint>({ max: PENDING_MAX });
+  readonly #estimateByTransaction = new LRUCache<Hex, bigint>({ max: PENDING_MAX });
+  /** What deliveries really need, in percent of their estimates. */
+  #correctionPercent = 100n;
+  /** The last delivery that recorded all of its results. */
+  #lastPaid: { readonly results: bigint; readonly gas: bigint } | null = null;
+
+  constructor(pool: EndpointPool, contract: Hex) {
+    this.#pool = pool;
+    this.#contract = contract;
+  }
+
+  /** @throws ChainError BATCH_TOO_LARGE; REVERTED when the contract refuses the delivery */
+  async limitFor(from: EvmAddress, delivery: Delivery, options: AbortOptions): Promise<bigint> {
+    const data = encodeDelivery(delivery);
+    const results = BigInt(delivery.certificate.batch.items.length);
+    const ask: Work<bigint> = async (call) => {
+      const gas = await estimateGas(call, { from, to: this.#contract, data });
+      return gas + (await this.#reorgReserve(call, from, delivery));
+    };
+    const estimates = await gatherEstimates(this.#pool, ask, options);
+    const block = await blockGas(this.#pool, options);
+    const room = block === null ? null : (block * BLOCK_SHARE_PERCENT) / 100n;
+    const estimate = chooseEstimate(estimates, room, this.#ceilingFor(results));
+    this.#estimateByCall.set(keccak256(data), estimate);
+
+    const limit = withHeadroom((estimate * this.#correctionPercent) / 100n);
+    if (room === null || limit <= room) return limit;
+    // One result can't be halved, and only its receipt can lower the correction again.
+    if (results === 1n && withHeadroom(estimate) <= room) return room;
+    throw lasting(
+      "BATCH_TOO_LARGE",
+      `the batch needs ${limit} gas, and a block has ${block}, of which a batch may take ${BLOCK_SHARE_PERCENT} %`,
+    );
+  }
+
+  /** Links a transaction to the estimate of the delivery that it carries, if any. */
+  noteSent(raw: Hex): void {
+    const estimate = this.#estimateByCall.get(keccak256(callDataOf(raw)));
+    if (estimate !== undefined) this.#estimateByTransaction.set(keccak256(raw), estimate);
+  }
+
+  /** @param receipt one on which endpoints agree: a single one must not set the limits */
+  noteReceipt({ hash, status, gasUsed, events }: ChainReceipt): void {
+    const estimate = this.#estimateByTransaction.get(hash);
+    if (estimate === undefined) return;
+    this.#estimateByTransaction.delete(hash);
+    const usedPercent = (100n * gasUsed) / max(estimate, 1n);
+    const ranOutOfGas = status === "reverted" && gasUsed >= estimate;
+    const recordedAll = events.length > 0 && events.every(({ kind }) => kind === "recorded");
+    if (ranOutOfGas) {
+      this.#correct(max(this.#correctionPercent, 2n * usedPercent));
+      this.#lastPaid = null;
+    } else if (recordedAll) {
+      this.#correct(usedPercent);
+      this.#lastPaid = { results: BigInt(events.length), gas: gasUsed };
+    }
+  }
+
+  #correct(percent: bigint): void {
+    this.#correctionPercent = min(max(percent, 100n), CORRECTION_PERCENT_MAX);
+  }
+
+  /** Twice the most that so many results can cost at the last delivery's prices. */
+  #ceilingFor(results: bigint): bigint | null {
+    const last = this.#lastPaid;
+    return last === null ? null : (2n * last.gas * max(results, last.results)) / last.results;
+  }
+
+  /**
+   * An estimate is low by the results that the contract holds already. A reorg may clear them, and the
+   * same signed bytes must then pay for them. Without the reserve that costs one failed transaction,
+   * so an endpoint that can't tell does not hold up the delivery.
+   */
+  async #reorgReserve(call: RpcCall, from: string, delivery: Delivery): Promise<bigint> {
+    const { clusterId } = delivery.charter;
+    const { items } = delivery.certificate.batch;
+    const view = recordsView(items.map(({ txId }) => recordKeyOf(clusterId, txId)));
+    try {
+      const records = view.decode(await callContract(call, this.#contract, view.data, "latest"));
+      const held = BigInt(records.filter((record) => record !== null).length);
+      return held === 0n ? 0n : held * ((await estimateResultGas(call, from)) ?? 0n);
+    } catch (error) {
+      if (error instanceof RpcFailure) return 0n;
+      throw error;
+    }
+  }
+}
+
+/** Bytes that are no transaction are left for the endpoints to refuse. */
+function callDataOf(raw: Hex): Hex {
+  try {
+    return parseTransaction(raw).data ?? "0x";
+  } catch {
+    return "0x";
+  }
+}

@@ -1,0 +1,41 @@
+import { ChainError, type Hex } from "@quorate/ports";
+import { concatHex, keccak256, toHex } from "viem";
+import { isRefusal, type RpcCall } from "../rpc/json-rpc.ts";
+import { estimateGas } from "./chain-reads.ts";
+
+// Forks reprice storage, so the chain is asked what a result costs. The recorder can't be asked without
+// the trustees' signatures. Creation code that does the same work can be estimated, and is never sent.
+
+/** Enough that an endpoint's rounding does not matter, and few enough for a small block. */
+const SAMPLES = 4;
+
+const OP = {
+  stop: "0x00",
+  sstore: "0x55",
+  push1: "0x60",
+  push32: "0x7f",
+  dup1: "0x80",
+  log2: "0xa2",
+} as const;
+
+/** What the recorder does for one result: it takes a key, fills a new storage slot and logs an event. */
+function sampleCode(index: number): Hex {
+  return concatHex([
+    concatHex([OP.push32, keccak256(toHex(index, { size: 1 }))]),
+    concatHex([OP.dup1, OP.dup1, OP.sstore]),
+    concatHex([OP.dup1, OP.push1, "0x20", OP.push1, "0x00", OP.log2]),
+  ]);
+}
+
+/** About the gas that one more new result adds to a batch. Null if the endpoint refuses to estimate a creation. */
+export async function estimateResultGas(call: RpcCall, from: string): Promise<bigint | null> {
+  const samples = concatHex(Array.from({ length: SAMPLES }, (_, index) => sampleCode(index)));
+  try {
+    const empty = await estimateGas(call, { from, data: OP.stop });
+    const gas = ((await estimateGas(call, { from, data: samples })) - empty) / BigInt(SAMPLES);
+    return gas > 0n ? gas : null;
+  } catch (error) {
+    if (isRefusal(error) || error instanceof ChainError) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,82 @@
+import { ChainError, type Hex } from "@quorate/ports";
+import { encodeDeployData, pad, zeroAddress, zeroHash } from "viem";
+import { blockGasLimit, estimateGas } from "../client/chain-reads.ts";
+import { checkNotSyncing } from "../client/sync-status.ts";
+import { isRefusal, type RpcCall, RpcFailure } from "../rpc/json-rpc.ts";
+import { isRateLimited } from "../rpc/rpc-errors.ts";
+import { recorderAbi, recorderBytecode } from "./recorder.generated.ts";
+
+/** Whether a chain can run the recorder. "unknown": the endpoint does not let it be tried. */
+export type RecorderSupport =
+  | { readonly kind: "supported" }
+  | { readonly kind: "unsupported" | "unknown"; readonly why: string };
+
+/** Two programs that push a zero. Only the second needs the Shanghai fork. */
+const PUSH1_ZERO: Hex = "0x6000";
+const PUSH0: Hex = "0x5f";
+
+const TRIAL_CHARTER = {
+  epoch: 1n,
+  previous: zeroHash,
+  threshold: 1n,
+  signers: [pad("0x01", { size: 20 })],
+  document: zeroHash,
+  validUntil: 0n,
+} as const;
+
+/**
+ * Has the endpoint simulate a deployment of the recorder. Nothing is sent.
+ * @throws RpcFailure when the endpoint is still syncing: its old blocks have old rules
+ */
+export async function probeRecorderSupport(call: RpcCall): Promise<RecorderSupport> {
+  let support: RecorderSupport;
+  try {
+    support = await probe(call);
+  } catch (error) {
+    if (!(error instanceof RpcFailure)) throw error;
+    return { kind: "unknown", why: error.message };
+  }
+  if (support.kind === "unsupported") await checkNotSyncing(call);
+  return support;
+}
+
+async function probe(call: RpcCall): Promise<RecorderSupport> {
+  const deployment = await simulateCreation(
+    call,
+    encodeDeployData({ abi: recorderAbi, bytecode: recorderBytecode, args: [TRIAL_CHARTER] }),
+  );
+  if (typeof deployment === "bigint") {
+    const block = await blockGasLimit(call);
+    if (block === null || deployment <= block) return { kind: "supported" };
+    return tooLarge(`it needs ${deployment}, and a block has ${block}`);
+  }
+  // Clients word an invalid opcode in many ways, so two programs are compared instead.
+  const control = await simulateCreation(call, PUSH1_ZERO);
+  if (control instanceof Error) return { kind: "unknown", why: control.message };
+  if ((await simulateCreation(call, PUSH0)) instanceof Error)
+    return {
+      kind: "unsupported",
+      why: "it lacks the instruction PUSH0: activate the Shanghai fork there, or choose another chain",
+    };
+  if (deployment instanceof ChainError && deployment.code === "BATCH_TOO_LARGE")
+    return tooLarge(deployment.message);
+  return { kind: "unknown", why: deployment.message };
+}
+
+function tooLarge(detail: string): RecorderSupport {
+  return {
+    kind: "unsupported",
+    why: `the deployment gets too little gas (${detail}): raise the gas limit of blocks, or the endpoint's gas cap`,
+  };
+}
+
+/** The gas of a creation, or why the endpoint refuses it. */
+async function simulateCreation(call: RpcCall, data: Hex): Promise<bigint | Error> {
+  try {
+    return await estimateGas(call, { from: zeroAddress, data });
+  } catch (error) {
+    if (error instanceof ChainError) return error;
+    if (isRefusal(error) && !isRateLimited(error.words)) return error;
+    throw error;
+  }
+}
