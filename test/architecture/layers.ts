@@ -108,6 +108,7 @@ export const ENGINE_FOLDERS: Readonly<Record<string, readonly string[]>> = {
   claims: [...SHARED, "byzantine"],
   certificates: [...SHARED, "byzantine"],
   sending: [...SHARED, "certificates"],
-  history: [...SHARED, "byzantine"],
+  retirement: [...SHARED, "receipts", "health"],
+  history: [...SHARED, "byzantine", "retirement"],
   ledger: [...SHARED, "health", "history"],
 };

@@ -97,7 +97,7 @@ export const NODE_API = {
         timeoutMs: limit(5_000, WAIT_MS_MAX).describe("How long to wait."),
       }),
       answer: answers.transaction,
-      refusals: ["TX_UNKNOWN", "TX_ARCHIVED", "STORE_UNAVAILABLE"],
+      refusals: ["TX_UNKNOWN", "TX_ARCHIVED", "STORE_UNAVAILABLE", "UNCHECKED"],
     },
     certificate: {
       ...READ,

@@ -104,6 +104,14 @@ const VOTES = {
     message:
       "this node has yet to join the trustees' log, and has not cast the vote: see `quorate status`",
   },
+  UNCHECKED: {
+    status: 503,
+    code: "CHAIN_UNSURE",
+    // Receipts have a closed set of reasons, which older releases verify.
+    reason: "stopped",
+    message:
+      "this node can't tell now whether {txId} was used before; try again later, or see `quorate status`",
+  },
   STOPPED: { status: 503, reason: "stopped", message: "this node is shutting down" },
 } as const satisfies Record<string, Row>;
 

@@ -30,3 +30,4 @@ export { News } from "./util/news.ts";
 export type { Recorder, RecorderHooks } from "./voting/recorder.ts";
 export { verifyOnce } from "./util/verify-once.ts";
 export { signFormats, verifiedFormats } from "./tally/announced-formats.ts";
+export { Retirer } from "./retirement/retirer.ts";

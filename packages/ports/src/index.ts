@@ -25,6 +25,7 @@ export {
   type Hex,
   type ReadOptions,
   type RecordEvent,
+  type RecordedKeys,
   SEND_OUTCOMES,
   type SendOutcome,
   type SignedTerms,
@@ -154,3 +155,5 @@ export type {
   TransactionLists,
   TransactionsPage,
 } from "./transaction-lists.ts";
+export type { SpentCoverage, SpentIndex, SpentKey } from "./journals/spent-index.ts";
+export type { RetirementMark, TallyRetirement } from "./retirement.ts";

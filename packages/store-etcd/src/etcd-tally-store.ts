@@ -11,6 +11,7 @@ import {
   type SignatureExchange,
   StoreError,
   type TallyMaintenance,
+  type TallyRetirement,
   type TallyStore,
 } from "@quorate/ports";
 import { raiseDataVersion } from "./admin/data-version.ts";
@@ -38,6 +39,7 @@ import { commitsIn } from "./tally/commit.ts";
 import { listsIn } from "./tally/listing.ts";
 import { purgesIn } from "./tally/purge.ts";
 import { receiptsIn } from "./tally/receipts.ts";
+import { retirementIn } from "./tally/retire.ts";
 import { batchesIn, ledgerIn, proposalsIn } from "./tally/signing.ts";
 import { violationsIn } from "./tally/violations.ts";
 
@@ -66,6 +68,7 @@ interface Dependencies {
 export type EtcdTallyStore = TallyStore &
   Election &
   TallyMaintenance &
+  TallyRetirement &
   CharterProposals &
   CheckpointExchange &
   PastVotes &
@@ -109,6 +112,7 @@ export function createEtcdTallyStore(
     ...batchesIn(etcd),
     ...ledgerIn(etcd),
     ...purgesIn(etcd),
+    ...retirementIn(etcd),
     ...maintenanceOf(etcd, settings.quotaBytes ?? null),
     ...receiptsIn(etcd),
     start: (options = {}) => dial(etcd, settings.dialTimeoutMs, options),

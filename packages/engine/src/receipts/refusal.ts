@@ -37,6 +37,8 @@ export type CastOutcome =
   | { readonly kind: "OVERLOADED" }
   /** The node has not caught up with the trustees' log, which may hold a vote that it has forgotten. */
   | { readonly kind: "REJOINING" }
+  /** The id may be retired, and neither the index of spent keys nor the contract can tell. Nothing is signed. */
+  | { readonly kind: "UNCHECKED" }
   /** This trustee has signed another value for this transaction; signing this one would be a double vote. */
   | { readonly kind: "ALREADY_VOTED"; readonly value: Value };
 

@@ -44,6 +44,12 @@ export function keysOf(clusterId: ClusterId) {
     claim: (txId: TxId) => `${root}claims/${txId}`,
     claims: `${root}claims/`,
     decision: (txId: TxId) => `${root}decisions/${txId}`,
+    decisions: `${root}decisions/`,
+    /**
+     * No retired result was recorded after this block. It stands among the elections, because the
+     * roles of every release let only the submitter write there.
+     */
+    retiredThrough: `${elections}retired_through`,
     /** What the submitter asks signatures for. Only it may write batches. */
     batch: (id: Bytes32) => `${root}batches/${id}`,
     batches: `${root}batches/`,

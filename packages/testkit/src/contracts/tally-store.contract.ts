@@ -721,6 +721,37 @@ function purgeLaws(): void {
     expect(await store.listTransactions({ after: null, limit: 10 })).toEqual([]);
   });
 
+  test("a retired id leaves with its silences, and other violations and ids stay", async () => {
+    for (const txId of [A, C]) await confirm(txId);
+    await abort(B);
+    const { snapshot, version } = await store.read(A);
+    const deadline = { votes: [], nowMs: 0, deadlinePassed: true };
+    const { writes } = decide(snapshot, deadline, { set, bans: new Map(), verify: fixture.verify });
+    await expectCommitted({ version, writes: writes ?? fail() });
+    expect(await store.readViolations(A)).not.toEqual([]);
+    const decided = async () =>
+      (await pagesOf((after) => store.listDecided({ after, limit: 2 }))).flatMap(
+        (page) => page.txIds,
+      );
+    expect(await decided()).toEqual([A, B, C]);
+    const watched = await watch();
+    await store.retire([A, B]);
+    const [removal] = (await watched.take(1)).sets;
+    expect(removal?.changes).toContainEqual({ kind: "decision", txId: A, decision: null });
+    expect(await snapshotOf(A)).toEqual(emptySnapshot(A));
+    expect(await store.readViolations(B)).toMatchObject([{ type: "DOUBLE_VOTING" }]);
+    expect(await decided()).toEqual([C]);
+    await silently(() => store.retire([A]));
+  });
+
+  test("the mark of what is retired moves only from the value that its writer has seen", async () => {
+    expect(await store.readRetiredThrough()).toBeNull();
+    expect(await store.moveRetiredThrough(null, 9n)).toBe(true);
+    expect(await store.moveRetiredThrough(null, 5n)).toBe(false);
+    expect(await store.moveRetiredThrough(9n, 12n)).toBe(true);
+    expect(await store.readRetiredThrough()).toBe(12n);
+  });
+
   test("what is open, reached or submitted is kept", async () => {
     await open(A);
     await cast(B, ...QUORUM);

@@ -68,8 +68,9 @@ export class SharedTally {
   #leaseCount = 0;
   readonly transactions = new Map<TxId, TxState>();
   readonly openIndex = new Set<TxId>();
-  /** Decisions of transactions that are purged to the last; they stand for ever. */
+  /** Decisions of transactions that are purged to the last. */
   readonly tombstones = new Map<TxId, FinalDecision>();
+  retiredThrough: bigint | null = null;
   /** What the files would take, and the quota: set by tests. Writes are refused while an alarm is raised. */
   storage: TallyStorage = { dbSizeBytes: 0, dbSizeInUseBytes: 0, quotaBytes: null, alarms: [] };
   readonly strayViolations = new Map<string, OpenViolation>();

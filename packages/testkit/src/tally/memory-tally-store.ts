@@ -13,6 +13,7 @@ import {
   type TallyGuard,
   violationsOf,
 } from "./memory-tally-commits.ts";
+import { moveMark, pageOfDecided, retireAll } from "./memory-retirement.ts";
 import type { SharedTally } from "./memory-tally-shared.ts";
 import { type TallyClient as Port, tallyStreams } from "./tally-streams.ts";
 
@@ -240,6 +241,18 @@ export class MemoryTallyStore implements Port {
 
   drop: Port["drop"] = (txId, version, options) =>
     this.#call("purge", options, (shared) => dropOne(shared, txId, version));
+
+  readRetiredThrough: Port["readRetiredThrough"] = (options) =>
+    this.#call("read", options, (shared) => shared.retiredThrough);
+
+  moveRetiredThrough: Port["moveRetiredThrough"] = (expected, block, options) =>
+    this.#call("purge", options, (shared) => moveMark(shared, expected, block));
+
+  retire: Port["retire"] = (txIds, options) =>
+    this.#call("purge", options, (shared) => retireAll(shared, txIds));
+
+  listDecided: Port["listDecided"] = (page, options) =>
+    this.#call("list", options, (shared) => pageOfDecided(shared, page));
 
   countTransactions: Port["countTransactions"] = (options) =>
     this.#call("list", options, (shared) => shared.transactions.size);

@@ -4,6 +4,7 @@ import type {
   Election,
   SignatureExchange,
   TallyMaintenance,
+  TallyRetirement,
   TallyStore,
 } from "@quorate/ports";
 import type { SharedTally } from "./memory-tally-shared.ts";
@@ -12,6 +13,7 @@ import type { SharedTally } from "./memory-tally-shared.ts";
 export type TallyClient = TallyStore &
   Election &
   TallyMaintenance &
+  TallyRetirement &
   CharterProposals &
   SignatureExchange;
 

@@ -1,0 +1,150 @@
+import { DEFAULT_RETENTION } from "@quorate/core";
+import {
+  type Chain,
+  ChainError,
+  type RecordedKeys,
+  type SpentCoverage,
+  type SpentIndex,
+} from "@quorate/ports";
+import type { Options, Uses } from "../dependencies/uses.ts";
+
+export interface IndexerDependencies extends Uses<"clock"> {
+  readonly chain: Pick<Chain, "recordedIn" | "charterInForce">;
+  readonly index: SpentIndex;
+}
+
+/** An index that reached the final head this recently answers without the contract. */
+const FRESH_MS = 15_000;
+/**
+ * How old an index may be while the chain is away. By default a result stays in etcd this long, so
+ * nothing that the index lacks has left. Where results leave sooner, the collector's mark says so.
+ */
+const AGE_MS_MAX = DEFAULT_RETENTION.recordsMs;
+/** On a chain without new blocks, the time of the last reading is stored this often. */
+const SAVE_MS = 60_000;
+/** Blocks in one request. Providers allow from ten to all. */
+const SPAN = { first: 1_000n, max: 100_000n } as const;
+/** Larger answers narrow the span, because storing one blocks the event loop. */
+const KEYS_PER_READ = 1_000;
+
+const min = (a: bigint, b: bigint): bigint => (a < b ? a : b);
+
+/**
+ * Fills the index of spent keys from final `Recorded` events on which the endpoints agree.
+ *
+ * A new index begins at the final head and grows both ways. It is complete only once it has met the
+ * contract's deployment, so endpoints that have dropped old logs never pass for an empty history.
+ */
+export class SpentIndexer {
+  readonly #deps: IndexerDependencies;
+  #span: bigint = SPAN.first;
+  /** By the monotonic clock. */
+  #currentAtMs = Number.NEGATIVE_INFINITY;
+
+  constructor(dependencies: IndexerDependencies) {
+    this.#deps = dependencies;
+  }
+
+  /** Whether the index held every final record a moment ago. */
+  get isFresh(): boolean {
+    return this.#deps.clock.monotonicMs() - this.#currentAtMs < FRESH_MS;
+  }
+
+  /** Whether the index is complete, not too old, and reaches this block. */
+  covers(block: bigint): boolean {
+    const { index, clock } = this.#deps;
+    const coverage = index.coverage();
+    if (coverage?.fromBlock !== 0n || coverage.throughBlock < block) return false;
+    return clock.nowMs() - coverage.currentAtMs < AGE_MS_MAX;
+  }
+
+  /**
+   * Reads one span of blocks in each direction, at most.
+   * @param final the final head, just read; null when the chain has none yet
+   * @returns whether more is to be read
+   */
+  async step(final: bigint | null, options: Options): Promise<boolean> {
+    const { index, clock } = this.#deps;
+    const startMs = clock.monotonicMs();
+    if (final === null) {
+      if (index.coverage() === null) this.#currentAtMs = startMs;
+      return false;
+    }
+    let coverage = index.coverage() ?? (await this.#begin(final, options));
+    // The endpoints have fallen behind the index, or once named a wrong head. They vouch for nothing.
+    if (final < coverage.throughBlock) return false;
+    coverage = await this.#readNewer(coverage, final, options);
+    if (coverage.fromBlock > 0n) coverage = await this.#readOlder(coverage, options);
+    if (coverage.fromBlock > 0n || coverage.throughBlock < final) return true;
+    this.#currentAtMs = startMs;
+    return false;
+  }
+
+  /** A contract that is younger than the final head has no older events to search for. */
+  async #begin(final: bigint, options: Options): Promise<SpentCoverage> {
+    const isDeployed = await this.#deps.chain
+      .charterInForce(final, { ...options, agreed: true })
+      .then(
+        (charter) => charter !== null,
+        (error: unknown) => {
+          if (error instanceof ChainError && error.code === "STATE_PRUNED") return true;
+          throw error;
+        },
+      );
+    return { fromBlock: isDeployed ? final + 1n : 0n, throughBlock: final, currentAtMs: 0 };
+  }
+
+  async #readNewer(before: SpentCoverage, final: bigint, options: Options): Promise<SpentCoverage> {
+    const { index, clock } = this.#deps;
+    const nowMs = Math.floor(clock.nowMs());
+    if (before.throughBlock === final) {
+      if (Math.abs(nowMs - before.currentAtMs) < SAVE_MS) return before;
+      const renewed = { ...before, currentAtMs: nowMs };
+      index.add([], renewed);
+      return renewed;
+    }
+    const throughBlock = min(final, before.throughBlock + this.#span);
+    const { keys, hasDeployment } = await this.#read(
+      before.throughBlock + 1n,
+      throughBlock,
+      options,
+    );
+    const coverage = {
+      fromBlock: hasDeployment ? 0n : before.fromBlock,
+      throughBlock,
+      currentAtMs: throughBlock === final ? nowMs : before.currentAtMs,
+    };
+    index.add(keys, coverage);
+    return coverage;
+  }
+
+  async #readOlder(before: SpentCoverage, options: Options): Promise<SpentCoverage> {
+    const fromBlock = before.fromBlock - min(before.fromBlock, this.#span);
+    const { keys, hasDeployment } = await this.#read(fromBlock, before.fromBlock - 1n, options);
+    if (fromBlock === 0n && !hasDeployment)
+      throw new Error(
+        "the chain endpoints do not show the contract's deployment. If it is final, they have dropped old logs: see docs/RETIREMENT.md#rebuild-the-index",
+      );
+    const coverage = { ...before, fromBlock: hasDeployment ? 0n : fromBlock };
+    this.#deps.index.add(keys, coverage);
+    return coverage;
+  }
+
+  /** Endpoints refuse a wide range in many different words, so every failure halves the span. */
+  async #read(fromBlock: bigint, toBlock: bigint, options: Options): Promise<RecordedKeys> {
+    const blocks = toBlock - fromBlock + 1n;
+    const half = (blocks + 1n) / 2n;
+    try {
+      const read = await this.#deps.chain.recordedIn(fromBlock, toBlock, {
+        ...options,
+        agreed: true,
+      });
+      if (read.keys.length > KEYS_PER_READ) this.#span = half;
+      else if (blocks === this.#span) this.#span = min(SPAN.max, blocks + blocks / 4n + 1n);
+      return read;
+    } catch (error) {
+      this.#span = half;
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,226 @@
+import { type ClusterId, LIMITS, recordKeyOf, type TxId, type Value } from "@quorate/core";
+import type { AbortOptions, Chain, FinalityMode, RetirementMark, SpentIndex } from "@quorate/ports";
+import type { Options, Uses } from "../dependencies/uses.ts";
+import { Job, runTogether } from "../util/job.ts";
+import { forgetOldest } from "../util/lru.ts";
+import { Problems } from "../util/problems.ts";
+import { agreedHead, readSpent } from "./read-spent.ts";
+import { SpentIndexer } from "./spent-indexer.ts";
+
+/** What a node needs where results leave etcd. */
+export interface SpentPorts {
+  readonly index: SpentIndex;
+  readonly mark: RetirementMark;
+}
+
+export interface SpentKeysOptions {
+  readonly clusterId: ClusterId;
+  readonly finality: FinalityMode;
+}
+
+export interface SpentKeysDependencies extends SpentPorts, Uses<"clock" | "logger"> {
+  readonly chain: Pick<Chain, "finalizedHead" | "recordedIn" | "recordsOf" | "charterInForce">;
+}
+
+export interface Lookup {
+  /** The ids that the contract holds, with their values. */
+  readonly spent: ReadonlyMap<TxId, Value>;
+  /** The ids for which neither the index nor the contract could answer. */
+  readonly unknown: ReadonlySet<TxId>;
+}
+
+const POLL_MS = 5_000;
+/** The pause between two spans of blocks while the index catches up. */
+const CATCH_UP_MS = 50;
+/** Votes wait this long for the contract, at most. */
+const ASK_MS = 3_000;
+
+/**
+ * Tells which ids the contract holds. A hit in the index always counts. For a miss:
+ *
+ *     the index is fresh              the id is free
+ *     else the contract answers       its answer counts
+ *     else the index covers the mark  the id is free: nothing that the index lacks has left etcd
+ *     else                            unknown
+ *
+ * So while the chain answers, etcd's mark can only make the node more careful.
+ */
+export class SpentKeys {
+  readonly #options: SpentKeysOptions;
+  readonly #deps: SpentKeysDependencies;
+  readonly #indexer: SpentIndexer;
+  readonly #problems: Problems;
+  /** Values that the contract showed when asked. They may not be final, so they are not stored. */
+  readonly #answers = new Map<TxId, Value>();
+  /** Ids that left etcd while the index lacked them. The endpoints may have omitted their events. */
+  readonly #doubted = new Set<TxId>();
+  #mark: bigint | null = null;
+  /** Decisions that were seen to leave etcd, and how many had when the mark was last read. */
+  #removals = 0;
+  #removalsAtMark = 0;
+  /** Votes don't wait for a chain that is away. The indexing job finds out when it is back. */
+  #isChainAway = false;
+  #isCatchingUp = false;
+
+  constructor(options: SpentKeysOptions, dependencies: SpentKeysDependencies) {
+    this.#options = options;
+    this.#deps = dependencies;
+    this.#indexer = new SpentIndexer(dependencies);
+    this.#problems = new Problems(dependencies);
+  }
+
+  /** Why votes depend on the contract's answer at present; null when the index can do without it. */
+  get problem(): string | null {
+    const { index } = this.#deps;
+    if (!index.hasSeenRetirement() || this.#indexer.covers(this.#mark ?? 0n)) return null;
+    const coverage = index.coverage();
+    const held =
+      coverage === null ? "no block" : `blocks ${coverage.fromBlock} to ${coverage.throughBlock}`;
+    const effect = this.#isChainAway
+      ? "votes are refused until the chain endpoints answer"
+      : "the node asks the contract before it votes";
+    const causes = this.#problems.all.map(({ text }) => `; ${text}`).join("");
+    return `the index of spent keys holds ${held}, and results have left etcd through block ${this.#mark ?? "unknown"}: ${effect}${causes}`;
+  }
+
+  /** Follows the chain and the mark until aborted. */
+  run(options: Options): Promise<void> {
+    const shared = { clock: this.#deps.clock, problems: this.#problems };
+    const indexing = {
+      name: "indexing spent keys",
+      everyMs: () => (this.#isCatchingUp ? CATCH_UP_MS : POLL_MS),
+      work: (call: Options) => this.#followChain(call),
+    };
+    const marking = {
+      name: "reading what has left etcd",
+      everyMs: () => POLL_MS,
+      work: (call: Options) => this.readMark(call),
+    };
+    return runTogether([new Job(indexing, shared), new Job(marking, shared)], options);
+  }
+
+  /** The id's value, if this node knows it without asking. */
+  get(txId: TxId): Value | undefined {
+    return this.#indexed(txId) ?? this.#answers.get(txId);
+  }
+
+  /** The id's decision has left etcd. */
+  noteRemoved(txId: TxId): void {
+    this.#removals++;
+    if (this.#indexed(txId) !== undefined) return;
+    this.#doubted.add(txId);
+    forgetOldest(this.#doubted);
+  }
+
+  async readMark(options: AbortOptions = {}): Promise<void> {
+    const removals = this.#removals;
+    this.#mark = await this.#deps.mark.readRetiredThrough(options);
+    this.#removalsAtMark = removals;
+    if (this.#mark !== null) this.#deps.index.noteRetirement();
+  }
+
+  /** Whether results leave etcd. A decision that just left counts until the mark has been read again. */
+  get isRetiring(): boolean {
+    return this.#deps.index.hasSeenRetirement() || this.#removals > this.#removalsAtMark;
+  }
+
+  /** Never rejects for a server. @param mustAsk ask the contract about a miss even if the index is fresh */
+  async lookUp(txIds: readonly TxId[], mustAsk = false): Promise<Lookup> {
+    const misses = txIds.filter((txId) => this.get(txId) === undefined);
+    const isTrusted =
+      this.#indexer.isFresh && (this.#mark === null || this.#indexer.covers(this.#mark));
+    const unsure =
+      isTrusted && !mustAsk ? misses.filter((txId) => this.#doubted.has(txId)) : misses;
+    if (unsure.length === 0 && misses.length === txIds.length)
+      return { spent: new Map(), unknown: new Set() };
+    const isAnswered = unsure.length === 0 || (await this.#ask(unsure));
+    const unknown = isAnswered ? [] : await this.#unknownWithoutChain(unsure);
+    // Read last: the index may have grown meanwhile, and its coverage has just been relied on.
+    const spent = new Map<TxId, Value>();
+    for (const txId of txIds) {
+      const value = this.get(txId);
+      if (value !== undefined) spent.set(txId, value);
+    }
+    return { spent, unknown: new Set(unknown.filter((txId) => !spent.has(txId))) };
+  }
+
+  #indexed(txId: TxId): Value | undefined {
+    return this.#deps.index.get(recordKeyOf(this.#options.clusterId, txId));
+  }
+
+  /** @returns whether the contract has answered in time */
+  async #ask(txIds: readonly TxId[]): Promise<boolean> {
+    if (this.#isChainAway) return false;
+    const timeout = new AbortController();
+    const cancel = this.#deps.clock.schedule(ASK_MS, () =>
+      timeout.abort(new Error(`no answer within ${ASK_MS} ms`)),
+    );
+    const task = "asking the contract for spent keys";
+    try {
+      for (const [txId, value] of await this.#readNewest(txIds, { signal: timeout.signal }))
+        this.#answers.set(txId, value);
+      forgetOldest(this.#answers);
+      this.#problems.noteTask(task, null);
+      return true;
+    } catch (error) {
+      this.#isChainAway = true;
+      this.#problems.noteTask(task, error instanceof Error ? error : new Error(String(error)));
+      return false;
+    } finally {
+      cancel();
+    }
+  }
+
+  async #readNewest(txIds: readonly TxId[], options: Options): Promise<ReadonlyMap<TxId, Value>> {
+    const { chain } = this.#deps;
+    const head = await agreedHead(chain, options);
+    // Endpoints that are still syncing would call every newer id free.
+    if (head < (this.#mark ?? 0n))
+      throw new Error(`the chain endpoints are at block ${head}, which is before ${this.#mark}`);
+    return await readSpent(chain, txIds, head, options);
+  }
+
+  async #unknownWithoutChain(txIds: readonly TxId[]): Promise<readonly TxId[]> {
+    if (!this.isRetiring) return [];
+    try {
+      await this.readMark();
+    } catch {
+      // The job that polls the mark reports the failure.
+      return txIds;
+    }
+    if (!this.isRetiring) return [];
+    if (!this.#indexer.covers(this.#mark ?? 0n)) return txIds;
+    return txIds.filter((txId) => this.#doubted.has(txId));
+  }
+
+  async #followChain(options: Options): Promise<void> {
+    const final = await this.#deps.chain
+      .finalizedHead(this.#options.finality, { ...options, agreed: true })
+      .catch((error: unknown) => {
+        this.#isChainAway = true;
+        throw error;
+      });
+    this.#isChainAway = false;
+    this.#isCatchingUp = await this.#indexer.step(final?.number ?? null, options);
+    if (!this.#isCatchingUp) await this.#resolveDoubts(options);
+  }
+
+  /** Adds to the index what has left etcd and is in the contract, though no event said so. */
+  async #resolveDoubts(options: Options): Promise<void> {
+    const { index, logger } = this.#deps;
+    while (this.#doubted.size > 0) {
+      const some = [...this.#doubted.values().take(LIMITS.chainBatchMax)];
+      const missing = some.filter((txId) => this.#indexed(txId) === undefined);
+      const found = missing.length === 0 ? [] : [...(await this.#readNewest(missing, options))];
+      index.add(
+        found.map(([txId, value]) => ({ key: recordKeyOf(this.#options.clusterId, txId), value })),
+      );
+      for (const txId of some) this.#doubted.delete(txId);
+      if (found.length > 0)
+        logger.warn(
+          "results left etcd before the chain endpoints showed their events. If this recurs, see docs/RETIREMENT.md#rebuild-the-index",
+          { txId: found[0]?.[0], results: found.length },
+        );
+    }
+  }
+}

@@ -1,0 +1,44 @@
+import { writeFileSync } from "node:fs";
+import { memorySpentIndex, scratchFile } from "@quorate/testkit";
+import { expect, test } from "vitest";
+import { createSpentIndex } from "./spent-index.ts";
+
+const OWNER = { cluster: `0x${"11".repeat(32)}` };
+const [A, B, C] = ["00", "bb", "cc"].map((byte) => `0x${byte.repeat(32)}`);
+const COVERAGE = { fromBlock: 0n, throughBlock: 2n ** 63n, currentAtMs: 1_800_000_000_000 };
+
+function opened(index) {
+  index.open();
+  return index;
+}
+
+test.each([
+  ["SQLite", () => createSpentIndex(scratchFile("spent"), OWNER)],
+  ["memory", memorySpentIndex],
+])("%s: keys keep their first value, and everything outlasts a restart", (_, create) => {
+  const index = opened(create());
+  expect([index.coverage(), index.hasSeenRetirement()]).toEqual([null, false]);
+  index.add([{ key: A, value: 0n }], COVERAGE);
+  index.add([A, B].map((key) => ({ key, value: 2n ** 64n - 1n })));
+  index.noteRetirement();
+  index.close();
+  index.open();
+  expect([A, B, C].map(index.get)).toEqual([0n, 2n ** 64n - 1n, undefined]);
+  expect([index.coverage(), index.hasSeenRetirement()]).toEqual([COVERAGE, true]);
+  index.close();
+});
+
+test("a write that fails stores neither keys nor coverage", () => {
+  const index = opened(createSpentIndex(scratchFile("spent"), OWNER));
+  expect(() => index.add([{ key: A, value: 1n }, { key: B }], COVERAGE)).toThrow();
+  expect([index.get(A), index.coverage()]).toEqual([undefined, null]);
+  index.close();
+});
+
+test("another cluster's file and a damaged one are refused with the remedy", () => {
+  const path = scratchFile("spent");
+  opened(createSpentIndex(path, OWNER)).close();
+  expect(createSpentIndex(path, { cluster: C }).open).toThrow(/another cluster.*builds a new one/);
+  writeFileSync(path, "not a database".repeat(100));
+  expect(createSpentIndex(path, OWNER).open).toThrow(/builds a new one/);
+});

@@ -1,0 +1,110 @@
+import { appendFileSync } from "node:fs";
+import type { DatabaseSync, StatementSync } from "node:sqlite";
+import { assert, parseValue, unwrap } from "@quorate/core";
+import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
+import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import type { JournalOwner } from "./outcome-journal.ts";
+
+const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
+
+const FORMAT: SqliteFormat = {
+  name: "the index of spent keys",
+  migrations: [
+    `CREATE TABLE spent (key BLOB PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
+     CREATE TABLE state (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       cluster TEXT NOT NULL,
+       has_seen_retirement INTEGER NOT NULL DEFAULT 0,
+       from_block TEXT,
+       through_block TEXT,
+       current_at_ms INTEGER
+     );`,
+  ],
+  remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
+};
+
+interface OpenFile {
+  readonly database: DatabaseSync;
+  readonly select: StatementSync;
+  readonly insert: StatementSync;
+  readonly cover: StatementSync;
+  coverage: SpentCoverage | null;
+  hasSeenRetirement: boolean;
+}
+
+const bytesOf = (key: Hex): Buffer => Buffer.from(key.slice(2), "hex");
+
+/** The index of spent keys in an SQLite file. It needs no backup, because the chain holds the same. */
+export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex {
+  let file: OpenFile | null = null;
+  const opened = (): OpenFile => {
+    assert(file !== null, "the index of spent keys is open");
+    return file;
+  };
+  return {
+    open: () => {
+      file ??= openFile(path, owner);
+    },
+    get: (key) => {
+      const { select } = opened();
+      try {
+        const row = select.get(bytesOf(key));
+        return row === undefined ? undefined : unwrap(parseValue(row["value"]));
+      } catch (cause) {
+        throw new SqliteFileError(path, FORMAT, cause);
+      }
+    },
+    coverage: () => opened().coverage,
+    add: (keys, coverage) => {
+      const { database, insert, cover } = opened();
+      database.exec("BEGIN");
+      try {
+        for (const { key, value } of keys) insert.run(bytesOf(key), value.toString());
+        if (coverage !== undefined)
+          cover.run(`${coverage.fromBlock}`, `${coverage.throughBlock}`, coverage.currentAtMs);
+        database.exec("COMMIT");
+      } finally {
+        if (database.isTransaction) database.exec("ROLLBACK");
+      }
+      if (coverage !== undefined) opened().coverage = coverage;
+    },
+    hasSeenRetirement: () => opened().hasSeenRetirement,
+    noteRetirement: () => {
+      if (opened().hasSeenRetirement) return;
+      // In memory first: a full disk must not keep the running node from knowing it.
+      opened().hasSeenRetirement = true;
+      opened().database.exec("UPDATE state SET has_seen_retirement = 1");
+    },
+    close: () => {
+      file?.database.close();
+      file = null;
+    },
+  };
+}
+
+function openFile(path: string, { cluster }: JournalOwner): OpenFile {
+  appendFileSync(path, "", { mode: 0o600 });
+  const database = openSqlite(path, FORMAT, "exclusive");
+  try {
+    database.prepare("INSERT OR IGNORE INTO state (id, cluster) VALUES (1, ?)").run(cluster);
+    const state = database.prepare("SELECT * FROM state WHERE cluster = ?").get(cluster);
+    if (state === undefined) throw new Error("it belongs to another cluster");
+    const { from_block: from, through_block: through, current_at_ms: atMs } = state;
+    const isCovered = typeof from === "string" && typeof through === "string";
+    return {
+      database,
+      select: database.prepare("SELECT value FROM spent WHERE key = ?"),
+      insert: database.prepare("INSERT OR IGNORE INTO spent VALUES (?, ?)"),
+      cover: database.prepare(
+        "UPDATE state SET from_block = ?, through_block = ?, current_at_ms = ?",
+      ),
+      coverage: isCovered
+        ? { fromBlock: BigInt(from), throughBlock: BigInt(through), currentAtMs: Number(atMs) }
+        : null,
+      hasSeenRetirement: state["has_seen_retirement"] === 1,
+    };
+  } catch (cause) {
+    database.close();
+    throw new SqliteFileError(path, FORMAT, cause);
+  }
+}

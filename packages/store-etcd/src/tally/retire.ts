@@ -1,0 +1,71 @@
+import type { TxId } from "@quorate/core";
+import type { AbortOptions, TallyRetirement } from "@quorate/ports";
+import type { IKeyValue, IRequestOp } from "etcd3";
+import { KeyPager } from "../client/key-pager.ts";
+import * as op from "../client/ops.ts";
+import { readEach } from "../client/ranges.ts";
+import type { Etcd } from "../layout/changes.ts";
+import { type Keys, parseKey } from "../layout/keys.ts";
+
+/** With up to 100 silences and seven other deletions for an id, this keeps within etcd's 128 operations. */
+const IDS_PER_TXN = 20;
+const SILENCES_MAX = 100;
+
+export function retirementIn(etcd: Etcd): TallyRetirement {
+  const { hosts, keys } = etcd;
+  const decisions = new KeyPager(hosts, "list", keys.decisions);
+  return {
+    readRetiredThrough: async (options) => (await readMark(etcd, options)).block,
+
+    moveRetiredThrough: async (expected, block, options) => {
+      const mark = await readMark(etcd, options);
+      if (mark.block !== expected) return false;
+      const compare = [op.unchanged(keys.retiredThrough, mark.version)];
+      const success = [op.put(keys.retiredThrough, block.toString())];
+      return (await hosts.write("purge", { compare, success }, options)).succeeded;
+    },
+
+    retire: async (txIds, options) => {
+      for (const some of op.chunksOf(txIds, IDS_PER_TXN)) {
+        const reads = some.map((txId) => op.getRange(keys.violationsOf(txId), { keys_only: true }));
+        const violations = await readEach(hosts, "read", reads, options);
+        const success = some.map((txId, at) => removalOf(keys, txId, violations[at] ?? []));
+        await hosts.write("purge", { success }, options);
+      }
+    },
+
+    listDecided: async ({ after, limit }, options) => {
+      const page = await decisions.read(after === null ? null : op.keyBytes(after), limit, options);
+      const named = page.kvs.map(({ key }) => parseKey(keys, op.textOf(key)));
+      return {
+        txIds: named.flatMap((key) => (key.kind === "decision" ? [key.txId] : [])),
+        next: page.next?.toString("latin1") ?? null,
+      };
+    },
+  };
+}
+
+/** A plain read, which a full etcd answers too. An unreadable mark counts as none. */
+async function readMark({ hosts, keys }: Etcd, options?: AbortOptions) {
+  const { kvs } = await hosts.range("read", { key: op.keyBytes(keys.retiredThrough) }, options);
+  const [kv] = kvs;
+  const text = kv === undefined ? "" : op.textOf(kv.value);
+  return {
+    block: /^\d{1,20}$/.test(text) ? BigInt(text) : null,
+    version: BigInt(kv?.mod_revision ?? 0),
+  };
+}
+
+function removalOf(keys: Keys, txId: TxId, violations: readonly IKeyValue[]): IRequestOp {
+  const silences = violations
+    .map(({ key }) => op.textOf(key))
+    .filter((key) => key.endsWith("/SILENT_FAILURE"))
+    .slice(0, SILENCES_MAX);
+  const own = [keys.status, keys.record, keys.claim, keys.decision, keys.open].map((key) =>
+    key(txId),
+  );
+  const ranges = [keys.votesOf(txId), keys.voteCountsOf(txId)];
+  return op.nested({
+    success: [...ranges.map(op.removeRange), ...[...own, ...silences].map(op.remove)],
+  });
+}

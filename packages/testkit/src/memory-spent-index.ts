@@ -1,0 +1,23 @@
+import type { Value } from "@quorate/core";
+import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
+
+/** Outlives `close` and a crash, as a file does. */
+export function memorySpentIndex(): SpentIndex {
+  const values = new Map<Hex, Value>();
+  let covered: SpentCoverage | null = null;
+  let hasSeenRetirement = false;
+  return {
+    open: () => {},
+    get: (key) => values.get(key),
+    coverage: () => covered,
+    add: (keys, coverage) => {
+      for (const { key, value } of keys) if (!values.has(key)) values.set(key, value);
+      covered = coverage ?? covered;
+    },
+    hasSeenRetirement: () => hasSeenRetirement,
+    noteRetirement: () => {
+      hasSeenRetirement = true;
+    },
+    close: () => {},
+  };
+}
