@@ -103,6 +103,7 @@ export {
   signReceipt,
   verifyReceipt,
 } from "./evidence/receipt.ts";
+export { type Absence, absenceAfterSilence, absenceAfterVote } from "./evidence/absence.ts";
 export {
   REPUTATION,
   reputationAfter,

@@ -48,6 +48,7 @@ export type {
   GossipVerdict,
   PeerLink,
 } from "./gossip.ts";
+export type { HistoryPruning, PastViolation, PruneQuery, ViolationHistory } from "./history.ts";
 export type { Accusation, AccusationJournal } from "./journals/accusation-journal.ts";
 export type { CharterFile, KeptCharters } from "./journals/charter-file.ts";
 export type { Outcome, OutcomeEntry, OutcomeJournal } from "./journals/outcome-journal.ts";
