@@ -66,6 +66,13 @@ export {
 } from "./metrics.ts";
 export type { Random } from "./random.ts";
 export type { Overdue, RetentionStore } from "./retention.ts";
+export {
+  findUnservedAddress,
+  httpOrigin,
+  listenAddressFor,
+  localOrigin,
+  withoutBrackets,
+} from "./servers/addresses.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
 export type { ServerSecurity } from "./servers/security.ts";
