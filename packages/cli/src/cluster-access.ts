@@ -138,11 +138,13 @@ function settingsIn(file: string): NodeSettings | SubmitterSettings {
   const schema = kindOf(file) === "node" ? nodeSchema : submitterSchema;
   const loaded = loadSettings({ schema, file, env: process.env });
   if (loaded.ok) return loaded.value;
-  if (loaded.error.some(({ path }) => path === "(file)"))
+  if (!existsSync(file))
     throw usageError(
       `there is no configuration in ${file}: name a node's or the submitter's with --config`,
     );
-  throw new CliError(describeProblems(loaded.error));
+  const isUnread = loaded.error.some(({ path }) => path === "(file)");
+  const problems = describeProblems(loaded.error);
+  throw isUnread ? usageError(problems) : new CliError(problems);
 }
 
 /** A configuration says by its settings whose it is; what can't be read is said by whoever loads it. */

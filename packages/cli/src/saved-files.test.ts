@@ -14,9 +14,12 @@ import { JSON_SAVINGS, TEXT_SAVINGS } from "@quorate/testkit";
 import { beforeAll, describe, expect, test } from "vitest";
 import { accessTo } from "./clients.ts";
 import { readCard } from "./commands/card-file.ts";
+// Commands load on demand. These load here, so that no hook spends its time limit on that.
+import "./commands/cluster/cluster.ts";
+import "./commands/trustee/trustee.ts";
 import { must } from "./failure.ts";
 import { readCharterFile } from "./signed-files.ts";
-import { done, useScratch } from "./testing/fixtures.ts";
+import { done, failure, quorate, useScratch } from "./testing/fixtures.ts";
 
 const at = useScratch();
 
@@ -141,4 +144,21 @@ test("a pipe is read, up to the same limit", () => {
   };
   expect(through("short")).toEqual({ ok: true, value: "short" });
   expect(through("longer")).toMatchObject({ error: { kind: "too-large" } });
+});
+
+test("a command names the mistake in its configuration", async () => {
+  writeFileSync(at("comma.json"), '{"nodeId": "ada",}');
+  const said = await quorate("trustee", "list", "-c", at("comma.json"));
+  expect(said).toEqual(failure(2, "line 1, column 18: remove the comma"));
+});
+
+test.each([
+  ["", "is empty; remove it"],
+  ['{"phase": "rea', "is not valid JSON"],
+  ["\0\0\0\0", "holds only zero bytes"],
+  ['{"format": "quorate-dev-state/7"}', "has format version 7"],
+])("a local cluster's state of %j is named, and left as it is", async (content, said) => {
+  writeFileSync(at("state.json"), content);
+  expect(await quorate("dev", "down", "--dir", at(""))).toEqual(failure(1, `state.json ${said}`));
+  expect(readFileSync(at("state.json"), "utf8")).toBe(content);
 });

@@ -6,6 +6,7 @@ import {
   createAnchorSender,
   createEvmChain,
   openSigner,
+  readKeyFile,
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
@@ -33,7 +34,6 @@ import type {
 import {
   type App,
   createCharterFile,
-  readSecret,
   readSeed,
   StartUp,
   type SubmitterSettings,
@@ -125,7 +125,7 @@ export async function composeSubmitter(
   );
   const audit = createAuditLog(pool);
   const { keyFile, anchorKeyFile, anchorMs, sources } = settings.ledger;
-  const privateKey = anchorKeyFile && readSecret(anchorKeyFile, "anchor key file");
+  const privateKey = anchorKeyFile && readKeyFile(anchorKeyFile, "anchor key file");
   const writing =
     keyFile === undefined
       ? undefined

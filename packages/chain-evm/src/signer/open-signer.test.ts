@@ -1,4 +1,5 @@
 import { TEST_KEYSTORE } from "@quorate/testkit";
+import * as Keystore from "ox/Keystore";
 import { bytesToHex } from "viem";
 import { expect, test } from "vitest";
 import { serve } from "../testing/scripted-rpc.ts";
@@ -27,11 +28,22 @@ async function remote(url: string, mode?: number): Promise<SignerSource> {
 test.each([
   ["key file", KEY, null],
   ["keystore", KEYSTORE, `${TEST_KEYSTORE.password}\n`],
+  ["keystore saved on Windows", `\uFEFF${KEYSTORE}`, `\uFEFF${TEST_KEYSTORE.password}\r\n`],
 ])("the key of a %s signs in memory", async (_what, text, password) => {
   const { signer, check } = await openSigner(await local(text, password), dependencies);
   await check();
   expect([signer.kind, signer.address]).toEqual(["local", ADDRESS]);
   expect(await signer.sign(transaction)).toEqual(signed);
+});
+
+test("a keystore opens whose password includes its file's byte order mark", async () => {
+  const password = "\uFEFFword";
+  const keystore = Keystore.encrypt(KEY, ...Keystore.pbkdf2({ password, iterations: 2 }));
+  const { signer } = await openSigner(
+    await local(JSON.stringify(keystore), password),
+    dependencies,
+  );
+  expect(signer.address).toBe(ADDRESS);
 });
 
 test("a key in another process is asked with the authorization of its file, and checked at start", async () => {

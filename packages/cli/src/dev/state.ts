@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
-import { readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { formatMark, whyNewer } from "@quorate/core";
+import { readJson } from "@quorate/files";
 import { replaceFile } from "@quorate/settings";
 import { CliError } from "../failure.ts";
 import { isAlive, type ProcessRef } from "./process-ref.ts";
@@ -31,17 +32,19 @@ const stateFileOf = (directory: string): string => join(directory, "state.json")
 export async function readState(directory: string): Promise<DevState | null> {
   const file = stateFileOf(directory);
   if (!existsSync(file)) return null;
-  const json: unknown = await Promise.resolve(await readFile(file, "utf8"))
-    .then(JSON.parse)
-    .catch(() => null);
-  if (isState(json)) return json;
-  throw new CliError(`${file} is no state file of this version; remove it if nothing runs there`);
+  const json = readJson(file);
+  const newer = json.ok ? whyNewer(json.value, "devState", file) : null;
+  if (newer !== null) throw new CliError(newer);
+  if (json.ok && isState(json.value)) return json.value;
+  const why = json.ok ? "is no state file" : json.error.why;
+  throw new CliError(`${file} ${why}; remove it if nothing runs there`);
 }
 
 /** Replaces the state file, whole or not at all. */
 export async function writeState(directory: string, state: DevState): Promise<void> {
+  const marked = { format: formatMark("devState"), ...state };
   // It holds the local database's password, and the secret of `controlUrl`.
-  await replaceFile(stateFileOf(directory), `${JSON.stringify(state, null, 2)}\n`);
+  await replaceFile(stateFileOf(directory), `${JSON.stringify(marked, null, 2)}\n`);
 }
 
 /** The state of a cluster that runs there now; null when none does. */

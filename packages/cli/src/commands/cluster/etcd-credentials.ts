@@ -5,6 +5,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import { openAuthority } from "@quorate/devkit";
 import { isDue } from "../../doctor/certificates.ts";
 import { CliError } from "../../failure.ts";
+import { readSavedText } from "../../signed-files.ts";
 import { type ClusterDirectory, updateConfig } from "./cluster-directory.ts";
 
 export const AUTHORITIES = "etcd-authorities";
@@ -57,7 +58,7 @@ export async function writeCertificates(
 
 async function isUsable(path: string, authority: X509Certificate): Promise<boolean> {
   if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
-  const certificate = new X509Certificate(await readFile(`${path}.pem`));
+  const certificate = new X509Certificate(readSavedText("certificate", `${path}.pem`));
   return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
 }
 
@@ -72,7 +73,7 @@ export const newPassword = (): string => randomBytes(24).toString("hex");
 
 /** Writes a file where there is none. @returns what it holds */
 export async function keepFile(file: string, content: string, mode = 0o600): Promise<string> {
-  if (existsSync(file)) return (await readFile(file, "utf8")).trim();
+  if (existsSync(file)) return readSavedText("the file", file).trim();
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, `${content}\n`, { flag: "wx", mode });
   // Whatever the umask was.
