@@ -115,9 +115,22 @@ async function request<R extends Route>(server: Server, route: R, call: Call = {
   const or = field ? `, or its field ${field} is not valid` : "";
   throw new ApiError(
     `NOT_A_${kind.toUpperCase()}`,
-    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version${or}`,
+    `what answers at ${url} (HTTP ${httpStatus}) is not a Quorate ${kind} of this version${or}${proxyAdvice(httpStatus, url)}`,
     { httpStatus, cause },
   );
+}
+
+/** What to change, if an answer that is not Quorate's looks like a reverse proxy's. */
+function proxyAdvice(status: number, url: string): string {
+  if (status >= 300 && status < 400)
+    return ". It redirects, and no token follows a redirect: give the final URL";
+  if (status === 401 || status === 403)
+    return ". A proxy in front of it must forward the header Authorization, and ask for no password of its own";
+  if (status === 404 && new URL(url).pathname !== "/")
+    return ". A proxy in front of it must remove its path prefix";
+  if (status === 502 || status === 503) return ". It may be a proxy that can't reach the process";
+  if (status === 504) return ". A proxy in front of it must wait more than 60 s for an answer";
+  return "";
 }
 
 async function exchange(server: Server, path: string, { signal, body, waitMs = 0 }: Call) {

@@ -29,11 +29,14 @@ export class ApiError extends Error {
 
 const TIMEOUT_MS = 10_000;
 
+/** Relative to the page, which a reverse proxy may serve below a path. */
+const urlOf = (path: string): string => new URL(`.${path}`, location.href).href;
+
 /** Never rejects. */
 export async function read<T>(path: string): Promise<T | ApiError> {
   const own = token.get();
   try {
-    const response = await fetch(path, {
+    const response = await fetch(urlOf(path), {
       headers: own === null ? {} : { authorization: `Bearer ${own}` },
       signal: AbortSignal.timeout(TIMEOUT_MS),
       cache: "no-store",
@@ -68,11 +71,7 @@ export function follow({ onState, onHello, onEvents }: FeedHandlers): () => void
     onState("connecting");
     const own = token.get();
     const protocols = ["quorate.events.v1", ...(own === null ? [] : [`quorate.token.${own}`])];
-    const { protocol, host } = window.location;
-    socket = new WebSocket(
-      `${protocol === "https:" ? "wss" : "ws"}://${host}/v1/events`,
-      protocols,
-    );
+    socket = new WebSocket(urlOf("/v1/events").replace(/^http/, "ws"), protocols);
     socket.onmessage = ({ data }) => {
       const message = JSON.parse(String(data)) as { type: string; events?: CommittedEvent[] };
       if (message.type === "hello") {

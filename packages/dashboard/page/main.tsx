@@ -209,7 +209,7 @@ function Attention({ state }: { state: State }) {
       <ul class="conditions">
         {state.problems.map(({ alert, severity, cause, remedy, since }) => (
           <li key={cause}>
-            <a href={`/runbooks#${alert}`} class={`badge ${severity === "critical" ? "bad" : "warn"}`}>{alert}</a>{" "}
+            <a href={`runbooks#${alert}`} class={`badge ${severity === "critical" ? "bad" : "warn"}`}>{alert}</a>{" "}
             <b>{cause}</b>
             {since !== null && `, since ${clockTime(since)}`}. <span class="remedy">{remedy}</span>
           </li>
