@@ -1,4 +1,4 @@
-import { nodeSchema, runMain, VERSION } from "@quorate/settings";
+import { adviseOnState, nodeSchema, runMain, VERSION } from "@quorate/settings";
 import { composeNode } from "./compose.ts";
 
 void runMain(
@@ -7,6 +7,7 @@ void runMain(
     description: "Runs one trustee's node.",
     version: VERSION,
     schema: nodeSchema,
+    advise: adviseOnState,
   },
   (settings) => composeNode(settings, VERSION),
 );

@@ -10,6 +10,8 @@ export interface AppCommand<Schema extends z.ZodType> {
   readonly description: string;
   readonly version: string;
   readonly schema: Schema;
+  /** What to tell the operator before the start, if anything. */
+  readonly advise?: (settings: z.output<Schema>) => string | null;
 }
 
 export type CommandLine<Settings> =

@@ -20,3 +20,4 @@ export { type Setting, settingsOf } from "./settings-of.ts";
 export { StartUp } from "./start-up.ts";
 export { VERSION } from "./version.ts";
 export { weiOfGwei } from "./wei.ts";
+export { adviseOnState } from "./writable-state.ts";

@@ -18,6 +18,8 @@ export async function runMain<Schema extends z.ZodType<{ readonly shutdownMs: nu
   const { name } = command;
   const line = readCommandLine(command, process.argv.slice(2), process.env);
   if (line.kind === "exit") process.exit(line.code);
+  const advice = command.advise?.(line.settings) ?? null;
+  if (advice !== null) process.stderr.write(`${name}: ${advice}\n`);
   try {
     process.exitCode = await runApp(name, await compose(line.settings), line.settings.shutdownMs);
   } catch (error) {

@@ -14,7 +14,9 @@ export function tidyEnvironment(env: NodeJS.ProcessEnv): void {
   for (const [name, text = ""] of Object.entries(env)) {
     if (!name.startsWith("QUORATE_")) continue;
     const bare = bareText(text);
-    if (bare === "") delete env[name];
+    // Beside a Service named quorate-api, Kubernetes sets QUORATE_API_PORT to its address.
+    const isServiceLink = name.endsWith("_PORT") && /^(?:tcp|udp|sctp):\/\//.test(bare);
+    if (bare === "" || isServiceLink) delete env[name];
     else env[name] = bare;
   }
 }

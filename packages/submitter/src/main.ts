@@ -1,4 +1,4 @@
-import { runMain, submitterSchema, VERSION } from "@quorate/settings";
+import { adviseOnState, runMain, submitterSchema, VERSION } from "@quorate/settings";
 import { composeSubmitter } from "./compose.ts";
 
 void runMain(
@@ -8,6 +8,7 @@ void runMain(
       "Runs the submitter: writes decided values to the chain, and history to PostgreSQL.",
     version: VERSION,
     schema: submitterSchema,
+    advise: adviseOnState,
   },
   (settings) => composeSubmitter(settings, VERSION),
 );
