@@ -17,7 +17,7 @@ services:
       - "127.0.0.1:${API_PORT:-7701}:7701"
     environment:
       QUORATE_CONFIG: /data/node.json
-      QUORATE_NETWORK_LISTEN: /ip4/0.0.0.0/tcp/4001
+      QUORATE_NETWORK_LISTEN: ${GOSSIP_LISTEN:-/ip4/0.0.0.0/tcp/4001}
       QUORATE_API_HOST: 0.0.0.0
       QUORATE_API_PORT: "7701"
       # With `dns_opt`: one etcd member whose name does not resolve must not block the others.

@@ -2,6 +2,7 @@ import { readdirSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { isRecord } from "@quorate/core";
 import { readJson } from "@quorate/files";
+import { localOrigin } from "@quorate/ports";
 import { type ApiKind, DEV_DIRECTORY_DEFAULT, type Env } from "./options.ts";
 
 /** A token's file, and the only URL that may get the token. */
@@ -12,7 +13,7 @@ export interface FoundToken {
   readonly role: string;
 }
 
-const ANY_ADDRESS = new Set(["0.0.0.0", "::"]);
+const ANY_ADDRESS = new Set(["0.0.0.0", "::", "[::]"]);
 
 /** Tokens of the user's own process: the one of QUORATE_CONFIG, then the one of the working directory. */
 export function ownTokens(kind: ApiKind, env: Env): readonly FoundToken[] {
@@ -72,9 +73,8 @@ function tokensOf(kind: ApiKind, configFile: string, env: Env): readonly FoundTo
     );
   if (!isNode && kind === "node") return [];
   const listens = env["QUORATE_API_HOST"] ?? config.api?.host ?? "127.0.0.1";
-  const host = ANY_ADDRESS.has(listens) ? "127.0.0.1" : listens;
   const port = env["QUORATE_API_PORT"] ?? config.api?.port;
-  const url = `http://${/:/.test(host) ? `[${host}]` : host}:${port}`;
+  const url = localOrigin(String(listens), String(port));
   return [isNode ? "vote" : "operate", "read"].flatMap((role) => found(url, `${role}.token`, role));
 }
 

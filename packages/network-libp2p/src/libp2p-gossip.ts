@@ -2,19 +2,20 @@ import { EventEmitter, once } from "node:events";
 import { type GossipsubMessage, TopicValidatorResult } from "@chainsafe/libp2p-gossipsub";
 import type { Connection, PeerId as Libp2pPeerId } from "@libp2p/interface";
 import { LIMITS, type PeerId } from "@quorate/core";
-import type {
-  AbortOptions,
-  Cipher,
-  Clock,
-  Gossip,
-  GossipMessage,
-  GossipRefusal,
-  GossipRefusalListener,
-  GossipStatus,
-  GossipValidator,
-  GossipVerdict,
-  Logger,
-  MetricsFactory,
+import {
+  type AbortOptions,
+  type Cipher,
+  type Clock,
+  findUnservedAddress,
+  type Gossip,
+  type GossipMessage,
+  type GossipRefusal,
+  type GossipRefusalListener,
+  type GossipStatus,
+  type GossipValidator,
+  type GossipVerdict,
+  type Logger,
+  type MetricsFactory,
 } from "@quorate/ports";
 import { DirectLink } from "./direct-link.ts";
 import { createGossipMetrics } from "./gossip-metrics.ts";
@@ -239,6 +240,8 @@ export class Libp2pGossip implements Gossip {
     this.#redialer.start();
     const listening = node.getMultiaddrs().map(String);
     this.#logger.info("gossip started", { peerId: this.localPeerId, listening });
+    const unserved = findUnservedAddress(this.#options);
+    if (unserved !== null) this.#logger.warn("other trustees may be unable to connect", unserved);
     if (options?.signal?.aborted === true) {
       await this.stop();
       options.signal.throwIfAborted();

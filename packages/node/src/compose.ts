@@ -15,7 +15,7 @@ import { type NodeStore, TrustedCharters, TrusteeNode, verifyOnce } from "@quora
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
-import type { AccusationJournal, CharterProposals } from "@quorate/ports";
+import { type AccusationJournal, type CharterProposals, httpOrigin } from "@quorate/ports";
 import {
   type App,
   createCharterFile,
@@ -153,7 +153,7 @@ export function composeNode(
       pipeline: PIPELINE,
       publisher: { ...PUBLISHER, ...settings.publisher },
       presenceTtlSeconds: PRESENCE_TTL_SECONDS,
-      apiUrl: api.port === 0 ? null : `http://${api.host}:${api.port}`,
+      apiUrl: api.port === 0 ? null : httpOrigin(api.host, api.port),
     },
     {
       ...shared,

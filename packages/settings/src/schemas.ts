@@ -14,6 +14,7 @@ import {
   parseHttpUrl,
   parsePostgresUrl,
   splitCredentials,
+  withoutBrackets,
 } from "@quorate/ports";
 import { z } from "zod";
 
@@ -152,6 +153,7 @@ const common = {
     .strictObject({
       host: z
         .string()
+        .overwrite(withoutBrackets)
         .default("127.0.0.1")
         .meta({ flag: "api-host", help: "address that the HTTP API listens on" }),
       port: whole(0, 65_535)

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { oneLine, problemList, unknownProblems } from "@quorate/api";
 import { listenProblem } from "@quorate/devkit";
-import type { Presence } from "@quorate/ports";
+import { findUnservedAddress, httpOrigin, localOrigin, type Presence } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
 
@@ -17,8 +17,6 @@ function targetsOf(multiaddrs: readonly string[]) {
   });
 }
 
-const httpAt = (host: string, port: number | string): string =>
-  `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
 const isLoopback = (host: string): boolean =>
   ["localhost", "::1", "[::1]"].includes(host) || host.startsWith("127.");
 
@@ -31,7 +29,7 @@ export function apiFrom({ apiUrl, addresses }: Pick<Presence, "apiUrl" | "addres
   if (isLoopback(hostname)) return hosts.every(isLoopback) ? apiUrl : null;
   if (hostname !== "0.0.0.0" && hostname !== "[::]") return apiUrl;
   const host = hosts.find((one) => !isLoopback(one)) ?? hosts[0];
-  return host === undefined ? null : httpAt(host, port);
+  return host === undefined ? null : httpOrigin(host, port);
 }
 
 /** Whether something takes a TCP connection there. Nothing is said to it. */
@@ -65,6 +63,12 @@ export function checkPeers(live: readonly Awaited<ReturnType<typeof reach>>[]): 
   return away.length > 0
     ? warn(`not reached: ${names}`, open)
     : ok(`${live.length} live nodes reached`);
+}
+
+/** A warning if the node announces an IP version that it does not listen on, else nothing. */
+export function checkAnnounced(network: NodeSettings["network"]): readonly DoctorCheck[] {
+  const unserved = findUnservedAddress(network);
+  return unserved === null ? [] : [check("announced", "warn", unserved.problem, unserved.remedy)];
 }
 
 const LISTEN_PROBLEMS: Readonly<Record<string, string>> = {
@@ -101,8 +105,7 @@ export async function lookAtPorts(api: NodeSettings["api"], listen: readonly str
   return { runsHere, ports: fail(said.join(", "), advice ?? `change ${first.setting}`) };
 }
 
-const ownUrl = ({ host, port }: NodeSettings["api"]): string =>
-  httpAt(host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host, port);
+const ownUrl = ({ host, port }: NodeSettings["api"]): string => localOrigin(host, port);
 
 /** The running process's summary of health, in its own words. */
 export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck[]> {

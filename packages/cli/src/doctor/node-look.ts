@@ -16,7 +16,7 @@ import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
-import { askProblems, checkPeers, lookAtPorts, reach } from "./network.ts";
+import { askProblems, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
 
 /** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
 export async function lookAtNode(
@@ -37,6 +37,7 @@ export async function lookAtNode(
     checkTokens(api.tokensFile),
     ...(await checkSubmitterToken(settings.submitter)),
     ports,
+    ...checkAnnounced(network),
     await checkProcess(runsHere, look?.own, settings.journalFile),
   ];
   if (tally === null || look === null)

@@ -11,7 +11,7 @@ import {
   portsFrom,
   writeCluster,
 } from "@quorate/localcluster";
-import { parsePostgresUrl } from "@quorate/ports";
+import { listenAddressFor, parsePostgresUrl } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
 import { argument, command, flag, flagOr, required, toggle, type ValuesOf } from "../../command.ts";
 import { DEVELOPMENT_CHAINS } from "../../doctor/chain-look.ts";
@@ -169,7 +169,7 @@ function addressesOf(cards: readonly Card[], basePort: number): AddressPlan {
   return {
     ...here,
     nodes: cards.map(({ address }) => ({
-      listen: `/ip4/0.0.0.0/tcp/${address?.split("/").at(-1)}`,
+      listen: listenAddressFor(address ?? ""),
       reachable: address ?? "",
       api: { host: "127.0.0.1", port: 7_701 },
     })),

@@ -1,6 +1,8 @@
+import { isIP } from "node:net";
 import { join } from "node:path";
 import { hostOf, type NodeId, parseNodeId } from "@quorate/core";
 import { type ClusterPlace, makeMember, planJoin, writeCluster } from "@quorate/localcluster";
+import { listenAddressFor } from "@quorate/ports";
 import { describeProblems, loadSettings, type NodeSettings, nodeSchema } from "@quorate/settings";
 import { argument, command, flag, flagOr, required, type ValuesOf } from "../../command.ts";
 import { COMMAND } from "../../command-name.ts";
@@ -36,8 +38,8 @@ export const createTrustee = command({
 /** Also makes its configuration when a cluster is named. Asks nobody: no key leaves the directory. */
 async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<void> {
   const { nodeId, out, address, like, rpc, apiPort } = given;
-  const port = address === undefined ? null : portOf(address);
-  if (like !== undefined && (address === undefined || port === null))
+  if (address !== undefined) checkAddress(address);
+  if (like !== undefined && address === undefined)
     throw usageError("--address is missing: the others could not reach this node");
   if (rpc !== undefined && like === undefined)
     throw usageError("--rpc goes with --like: a new cluster's endpoints are named by its maker");
@@ -54,7 +56,7 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
               : { order: joined.order, consensus: { peers: joined.consensus.peers } }),
           },
           addresses: {
-            listen: `/ip4/0.0.0.0/tcp/${port}`,
+            listen: listenAddressFor(address),
             reachable: address,
             api: { host: "127.0.0.1", port: apiPort },
           },
@@ -94,12 +96,16 @@ async function run(given: ValuesOf<typeof INPUTS>, terminal: Output): Promise<vo
   terminal.note(["", "Next:", ...steps.map((step) => `  ${step}`)].join("\n"));
 }
 
-function portOf(address: string): string {
+function checkAddress(address: string): void {
   if (/^\/\w+\/[0.:]+\//.test(address))
     throw usageError("--address is what the others dial: give this machine's name or IP address");
-  const port = /^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/(\d+)$/.exec(address)?.[1];
-  if (port !== undefined) return port;
-  throw usageError("--address must be like /dns4/node.example/tcp/4001, without a peer id");
+  if (!/^\/(?:ip4|ip6|dns|dns4|dns6)\/[^/]+\/tcp\/\d+$/.test(address))
+    throw usageError("--address must be like /dns4/node.example/tcp/4001, without a peer id");
+  const [, kind, host = ""] = address.split("/");
+  if ((kind === "ip4" || kind === "ip6") && kind !== `ip${isIP(host)}`)
+    throw usageError(
+      "--address must be like /ip4/192.0.2.1/tcp/4001, /ip6/2001:db8::1/tcp/4001 without brackets, or /dns4/node.example/tcp/4001",
+    );
 }
 
 function settingsLike(file: string): NodeSettings {
