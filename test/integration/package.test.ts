@@ -1,0 +1,100 @@
+// Installs Quorate as a newcomer does: in an empty folder, with an empty home, without root, and on
+// the machine's own Node. INSTALL_BY=root or INSTALL_BY=dist tries a packed file instead of git.
+
+import { execFile } from "node:child_process";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { delimiter, join } from "node:path";
+import { promisify } from "node:util";
+import { VERSION } from "@quorate/settings/version";
+import { afterAll, beforeAll, expect, test } from "vitest";
+
+const ROOT = join(import.meta.dirname, "../..");
+const NOBODY = 65_534;
+const SLOW = { timeout: 400_000 };
+const INSTALL = {
+  git: 'npm install "git+file://$SOURCE"',
+  root: '(cd "$SOURCE" && npm pack) && npm install "$SOURCE"/*.tgz',
+  dist: '(cd "$SOURCE" && npm run build && npm pack ./dist) && npm install "$SOURCE"/*.tgz',
+}[process.env["INSTALL_BY"] ?? "git"];
+
+const run = promisify(execFile);
+const scratch = await mkdtemp(join(tmpdir(), "quorate-package-"));
+const [source, home, project] = ["source", "my home", "my project"].map((name) =>
+  join(scratch, name),
+);
+const cache = join(home, ".cache/quorate");
+const isRoot = process.getuid() === 0;
+/** Of the machine's Node. PATH also has the checkout's Node 24, and the servers of the other tests. */
+const nodeFolder = process.env["PATH"]
+  .split(delimiter)
+  .find((folder) => !folder.startsWith(ROOT) && existsSync(join(folder, "node")));
+const env = {
+  // Only what leads to the registries is inherited.
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => /proxy$|cert|^corepack_(?!home)/i.test(name)),
+  ),
+  npm_config_registry: (await run("npm", ["config", "get", "registry"])).stdout.trim(),
+  npm_config_audit: "false",
+  PATH: [nodeFolder, "/usr/bin", "/bin"].join(delimiter),
+  HOME: home,
+  SOURCE: source,
+};
+
+const type = (line: string) =>
+  run("sh", ["-c", line], { cwd: project, env, ...(isRoot && { uid: NOBODY, gid: NOBODY }) }).catch(
+    (error) => expect.fail(`${error.message}\n${error.stdout}`),
+  );
+
+beforeAll(async () => {
+  for (const folder of [source, home, project]) await mkdir(folder);
+  await writeFile(join(project, "package.json"), "{}");
+  // The checkout as it is now, with what is not yet committed.
+  const commit = "git -c user.name=test -c user.email=test@example.org commit -qm release";
+  const snapshot = `git init -q && git --work-tree="$0" add -A && git checkout -q . && ${commit}`;
+  await run("sh", ["-c", snapshot, ROOT], { cwd: source });
+  if (isRoot) await run("chown", ["-R", `${NOBODY}:${NOBODY}`, scratch]);
+  await type(INSTALL);
+  await rm(source, { recursive: true });
+  // Else npx would look for a package of this name in the registry.
+  expect(existsSync(join(project, "node_modules/.bin/quorate"))).toBe(true);
+}, SLOW.timeout);
+
+afterAll(async () => {
+  if (existsSync(join(project, ".quorate"))) await type("npx quorate dev down");
+  await rm(scratch, { recursive: true, force: true });
+}, SLOW.timeout);
+
+test("the command runs, and neither it nor the installation brings a server", SLOW, async () => {
+  const { stdout, stderr } = await type("npx quorate --version");
+  expect(stdout).toBe(`${VERSION}\n`);
+  const major = Number.parseInt((await type("node -p process.versions.node")).stdout, 10);
+  expect(stderr.includes(`into ${cache}/node-24`)).toBe(major < 24);
+  expect((await type("npx quorate node --help")).stdout).toContain("Usage: quorate node");
+  expect((await type("npx quorate vote || echo $?")).stdout).toBe("2\n");
+  const servers = "find . ~ -type f '(' -name etcd -o -name postgres -o -name anvil ')'";
+  expect((await type(servers)).stdout).toBe("");
+  expect((await type("ls node_modules")).stdout).toBe("quorate\n");
+  await type("cd node_modules/quorate && ls LICENSE sql/grants.sql");
+});
+
+test("the demo fetches the missing servers into the user's cache, and passes", SLOW, async () => {
+  const { stdout, stderr } = await type("npx quorate demo");
+  expect(stdout).toContain("7 of 7 scenarios ended as they must");
+  expect(stdout).not.toContain(" unknown");
+  for (const server of ["etcd", "anvil"])
+    if ((await type(`command -v ${server} || true`)).stdout === "")
+      expect(stderr).toContain(`into ${cache}/${server}`);
+});
+
+test("dev up puts a value on the chain, by the lines that it prints", SLOW, async () => {
+  const { stdout, stderr } = await type("npx quorate dev up --detach");
+  expect(stderr).not.toContain("fetching");
+  const printed = (words: string) =>
+    stdout.split("\n").find((line) => line.includes(words)) ?? expect.fail(stdout);
+  // Another cluster may have the usual ports.
+  env.QUORATE_NODE = /export QUORATE_NODE=(.*)/.exec(stdout)?.[1];
+  expect((await type(printed("vote tx-1 42 --all --wait"))).stdout).toContain("CONFIRMED");
+  expect((await type(printed("trustee list"))).stdout).toContain("trustee-5");
+});
