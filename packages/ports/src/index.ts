@@ -1,3 +1,4 @@
+export { ABORT_REQUEST_IDS_MAX, type AbortRequests } from "./abort-requests.ts";
 export type {
   AuditBatch,
   AuditLog,
@@ -73,6 +74,7 @@ export {
   localOrigin,
   withoutBrackets,
 } from "./servers/addresses.ts";
+export { proxyAdvice, proxyEnvOf } from "./servers/egress-proxy.ts";
 export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-url.ts";
 export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
 export type { ServerSecurity } from "./servers/security.ts";

@@ -1,6 +1,7 @@
 import type { ClusterId } from "@quorate/core";
 import {
   type AbortOptions,
+  type AbortRequests,
   type CharterProposals,
   type CheckpointExchange,
   type Clock,
@@ -34,6 +35,7 @@ import {
   type RunningSubmitter,
   type SubmitterFormats,
 } from "./presence/submitters.ts";
+import { abortRequestsIn } from "./tally/abort-requests.ts";
 import { chartersIn } from "./tally/cluster-config.ts";
 import { commitsIn } from "./tally/commit.ts";
 import { listsIn } from "./tally/listing.ts";
@@ -66,6 +68,7 @@ interface Dependencies {
 }
 
 export type EtcdTallyStore = TallyStore &
+  AbortRequests &
   Election &
   TallyMaintenance &
   TallyRetirement &
@@ -110,6 +113,7 @@ export function createEtcdTallyStore(
     ...listsIn(etcd),
     ...violationsIn(etcd),
     ...batchesIn(etcd),
+    ...abortRequestsIn(etcd),
     ...ledgerIn(etcd),
     ...purgesIn(etcd),
     ...retirementIn(etcd),

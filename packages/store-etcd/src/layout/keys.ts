@@ -90,6 +90,9 @@ export function keysOf(clusterId: ClusterId) {
     /** An entry of the index of open ids. Release 0.1.0 ignores keys below `locks/`, and its node role may write them. */
     open: (txId: TxId) => `${root}locks/open/${txId}`,
     openIndex: `${root}locks/open/`,
+    /** Abort certificates that a node has missed. Under `locks`, which release 0.1.0 passes over. */
+    abortRequest: (nodeId: NodeId) => `${root}locks/abort_requests/${nodeId}`,
+    abortRequests: `${root}locks/abort_requests/`,
     /** Makes etcd count a Txn against its quota; says nothing. */
     counted: `${root}locks/counted`,
     /** Only the submitter's processes stand for election, and only they may write here. */

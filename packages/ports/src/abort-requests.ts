@@ -1,0 +1,16 @@
+import type { NodeId, TxId } from "@quorate/core";
+import type { AbortOptions } from "./lifecycle.ts";
+
+/** Ids in one request. One certificate covers up to 200 aborts, so a few ids go a long way. */
+export const ABORT_REQUEST_IDS_MAX = 8;
+
+/**
+ * How a node asks the submitter for abort certificates that it has missed. The answer comes through
+ * the `SignatureExchange`. A request is an unauthenticated hint, and may be lost.
+ */
+export interface AbortRequests {
+  /** Replaces the node's earlier request. At most `ABORT_REQUEST_IDS_MAX` ids count. */
+  requestAborts(nodeId: NodeId, txIds: readonly TxId[], options?: AbortOptions): Promise<void>;
+  /** Removes the waiting requests, and returns the ids of each readable one. */
+  takeAbortRequests(options?: AbortOptions): Promise<readonly (readonly TxId[])[]>;
+}

@@ -1,0 +1,32 @@
+// Node sends HTTP requests through HTTP_PROXY and HTTPS_PROXY when NODE_USE_ENV_PROXY is 1. Quorate leaves
+// that choice to the operator: many machines name a proxy only for their package manager, and it must not
+// get API tokens unasked.
+
+/** The parts of `process` that say whether a proxy is used. */
+export interface ProxySettings {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly execArgv: readonly string[];
+}
+
+const SWITCH = "--use-env-proxy";
+
+/** The option `proxyEnv` for an agent of our own, so that it behaves like Node's global agents. */
+export function proxyEnvOf({ env, execArgv }: ProxySettings): ProxySettings["env"] | undefined {
+  const flags = [...execArgv, ...(env["NODE_OPTIONS"] ?? "").split(/\s+/)];
+  return env["NODE_USE_ENV_PROXY"] === "1" || flags.includes(SWITCH) ? env : undefined;
+}
+
+/**
+ * What to append to the error of a failed connection. Empty if no proxy is named for the URL's scheme. It
+ * names the variable and never its value, which may hold a password.
+ */
+export function proxyAdvice(url: string, settings: ProxySettings): string {
+  const upper = /^https:/i.test(url) ? "HTTPS_PROXY" : "HTTP_PROXY";
+  const variable = [upper.toLowerCase(), upper].find((name) => settings.env[name]);
+  if (variable === undefined) return "";
+  if (proxyEnvOf(settings) === undefined)
+    return `; ${variable} is not used unless you set NODE_USE_ENV_PROXY=1`;
+  if (!/^https?:\/\//.test(settings.env[variable] ?? ""))
+    return `; ${variable} must begin with http:// or https://`;
+  return `; requests go through ${variable}, unless NO_PROXY lists their host`;
+}
