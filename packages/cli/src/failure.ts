@@ -1,4 +1,5 @@
 import type { Result } from "@quorate/core";
+import { proxyAdvice } from "@quorate/ports";
 
 /** Exit codes of the command. */
 export const EXIT = { ok: 0, failed: 1, usage: 2 } as const;
@@ -51,8 +52,15 @@ export function describeError(error: unknown, { debug = false } = {}): string {
   if (debug) return `${error.stack ?? error.message}${causesOf(error)}`;
   // A bug's message says little without its name.
   return error.constructor === Error || "code" in error || error instanceof CliError
-    ? error.message + tokenAdvice(error)
+    ? error.message + tokenAdvice(error) + connectionAdvice(error)
     : `${error.name}: ${error.message}`;
+}
+
+/** The API's client knows no environment, so its errors can't mention a proxy. */
+function connectionAdvice(error: Error): string {
+  const isUnreachable = error.name === "ApiError" && codeOf(error) === "UNREACHABLE";
+  const [scheme] = /https?:/.exec(error.message) ?? [];
+  return isUnreachable && scheme !== undefined ? proxyAdvice(scheme, process) : "";
 }
 
 /** What to do when an API has refused the token, or got none. Empty for other errors. */

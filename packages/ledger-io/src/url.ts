@@ -2,7 +2,7 @@ import { get as getHttp, type IncomingMessage } from "node:http";
 import { get as getHttps } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { tileIn } from "@quorate/ledger";
-import type { LedgerFiles } from "@quorate/ports";
+import { type LedgerFiles, proxyAdvice } from "@quorate/ports";
 import { ENTRY_BYTES_MAX } from "@quorate/tlog";
 
 const TIMEOUT_MS = 20_000;
@@ -59,7 +59,9 @@ export function ledgerAt(url: string): LedgerFiles {
       } catch (cause) {
         signal?.throwIfAborted();
         const why = limit.aborted ? "no answer in time" : cause instanceof Error && cause.message;
-        throw new Error(`${name}/${path} can't be read: ${why}`, { cause });
+        throw new Error(`${name}/${path} can't be read: ${why}${proxyAdvice(name, process)}`, {
+          cause,
+        });
       }
     },
   };

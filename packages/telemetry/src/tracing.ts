@@ -1,6 +1,6 @@
 import * as otel from "@opentelemetry/api";
 import type { Clock, Logger, SpanName, StartSpanOptions, Tracer } from "@quorate/ports";
-import { noTracer } from "@quorate/ports";
+import { noTracer, proxyEnvOf } from "@quorate/ports";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import { spanIdOf, traceIdOf, traceShareOf } from "./trace-ids.ts";
 
@@ -68,13 +68,16 @@ async function startSdk(options: TracingOptions, url: URL, next: NextIds) {
     "quorate.cluster_id": options.clusterId,
   };
   const timeoutMillis = TELEMETRY_LIMITS.otlpTimeoutMs;
+  // The exporter makes an agent of its own, which would pass the egress proxy by.
+  const proxyEnv = proxyEnvOf(process);
+  const proxied = proxyEnv && { httpAgentOptions: { keepAlive: true, proxyEnv } };
   const sdk = new NodeSDK({
     serviceName: options.serviceName,
     resourceDetectors: [{ detect: () => ({ attributes }) }],
     // What is not to be traced is never started. A second sampler, by the environment, would tear traces apart.
     sampler: { shouldSample: () => ({ decision: otel.SamplingDecision.RECORD_AND_SAMPLED }) },
     idGenerator: { generateTraceId: () => next.traceId, generateSpanId: () => next.spanId },
-    traceExporter: new OTLPTraceExporter({ url: url.href, timeoutMillis }),
+    traceExporter: new OTLPTraceExporter({ url: url.href, timeoutMillis, ...proxied }),
     // Empty lists, because left out the SDK exports logs to an OTLP collector on localhost by itself.
     logRecordProcessors: [],
     metricReaders: [],

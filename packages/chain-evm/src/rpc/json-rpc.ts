@@ -1,5 +1,5 @@
 import { isRecord, ok, parseJson } from "@quorate/core";
-import { type AbortOptions, type Clock, tlsProblemOf } from "@quorate/ports";
+import { type AbortOptions, type Clock, proxyAdvice, tlsProblemOf } from "@quorate/ports";
 
 import { DeadlineError, withDeadline } from "./deadline.ts";
 import { type HttpAnswer, type HttpPost, httpPost } from "./http-post.ts";
@@ -27,6 +27,9 @@ const OTHER_BYTES_MAX = 128 * KIB;
 const TEXT_CHARS_MAX = 200;
 /** Longest text of an endpoint in which a reason is looked for, in characters. */
 const WORDS_CHARS_MAX = 2_000;
+
+const PROXY_LOGIN_STATUS = 407;
+const PROXY_LOGIN = "the proxy refuses the login (HTTP 407): put user and password into its URL";
 
 /** One endpoint failed at one call. Internal: it becomes a ChainError or a SendOutcome. */
 export class RpcFailure extends Error {
@@ -110,6 +113,7 @@ export function createRpcEndpoint(
       // Also of a redirect: an unread body would hold its connection.
       const text = await readBounded(response, bytesMax);
       refuseRedirect(response, target.url);
+      if (response.status === PROXY_LOGIN_STATUS) throw new Error(PROXY_LOGIN);
       return [response, text] as const;
     } catch (error) {
       // Node reports an abort by an error of its own.
@@ -131,7 +135,8 @@ export function createRpcEndpoint(
     } catch (error) {
       if (signal?.aborted === true) throw signal.reason;
       if (error instanceof RpcFailure) throw error;
-      throw new RpcFailure("unreachable", clean(reasonOf(error)), { cause: error });
+      const reason = clean(reasonOf(error)) + proxyAdvice(target.url, process);
+      throw new RpcFailure("unreachable", reason, { cause: error });
     }
   };
   return { label: target.label, call };
@@ -253,6 +258,9 @@ function printable(text: string): string {
 function reasonOf(error: unknown): string {
   if (error instanceof DeadlineError) return error.message;
   const code = isRecord(error) && typeof error["code"] === "string" ? error["code"] : null;
+  const status = isRecord(error) && code === "ERR_PROXY_TUNNEL" ? error["statusCode"] : null;
+  if (status === PROXY_LOGIN_STATUS) return PROXY_LOGIN;
+  if (typeof status === "number") return `the proxy refuses the connection (HTTP ${status})`;
   const words = error instanceof Error ? error.message : String(error);
   return tlsProblemOf(words, "rpc")?.sentence ?? shorten(code ?? words);
 }

@@ -1,3 +1,4 @@
+import { proxyAdvice } from "@quorate/ports";
 import { command, toggle } from "../command.ts";
 import { exitCodeIf, usageError } from "../failure.ts";
 import { peekConfig } from "../find-tokens.ts";
@@ -47,7 +48,7 @@ export async function askHealth(base: string, path: "/health" | "/ready") {
   } catch (error) {
     const late = error instanceof Error && error.name === "TimeoutError";
     const detail = late ? `${base} does not answer in time` : `nothing answers at ${base}`;
-    return { ok: false, detail };
+    return { ok: false, detail: detail + proxyAdvice(base, process) };
   }
 }
 

@@ -13,6 +13,7 @@ import {
   type SubmitterOverview,
 } from "@quorate/api";
 import { ok, parseJson } from "@quorate/core";
+import { proxyAdvice } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 
 const { routes } = SUBMITTER_API;
@@ -129,7 +130,7 @@ async function ask<Body>(
         : `the submitter answers HTTP ${httpStatus}${reasonIn(json)}`;
     return { ok: false, httpStatus, problem };
   } catch {
-    const problem = "the submitter does not answer at submitter.url";
+    const problem = `the submitter does not answer at submitter.url${proxyAdvice(url ?? "", process)}`;
     return { ok: false, httpStatus: null, problem };
   }
 }
@@ -142,10 +143,12 @@ function reasonIn(json: unknown): string {
 
 /** It follows no redirect. Not by fetch, which would cost every idle node time and memory. */
 function get(url: string, token: string | null): Promise<IncomingMessage> {
-  const headers = token === null ? {} : { authorization: `Bearer ${token}` };
+  const login = token === null ? {} : { authorization: `Bearer ${token}` };
+  // Not `agent: false`: only the global agent knows the egress proxy.
+  const headers = { ...login, connection: "close" };
   const send = /^https:/i.test(url) ? getHttps : getHttp;
   return new Promise((resolve, reject) => {
-    send(url, { headers, agent: false, signal: AbortSignal.timeout(TIMEOUT_MS) }, resolve)
+    send(url, { headers, signal: AbortSignal.timeout(TIMEOUT_MS) }, resolve)
       .on("error", reject)
       // After "101 Switching Protocols" there is neither a response nor an error.
       .on("close", () => reject(new Error("no answer")));
