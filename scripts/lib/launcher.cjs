@@ -2,7 +2,7 @@
 // Runs NAME.bundle.js, which lies beside this file. The bundler copies it there as NAME.cjs.
 "use strict";
 const fs = require("node:fs");
-const { PerformanceObserver } = require("node:perf_hooks");
+const { constants, PerformanceObserver } = require("node:perf_hooks");
 const { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } = require("node:v8");
 const { Script } = require("node:vm");
 const { crc32 } = require("node:zlib");
@@ -11,8 +11,16 @@ const { crc32 } = require("node:zlib");
 const STARTED_MS = { usual: 3_000, first: 15_000 };
 /** A process is busy when it has used this share of a core in this time. */
 const BUSY = { share: 0.05, everyMs: 20_000 };
-/** The young generation's largest size, and how far the old one may outgrow its live objects. */
-const HEAP = { youngBytesMax: 64 * 2 ** 20, growthPercent: 50 };
+const MIB = 2 ** 20;
+/**
+ * The young generation's largest size, and up to where garbage may fill the old one. Less costs CPU.
+ * A busy service then stays under 400 MiB resident, and an audit under 300.
+ */
+const HEAP = /\b(cli|quorate)\.cjs$/.test(__filename)
+  ? { youngBytes: 32 * MIB, oldBytes: 48 * MIB }
+  : { youngBytes: 64 * MIB, oldBytes: 130 * MIB };
+/** How far the old generation may outgrow its live objects. The least keeps a large heap from collecting all the time. */
+const GROWTH_PERCENT = { least: 25, most: 100 };
 /** The larger modules of Node that the programs load. One that is missing here only loads more slowly. */
 const BUILTINS = "assert child_process cluster dns fs/promises http2 https perf_hooks worker_threads";
 const filename = __filename.replace(/\.cjs$/, ".bundle.js");
@@ -87,15 +95,23 @@ function start() {
 function limitHeap(finishCache) {
   // Under a memory limit V8's own choices are tighter.
   if (getHeapStatistics().heap_size_limit < 2 ** 30) return;
-  let factor = 2;
-  new PerformanceObserver(() => {
+  let flags = "";
+  let percent = GROWTH_PERCENT.most;
+  new PerformanceObserver((list) => {
     const young = getHeapSpaceStatistics().find((space) => space.space_name === "new_space");
+    if (list.getEntries().some(({ detail }) => detail.kind === constants.NODE_PERFORMANCE_GC_MAJOR)) {
+      const liveBytes = getHeapStatistics().used_heap_size - young.space_used_size;
+      const room = Math.round(100 * (HEAP.oldBytes / liveBytes - 1));
+      percent = Math.min(GROWTH_PERCENT.most, Math.max(GROWTH_PERCENT.least, room));
+    }
     // An idle process gives the space back, and may then double it again.
-    const wanted = young.space_size > 0.75 * HEAP.youngBytesMax ? 1 : 2;
-    if (wanted === factor) return;
-    factor = wanted;
+    const isYoungFull = young.space_size > 0.75 * HEAP.youngBytes;
+    const isSmall = !isYoungFull && percent === GROWTH_PERCENT.most;
+    const wanted = `--semi-space-growth-factor=${isYoungFull ? 1 : 2} --heap-growing-percent=${percent}`;
+    if (wanted === flags || (flags === "" && isSmall)) return;
+    flags = wanted;
     finishCache();
-    setFlagsFromString(`--semi-space-growth-factor=${factor} --heap-growing-percent=${HEAP.growthPercent}`);
+    setFlagsFromString(flags);
   }).observe({ type: "gc" });
 }
 

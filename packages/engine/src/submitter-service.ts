@@ -36,6 +36,7 @@ import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
 import { SeenVotes } from "./byzantine/seen-votes.ts";
 import { StoreProbe } from "./health/store-probe.ts";
 import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
+import { RecordedIds } from "./contract/recorded-ids.ts";
 import { TallyView } from "./tally/tally-view.ts";
 import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
@@ -96,6 +97,7 @@ export class SubmitterService {
   /** Null until this process leads. */
   #parts: SubmitterParts | null = null;
   readonly #seen: SeenVotes;
+  readonly #recorded: RecordedIds;
   readonly #muted: Muted;
   /** Where the change stream began. */
   #startRevision = 0n;
@@ -120,6 +122,11 @@ export class SubmitterService {
     const own = { view: this.view, clock, verify, config: () => this.#started() };
     this.#muted = new Muted(own);
     this.#seen = new SeenVotes({ ...own, muted: this.#muted });
+    const forget = (txId: TxId): void => {
+      this.view.forget(txId);
+      this.#seen.forget(txId);
+    };
+    this.#recorded = new RecordedIds({ chain: dependencies.chain, forget });
     this.#probe = new StoreProbe({ store, clock });
     const { ledger } = dependencies;
     this.#writer =
@@ -220,6 +227,7 @@ export class SubmitterService {
     this.#parts?.claims.onView(touched);
     this.#parts?.aborts.onView(touched);
     this.#parts?.certifier.onChanges(set);
+    this.#recorded.onChanges(set, this.#untilStopped);
   }
 
   /** Does a role's work once elected. To lose its lease ends the process. */

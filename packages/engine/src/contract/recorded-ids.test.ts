@@ -1,0 +1,17 @@
+import { expect, test } from "vitest";
+import { names } from "../testing/fixtures.ts";
+import { RecordedIds } from "./recorded-ids.ts";
+
+test("old confirmed ids are forgotten, but not on etcd's word alone", async () => {
+  const ids = names(2_400);
+  const forged = ids[300];
+  const recordsOf = async (txIds) => {
+    if (txIds.includes(ids[0])) throw new Error("the endpoint is away");
+    return txIds.map((txId) => (txId === forged ? null : { value: 7n }));
+  };
+  const forgotten = [];
+  const recorded = new RecordedIds({ chain: { recordsOf }, forget: (id) => forgotten.push(id) });
+  const changes = ids.map((txId) => ({ kind: "status", txId, status: "CONFIRMED" }));
+  recorded.onChanges({ revision: 1n, changes });
+  await expect.poll(() => forgotten).toEqual(ids.slice(200, 400).filter((id) => id !== forged));
+});
