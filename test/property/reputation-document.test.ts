@@ -20,12 +20,12 @@ const silence = (atMs: number): ReputationEvent => ({
 /** The events that docs/SPEC-NOTES.md describes in words, by those words. */
 const WORDS: Readonly<Record<string, (atMs: number) => readonly ReputationEvent[]>> = {
   "first vote": () => [],
-  "silent in one transaction": (atMs) => [silence(atMs)],
+  "one stretch of absence": (atMs) => [silence(atMs)],
   "nothing but time": () => [],
   "100 decided transactions, voted the decided value": () =>
     Array.from({ length: 100 }, () => ({ kind: "good-conduct" as const })),
   "minority vote": (atMs) => [{ kind: "violation", type: "MINORITY_VOTE", atMs }],
-  "silent in three transactions": (atMs) => [silence(atMs), silence(atMs), silence(atMs)],
+  "three stretches of absence": (atMs) => [silence(atMs), silence(atMs), silence(atMs)],
   "double vote": (atMs) => [{ kind: "violation", type: "DOUBLE_VOTING", atMs }],
 };
 

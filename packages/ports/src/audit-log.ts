@@ -84,6 +84,8 @@ export interface ReputationRow {
   readonly totalVotes: number;
   /** Violations that are supported. */
   readonly violationsCount: number;
+  /** Stretches of absence. Each lowers the score once, however many silences it has. */
+  readonly absences: number;
   /** When its newest vote was issued; for a peer that never voted, the earliest time that a row about it has. */
   readonly lastSeenMs: number;
 }

@@ -1,5 +1,6 @@
 import type { AuditBatch, AuditLog, AuditRow, HistoryLineage } from "@quorate/ports";
 import type { Pool } from "pg";
+import { foldAbsences } from "./audit/absences.ts";
 import { noteContradictions } from "./audit/contradictions.ts";
 import { foldReputations, readReputations } from "./audit/reputations.ts";
 import { insertReceipts, insertViolations, insertVotes, upsertBans } from "./audit/rows.ts";
@@ -92,12 +93,13 @@ async function appendIn(
   const receipts = rows.filter((row) => row.kind === "receipt");
   // Only an etcd that follows another can contradict it.
   if (offset > 0n) await noteContradictions(tx, offset, transactions, votes);
-  await insertVotes(tx, votes);
+  const voted = await insertVotes(tx, votes);
   const added = await insertViolations(tx, violations);
   await upsertBans(tx, bans);
   const decided = await upsertTransactions(tx, transactions, offset);
   // After all of them: it is a fold of what was new in them.
-  await foldReputations(tx, added, decided);
+  const prolonging = await foldAbsences(tx, voted, added);
+  await foldReputations(tx, added, prolonging, decided);
   await insertReceipts(tx, receipts);
   if (batch.partial !== true)
     await tx.query("moving the position", MOVE, [batch.revision + offset]);

@@ -22,13 +22,17 @@ const APPEND = `
   ), finalized AS (DELETE FROM ledger_due WHERE tx_id = ANY($6::text[]))
   UPDATE ledger_head SET head = $7`;
 // Subqueries, so that each row is looked up by its key whatever the statistics say.
+// A result that was aborted with its charter never becomes final. After a week it is not asked for.
 const DUE = `
   SELECT tx_id, value, (
     SELECT '0x' || encode(finalized_tx, 'hex') FROM submission s
     WHERE s.tx_id = d.tx_id AND s.state = 'FINALIZED') AS submission
   FROM (
     SELECT *, (SELECT settled_at FROM transaction_history h WHERE h.tx_id = l.tx_id) AS settled_at
-    FROM ledger_due l OFFSET 0) d
+    FROM ledger_due l
+    WHERE decided_at > now() - interval '7 days'
+      OR (SELECT state FROM submission s WHERE s.tx_id = l.tx_id) IS DISTINCT FROM 'ABORTED'
+    OFFSET 0) d
   WHERE settled_at IS NOT NULL OR decided_at < now() - interval '1 hour'
   ORDER BY settled_at DESC NULLS LAST, tx_id LIMIT $1`;
 

@@ -6,19 +6,20 @@ import { refused } from "./store-error.ts";
 
 // Only what can't be submitted any more: an abort that has no submission under way, and
 // a confirmation that the submission itself, active or archived, and the tombstone support.
+// Without OFFSET the planner hashes each of those tables whole, for every page.
 const purgeableBy = (due: string): string => `
   SELECT t.tx_id, t.settled_at::text AS settled_at FROM transaction_history t
   WHERE t.${due} IS NULL AND t.settled_at IS NOT NULL AND t.settled_at < now() - make_interval(secs => $1)
     AND ($2::timestamptz IS NULL OR (t.settled_at, t.tx_id) > ($2::timestamptz, $3::text))
     AND CASE t.status
       WHEN 'ABORTED_BYZANTINE' THEN
-        NOT EXISTS (SELECT 1 FROM submission s WHERE s.tx_id = t.tx_id AND s.state <> 'ABORTED')
-        AND NOT EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id)
+        NOT EXISTS (SELECT 1 FROM submission s WHERE s.tx_id = t.tx_id AND s.state <> 'ABORTED' OFFSET 0)
+        AND NOT EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id OFFSET 0)
       WHEN 'CONFIRMED' THEN
-        EXISTS (SELECT 1 FROM tombstone b WHERE b.tx_id = t.tx_id)
+        EXISTS (SELECT 1 FROM tombstone b WHERE b.tx_id = t.tx_id OFFSET 0)
         AND (EXISTS (SELECT 1 FROM submission s
-            WHERE s.tx_id = t.tx_id AND s.state = 'FINALIZED' AND s.confirmed_at IS NOT NULL)
-          OR EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id))
+            WHERE s.tx_id = t.tx_id AND s.state = 'FINALIZED' AND s.confirmed_at IS NOT NULL OFFSET 0)
+          OR EXISTS (SELECT 1 FROM submission_archive a WHERE a.tx_id = t.tx_id OFFSET 0))
       ELSE false
     END
   ORDER BY t.settled_at, t.tx_id LIMIT $4`;
@@ -95,10 +96,13 @@ const ARCHIVE_VOTES = `
   )
   SELECT count(*)::integer AS count FROM archived`;
 
-// Counting reads the whole table. For a large one, autovacuum's last count is near enough for a gauge.
+const COUNTED_MAX = 10_000;
+
+// Counting reads every row. Beyond the limit, autovacuum's last count is near enough for a gauge.
 const countOf = (table: string): string => `(
-  SELECT CASE WHEN reltuples > 200000 THEN reltuples::bigint ELSE (SELECT count(*) FROM ${table}) END
-  FROM pg_class WHERE oid = '${table}'::regclass)`;
+  SELECT CASE WHEN count(*) < ${COUNTED_MAX} THEN count(*) ELSE GREATEST(count(*),
+    (SELECT reltuples::bigint FROM pg_class WHERE oid = '${table}'::regclass)) END
+  FROM (SELECT 1 FROM ${table} LIMIT ${COUNTED_MAX}) AS counted)`;
 const COUNTS = `SELECT ${countOf("submission")} AS active, ${countOf("submission_archive")} AS archived`;
 
 /**

@@ -7,11 +7,10 @@ const DAY_MS = 86_400_000;
 export const REPUTATION = {
   /** A penalty is halved in this time, in ms: a bad day is forgotten in some weeks, a bad week is not. */
   halfLifeMs: 7 * DAY_MS,
-  /** What one silence costs: ten in a quick row bring the score to 0. */
+  /** What one stretch of absence costs: ten in a quick row bring the score to 0. */
   silencePenalty: 0.1,
   /**
-   * What is left of a penalty after a decided transaction in which the trustee voted the decided value. Silence and good
-   * conduct are both counted by transactions, so that it is the share of silences that tells, at any rate of transactions.
+   * What is left of a penalty after a decided transaction in which the trustee voted the decided value.
    */
   goodConductFactor: 0.99,
   /** A penalty that good conduct has brought below this is gone: nobody sees it, and it need not be carried on for ever. */
@@ -34,6 +33,8 @@ export const SPOTLESS: ReputationState = { penalty: 0, penaltyAtMs: 0, proven: f
 /** What moves a score. Times are those of the records, in ms since the Unix epoch. */
 export type ReputationEvent =
   | { readonly kind: "violation"; readonly type: ViolationType; readonly atMs: number }
+  /** A further silence in the same stretch of absence. It adds nothing, and keeps that stretch's penalty from fading. */
+  | { readonly kind: "still-absent"; readonly atMs: number }
   /** A transaction was decided, and the trustee had voted the decided value. Needs no time: it scales P, as time does. */
   | { readonly kind: "good-conduct" };
 
@@ -45,10 +46,17 @@ export type ReputationEvent =
  * score (P := (1 + P) / 2) would *lower* a penalty above 1. An event that is dated before the last one counts as at the last one.
  */
 export function reputationAfter(state: ReputationState, event: ReputationEvent): ReputationState {
-  const next = event.kind === "violation" ? afterViolation(state, event) : afterGoodConduct(state);
+  const next = afterEvent(state, event);
   assert(next.penalty >= 0 && next.penalty <= 1, "a penalty is from 0 to 1");
   assert(next.proven || !state.proven, "a proof is never forgotten");
   return next;
+}
+
+function afterEvent(state: ReputationState, event: ReputationEvent): ReputationState {
+  if (event.kind === "violation") return afterViolation(state, event);
+  if (event.kind === "good-conduct") return afterGoodConduct(state);
+  const penalty = Math.max(penaltyAt(state, event.atMs), REPUTATION.silencePenalty);
+  return { ...state, penalty, penaltyAtMs: Math.max(state.penaltyAtMs, event.atMs) };
 }
 
 function afterGoodConduct(state: ReputationState): ReputationState {

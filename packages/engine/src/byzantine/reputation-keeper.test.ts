@@ -1,5 +1,6 @@
 import { REPUTATION } from "@quorate/core";
 import {
+  auditRows,
   createMemoryAuditLog,
   memoryLogger,
   memoryMetrics,
@@ -20,13 +21,24 @@ function stage() {
   const [audit, metrics] = [createMemoryAuditLog(), memoryMetrics()];
   const parts = { store, audit, clock, problems: new Problems({ clock, logger: memoryLogger() }) };
   const keeper = new ReputationKeeper({ ...parts, metrics: submitterMetrics(metrics) });
-  /** Silences of a trustee, now, each in a transaction of its own. */
+  /** Stretches of absence of a trustee, now, each ended by a vote. */
   const blame = async ({ nodeId, peerId }: TestNode, times: number): Promise<void> => {
     const what = { kind: "violation", type: "SILENT_FAILURE", grade: "OPINION" } as const;
-    const when = { detectedAtMs: clock.nowMs(), revision: ((await audit.position()) ?? 0n) + 1n };
-    const row = { ...what, ...when, nodeId, peerId, evidenceJson: "{}", verified: true };
-    const rows = names(times).map((id) => ({ ...row, txId: tx(id) }));
-    await audit.append(await audit.position(), { revision: when.revision, rows });
+    const evidenceJson = JSON.stringify({ openedAtMs: clock.nowMs() + 1 });
+    const row = {
+      ...what,
+      nodeId,
+      peerId,
+      detectedAtMs: clock.nowMs(),
+      evidenceJson,
+      verified: true,
+    };
+    for (const id of names(times)) {
+      const revision = ((await audit.position()) ?? 0n) + 1n;
+      const back = { ...auditRows.vote(revision, id, "A"), nodeId, peerId, issuedAtMs: 0 };
+      const rows = [back, { ...row, revision, txId: tx(id) }];
+      await audit.append(await audit.position(), { revision, rows });
+    }
   };
   const scores = () =>
     CLUSTER.nodes.map((n) => metrics.value("peer_reputation", { node: n.nodeId }));

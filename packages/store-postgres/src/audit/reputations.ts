@@ -41,7 +41,9 @@ const WRITE_STATES = `
     last_seen = CASE WHEN r.total_votes = 0 THEN LEAST(r.last_seen, excluded.last_seen)
       ELSE r.last_seen END`;
 
-const READ = `SELECT * FROM node_reputation ORDER BY reputation_score, peer_id LIMIT $1`;
+const READ = `
+  SELECT *, (SELECT COALESCE(max(number), 0) FROM absence WHERE peer_id = r.peer_id) AS absences
+  FROM node_reputation r ORDER BY reputation_score, peer_id LIMIT $1`;
 
 /** What changes one peer's score, and the revision that brought it. */
 interface Step {
@@ -53,21 +55,23 @@ interface Step {
 /**
  * Folds what is new in a batch into the scores, with core's rules: in order of revision, and within
  * one revision violations before good conduct. So it does not matter how batches are cut.
+ * @param prolonging the silences among them that begin no stretch of absence
  */
 export async function foldReputations(
   tx: Queries,
   violations: readonly NewViolation[],
+  prolonging: ReadonlySet<NewViolation>,
   decided: readonly Decided[],
 ): Promise<void> {
   const penalties = violations
     .filter(({ verified }) => verified)
-    .map(
-      ({ peerId, revision, type, detectedAtMs: atMs }): Step => ({
-        peerId,
-        revision,
-        event: { kind: "violation", type, atMs },
-      }),
-    );
+    .map((violation): Step => {
+      const { peerId, revision, type, detectedAtMs: atMs } = violation;
+      const event: ReputationEvent = prolonging.has(violation)
+        ? { kind: "still-absent", atMs }
+        : { kind: "violation", type, atMs };
+      return { peerId, revision, event };
+    });
   // The sort is stable.
   const steps = [...penalties, ...(await goodConduct(tx, decided, penalties))].sort((a, b) =>
     Number(a.revision - b.revision),
@@ -128,6 +132,7 @@ export async function readReputations(queries: Queries): Promise<readonly Reputa
       state: stateOf(row),
       totalVotes: col.numberOf(row, "total_votes"),
       violationsCount: col.numberOf(row, "violations_count"),
+      absences: col.numberOf(row, "absences"),
       lastSeenMs: col.timeMsOf(row, "last_seen"),
     }))
     .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));

@@ -14,28 +14,41 @@ const INSERT_VOTES = `
       $1::text[], $2::text[], $3::text[], $4::bigint[], $5::numeric[],
       $6::bytea[], $7::jsonb[], $8::timestamptz[], $9::bigint[])
     ON CONFLICT (tx_id, node_id) DO NOTHING
-    RETURNING peer_id, node_id, issued_at
+    RETURNING peer_id, node_id, issued_at, revision
   ), per_peer AS (
     SELECT peer_id, max(node_id) AS node_id, count(*) AS votes, max(issued_at) AS last_seen
     FROM added GROUP BY peer_id ORDER BY peer_id
+  ), counted AS (
+    INSERT INTO node_reputation AS r (peer_id, node_id, total_votes, last_seen)
+    SELECT peer_id, node_id, votes, last_seen FROM per_peer
+    ON CONFLICT (peer_id) DO UPDATE SET
+      node_id = excluded.node_id,
+      total_votes = r.total_votes + excluded.total_votes,
+      -- Before its first vote it is when the peer was noticed, which may be later than what it then signed.
+      last_seen = CASE WHEN r.total_votes = 0 THEN excluded.last_seen
+        ELSE GREATEST(r.last_seen, excluded.last_seen) END
   )
-  INSERT INTO node_reputation AS r (peer_id, node_id, total_votes, last_seen)
-  SELECT peer_id, node_id, votes, last_seen FROM per_peer
-  ON CONFLICT (peer_id) DO UPDATE SET
-    node_id = excluded.node_id,
-    total_votes = r.total_votes + excluded.total_votes,
-    -- Before its first vote it is when the peer was noticed, which may be later than what it then signed.
-    last_seen = CASE WHEN r.total_votes = 0 THEN excluded.last_seen
-      ELSE GREATEST(r.last_seen, excluded.last_seen) END`;
+  SELECT peer_id, revision, min(issued_at) AS issued_at FROM added GROUP BY peer_id, revision`;
 
-export async function insertVotes(tx: Queries, rows: readonly VoteRow[]): Promise<void> {
-  if (rows.length === 0) return;
-  await tx.query("recording votes", INSERT_VOTES, [
+/** A trustee has new votes in a revision. The time is the earliest one's. */
+export type NewVotes = Pick<VoteRow, "peerId" | "revision" | "issuedAtMs">;
+
+export async function insertVotes(
+  tx: Queries,
+  rows: readonly VoteRow[],
+): Promise<readonly NewVotes[]> {
+  if (rows.length === 0) return [];
+  const recorded = await tx.query("recording votes", INSERT_VOTES, [
     ...col.columnsOf(rows, "txId", "nodeId", "peerId", "epoch", "value", "signature"),
     rows.map(({ proofJson }) => col.jsonParameter(proofJson)),
     rows.map(({ issuedAtMs }) => col.timeParameter(issuedAtMs)),
     rows.map(({ revision }) => revision),
   ]);
+  return recorded.map((row) => ({
+    peerId: col.peerIdOf(row, "peer_id"),
+    revision: col.bigintOf(row, "revision"),
+    issuedAtMs: col.timeMsOf(row, "issued_at"),
+  }));
 }
 
 const INSERT_VIOLATIONS = `
@@ -49,12 +62,17 @@ const INSERT_VIOLATIONS = `
       evidence_json, detected_at, verified, revision, position)
   ORDER BY revision, position
   ON CONFLICT (tx_id, peer_id, violation_type) DO NOTHING
-  RETURNING peer_id, node_id, violation_type, detected_at, verified, revision`;
+  RETURNING id, peer_id, node_id, violation_type, detected_at, verified, revision,
+    evidence_json -> 'openedAtMs' AS opened_at_ms`;
 
 export type NewViolation = Pick<
   ViolationRow,
   "peerId" | "nodeId" | "type" | "detectedAtMs" | "verified" | "revision"
->;
+> & {
+  readonly id: bigint;
+  /** Of a silence: when the missed id had opened. */
+  readonly openedAtMs: number | undefined;
+};
 
 /** @returns the ones that were not there before, in order of revision. */
 export async function insertViolations(
@@ -70,6 +88,8 @@ export async function insertViolations(
   ]);
   return recorded.map((row) => ({
     peerId: col.peerIdOf(row, "peer_id"),
+    id: col.bigintOf(row, "id"),
+    openedAtMs: typeof row["opened_at_ms"] === "number" ? row["opened_at_ms"] : undefined,
     nodeId: col.nodeIdOrNull(row, "node_id"),
     detectedAtMs: col.timeMsOf(row, "detected_at"),
     type: col.oneOf(VIOLATION_TYPES)(row, "violation_type"),

@@ -30,9 +30,11 @@ export const SUBMISSION_COLUMNS = `
   CASE s.state WHEN 'FINALIZED' THEN s.finalized_block WHEN 'INCLUDED' THEN l.block_number END AS block_number,
   s.tries, s.queued_at, s.finalized_at, s.confirmed_at, s.reason, s.seq`;
 
-/** The slot that a submission `s` has. */
+/** The slot that a submission `s` has. OFFSET keeps the planner from hashing all slots. */
 export const JOIN_SLOT = `
-  LEFT JOIN slot l ON l.chain_id = s.chain_id AND l.sender = s.sender AND l.nonce = s.nonce`;
+  LEFT JOIN LATERAL (
+    SELECT * FROM slot WHERE chain_id = s.chain_id AND sender = s.sender AND nonce = s.nonce OFFSET 0
+  ) l ON true`;
 
 // One statement, so that slots and attempts are of one moment.
 export const SLOT_WITH_ATTEMPTS = `

@@ -220,7 +220,7 @@ function reputationLaws(): void {
     await append(vote(3n, "tx-b", "A"), vote(1n, "tx-a", "A"), vote(2n, "tx-a", "B"));
     await append(vote(4n, "tx-c", "A"));
     const state = { penalty: 0, penaltyAtMs: 0, proven: false };
-    const counts = { totalVotes: 3, violationsCount: 0, lastSeenMs: START_MS + 4 };
+    const counts = { totalVotes: 3, violationsCount: 0, absences: 0, lastSeenMs: START_MS + 4 };
     expect(await reputation("A")).toEqual({ ...trustee("A"), state, score: 1, ...counts });
   });
 
@@ -238,11 +238,36 @@ function reputationLaws(): void {
     for (const letter of "AB") expect((await reputation(letter)).score).toBeCloseTo(0.5);
   });
 
-  test("each silence takes a tenth, never more than there is, and time gives it back", async () => {
-    const silences = range(12).map((index) => silence(BigInt(index + 1), `tx-${index}`, "A"));
-    await append(...silences.slice(0, 3));
+  test("one stretch of absence takes a tenth, however many ids it misses and however long it lasts", async () => {
+    const old = vote(1n, "tx-old", "A");
+    await append(old, ...range(30).map((index) => silence(2n, `tx-${index}`, "A")));
+    // A vote that history reads again is no return.
+    await append({ ...old, revision: 3n });
+    await append({ ...silence(4n, "tx-late", "A"), detectedAtMs: 2 * START_MS });
+    const counts = { violationsCount: 31, absences: 1 };
+    expect(await reputation("A", 2 * START_MS)).toMatchObject({ score: 0.9, ...counts });
+  });
+
+  test("ids that had opened before a trustee's return belong to the stretch that has ended", async () => {
+    const missed = (revision: bigint, openedAt: number) => ({
+      ...silence(revision, `tx-${revision}`, "A"),
+      evidenceJson: JSON.stringify({ openedAtMs: START_MS + openedAt }),
+    });
+    await append(missed(10n, 0), vote(11n, "tx-a", "A"), missed(12n, 2));
+    await append(vote(13n, "tx-b", "A"), missed(20n, 10));
+    expect(await reputation("A")).toMatchObject({ score: 0.9, absences: 1 });
+    await append(missed(22n, 12));
+    expect(await reputation("A")).toMatchObject({ score: expect.closeTo(0.8), absences: 2 });
+  });
+
+  test("each stretch takes a tenth, never more than there is, and time gives it back", async () => {
+    const stretches = range(12).map((index) => [
+      silence(BigInt(2 * index + 1), `tx-${index}`, "A"),
+      vote(BigInt(2 * index + 2), `back-${index}`, "A"),
+    ]);
+    await append(...stretches.slice(0, 3).flat());
     expect((await reputation("A")).score).toBeCloseTo(0.7);
-    await append(...silences.slice(3));
+    await append(...stretches.slice(3).flat());
     expect(await reputation("A")).toMatchObject({ score: 0, violationsCount: 12 });
     expect((await reputation("A", START_MS + REPUTATION.halfLifeMs)).score).toBeCloseTo(0.5, 3);
   });
@@ -252,10 +277,10 @@ function reputationLaws(): void {
     const rowsOf = (letter: string) =>
       offences.map((offence, index) => offence(BigInt(index + 1), `tx-${index}`, letter));
     await append(...rowsOf("A"), ...rowsOf("B").slice(0, 2));
-    await append(...rowsOf("B").slice(2, 3), vote(6n, "tx-z", "B"));
-    await append(...rowsOf("B").slice(3), vote(7n, "tx-y", "A"));
-    // (1 - 0.1) / 2 = 0.45; - 0.1 - 0.1 = 0.25; / 2 = 0.125.
-    expect((await reputation("A")).score).toBeCloseTo(0.125, 6);
+    await append(...rowsOf("B").slice(2, 3), vote(6n, "tx-z", "C"));
+    await append(...rowsOf("B").slice(3), vote(7n, "tx-y", "C"));
+    // The silences are one stretch: (1 - 0.1) / 2 / 2 = 0.225.
+    expect((await reputation("A")).score).toBeCloseTo(0.225, 6);
     expect((await reputation("B")).score).toBe((await reputation("A")).score);
   });
 
@@ -327,7 +352,14 @@ function reputationLaws(): void {
     await append(violation(4n, "tx-c", "A", "SILENT_FAILURE"));
     const state = { penalty: 0.1, penaltyAtMs: START_MS + 4, proven: false };
     expect(await log.reputations()).toEqual([
-      { ...trustee("A"), state, totalVotes: 0, violationsCount: 1, lastSeenMs: START_MS + 4 },
+      {
+        ...trustee("A"),
+        state,
+        totalVotes: 0,
+        violationsCount: 1,
+        absences: 1,
+        lastSeenMs: START_MS + 4,
+      },
     ]);
   });
 }

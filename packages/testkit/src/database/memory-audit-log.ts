@@ -1,4 +1,7 @@
 import {
+  type Absence,
+  absenceAfterSilence,
+  absenceAfterVote,
   LIMITS,
   type NodeId,
   type PeerId,
@@ -95,6 +98,7 @@ class HistoryTables {
   readonly #bans = new Map<PeerId, BanRow>();
   readonly #receipts = new Map<string, ReceiptRow>();
   readonly #transactions = new Map<TxId, TransactionRow>();
+  readonly #absences = new Map<PeerId, Absence>();
   readonly #decided = new Set<TxId>();
   readonly #reputations = new Map<PeerId, Reputation>();
 
@@ -137,6 +141,8 @@ class HistoryTables {
     peer.lastSeenMs =
       peer.totalVotes === 0 ? row.issuedAtMs : Math.max(peer.lastSeenMs, row.issuedAtMs);
     peer.totalVotes += 1;
+    const absence = this.#absences.get(row.peerId);
+    if (absence) this.#absences.set(row.peerId, absenceAfterVote(absence, row.issuedAtMs));
   }
 
   #violation(row: ViolationRow): void {
@@ -145,6 +151,16 @@ class HistoryTables {
     const peer = this.#reputation(peerId, row.nodeId, atMs);
     if (!row.verified) return;
     peer.violationsCount += 1;
+    if (type === "SILENT_FAILURE") {
+      const { openedAtMs } = JSON.parse(row.evidenceJson);
+      const absence = absenceAfterSilence(this.#absences.get(peerId), { ...row, openedAtMs });
+      this.#absences.set(peerId, absence);
+      peer.absences = absence.number;
+      if (absence.missed > 1) {
+        peer.state = reputationAfter(peer.state, { kind: "still-absent", atMs });
+        return;
+      }
+    }
     peer.state = reputationAfter(peer.state, { kind: "violation", type, atMs });
   }
 
@@ -165,7 +181,7 @@ class HistoryTables {
 
   #reputation(peerId: PeerId, nodeId: NodeId | null, lastSeenMs: number): Reputation {
     const fresh = { peerId, nodeId, state: SPOTLESS, totalVotes: 0, violationsCount: 0 };
-    const peer = this.#reputations.get(peerId) ?? { ...fresh, lastSeenMs };
+    const peer = this.#reputations.get(peerId) ?? { ...fresh, absences: 0, lastSeenMs };
     peer.nodeId = nodeId ?? peer.nodeId;
     if (peer.totalVotes === 0) peer.lastSeenMs = Math.min(peer.lastSeenMs, lastSeenMs);
     this.#reputations.set(peerId, peer);
