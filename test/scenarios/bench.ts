@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { Argument, Command } from "commander";
 import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/command-line.ts";
+import { age } from "./lib/age/age.ts";
 import { catchUp } from "./lib/bench/catch-up.ts";
 import { commit } from "./lib/bench/commit.ts";
 import { growth } from "./lib/bench/growth.ts";
@@ -20,7 +21,7 @@ interface Options extends BenchOptions {
   readonly dir?: string;
 }
 
-const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth, order, catchUp];
+const PARTS: readonly Part[] = [commit, saturation, rates, idle, growth, order, catchUp, age];
 /** More than a part takes with its defaults. */
 const MINUTES_MAX = 10;
 
@@ -39,13 +40,15 @@ async function run(parts: readonly Part[], options: Options): Promise<number> {
     growth: null,
     order: null,
     catchUp: null,
+    age: null,
   };
   const askedSeconds = (options.seconds ?? 0) + (options.warm ?? 0);
   const scenarioOf = (part: Part): Scenario => ({
     name: part.name,
     summary: part.question,
     short: false,
-    minutesMax: MINUTES_MAX + Math.ceil(((part.rowsMax ?? 6) * askedSeconds) / 60),
+    minutesMax:
+      (part.minutesMax ?? MINUTES_MAX) + Math.ceil(((part.rowsMax ?? 6) * askedSeconds) / 60),
     play: async (context) => {
       const answer = await part.measure(context, options);
       Object.assign(figures, answer.figures);
@@ -76,7 +79,7 @@ const program = new Command("bench")
   .addArgument(new Argument("[part...]", "what to measure; default all").choices(names))
   .option(
     "--nodes <n>",
-    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7)",
+    "size of the cluster (default: 5; rates: 5 and 10; growth: up to 40; order: 4 and 7; age: 3)",
     wholeNumberFrom(3),
   )
   .option(
@@ -106,6 +109,12 @@ const program = new Command("bench")
     wholeNumberFrom(1),
     4,
   )
+  .option(
+    "--ids <n,n>",
+    "age: numbers of finished ids beside 0 (default: 100000,1000000)",
+    (text) => text.split(",").map((one) => wholeNumberFrom(0)(one)),
+  )
+  .option("--before-upgrade", "age: with the data version of release 0.1.0")
   .option("--profile <dir>", "write a .cpuprofile of one node for each measurement of a cluster")
   .option("--dir <dir>", "keep keys, data and logs in a new folder there")
   .option("--json", "one JSON document on standard output; a part that did not run is null")
@@ -115,7 +124,7 @@ const program = new Command("bench")
 Parts:
 ${PARTS.map(({ name, question }) => `  ${name.padEnd(12)}${question}`).join("\n")}
 
-Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. No submitter runs.
+Every trustee votes on every transaction. More than two thirds decide: 4 of 5, 7 of 10. Only age runs a submitter.
 "CPU a vote and node" is the CPU time of all nodes / (votes cast x nodes). 100 % is one core.
 Compare machines by the yardstick, the CPU time of one Ed25519 verification.
 

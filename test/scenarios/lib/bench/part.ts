@@ -9,11 +9,13 @@ export interface BenchOptions {
   readonly batch: number;
   readonly inFlight: number;
   readonly profile?: string;
+  readonly ids?: readonly number[];
+  readonly beforeUpgrade?: true;
 }
 
 /** The document of `--json`, without the machine. Null: that part did not run. */
 export type Figures = Record<
-  "commitPath" | "saturation" | "rates" | "idle" | "start" | "growth" | "order" | "catchUp",
+  "commitPath" | "saturation" | "rates" | "idle" | "start" | "growth" | "order" | "catchUp" | "age",
   object | null
 >;
 
@@ -23,6 +25,8 @@ export interface Part {
   readonly question: string;
   /** It has at most so many measurements, and as many warm-ups. Default 6. */
   readonly rowsMax?: number;
+  /** After so long with its defaults it has failed. Default 10. */
+  readonly minutesMax?: number;
   measure(
     context: ScenarioContext,
     options: BenchOptions,
