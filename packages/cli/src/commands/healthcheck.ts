@@ -1,4 +1,4 @@
-import { proxyAdvice } from "@quorate/ports";
+import { localOrigin, proxyAdvice } from "@quorate/ports";
 import { command, toggle } from "../command.ts";
 import { exitCodeIf, usageError } from "../failure.ts";
 import { peekConfig } from "../find-tokens.ts";
@@ -54,6 +54,8 @@ export async function askHealth(base: string, path: "/health" | "/ready") {
 
 /** Where the process of this container listens: its environment wins over its file, as for the process itself. */
 function configuredUrl(env: Env): string {
-  const port = env["QUORATE_API_PORT"] ?? peekConfig(env["QUORATE_CONFIG"] ?? "")?.api?.port;
-  return port === undefined ? apiUrlFrom("node", undefined, env) : `http://127.0.0.1:${port}`;
+  const api = peekConfig(env["QUORATE_CONFIG"] ?? "")?.api;
+  const host = env["QUORATE_API_HOST"] ?? api?.host ?? "127.0.0.1";
+  const port = env["QUORATE_API_PORT"] ?? api?.port;
+  return port === undefined ? apiUrlFrom("node", undefined, env) : localOrigin(String(host), port);
 }

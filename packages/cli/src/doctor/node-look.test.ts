@@ -6,7 +6,14 @@ import { lineOf, useScratch } from "../testing/fixtures.ts";
 import { probe } from "./check.ts";
 import { checkClock } from "./clock.ts";
 import { checkVoteJournal } from "./key-file.ts";
-import { apiFrom, checkPeers } from "./network.ts";
+import { apiFrom, checkAnnounced, checkPeers } from "./network.ts";
+
+it("an announced IPv6 address without a listener gets a warning", () => {
+  const listen = ["/ip4/0.0.0.0/tcp/4001"];
+  expect(checkAnnounced({ listen, announce: [] })).toEqual([]);
+  const [check] = checkAnnounced({ listen, announce: ["/ip6/fd00::5/tcp/4001"] });
+  expect(lineOf(check)).toMatch(/^warn .* add \/ip6\/::\/tcp\/4001 to network.listen/);
+});
 
 describe("where a node's API is for another machine", () => {
   it.each([
