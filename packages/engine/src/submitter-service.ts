@@ -33,6 +33,7 @@ import {
 import { Projector } from "./history/projector.ts";
 import { type Check, checkOf } from "./health/readiness.ts";
 import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
+import type { Retirer } from "./retirement/retirer.ts";
 import { SeenVotes } from "./byzantine/seen-votes.ts";
 import { StoreProbe } from "./health/store-probe.ts";
 import { SubmissionSpans, withSpans } from "./telemetry/submission-spans.ts";
@@ -64,6 +65,8 @@ export interface SubmitterDependencies
   readonly onFatal: (error: unknown) => void;
   /** Takes away what the retention rules let go; runs in every process and works in one. */
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
+  /** Absent: results stay in etcd. */
+  readonly retirer?: Pick<Retirer, "purgedAmong">;
   /** Absent: no ledger is written. */
   readonly ledger?:
     | (Omit<WriterOptions, "finality"> &
@@ -285,6 +288,7 @@ export class SubmitterService {
       seen: this.#seen,
       muted: this.#muted,
       store: withVerifiedViolations(store, config, verify),
+      retiredAmong: this.#deps.retirer?.purgedAmong.bind(this.#deps.retirer),
       exchange: store,
       isPresent: (peerId) => this.view.presence.has(peerId),
       onProgress: () => confirm.wake(),

@@ -36,6 +36,8 @@ import { EarlierIds } from "./voting/earlier-ids.ts";
 import { type Check, readinessOf } from "./health/readiness.ts";
 import { ReceiptBook } from "./receipts/receipt-book.ts";
 import { type CastOutcome, refusalByNetwork } from "./receipts/refusal.ts";
+import { RetiredIds } from "./retirement/retired-ids.ts";
+import type { SpentPorts } from "./retirement/spent-keys.ts";
 import { StoreProbe } from "./health/store-probe.ts";
 import { FinishedIds } from "./tally/finished-ids.ts";
 import { TallyView } from "./tally/tally-view.ts";
@@ -43,6 +45,7 @@ import type { TrustedCharters } from "./contract/trusted-charters.ts";
 import { TrusteeBoard } from "./health/trustee-metrics.ts";
 import { withVerifiedViolations } from "./byzantine/verified-violations.ts";
 import { VoteSpans } from "./telemetry/vote-spans.ts";
+import { overriding } from "./util/port-overrides.ts";
 import { verifyOnce } from "./util/verify-once.ts";
 import { type NodeParts, type WiringOptions, wireNode } from "./wire-node.ts";
 
@@ -89,6 +92,8 @@ export interface TrusteeNodeDependencies
   readonly diskProblem?: () => string | null;
   /** Absent: this trustee takes no part in the ledger. */
   readonly ledger?: WitnessPorts | undefined;
+  /** Absent: no result ever leaves the tally, as in the trustees' log. */
+  readonly spent?: SpentPorts | undefined;
   /** Absent: etcd orders the votes. */
   readonly order?: Order | undefined;
   /** Absent: nothing is traced. */
@@ -101,8 +106,9 @@ const AUTHORS_INTERVAL_MS = 5_000;
 /** A trustee: hears votes, judges them, records them, casts its own, and disconnects banned peers. */
 export class TrusteeNode {
   readonly view = new TallyView();
-  /** The tally, without forged violations. */
+  /** The tally, without forged violations. A retired id looks archived in it. */
   readonly store: NodeStore;
+  readonly retired: RetiredIds | undefined;
   readonly #options: TrusteeNodeOptions;
   readonly #deps: TrusteeNodeDependencies;
   readonly #metrics: NodeMetrics;
@@ -135,7 +141,17 @@ export class TrusteeNode {
   constructor(options: TrusteeNodeOptions, dependencies: TrusteeNodeDependencies) {
     this.#options = options;
     this.#verify = verifyOnce(dependencies.verify);
-    this.store = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
+    const verified = withVerifiedViolations(dependencies.store, () => this.config, this.#verify);
+    const retired =
+      dependencies.spent &&
+      new RetiredIds(
+        { clusterId: options.clusterId, finality: options.chain.finality },
+        { ...dependencies, ...dependencies.spent, store: verified, config: () => this.config },
+      );
+    this.retired = retired;
+    this.store = retired
+      ? overriding(verified, { read: retired.read, commit: retired.commit })
+      : verified;
     this.#deps = { ...dependencies, store: this.store };
     this.#metrics = nodeMetrics(dependencies.metrics);
     this.#board = new TrusteeBoard(dependencies.metrics, (id) => this.absences.sinceMs(id));
@@ -171,6 +187,7 @@ export class TrusteeNode {
       signer: certifier,
       journal: outcomes,
       isOwnTally: dependencies.order !== undefined,
+      spentValue: (txId) => retired?.spentValue(txId),
       onSigned: (txIds, settleMs) => this.#parts?.intake.noteSigned(txIds, settleMs),
       recover,
     });
@@ -242,6 +259,7 @@ export class TrusteeNode {
     const { revision, bans } = await store.readBans(options);
     // After the revision at which the watch begins: a change in between comes twice, and never not at all.
     this.#config = await charters.follow(options);
+    await this.retired?.open(options);
     await this.#response.load(bans);
     this.view.load(await store.readPresence(options));
     await this.#earlier.load(options);
@@ -262,6 +280,7 @@ export class TrusteeNode {
     this.#run("bans", this.#response.run(this.#untilStopped));
     this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
     this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
+    if (this.retired) this.#run("spent keys", this.retired.run(this.#untilStopped));
     if (this.witness) this.#run("ledger", this.witness.run(this.#untilStopped));
     this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());
@@ -307,6 +326,7 @@ export class TrusteeNode {
     await this.#parts?.accusations.stop();
     await this.receipts.stop(options);
     await this.#deps.journal.close();
+    this.retired?.close();
     await this.#deps.bans.close();
     await this.#deps.outcomes.close();
     await this.#deps.chain.stop(options);
@@ -335,7 +355,8 @@ export class TrusteeNode {
     });
     const { order } = this.#deps;
     if (order) return [...order.checks(), ...checks.filter(({ name }) => name !== "etcd")];
-    return this.witness ? [...checks, this.witness.check()] : checks;
+    const ledger = this.witness ? [this.witness.check()] : [];
+    return [...checks, ...ledger, ...(this.retired?.checks() ?? [])];
   }
 
   #membership({ set, sets }: ClusterConfig): Membership {
@@ -354,6 +375,7 @@ export class TrusteeNode {
     };
     const parts = wireNode(config, this.#options, {
       ...this.#deps,
+      screen: this.retired?.screen.bind(this.retired),
       recorder: order && ((hooks) => order.wire(node, hooks)),
       set: () => this.config.set,
       sets: () => this.config.sets,
@@ -390,6 +412,7 @@ export class TrusteeNode {
     const set = this.#response.sift(all);
     this.#board.note(set, this.view);
     const touched = this.view.apply(set);
+    this.retired?.onChanges(set);
     this.#muted.onChanges(all);
     for (const change of set.changes)
       if (change.kind !== "config") this.#onChange(change);

@@ -17,6 +17,7 @@ import {
   type TxSnapshot,
   txIdsOf,
   unwrap,
+  type Value,
   votedUnder,
   withClaim,
 } from "@quorate/core";
@@ -59,6 +60,8 @@ export interface CosignerDependencies
   readonly journal: OutcomeJournal;
   /** This node has computed the tally itself, so an abort there needs no second look. */
   readonly isOwnTally?: boolean;
+  /** What the contract holds for an id, where this node knows it. The journal has forgotten such ids. */
+  readonly spentValue?: (txId: TxId) => Value | undefined;
   /** Told of the results of a batch that are new to the journal. */
   readonly onSigned?: (txIds: readonly TxId[], settleMs: number) => void;
 }
@@ -297,6 +300,8 @@ export class Cosigner {
       const signed = journal.get(txId);
       if (signed?.kind === "abort") return err(`this trustee has signed that ${txId} is aborted`);
       if (signed === undefined) {
+        if ((this.#deps.spentValue?.(txId) ?? value) !== value)
+          return err(`the contract holds another value for ${txId}`);
         const snapshot = snapshots.get(txId);
         if (snapshot?.claim !== value) return err(`${txId} is not claimed for this value`);
         if (votedUnder(snapshot, value, counting, verify) === null)

@@ -48,6 +48,10 @@ export interface ClaimsDependencies
   readonly chain: Pick<Chain, "recordsOf">;
   readonly muted: Muted;
   readonly seen: SeenVotes;
+  /** Which of these ids are retired results that were opened again. They get no second claim. */
+  readonly retiredAmong?:
+    | ((txIds: readonly TxId[], options: Options) => Promise<ReadonlySet<TxId>>)
+    | undefined;
   /** New rows are in the queue. */
   readonly onQueued: (txIds: readonly TxId[]) => void;
 }
@@ -244,16 +248,20 @@ export class SubmissionClaims {
     if (ready.length < this.#options.batchMax) this.#rest.end();
   }
 
-  /** What is due, without what the database calls aborted: that is looked at again later. */
+  /** What is due, without what the database calls aborted or retired: that is looked at again later. */
   async #ready(now: number, options: Options): Promise<readonly TxId[]> {
     const some = this.#states.due("settling", now, this.#options.batchMax);
     const isOpen = (txId: TxId): boolean => this.#states.get(txId)?.kind === "settling";
-    const aborted = await this.#barred.among(some, isOpen, options);
-    for (const txId of aborted) {
+    const [aborted, retired = []] = await Promise.all([
+      this.#barred.among(some, isOpen, options),
+      this.#deps.retiredAmong?.(some, options),
+    ]);
+    const ended = new Set([...aborted, ...retired]);
+    for (const txId of ended) {
       const state = this.#states.get(txId);
       if (state?.kind === "settling") this.#states.set(txId, { ...state, dueMs: now + AGAIN_MS });
     }
-    return some.filter((txId) => !aborted.has(txId));
+    return some.filter((txId) => !ended.has(txId));
   }
 
   /** What is refused goes on in another way, if there is one. */

@@ -1,4 +1,4 @@
-import { compactionTarget, type RetentionOptions } from "@quorate/core";
+import { compactionTarget, type RetentionOptions, type TxId } from "@quorate/core";
 import type {
   AbortOptions,
   AuditLog,
@@ -8,6 +8,7 @@ import type {
   TallyStorage,
 } from "@quorate/ports";
 import type { Uses } from "../dependencies/uses.ts";
+import type { Retirer } from "../retirement/retirer.ts";
 import type { DropDependencies } from "./drop-lone.ts";
 
 export interface CollectionOptions {
@@ -19,6 +20,8 @@ export interface CollectionOptions {
 export interface CollectionDependencies extends DropDependencies, Uses<"clock" | "logger"> {
   readonly store: TallyMaintenance & Pick<TallyFeed, "read" | "revision" | "lineage">;
   readonly audit: Pick<AuditLog, "position" | "lineage">;
+  /** Absent: results stay in etcd. */
+  readonly retirer?: Pick<Retirer, "retire" | "sweep" | "beginPass">;
 }
 
 const PAGE_MAX = 300;
@@ -60,7 +63,7 @@ export async function whyNotPurge(
 
 /**
  * One run of the garbage collector. It takes what is settled, in history, and beyond being submitted
- * again; never a decision, by which a used id is known for ever. Every step is idempotent and bounded,
+ * again; an abort keeps its decision, and a result loses it to the `Retirer`. Every step is idempotent and bounded,
  * and may be cut off anywhere. @see spec §9.2 Algorithm 7
  */
 export class Collection {
@@ -71,6 +74,8 @@ export class Collection {
     /** The same, before their time, because the tally was full. */
     earlyVotes: 0,
     earlyRecords: 0,
+    /** Results that left the tally altogether. */
+    retiredResults: 0,
     /** Due, but changed after what history has seen: left for the next collection. */
     kept: 0,
     archivedSubmissions: 0,
@@ -85,6 +90,7 @@ export class Collection {
   readonly #deps: CollectionDependencies;
   readonly #abort: AbortOptions;
   readonly #sinceMs: number;
+  #hasRetiringFailed = false;
 
   constructor(
     options: CollectionOptions,
@@ -177,6 +183,7 @@ export class Collection {
       const gone = txIds.filter((_, i) => outcomes[i] === "purged" || outcomes[i] === "gone");
       // Noted after it is done: a purge that is not noted is repeated, and finds nothing.
       if (gone.length > 0) await retention.notePurged(gone, level, this.#abort);
+      if (gone.length > 0 && level === "all") await this.#retire(gone);
       after = next;
       yield {
         purged: outcomes.filter((outcome) => outcome === "purged" || outcome === "freed").length,
@@ -184,6 +191,19 @@ export class Collection {
         isLast: next === null,
       };
     } while (after !== null);
+  }
+
+  /** Purging must go on while the chain is away. A later sweep retires what is left here. */
+  async #retire(txIds: readonly TxId[]): Promise<void> {
+    const { retirer, logger } = this.#deps;
+    if (retirer === undefined || this.#hasRetiringFailed) return;
+    try {
+      this.done.retiredResults += await retirer.retire(txIds, this.#abort);
+    } catch (error) {
+      this.#abort.signal?.throwIfAborted();
+      this.#hasRetiringFailed = true;
+      logger.warn("purged results keep their decisions in etcd for now", { error });
+    }
   }
 
   /** Bounded by size: oldest first, until the tally is below the low mark or nothing more may go. */

@@ -1,6 +1,7 @@
 import { LogPace } from "@quorate/core";
 import type { AbortOptions, Election, MetricsFactory, Random, TallyStorage } from "@quorate/ports";
 import type { Options } from "../dependencies/uses.ts";
+import { overriding } from "../util/port-overrides.ts";
 import {
   Collection,
   type CollectionDependencies,
@@ -11,6 +12,7 @@ import {
 } from "./collection.ts";
 import { dropLone } from "./drop-lone.ts";
 import { garbageMetrics } from "./garbage-metrics.ts";
+import { QuotaEstimate } from "./quota-estimate.ts";
 
 export interface CollectorOptions extends CollectionOptions {
   /** Names this process among candidates; must differ between processes. */
@@ -51,7 +53,15 @@ export class GarbageCollector {
 
   constructor(options: CollectorOptions, dependencies: CollectorDependencies) {
     this.#options = options;
-    this.#deps = dependencies;
+    const { store } = dependencies;
+    const quota = new QuotaEstimate();
+    const storage = async (call?: AbortOptions): Promise<TallyStorage> => {
+      const read = await store.storage(call);
+      // Alerts go by this gauge, so it shows no estimate.
+      this.#metrics.quota.set({}, read.quotaBytes ?? 0);
+      return quota.complete(read);
+    };
+    this.#deps = { ...dependencies, store: overriding(store, { storage }) };
     this.#metrics = garbageMetrics(dependencies.metrics);
   }
 
@@ -97,9 +107,11 @@ export class GarbageCollector {
     while (!options.signal.aborted) {
       if (clock.monotonicMs() >= dueMs || (await this.#isAboveHighMark(options))) {
         await this.#guardedRun(options);
+        this.#deps.retirer?.beginPass();
         dueMs = clock.monotonicMs() + intervalMs;
       }
       await this.#dropLone(options);
+      await this.#sweepResults(options);
       await this.#pause(options);
     }
   }
@@ -111,6 +123,17 @@ export class GarbageCollector {
       this.#metrics.purged.inc({ kind: "lone" }, await dropLone(this.#deps, options));
     } catch (error) {
       if (!options.signal.aborted) this.#deps.logger.warn("lone ids stay for now", { error });
+    }
+  }
+
+  async #sweepResults(options: Options): Promise<void> {
+    const { retirer, logger, clock } = this.#deps;
+    try {
+      if (retirer === undefined || (await whyNotPurge(this.#deps, options)) !== null) return;
+      this.#metrics.purged.inc({ kind: "results" }, await retirer.sweep(options));
+    } catch (error) {
+      if (!options.signal.aborted && this.#pace.isDue("sweep", clock.monotonicMs()))
+        logger.warn("the sweep for results to retire failed, and is tried again", { error });
     }
   }
 
@@ -183,7 +206,6 @@ export class GarbageCollector {
 
   #gauge(storage: TallyStorage): void {
     this.#metrics.dbSize.set({}, storage.dbSizeBytes);
-    this.#metrics.quota.set({}, storage.quotaBytes ?? 0);
     this.#metrics.alarms.set({}, storage.alarms.length);
   }
 
@@ -203,6 +225,7 @@ export class GarbageCollector {
     purged.inc({ kind: "records" }, report.purgedRecords);
     purged.inc({ kind: "early_votes" }, report.earlyVotes);
     purged.inc({ kind: "early_records" }, report.earlyRecords);
+    purged.inc({ kind: "results" }, report.retiredResults);
     purged.inc({ kind: "submissions" }, report.archivedSubmissions);
     purged.inc({ kind: "vote_history" }, report.retiredVotes);
     this.#metrics.runs.inc({ outcome: report.skipped === null ? "done" : "skipped" });

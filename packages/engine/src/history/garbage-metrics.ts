@@ -9,6 +9,7 @@ const GARBAGE_KINDS = [
   "early_votes",
   "early_records",
   "lone",
+  "results",
 ] as const;
 
 /** @see spec §9.2 Algorithm 7 step 5 */
@@ -25,7 +26,7 @@ export function garbageMetrics(factory: MetricsFactory) {
     }),
     purged: factory.counter({
       name: "gc_purged_total",
-      help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, submissions moved to the archive, votes in history.",
+      help: "What collections took away: transactions' votes and records in etcd (early ones because it was full), ids that too few voted on, results that left etcd altogether, submissions moved to the archive, votes in history.",
       ...oneLabel("kind", GARBAGE_KINDS),
     }),
     activeTransactions: factory.gauge({

@@ -42,6 +42,10 @@ export interface PublisherDependencies
   /** The set in force. */
   readonly set: () => Charter;
   readonly view: TallyView;
+  /** Asked once for each frame, before the journal: which of its votes must not be signed. Never rejects. */
+  readonly screen?:
+    | ((votes: readonly Pick<Vote, "txId" | "value">[]) => Promise<ReadonlyMap<TxId, CastOutcome>>)
+    | undefined;
   readonly record: (vote: VerifiedVote) => Promise<CastOutcome>;
   /** False until the journal has been compared with every id in the store. Default: true. */
   readonly isJournalComplete?: () => boolean;
@@ -257,7 +261,15 @@ export class VotePublisher {
   }
 
   /** Journal first: what might have been published must be remembered (persist, then emit). */
-  async #publishAll(waiting: readonly Waiting[]): Promise<void> {
+  async #publishAll(all: readonly Waiting[]): Promise<void> {
+    const refused = this.#deps.screen && (await this.#deps.screen(all));
+    const waiting: Waiting[] = [];
+    for (const one of all) {
+      const refusal = refused?.get(one.txId);
+      if (refusal === undefined) waiting.push(one);
+      else one.resolve(refusal);
+    }
+    if (waiting.length === 0) return;
     const entries = waiting.map((one) => {
       const set = one.onlyUnder ?? this.#setFor(one.txId);
       const { txId, value, onlyUnder, resolve } = one;

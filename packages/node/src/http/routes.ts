@@ -71,10 +71,14 @@ export function addRoutes(app: OpsServer["app"], context: RouteContext): void {
 
   add(routes.transaction, async ({ params, query: { wait, timeoutMs } }) => {
     const txId = unwrap(parseTxId(params.txId));
+    const retired = await node.retired?.lookUp(txId, inTime());
+    if (typeof retired === "bigint")
+      return refuse("TX_ARCHIVED", { ...params, outcome: `the contract holds ${retired} for it` });
     if (wait !== undefined) await waitFor(context, txId, wait, timeoutMs);
     const snapshot = await snapshotOf(context, txId);
     const { status, decision } = snapshot;
-    if (status === null && decision === null) return refuse("TX_UNKNOWN", params);
+    if (status === null && decision === null)
+      return refuse(retired === "unknown" ? "UNCHECKED" : "TX_UNKNOWN", params);
     const standing = await standingOf(context, snapshot);
     if (status === null && decision !== null)
       return refuse("TX_ARCHIVED", { ...params, outcome: archivedOutcome(decision, standing) });
