@@ -5,7 +5,8 @@ import { printReport, runCommandLine, say, wholeNumberFrom } from "../lib/comman
 import { runAll } from "../lib/threads.ts";
 import type { Finding } from "./lib/laws/law.ts";
 import { findMutant, MUTANTS } from "./lib/mutants.ts";
-import { drawPlan, type Plan } from "./lib/plan.ts";
+import type { Plan } from "./lib/plan.ts";
+import { planOf } from "./lib/retirement.ts";
 import { parsePlanFile, planFileText } from "./lib/plan-file.ts";
 import { type FailedSeed, reportText, sumUp } from "./lib/report.ts";
 import { runPlan } from "./lib/run-seed.ts";
@@ -124,7 +125,7 @@ function run(options: Options): Promise<boolean> {
   const { seed, replay, mutant = null } = options;
   if (options.mutants) return runMutants(options);
   if (replay === undefined)
-    return seed === undefined ? runMany(options) : runOne(drawPlan(seed), mutant, options);
+    return seed === undefined ? runMany(options) : runOne(planOf(seed), mutant, options);
   try {
     const read = parsePlanFile(readFileSync(replay, "utf8"));
     return runOne(read.plan, mutant ?? read.mutant, options);

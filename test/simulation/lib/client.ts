@@ -13,6 +13,7 @@ const PASSING: ReadonlySet<string> = new Set([
   "QUEUE_FULL",
   "QUOTA",
   "STOPPED",
+  "UNCHECKED",
   "JOURNAL_FAILED",
 ]);
 

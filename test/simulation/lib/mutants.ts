@@ -136,6 +136,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   "publishes-before-journal": node("journal", (journal) => ({
     append: async (entries) => void journal.append(entries).catch(() => {}),
   })),
+  "no-spent-index": { node: (ports) => ({ ...ports, spent: undefined }) },
   "outcomes-forgotten": node("outcomes", () => ({ get: () => undefined })),
   // Takes what etcd calls CONFIRMED for something that the contract holds.
   "contract-not-read": node("chain", () => ({

@@ -3,6 +3,7 @@ import {
   MemoryGossip,
   MemoryNetwork,
   memoryOutcomeJournal,
+  memorySpentIndex,
   SimDisk,
   type SimProcess,
   simAccusationJournal,
@@ -18,7 +19,7 @@ import { FINALITY, Seat } from "./seat.ts";
 import type { World } from "./world.ts";
 
 /** The trustee's own ports, as a mutant may spoil them. */
-export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "verify" | Journals> & {
+export type NodePorts = Pick<Dependencies, "chain" | "gossip" | "verify" | "spent" | Journals> & {
   readonly store: TallyClient;
   /** What the node gets in place of its charters. */
   readonly charters: (real: TrustedCharters) => TrustedCharters;
@@ -38,6 +39,7 @@ export class NodeSeat extends Seat<TrusteeNode> {
   /** Other seats that have had its key. */
   readonly doubles: NodeSeat[] = [];
   readonly #outcomes = memoryOutcomeJournal();
+  readonly #spent = memorySpentIndex();
   #network: MemoryNetwork;
 
   constructor(world: World, identity: TestNode, index: number) {
@@ -60,8 +62,10 @@ export class NodeSeat extends Seat<TrusteeNode> {
     world.gossips[this.index] = gossip;
     process.onEnd(() => gossip.crash());
     process.onEnd(() => world.witness.conflicts.ended(process.name));
+    const store = this.#watched(this.tally(process));
     const honest: NodePorts = {
-      store: this.#watched(this.tally(process)),
+      store,
+      spent: { index: this.#spent, mark: store },
       chain: this.chain(process),
       gossip,
       journal: simVoteJournal(this.disk, process),

@@ -2,6 +2,7 @@ import type { DissentPolicy } from "@quorate/core";
 import { prng, type SeededRandom } from "@quorate/testkit";
 import { pick } from "../../lib/pick.ts";
 import { drawFaults, type Fault } from "./faults/faults.ts";
+import type { Mishap } from "./retirement.ts";
 
 export const BYZANTINE_KINDS = [
   /** Two values to everybody. */
@@ -73,6 +74,8 @@ export interface Plan {
   /** Until when faults happen. */
   readonly stormMs: number;
   readonly faults: readonly Fault[];
+  /** If present, the collector runs, and these follow the retirement of the results. */
+  readonly mishaps?: readonly Mishap[];
 }
 
 /** Trustees and thresholds that keep 2t > N. */

@@ -4,6 +4,7 @@ import { startClient } from "./client.ts";
 import { NodeSeat } from "./node-seat.ts";
 import { usePlainSignals } from "./plain-signals.ts";
 import { LYING_STORE, type Plan } from "./plan.ts";
+import { playRetirement } from "./retirement.ts";
 import { textOf } from "./seat.ts";
 import { unsettled } from "./settled.ts";
 import { SubmitterSeat } from "./submitter-seat.ts";
@@ -69,7 +70,11 @@ export async function stormAndCalm(world: World): Promise<void> {
 
 /** Runs one plan from beginning to end. */
 export async function runPlan(plan: Plan, options: WorldOptions = {}) {
-  const { clock, witness, trace, weather } = await inWorld(plan, options, stormAndCalm);
+  const { clock, witness, trace, weather } = await inWorld(
+    plan,
+    options,
+    plan.mishaps ? playRetirement : stormAndCalm,
+  );
   const folds = [...witness.tally.transactions.values()];
   return {
     seed: plan.seed,

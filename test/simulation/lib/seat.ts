@@ -40,6 +40,8 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
   /** Counts processes. */
   run = 0;
   isRetired = false;
+  /** Servers that this seat alone can't reach. */
+  readonly cutFrom = new Set<keyof typeof LINKS>();
   readonly #charterFile = memoryCharterFile();
   #armed: { readonly point: string; left: number } | null = null;
   /** Not to be started again before this time of the world's. */
@@ -123,7 +125,8 @@ export abstract class Seat<Service extends { start(): Promise<void> }> {
       {
         ...LINKS[server],
         fate: (operation) => weather[server](random, place, operation),
-        isCut: () => weather.hits(LINKS[server].cut, place) !== undefined,
+        isCut: () =>
+          this.cutFrom.has(server) || weather.hits(LINKS[server].cut, place) !== undefined,
       },
       { clock, process, server: this.world[server] },
     );

@@ -1,4 +1,5 @@
-import { SubmitterService } from "@quorate/engine";
+import { DEFAULT_RETENTION } from "@quorate/core";
+import { GarbageCollector, Retirer, SubmitterService } from "@quorate/engine";
 import type { AuditLog } from "@quorate/ports";
 import {
   memoryChainSigner,
@@ -17,6 +18,7 @@ import { SENDER_ADDRESS } from "./world.ts";
 
 export const LEASE_TTL_SECONDS = 4;
 const GWEI = 10n ** 9n;
+const RETENTION = { ...DEFAULT_RETENTION, intervalMs: 3_000, votesMs: 8_000, recordsMs: 12_000 };
 
 /** All ports of a submitter, as a mutant may spoil them. */
 export interface AllSubmitterPorts extends SendingPorts {
@@ -43,6 +45,24 @@ export class SubmitterSeat extends Seat<SubmitterService> {
     const spoilt = world.mutant?.submitter?.(honest, world) ?? honest;
     const fault = (point: string): void => this.atPoint(process, point);
     const ports = withFaultPoints(spoilt, fault);
+    const common = this.common(process, ports);
+    const collecting = { ...honest, ...common, store, retention: world.retention };
+    const retirer = new Retirer({ finality: FINALITY }, collecting);
+    const collector = new GarbageCollector(
+      {
+        retention: RETENTION,
+        candidate: process.name,
+        leaseTtlSeconds: LEASE_TTL_SECONDS,
+        watchIntervalMs: 3_000,
+      },
+      {
+        ...collecting,
+        retirer,
+        election: store,
+        verify: simVerify,
+        random: world.stream("collector"),
+      },
+    );
     return new SubmitterService(
       {
         clusterId: world.cluster.set.clusterId,
@@ -63,7 +83,8 @@ export class SubmitterSeat extends Seat<SubmitterService> {
       },
       {
         ...ports,
-        ...this.common(process, ports),
+        ...common,
+        ...(world.plan.mishaps && { retirer, collector }),
         election: store,
         audit: withProjectorFaultPoints(spoilt.audit, fault),
         verify: simVerify,

@@ -1,7 +1,7 @@
 import type { Beat } from "../../lib/threads.ts";
 import type { Finding, LawName } from "./laws/law.ts";
 import { findMutant, type Mutant } from "./mutants.ts";
-import { drawPlan } from "./plan.ts";
+import { planOf } from "./retirement.ts";
 import { type RunResult, runPlan } from "./run-seed.ts";
 import { shrink } from "./shrink.ts";
 
@@ -24,11 +24,11 @@ export async function carryOut(task: Task, beat: Beat) {
   // What the product throws is caught where it runs, and is a finding.
   const run = (seed: number, planted: Mutant | null): Promise<RunResult> => {
     beat(`seed ${seed}`);
-    return runPlan(drawPlan(seed), { mutant: planted }).catch((error: Error) => {
+    return runPlan(planOf(seed), { mutant: planted }).catch((error: Error) => {
       throw new Error(`the simulator itself failed: ${error.stack}`);
     });
   };
-  if (task.kind === "shrink") return await shrink(drawPlan(task.seed), task.law, mutant);
+  if (task.kind === "shrink") return await shrink(planOf(task.seed), task.law, mutant);
   if (task.kind === "seed") {
     const result = await run(task.seed, mutant);
     const again = task.twice ? await run(task.seed, mutant) : null;

@@ -56,6 +56,8 @@ export class Witness {
   accuse(id: keyof typeof LAWS, text: string): void {
     // Whoever holds all of etcd may stop everything, and write there what he likes.
     if (this.#world.plan.storeLies && !(id in TRUST_LAWS)) return;
+    // The other laws take etcd for a store that forgets nothing.
+    if (this.#world.plan.mishaps && !(id in TRUST_LAWS) && id !== "bug" && id !== "I1") return;
     const law = LAWS[id];
     this.#world.trace.note(`VIOLATION ${law}: ${text}`);
     if (this.findings.length < FINDINGS_MAX)

@@ -7,6 +7,7 @@ import {
   MemoryChain,
   type MemoryGossip,
   MemoryNetwork,
+  MemoryRetentionStore,
   type MemorySubmissionStore,
   MemoryTallyStore,
   prng,
@@ -55,6 +56,7 @@ export class World {
   readonly pg = new SimServer("postgres");
   readonly submissions: MemorySubmissionStore;
   readonly audit: MemoryAuditLog;
+  readonly retention = new MemoryRetentionStore(this.clock);
   readonly rpc = new SimServer("rpc");
   readonly chain: MemoryChain;
   readonly network: MemoryNetwork;

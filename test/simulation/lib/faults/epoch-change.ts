@@ -7,7 +7,7 @@ const TRUSTEES_MIN = 3;
 
 /** The trustees approve another charter, and the contract takes it: one trustee more or less, or another threshold. */
 export async function changeEpoch(world: World, random: SeededRandom): Promise<void> {
-  const { etcdServer, chain, cluster, witness, weather } = world;
+  const { etcdServer, chain, witness } = world;
   const { set } = await etcdServer.readConfig();
   const next = nextCharter(world, set, random);
   // The change before is not in etcd yet.
@@ -17,7 +17,12 @@ export async function changeEpoch(world: World, random: SeededRandom): Promise<v
     ({ epoch, status }) =>
       epoch < set.epoch && ["COLLECTING", "THRESHOLD_REACHED", "SUBMITTED"].includes(status ?? ""),
   );
-  if (open) return;
+  if (!open) await enact(world, next);
+}
+
+/** The trustees approve this charter, and the contract takes it. */
+export async function enact(world: World, next: Charter): Promise<void> {
+  const { etcdServer, chain, cluster, witness, weather } = world;
   const { charter, signatures } = signedCharter(cluster, next, chain.domain);
   const digest = signingDigest(charter.fingerprint, chain.domain);
   await etcdServer.propose(charter);

@@ -9,6 +9,7 @@ export const TRUST_LAWS = {
   outcome: "one outcome a transaction",
   truth: "what is said for good is true",
   charters: "charters are the contract's",
+  retired: "results leave etcd, and their ids stay used",
 } as const;
 
 /** The laws, by the numbers of the invariants where they have one. */
