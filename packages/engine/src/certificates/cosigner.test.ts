@@ -24,7 +24,9 @@ import {
 } from "../testing/fixtures.ts";
 import { Tally } from "../testing/tally.ts";
 import { overriding } from "../util/port-overrides.ts";
+import { AbortReplay } from "./abort-replay.ts";
 import { Cosigner } from "./cosigner.ts";
+import { MissedAborts } from "./missed-aborts.ts";
 
 /** Four for 7, and the dissent of the fifth. */
 const DISSENT = "77778";
@@ -86,7 +88,14 @@ function aborts(ids: string, { set } = CLUSTER): Batch {
 /** One trustee's cosigner with a view of its own. */
 async function start(
   index: number,
-  { disk = memoryOutcomeJournal(), at = tally, endpoints = 2, reads = chain, lag = { ms: 0 } } = {},
+  {
+    disk = memoryOutcomeJournal(),
+    at = tally,
+    since = 0n,
+    endpoints = 2,
+    reads = chain,
+    lag = { ms: 0 },
+  } = {},
 ) {
   const { clock } = tally;
   const scope = testScope();
@@ -106,7 +115,7 @@ async function start(
     cosigner.onChanges(set, view.apply(set));
     if (set.changes.some(({ kind }) => kind === "config")) config = await charters.readChanged();
   };
-  void store.watch(0n, onChanges, scope);
+  void store.watch(since, onChanges, scope);
   void cosigner.run(scope);
   await clock.advance(10);
   return { journal, cosigner, stop: () => scope.abort() };
@@ -374,5 +383,80 @@ describe("aborts", () => {
     expect(await tally.ask(aborts("a"))).toEqual([0, 1, 2, 3]);
     expect(await tally.signersOf(aborts("a"), 10_000)).toEqual([0, 1, 2, 3, 4]);
     expect(finals(running, "a")).not.toContain(false);
+  });
+});
+
+describe("an abort that a trustee has missed", () => {
+  /** Four trustees certify the abort of "a", and its signatures leave etcd. */
+  async function certified() {
+    const running = await startFour();
+    await tally.vote("a", DISSENT);
+    const batch = aborts("a");
+    await tally.ask(batch);
+    const [{ id, signatures }] = await tally.store.asked();
+    await tally.store.withdraw([id]);
+    return { running, certificate: { batch, signatures: orderSignatures(signatures) } };
+  }
+
+  /** The fifth trustee returns, beside a submitter that has stored this certificate. */
+  async function comeBack(certificate) {
+    const { clock, store } = tally;
+    const [requests, waiting] = [[], []];
+    const parts = { clock, chain, recover: CLUSTER.recover, ...unobserved() };
+    const charters = chartersOf(CLUSTER, { clock, store, chain });
+    await charters.follow();
+    const exchange = { ...store, takeAbortRequests: async () => waiting.splice(0) };
+    const submissions = { certificateOf: async (txId) => (txId === "a" ? certificate : null) };
+    void new AbortReplay({ ...parts, charters, exchange, submissions }).run(tally);
+    const { journal, cosigner } = await start(4, { since: tally.shared.revision });
+    const request = async (txIds) => [requests.push(txIds), waiting.push(txIds)];
+    const missed = new MissedAborts({ ...parts, journal, request });
+    void missed.run(tally);
+    const isFinal = () => cosigner.isAborted(tx("a"));
+    await tally.pass(10_000);
+    expect(isFinal()).toBe(false);
+    return { missed, requests, isFinal };
+  }
+
+  test("becomes final by the stored certificate, though its votes and signers are gone", async () => {
+    const { running, certificate } = await certified();
+    for (const one of running) one.stop();
+    await tally.purge("a");
+    const { missed, isFinal } = await comeBack(certificate);
+    missed.note(tx("a"), "listing");
+    await tally.pass(10_000);
+    expect([isFinal(), await tally.store.asked()]).toEqual([true, []]);
+  });
+
+  test.for([true, false])(
+    "under an expired charter needs today's trustees, who run: %s",
+    async (doRun) => {
+      const { running, certificate } = await certified();
+      await tally.enact(nextOf(CLUSTER, { threshold: 3 }), DAY_MS + 60_000);
+      chain.mine(2);
+      if (!doRun) for (const one of running) one.stop();
+      const { missed, isFinal } = await comeBack(certificate);
+      missed.note(tx("a"), "listing");
+      await tally.pass(10_000);
+      expect(isFinal()).toBe(doRun);
+    },
+  );
+
+  test("does not become final by too few signatures, and is not requested for ever", async () => {
+    const { running, certificate } = await certified();
+    for (const one of running) one.stop();
+    const signatures = certificate.signatures.slice(0, 2);
+    const { missed, requests, isFinal } = await comeBack({ ...certificate, signatures });
+    missed.note(tx("a"), "client");
+    await tally.pass(600_000);
+    expect([isFinal(), requests.length]).toEqual([false, 5]);
+  });
+
+  test("goes before a backlog when a client asks", async () => {
+    const { missed, isFinal } = await comeBack((await certified()).certificate);
+    for (let i = 0; i < 1_000; i++) missed.note(tx(`old-${i}`), "listing");
+    missed.note(tx("a"), "client");
+    await tally.pass(5_000);
+    expect(isFinal()).toBe(true);
   });
 });
