@@ -12,8 +12,10 @@ import type { Coverage } from "./outcome-index.ts";
 
 /** Holds the fingerprint and the seal. */
 const HEADER_BYTES = 256;
-/** Also the longest torn end. A crash can turn a whole append into zeros. */
-const CHUNK_BYTES = 1024 * 1024;
+/** About 2,500 lines, so that a step takes little memory and time. */
+const CHUNK_BYTES = 64 * 1024;
+/** The longest torn end. A crash can turn a whole append into zeros. */
+const TORN_BYTES_MAX = 1024 * 1024;
 
 const MISSING = "is missing or empty, though this trustee has run before";
 
@@ -59,7 +61,9 @@ export class OutcomeReader implements AsyncDisposable {
 
   /** Whether the index was built from this very file. Rejects if so, and the file has lost its end. */
   async continues(coverage: Coverage): Promise<boolean> {
-    if (this.#secondLine !== coverage.seal) return false;
+    // The cut may lie within the seal.
+    const seal = /^index:[^\0]*/.exec(this.#secondLine ?? "")?.[0];
+    if (seal === undefined || !coverage.seal.startsWith(seal)) return false;
     if ((await this.#read(coverage.bytes - 1, 1)) === "\n") return true;
     throw lost(this.#path, `was cut, or is an older copy (it had ${coverage.bytes} bytes)`);
   }
@@ -89,8 +93,12 @@ export class OutcomeReader implements AsyncDisposable {
     for (;;) {
       const chunk = await this.#read(position.bytes, CHUNK_BYTES);
       const length = chunk.lastIndexOf("\n") + 1;
-      if (length === 0 && chunk.length === CHUNK_BYTES) throw damaged(0);
-      if (length === 0) return;
+      if (length === 0) {
+        if (chunk.length < CHUNK_BYTES) return;
+        const rest = await this.#read(position.bytes, TORN_BYTES_MAX);
+        if (rest.length === TORN_BYTES_MAX || rest.includes("\n")) throw damaged(0);
+        return;
+      }
       const lines: OutcomeLine[] = [];
       for (const text of chunk.slice(0, length - 1).split("\n")) {
         const line = parseLine(text);

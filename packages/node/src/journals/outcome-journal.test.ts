@@ -166,6 +166,23 @@ describe("with its index", () => {
     expect(await run()).toEqual({ a: ABORT, b: RESULT });
   });
 
+  test("zeros count as a torn append only if they are the end, and are few enough", async () => {
+    const torn = `${FIRST}a abort\n${"\0".repeat(100_000)}`;
+    writeFileSync(path, `${torn}b abort\n`);
+    await expect(run()).rejects.toThrow("damaged at line 3");
+    writeFileSync(path, torn);
+    truncateSync(path, 2 ** 30);
+    await expect(run()).rejects.toThrow("damaged at line 3");
+    truncateSync(path, torn.length);
+    expect(await run()).toEqual({ a: ABORT });
+  });
+
+  test("a cut within the seal is noticed though the journal has no abort", async () => {
+    await run({ b: RESULT });
+    truncateSync(path, FIRST.length + 20);
+    await expect(run()).rejects.toThrow("was cut");
+  });
+
   test.each([
     ["removed", (file) => rmSync(file)],
     ["emptied", (file) => truncateSync(file)],
