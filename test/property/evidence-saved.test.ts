@@ -3,7 +3,7 @@ import { unwrap } from "@quorate/core";
 import { loadEvidence } from "@quorate/files";
 import { JSON_SAVINGS, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
-import { INPUTS, placesIn, TYPES, textOf } from "./evidence-cases.ts";
+import { INPUTS, placesIn, refused, TYPES, textOf } from "./evidence-cases.ts";
 
 function load(content) {
   const path = scratchFile("evidence.json");
@@ -30,4 +30,13 @@ test.each(TYPES)("no object in evidence of %s can carry an unsigned key", (type)
 test("evidence of another release is named as such", () => {
   expect(load('{"format": "quorate-evidence/3"}').error).toMatch(/version 3, .* version 2\b/);
   expect(load('{"format": "quorate-evidence/1"}').error).toContain("older release");
+});
+
+test.each([
+  ["its signature is not valid", 'Z"', '+01:00"'],
+  ["detectedAt is not a time", 'Z"', '"'],
+  ["rule is not printable text", "A trustee", "Ä trustee"],
+])("a changed value stays changed: %s", (why, before, after) => {
+  const changed = textOf(INPUTS.DOUBLE_VOTING).replace(before, after);
+  expect(refused(Buffer.from(unwrap(load(changed))).toString())).toContain(why);
 });

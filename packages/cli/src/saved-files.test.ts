@@ -162,3 +162,9 @@ test.each([
   expect(await quorate("dev", "down", "--dir", at(""))).toEqual(failure(1, `state.json ${said}`));
   expect(readFileSync(at("state.json"), "utf8")).toBe(content);
 });
+
+test("a key that was pasted for a card's address is not printed", async () => {
+  const card = JSON.parse(readFileSync(at("ada/card.json"), "utf8"));
+  writeFileSync(at("pasted.json"), JSON.stringify({ ...card, evmAddress: `0x${"5e".repeat(32)}` }));
+  await expect(readCard(at("pasted.json"))).rejects.toThrow(/evmAddress: .*40 hexadecimal digits$/);
+});

@@ -75,6 +75,7 @@ function causeAt(text: string, offset: number): string {
     return "remove the comma before the closing bracket";
   if (/^(?:\/[/*]|#)/.test(rest)) return "JSON has no comments";
   if (/^['‘’“”„]/.test(rest)) return "use straight double quotes";
+  if (before === "") return "remove what stands before the first bracket";
   if (before.endsWith("\\")) return "write a backslash twice";
   if (/^[\r\n\t]/.test(rest)) return "a text lacks its closing quote, or holds a tab";
   if (/^\s/.test(rest)) return "replace this invisible character by a space";

@@ -8,9 +8,9 @@ import {
   type ViolationType,
   whyNewer,
 } from "@quorate/core";
-import { asIs, each, hex, marked, type Normaliser, ordered } from "./normalise.ts";
+import { asIs, each, hex, marked, type Normaliser, ordered, time } from "./normalise.ts";
 
-// The key order of each signed file, and which of its values are hexadecimal.
+// The key order of each signed file, and which of its values are hexadecimal or times.
 
 export const CARD: Normaliser = marked("card", {
   nodeId: asIs,
@@ -60,7 +60,7 @@ export const CHARTER: Normaliser = (input, at) => {
 
 const vote = ordered({
   value: asIs,
-  timestamp: asIs,
+  timestamp: time,
   signature: asIs,
   peer_id: asIs,
   leaf: asIs,
@@ -111,7 +111,7 @@ export const EVIDENCE: Normaliser = marked("evidence", {
   type: asIs,
   grade: asIs,
   rule: asIs,
-  detectedAt: asIs,
+  detectedAt: time,
   charters: each(CHARTER),
   evidence: violation,
   tally: ordered({
@@ -121,6 +121,6 @@ export const EVIDENCE: Normaliser = marked("evidence", {
     votes: each(ordered({ nodeId: asIs, vote })),
   }),
   finding: asIs,
-  exportedBy: ordered({ nodeId: asIs, peerId: asIs, at: asIs }),
+  exportedBy: ordered({ nodeId: asIs, peerId: asIs, at: time }),
   signature: asIs,
 });

@@ -23,6 +23,13 @@ export const asIs: Normaliser = ok;
 export const hex: Normaliser = (input) =>
   ok(typeof input === "string" && /^(?:0x)?[\da-f]+$/i.test(input) ? input.toLowerCase() : input);
 
+/** PowerShell and other tools write a time again in their own way. One without a zone is not guessed. */
+export const time: Normaliser = (input) => {
+  const pattern = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d{1,3}0*)?(?:Z|[+-]\d\d:?\d\d)$/;
+  const ms = typeof input === "string" && pattern.test(input) ? Date.parse(input) : Number.NaN;
+  return ok(Number.isNaN(ms) ? input : new Date(ms).toISOString());
+};
+
 export function each(item: Normaliser): Normaliser {
   return listOf(item, Number.POSITIVE_INFINITY);
 }

@@ -23,25 +23,30 @@ function load(what: string, path: string, normalise: Normaliser): Result<unknown
   return json.ok ? normalise(json.value, path) : err(`${what} ${path} ${json.error.why}`);
 }
 
+/** The strict readers quote a wrong value. In a saved file that may be a key, pasted for an address. */
+function unquoted<T>(read: Result<T, string>): Result<T, string> {
+  return read.ok ? read : err(read.error.replace(/, but got .*$/s, ""));
+}
+
 /** Reads a trustee's card, and verifies both of its signatures. */
 export function loadCard(
   path: string,
   crypto: { readonly verify: Verify; readonly recover: Recover },
 ): Result<Card, string> {
   const json = load("card", path, CARD);
-  return json.ok ? parseCardFile(JSON.stringify(json.value), path, crypto) : json;
+  return json.ok ? unquoted(parseCardFile(JSON.stringify(json.value), path, crypto)) : json;
 }
 
 /** Reads a charter or a proposal. Its signatures are not verified. */
 export function loadCharter(path: string, what = "charter file"): Result<SignedCharter, string> {
   const json = load(what, path, CHARTER);
-  return json.ok ? readCharter(json.value, path) : json;
+  return json.ok ? unquoted(readCharter(json.value, path)) : json;
 }
 
 /** Reads a certificate. Its signatures are not verified. */
 export function loadCertificate(path: string): Result<Certificate, string> {
   const json = load("certificate", path, CERTIFICATE);
-  return json.ok ? readCertificate(json.value, path) : json;
+  return json.ok ? unquoted(readCertificate(json.value, path)) : json;
 }
 
 /** Restores the bytes that were exported, for `verifyEvidenceFile`. The caller names the file. */
@@ -52,5 +57,11 @@ export function loadEvidence(path: string): Result<Uint8Array, string> {
       read.error.kind === "missing" ? "there is no such file" : `the file ${read.error.why}`,
     );
   const json = EVIDENCE(read.value, "the file");
-  return json.ok ? ok(utf8(`${JSON.stringify(json.value, null, 2)}\n`)) : json;
+  if (!json.ok) return json;
+  // Escaped, so that the strict reader names the field that holds such a character.
+  const ascii = JSON.stringify(json.value, null, 2).replace(
+    /[\u007f-\uffff]/g,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
+  );
+  return ok(utf8(`${ascii}\n`));
 }

@@ -19,6 +19,7 @@ export const JSON_SAVINGS: Savings = {
   ...TEXT_SAVINGS,
   minified: (text) => JSON.stringify(JSON.parse(text)),
   tabs: (text) => JSON.stringify(JSON.parse(text), null, "\t"),
+  "times with an offset": (text) => text.replace(/(?<="\d{4}-[\d.:T-]+)Z"/g, '0000+00:00"'),
   "escaped slashes": (text) => text.replaceAll("/", "\\/"),
   "reversed keys": (text) =>
     JSON.stringify(JSON.parse(text), (_key, value: unknown) =>

@@ -93,19 +93,23 @@ export function decryptKeystore(text: string, password: string): Hex {
 export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
   const { text } = readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX);
   const saved = readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX);
-  // A tool that made the keystore from this file took a byte order mark as part of the password.
-  const literal = saved.bytes.toString("utf8");
-  const openWith = (password: string): Hex => {
+  // A byte order mark is part of the password if a tool made the keystore from this very file, and
+  // is not if an editor added it later. Only the keystore can tell.
+  const readings = [saved.text, saved.bytes.toString("utf8")];
+  const passwords = [...new Set(readings.map((reading) => reading.replace(/\r?\n$/, "")))];
+  for (;;) {
     try {
-      return decryptKeystore(text, password.replace(/\r?\n$/, ""));
+      return decryptKeystore(text, passwords.shift() ?? "");
     } catch (error) {
       if (!(error instanceof KeyError)) throw error;
-      if (error.code === "KEYSTORE_PASSWORD_WRONG" && password !== literal)
-        return openWith(literal);
-      throw new KeyError(error.code, `${file}: ${error.message}`);
+      const isWrong = error.code === "KEYSTORE_PASSWORD_WRONG";
+      if (isWrong && passwords.length > 0) continue;
+      const hint = isWrong
+        ? `. Spaces and blank lines in ${passwordFile} are part of the password`
+        : "";
+      throw new KeyError(error.code, `${file}: ${error.message}${hint}`);
     }
-  };
-  return openWith(saved.text);
+  }
 }
 
 function parseKeystore(text: string): z.infer<typeof keystoreSchema> {
