@@ -3,7 +3,7 @@ import type { LocalNode } from "@quorate/localcluster";
 import { CURRENT, FIRST, type Release } from "../../release/lib/releases.ts";
 import { audit, exportFiles, LONE, makeHistory, OPEN, RESULT } from "../lib/release/history.ts";
 import { restoreOldBackup } from "../lib/release/old-backup.ts";
-import { type Order, startOldCluster } from "../lib/release/old-cluster.ts";
+import { type OldCluster, type Order, startOldCluster } from "../lib/release/old-cluster.ts";
 import {
   expectBound,
   readPast,
@@ -70,6 +70,7 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   await replaceNode(nodes[2], CURRENT);
   await replaceNode(nodes[3], CURRENT);
   if (order === "etcd") {
+    await expectSwitchBlocked(drill, ["submitter", "submitter"]);
     await drill.replace(cluster.submitters, CURRENT);
     await expectWork();
   }
@@ -79,7 +80,14 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
   await replaceNode(nodes[0], old);
   // This command reads the store itself.
   assert.match(await drill.cli(old, nodes[1]).run("trustee", "list"), /trustee-4/);
+  if (order === "etcd") await expectSwitchBlocked(drill, ["node"]);
   await replaceNode(nodes[0], CURRENT);
+  if (order === "etcd") {
+    await switchCluster(drill);
+    await expectWork();
+    // The first start on switched data, with ids that the old release left open.
+    await replaceNode(nodes[2], CURRENT);
+  }
 
   stage.say(`the client and the command line of ${old.version}`);
   await stage.vote(LONE, nodes.slice(1));
@@ -100,4 +108,27 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
     assert.partialDeepStrictEqual(await readPast(drill, nodes[0]), past);
   }
   return outcome;
+}
+
+const SWITCH = ["cluster", "upgrade", "--config", "submitter.json"];
+
+const dataVersionOf = async ({ stage }: OldCluster) => (await stage.under("config/")).get("data_version");
+
+/** @param outdated the kind of each process that still runs the old release */
+async function expectSwitchBlocked(drill: OldCluster, outdated: readonly string[]): Promise<void> {
+  const { attempt } = drill.cli(CURRENT, drill.cluster.submitter);
+  const { code, stdout, output } = await attempt(...SWITCH, "--json");
+  assert.equal(code, 1, `cluster upgrade was not refused: ${output}`);
+  const named = JSON.parse(stdout).processes.filter(({ state }) => state === "outdated");
+  assert.deepEqual(named.map(({ kind }) => kind), outdated);
+  assert.equal(await dataVersionOf(drill), "2");
+}
+
+async function switchCluster(drill: OldCluster): Promise<void> {
+  const { run } = drill.cli(CURRENT, drill.cluster.submitter);
+  drill.stage.say("quorate cluster upgrade");
+  await run(...SWITCH, "--dry-run");
+  assert.equal(await dataVersionOf(drill), "2");
+  await run(...SWITCH);
+  assert.equal(await dataVersionOf(drill), "3");
 }
