@@ -52,7 +52,7 @@ export async function findEngine(request: EngineRequest): Promise<Engine | strin
   return await findEngine({ ...request, install: false });
 }
 
-/** `compose` is `docker compose` or `docker-compose`. */
+/** `compose` is the program that TEST_COMPOSE names, `docker compose` or `docker-compose`. */
 type Clients = { readonly docker: string; readonly compose: readonly [string, ...string[]] };
 
 /** A docker command that can build what the Dockerfile asks for and a compose, or what is missing. */
@@ -66,6 +66,8 @@ async function findClients(signal: AbortSignal): Promise<Clients | string> {
       reason = `docker ${major} has no buildx, which it needs for build secrets`;
       continue;
     }
+    const chosen = process.env["TEST_COMPOSE"];
+    if (chosen) return { docker, compose: [chosen] };
     if (await works(docker, ["compose", "version"], signal))
       return { docker, compose: [docker, "compose"] };
     if (await works("docker-compose", ["--version"], signal))

@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { copyFile, cp, rename } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { locateEtcd } from "@quorate/devkit";
 import type { Engine } from "./engine.ts";
 import { must, ROOT, run } from "./program.ts";
 
@@ -81,10 +82,14 @@ async function importDebian({ engine, directory, signal }: ImageRequest, name: s
   await engine.docker(["import", tar, name], { signal, timeoutMs: BUILD_MS });
 }
 
-/** The stand-ins' files, with the Node that runs this and npm from its package. */
+/** The stand-ins' files, with this machine's etcd, the Node that runs this and npm from its package. */
 async function makeContext(context: string, signal: AbortSignal): Promise<void> {
   await cp(join(import.meta.dirname, "standins"), context, { recursive: true });
   await copyFile(process.execPath, join(context, "node"));
+  const { etcd, etcdctl } = await locateEtcd();
+  if (etcdctl === null) throw new Error(`there is no etcdctl beside ${etcd}, nor on PATH`);
+  await copyFile(etcd, join(context, "etcd"));
+  await copyFile(etcdctl, join(context, "etcdctl"));
   const version = (await must("npm", ["--version"], { signal })).trim();
   const pack = ["pack", "--silent", "--pack-destination", context, `npm@${version}`];
   await must("npm", pack, { cwd: context, signal, timeoutMs: BUILD_MS });

@@ -10,10 +10,12 @@ RUN mkdir -p /etc/postgresql-common \
  && chmod 755 /usr/sbin/policy-rc.d \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
-      etcd-server etcd-client postgresql prometheus prometheus-alertmanager nginx-light \
+      postgresql prometheus prometheus-alertmanager nginx-light \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin
 
-FROM servers AS etcd
+# The etcd that the other tests run on.
+FROM ${BASE} AS etcd
+COPY etcd etcdctl /usr/local/bin/
 
 FROM servers AS nginx
 
