@@ -70,8 +70,8 @@ x-trustee: &trustee
     cluster-init: { condition: service_completed_successfully }
 
 x-etcd: &etcd
-  # 3.5.28 or later: older ones let every user past its role (CVE-2026-33343).
-  image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.28}
+  # Older releases have holes in their permission checks: see docs/VERSIONS.md.
+  image: ${ETCD_IMAGE:-quay.io/coreos/etcd:v3.5.33}
   user: "${QUORATE_UID:-1000}:${QUORATE_GID:-1000}"
   read_only: true
   cap_drop: [ALL]
@@ -106,8 +106,9 @@ x-etcd: &etcd
   depends_on:
     volume-owner: { condition: service_completed_successfully }
   healthcheck:
-    # The image has no shell; etcdctl is in it. `health` would need a user.
-    test: ["CMD", "etcdctl", "--cacert=/run/secrets/own/server-ca.pem", "--cert=/run/secrets/own/server.pem", "--key=/run/secrets/own/server.key", "endpoint", "status"]
+    # The image has no shell. `member list` needs a quorum, but no user. `endpoint status` needs root in some
+    # releases. `endpoint health` fails while etcd is full, and so would keep out the submitter that makes room.
+    test: ["CMD", "etcdctl", "--cacert=/run/secrets/own/server-ca.pem", "--cert=/run/secrets/own/server.pem", "--key=/run/secrets/own/server.key", "member", "list"]
     interval: ${HEALTH_INTERVAL:-10s}
     timeout: 10s
     retries: 3
@@ -157,6 +158,8 @@ services:
     depends_on:
       volume-owner: { condition: service_completed_successfully }
     environment:
+      # The image's default moved in version 18.
+      PGDATA: /var/lib/postgresql/data
       POSTGRES_USER: quorate
       POSTGRES_DB: quorate
       POSTGRES_PASSWORD_FILE: /run/secrets/postgres-password
@@ -165,16 +168,42 @@ services:
       - -cwal_level=replica
       - -carchive_mode=on
       - -carchive_timeout=300
-      # Never over a file that is there: a second server on this volume must not spoil the first one's archive.
-      - -carchive_command=test ! -f /archive/%f && cp %p /archive/%f.part && mv /archive/%f.part /archive/%f
+      - -carchive_command=bash /postgres-archive.sh store %p %f
     secrets: [postgres-password]
-    volumes: ["postgres:/var/lib/postgresql/data", "postgres-archive:/archive"]
+    volumes: &postgres-volumes
+      - postgres:/var/lib/postgresql/data
+      - postgres-archive:/archive
+      - postgres-socket:/var/run/postgresql
+      - ./deploy/postgres-archive.sh:/postgres-archive.sh:ro
     healthcheck:
       test: ["CMD", "pg_isready", "-U", "quorate", "-h", "127.0.0.1"]
       interval: ${HEALTH_INTERVAL:-10s}
       timeout: 10s
       retries: 3
       start_period: 60s
+  # Takes a base backup every day, and deletes the WAL that no kept base backup needs.
+  postgres-archive:
+    image: ${POSTGRES_IMAGE:-postgres:17-bookworm}
+    user: postgres
+    init: true
+    read_only: true
+    cap_drop: [ALL]
+    security_opt: ["no-new-privileges:true"]
+    network_mode: none
+    restart: unless-stopped
+    stop_grace_period: 30s
+    mem_limit: 256m
+    depends_on:
+      postgres: { condition: service_healthy }
+    entrypoint: ["bash", "/postgres-archive.sh"]
+    command: ["run"]
+    environment:
+      PGUSER: quorate
+      ARCHIVE_BASE_MINUTES: ${ARCHIVE_BASE_MINUTES:-1440}
+    volumes: *postgres-volumes
+    healthcheck:
+      <<: *healthcheck
+      test: ["CMD", "bash", "/postgres-archive.sh", "check"]
 
   # Gives each process its user of etcd and closes etcd to all others.
   etcd-users:
@@ -267,10 +296,14 @@ services:
     security_opt: ["no-new-privileges:true"]
     restart: unless-stopped
     stop_grace_period: 30s
-    mem_limit: 512m
-    command: ["--host", "0.0.0.0", "--chain-id", "31337", "--block-time", "1", "--state", "/state/anvil.json", "--state-interval", "30"]
+    mem_limit: 2g
+    # It mines a block a second, and rests this many blocks after the last transaction. Keep that above chain.finality.
+    entrypoint: ["node", "/rehearsal-chain.mjs"]
+    environment:
+      CHAIN_TRAILING_BLOCKS: ${CHAIN_TRAILING_BLOCKS:-100}
+    command: ["--host", "0.0.0.0", "--chain-id", "31337", "--quiet", "--prune-history", "128", "--state", "/state/anvil.json", "--state-interval", "30"]
     networks: [inner]
-    volumes: ["anvil:/state"]
+    volumes: ["anvil:/state", "./deploy/rehearsal-chain.mjs:/rehearsal-chain.mjs:ro"]
     # What it asks is in the image.
     healthcheck:
       interval: ${HEALTH_INTERVAL:-10s}
@@ -386,9 +419,12 @@ services:
     restart: unless-stopped
     stop_grace_period: 30s
     mem_limit: 1g
-    # No health check: its image has nothing to ask with. Bounded: what is older is forgotten.
+    # Bounded: what is older is forgotten.
     command: ["--memory.max-traces=20000"]
     networks: [inner]
+    healthcheck:
+      <<: *healthcheck
+      test: ["CMD", "wget", "-q", "-O", "-", "http://127.0.0.1:14269/"]
 
 networks:
   # For servers that ask for no password. The machine has no address in this network, so only containers reach them.
@@ -402,6 +438,7 @@ volumes:
   etcd-3: {}
   postgres: {}
   postgres-archive: {}
+  postgres-socket: {}
   trustee-1: {}
   trustee-2: {}
   trustee-3: {}

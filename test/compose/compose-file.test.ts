@@ -30,8 +30,6 @@ const file: {
 const services = Object.entries(file.services);
 const servers = services.filter(([name]) => !ONE_SHOT.includes(name));
 const ours = services.filter(([, { image }]) => image.includes("QUORATE_IMAGE"));
-/** Its image holds nothing that could ask. */
-const WITHOUT_HEALTH_CHECK = ["jaeger"];
 
 describe("docker-compose.yml", () => {
   it("has every part of the system, five trustees and three members of etcd", () => {
@@ -46,21 +44,28 @@ describe("docker-compose.yml", () => {
       expect(image, name).toMatch(/^\$\{[A-Z]+_IMAGE:-[a-z0-9./-]+:[a-z0-9.-]*\d[a-z0-9.-]*\}$/);
   });
 
-  it("has an etcd that holds users to their roles in nested transactions too", () => {
+  it("has an etcd without the known holes in its permission checks", () => {
     const image = file.services["etcd-1"]?.image ?? "";
     const [minor = 0, patch = 0] = /:v3\.(\d+)\.(\d+)\}$/.exec(image)?.slice(1).map(Number) ?? [];
-    expect(patch, image).toBeGreaterThanOrEqual({ 4: 42, 5: 28, 6: 9 }[minor] ?? 0);
-    expect(minor, image).toBeGreaterThanOrEqual(4);
+    expect(patch, image).toBeGreaterThanOrEqual({ 5: 33, 6: 14, 7: 1 }[minor] ?? 0);
+    expect(minor, image).toBeGreaterThanOrEqual(5);
   });
 
   it("bounds the memory of every container", () => {
     for (const [name, service] of services) expect(service.mem_limit, name).toMatch(/^\d+[mg]$/);
   });
 
-  it("asks every server whether it is well, but for those that have nothing to ask with", () => {
-    for (const [name, { healthcheck }] of servers)
-      if (WITHOUT_HEALTH_CHECK.includes(name)) expect(healthcheck, name).toBeUndefined();
-      else expect(healthcheck?.retries, name).toBe(3);
+  it("asks every server whether it is well", () => {
+    for (const [name, { healthcheck }] of servers) expect(healthcheck?.retries, name).toBe(3);
+  });
+
+  it("keeps PostgreSQL's data on its volume, whatever the image's default directory is", () => {
+    const { volumes, environment } = file.services["postgres"]!;
+    expect(volumes).toContain(`postgres:${environment?.["PGDATA"]}`);
+  });
+
+  it("bounds the states that Anvil keeps", () => {
+    expect(file.services["anvil"]?.command).toContain("--prune-history");
   });
 
   it("gives every server thirty seconds to end, and starts it again when it crashes", () => {

@@ -40,8 +40,7 @@ export type Steps = Readonly<Record<string, (scene: Scene) => Promise<string>>>;
 
 export const STEPS: Steps = {
   "every service comes up and is healthy": async (scene) => {
-    const states = await scene.stack.untilWell();
-    for (const app of APPS) await until(scene, `${app} to be ready`, () => isReady(scene, app));
+    const states = await untilServing(scene);
     return `${states.length} containers, ${states.filter(({ health }) => health === "healthy").length} of them healthy by their own checks, nodes and submitter ready`;
   },
   "our containers run without root, without capabilities, on a root file system that nobody writes":
@@ -65,6 +64,19 @@ export const STEPS: Steps = {
       await Promise.all(CLOSED.map(tryOut));
       return `${CLOSED.length} containers as users other than root; ${CLOSED.length + SERVERS_CLOSED.length} read-only; all have a memory limit`;
     },
+  "a node whose state would lie on a read-only mount says what to set": async ({ stack }) => {
+    const files = ["CHARTERS", "JOURNAL", "OUTCOMES", "ACCUSATIONS"];
+    const variables = files.map((file) => `QUORATE_${file}_FILE=`);
+    const { code, stderr } = await stack.exec("trustee-1", [
+      "env",
+      ...variables,
+      "quorate",
+      "node",
+    ]);
+    assert.equal(code, 1, stderr);
+    for (const variable of variables) assert(stderr.includes(`${variable}/data/`), stderr);
+    return `it names ${variables.length} variables`;
+  },
   "the APIs let in who has a token, and nobody else": async (scene) => {
     const status = (app: string, token?: string) =>
       statusOf(`${scene.urlOf(app)}/v1/status`, token);
@@ -95,7 +107,7 @@ export const STEPS: Steps = {
   "PostgreSQL archives its log": async (scene) => {
     const { stack } = scene;
     const psql = ["psql", "-U", "quorate", "-Atc", "SELECT pg_walfile_name(pg_switch_wal())"];
-    const path = `/archive/${(await stack.mustExec("postgres", psql)).trim()}`;
+    const path = `/archive/wal/${(await stack.mustExec("postgres", psql)).trim()}.gz`;
     const isThere = async () => (await stack.exec("postgres", ["test", "-s", path])).code === 0;
     await until(scene, `${path} to be archived`, isThere);
     return path;
@@ -169,13 +181,20 @@ export const until = (
 const isReady = async ({ urlOf }: Scene, app: string) =>
   (await statusOf(`${urlOf(app)}/ready`)) === 200;
 
+/** Until every container is well, and nodes and submitter are ready. */
+export async function untilServing(scene: Scene) {
+  const states = await scene.stack.untilWell();
+  for (const app of APPS) await until(scene, `${app} to be ready`, () => isReady(scene, app));
+  return states;
+}
+
 export const clientOf = (scene: Scene, name: string) =>
   createNodeClient({ url: scene.urlOf(name), token: read(scene, `${name}/vote.token`) });
 
 const firstNode = (scene: Scene) => clientOf(scene, "trustee-1");
 
 /** Votes through the command line in each container, waits for the end, and asks the chain itself. */
-async function decide(scene: Scene, txId: string, value: string, voters: readonly string[]) {
+export async function decide(scene: Scene, txId: string, value: string, voters: readonly string[]) {
   const vote = ["quorate", "vote", txId, value];
   await Promise.all(voters.map((voter) => scene.stack.mustExec(voter, [...vote, "--json"])));
   // Asked again as an operator types it, a vote is the same vote; with --wait it follows the transaction to its end.
@@ -193,18 +212,24 @@ async function decide(scene: Scene, txId: string, value: string, voters: readonl
   return `${txId} = ${value} by ${voters.length} votes, in block ${block}`;
 }
 
-/** `eth_call` on the contract, from inside the stack's network. */
+/** A call with a hexadecimal result, from inside the stack's network. */
+export async function askChain(scene: Scene, method: string, params: readonly unknown[]) {
+  const input = JSON.stringify({ jsonrpc: "2.0", id: 1, method, params });
+  const script = `fetch("http://anvil:8545", { method: "POST", headers: { "content-type": "application/json" },
+    body: require("node:fs").readFileSync(0) }).then((r) => r.text()).then((t) => process.stdout.write(t))`;
+  const answer = await scene.stack.mustExec("submitter", ["node", "-e", script], input);
+  const result: unknown = JSON.parse(answer).result;
+  assert(isHex(result), `${method} gave ${answer}`);
+  return result;
+}
+
+/** What the contract holds for an id. */
 export async function recordOnChain(scene: Scene, txId: string) {
   const to = JSON.parse(read(scene, "submitter/submitter.json")).chain.contractAddress;
   const key = recordKeyOf(unwrap(parseClusterId(CLUSTER_ID)), unwrap(parseTxId(txId)));
   const call = { abi: recorderAbi, functionName: "recordsOf" } as const;
   const params = [{ to, data: encodeFunctionData({ ...call, args: [[key]] }) }, "latest"];
-  const input = JSON.stringify({ jsonrpc: "2.0", id: 1, method: "eth_call", params });
-  const script = `fetch("http://anvil:8545", { method: "POST", headers: { "content-type": "application/json" },
-    body: require("node:fs").readFileSync(0) }).then((r) => r.text()).then((t) => process.stdout.write(t))`;
-  const answer = await scene.stack.mustExec("submitter", ["node", "-e", script], input);
-  const data: unknown = JSON.parse(answer).result;
-  assert(isHex(data), `eth_call gave ${answer}`);
+  const data = await askChain(scene, "eth_call", params);
   const [record] = decodeFunctionResult({ ...call, data });
   assert(record?.set === true, `${txId} is on the chain`);
   return record;

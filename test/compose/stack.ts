@@ -95,7 +95,7 @@ export function openStack(request: StackRequest) {
       const services = Object.keys(whole.services).filter((name) => !leftOut.includes(name));
       // No container asks anybody beyond this machine: a name that nobody here has is answered at once.
       const alone = services
-        .filter((service) => service !== "volume-owner")
+        .filter((service) => whole.services[service].network_mode !== "none")
         .map((service) => [service, { dns: ["127.0.0.1"] }]);
       await writeFile(override, JSON.stringify({ services: Object.fromEntries(alone) }));
       // For `command`.
