@@ -50,6 +50,7 @@ import { addProblemRoute, hearSubmitter, problemsOf } from "./http/problems.ts";
 import { addRoutes } from "./http/routes.ts";
 import { addSubmitterRoutes, type SubmitterLink } from "./http/submitter-routes.ts";
 import { statusJson } from "./http/views.ts";
+import { createSpentIndex } from "./journals/spent-index.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
 
@@ -165,6 +166,9 @@ export function composeNode(
       certifier,
       ledger,
       order: log,
+      spent: log
+        ? undefined
+        : { index: createSpentIndex(`${settings.journalFile}.spent`, owner), mark: store },
       journal: createVoteJournal(settings.journalFile, owner, mayHaveVoted),
       outcomes: createOutcomeJournal(settings.outcomesFile, owner),
       bans: journalAt(bansFile, "the journal of bans"),

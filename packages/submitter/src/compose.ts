@@ -16,6 +16,7 @@ import { dashboardAssets } from "@quorate/dashboard";
 import {
   type CollectorDependencies,
   GarbageCollector,
+  Retirer,
   SubmitterGauges,
   type SubmitterDependencies,
   SubmitterService,
@@ -162,12 +163,18 @@ export async function composeSubmitter(
   );
   const elected = { ...shared, charters, election: store };
   const retention = { ...DEFAULT_RETENTION, ...settings.retention };
+  const retentionStore = createRetentionStore(pool);
+  const retirer = new Retirer(
+    { finality },
+    { store, charters, chain, logger, retention: retentionStore },
+  );
   const collector = new GarbageCollector(
     { retention, candidate, leaseTtlSeconds, watchIntervalMs: STORAGE_WATCH_INTERVAL_MS },
     {
       ...elected,
       store: collectorStore,
-      retention: createRetentionStore(pool),
+      retention: retentionStore,
+      retirer,
       verify: verifyEd25519,
       audit,
       random: { next: Math.random },
@@ -189,6 +196,7 @@ export async function composeSubmitter(
       ...ports,
       recover: recoverSigner,
       collector,
+      retirer,
       verify: verifyEd25519,
       tracer: tracing.tracer,
       onFatal: fatal.resolve,
