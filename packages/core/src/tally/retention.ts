@@ -45,7 +45,7 @@ export const DEFAULT_RETENTION: RetentionOptions = {
 /**
  * Whether all that is left of a transaction is how it was decided: its votes are purged, and later its status too.
  * A decision without a single vote says so, for none is ever taken on a transaction that nobody voted on.
- * The decision stays for ever, so an id that was used is never open again.
+ * An abort's decision stays for ever. A node stands in for a retired result's from its index of spent keys.
  */
 export function isArchived(snapshot: Pick<TxSnapshot, "decision" | "votes">): boolean {
   return snapshot.decision !== null && snapshot.votes.size === 0;
