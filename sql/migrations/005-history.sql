@@ -67,3 +67,24 @@ CREATE TRIGGER append_only BEFORE UPDATE OR TRUNCATE ON discard_receipts
 CREATE TRIGGER pruning_only BEFORE DELETE ON discard_receipts
   WHEN (current_setting('quorate.pruning', true) IS DISTINCT FROM 'on')
   EXECUTE FUNCTION refuse_change();
+
+-- The same rule as in version 4, where its cached plan read every slot.
+CREATE OR REPLACE FUNCTION guard_sender() RETURNS trigger
+  LANGUAGE plpgsql SET search_path FROM CURRENT
+  AS $$
+  BEGIN
+    IF TG_OP = 'DELETE' THEN
+      -- A sender that is created anew would start again at epoch 1 and let old leaders in.
+      RAISE EXCEPTION 'a sender is never deleted' USING ERRCODE = 'QU002';
+    END IF;
+    IF NEW.epoch < OLD.epoch THEN
+      RAISE EXCEPTION 'the epoch of a sender never goes down' USING ERRCODE = 'QU001';
+    END IF;
+    IF NEW.next_nonce < OLD.next_nonce AND (NOT OLD.frozen OR NEW.epoch = OLD.epoch OR NEW.next_nonce <= (
+      SELECT max(nonce) FROM slot WHERE chain_id = NEW.chain_id AND sender = NEW.address)) THEN
+      RAISE EXCEPTION 'next_nonce of a sender goes down only while it is frozen, under a new epoch, and past no slot'
+        USING ERRCODE = 'QU001';
+    END IF;
+    RETURN NEW;
+  END
+  $$;
