@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { type evidencePage, evidenceSummary } from "./evidence.ts";
 import {
   check,
   decimal,
@@ -135,18 +136,8 @@ export type BanView = Json<typeof ban>;
 
 export const banList = z.object({ bans: z.array(ban) });
 
-const evidenceSummary = z.object({
-  id: text.describe("txId/peerId/TYPE"),
-  txId,
-  peerId: text,
-  nodeId: text.nullable(),
-  type: violationType,
-  grade,
-  detectedAt: time,
-});
 export type EvidenceSummary = Json<typeof evidenceSummary>;
 
-export const evidencePage = z.object({ evidence: z.array(evidenceSummary), next: text.nullable() });
 export type EvidencePage = Json<typeof evidencePage>;
 
 export const evidenceDetail = evidenceSummary.extend({

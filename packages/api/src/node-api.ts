@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { EVIDENCE_FILTERS, evidencePage } from "./evidence.ts";
 import {
   API_LIMITS,
   cursor,
@@ -161,13 +162,14 @@ export const NODE_API = {
       costly: true,
       query: z.object({
         after: cursor(/^.{1,1000}$/),
-        // 300 bytes each.
-        limit: limit(100, 1_000),
-        tx: txId.optional(),
-        node: trustee.optional(),
+        ...EVIDENCE_FILTERS,
+        source: z
+          .enum(["history"], "must be history")
+          .optional()
+          .describe("Asks the submitter, which also has the silences that have left etcd."),
       }),
-      answer: answers.evidencePage,
-      refusals: ["STORE_UNAVAILABLE"],
+      answer: evidencePage,
+      refusals: ["STORE_UNAVAILABLE", "NO_SUBMITTER", "SUBMITTER_UNAVAILABLE"],
     },
     evidenceOf: {
       ...ONE_VIOLATION,

@@ -136,7 +136,11 @@ const SUBMITTER = {
     code: "TX_UNKNOWN",
     message: "{txId} was never queued for the chain",
   },
-  NOT_CERTIFIED: { status: 404, message: "trustees have signed nothing about {txId} yet" },
+  NOT_CERTIFIED: {
+    status: 404,
+    message:
+      "trustees have signed nothing about {txId} yet, or retention.deliveriesMs has removed it",
+  },
   SENDER_UNKNOWN: {
     status: 404,
     message:

@@ -36,6 +36,7 @@ export const reputation = z.object({
   score: z.number().min(0).max(1),
   totalVotes: whole,
   violations: whole.describe("Those whose evidence verifies."),
+  absences: whole.optional().describe("Stretches of absence. Each lowers the score once."),
   lastSeenAt: time,
 });
 

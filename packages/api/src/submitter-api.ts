@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { EVIDENCE_FILTERS, evidencePage } from "./evidence.ts";
 import { API_LIMITS, cursor, type Json, limit, listOf, submissionState, txId } from "./fields.ts";
 import { POSTGRES_REFUSALS } from "./refusals.ts";
 import { type Api, OPERATIONS_ROUTES } from "./route.ts";
@@ -54,6 +55,15 @@ export const SUBMITTER_API = {
       summary: "What history makes of each peer, the worst first",
       costly: true,
       answer: z.object({ reputations: z.array(answers.reputation) }),
+    },
+    evidence: {
+      ...READ,
+      path: "/v1/evidence",
+      summary: "Every verified violation in history, oldest first",
+      description: "A page may be short or even empty: only `next: null` is the end.",
+      costly: true,
+      query: z.object({ after: cursor(/^[0-9]{1,18}$/), ...EVIDENCE_FILTERS }),
+      answer: evidencePage,
     },
     submissions: {
       ...READ,

@@ -26,6 +26,7 @@ export function Trustees({ state }: { state: State }) {
             if (score !== null) return <Bar share={score} label={score.toFixed(2)} />;
             return <span class="note">{scores.size === 0 ? "not known here" : "no history yet"}</span>;
           },
+          Absences: ({ peerId }) => `${scores.get(peerId)?.absences ?? "–"}`,
           Participation: ({ participation: { votes, transactions } }) =>
             transactions === 0 ? "–" : <Bar share={votes / transactions} label={`${votes}/${transactions}`} />,
           Version: ({ version }) => version ?? "–",

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { dirname } from "node:path";
 import { NODE_API } from "@quorate/api";
 import {
   createAnchorReader,
@@ -35,10 +36,12 @@ import {
   createMetrics,
   createOpsServer,
   createTracing,
+  diskOf,
   roleOfToken,
   systemClock,
   tokensOf,
   watchDisks,
+  watchStorageGrowth,
 } from "@quorate/telemetry";
 import { composeLog } from "./compose-log.ts";
 import { createAccusationJournal } from "./journals/accusation-journal.ts";
@@ -199,7 +202,7 @@ export function composeNode(
   const feed = createEventFeed({ hello: () => helloOf(routes), logger });
   const endFeed = feedEvents(routes, feed);
   server.addRoutes((app) => {
-    addRoutes(app, routes);
+    addRoutes(app, { ...routes, submitter });
     addSubmitterRoutes(app, link);
     addProblemRoute({ app, problems: server.problems }, heard.fresh);
     addEventRoute(app, feed);
@@ -227,6 +230,12 @@ export function composeNode(
       diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
       await startUp.reach(() => node.start(options), options);
       startUp.done();
+      const disks = {
+        journal: diskOf(dirname(settings.journalFile)),
+        ...(ledger && { ledger: diskOf(settings.ledger.directory) }),
+        ...(log && { blocks: diskOf(settings.consensus.directory) }),
+      };
+      watchStorageGrowth(disks, { clock, metrics, signal: watching.signal });
     },
     stop: async (options = {}) => {
       watching.abort(new Error("the node stops"));

@@ -11,7 +11,7 @@ import { createGossipMetrics } from "@quorate/network-libp2p";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { etcdMetrics } from "@quorate/store-etcd";
 import { postgresMetrics } from "@quorate/store-postgres";
-import { createMetrics, diskMetrics } from "@quorate/telemetry";
+import { createMetrics, diskMetrics, storageMetrics } from "@quorate/telemetry";
 
 export type MetricKind = "counter" | "gauge" | "histogram";
 export type MetricApp = "node" | "submitter";
@@ -47,6 +47,7 @@ const SOURCES: readonly Source[] = [
     declare: (f) => createGossipMetrics(f, { meshPeers: none }),
   },
   { subject: "Disks", apps: ["node"], declare: diskMetrics },
+  { subject: "Growth of the stores", apps: ["node", "submitter"], declare: storageMetrics },
   { subject: "Submission and history", apps: ["submitter"], declare: submitterMetrics },
   { subject: "Account, chain and queue", apps: ["submitter"], declare: submitterWatchMetrics },
   { subject: "Retention", apps: ["submitter"], declare: garbageMetrics },

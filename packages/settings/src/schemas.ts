@@ -334,6 +334,12 @@ const periods = z.strictObject({
     .enum(["delete", "archive"])
     .default(DEFAULT_RETENTION.voteHistory)
     .meta({ help: "what becomes of older votes" }),
+  deliveriesMs: ageMs.optional().meta({
+    help: "life of a confirmed result's certificate, signed transactions and nonce history in PostgreSQL; without it they stay for ever",
+  }),
+  receiptsMs: ageMs.optional().meta({
+    help: "life of receipts in PostgreSQL; without it they stay for ever",
+  }),
 });
 
 const retention = periods
@@ -376,6 +382,9 @@ const postgres = z
       .regex(/^[a-z_][a-z0-9_]{0,62}$/, { message: "must be a name of a-z, 0-9 and _" })
       .optional()
       .meta({ help: "schema to use; without it one of the cluster's own" }),
+    capacityBytes: whole(1_048_576, Number.MAX_SAFE_INTEGER).optional().meta({
+      help: "the disk space that the database may take, which PostgreSQL does not tell: only for the days until it is full",
+    }),
     ...access,
   })
   .superRefine((server, context) => checkAccess(withUser(server), context))

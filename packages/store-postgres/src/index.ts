@@ -1,12 +1,15 @@
 export { createAuditLog } from "./audit-log.ts";
+export { createViolationHistory } from "./audit/violation-history.ts";
 export { lastBackupSeconds, recordBackup } from "./backup/backup-log.ts";
 export { type DumpFacts, dumpPostgres } from "./backup/dump.ts";
 export { loadPostgres } from "./backup/load.ts";
+export { databaseBytes } from "./database-size.ts";
 export { createLedgerDatabase } from "./ledger-store.ts";
 export { migrate, type SchemaState, schemaState } from "./migrate.ts";
 export { SCHEMA_VERSION } from "./migrations.ts";
 export { createPool, type PoolOptions } from "./pool.ts";
 export { postgresMetrics } from "./postgres-metrics.ts";
+export { createHistoryPruning } from "./pruning.ts";
 export { createRetentionStore } from "./retention-store.ts";
 export { schemaOf } from "./schema-name.ts";
 export { createSubmissionStore } from "./submission-store.ts";

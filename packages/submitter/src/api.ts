@@ -12,6 +12,7 @@ import {
 import {
   certificateToJson,
   type EvmAddress,
+  evidenceIdText,
   isoTime,
   parseTxId,
   scoreAt,
@@ -26,6 +27,7 @@ import {
   StoreError,
   type Submission,
   type SubmissionStore,
+  type ViolationHistory,
 } from "@quorate/ports";
 import { createOnsets, type Handler, type OpsServer, serve } from "@quorate/telemetry";
 import { jsonOf } from "./json-of.ts";
@@ -48,6 +50,7 @@ export interface SubmitterApiContext {
   readonly submissions: SubmissionStore;
   readonly chain: Chain;
   readonly history: Pick<AuditLog, "reputations">;
+  readonly violations: ViolationHistory;
   readonly clock: Clock;
   /** Those of `/ready`. */
   readonly problems: () => readonly Problem[];
@@ -87,6 +90,13 @@ export function addSubmitterRoutes(app: OpsServer["app"], context: SubmitterApiC
       }),
     );
     return { reputations };
+  });
+  add(routes.evidence, async ({ query: { tx, node, group, after = null, limit } }) => {
+    const txId = tx === undefined ? undefined : unwrap(parseTxId(tx));
+    const query = { txId, trustee: node, groupAbsences: group === "absence", after, limit };
+    const { violations, next } = await context.violations.list(query, within());
+    const evidence = violations.map((one) => jsonOf({ id: evidenceIdText(one), ...one }));
+    return { evidence, next };
   });
   addSubmissionRoutes(add, context);
   addSenderRoutes(add, context);

@@ -24,6 +24,7 @@ import {
 } from "@quorate/engine";
 import { addLedgerRoutes, ledgerAt } from "@quorate/ledger-io";
 import type {
+  AbortOptions,
   AuditLog,
   Chain,
   ChainSigner,
@@ -44,10 +45,13 @@ import {
 import { createEtcdTallyStore } from "@quorate/store-etcd";
 import {
   createAuditLog,
+  createHistoryPruning,
   createLedgerDatabase,
   createPool,
   createRetentionStore,
   createSubmissionStore,
+  createViolationHistory,
+  databaseBytes,
   lastBackupSeconds,
   migrate,
   postgresMetrics,
@@ -62,8 +66,10 @@ import {
   createTracing,
   systemClock,
   tokensOf,
+  watchStorageGrowth,
 } from "@quorate/telemetry";
 import { addSubmitterRoutes } from "./api.ts";
+import { pruneHistory } from "./prune-history.ts";
 import { refuseOlderSubmitters } from "./older-submitters.ts";
 
 /** Where a submitter changes the world. */
@@ -209,8 +215,20 @@ export async function composeSubmitter(
     lastBackupSeconds: (options) => lastBackupSeconds(pool, options),
     problems: service.problems,
   });
+  const sizes = {
+    etcd: async (options: AbortOptions) => {
+      const { dbSizeInUseBytes, quotaBytes } = await store.storage(options);
+      return { usedBytes: dbSizeInUseBytes, capacityBytes: quotaBytes };
+    },
+    postgres: async (options: AbortOptions) => ({
+      usedBytes: await databaseBytes(pool, options),
+      capacityBytes: settings.postgres.capacityBytes ?? null,
+    }),
+  };
+  const pruning = createHistoryPruning(pool);
+  const violations = createViolationHistory(pool);
   const watching = new AbortController();
-  let watched: Promise<void> = Promise.resolve();
+  let watched: Promise<unknown> = Promise.resolve();
   const startUp = new StartUp(shared);
   const server = createOpsServer({
     ...api,
@@ -223,7 +241,14 @@ export async function composeSubmitter(
     problems: () => problemsOfChecks("submitter", service.checks()),
   });
   server.addRoutes((app) => {
-    const sources = { submissions: apiSubmissions, history: audit, chain, service, clock };
+    const sources = {
+      submissions: apiSubmissions,
+      history: audit,
+      violations,
+      chain,
+      service,
+      clock,
+    };
     const account = { schema, address: signer.address, finality };
     addSubmitterRoutes(app, { ...self, ...sources, ...account, problems: server.problems });
     if (writing)
@@ -253,7 +278,12 @@ export async function composeSubmitter(
       // An account without money is to be known before the first vote comes.
       await gauges.look(options);
       startUp.done();
-      watched = gauges.run({ signal: watching.signal });
+      const { signal } = watching;
+      watchStorageGrowth(sizes, { ...shared, signal });
+      watched = Promise.all([
+        gauges.run({ signal }),
+        pruneHistory(retention, { ...shared, pruning }, { signal }),
+      ]);
     },
     stop: async (options = {}) => {
       watching.abort(new Error("the submitter stops"));

@@ -11,3 +11,4 @@ export { createMetrics } from "./metrics.ts";
 export { systemClock } from "./system-clock.ts";
 export { traceShareOf } from "./trace-ids.ts";
 export { createTracing } from "./tracing.ts";
+export { diskOf, storageMetrics, watchStorageGrowth } from "./storage-growth.ts";

@@ -5,6 +5,7 @@ import { listenProblem } from "@quorate/devkit";
 import { findUnservedAddress, httpOrigin, localOrigin, type Presence } from "@quorate/ports";
 import type { NodeSettings } from "@quorate/settings";
 import { check, type DoctorCheck, probe, verdicts } from "./check.ts";
+import { askStorage } from "./storage.ts";
 
 const TIMEOUT_MS = 3_000;
 const MULTIADDR = /^\/(?:ip4|ip6|dns|dns4|dns6)\/([^/]+)\/tcp\/(\d+)(?:\/p2p\/[^/]+)?$/;
@@ -106,6 +107,11 @@ export async function lookAtPorts(api: NodeSettings["api"], listen: readonly str
 }
 
 const ownUrl = ({ host, port }: NodeSettings["api"]): string => localOrigin(host, port);
+
+/** What only the running process knows: how its stores grow, and its problems. */
+export async function askProcess(api: NodeSettings["api"], nowMs: number): Promise<DoctorCheck[]> {
+  return (await Promise.all([askStorage(ownUrl(api), nowMs), askProblems(api)])).flat();
+}
 
 /** The running process's summary of health, in its own words. */
 export async function askProblems(api: NodeSettings["api"]): Promise<DoctorCheck[]> {

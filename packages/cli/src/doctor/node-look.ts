@@ -16,7 +16,7 @@ import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
-import { askProblems, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
+import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
 
 /** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
 export async function lookAtNode(
@@ -41,7 +41,7 @@ export async function lookAtNode(
     await checkProcess(runsHere, look?.own, settings.journalFile),
   ];
   if (tally === null || look === null)
-    return [...local, ...(runsHere ? await askProblems(api) : [])];
+    return [...local, ...(runsHere ? await askProcess(api, clock.nowMs()) : [])];
   const chain = createEvmChain({ ...settings.chain, clusterId }, { clock, logger: SILENT });
   return [
     ...local,
@@ -54,7 +54,7 @@ export async function lookAtNode(
       ? checkPeers(await Promise.all(look.others.value.map(reach)))
       : notChecked("peers", look.others.problem),
     look.versions,
-    ...(runsHere ? await askProblems(api) : []),
+    ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
   ];
 }
 

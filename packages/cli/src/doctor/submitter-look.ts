@@ -14,7 +14,7 @@ import { checkContract } from "./contract.ts";
 import { lookAtEtcd } from "./etcd-look.ts";
 import { checkCharters } from "./kept-files.ts";
 import { checkSecretFile, checkTokens } from "./key-file.ts";
-import { askProblems, lookAtPorts } from "./network.ts";
+import { askProcess, lookAtPorts } from "./network.ts";
 import { checkProjector } from "./projector.ts";
 import { lookAtSender } from "./sender-look.ts";
 
@@ -87,7 +87,7 @@ export async function lookAtSubmitter(
         : notChecked("projector", missing),
       look.clock,
       look.versions,
-      ...(runsHere ? await askProblems(api) : []),
+      ...(runsHere ? await askProcess(api, clock.nowMs()) : []),
     ];
   } finally {
     await Promise.allSettled([pool.end(), ...[chain, ...endpoints].map((one) => one.stop())]);

@@ -32,6 +32,7 @@ import {
 } from "@quorate/ports";
 import { type OpsServer, serve } from "@quorate/telemetry";
 import { inTime, storeRefusal } from "./store-reads.ts";
+import { evidenceInHistory, type SubmitterLink } from "./submitter-routes.ts";
 
 const { routes } = NODE_API;
 
@@ -55,6 +56,8 @@ export interface EvidenceContext {
   readonly signer: VoteSigner;
   readonly verify: Verify;
   readonly clock: Clock;
+  /** It has the violations of history. */
+  readonly submitter?: SubmitterLink;
 }
 
 /** `GET /v1/bans`, `/v1/evidence` (list), `/v1/evidence/{tx}/{peer}/{type}` (one) and `…/file` (the signed export). */
@@ -62,7 +65,11 @@ export function addEvidenceRoutes(app: OpsServer["app"], context: EvidenceContex
   serve(app, routes.bans, () => ({
     bans: [...context.node.view.banRecords.values()].map(banJson),
   }));
-  serve(app, routes.evidence, ({ query }) => listed(context, query), listRefusal);
+  const list = ({ source, ...query }: Query) =>
+    source === undefined && query.group === undefined
+      ? listed(context, query)
+      : evidenceInHistory(context.submitter, query);
+  serve(app, routes.evidence, ({ query }) => list(query), listRefusal);
   serve(app, routes.evidenceOf, ({ params }) => withOne(context, params, told), storeRefusal);
   serve(app, routes.evidenceFile, ({ params }) => withOne(context, params, fileOf), storeRefusal);
 }

@@ -1,6 +1,8 @@
 import { get as getHttp, type IncomingMessage } from "node:http";
 import { get as getHttps } from "node:https";
 import {
+  type Checked,
+  type EvidencePage,
   NODE_API,
   oneLine,
   type Problem,
@@ -104,6 +106,23 @@ async function submission(
   if (answer.ok) return answer.body;
   if (answer.httpStatus === 404) return refuse("NEVER_QUEUED", { txId: name });
   return refuse("SUBMITTER_UNAVAILABLE", { why: answer.problem });
+}
+
+/** A page of the violations in history. It is the submitter's word: this node verifies none of them. */
+export async function evidenceInHistory(
+  link: SubmitterLink | undefined,
+  query: Checked<typeof routes.evidence>["query"],
+): Promise<EvidencePage | Refusal> {
+  if (link === undefined || link.url === null) return refuse("NO_SUBMITTER");
+  const search = new URLSearchParams();
+  for (const [name, value] of Object.entries(query))
+    if (value !== undefined) search.set(name, String(value));
+  const answer = await ask(link, `/v1/evidence?${search.toString()}`, routes.evidence.answer);
+  if (answer.ok) return answer.body;
+  if (answer.httpStatus === 400) return refuse("QUERY_INVALID", { why: answer.problem });
+  const why =
+    answer.httpStatus === 404 ? "the submitter lists no history: upgrade it" : answer.problem;
+  return refuse("SUBMITTER_UNAVAILABLE", { why });
 }
 
 type Answered<Body> =

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { link, rename, rm, writeFile } from "node:fs/promises";
-import type { EvidenceSummary } from "@quorate/api";
+import type { EvidencePage } from "@quorate/api";
 import { parseEvidenceId, parseTxId, utf8 } from "@quorate/core";
 import { argument, command, flag, flagOr, group, toggle } from "../../command.ts";
 import { CliError, codeOf, exitCodeIf } from "../../failure.ts";
@@ -21,26 +21,41 @@ const ID = argument("<id>", "evidence id as listed: TX/PEER/TYPE", (text) => {
   return text;
 });
 
+type Listed = EvidencePage["evidence"][number];
+
+function typeOf({ type, absence }: Listed): string {
+  if (absence === undefined) return type;
+  const end = absence.returnedAt === null ? "still absent" : `back at ${absence.returnedAt}`;
+  return `${type} × ${absence.missed}, ${end}`;
+}
+
 const list = command({
   about: "list recorded violations",
   inputs: {
     tx: flag("--tx <tx>", "only this transaction's", parsedBy(parseTxId)),
     trustee: flag("--trustee <id>", "only this trustee's: its node id or its peer id"),
+    history: toggle("--history", "from the submitter, with the silences that have left etcd"),
+    grouped: toggle("--group-absences", "the same, with one row for each stretch of absence"),
     limit: flagOr(1_000, "--limit <n>", "at most so many", wholeNumber(1, 100_000)),
     node: NODE,
   },
   examples: [
     "quorate evidence list",
     "quorate evidence list --trustee trustee-4",
+    "quorate evidence list --group-absences",
     "quorate evidence list --tx tx-1 --json | jq -r '.evidence[].id'",
   ],
-  run: async ({ tx, trustee, limit, node }, out) => {
+  run: async ({ tx, trustee, history, grouped, limit, node }, out) => {
     const client = await nodeAt(node);
-    const found: EvidenceSummary[] = [];
+    const view = {
+      source: history ? "history" : undefined,
+      group: grouped ? "absence" : undefined,
+    } as const;
+    const found: Listed[] = [];
     let after: string | undefined;
     do {
       const left = Math.min(PAGE, limit - found.length);
-      const page = await client.evidence({ after, tx, node: trustee, limit: left });
+      const page = await client.evidence({ after, tx, node: trustee, limit: left, ...view });
       found.push(...page.evidence);
       after = page.next ?? undefined;
     } while (after !== undefined && found.length < limit);
@@ -50,7 +65,7 @@ const list = command({
     const rows = evidence.map((e) => [
       e.detectedAt,
       e.nodeId ?? "-",
-      e.type,
+      typeOf(e),
       paintGrade(e.grade, style),
       e.id,
     ]);

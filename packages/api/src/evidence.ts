@@ -1,0 +1,38 @@
+import { z } from "zod";
+import { grade, limit, text, time, trustee, txId, violationType, whole } from "./fields.ts";
+
+// Lists of violations. A node has those of the tally, and the submitter those of history.
+
+export const evidenceSummary = z.object({
+  id: text.describe("txId/peerId/TYPE"),
+  txId,
+  peerId: text,
+  nodeId: text.nullable(),
+  type: violationType,
+  grade,
+  detectedAt: time,
+});
+
+const absence = z.object({
+  number: whole.describe("Counts the trustee's stretches from 1."),
+  missed: whole.describe("Ids that it has missed in this stretch."),
+  lastMissedAt: time,
+  returnedAt: time.nullable().describe("Null until it votes again."),
+});
+
+const listed = evidenceSummary.extend({
+  absence: absence.optional().describe("With `group`: the stretch that this silence begins."),
+});
+
+export const evidencePage = z.object({ evidence: z.array(listed), next: text.nullable() });
+
+export const EVIDENCE_FILTERS = {
+  // 300 bytes each.
+  limit: limit(100, 1_000),
+  tx: txId.optional(),
+  node: trustee.optional(),
+  group: z
+    .enum(["absence"], "must be absence")
+    .optional()
+    .describe("From history, with one row for each stretch of absence. `tx` turns grouping off."),
+};

@@ -1,0 +1,59 @@
+import { type DoctorCheck, notChecked, probe, verdicts } from "./check.ts";
+
+const DAY_SECONDS = 86_400;
+/** Time enough to enlarge a disk. */
+const WARN_DAYS = 14;
+/** The settings that tell a store's capacity. A disk tells its own. */
+const CAPACITY_SETTINGS = new Map([
+  ["etcd", "etcd.quotaBytes"],
+  ["postgres", "postgres.capacityBytes"],
+]);
+
+/** Asks the running process how its stores have grown. One look from here could tell no trend. */
+export async function askStorage(url: string, nowMs: number): Promise<DoctorCheck[]> {
+  const text = await probe(async (signal) => (await fetch(`${url}/metrics`, { signal })).text());
+  return text.ok ? checkStorage(text.value, nowMs) : [notChecked("space", text.problem)];
+}
+
+/** The days until each store is full. @param metrics a process's, as Prometheus reads them */
+export function checkStorage(metrics: string, nowMs: number): DoctorCheck[] {
+  const valueOf = (series: string): number =>
+    Number(new RegExp(`^${series} (\\S+)$`, "m").exec(metrics)?.[1]);
+  // A shorter trend is shown but raises no warning: it may be one burst, and retention has yet to begin.
+  const isYoung = nowMs / 1_000 - valueOf("process_start_time_seconds") < DAY_SECONDS;
+  const stores = metrics.match(/(?<=^storage_free_bytes\{store=")\w+/gm) ?? [];
+  return stores.map((store) => {
+    const label = `\\{store="${store}"\\}`;
+    const bytesPerDay = DAY_SECONDS * valueOf(`storage_growth_bytes_per_second${label}`);
+    return forecast(store, valueOf(`storage_free_bytes${label}`), bytesPerDay, isYoung);
+  });
+}
+
+function forecast(
+  store: string,
+  freeBytes: number,
+  bytesPerDay: number,
+  isYoung: boolean,
+): DoctorCheck {
+  const { ok, warn } = verdicts(`${store} space`);
+  const advice = "enlarge it, or keep less: see docs/OPERATIONS.md#disk";
+  const growth = `grows by ${sizeOf(bytesPerDay)} a day`;
+  if (Number.isNaN(freeBytes)) {
+    const setting = CAPACITY_SETTINGS.get(store);
+    const why = setting ? `they need ${setting} and a server that answers` : "it can't be measured";
+    return ok(`${bytesPerDay > 0 ? `${growth}; ` : ""}days until full are unknown: ${why}`);
+  }
+  if (freeBytes === 0) return warn("it is full", advice);
+  const free = `${sizeOf(freeBytes)} free`;
+  if (Number.isNaN(bytesPerDay)) return ok(`${free}; days until full are known after a minute`);
+  if (bytesPerDay <= 0) return ok(`${free}, and it does not grow`);
+  const days = freeBytes / bytesPerDay;
+  const detail = `${free}, ${growth}: ${days.toFixed(days < WARN_DAYS ? 1 : 0)} days until full`;
+  if (isYoung) return ok(`${detail}, by less than a day's trend`);
+  return days < WARN_DAYS ? warn(detail, advice) : ok(detail);
+}
+
+function sizeOf(bytes: number): string {
+  const mib = bytes / 2 ** 20;
+  return mib < 1_024 ? `${mib.toFixed(1)} MiB` : `${(mib / 1_024).toFixed(1)} GiB`;
+}
