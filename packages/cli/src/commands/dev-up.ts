@@ -57,7 +57,7 @@ export const up = command({
     const running = await runningState(dir);
     if (running !== null)
       throw new CliError(
-        `a cluster runs in ${dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down${dirFlag(dir)}`,
+        `a cluster runs in ${dir} already (${running.phase}, supervisor ${running.supervisor.pid}); stop it with: ${COMMAND} dev down ${dirFlag(dir)}`.trimEnd(),
       );
     const last = keep ? await findResumable(dir) : null;
     const shape = last === null ? flags : shapeOf(last, typed);

@@ -56,7 +56,7 @@ const down = command({
     );
     if (stopped)
       out.note(
-        `resume it with: ${COMMAND} dev up --keep${dirFlag(dir)}\nwithout --keep, dev up deletes it`,
+        `a plain dev up deletes it; resume it with: ${COMMAND} dev up --keep ${dirFlag(dir)}`.trimEnd(),
       );
   },
 });
@@ -210,7 +210,7 @@ async function showParts(dir: string, out: Output) {
 }
 
 async function healthOfPart({ name, kind, url, process: ref, logFile }: DevComponent, dir: string) {
-  const start = `${COMMAND} dev restart ${name}${dirFlag(dir)}`;
+  const start = `${COMMAND} dev restart ${name} ${dirFlag(dir)}`.trimEnd();
   if (!(await isAlive(ref)))
     return { ok: false, detail: `does not run (log: ${logFile}); start it with: ${start}` };
   if (kind === "node" || kind === "submitter") return await askHealth(url, "/ready");

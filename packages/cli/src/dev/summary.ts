@@ -42,7 +42,7 @@ export async function summaryOf(directory: string, servers: LocalServers, cluste
 
 /** What must follow a `dev` command so that it finds this directory. Empty for the usual one. */
 export const dirFlag = (dir: string): string =>
-  resolve(dir) === resolve(DEV_DIRECTORY_DEFAULT) ? "" : ` --dir ${shellWord(dir)}`;
+  resolve(dir) === resolve(DEV_DIRECTORY_DEFAULT) ? "" : `--dir ${shellWord(dir)}`;
 
 /** The running cluster for a person: addresses, and lines to try. */
 export function renderSummary(summary: DevSummary, style: Style): string {
@@ -89,10 +89,10 @@ export function renderSummary(summary: DevSummary, style: Style): string {
     ...(dir === "" ? [] : [`  export QUORATE_CLUSTER_DIR=${shellWord(home)}`]),
     ...(url === apiUrlFrom("node", undefined, process.env) ? [] : [`  export QUORATE_NODE=${url}`]),
     `  ${COMMAND} vote tx-1 42 --all --wait`,
-    `  ${COMMAND} dev stop ${victim}${dir}`,
+    `  ${COMMAND} dev stop ${victim} ${dir}`,
     `  ${COMMAND} status`,
-    `  ${COMMAND} dev restart ${victim}${dir}`,
-    `  ${COMMAND} dev down${dir}`,
+    `  ${COMMAND} dev restart ${victim} ${dir}`,
+    `  ${COMMAND} dev down ${dir}`,
   ];
   return lines.map((line) => line.trimEnd()).join("\n");
 }
