@@ -109,6 +109,10 @@ async function runSetup() {
 async function runPrepare() {
   // pnpm runs this script too, at the end of the very installation that `setup` starts.
   if (process.env.npm_config_user_agent?.startsWith("pnpm/")) return 0;
+  const { _PACOTE_NO_PREPARE_: gitUrl, npm_config_global, npm_config_install_links } = process.env;
+  // npm would link its temporary clone into the global folder, delete the clone, and report success.
+  if (gitUrl && npm_config_global === "true" && npm_config_install_links !== "true")
+    throw new SetupError("To install from git with --global, add --install-links.");
   const node = await setup();
   say("bundling the programs into dist/…");
   await mustRun(node, [join(ROOT, "scripts", "bundle.mjs")]);
