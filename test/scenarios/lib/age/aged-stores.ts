@@ -3,6 +3,7 @@ import { DATA_VERSIONS } from "@quorate/core";
 import { SILENT } from "@quorate/ports";
 import { createPool } from "@quorate/store-postgres";
 import { Etcd3 } from "etcd3";
+import { createSpentIndex } from "../../../../packages/node/src/journals/spent-index.ts";
 import { createVoteJournal } from "../../../../packages/node/src/journals/vote-journal.ts";
 import { addAgedRows } from "../../../../packages/store-postgres/src/testing/aged-rows.ts";
 import type { Cluster } from "../cluster/cluster.ts";
@@ -20,6 +21,12 @@ const TXNS_IN_FLIGHT = 16;
 function* agedIds(count: number, chunk: number): Generator<string[]> {
   for (let first = 0; first < count; first += chunk)
     yield Array.from({ length: Math.min(chunk, count - first) }, (_, i) => `${PREFIX}${first + i}`);
+}
+
+/** Spread evenly like the contract's keys, but ascending: an index of hashes takes much longer to fill. */
+function standInKey(txId: string, count: number): string {
+  const position = Math.floor((Number(txId.slice(PREFIX.length)) / count) * 2 ** 48);
+  return `0x${position.toString(16).padStart(12, "0").padEnd(64, "0")}`;
 }
 
 /** Writes what finished ids leave behind straight into the stores of a stopped cluster. */
@@ -54,10 +61,16 @@ export class AgedStores {
   async #fillNodeFiles(count: number): Promise<void> {
     const { fingerprint: cluster, epoch } = this.#cluster.set;
     for (const { configFile } of this.#cluster.nodes) {
-      const journal = createVoteJournal(join(dirname(configFile), "votes.journal"), { cluster });
+      const file = join(dirname(configFile), "votes.journal");
+      const journal = createVoteJournal(file, { cluster });
+      const spent = createSpentIndex(`${file}.spent`, { cluster });
       await journal.open();
-      for (const txIds of agedIds(count, 50_000))
+      spent.open();
+      for (const txIds of agedIds(count, 50_000)) {
         await journal.append(txIds.map((txId) => ({ txId, value: VALUE, epoch })));
+        spent.add(txIds.map((txId) => ({ key: standInKey(txId, count), value: VALUE })));
+      }
+      spent.close();
       await journal.close();
     }
   }
