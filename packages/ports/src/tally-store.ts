@@ -379,6 +379,11 @@ export type PurgeOutcome =
   /** The store is full and takes no guarded writes: the votes are gone, and the purge is to be repeated when it takes them again. */
   | "freed";
 
+export interface CompactOptions extends AbortOptions {
+  /** Resolves before the space is free. Freeing it takes longer the more keys the store holds. */
+  readonly inBackground?: boolean;
+}
+
 export interface TallyStorage {
   /** What the database files take, of the largest member. */
   readonly dbSizeBytes: number;
@@ -414,7 +419,7 @@ export interface TallyMaintenance extends OpenIndex {
   /** Of the members that answer; rejects when none does. */
   storage(options?: AbortOptions): Promise<TallyStorage>;
   /** Forgets all history before this revision. @returns false when it was forgotten before. */
-  compact(revision: bigint, options?: AbortOptions): Promise<boolean>;
+  compact(revision: bigint, options?: CompactOptions): Promise<boolean>;
   /** Gives free pages back to the file system, one member after the other, the leader last. A member answers nothing meanwhile; one that is down is passed over. */
   defragment(options?: AbortOptions): Promise<void>;
   /** Ends NOSPACE alarms; a store that is still full raises them again. @returns how many there were */

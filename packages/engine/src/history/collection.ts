@@ -90,6 +90,8 @@ export class Collection {
   readonly #deps: CollectionDependencies;
   readonly #abort: AbortOptions;
   readonly #sinceMs: number;
+  /** An early purge goes on for as long as the last compaction took. Else a large etcd would mostly compact. */
+  #purgeUntilMs = Number.NEGATIVE_INFINITY;
   #hasRetiringFailed = false;
 
   constructor(
@@ -116,7 +118,11 @@ export class Collection {
         this.done.kept += kept;
       }
     await this.#purgeEarly(isFull(before) ? NOSPACE_GRACE_MS : WATCHERS_GRACE_MS);
-    await this.#compact();
+    // `shrinkFile` needs the freed pages only if the file is near the quota.
+    const { dbSizeBytes, quotaBytes } = before;
+    const isLarge =
+      quotaBytes !== null && dbSizeBytes > quotaBytes * this.#options.retention.highMark;
+    await this.#compact({ inBackground: !isLarge && !isFull(before) });
   }
 
   /** Takes what PostgreSQL itself lets go, in bounded transactions. */
@@ -217,7 +223,9 @@ export class Collection {
       let pages = 0;
       for await (const { purged, isLast } of this.#purgePages(level, earlyAfterMs)) {
         this.done[level === "votes" ? "earlyVotes" : "earlyRecords"] += purged;
-        if (!isLast && ++pages % PAGES_PER_PASS > 0) continue;
+        const isPassOver =
+          ++pages % PAGES_PER_PASS === 0 && this.#deps.clock.monotonicMs() >= this.#purgeUntilMs;
+        if (!isLast && !isPassOver) continue;
         await this.#compactUrgently(graceMs);
         if (!isAbove(await this.#storage(), lowMark)) return;
       }
@@ -228,11 +236,11 @@ export class Collection {
     });
   }
 
-  async #compact(): Promise<void> {
+  async #compact({ inBackground = false } = {}): Promise<void> {
     const position = await this.#deps.audit.position(this.#abort);
     const revision = await this.#deps.store.revision(this.#abort);
     const margin = this.#options.retention.compactionMarginRevisions;
-    await this.#compactTo(compactionTarget({ revision, position }, margin));
+    await this.#compactTo(compactionTarget({ revision, position }, margin), inBackground);
   }
 
   /** Forgets what was just purged, as soon as the projector and watchers have seen that it is. */
@@ -249,9 +257,14 @@ export class Collection {
     await this.#compactTo(compactionTarget({ revision, position }, 0));
   }
 
-  async #compactTo(target: bigint | null): Promise<void> {
+  async #compactTo(target: bigint | null, inBackground = false): Promise<void> {
     if (target === null || target <= (this.done.compactedRevision ?? 0n)) return;
-    if (await this.#deps.store.compact(target, this.#abort)) this.done.compactedRevision = target;
+    const { store, clock } = this.#deps;
+    const beganMs = clock.monotonicMs();
+    if (await store.compact(target, { signal: this.#abort.signal, inBackground }))
+      this.done.compactedRevision = target;
+    const endedMs = clock.monotonicMs();
+    this.#purgeUntilMs = endedMs + (endedMs - beganMs);
   }
 
   /** A full tally takes no writes, so the first room comes from what history and free pages take. */

@@ -32,6 +32,8 @@ class GarbageWorld extends Tally {
   readonly compactions: bigint[] = [];
   defragmentations = 0;
   defragmentMs = 0;
+  /** How long etcd takes to free the pages of a compaction. */
+  compactMs = 0;
   /** By how much the collector's clock is wrong. */
   skewMs = 0;
   /** As a test lets etcd report it; null: as the store says. */
@@ -51,6 +53,7 @@ class GarbageWorld extends Tally {
           storage: async (call) => this.storage?.() ?? (await store.storage(call)),
           compact: async (revision, call) => {
             this.compactions.push(revision);
+            if (this.compactMs > 0 && !call.inBackground) await clock.sleep(this.compactMs);
             return step("compacted", store.compact(revision, call));
           },
           defragment: async (call) => {
@@ -181,6 +184,24 @@ test("a collection that ends at any step is made good by the next, and a finishe
     expect([await world.collect(), world.shared.revision]).toMatchObject([NOTHING, revision]);
   }
   expect(new Set(points)).toEqual(new Set(["archived", "compacted", "noted", "purged", "retired"]));
+});
+
+test("a routine collection does not wait until etcd has freed its pages", async () => {
+  await world.settle(10);
+  world.compactMs = 5_000;
+  expect(await world.collect()).toMatchObject({
+    compactedRevision: world.shared.revision,
+    durationMs: 0,
+  });
+});
+
+test("an early purge does not stop for a slow compaction after every few pages", async () => {
+  await world.settle(40);
+  world.compactMs = 5_000;
+  world.storage = () => ({ dbSizeBytes: 90, dbSizeInUseBytes: 90, quotaBytes: 100, alarms: [] });
+  expect(await world.collect(600_000)).toMatchObject({ earlyVotes: 40, earlyRecords: 40 });
+  // One before the purge, and one after each of its two levels.
+  expect(world.compactions).toHaveLength(3);
 });
 
 test("compaction stays behind the projector and leaves the newest revisions", async () => {

@@ -6,8 +6,8 @@ import type { Etcd } from "../layout/changes.ts";
 
 // A member answers nothing while it rewrites its file: about 10 s for 2 GiB on a slow disk.
 const DEFRAGMENT_TIMEOUT_MS = 120_000;
-// Physically, so that the pages are free when it returns.
-const COMPACT_TIMEOUT_MS = 60_000;
+// etcd visits every key to free the pages: about a minute for the keys of a million ids.
+const COMPACT_TIMEOUT_MS = 900_000;
 
 export function maintenanceOf(
   { hosts, keys }: Etcd,
@@ -38,7 +38,7 @@ export function maintenanceOf(
     },
 
     compact: async (revision, options) => {
-      const request = { revision: revision.toString(), physical: true };
+      const request = { revision: revision.toString(), physical: options?.inBackground !== true };
       const slow = { timeoutMs: COMPACT_TIMEOUT_MS, ...options };
       try {
         await hosts.idempotent("maintenance", (c, call) => c.kv.compact(request, call), slow);
