@@ -101,13 +101,15 @@ async function build(cwd: string): Promise<void> {
 }
 
 const COMMAND_TIMEOUT_MS = 120_000;
+/** Our variables, other than those that locate the servers' programs. */
+const SETTING = /^QUORATE_(?!(ETCD|ETCDCTL|PG_BIN)$)/;
 
 /** A release's `quorate`, typed in a folder. It finds configuration and tokens there. */
 export function commandLine(release: Release, cwd: string) {
   /** Resolves with any exit code. */
   const attempt = async (...words: readonly string[]) => {
     const variables = Object.entries(await postgresClientEnvironment());
-    const env = Object.fromEntries(variables.filter(([name]) => !name.startsWith("QUORATE_")));
+    const env = Object.fromEntries(variables.filter(([name]) => !SETTING.test(name)));
     const args = [...release.programOf("@quorate/cli"), ...words];
     const running = run(process.execPath, args, { cwd, env, timeout: COMMAND_TIMEOUT_MS });
     const { code = 0, stdout, stderr } = await running.catch((failure) => failure);

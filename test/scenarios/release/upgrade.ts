@@ -112,7 +112,8 @@ async function upgrade(context: ScenarioContext, order: Order): Promise<Scenario
 
 const SWITCH = ["cluster", "upgrade", "--config", "submitter.json"];
 
-const dataVersionOf = async ({ stage }: OldCluster) => (await stage.under("config/")).get("data_version");
+const dataVersionOf = async ({ stage }: OldCluster) =>
+  (await stage.under("config/")).get("data_version");
 
 /** @param outdated the kind of each process that still runs the old release */
 async function expectSwitchBlocked(drill: OldCluster, outdated: readonly string[]): Promise<void> {
@@ -120,7 +121,10 @@ async function expectSwitchBlocked(drill: OldCluster, outdated: readonly string[
   const { code, stdout, output } = await attempt(...SWITCH, "--json");
   assert.equal(code, 1, `cluster upgrade was not refused: ${output}`);
   const named = JSON.parse(stdout).processes.filter(({ state }) => state === "outdated");
-  assert.deepEqual(named.map(({ kind }) => kind), outdated);
+  assert.deepEqual(
+    named.map(({ kind }) => kind),
+    outdated,
+  );
   assert.equal(await dataVersionOf(drill), "2");
 }
 

@@ -1,5 +1,7 @@
+import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import type { Release } from "../../../release/lib/releases.ts";
+import { checkLedger } from "../check/ledger.ts";
 import { epochIn } from "../check/log-files.ts";
 import { OFFENDER, type OldCluster } from "./old-cluster.ts";
 
@@ -65,9 +67,16 @@ export const certifierFlags = ({ order, cluster, nodes }: OldCluster): readonly 
 /** Saves what users keep, as the old release writes it, in the cluster's folder. */
 export async function exportFiles(drill: OldCluster): Promise<void> {
   const { old, nodes, path } = drill;
-  const [{ url, token }] = nodes;
   const { run } = drill.cli(old, nodes[0]);
-  await run("evidence", "export", evidenceId(drill), "--node", url, "--out", path("evidence.json"));
+  await run(
+    "evidence",
+    "export",
+    evidenceId(drill),
+    "--node",
+    nodes[0].url,
+    "--out",
+    path("evidence.json"),
+  );
   await run(
     "certificate",
     LATER_RESULT.txId,
@@ -75,8 +84,10 @@ export async function exportFiles(drill: OldCluster): Promise<void> {
     "--out",
     path("certificate.json"),
   );
+  await awaitLedger(drill, LATER_RESULT.txId);
   await audit(drill, old, "--copy", path("ledger-copy"));
 
+  const { url, token } = ledgerSource(drill);
   const headers = { authorization: `Bearer ${token}` };
   const answer = await fetch(`${url}/api/v1/transactions/${LATER_RESULT.txId}/proof`, { headers });
   await writeFile(path("result.proof"), (await answer.json()).proof);
@@ -95,17 +106,25 @@ export async function backUp({ old, cluster, cli, path }: OldCluster): Promise<v
   );
 }
 
+/** The writer, where there is one. A node's copy may be a moment older than the newest anchor. */
+const ledgerSource = ({ cluster, nodes }: OldCluster) => cluster.submitters[0] ?? nodes[0];
+
+/** Waits until the certified ledger calls an id final. An audit also passes on a ledger that is behind. */
+export async function awaitLedger({ cluster }: OldCluster, txId: string): Promise<void> {
+  assert.deepEqual(await checkLedger(cluster, { paid: [txId] }), []);
+}
+
 const UNFINISHED = 2;
 
-/** A release's `quorate audit` must pass on a node's ledger, compared with the chain. */
+/** A release's `quorate audit` must pass on the ledger, compared with the chain. */
 export async function audit(drill: OldCluster, release: Release, ...flags: readonly string[]) {
-  const [node] = drill.nodes;
+  const source = ledgerSource(drill);
   const trusted = ["--charter", drill.path("charter.json"), "--rpc", drill.cluster.places.rpcUrl];
-  const { attempt } = drill.cli(release, node);
+  const { attempt } = drill.cli(release, source);
   let last = { code: UNFINISHED, output: "it did not end" };
-  // It is unfinished while the ledger is behind the chain.
+  // It is unfinished while the checkpoint is newer than the chain's last block.
   const hasVerdict = async () => {
-    last = await attempt("audit", node.url, ...trusted, ...flags);
+    last = await attempt("audit", source.url, ...trusted, ...flags);
     return last.code !== UNFINISHED;
   };
   await drill.until("a verdict", hasVerdict).catch(() => {});

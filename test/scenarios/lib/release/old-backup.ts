@@ -5,7 +5,7 @@ import { createNodeClient, createSubmitterClient } from "@quorate/api";
 import { CURRENT } from "../../../release/lib/releases.ts";
 import { RECORDED, readLogs } from "../check/find.ts";
 import { recordKey } from "../check/judge.ts";
-import { audit, OPEN, RESULT } from "./history.ts";
+import { audit, awaitLedger, OPEN, RESULT } from "./history.ts";
 import type { OldCluster } from "./old-cluster.ts";
 
 /**
@@ -42,6 +42,7 @@ export async function restoreOldBackup(drill: OldCluster): Promise<void> {
     [[RECORDED, recordKey(cluster.clusterId, "restored"), 9n]],
   );
   assert.equal((await stage.under("banned/")).size, 1, "an honest trustee is banned");
+  await awaitLedger(drill, "restored");
   await audit(drill, CURRENT, "--since", drill.path("ledger-copy"));
 }
 
