@@ -2,6 +2,7 @@ import { stopAll } from "@quorate/devkit";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { isWell } from "./container-state.ts";
 import { RECIPE_STEPS } from "./recipe-steps.ts";
+import { RESTART_STEPS } from "./restart-steps.ts";
 import { type ComposeOutcome, LAST_STEP, runCompose } from "./run-compose.ts";
 import { STEPS, STOP_STEP } from "./scenario.ts";
 import type { Stack } from "./stack.ts";
@@ -29,7 +30,10 @@ afterAll(async () => {
 }, TAKE_DOWN_MS);
 
 describe("docker-compose.yml on a container engine", () => {
-  for (const name of [...Object.keys({ ...STEPS, ...RECIPE_STEPS, ...STOP_STEP }), LAST_STEP])
+  for (const name of [
+    ...Object.keys({ ...STEPS, ...RECIPE_STEPS, ...STOP_STEP, ...RESTART_STEPS }),
+    LAST_STEP,
+  ])
     it(name, (context) => {
       if (outcome?.kind === "unavailable") return context.skip(outcome.reason);
       const step = outcome?.report.steps.find((one) => one.name === name);

@@ -9,6 +9,7 @@ import { buildImages } from "./images.ts";
 import { must, ROOT, run } from "./program.ts";
 import { removeNewcomer } from "./newcomer.ts";
 import { MORE_RECIPE_STEPS, RECIPE_STEPS, SYSTEMD_STEPS } from "./recipe-steps.ts";
+import { RESTART_STEPS } from "./restart-steps.ts";
 import { CLUSTER_ID, STEPS, STOP_STEP, type Steps, TRUSTEES } from "./scenario.ts";
 import { openStack, type Stack } from "./stack.ts";
 
@@ -30,6 +31,7 @@ export const LAST_STEP = "nothing is left behind";
 const TMPFS_NEEDS_BYTES = 14 * 2 ** 30;
 const TIMES = {
   HEALTH_INTERVAL: "5s",
+  CHAIN_TRAILING_BLOCKS: "10",
   // Three members, five nodes and a build's caches on one busy machine: no leader shall be lost for that.
   ETCD_HEARTBEAT_MS: "500",
   ETCD_ELECTION_MS: "5000",
@@ -112,7 +114,7 @@ export async function runCompose(options: ComposeOptions, signal: AbortSignal) {
     await hold?.(stack);
     // Its connections would delay the stop of etcd.
     await removeNewcomer(engine, project);
-    if (isSound && !signal.aborted) await play(STOP_STEP);
+    if (isSound && !signal.aborted) await play({ ...STOP_STEP, ...RESTART_STEPS });
   } finally {
     // First: a network with a container in it can't be removed.
     const left = [...(await removeNewcomer(engine, project)), ...((await stack?.down()) ?? [])];
