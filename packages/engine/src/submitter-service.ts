@@ -30,6 +30,7 @@ import {
   type WriterDependencies,
   type WriterOptions,
 } from "./ledger/ledger-writer.ts";
+import { AbortReplay, type AbortReplayDependencies } from "./certificates/abort-replay.ts";
 import { Projector } from "./history/projector.ts";
 import { type Check, checkOf } from "./health/readiness.ts";
 import { ReputationKeeper } from "./byzantine/reputation-keeper.ts";
@@ -67,6 +68,8 @@ export interface SubmitterDependencies
   readonly collector?: { run(options: { readonly signal: AbortSignal }): Promise<void> };
   /** Absent: results stay in etcd. */
   readonly retirer?: Pick<Retirer, "purgedAmong">;
+  /** Absent: nodes that have missed an abort's certificate get no answer. */
+  readonly abortRequests?: AbortReplayDependencies["exchange"] | undefined;
   /** Absent: no ledger is written. */
   readonly ledger?:
     | (Omit<WriterOptions, "finality"> &
@@ -310,10 +313,24 @@ export class SubmitterService {
           check.wake();
         }, options),
     };
+    const exchange = this.#deps.abortRequests;
+    const replay = exchange === undefined ? [] : [new AbortReplay({ ...shared, exchange })];
     try {
       // A leader works as a whole or not at all: a job ends only when another process leads.
       await runTogether(
-        [claims, aborts, expired, certifier, sender, confirm, check, count, sweep, heads],
+        [
+          claims,
+          aborts,
+          expired,
+          certifier,
+          sender,
+          confirm,
+          check,
+          count,
+          sweep,
+          heads,
+          ...replay,
+        ],
         { signal },
       );
     } finally {

@@ -29,6 +29,7 @@ import {
   type Standing,
 } from "./certificates/confirmations.ts";
 import { Cosigner } from "./certificates/cosigner.ts";
+import { MissedAborts, type RequestAborts } from "./certificates/missed-aborts.ts";
 import type { Membership } from "./health/membership.ts";
 import { Witness, type WitnessPorts } from "./ledger/witness.ts";
 import { Muted } from "./byzantine/muted.ts";
@@ -90,6 +91,8 @@ export interface TrusteeNodeDependencies
   /** The node can't go on (its place in the change stream is lost, or it has a double); the process should end. */
   readonly onFatal: (error: unknown) => void;
   readonly diskProblem?: () => string | null;
+  /** Absent: this node does not ask for abort certificates that it has missed. */
+  readonly requestAborts?: RequestAborts | undefined;
   /** Absent: this trustee takes no part in the ledger. */
   readonly ledger?: WitnessPorts | undefined;
   /** Absent: no result ever leaves the tally, as in the trustees' log. */
@@ -130,6 +133,7 @@ export class TrusteeNode {
   readonly #finished = new FinishedIds();
   readonly #cosigner: Cosigner;
   readonly #confirmations: Confirmations;
+  readonly #missedAborts: MissedAborts | undefined;
   readonly witness: Witness | undefined;
   readonly #muted: Muted;
   readonly #earlier: EarlierIds;
@@ -179,6 +183,7 @@ export class TrusteeNode {
       ...own,
       sets: () => this.config.sets,
       absences: this.absences,
+      onAborted: (txId) => this.#missedAborts?.note(txId, "listing"),
       muted: this.#muted,
     });
     this.#cosigner = new Cosigner(options.chain, {
@@ -201,7 +206,8 @@ export class TrusteeNode {
         this.#forgetFinished(txIds);
       },
     });
-    const { ledger } = dependencies;
+    const { ledger, requestAborts: request } = dependencies;
+    this.#missedAborts = request && new MissedAborts({ clock, logger, journal: outcomes, request });
     const confirmed = (txId: TxId) =>
       this.#confirmations.standingOf({ txId, status: null, claim: null }).value;
     this.witness = ledger && new Witness(nodeId, { ...dependencies, ...own, ...ledger, confirmed });
@@ -219,6 +225,11 @@ export class TrusteeNode {
   /** Looks soon whether the contract holds a value for it, and resolves then, or when the signal aborts. */
   lookAtContract(txId: TxId, options: { readonly signal: AbortSignal }): Promise<void> {
     return this.#confirmations.look(txId, options);
+  }
+
+  /** Requests the certificate of an abort that a client asks about, unless this node has seen it. */
+  requestAbortCertificate(txId: TxId): void {
+    this.#missedAborts?.note(txId, "client");
   }
 
   /** The charters as this node has verified them; only after `start`. */
@@ -281,6 +292,7 @@ export class TrusteeNode {
     this.#run("cosigner", this.#cosigner.run(this.#untilStopped));
     this.#run("confirmations", this.#confirmations.run(this.#untilStopped));
     if (this.retired) this.#run("spent keys", this.retired.run(this.#untilStopped));
+    if (this.#missedAborts) this.#run("aborts", this.#missedAborts.run(this.#untilStopped));
     if (this.witness) this.#run("ledger", this.witness.run(this.#untilStopped));
     this.#run("receipts", this.receipts.run(this.#untilStopped));
     this.#run("authors", this.#keepAuthors());

@@ -169,6 +169,10 @@ export function composeNode(
       certifier,
       ledger,
       order: log,
+      requestAborts: (txIds, options) =>
+        log === undefined
+          ? store.requestAborts(nodeId, txIds, options)
+          : log.deliverer.certifyAborts(txIds, options),
       spent: log
         ? undefined
         : { index: createSpentIndex(`${settings.journalFile}.spent`, owner), mark: store },

@@ -84,6 +84,11 @@ export class Deliverer {
     return batch && (await this.#deps.exchange.certify(batch, options));
   }
 
+  /** Has these aborts signed without waiting for this trustee's turn. */
+  async certifyAborts(txIds: readonly TxId[], options: Options): Promise<void> {
+    await this.#deps.exchange.certify(this.#batchOf("aborts", txIds), options);
+  }
+
   #batchOf(kind: Batch["kind"], txIds: readonly TxId[]): Batch {
     const { tally } = this.#deps.store;
     const charter = tally.charter.fingerprint;

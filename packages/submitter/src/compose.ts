@@ -203,6 +203,7 @@ export async function composeSubmitter(
       recover: recoverSigner,
       collector,
       retirer,
+      abortRequests: store,
       verify: verifyEd25519,
       tracer: tracing.tracer,
       onFatal: fatal.resolve,

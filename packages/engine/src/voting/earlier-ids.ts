@@ -13,6 +13,8 @@ interface Dependencies extends OwnVoteDependencies, NodeUses<"clock" | "view" | 
   readonly store: TallyStore;
   readonly absences: Absences;
   readonly muted: Muted;
+  /** Told of each aborted id that the sweep finds. */
+  readonly onAborted: (txId: TxId) => void;
 }
 
 /** Nodes prune the index too, because a submitter of release 0.1.0 removes nothing from it. */
@@ -67,6 +69,8 @@ export class EarlierIds {
       onPage: async (page) => {
         await completeJournal(this.#nodeId, page, this.#deps, options);
         for (const tx of page) absences.noteStored(tx);
+        for (const { txId, status } of page)
+          if (status === "ABORTED_BYZANTINE") this.#deps.onAborted(txId);
         const voting = page.filter(({ status }) => !isSettled(status));
         muted.inherit(
           voting.flatMap(({ txId, created }) => (created <= startRevision ? txId : [])),

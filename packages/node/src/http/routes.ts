@@ -118,6 +118,7 @@ async function castOne(
     withReceipt(context, refusal, vote, txId.ok ? txId.value : null);
   if (!txId.ok) return refused(refuse("TX_ID_INVALID", { why: txId.error.message }));
   if (!value.ok) return refused(refuse("VALUE_INVALID", { why: value.error.message }));
+  const wasInView = context.node.view.status(txId.value) !== null;
   const casting = context.node.cast(txId.value, value.value, hasRoom);
   const outcome = await Promise.race([casting, timeout]);
   if (outcome !== null && outcome.kind !== "RECORDED")
@@ -125,11 +126,13 @@ async function castOne(
   const cast = { txId: txId.value, value: value.value.toString() };
   const seen = statusOf(context.node, cast.txId);
   if (outcome === null) return { ...cast, outcome: "PENDING", status: seen };
-  if (seen !== null && seen !== "ABORTED_BYZANTINE")
+  // It may have been confirmed while this node was away.
+  const mayBeConfirmed = seen === "SUBMITTED" && !wasInView;
+  if (seen !== null && seen !== "ABORTED_BYZANTINE" && !mayBeConfirmed)
     return { txId: cast.txId, value: cast.value, outcome: "RECORDED", status: seen };
   // A vote may be repeated long after its transaction has left the view.
   const snapshot = await snapshotOf(context, cast.txId);
-  const { status } = context.node.standingOf(snapshot);
+  const { status } = await standingOf(context, snapshot);
   if (status !== "ABORTED_BYZANTINE") return { ...cast, outcome: "RECORDED", status };
   return refuse("TX_ABORTED", { ...cast, why: snapshot.record?.reason ?? "signed by trustees" });
 }
@@ -169,7 +172,7 @@ async function waitFor(
   const { node } = context;
   // Of what was settled before this node started no change comes any more.
   const known = await snapshotOf(context, txId);
-  if (known.status === "CONFIRMED") await node.lookAtContract(txId, { signal });
+  if (mayBeRecorded(node, known)) await node.lookAtContract(txId, { signal });
   if (isArchived(known) || endsWait(wanted, node.standingOf(known).status)) return;
   const isOver = () => node.view.isArchived(txId) || endsWait(wanted, statusOf(node, txId));
   while (!signal.aborted && !isOver()) await node.committed.nextChange(txId, { signal });
@@ -182,14 +185,20 @@ function endsWait(wanted: readonly TxStatus[], status: TxStatus | null): boolean
   return wanted.includes(status) || !later.some((one) => wanted.includes(one));
 }
 
+/** An id that was claimed while this node was away is not in its view, so nothing watches the contract for it. */
+function mayBeRecorded(node: TrusteeNode, { txId, status }: TxSnapshot): boolean {
+  return status === "CONFIRMED" || (status === "SUBMITTED" && node.view.status(txId) === null);
+}
+
 function statusOf(node: TrusteeNode, txId: TxId): TxStatus | null {
   return node.standingOf({ txId, status: node.view.status(txId), claim: null }).status;
 }
 
-/** What etcd calls confirmed is looked for in the contract first. */
+/** What etcd calls confirmed is looked for in the contract first. A missed abort certificate is requested. */
 async function standingOf({ node }: RouteContext, snapshot: TxSnapshot): Promise<Standing> {
   const { txId, status, decision } = snapshot;
-  const isDone = status === "CONFIRMED" || (status === null && decision?.kind === "SUBMIT");
+  if (status === "ABORTED_BYZANTINE") node.requestAbortCertificate(txId);
+  const isDone = mayBeRecorded(node, snapshot) || (status === null && decision?.kind === "SUBMIT");
   if (isDone && !node.standingOf(snapshot).final)
     await node.lookAtContract(txId, { signal: AbortSignal.timeout(LOOK_MS) });
   return node.standingOf(snapshot);
