@@ -59,13 +59,19 @@ export async function playRetirement(world: World): Promise<void> {
   // Half of the late voters have no chain meanwhile, so that their index falls behind.
   const { cutFrom } = world.nodes[LATE]!;
   if (random.next() < 0.5) cutFrom.add("rpc");
-  await clock.advance(random.below(16_000));
+  await clock.advance(random.below(14_000));
+  // Most snapshots hold an id that awaits its claim.
+  const awaitsClaim = () =>
+    [...tally.transactions.values()].some(({ status }) => status === "THRESHOLD_REACHED");
+  for (let step = 0; step < 50 && !awaitsClaim(); step++) await clock.advance(100);
   const restore = snapshotEtcd(world);
   await until(world, "every vote is answered", () => world.clients.every(({ outcome }) => outcome));
   await until(world, "only aborts are left in etcd", () => holdsOnlyAborts(world));
 
   for (const mishap of world.plan.mishaps ?? []) {
     world.trace.note(`mishap: ${mishap}`);
+    // A restart makes it forget that it saw the results leave.
+    if (mishap === "late-vote") world.nodes[LATE]!.crash(0, "restarted");
     if (mishap === "lost-journal") reseat(world, random.below(VOTERS.length), random.next() < 0.5);
     if (mishap === "newcomer") {
       await seatTrustees(world, NEWCOMER + 1);
@@ -74,6 +80,7 @@ export async function playRetirement(world: World): Promise<void> {
     }
     if (mishap === "restored-etcd") {
       cutFrom.clear();
+      world.isSweepHeld = true;
       restore();
     }
     const asked = world.nodes.filter(({ index }) => index !== LATE || /late|restored/.test(mishap));
@@ -86,6 +93,7 @@ export async function playRetirement(world: World): Promise<void> {
   cutFrom.clear();
   await clock.advance(Math.max(15_000, STORM_MS - clock.monotonicMs()));
   checkJournals(world, retired);
+  world.isSweepHeld = false;
   await until(world, "reopened ids are swept away", () =>
     [...retired].every((txId) => !tally.transactions.has(txIdOf(txId))),
   );

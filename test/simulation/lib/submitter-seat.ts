@@ -1,5 +1,5 @@
 import { DEFAULT_RETENTION } from "@quorate/core";
-import { GarbageCollector, Retirer, SubmitterService } from "@quorate/engine";
+import { GarbageCollector, overriding, Retirer, SubmitterService } from "@quorate/engine";
 import type { AuditLog } from "@quorate/ports";
 import {
   memoryChainSigner,
@@ -47,7 +47,10 @@ export class SubmitterSeat extends Seat<SubmitterService> {
     const ports = withFaultPoints(spoilt, fault);
     const common = this.common(process, ports);
     const collecting = { ...honest, ...common, store, retention: world.retention };
-    const retirer = new Retirer({ finality: FINALITY }, collecting);
+    const real = new Retirer({ finality: FINALITY }, collecting);
+    const retirer = overriding(real, {
+      sweep: async (options) => (world.isSweepHeld ? 0 : real.sweep(options)),
+    });
     const collector = new GarbageCollector(
       {
         retention: RETENTION,

@@ -57,6 +57,8 @@ export class World {
   readonly submissions: MemorySubmissionStore;
   readonly audit: MemoryAuditLog;
   readonly retention = new MemoryRetentionStore(this.clock);
+  /** While set, reopened ids stay in etcd, as behind a long backlog of the sweep. */
+  isSweepHeld = false;
   readonly rpc = new SimServer("rpc");
   readonly chain: MemoryChain;
   readonly network: MemoryNetwork;
