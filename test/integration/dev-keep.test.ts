@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { rename } from "node:fs/promises";
+import { readFile, rename } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -59,6 +59,11 @@ test(
     const flags = "--order=trustees --trustees=1 --threshold=1";
     const first = await up(flags);
     expect(first.stderr).toContain("beginning anew");
+    // The chain is saved even so.
+    process.kill(first.supervisorPid, "SIGKILL");
+    const saved = async () =>
+      JSON.parse(await readFile(join(first.directory, "chain.json"), "utf8"));
+    await expect.poll(saved, { timeout: 20_000 }).toHaveProperty("blocks");
     await quorate("dev down");
 
     await expect(up("--keep --order=etcd")).rejects.toThrow("made with --order trustees, not etcd");

@@ -4,8 +4,12 @@ import type { Cancellable } from "./wait-until.ts";
 
 export type Stoppable = { stop(options?: Cancellable): Promise<void> };
 
+/** The signal that a child gets if it still runs when this process ends. */
+export type OrphanSignal = "KILL" | "TERM";
+type Child = Stoppable & { readonly orphanSignal: OrphanSignal };
+
 // Process-wide by nature: what must not outlive this process is known here.
-const live = new Map<number, Stoppable>();
+const live = new Map<number, Child>();
 let watchdog: ChildProcess | null = null;
 
 // Children run in sessions of their own, so that Ctrl-C reaches only the
@@ -15,22 +19,28 @@ let watchdog: ChildProcess | null = null;
 // and the shell then kills what was still listed.
 const WATCHDOG_SCRIPT = `
 live=""
-while read -r op pid; do
+while read -r op pid signal; do
   case "$op" in
-    +) live="$live $pid" ;;
+    +) live="$live $pid:$signal" ;;
     -) rest=""
-       for p in $live; do [ "$p" = "$pid" ] || rest="$rest $p"; done
+       for p in $live; do [ "\${p%:*}" = "$pid" ] || rest="$rest $p"; done
        live="$rest" ;;
   esac
 done
-[ -z "$live" ] || kill -9 $live 2>/dev/null
+for p in $live; do
+  kill -s "\${p#*:}" "\${p%:*}"
+  kill -s CONT "\${p%:*}"
+done
 `;
 
 /** Lists a child as ours until `untrackChild`; it is killed when this process ends, however it ends. */
-export function trackChild(child: Stoppable & { readonly pid: number }): void {
+export function trackChild(
+  child: Stoppable & { readonly pid: number },
+  orphanSignal: OrphanSignal,
+): void {
   if (watchdog === null) process.on("exit", killAll);
-  live.set(child.pid, child);
-  tellWatchdog(`+ ${child.pid}\n`);
+  live.set(child.pid, { stop: (options) => child.stop(options), orphanSignal });
+  tellWatchdog(`+ ${child.pid} ${orphanSignal}\n`);
 }
 
 /** Takes an ended child off the list, so that its pid, once reused, is never signalled. */
@@ -50,9 +60,9 @@ export const stopAll = (options?: Cancellable): Promise<void> =>
   stopEach([...live.values()].toReversed(), options);
 
 function killAll(): void {
-  for (const pid of live.keys())
+  for (const [pid, { orphanSignal }] of live)
     try {
-      process.kill(pid, "SIGKILL");
+      process.kill(pid, `SIG${orphanSignal}`);
     } catch {
       // It ended by itself in the meantime, which is what was wanted.
     }
@@ -61,7 +71,7 @@ function killAll(): void {
 function tellWatchdog(line: string): void {
   if (watchdog === null || watchdog.exitCode !== null || watchdog.signalCode !== null) {
     watchdog = startWatchdog();
-    line = [...live.keys()].map((pid) => `+ ${pid}\n`).join("");
+    line = [...live].map(([pid, { orphanSignal }]) => `+ ${pid} ${orphanSignal}\n`).join("");
   }
   watchdog.stdin?.write(line);
 }

@@ -3,7 +3,7 @@ import { closeSync, createReadStream, mkdirSync, openSync, statSync } from "node
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { text } from "node:stream/consumers";
-import { trackChild, untrackChild } from "./child-registry.ts";
+import { type OrphanSignal, trackChild, untrackChild } from "./child-registry.ts";
 import { DevkitError } from "./errors.ts";
 import { type Cancellable, waitUntil } from "./wait-until.ts";
 
@@ -28,6 +28,8 @@ export type SpawnLoggedParameters = {
   readonly user?: { readonly uid: number; readonly gid: number } | null;
   /** The signal that asks this program to end in good order. */
   readonly stopSignal?: NodeJS.Signals;
+  /** Default KILL. */
+  readonly orphanSignal?: OrphanSignal;
 };
 
 /** A child process whose output goes to a file and which never outlives this process. */
@@ -114,7 +116,7 @@ export async function spawnLogged(parameters: SpawnLoggedParameters): Promise<Lo
     },
     resume: async () => send("SIGCONT"),
   };
-  trackChild(running);
+  trackChild(running, parameters.orphanSignal ?? "KILL");
   return running;
 }
 

@@ -94,5 +94,5 @@ async function resumeNotice(last: DevSummary): Promise<string> {
   const notice = `resuming the cluster in ${last.directory}`;
   const seconds = await unsavedSeconds(last);
   if (seconds === 0) return notice;
-  return `${notice}\nwarning: Anvil was killed, and the blocks of its last ${seconds} s are lost. To the cluster this is a reorg of final blocks: see ${COMMAND} status`;
+  return `${notice}\nwarning: Anvil was killed, and the blocks of its last ${seconds} s are lost. If they held results, later ones may never confirm: then begin anew, without --keep`;
 }

@@ -71,9 +71,10 @@ export async function startAnvil(parameters: StartAnvilParameters = {}): Promise
       Number((await askRpc(rpcUrl, "eth_chainId", [], asking))?.result) === chainId &&
       existsSync(configFile);
     const env = environmentWithout("ANVIL_");
-    const server = await startServer({ name: "anvil", command, args, logFile, env }, isReady, {
-      signal,
-    });
+    // Unlike a database, Anvil loses its newest blocks when it is killed.
+    const orphanSignal = stateFile === undefined ? "KILL" : "TERM";
+    const program = { name: "anvil", command, args, logFile, env, orphanSignal } as const;
+    const server = await startServer(program, isReady, { signal });
     const config = JSON.parse(await readFile(configFile, "utf8"));
     const accounts = config.available_accounts.map((address: Hex, i: number) => ({
       address,
