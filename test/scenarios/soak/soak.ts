@@ -1,0 +1,65 @@
+import { startAnvil } from "@quorate/devkit";
+import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
+import { Scene } from "../lib/scene.ts";
+import { SoakRun } from "../lib/soak/soak-run.ts";
+
+const FINALITY_BLOCKS = 64;
+
+/** An id lives about three minutes in etcd. */
+const LONG = {
+  // As a full node does. By default Anvil keeps thousands of copies of its growing state.
+  chain: { blockTimeSeconds: 1, statesMax: 2 * FINALITY_BLOCKS },
+  deadlineMs: 30_000,
+  outageMs: 60_000,
+  retention: { intervalMs: 10_000, votesMs: 60_000, recordsMs: 120_000 },
+};
+
+/** An id lives about half a minute. */
+const SHORT = {
+  minutes: 1.2,
+  rate: 10,
+  chain: { blockTimeSeconds: 0.1 },
+  deadlineMs: 5_000,
+  outageMs: 3_000,
+  retention: { intervalMs: 2_000, votesMs: 10_000, recordsMs: 20_000 },
+};
+
+export const scenario: Scenario = {
+  name: "soak",
+  summary:
+    "ids pass through their whole life under restarts, an absent trustee and a chain outage: etcd grows only by aborts, memory stays level, nothing is lost or recorded twice",
+  short: true,
+  needs: "etcd",
+  settings: { minutes: 45, rate: 50 },
+  // `--set minutes` may ask for hours, and each wait of the run has its own limit.
+  minutesMax: 25 * 60,
+  play: soak,
+};
+
+async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
+  const plan = context.short ? SHORT : { ...LONG, ...context.settings };
+  const { votesMs, recordsMs } = plan.retention;
+  const anvil = await startAnvil({ ...plan.chain, signal: context.signal });
+  context.atEnd(() => anvil.kill());
+  const options = {
+    servers: { ...(await context.servers({ etcdMembers: 1 })), anvil },
+    submitters: 2,
+    ledger: true,
+    confirmations: FINALITY_BLOCKS,
+    protocol: { deadlineMs: plan.deadlineMs },
+    stepsDirectory: null,
+    submitterSettings: {
+      retention: {
+        ...plan.retention,
+        earlyAfterMs: votesMs,
+        submissionsMs: 2 * recordsMs,
+        voteHistoryMs: 2 * recordsMs,
+        // Archived and not deleted, so that every accepted vote can be found at the end.
+        voteHistory: "archive",
+      },
+    },
+  };
+  const scene = new Scene(context, ...(await Scene.prepare(context, options)), options);
+  await new SoakRun(scene, plan).play();
+  return { problems: scene.problems, detail: { ...scene.figures, "after, ms": scene.recovery } };
+}
