@@ -1,0 +1,73 @@
+import { globSync, statSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { Stage } from "../lib/attack/stage.ts";
+import { rowsOf } from "../lib/check/ledger.ts";
+import { watchPeakMemory } from "../lib/cluster/peak-memory.ts";
+import { Surge } from "../lib/load/surge.ts";
+import type { Scenario } from "../lib/scenario.ts";
+
+const RESIDENT_MIB_MAX = 400;
+/** Smaller figures are a store's fixed size, and no growth. */
+const SHOWN_BYTES_MIN = 5;
+
+const TABLES = `
+  SELECT relname AS name, pg_total_relation_size(oid) AS bytes FROM pg_class
+  WHERE relkind = 'r' AND relnamespace = current_schema()::regnamespace`;
+
+/** By the folder's own entries. Write-ahead logs and partial tiles are bounded, so they are left out. */
+function fileBytes(directory: string): Map<string, number> {
+  const sizes = new Map<string, number>();
+  for (const path of globSync("**", { cwd: directory })) {
+    if (/-wal$|-shm$|\.p\/|\.log$/.test(path)) continue;
+    const [name = ""] = path.split("/");
+    const size = statSync(join(directory, path), { throwIfNoEntry: false })?.size ?? 0;
+    sizes.set(name, (sizes.get(name) ?? 0) + size);
+  }
+  return sizes;
+}
+
+export const scenario: Scenario = {
+  name: "size",
+  summary: `five saturated nodes with the ledger: bytes an id in each table and file, and no process above ${RESIDENT_MIB_MAX} MiB`,
+  short: false,
+  needs: "PostgreSQL",
+  settings: { ids: 30_000 },
+  minutesMax: 30,
+  play: async (context) => {
+    await context.servers({ etcdMembers: 1 });
+    const stage = await Stage.set(context, {
+      threshold: 4,
+      stepsDirectory: null,
+      ledger: true,
+      submitterSettings: { leaseTtlSeconds: 60 },
+    });
+    const { nodes, places } = stage.cluster;
+    const endWatch = watchPeakMemory(stage.cluster);
+    const surge = new Surge(stage.honest, context.signal);
+    while (surge.offered < context.settings.ids && !context.signal.aborted)
+      await surge.saturate(20_000);
+    const isConfirmed = () => stage.countBetween("confirmed", 0) >= surge.offered;
+    await stage.comes(isConfirmed, "the chain", { timeoutMs: 120_000 });
+
+    const peaks = endWatch();
+    for (const { name, peakMiB } of peaks)
+      stage.expect(peakMiB <= RESIDENT_MIB_MAX, `${name} took ${peakMiB} MiB`);
+    const perId = (sizes: Iterable<[string, number]>) =>
+      Object.fromEntries(
+        Array.from(
+          sizes,
+          ([name, bytes]) => [name, Math.round(bytes / surge.offered)] as const,
+        ).filter(([, bytes]) => bytes >= SHOWN_BYTES_MIN),
+      );
+    // Stopping moves its write-ahead logs into their files.
+    await nodes[0].stop();
+    const tables = await rowsOf<"name" | "bytes">(places, TABLES);
+    const detail = {
+      ids: surge.offered,
+      "peak, MiB": Object.fromEntries(peaks.map(({ name, peakMiB }) => [name, peakMiB])),
+      "PostgreSQL, bytes an id": perId(tables.map(({ name, bytes }) => [name, Number(bytes)])),
+      "a node, bytes an id": perId(fileBytes(dirname(nodes[0].configFile))),
+    };
+    return { problems: stage.problems, detail };
+  },
+};
