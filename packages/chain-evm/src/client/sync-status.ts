@@ -10,6 +10,9 @@ const LAG_BLOCKS_MAX = 10;
 /** An endpoint with a head this young is current, whatever height its peers have claimed. */
 const CURRENT_HEAD_MS = 60_000;
 
+/** A status has one of these. Arbitrum's client counts batches in place of blocks. */
+const STATUS_FIELDS: readonly string[] = ["currentBlock", "batchSeen"];
+
 interface SyncStatus {
   /** NaN where the client names no heights. */
   readonly current: number;
@@ -45,7 +48,7 @@ export async function checkNotSyncing(call: RpcCall): Promise<void> {
 async function syncStatus(call: RpcCall): Promise<SyncStatus | null> {
   try {
     const answer = await call("eth_syncing", []);
-    if (!isRecord(answer)) return null;
+    if (!isRecord(answer) || !STATUS_FIELDS.some((field) => field in answer)) return null;
     return { current: numberOf(answer["currentBlock"]), highest: numberOf(answer["highestBlock"]) };
   } catch (error) {
     if (error instanceof RpcFailure) return null;
