@@ -29,5 +29,5 @@ export async function startNginx(directory: string, locations: string) {
   const answers = async (signal: AbortSignal): Promise<boolean> =>
     (await fetch(url, { method: "HEAD", signal }).catch(() => null)) !== null;
   await waitReady(running, answers, { name: "nginx", timeoutMs: 30_000 });
-  return { url, stop: async (): Promise<void> => void (await running.stop()) };
+  return { url, stop: () => running.stop() };
 }

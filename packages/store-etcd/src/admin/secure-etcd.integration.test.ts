@@ -117,6 +117,8 @@ const SUBMITTERS: readonly string[] = [
   "ask",
   "withdraw",
   "purge",
+  "retire",
+  "moveRetiredThrough",
   "storage",
   "compact",
   "defragment",
