@@ -16,7 +16,7 @@ export interface Release {
   /** Node's arguments that run one of its programs. */
   programOf(app: AppName | "@quorate/cli"): readonly string[];
   /** Imports one of its modules, by the path below `packages`. */
-  load(path: string): Promise<Module>;
+  readonly load: (path: string) => Promise<Module>;
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- its types are those of another commit

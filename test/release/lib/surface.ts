@@ -77,7 +77,7 @@ function* fieldsOf(
   const forms = formsOf(schema);
   const types = forms.flatMap((form) => form.enum ?? form.const ?? form.type ?? "any").map(String);
   if (side === "request") yield* [path, ...types.map((type) => `${path} accepts ${type}`)];
-  else yield `${path}${isOptional ? "?" : ""}: ${[...new Set(types)].toSorted().join("|")}`;
+  else yield `${path}${isOptional ? "?" : ""}: ${[...new Set<string>(types)].toSorted().join("|")}`;
 
   for (const { properties = {}, required = [], items, additionalProperties } of forms) {
     if (side === "request") yield* required.map((name) => `${path} requires ${name}`);

@@ -1,14 +1,13 @@
-import { startAnvil } from "@quorate/devkit";
 import type { Scenario, ScenarioContext, ScenarioOutcome } from "../lib/scenario.ts";
 import { Scene } from "../lib/scene.ts";
+import { startPrunedChain } from "../lib/soak/pruned-chain.ts";
 import { SoakRun } from "../lib/soak/soak-run.ts";
 
 const FINALITY_BLOCKS = 64;
 
 /** An id lives about three minutes in etcd. */
 const LONG = {
-  // As a full node does. By default Anvil keeps thousands of copies of its growing state.
-  chain: { blockTimeSeconds: 1, statesMax: 2 * FINALITY_BLOCKS },
+  chain: { blockMs: 1_000, statesMax: 2 * FINALITY_BLOCKS },
   deadlineMs: 30_000,
   outageMs: 60_000,
   retention: { intervalMs: 10_000, votesMs: 60_000, recordsMs: 120_000 },
@@ -18,7 +17,7 @@ const LONG = {
 const SHORT = {
   minutes: 1.2,
   rate: 10,
-  chain: { blockTimeSeconds: 0.1 },
+  chain: { blockMs: 100, statesMax: 1_000 },
   deadlineMs: 5_000,
   outageMs: 3_000,
   retention: { intervalMs: 2_000, votesMs: 10_000, recordsMs: 20_000 },
@@ -39,8 +38,7 @@ export const scenario: Scenario = {
 async function soak(context: ScenarioContext): Promise<ScenarioOutcome> {
   const plan = context.short ? SHORT : { ...LONG, ...context.settings };
   const { votesMs, recordsMs } = plan.retention;
-  const anvil = await startAnvil({ ...plan.chain, signal: context.signal });
-  context.atEnd(() => anvil.kill());
+  const anvil = await startPrunedChain(context, plan.chain);
   const options = {
     servers: { ...(await context.servers({ etcdMembers: 1 })), anvil },
     submitters: 2,

@@ -18,7 +18,7 @@ type StartAnvilParameters = {
   /** Mines one block in this interval; without it, one block per transaction, at once. */
   readonly blockTimeSeconds?: number;
   readonly chainId?: number;
-  /** Keeps the state of only so many newest blocks, and none on disk. */
+  /** Keeps the state of only so many newest blocks, and none on disk. A short block time raises it to 1,500. */
   readonly statesMax?: number;
   /** Such as "london". Default: the newest. */
   readonly hardfork?: string;
