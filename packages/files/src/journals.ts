@@ -9,4 +9,4 @@ export {
 export { formatLine, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";
-export { VOTE_JOURNAL, verifyVoteJournal } from "./journals/vote-format.ts";
+export { SPENT_INDEX, VOTE_JOURNAL, verifyDatabase } from "./journals/vote-format.ts";

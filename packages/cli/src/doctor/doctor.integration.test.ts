@@ -84,7 +84,12 @@ it.each<[string, typeof ofNode, ...RegExp[]]>([
   ["clusterId=another", ofNode, /cluster: .*no cluster called another; it holds test →/],
   [noContract, ofSubmitter, /^fail contract: .*chain\.contractAddress/, /^fail rpc .*contract/],
   [noContract, ofNode, new RegExp(`^fail contract: .*${cluster.recorder.address}`)],
-  [`charter=0x${"ab".repeat(32)}`, ofNode, /^fail contract: .*did not begin with charter 0xabab/],
+  [
+    `charter=0x${"ab".repeat(32)}`,
+    ofNode,
+    /^fail outcome journal: .*not of this cluster.*"charter"/,
+    /^fail contract: .*did not begin with charter 0xabab/,
+  ],
   [oneAway, ofSubmitter, /^fail rpc 127\.0\.0\.1:9:/],
 ])("names what is wrong with %s, and nothing else", async (setting, ask, ...said) => {
   const { failed, text } = await ask(setting);

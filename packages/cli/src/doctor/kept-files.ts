@@ -5,8 +5,10 @@ import {
   bansPathOf,
   hasRunBefore,
   readAccusations,
+  SPENT_INDEX,
+  VOTE_JOURNAL,
+  verifyDatabase,
   verifyOutcomeJournal,
-  verifyVoteJournal,
 } from "@quorate/files/journals";
 import { findLedgerDamage } from "@quorate/ledger-io";
 import { LogReader } from "@quorate/ordering";
@@ -23,7 +25,9 @@ export async function checkKeptFiles(
   const { journalFile, outcomesFile, accusationsFile, charter } = settings;
   return [
     await withContent(await checkVoteJournal(journalFile), () => {
-      if (!isRunning) verifyVoteJournal(journalFile);
+      if (isRunning) return;
+      verifyDatabase(journalFile, VOTE_JOURNAL);
+      verifyDatabase(`${journalFile}.spent`, SPENT_INDEX);
     }),
     await withContent(await checkJournal("outcome journal", outcomesFile), async () => {
       if (hasRunBefore(settings)) await verifyOutcomeJournal(outcomesFile, charter);

@@ -15,10 +15,29 @@ export const VOTE_JOURNAL: SqliteFormat = {
   },
 };
 
-/** Opens the journal of a stopped node, without creating or migrating it. @throws as the node would */
-export function verifyVoteJournal(path: string): void {
+const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
+
+/** It lies beside the vote journal. */
+export const SPENT_INDEX: SqliteFormat = {
+  name: "the index of spent keys",
+  migrations: [
+    `CREATE TABLE spent (key BLOB PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
+     CREATE TABLE state (
+       id INTEGER PRIMARY KEY CHECK (id = 1),
+       cluster TEXT NOT NULL,
+       has_seen_retirement INTEGER NOT NULL DEFAULT 0,
+       from_block TEXT,
+       through_block TEXT,
+       current_at_ms INTEGER
+     );`,
+  ],
+  remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
+};
+
+/** Opens a file of a stopped node, without creating or migrating it. @throws as the node would */
+export function verifyDatabase(path: string, format: SqliteFormat): void {
   try {
-    if (existsSync(path)) openSqlite(path, VOTE_JOURNAL, "guest").close();
+    if (existsSync(path)) openSqlite(path, format, "guest").close();
   } catch (error) {
     // A node that holds the lock has opened it.
     if (!(error instanceof SqliteFileError && error.code === "locked")) throw error;

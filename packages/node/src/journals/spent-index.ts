@@ -1,27 +1,10 @@
 import { appendFileSync } from "node:fs";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
 import { assert, parseValue, unwrap } from "@quorate/core";
+import { SPENT_INDEX } from "@quorate/files/journals";
 import type { Hex, SpentCoverage, SpentIndex } from "@quorate/ports";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { openSqlite, SqliteFileError } from "@quorate/sqlite";
 import type { JournalOwner } from "./outcome-journal.ts";
-
-const REBUILD = "move it and its -wal file aside: the node then builds a new one from the chain";
-
-const FORMAT: SqliteFormat = {
-  name: "the index of spent keys",
-  migrations: [
-    `CREATE TABLE spent (key BLOB PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
-     CREATE TABLE state (
-       id INTEGER PRIMARY KEY CHECK (id = 1),
-       cluster TEXT NOT NULL,
-       has_seen_retirement INTEGER NOT NULL DEFAULT 0,
-       from_block TEXT,
-       through_block TEXT,
-       current_at_ms INTEGER
-     );`,
-  ],
-  remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
-};
 
 interface OpenFile {
   readonly database: DatabaseSync;
@@ -51,7 +34,7 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
         const row = select.get(bytesOf(key));
         return row === undefined ? undefined : unwrap(parseValue(row["value"]));
       } catch (cause) {
-        throw new SqliteFileError(path, FORMAT, cause);
+        throw new SqliteFileError(path, SPENT_INDEX, cause);
       }
     },
     coverage: () => opened().coverage,
@@ -84,7 +67,7 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
 
 function openFile(path: string, { cluster }: JournalOwner): OpenFile {
   appendFileSync(path, "", { mode: 0o600 });
-  const database = openSqlite(path, FORMAT, "exclusive");
+  const database = openSqlite(path, SPENT_INDEX, "exclusive");
   try {
     database.prepare("INSERT OR IGNORE INTO state (id, cluster) VALUES (1, ?)").run(cluster);
     const state = database.prepare("SELECT * FROM state WHERE cluster = ?").get(cluster);
@@ -105,6 +88,6 @@ function openFile(path: string, { cluster }: JournalOwner): OpenFile {
     };
   } catch (cause) {
     database.close();
-    throw new SqliteFileError(path, FORMAT, cause);
+    throw new SqliteFileError(path, SPENT_INDEX, cause);
   }
 }
