@@ -94,6 +94,8 @@ const CHANNEL_OPTIONS = {
   "grpc-node.flow_control_window": 8 * 1024 * 1024,
   "grpc.enable_retries": 0,
   "grpc.enable_channelz": 0,
+  // It would ask DNS for a TXT record. Where no resolver answers, that keeps a finished command from exiting.
+  "grpc.service_config_disable_resolution": 1,
   // A machine's http_proxy is for the web, and its errors would not name it.
   "grpc.enable_http_proxy": 0,
 };

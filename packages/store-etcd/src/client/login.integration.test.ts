@@ -1,3 +1,4 @@
+import dns from "node:dns/promises";
 import {
   memoryLogger,
   realClock as clock,
@@ -82,6 +83,13 @@ test("the login ignores the machine's web proxy", async () => {
   for (const name of ["no_grpc_proxy", "no_proxy"]) vi.stubEnv(name, undefined);
   await read(openHosts([url]));
   expect(proxied).toBe(0);
+});
+
+test("neither the login nor a call asks DNS for a TXT record", async () => {
+  const lookUp = vi.spyOn(dns, "resolveTxt").mockResolvedValue([]);
+  onTestFinished(() => lookUp.mockRestore());
+  await read(openHosts([url.replace("127.0.0.1", "localhost")]));
+  expect(lookUp).not.toHaveBeenCalled();
 });
 
 describe("after the tokens were voided", () => {
