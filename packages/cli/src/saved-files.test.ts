@@ -54,7 +54,7 @@ const KINDS = [
   ["ada/node.key", readSeed, null],
   ["ada/evm.key", loadKeyFile, null],
   ["ada/read.token", (file) => accessTo("node", undefined, { QUORATE_TOKEN_FILE: file }), null],
-];
+] as const;
 
 describe.each(KINDS)("%s", (name, reader, format) => {
   const original = () => readFileSync(at(name), "utf8");
@@ -109,7 +109,7 @@ test("newer rules are named as such, though they have unknown keys", async () =>
 
 test("an id keeps its case, and a node's key may begin with 0x", () => {
   expect(must(loadCertificate(at("certificate.json"))).batch.items[0].txId).toMatch(/^0xaBaB/);
-  writeFileSync(at("0x.key"), `0x${readFileSync(at("ada/node.key"))}`, { mode: 0o600 });
+  writeFileSync(at("0x.key"), `0x${readFileSync(at("ada/node.key"), "utf8")}`, { mode: 0o600 });
   expect(readSeed(at("0x.key"))).toEqual(readSeed(at("ada/node.key")));
 });
 
