@@ -2,10 +2,13 @@
 //
 //   node scripts/fetch.mjs [etcd] [postgres] [anvil] [prometheus]
 
+import { existsSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { ensureFromNpm } from "../packages/devkit/src/fetch/npm.ts";
 import { ANVIL } from "../packages/devkit/src/fetch/pinned.ts";
 import { ensureServers } from "../packages/devkit/src/fetch/servers.ts";
 import { say } from "./lib/log.mjs";
+import { ROOT } from "./lib/paths.mjs";
 import { ensurePrometheus } from "./lib/prometheus.mjs";
 
 const options = { onProgress: say };
@@ -13,10 +16,19 @@ try {
   for (const name of process.argv.slice(2)) {
     if (name === "prometheus") await ensurePrometheus(options);
     // The tests expect the pinned Anvil's answers, so another release on PATH will not do.
-    else if (name === "anvil" && !process.env.QUORATE_ANVIL) await ensureFromNpm(ANVIL, options);
+    else if (name === "anvil" && !process.env.QUORATE_ANVIL)
+      linkAnvil(await ensureFromNpm(ANVIL, options));
     else await ensureServers([name], options);
   }
 } catch (error) {
   say(error.message);
   process.exitCode = 1;
+}
+
+/** Makes `npx anvil` work in a checkout. */
+function linkAnvil(binary) {
+  const link = join(ROOT, "node_modules", ".bin", "anvil");
+  if (existsSync(link) && realpathSync(link) === realpathSync(binary)) return;
+  rmSync(link, { force: true });
+  symlinkSync(binary, link);
 }
