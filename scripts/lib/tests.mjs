@@ -19,6 +19,7 @@ const PROGRAMS = [{ name: "browser", file: "test/browser/main.ts" }];
 /** Their exit code when this machine lacks what they need; they say what. */
 const NOT_RUN = 3;
 const SLOWEST_SHOWN = 10;
+const FAILURE_CHARS_SHOWN = 600;
 
 /**
  * Runs the static checks and the quick tests; with `all` the long ones too; given arguments, vitest alone with them.
@@ -53,6 +54,8 @@ export async function runTests({ node, args, env, all }) {
   say(
     `\nThe slowest files:\n${slowest(files).join("\n")}\n\nAll of it took ${elapsed(startedMs)}.`,
   );
+  for (const { name, failures } of files)
+    for (const failure of failures) say(`FAIL ${name} > ${failure.slice(0, FAILURE_CHARS_SHOWN)}`);
   process.stdout.write(`${summaryLine(total)}\n`);
   return total.failed === 0 ? 0 : 1;
 }
@@ -126,10 +129,16 @@ function readResults({ text, code }) {
   } catch {
     return { passed: 0, failed: 1, files: [] };
   }
-  const files = report.testResults.map(({ name, startTime, endTime }) => ({
-    name: relative(ROOT, name),
-    ms: endTime - startTime,
-  }));
+  const files = report.testResults.map(
+    ({ name, startTime, endTime, message, assertionResults }) => ({
+      name: relative(ROOT, name),
+      ms: endTime - startTime,
+      failures: assertionResults
+        .filter(({ status }) => status === "failed")
+        .map(({ title, failureMessages }) => `${title}: ${failureMessages[0]}`)
+        .concat(message ? [message] : []),
+    }),
+  );
   const passed = report.numPassedTests;
   const brokenFiles = report.testResults.filter(
     (file) =>

@@ -30,7 +30,7 @@ afterAll(() => rm(directory, { recursive: true, force: true }));
 
 test.for(short)("$group $scenario.name: $scenario.summary", ({ scenario }, { skip }) => {
   const result = results.find(({ name }) => name === scenario.name);
-  expect(result?.problems).toEqual([]);
+  expect(result?.problems, result?.problems.join("\n")).toEqual([]);
   if (CHROMIUM === null && scenario.name.startsWith("incident-")) skip("Chromium is not installed");
   expect(result?.ok).toBe(true);
 });
