@@ -26,7 +26,7 @@ async function listen(server) {
 
 /** An HTTP and an HTTPS server that note which clients have called. */
 async function startServers(answer) {
-  const callers = new Set();
+  const callers = new Set<string>();
   const note = (scheme) => (request, response) => {
     callers.add(`${scheme} ${request.url.split("/")[1]}`);
     request.resume().on("end", () => answer(response));

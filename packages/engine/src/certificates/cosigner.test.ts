@@ -405,7 +405,12 @@ describe("an abort that a trustee has missed", () => {
     const parts = { clock, chain, recover: CLUSTER.recover, ...unobserved() };
     const charters = chartersOf(CLUSTER, { clock, store, chain });
     await charters.follow();
-    const exchange = { ...store, takeAbortRequests: async () => waiting.splice(0) };
+    const exchange = {
+      ask: store.ask.bind(store),
+      answer: store.answer.bind(store),
+      withdraw: store.withdraw.bind(store),
+      takeAbortRequests: async () => waiting.splice(0),
+    };
     const submissions = { certificateOf: async (txId) => (txId === "a" ? certificate : null) };
     void new AbortReplay({ ...parts, charters, exchange, submissions }).run(tally);
     const { journal, cosigner } = await start(4, { since: tally.shared.revision });

@@ -98,7 +98,7 @@ test("a resumed audit reports what a full one does, and its copy stays a whole l
   ];
   let audited;
   for (const step of steps) {
-    await step();
+    await Promise.resolve(step());
     const files = await ledger.certify(step === steps.at(-1) ? LATER_MS : VOTED_MS);
     const full = await inFull(files);
     expect(full.verdict).toBe("PASS");

@@ -38,7 +38,9 @@ test("a write that fails stores neither keys nor coverage", () => {
 test("another cluster's file and a damaged one are refused with the remedy", () => {
   const path = scratchFile("spent");
   opened(createSpentIndex(path, OWNER)).close();
-  expect(createSpentIndex(path, { cluster: C }).open).toThrow(/another cluster.*builds a new one/);
+  expect(() => createSpentIndex(path, { cluster: C }).open()).toThrow(
+    /another cluster.*builds a new one/,
+  );
   writeFileSync(path, "not a database".repeat(100));
-  expect(createSpentIndex(path, OWNER).open).toThrow(/builds a new one/);
+  expect(() => createSpentIndex(path, OWNER).open()).toThrow(/builds a new one/);
 });
