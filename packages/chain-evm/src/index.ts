@@ -8,4 +8,5 @@ export { recorderAbi } from "./recorder/recorder.generated.ts";
 export { createCertificateSigner, recoverSigner } from "./signer/certificate-signer.ts";
 export { loadKeyFile, readKeyFile } from "./signer/key-file.ts";
 export { createLocalSigner } from "./signer/local-signer.ts";
-export { openSigner } from "./signer/open-signer.ts";
+export { openKey, openSigner } from "./signer/open-signer.ts";
+export { openTrusteeKey, type TrusteeKey } from "./signer/trustee-key.ts";

@@ -1,6 +1,13 @@
-import type { EvmAddress } from "@quorate/core";
-import { type AbortOptions, ChainError, type ChainReceipt, type Hex } from "@quorate/ports";
-import { getContractAddress, keccak256 } from "viem";
+import { assert, type EvmAddress } from "@quorate/core";
+import {
+  type AbortOptions,
+  ChainError,
+  type ChainReceipt,
+  type ChainSigner,
+  type Hex,
+  type UnsignedTransaction,
+} from "@quorate/ports";
+import { bytesToHex, getContractAddress, keccak256 } from "viem";
 import { canonicalReceipt, estimateGas, transactionCountAt } from "./client/chain-reads.ts";
 import { createEndpointPool, lasting, type PoolDependencies } from "./client/endpoint-pool.ts";
 import { feesFor, readMarket } from "./client/fees.ts";
@@ -16,6 +23,11 @@ export interface PayerOptions {
   /** In hexadecimal, as `loadKeyFile` gives it. */
   readonly privateKey: string;
 }
+
+/** The same with a key that may be elsewhere. It can't deploy a contract. */
+export type SignerPayerOptions = Omit<PayerOptions, "privateKey"> & {
+  readonly signer: ChainSigner;
+};
 
 export interface OneCall {
   /** Null makes a contract of `data`. */
@@ -38,7 +50,7 @@ const GAS_RAISES_MAX = 3;
  * waited in vain the message names the hash: look there before sending again.
  */
 export async function sendCall(
-  payer: PayerOptions,
+  payer: PayerOptions | SignerPayerOptions,
   call: OneCall,
   dependencies: PoolDependencies,
   options: AbortOptions = {},
@@ -47,9 +59,12 @@ export async function sendCall(
 }
 
 /** An account that sends transactions one by one, for a person who waits. The submitter's own way is another: it must not lose one. */
-export function createPayer(options: PayerOptions, dependencies: PoolDependencies) {
-  const account = toAccount(options.privateKey);
-  const from = addressHex(toEvmAddress(account.address));
+export function createPayer(
+  options: PayerOptions | SignerPayerOptions,
+  dependencies: PoolDependencies,
+) {
+  const account = payingAccount(options);
+  const from = addressHex(account.address);
   const { rpcUrls, chainId } = options;
   const settings = { rpcUrls, chainId, timeoutMs: TIMEOUT_MS, unhealthyMs: 0 };
   const pool = createEndpointPool(settings, dependencies);
@@ -86,20 +101,10 @@ export function createPayer(options: PayerOptions, dependencies: PoolDependencie
   };
 
   const sendWith = async (gas: bigint, { to, data }: OneCall, { signal }: AbortOptions) => {
-    const target = to === null ? {} : { to: addressHex(to) };
     const nonce = await pool.read((call) => transactionCountAt(call, from, "pending"), { signal });
     const offer = async () => {
       const fees = feesFor(await pool.read(readMarket, { signal }), pool.tips.leastWei);
-      const raw = await account.signTransaction({
-        type: "eip1559",
-        chainId,
-        nonce: Number(nonce),
-        data,
-        gas,
-        maxFeePerGas: fees.maxFeePerGasWei,
-        maxPriorityFeePerGas: fees.maxPriorityFeePerGasWei,
-        ...target,
-      });
+      const raw = await account.sign({ chainId, nonce, to, data, gasLimit: gas, fees }, { signal });
       return { hash: keccak256(raw), outcome: await pool.sendRaw(raw, { signal }) };
     };
     let { hash, outcome } = await offer();
@@ -139,4 +144,38 @@ export function createPayer(options: PayerOptions, dependencies: PoolDependencie
   };
 
   return { pool, send };
+}
+
+interface PayingAccount {
+  readonly address: EvmAddress;
+  sign(
+    call: Omit<UnsignedTransaction, "to" | "valueWei"> & OneCall,
+    options: AbortOptions,
+  ): Promise<Hex>;
+}
+
+function payingAccount(payer: PayerOptions | SignerPayerOptions): PayingAccount {
+  if (!("privateKey" in payer))
+    return {
+      address: payer.signer.address,
+      sign: async ({ to, ...call }, options) => {
+        assert(to !== null, "a contract is deployed with a private key");
+        return bytesToHex((await payer.signer.sign({ ...call, to, valueWei: 0n }, options)).raw);
+      },
+    };
+  const account = toAccount(payer.privateKey);
+  return {
+    address: toEvmAddress(account.address),
+    sign: ({ chainId, nonce, to, data, gasLimit, fees }) =>
+      account.signTransaction({
+        type: "eip1559",
+        chainId,
+        nonce: Number(nonce),
+        data,
+        gas: gasLimit,
+        maxFeePerGas: fees.maxFeePerGasWei,
+        maxPriorityFeePerGas: fees.maxPriorityFeePerGasWei,
+        ...(to === null ? {} : { to: addressHex(to) }),
+      }),
+  };
 }

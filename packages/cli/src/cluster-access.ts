@@ -3,9 +3,11 @@ import { join } from "node:path";
 import {
   createEvmChain,
   loadKeyFile,
+  openTrusteeKey,
   recorderAddressOf,
   recoverSigner,
   sendCall,
+  type TrusteeKey,
 } from "@quorate/chain-evm";
 import { verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce, TrustedCharters } from "@quorate/engine";
@@ -22,6 +24,7 @@ import type {
 import {
   createCharterFile,
   describeProblems,
+  evmKeySourceOf,
   loadSettings,
   type NodeSettings,
   nodeSchema,
@@ -49,10 +52,10 @@ export interface ClusterAccess {
   readonly bans: ReturnType<typeof bansInForce>;
   /** The newest block's time, in seconds since the Unix epoch: by it proposals end. */
   readonly nowSeconds: number;
-  /** Of the trustee whose configuration it is; null for the submitter's. */
-  readonly evmKeyFile: string | null;
-  /** Calls the contract, paid by a key in a file, and waits until that is in a block. Rejects with ChainError. */
-  readonly send: (data: Hex, keyFile: string) => Promise<ChainReceipt>;
+  /** Opens the key of the trustee whose configuration it is; null for the submitter's. */
+  readonly openOwnKey: () => TrusteeKey | null;
+  /** Calls the contract, paid by that key or one in a file, and waits until that is in a block. Rejects with ChainError. */
+  readonly send: (data: Hex, key: TrusteeKey | string) => Promise<ChainReceipt>;
 }
 
 export const CONFIG = flag(
@@ -113,9 +116,13 @@ export async function withCluster<T>(
         config: verified,
         bans: bansInForce((await store.readBans()).bans, verified, verify),
         nowSeconds: Number((await chain.head()).timestampSeconds),
-        evmKeyFile: "evmKeyFile" in settings ? settings.evmKeyFile : null,
-        send: async (data, keyFile) => {
-          const payer = { ...place, privateKey: await loadKeyFile(keyFile) };
+        openOwnKey: () =>
+          "evmKeyFile" in settings ? openTrusteeKey(evmKeySourceOf(settings), tools) : null,
+        send: async (data, key) => {
+          const payer =
+            typeof key === "string"
+              ? { ...place, privateKey: await loadKeyFile(key) }
+              : { ...place, signer: key.signer };
           return await sendCall(payer, { to: place.contractAddress, data }, tools);
         },
       });

@@ -32,6 +32,14 @@ export {
   txIdsOf,
 } from "./chain/certificate.ts";
 export {
+  anchorDocument,
+  batchDocument,
+  charterDocument,
+  PROBE_DOCUMENT,
+  type TypedDocument,
+  typedDataJson,
+} from "./chain/typed-document.ts";
+export {
   bumpFees,
   capFees,
   type FeeOffer,

@@ -1,18 +1,19 @@
 import type { Charter, ClusterId, NodeId, TxId, TxSnapshot, Value, Verify } from "@quorate/core";
-import type {
-  AbortOptions,
-  AccusationJournal,
-  CertificateSigner,
-  Change,
-  ChangeSet,
-  ClusterConfig,
-  MetricsFactory,
-  OutcomeJournal,
-  SignatureExchange,
-  TallyStore,
-  Tracer,
-  VoteJournal,
-  VoteSigner,
+import {
+  type AbortOptions,
+  type AccusationJournal,
+  type Change,
+  type ChangeSet,
+  type ClusterConfig,
+  isRemoteSigner,
+  type MetricsFactory,
+  type OutcomeJournal,
+  type SignatureExchange,
+  type TallyStore,
+  type Tracer,
+  type TrusteeSigner,
+  type VoteJournal,
+  type VoteSigner,
 } from "@quorate/ports";
 import type { NodeUses } from "./dependencies/uses.ts";
 import { Absences } from "./byzantine/absences.ts";
@@ -82,7 +83,7 @@ export interface TrusteeNodeDependencies
   /** Signs votes. */
   readonly signer: VoteSigner;
   /** Signs what the contract checks. */
-  readonly certifier: CertificateSigner;
+  readonly certifier: TrusteeSigner;
   readonly journal: VoteJournal;
   readonly outcomes: OutcomeJournal;
   readonly accusations: AccusationJournal;
@@ -354,6 +355,7 @@ export class TrusteeNode {
       nodeId: this.#options.nodeId,
       peerId,
       evmAddress: certifier.address,
+      ...(isRemoteSigner(certifier) && { signerProblem: certifier.problem }),
       membership: this.#membership(this.#config),
       subscribers: gossip.status().subscribers,
       isBanned: this.view.bans.has(peerId),

@@ -1,13 +1,14 @@
-import { readKeyFile, recoverSigner, sendCall } from "@quorate/chain-evm";
+import { recoverSigner, sendCall } from "@quorate/chain-evm";
 import { type PeerId, parsePeerId } from "@quorate/core";
 import { createVoteSigner } from "@quorate/crypto-sodium";
 import type { NodeStore } from "@quorate/engine";
 import { type LogDependencies, TrusteesLog } from "@quorate/ordering";
-import type { Chain, CharterProposals, Gossip, PeerLink } from "@quorate/ports";
+import type { Chain, ChainSigner, CharterProposals, Gossip, PeerLink } from "@quorate/ports";
 import { type NodeSettings, readFirstCharter, SettingFileError } from "@quorate/settings";
 
 type Parts = Pick<LogDependencies, "clock" | "logger" | "metrics" | "signer" | "verify"> & {
   readonly chain: Chain;
+  readonly payer: ChainSigner;
   readonly gossip: Gossip & { readonly link: PeerLink };
 };
 
@@ -17,7 +18,7 @@ export function composeLog(
   parts: Parts,
 ): { log: TrusteesLog; store: NodeStore & CharterProposals } {
   const [{ directory, delivers, turnMs }, { chain, gossip }] = [settings.consensus, parts];
-  const payer = { ...settings.chain, privateKey: readKeyFile(settings.evmKeyFile, "EVM key file") };
+  const payer = { ...settings.chain, signer: parts.payer };
   const send: LogDependencies["send"] = (certificate, charter, options) => {
     const data = chain.encodeDelivery({ certificate, charter });
     return sendCall(payer, { to: chain.contractAddress, data }, parts, options).catch((cause) => {

@@ -3,9 +3,8 @@ import { dirname } from "node:path";
 import { NODE_API } from "@quorate/api";
 import {
   createAnchorReader,
-  createCertificateSigner,
   createEvmChain,
-  readKeyFile,
+  openTrusteeKey,
   recorderAddressOf,
   recoverSigner,
 } from "@quorate/chain-evm";
@@ -16,10 +15,16 @@ import { type NodeStore, TrustedCharters, TrusteeNode, verifyOnce } from "@quora
 import { ACCUSATIONS_REMEDY, bansPathOf } from "@quorate/files/journals";
 import { addLedgerRoutes, createLedgerDirectory, ledgerAt } from "@quorate/ledger-io";
 import { createGossip } from "@quorate/network-libp2p";
-import { type AccusationJournal, type CharterProposals, httpOrigin } from "@quorate/ports";
+import {
+  type AccusationJournal,
+  type CharterProposals,
+  httpOrigin,
+  isRemoteSigner,
+} from "@quorate/ports";
 import {
   type App,
   createCharterFile,
+  evmKeySourceOf,
   type NodeSettings,
   readSecret,
   readSeed,
@@ -56,6 +61,7 @@ import { statusJson } from "./http/views.ts";
 import { createSpentIndex } from "./journals/spent-index.ts";
 import { createVoteJournal } from "./journals/vote-journal.ts";
 import { prepareKeptFiles } from "./kept-files.ts";
+import { watchSigner } from "./watch-signer.ts";
 
 /** Lower bounds: the engine widens the waits under load. */
 const PIPELINE = { windowMs: 4, staggerMs: 150, batchMax: 100, batchesInFlightMax: 4 };
@@ -95,9 +101,8 @@ export function composeNode(
   });
   const seed = readSeed(settings.keyFile);
   const keys = { signer: createVoteSigner(seed), verify: verifyOnce(verifyEd25519) };
-  const certifier = createCertificateSigner({
-    privateKey: readKeyFile(settings.evmKeyFile, "EVM key file"),
-  });
+  const evmKey = openTrusteeKey(evmKeySourceOf(settings), shared);
+  const { certifier } = evmKey;
   const journalAt = (file: string, what: string): AccusationJournal =>
     createAccusationJournal(file, (line) =>
       logger.error(`a line of ${what} is not readable`, { file, line, remedy: ACCUSATIONS_REMEDY }),
@@ -111,7 +116,7 @@ export function composeNode(
   );
   const { log, store } =
     settings.order === "trustees"
-      ? composeLog(settings, { ...shared, ...keys, chain, gossip })
+      ? composeLog(settings, { ...shared, ...keys, chain, gossip, payer: evmKey.signer })
       : {
           log: undefined,
           store: createEtcdTallyStore(
@@ -232,6 +237,8 @@ export function composeNode(
       const { journalFile: journal, outcomesFile: outcomes, accusationsFile } = settings;
       const files = { journal, outcomes, accusations: accusationsFile };
       diskProblem = watchDisks(files, { clock, metrics, signal: watching.signal });
+      if (isRemoteSigner(certifier))
+        void watchSigner(certifier, { ...shared, signal: watching.signal });
       await startUp.reach(() => node.start(options), options);
       startUp.done();
       const disks = {

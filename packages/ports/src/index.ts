@@ -79,7 +79,14 @@ export { parseHttpUrl, percentDecoded, splitCredentials } from "./servers/http-u
 export { parsePostgresUrl, type PostgresAddress } from "./servers/postgres-url.ts";
 export type { ServerSecurity } from "./servers/security.ts";
 export { tlsProblemOf } from "./servers/tls-problem.ts";
-export type { CertificateSigner, VoteSigner } from "./signer.ts";
+export {
+  type CertificateSigner,
+  isRemoteSigner,
+  type RemoteCertificateSigner,
+  signDocument,
+  type TrusteeSigner,
+  type VoteSigner,
+} from "./signer.ts";
 export type {
   Attempt,
   CertifiedBatch,

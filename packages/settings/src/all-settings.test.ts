@@ -33,7 +33,14 @@ interface Program {
 }
 
 const PROGRAMS: readonly Program[] = [
-  { name: "node", schema: nodeSchema, files: [{ ...NODE, etcd }] },
+  {
+    name: "node",
+    schema: nodeSchema,
+    files: [
+      { ...NODE, etcd },
+      ...[KEYSTORE, REMOTE, KEYSTORE_ALONE].map((evmSigner) => ({ ...NODE, etcd, evmSigner })),
+    ],
+  },
   {
     name: "submitter",
     schema: submitterSchema,

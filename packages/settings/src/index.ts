@@ -9,6 +9,7 @@ export {
   etcdSchema,
   FEE_CAP_GWEI_DEFAULT,
   type NodeSettings,
+  evmKeySourceOf,
   nodeSchema,
   postgresSchema,
   type SubmitterSettings,

@@ -186,6 +186,32 @@ const common = {
   shutdownMs: ms(300_000).default(25_000).meta({ help: "how long a shutdown may take" }),
 };
 
+const kindOfSigner = <Kind extends string>(kind: Kind) =>
+  z.literal(kind).meta({ help: "where the key is: keyFile, keystore or remote" });
+
+/** Where an EVM key is. The files must be closed to others. */
+const signer = z.discriminatedUnion(
+  "kind",
+  [
+    z.strictObject({ kind: kindOfSigner("keyFile") }),
+    z.strictObject({
+      kind: kindOfSigner("keystore"),
+      file: path.meta({ help: "encrypted JSON keystore (version 3)" }),
+      passwordFile: path.meta({ help: "file with the keystore's password" }),
+    }),
+    z.strictObject({
+      kind: kindOfSigner("remote"),
+      url: httpUrl.meta({ help: "JSON-RPC of a remote signer (Web3Signer in eth1 mode)" }),
+      address: parsed(parseEvmAddress).meta({ help: "account that the remote signer signs for" }),
+      timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one remote signature" }),
+      authorizationFile: path
+        .optional()
+        .meta({ help: "file with the remote signer's whole authorization header" }),
+    }),
+  ],
+  { error: "must be keyFile, keystore or remote" },
+);
+
 const node = z.strictObject({
   ...common,
   etcd: etcd
@@ -222,8 +248,9 @@ const node = z.strictObject({
   chain: z.strictObject(chain),
   keyFile: path.meta({ flag: "key-file", help: "file with the trustee's Ed25519 seed in hex" }),
   evmKeyFile: path.default("evm.key").meta({
-    help: "file with the trustee's EVM private key in hex: it signs what the contract checks",
+    help: "file with the trustee's EVM private key in hex: it signs what the contract checks, unless evmSigner names another place",
   }),
+  evmSigner: signer.prefault({ kind: "keyFile" }),
   journalFile: path.default("votes.journal").meta({
     help: "what this trustee has signed, so that a restart can't make it vote twice",
   }),
@@ -276,32 +303,6 @@ export const nodeSchema = node.refine(
     when: ({ value, issues }) =>
       isRecord(value) && issues.every(({ path }) => path?.[0] !== "etcd"),
   },
-);
-
-const kindOfSigner = <Kind extends string>(kind: Kind) =>
-  z.literal(kind).meta({ help: "where the key is: keyFile, keystore or remote" });
-
-/** Where the submitter's EVM key is. The files must be closed to others. */
-const signer = z.discriminatedUnion(
-  "kind",
-  [
-    z.strictObject({ kind: kindOfSigner("keyFile") }),
-    z.strictObject({
-      kind: kindOfSigner("keystore"),
-      file: path.meta({ help: "encrypted JSON keystore (version 3)" }),
-      passwordFile: path.meta({ help: "file with the keystore's password" }),
-    }),
-    z.strictObject({
-      kind: kindOfSigner("remote"),
-      url: httpUrl.meta({ help: "JSON-RPC of a remote signer (eth_signTransaction: Web3Signer)" }),
-      address: parsed(parseEvmAddress).meta({ help: "account that the remote signer signs for" }),
-      timeoutMs: whole(100, 120_000).default(10_000).meta({ help: "one remote signature" }),
-      authorizationFile: path
-        .optional()
-        .meta({ help: "file with the remote signer's whole authorization header" }),
-    }),
-  ],
-  { error: "must be keyFile, keystore or remote" },
 );
 
 export const FEE_CAP_GWEI_DEFAULT = 500;
@@ -473,3 +474,11 @@ export const submitterSchema = z
 
 export type NodeSettings = z.output<typeof nodeSchema>;
 export type SubmitterSettings = z.output<typeof submitterSchema>;
+
+/** Where a trustee's EVM key is. A program that builds settings itself may leave `evmSigner` out. */
+export function evmKeySourceOf({
+  evmSigner = { kind: "keyFile" },
+  evmKeyFile,
+}: Pick<NodeSettings, "evmKeyFile"> & Partial<NodeSettings>): SubmitterSettings["signer"] {
+  return evmSigner.kind === "keyFile" ? { kind: "keyFile", file: evmKeyFile } : evmSigner;
+}

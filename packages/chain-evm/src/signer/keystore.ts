@@ -90,7 +90,7 @@ export function decryptKeystore(text: string, password: string): Hex {
  * Both must be readable by their owner alone.
  * @throws KeyError KEY_FILE_*, KEY_INVALID or KEYSTORE_*; none holds the key or the password.
  */
-export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
+export function readKeystore(file: string, passwordFile: string): Hex {
   const { text } = readSecretFile(file, "keystore", KEYSTORE_BYTES_MAX);
   const saved = readSecretFile(passwordFile, "password file", PASSWORD_BYTES_MAX);
   // A byte order mark is part of the password if a tool made the keystore from this very file, and
@@ -110,6 +110,11 @@ export async function loadKeystore(file: string, passwordFile: string): Promise<
       throw new KeyError(error.code, `${file}: ${error.message}${hint}`);
     }
   }
+}
+
+/** Like `readKeystore`, but it rejects where that throws. */
+export async function loadKeystore(file: string, passwordFile: string): Promise<Hex> {
+  return readKeystore(file, passwordFile);
 }
 
 function parseKeystore(text: string): z.infer<typeof keystoreSchema> {

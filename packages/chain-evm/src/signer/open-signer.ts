@@ -1,11 +1,11 @@
-import { assertNever, type EvmAddress } from "@quorate/core";
-import type { AbortOptions, ChainSigner, Clock, Logger } from "@quorate/ports";
-import { loadKeyFile, readSecretFile } from "./key-file.ts";
-import { loadKeystore } from "./keystore.ts";
+import type { EvmAddress } from "@quorate/core";
+import type { AbortOptions, ChainSigner, Clock, Hex, Logger } from "@quorate/ports";
+import { readKeyFile, readSecretFile } from "./key-file.ts";
+import { readKeystore } from "./keystore.ts";
 import { createLocalSigner } from "./local-signer.ts";
-import { createRemoteSigner } from "./remote-signer.ts";
+import { createRemoteSigner, type RemoteSignerOptions } from "./remote-signer.ts";
 
-/** Where a submitter's key is. Paths are as they are opened. */
+/** Where an EVM key is. Paths are as they are opened. */
 export type SignerSource =
   | { readonly kind: "keyFile"; readonly file: string }
   | { readonly kind: "keystore"; readonly file: string; readonly passwordFile: string }
@@ -34,24 +34,39 @@ export async function openSigner(
   source: SignerSource,
   dependencies: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<OpenedSigner> {
-  const local = (privateKey: string): OpenedSigner => ({
-    signer: createLocalSigner({ privateKey }),
-    check: async () => {},
-  });
-  switch (source.kind) {
-    case "keyFile":
-      return local(await loadKeyFile(source.file));
-    case "keystore":
-      return local(await loadKeystore(source.file, source.passwordFile));
-    case "remote": {
-      const { url, address, timeoutMs, authorizationFile: file } = source;
-      const read = (path: string): string =>
-        readSecretFile(path, "authorization file", AUTHORIZATION_BYTES_MAX).text;
-      const authorization = file === undefined ? undefined : read(file).trim();
-      const remote = createRemoteSigner({ url, address, timeoutMs, authorization }, dependencies);
-      return { signer: remote, check: (checkOptions) => remote.check(checkOptions) };
-    }
-    default:
-      return assertNever(source);
-  }
+  return openKey(source, dependencies);
+}
+
+/** Like `openSigner`, but it throws where that rejects. */
+export function openKey(
+  source: SignerSource,
+  dependencies: { readonly clock: Clock; readonly logger: Logger },
+): OpenedSigner {
+  if (source.kind !== "remote")
+    return {
+      signer: createLocalSigner({ privateKey: readLocalKey(source) }),
+      check: async () => {},
+    };
+  const remote = createRemoteSigner(readRemoteOptions(source), dependencies);
+  return { signer: remote, check: (options) => remote.check(options) };
+}
+
+/** @param what names a plain key file in errors. @throws KeyError */
+export function readLocalKey(
+  source: Exclude<SignerSource, { kind: "remote" }>,
+  what?: string,
+): Hex {
+  return source.kind === "keyFile"
+    ? readKeyFile(source.file, what)
+    : readKeystore(source.file, source.passwordFile);
+}
+
+/** @throws KeyError */
+export function readRemoteOptions(
+  source: Extract<SignerSource, { kind: "remote" }>,
+): RemoteSignerOptions {
+  const { url, address, timeoutMs, authorizationFile: file } = source;
+  if (file === undefined) return { url, address, timeoutMs };
+  const { text } = readSecretFile(file, "authorization file", AUTHORIZATION_BYTES_MAX);
+  return { url, address, timeoutMs, authorization: text.trim() };
 }

@@ -161,12 +161,12 @@ async function verify(
     throw mismatch(label, "what came back is not encoded as it must be");
 }
 
-function mismatch(label: string, why: string): SignerError {
+export function mismatch(label: string, why: string): SignerError {
   return new SignerError("MISMATCH", `signer ${label} is not to be trusted: ${why}`);
 }
 
 /** What a failed call means to who wanted a signature. Anything but an RpcFailure (an abort, a bug) stays as it is. */
-function signerErrorOf(error: unknown, label: string): unknown {
+export function signerErrorOf(error: unknown, label: string): unknown {
   if (!(error instanceof RpcFailure)) return error;
   const failed = (code: SignerError["code"]): SignerError =>
     new SignerError(code, `signer ${label}: ${error.message}`, { cause: error });

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { createEvmChain, readKeyFile } from "@quorate/chain-evm";
+import { createEvmChain } from "@quorate/chain-evm";
 import { type NodeId, type PeerId, peerIdOf } from "@quorate/core";
 import { createVoteSigner, verifyEd25519 as verify } from "@quorate/crypto-sodium";
 import { bansInForce } from "@quorate/engine";
@@ -17,6 +17,7 @@ import { lookAtEtcd } from "./etcd-look.ts";
 import { checkKeptFiles } from "./kept-files.ts";
 import { checkSecretFile, checkSubmitterToken, checkTokens, readSeedFile } from "./key-file.ts";
 import { askProcess, checkAnnounced, checkPeers, lookAtPorts, reach } from "./network.ts";
+import { checkTrusteeKey } from "./trustee-key.ts";
 
 /** Looks at every part that a node needs. @param tally null without etcd: only the running node knows the rest then */
 export async function lookAtNode(
@@ -32,7 +33,7 @@ export async function lookAtNode(
   const { ports, runsHere } = await lookAtPorts(api, network.listen);
   const local = [
     keyFile,
-    await checkSecretFile("EVM key file", settings.evmKeyFile, readKeyFile),
+    await checkTrusteeKey(settings, clock),
     ...(await checkKeptFiles(settings, runsHere)),
     checkTokens(api.tokensFile),
     ...(await checkSubmitterToken(settings.submitter)),

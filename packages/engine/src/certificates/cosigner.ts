@@ -1,6 +1,7 @@
 import {
   type Batch,
   type Bytes32,
+  batchDocument,
   batchIdOf,
   type Charter,
   type EvmAddress,
@@ -21,18 +22,19 @@ import {
   votedUnder,
   withClaim,
 } from "@quorate/core";
-import type {
-  AskedBatch,
-  CertificateSigner,
-  Chain,
-  ChainRecord,
-  ChangeSet,
-  FinalityMode,
-  Outcome,
-  OutcomeEntry,
-  OutcomeJournal,
-  SignatureExchange,
-  TallyFeed,
+import {
+  type AskedBatch,
+  type Chain,
+  type ChainRecord,
+  type ChangeSet,
+  type FinalityMode,
+  type Outcome,
+  type OutcomeEntry,
+  type OutcomeJournal,
+  type SignatureExchange,
+  signDocument,
+  type TallyFeed,
+  type TrusteeSigner,
 } from "@quorate/ports";
 import { growingLru } from "../util/lru.ts";
 import type { NodeUses } from "../dependencies/uses.ts";
@@ -56,7 +58,7 @@ export interface CosignerDependencies
     Pick<TallyFeed, "read" | "readViolations">;
   readonly charters: Pick<TrustedCharters, "counting" | "closedAt">;
   readonly chain: Pick<Chain, "domain" | "finalizedHead" | "recordsOf">;
-  readonly signer: CertificateSigner;
+  readonly signer: TrusteeSigner;
   readonly journal: OutcomeJournal;
   /** This node has computed the tally itself, so an abort there needs no second look. */
   readonly isOwnTally?: boolean;
@@ -265,7 +267,8 @@ export class Cosigner {
     if (charter === undefined) return `charter ${batch.charter} does not count`;
     if (!charter.signers.includes(signer.address))
       return `this trustee is not one of charter ${charter.epoch}`;
-    if (batchIdOf(batch, charter.clusterId) !== id) return "it stands under another batch's name";
+    const document = batchDocument(batch, charter);
+    if (document.id !== id) return "it stands under another batch's name";
     // Votes under a charter that it is no member of are for others to sign for: a newcomer, who has signed no abort, could
     // else help to pay what those before it have aborted.
     const own = counting.filter(({ signers }) => signers.includes(signer.address));
@@ -279,7 +282,7 @@ export class Cosigner {
     if (batch.kind === "results" && aborted.length > 0) return "it is aborted meanwhile";
     // Also when nothing is new: what was put before may not be on disk yet, or never.
     await journal.put(judged.value.filter((entry) => !aborted.includes(entry)));
-    const signature = signer.sign(signingDigest(id, chain.domain));
+    const signature = await signDocument(signer, document, chain.domain, options);
     await store.answer(id, signer.address, signature, options);
     const news = judged.value.map(({ txId }) => txId);
     if (batch.kind === "results") this.#deps.onSigned?.(news, charter.rules.settleMs);

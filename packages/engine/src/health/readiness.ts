@@ -21,6 +21,7 @@ export const NODE_CHECKS = [
   "standing",
   "load",
   "disk",
+  "EVM signer",
 ] as const;
 
 /** What a node knows of itself. */
@@ -37,6 +38,8 @@ export interface NodeState {
   readonly charterProblem: string | null;
   readonly loadProblem: string | null;
   readonly diskProblem: string | null;
+  /** Absent unless the EVM key is in a remote signer. */
+  readonly signerProblem?: string | null;
 }
 
 /** @param problem null when the check passes. @param otherwise what it says then */
@@ -69,7 +72,7 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
       ok: member?.nodeId === node.nodeId && hasItsKey,
       detail: hasItsKey
         ? describeMembership(node.nodeId, node.peerId, node.membership)
-        : `evmKeyFile holds the key of ${node.evmAddress}, but charter ${set.epoch} names ${member.evmAddress} for ${member.nodeId}: set evmKeyFile to that account's key`,
+        : `evmKeyFile holds the key of ${node.evmAddress}, but charter ${set.epoch} names ${member.evmAddress} for ${member.nodeId}: set evmKeyFile to that account's key, or evmSigner if you use it`,
     },
     checkOf("charter", node.charterProblem, `charter ${set.epoch} is in force`),
     checkOf("standing", node.isBanned ? "this node is banned" : null, "not banned"),
@@ -79,5 +82,9 @@ export function readinessOf(node: NodeState): readonly NodeCheck[] {
       advisory: true,
     },
     { ...checkOf("disk", node.diskProblem, "the journals have room"), advisory: true },
+    // Advisory, because votes do not need that key.
+    ...(node.signerProblem === undefined
+      ? []
+      : [{ ...checkOf("EVM signer", node.signerProblem, "it signs"), advisory: true }]),
   ];
 }

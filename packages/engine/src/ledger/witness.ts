@@ -1,12 +1,11 @@
 import {
-  anchorIdOf,
+  anchorDocument,
   bytes32Of,
   type Charter,
   formatMark,
   fromBase64,
   type NodeId,
   quorumOf,
-  signingDigest,
   type TxId,
   toBase64,
   type Value,
@@ -32,15 +31,16 @@ import {
   type ShardHead,
   shardsOf,
 } from "@quorate/ledger";
-import type {
-  AnchorReader,
-  CertificateSigner,
-  Chain,
-  ChangeSet,
-  CheckpointExchange,
-  LedgerFiles,
-  LedgerHead,
-  RewindableLedgerStore,
+import {
+  type AnchorReader,
+  type Chain,
+  type ChangeSet,
+  type CheckpointExchange,
+  type LedgerFiles,
+  type LedgerHead,
+  type RewindableLedgerStore,
+  signDocument,
+  type TrusteeSigner,
 } from "@quorate/ports";
 import { cosignNote, formatNote, parseNote, signersOf, verifyCheckpoint } from "@quorate/tlog";
 import type { NodeUses, Options } from "../dependencies/uses.ts";
@@ -66,7 +66,7 @@ export interface WitnessDependencies
     NodeUses<"verify" | "recover" | "config" | "signer"> {
   readonly store: OrderSource;
   readonly chain: Pick<Chain, "domain" | "recordsOf">;
-  readonly certifier: CertificateSigner;
+  readonly certifier: TrusteeSigner;
   /** What this node has read in the contract before. */
   readonly confirmed: (txId: TxId) => Value | null;
 }
@@ -240,8 +240,10 @@ export class Witness {
       const checkpoint = formatNote({ text, signatures: [...signatures.slice(0, 1), cosignature] });
       await keep(checkpoint);
       const size = copy.fold.state.shard.before + target.size;
-      const id = anchorIdOf(charter.fingerprint, size, bytes32Of(target.root));
-      const anchor = request.anchor ? certifier.sign(signingDigest(id, chain.domain)) : null;
+      const document = anchorDocument(charter.fingerprint, size, bytes32Of(target.root));
+      const anchor = request.anchor
+        ? await signDocument(certifier, document, chain.domain, options)
+        : null;
       await this.#reply({ checkpoint, certified: null, anchor, rollCall: null }, options);
     }
     await copy.publish(request.certified, options);

@@ -49,7 +49,7 @@ const deliver = command({
     payWith: PAY_WITH,
   },
   examples: ["quorate deliver tx-1.json --pay-with funded.key"],
-  run: onCluster(async ({ file, payWith }, out, { chain, config, evmKeyFile, send }) => {
+  run: onCluster(async ({ file, payWith }, out, { chain, config, openOwnKey, send }) => {
     const { batch, signatures } = must(loadCertificate(file));
     if (batch.kind !== "results")
       throw new CliError(
@@ -62,7 +62,7 @@ const deliver = command({
       );
     const checked = checkCertificate({ batch, signatures }, charter, chain.domain, recoverSigner);
     if (!checked.ok) throw new CliError(`${file} is no certificate: ${checked.error}`);
-    const payer = payWith ?? evmKeyFile;
+    const payer = payWith ?? openOwnKey();
     if (payer === null)
       throw usageError("--pay-with is missing: a call of the contract costs money");
     const data = chain.encodeDelivery({ certificate: { batch, signatures }, charter });

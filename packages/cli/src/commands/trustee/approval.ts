@@ -1,8 +1,14 @@
 import { existsSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { createCertificateSigner, loadKeyFile, recoverSigner } from "@quorate/chain-evm";
+import {
+  createCertificateSigner,
+  loadKeyFile,
+  recoverSigner,
+  type TrusteeKey,
+} from "@quorate/chain-evm";
 import {
   type Charter,
+  charterDocument,
   charterToJson,
   checkProposal,
   type EvmAddress,
@@ -15,7 +21,7 @@ import {
   signingDigest,
 } from "@quorate/core";
 import { loadCharter } from "@quorate/files";
-import { ChainError, type CharterProposal, StoreError } from "@quorate/ports";
+import { ChainError, type CharterProposal, StoreError, signDocument } from "@quorate/ports";
 import type { ClusterAccess } from "../../cluster-access.ts";
 import { COMMAND } from "../../command-name.ts";
 import { CliError, must, usageError } from "../../failure.ts";
@@ -126,26 +132,27 @@ export async function signProposal(
   cluster: ClusterAccess,
 ): Promise<boolean> {
   const { payWith, out } = options;
-  const { chain, config, evmKeyFile } = cluster;
+  const { chain, config } = cluster;
   const all = new Map(signatures);
-  const signer = evmKeyFile === null ? null : await signerOf(evmKeyFile);
+  const key = cluster.openOwnKey();
+  const signer = key?.certifier ?? null;
   if (signer !== null && config.set.signers.includes(signer.address)) {
-    const signature = signer.sign(signingDigest(charter.fingerprint, chain.domain));
+    const signature = await signDocument(signer, charterDocument(charter), chain.domain);
     all.set(signer.address, signature);
     const own = { charter, signatures: new Map([[signer.address, signature]]) };
     await offerProposal(own, options, terminal, cluster);
   } else
     terminal.note(
-      `not signed: ${evmKeyFile ?? "this configuration"} holds no key of a trustee of charter ${config.set.epoch}`,
+      `not signed: this configuration holds no key of a trustee of charter ${config.set.epoch}`,
     );
   const progress = progressOf(charter, all, config.set, chain.domain, recoverSigner);
   const file = jsonDocument(charterToJson({ charter, signatures: progress.signatures }));
   if (out !== undefined) await writeFile(out, `${file}\n`);
-  const payer = payWith ?? evmKeyFile;
+  const payer = payWith ?? key;
   const block =
     progress.complete === null || payer === null
       ? null
-      : await putInForce(progress.complete, payer, signer?.address ?? null, cluster);
+      : await putInForce(progress.complete, payer, cluster);
   const summary = { ...charterSummary(charter), ...progressJson(charter, progress) };
   const text = describeProgress(charter, progress);
   terminal.answer({ proposed: true, inForce: block !== null, ...summary }, text);
@@ -170,11 +177,11 @@ export const signerOf = async (keyFile: string) =>
 /** @returns the block in which the contract took it; null when the trustee's own account can't pay */
 async function putInForce(
   next: SignedCharter,
-  payer: string,
-  own: EvmAddress | null,
-  { chain, config, evmKeyFile, send }: ClusterAccess,
+  payer: TrusteeKey | string,
+  { chain, config, send }: ClusterAccess,
 ): Promise<bigint | null> {
-  if (payer === evmKeyFile && own !== null && (await chain.balanceWei(own)) === 0n) return null;
+  if (typeof payer !== "string" && (await chain.balanceWei(payer.certifier.address)) === 0n)
+    return null;
   try {
     return (await send(chain.encodeAdvance(config.set, next), payer)).blockNumber;
   } catch (cause) {

@@ -1,5 +1,5 @@
 import { writeFile } from "node:fs/promises";
-import { recoverSigner } from "@quorate/chain-evm";
+import { openTrusteeKey, recoverSigner } from "@quorate/chain-evm";
 import {
   addTrustee,
   type Charter,
@@ -13,7 +13,7 @@ import {
   unwrap,
 } from "@quorate/core";
 import { makeMember } from "@quorate/localcluster";
-import { ChainError } from "@quorate/ports";
+import { ChainError, SILENT } from "@quorate/ports";
 import {
   MemoryChain,
   MemoryTallyStore,
@@ -50,7 +50,7 @@ const at = useScratch("test");
 let clock: SimClock;
 let store: MemoryTallyStore;
 let first: Charter;
-/** What was brought to the contract, with the key file that paid. */
+/** What was brought to the contract, with the account or key file that paid. */
 let sent: string[];
 let terminal: ReturnType<typeof recordingTerminal>;
 
@@ -80,9 +80,10 @@ async function as(name: string, over: Partial<ClusterAccess> = {}): Promise<Clus
     config: await store.readConfig(),
     bans: new Map(),
     nowSeconds: NOW_SECONDS,
-    evmKeyFile: at(name),
-    send: async (_data, keyFile) => {
-      sent.push(keyFile);
+    openOwnKey: () =>
+      openTrusteeKey({ kind: "keyFile", file: at(name) }, { clock, logger: SILENT }),
+    send: async (_data, key) => {
+      sent.push(typeof key === "string" ? key : key.signer.address);
       const block = { blockNumber: 9n, blockHash: "0x2" } as const;
       return { ...block, hash: "0x1", status: "success", gasUsed: 1n, events: [] };
     },
@@ -120,7 +121,7 @@ describe("a change of the charter", () => {
     expect(terminal.stdout()).toMatch(/^missing +dora, emil$/m);
     expect(terminal.stdout()).toContain(UNTIL);
     await approve("dora", hash);
-    expect(sent).toEqual([at("dora")]);
+    expect(sent).toEqual([accountOf("dora")]);
     expect(terminal.stdout()).toContain("in force since block 9");
   });
 
@@ -182,7 +183,7 @@ describe("a change of the charter", () => {
     expect(sent).toEqual([]);
     const signed = [file("ben"), file("cleo")];
     await approve("dora", signed, { out: file("dora") }, alone);
-    expect(sent).toEqual([at("dora")]);
+    expect(sent).toEqual([accountOf("dora")]);
     await offer({ out: file("rival"), threshold: 5 });
     await expect(approve("emil", [file("rival"), ...signed])).rejects.toThrow("different charters");
     // Where etcd takes it, all find it there.

@@ -1,0 +1,20 @@
+import { openTrusteeKey, readKeyFile } from "@quorate/chain-evm";
+import { type Clock, SILENT } from "@quorate/ports";
+import { evmKeySourceOf, type NodeSettings } from "@quorate/settings";
+import { type DoctorCheck, probe, verdicts } from "./check.ts";
+import { checkSecretFile } from "./key-file.ts";
+
+/** Opens the EVM key as the node does. A remote signer must sign a probe. */
+export async function checkTrusteeKey(settings: NodeSettings, clock: Clock): Promise<DoctorCheck> {
+  const source = evmKeySourceOf(settings);
+  if (source.kind === "keyFile") return checkSecretFile("EVM key file", source.file, readKeyFile);
+  const { ok, fail } = verdicts("EVM signer");
+  const address = await probe(async (signal) => {
+    const key = openTrusteeKey(source, { clock, logger: SILENT });
+    await key.check({ signal });
+    return key.certifier.address;
+  });
+  return address.ok
+    ? ok(`signs for ${address.value}`)
+    : fail(address.problem, "check the settings of evmSigner: docs/TRUSTEE.md#protect-the-evm-key");
+}
