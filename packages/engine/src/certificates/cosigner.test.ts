@@ -95,6 +95,7 @@ async function start(
     endpoints = 2,
     reads = chain,
     lag = { ms: 0 },
+    signer = nodeAt(CLUSTER, index).certifier,
   } = {},
 ) {
   const { clock } = tally;
@@ -105,7 +106,6 @@ async function start(
   let config = await charters.follow();
   void charters.run((changed) => void (config = changed), scope);
   await journal.open();
-  const signer = nodeAt(CLUSTER, index).certifier;
   const parts = { store, view, charters, signer, journal, clock, chain: reads };
   const cosigner = new Cosigner(
     { finality: FINALIZED, endpoints },
@@ -137,6 +137,24 @@ async function signedResult(): Promise<Signer> {
 }
 
 describe("results", () => {
+  test("are on disk before a remote signer is asked, and bind even if it never answers", async () => {
+    const disk = memoryOutcomeJournal();
+    const asked = new Set();
+    const signTyped = async ({ type }) => {
+      asked.add(`${type} with ${disk.kept.get("a")?.kind} on disk`);
+      throw new Error("the answer is lost");
+    };
+    const { address } = nodeAt(CLUSTER, 0).certifier;
+    const { stop } = await start(0, { disk, signer: { address, signTyped } });
+    await tally.decide("a");
+    expect(await tally.ask(results("a"))).toEqual([]);
+    expect([...asked]).toEqual(["Results with result on disk"]);
+    stop();
+    await start(0, { disk, at: other });
+    await other.vote("a", DISSENT);
+    expect(await other.ask(aborts("a"))).toEqual([]);
+  });
+
   test("that are claimed and voted for are signed, and t signatures are a certificate", async () => {
     await startFour();
     for (const id of "ab") await tally.decide(id);

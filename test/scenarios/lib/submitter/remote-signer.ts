@@ -24,12 +24,15 @@ export async function startSigningService(key: Hex, random: SeededRandom) {
       maxPriorityFeePerGas: BigInt(maxPriorityFeePerGas ?? 0),
     });
   };
-  return await startRpcServer(async (body, response) => {
+  const server = await startRpcServer(async (body, response) => {
     const { id, method, params } = isRecord(body) ? body : {};
-    const isSigning = method === "eth_signTransaction" && Array.isArray(params);
-    const result = isSigning ? await sign(params[0]) : [account.address];
+    const isSigning = method === "eth_signTransaction" || method === "eth_signTypedData";
+    let result: unknown = [account.address];
+    if (method === "eth_signTransaction") result = await sign(params[0]);
+    if (method === "eth_signTypedData") result = await account.signTypedData(JSON.parse(params[1]));
     if (isSigning && random.next() < NOISE)
       return random.below(2) === 0 ? response.destroy() : response.writeHead(503).end("busy");
     return reply(response, id, { result });
   });
+  return { ...server, address: account.address };
 }
