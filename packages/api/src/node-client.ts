@@ -47,6 +47,11 @@ export function createNodeClient(access: ApiAccess) {
         const why = `the vote on ${txId} is signed, but etcd has not recorded it yet; repeat it`;
         throw new ApiError("PENDING", why, { httpStatus: 202 });
       }),
+    /** Casts up to 256 votes in one request, without retries. Each has its own result, in order. */
+    voteBatch: (
+      votes: readonly { readonly txId: string; readonly value: string }[],
+      options?: CallOptions,
+    ) => ask(routes.voteBatch, { ...options, body: { votes } }),
     /**
      * Each committed change once and in order, over broken connections.
      * A `hello` says that earlier changes are not replayed: read the present state then.
