@@ -3,7 +3,7 @@ import { dirname, join, relative } from "node:path";
 import { expect, it } from "vitest";
 import { find, read, REPOSITORY } from "./lint.ts";
 
-const DOCS = find("README.md", "docs/**/*.md", "tla/README.md");
+const DOCS = find("README.md", "CONTRIBUTING.md", "docs/**/*.md", "tla/README.md");
 const PAGES = [...DOCS, ...find("{deploy,packages,test,tla}/**/*.md")];
 const SOURCES = find(
   "{deploy,packages,scripts,sql,test,tla}/**/*.{ts,tsx,mjs,sol,sql,tla,md,yml,service,conf,sh}",

@@ -165,6 +165,6 @@ function checkVersions(live: readonly Presence[]): DoctorCheck {
   const names = others.map(({ nodeId, version }) => `${nodeId} runs ${version}`).join(", ");
   return warn(
     `this is ${VERSION}; ${names}`,
-    "bring all to one release, one node after the other; see docs/OPERATIONS.md#upgrade",
+    "bring all to one release, one node after the other; see docs/UPGRADE.md",
   );
 }
