@@ -1,5 +1,14 @@
 export { createEvmChain } from "./client/evm-chain.ts";
 export { type ChainLook, lookAtChain } from "./client/look-at-chain.ts";
+export {
+  attemptIdOf,
+  FIRST_ATTEMPT,
+  logHashOf,
+  logKeyOf,
+  numberLogs,
+  type ObservedLog,
+  type Route,
+} from "./consumer/ids.ts";
 export { deployRecorder, recorderAddressOf, WELL_KNOWN_FACTORY } from "./deploy.ts";
 export { sendCall } from "./payer.ts";
 export { createAnchorReader, createAnchorSender } from "./recorder/anchors.ts";

@@ -1,0 +1,124 @@
+// The encodings that observers and consumers share. contracts/Quorate.sol has the same functions.
+// Deployed contracts depend on them, so they never change: a new encoding needs a new domain.
+
+import { parseClusterId, parseTxId } from "@quorate/core";
+import { encodeAbiParameters, keccak256, parseAbiParameters, stringToHex } from "viem";
+
+export type Hex = `0x${string}`;
+
+/** Where a log is emitted, and which contract may act on it. */
+export interface Route {
+  readonly sourceChainId: number;
+  /** The address of the contract that emits the log. */
+  readonly source: string;
+  readonly destinationChainId: number;
+  /** The address of the contract that acts on the log. */
+  readonly consumer: string;
+}
+
+/** A log as receipts and `eth_getLogs` give it. */
+export interface SourceLog {
+  readonly address: string;
+  readonly transactionHash: string;
+  readonly topics: readonly string[];
+}
+
+/** The payload that a consumer takes: `Quorate.Log` in Solidity. */
+export interface ObservedLog {
+  readonly transactionHash: Hex;
+  /**
+   * How many earlier logs of the transaction have the same address and first topic. Unlike
+   * `logIndex`, it does not depend on the rest of the block, or on how a client counts.
+   */
+  readonly ordinal: number;
+  readonly topics: readonly Hex[];
+  readonly data: Hex;
+}
+
+export const FIRST_ATTEMPT = 1;
+
+const RECORD_DOMAIN = keccak256(stringToHex("quorate/record/v1"));
+const LOG_KEY_DOMAIN = keccak256(stringToHex("quorate/log-key/v1"));
+const LOG_HASH_DOMAIN = keccak256(stringToHex("quorate/log-hash/v1"));
+
+const RECORD_FIELDS = parseAbiParameters("bytes32, string, string");
+const LOG_KEY_FIELDS = parseAbiParameters(
+  "bytes32, uint256, address, uint256, address, bytes32, bytes32, uint256",
+);
+const LOG_HASH_FIELDS = parseAbiParameters("bytes32, bytes32, bytes32[], bytes");
+
+/** The key under which the recorder stores the result of an id. */
+export function keyOf(clusterId: string, id: string): Hex {
+  for (const parsed of [parseClusterId(clusterId), parseTxId(id)])
+    if (!parsed.ok) throw new TypeError(parsed.error.message);
+  return keccak256(encodeAbiParameters(RECORD_FIELDS, [RECORD_DOMAIN, clusterId, id]));
+}
+
+/**
+ * Gives each log its `ordinal`.
+ * @param logs in the chain's order, and filtered by nothing but address and first topic
+ */
+export function numberLogs<Log extends SourceLog>(
+  logs: readonly Log[],
+): (Log & { readonly ordinal: number })[] {
+  const counts = new Map<string, number>();
+  return logs.map((log) => {
+    const series = `${log.transactionHash} ${log.address} ${log.topics[0]}`.toLowerCase();
+    const ordinal = counts.get(series) ?? 0;
+    counts.set(series, ordinal + 1);
+    return { ...log, ordinal };
+  });
+}
+
+/**
+ * KEY, which names one log on one route. It leaves out the event's arguments, so that trustees who
+ * read different arguments vote on the same id, where their conflict shows.
+ */
+export function logKeyOf(route: Route, log: ObservedLog): Hex {
+  return keccak256(
+    encodeAbiParameters(LOG_KEY_FIELDS, [
+      LOG_KEY_DOMAIN,
+      checkedInteger("sourceChainId", route.sourceChainId, 1),
+      checkedHex("source", route.source, 20),
+      checkedInteger("destinationChainId", route.destinationChainId, 1),
+      checkedHex("consumer", route.consumer, 20),
+      checkedHex("the first topic", log.topics[0], 32),
+      checkedHex("transactionHash", log.transactionHash, 32),
+      checkedInteger("ordinal", log.ordinal, 0),
+    ]),
+  );
+}
+
+/** The value that trustees vote for a log. It covers the route through KEY, and no attempt. */
+export function logHashOf(route: Route, log: ObservedLog): Hex {
+  return keccak256(
+    encodeAbiParameters(LOG_HASH_FIELDS, [
+      LOG_HASH_DOMAIN,
+      logKeyOf(route, log),
+      log.topics.map((topic) => checkedHex("a topic", topic, 32)),
+      checkedHex("data", log.data),
+    ]),
+  );
+}
+
+/** The id `KEY:ATTEMPT`: 0x, 64 lower-case digits, a colon and a decimal number. */
+export function attemptIdOf(key: string, attempt: number): string {
+  return `${checkedHex("key", key, 32)}:${checkedInteger("attempt", attempt, FIRST_ATTEMPT)}`;
+}
+
+/** Returns the text in lower case. viem would hash malformed hex as UTF-8, without an error. */
+export function checkedHex(name: string, text: string | undefined, sizeBytes?: number): Hex {
+  if (typeof text === "string" && /^0x[0-9a-fA-F]*$/.test(text)) {
+    const digits = text.slice(2).toLowerCase();
+    const fits =
+      sizeBytes === undefined ? digits.length % 2 === 0 : digits.length === 2 * sizeBytes;
+    if (fits) return `0x${digits}`;
+  }
+  const count = sizeBytes === undefined ? "an even number of" : 2 * sizeBytes;
+  throw new TypeError(`${name} must be 0x and ${count} hexadecimal digits`);
+}
+
+export function checkedInteger(name: string, number: number, min: number): bigint {
+  if (Number.isSafeInteger(number) && number >= min) return BigInt(number);
+  throw new TypeError(`${name} must be a whole number, at least ${min}`);
+}
