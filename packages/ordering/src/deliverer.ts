@@ -61,6 +61,11 @@ export class Deliverer {
     return runTogether(Object.values(this.#jobs), options);
   }
 
+  checks(): readonly { name: string; ok: boolean; detail: string; advisory: boolean }[] {
+    const failing = this.problems.all[0]?.text;
+    return [{ name: "delivery", ok: !failing, detail: failing ?? "nothing fails", advisory: true }];
+  }
+
   onChanges(changes: readonly Change[]): void {
     for (const change of changes)
       if (change.kind === "decision" && change.decision !== null)

@@ -300,9 +300,7 @@ export class TrusteesLog implements Order {
 
   checks(): readonly Check[] {
     const log = checkOf("log", this.#problem(), `block ${this.store.tally.head.height} is final`);
-    const failing = this.deliverer.problems.all[0]?.text ?? null;
-    const delivery = { ...checkOf("delivery", failing, "nothing fails"), advisory: true };
-    return [log, delivery, this.ledger.health.check()];
+    return [log, ...this.deliverer.checks(), this.ledger.health.check()];
   }
 
   #problem(): string | null {
