@@ -25,7 +25,7 @@ export class DeliveryGas {
   readonly #pool: EndpointPool;
   readonly #contract: Hex;
   readonly #estimateByCall = new LRUCache<Hex, bigint>({ max: PENDING_MAX });
-  readonly #estimateByTransaction = new LRUCache<Hex, bigint>({ max: PENDING_MAX });
+  readonly #sent = new LRUCache<Hex, { estimate: bigint; limit: bigint }>({ max: PENDING_MAX });
   /** What deliveries really need, in percent of their estimates. */
   #correctionPercent = 100n;
   /** The last delivery that recorded all of its results. */
@@ -62,15 +62,17 @@ export class DeliveryGas {
 
   /** Links a transaction to the estimate of the delivery that it carries, if any. */
   noteSent(raw: Hex): void {
-    const estimate = this.#estimateByCall.get(keccak256(callDataOf(raw)));
-    if (estimate !== undefined) this.#estimateByTransaction.set(keccak256(raw), estimate);
+    const { data = "0x", gas: limit = 0n } = fieldsOf(raw);
+    const estimate = this.#estimateByCall.get(keccak256(data));
+    if (estimate !== undefined) this.#sent.set(keccak256(raw), { estimate, limit });
   }
 
   /** @param receipt one on which endpoints agree: a single one must not set the limits */
   noteReceipt({ hash, status, gasUsed, events }: ChainReceipt): void {
-    const estimate = this.#estimateByTransaction.get(hash);
-    if (estimate === undefined) return;
-    this.#estimateByTransaction.delete(hash);
+    const sent = this.#sent.get(hash);
+    if (sent === undefined) return;
+    this.#sent.delete(hash);
+    const { estimate, limit } = sent;
     const usedPercent = (100n * gasUsed) / max(estimate, 1n);
     const ranOutOfGas = status === "reverted" && gasUsed >= estimate;
     const recordedAll = events.length > 0 && events.every(({ kind }) => kind === "recorded");
@@ -78,7 +80,10 @@ export class DeliveryGas {
       this.#correct(max(this.#correctionPercent, 2n * usedPercent));
       this.#lastPaid = null;
     } else if (recordedAll) {
-      this.#correct(usedPercent);
+      // A chain may charge all or most of the limit, whatever was needed. Each limit would then raise the next.
+      const headroomPercent = (100n * withHeadroom(estimate)) / max(estimate, 1n);
+      const mostPercent = max(this.#correctionPercent, headroomPercent);
+      if (gasUsed !== limit) this.#correct(min(usedPercent, mostPercent));
       this.#lastPaid = { results: BigInt(events.length), gas: gasUsed };
     }
   }
@@ -114,10 +119,13 @@ export class DeliveryGas {
 }
 
 /** Bytes that are no transaction are left for the endpoints to refuse. */
-function callDataOf(raw: Hex): Hex {
+function fieldsOf(raw: Hex): {
+  readonly data?: Hex | undefined;
+  readonly gas?: bigint | undefined;
+} {
   try {
-    return parseTransaction(raw).data ?? "0x";
+    return parseTransaction(raw);
   } catch {
-    return "0x";
+    return {};
   }
 }

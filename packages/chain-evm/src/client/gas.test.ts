@@ -131,6 +131,18 @@ describe("a receipt", () => {
     expect(await limit()).toBe(padded(100_000n));
   });
 
+  test("of a chain that charges the whole limit does not raise the next one", async () => {
+    const { limit, mine } = await start();
+    for (let i = 0; i < 15; i++) await mine("success", await limit());
+    expect(await limit()).toBe(padded(100_000n));
+  });
+
+  test("of a chain that charges most of the limit adds one headroom at most", async () => {
+    const { limit, mine } = await start();
+    for (let i = 0; i < 6; i++) await mine("success", ((await limit()) * 9n) / 10n);
+    expect(await limit()).toBeLessThanOrEqual(padded(padded(100_000n)));
+  });
+
   test("of another revert, or by one endpoint's word, changes nothing", async () => {
     const { limit, mine } = await start();
     await mine("reverted", 70_000);
