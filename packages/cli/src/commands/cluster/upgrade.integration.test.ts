@@ -100,6 +100,17 @@ test("an older submitter blocks the upgrade even as a standby, and a banned trus
   expect(await upgrade()).toEqual([0, "upgraded", 3, "node-003 banned"]);
 });
 
+test("an older process that starts while the ids are indexed blocks the upgrade", async () => {
+  const { etcd, upgrade, startNode, startSubmitter, formatsBy } = await oldCluster();
+  await startNode(2, formatsBy(2));
+  const listStored = etcd.listStored.bind(etcd);
+  etcd.listStored = async (...call) => {
+    await startSubmitter("old", undefined);
+    return await listStored(...call);
+  };
+  expect(await upgrade()).toEqual([1, "blocked", 2, "old outdated"]);
+});
+
 test("--without leaves out only the process that it names", async () => {
   const { upgrade } = await oldCluster();
   await expect(upgrade({ without: ["node-3"] })).rejects.toThrow("node-3 names no process");

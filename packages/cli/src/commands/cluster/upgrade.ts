@@ -37,7 +37,7 @@ export const upgradeCluster = command({
     "quorate cluster upgrade --config submitter.json --without trustee-5",
   ],
   notes:
-    "The cluster keeps running, and the command is safe to repeat. Afterwards no node may be rolled back.\nExit code 1: a process is not ready, and nothing was changed.",
+    "The cluster keeps running, and the command is safe to repeat. Afterwards no node may be rolled back.\nExit code 1: a process is not ready, and nothing was switched.",
   run: ({ config, ...request }, out) =>
     withCluster(config, out, (cluster) => upgradeAction(request, out, cluster)),
 });
@@ -58,10 +58,17 @@ export async function upgradeAction(
   }
   const from = config.dataVersion ?? DATA_VERSIONS.oldest;
   const to = DATA_VERSIONS.newest;
-  const processes = leaveOut(await readProcesses(etcd, cluster), without);
+  const found = await readProcesses(etcd, cluster);
+  refuseUnknownNames(found, without);
+  let processes = leaveOut(found, without);
   const report = (outcome: "current" | "blocked" | "ready" | "upgraded", verdict: string): void =>
     out.answer({ outcome, from, to, processes }, `${processTable(processes)}\n\n${verdict}`);
-  const blocking = processes.filter(isBlocking).map(({ name }) => name);
+  const reportBlocked = (): number => {
+    const blocking = processes.filter(isBlocking).map(({ name }) => name);
+    const remedy = `start this release on ${blocking.join(", ")}, or leave a process out with --without NAME`;
+    report("blocked", `etcd stays at data version ${from}: ${remedy}`);
+    return EXIT.failed;
+  };
 
   if (from === to) {
     for (const { name, state } of processes)
@@ -69,11 +76,7 @@ export async function upgradeAction(
     report("current", `etcd has data version ${to} already`);
     return EXIT.ok;
   }
-  if (blocking.length > 0) {
-    const remedy = `start this release on ${blocking.join(", ")}, or leave a process out with --without NAME`;
-    report("blocked", `etcd stays at data version ${from}: ${remedy}`);
-    return EXIT.failed;
-  }
+  if (processes.some(isBlocking)) return reportBlocked();
   for (const { name, state } of processes)
     if (state === "left-out") out.warn(`${name} must stay stopped until it has this release`);
   if (dryRun) {
@@ -82,6 +85,9 @@ export async function upgradeAction(
   }
   // The mark comes last, so an upgrade that is interrupted has switched nothing on.
   await indexOpenIds(etcd, out);
+  // That takes minutes in an old cluster, and a trustee may have rolled back meanwhile.
+  processes = leaveOut(await readProcesses(etcd, cluster), without);
+  if (processes.some(isBlocking)) return reportBlocked();
   await etcd.raiseDataVersion(to);
   report("upgraded", `etcd went from data version ${from} to ${to}`);
   return EXIT.ok;
@@ -128,11 +134,14 @@ function isBlocking({ state }: Process): boolean {
   return state === "offline" || state === "outdated";
 }
 
-function leaveOut(processes: readonly Process[], names: readonly string[]): readonly Process[] {
+function refuseUnknownNames(processes: readonly Process[], names: readonly string[]): void {
   const known = processes.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined)
     throw usageError(`--without ${unknown} names no process. There are ${known.join(", ")}`);
+}
+
+function leaveOut(processes: readonly Process[], names: readonly string[]): readonly Process[] {
   return processes.map((one) =>
     isBlocking(one) && names.includes(one.name) ? { ...one, state: "left-out" } : one,
   );
