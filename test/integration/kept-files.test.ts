@@ -146,10 +146,12 @@ test.each([
   ["accusations.journal", '{"format":"quorate-accusation-journal/7"}'],
   ["accusations.journal.bans", '{"format":"quorate-bans/7"}\n'],
   ["ledger/pledge.json", '{"format":"quorate-ledger-pledge/7"}'],
+  ["ledger/manifest.jsonld", '{"version":"7.0.0"}'],
 ])("%s of a newer release is refused untouched: %s", async (name, content) => {
   await using _folder = await savedFolder(node);
   writeFileSync(pathOf(node, name), content);
-  await expectRefusal(node, new RegExp(`${name}.* version 7, .* version 1\\b`));
+  const newest = name === "outcomes.journal" ? 2 : 1;
+  await expectRefusal(node, new RegExp(`${name}.* version 7, .* version ${newest}\\b`));
   expect(readFileSync(pathOf(node, name), "utf8")).toBe(content);
 });
 

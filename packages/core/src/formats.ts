@@ -16,9 +16,10 @@ export const FORMATS = {
   configuration: 1,
   devState: 1,
   evidence: 2,
+  ledger: 1,
   ledgerHead: 1,
   ledgerPledge: 1,
-  outcomeJournal: 1,
+  outcomeJournal: 2,
   tokens: 1,
 } as const;
 

@@ -6,7 +6,7 @@ export {
   type NodeFiles,
   verifyOutcomeJournal,
 } from "./journals/outcome-check.ts";
-export { formatLine, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
+export { formatLine, LOCK_OUT_MARK, newSeal, type OutcomeLine } from "./journals/outcome-format.ts";
 export { type Coverage, isDamagedIndex, OutcomeIndex } from "./journals/outcome-index.ts";
 export { OutcomeReader } from "./journals/outcome-reader.ts";
 export { SPENT_INDEX, VOTE_JOURNAL, verifyDatabase } from "./journals/vote-format.ts";

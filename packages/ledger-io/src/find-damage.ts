@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { formatMark } from "@quorate/core";
+import { readManifest } from "@quorate/ledger";
 import { createLedgerDirectory } from "./directory.ts";
 import { DamagedFileError, PLEDGE, parsePledgedHead } from "./state-files.ts";
 
@@ -11,13 +12,15 @@ export interface LedgerDamage {
 }
 
 /**
- * Checks the head and the pledge in a trustee's ledger folder, and changes nothing.
- * Each can replace the other, because the head always extends the pledge: entries after the pledge
+ * Checks the version, the head and the pledge in a trustee's ledger folder, and changes nothing.
+ * These two can replace each other, because the head always extends the pledge: entries after the pledge
  * are fetched again, and a pledge of the whole head binds the trustee to more, never to less.
  * @throws NewerFormatError
  */
 export async function findLedgerDamage(directory: string): Promise<LedgerDamage | null> {
   const files = createLedgerDirectory(directory);
+  const manifest = await readManifest(files).catch(asDamage);
+  if (manifest instanceof DamagedFileError) return { problem: manifest.message, repair: null };
   const head = await files.head().catch(asDamage);
   const pledged = await files
     .read(PLEDGE)

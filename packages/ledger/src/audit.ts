@@ -26,6 +26,7 @@ import { beginsWith } from "./copy.ts";
 import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
 import { type Crypto, Fold, type Invariant } from "./fold.ts";
 import { applyOutcomes, type Outcome } from "./outcomes.ts";
+import { readManifest } from "./read-manifest.ts";
 import { Remarks } from "./remarks.ts";
 import {
   headIn,
@@ -152,7 +153,7 @@ class Audit {
     const chainBefore = await options.chain?.look(options).catch((cause: Error) => {
       throw new Error(`the chain's endpoint fails: ${cause.message}`, { cause });
     });
-    const manifest = await readText(files, MANIFEST, options);
+    const manifest = await readManifest(files, options);
     const note = await readText(files, "checkpoint", options);
     if (note === null) throw new Error(`${files.name} has no certified checkpoint`);
     const head = headIn(note);

@@ -23,6 +23,7 @@ import {
 import { MANIFEST, manifestEntry, manifestOf, originOf, policyOf } from "./documents.ts";
 import type { Claim, Place } from "./entry.ts";
 import { type Admitted, type Crypto, Fold } from "./fold.ts";
+import { readManifest } from "./read-manifest.ts";
 import {
   headIn,
   isLonger,
@@ -70,8 +71,9 @@ export class LedgerCopy {
     this.fold = new Fold(crypto);
   }
 
-  /** Replays the stored entries that still count, each verified against the stored root. @throws LedgerError */
+  /** Replays the stored entries that still count, each verified against the stored root. @throws LedgerError, NewerFormatError */
   static async load(store: LedgerStore, crypto: Crypto, options: AbortOptions = {}) {
+    await readManifest(store, options);
     const copy = new LedgerCopy(store, crypto);
     copy.#stored = await store.head(options);
     if (copy.#stored === null || copy.head === null) return copy;

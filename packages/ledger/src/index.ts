@@ -32,3 +32,4 @@ export {
   shardsOf,
 } from "./shard.ts";
 export type { Table } from "./table.ts";
+export { readManifest } from "./read-manifest.ts";

@@ -16,6 +16,9 @@ export type OutcomeLine =
   /** A null outcome is forgotten. */
   { readonly txId: TxId; readonly outcome: Outcome | null } | { readonly recordedAt: bigint };
 
+/** What version 2 puts before the fingerprint. Release 0.1.0 refuses such a line, and quotes it. */
+export const LOCK_OUT_MARK = "quorate-outcome-journal/2 needs release 0.2.0 or later: ";
+
 /**
  * A second line that ties one journal file to its index. To release 0.1.0 it is a forgotten id, and
  * that release drops it when it rewrites the file at its start. So a rollback is always noticed.

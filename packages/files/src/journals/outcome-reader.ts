@@ -7,7 +7,7 @@ import {
   NewerFormatError,
   whyUnreadable,
 } from "@quorate/core";
-import { type OutcomeLine, parseLine } from "./outcome-format.ts";
+import { LOCK_OUT_MARK, type OutcomeLine, parseLine } from "./outcome-format.ts";
 import type { Coverage } from "./outcome-index.ts";
 
 /** Holds the fingerprint and the seal. */
@@ -57,6 +57,10 @@ export class OutcomeReader implements AsyncDisposable {
       await file.close();
       throw error;
     }
+  }
+
+  get locksOutOlderReleases(): boolean {
+    return this.#firstLine.startsWith(LOCK_OUT_MARK);
   }
 
   /** Whether the index was built from this very file. Rejects if so, and the file has lost its end. */
@@ -122,10 +126,11 @@ export class OutcomeReader implements AsyncDisposable {
     const version = markedVersion({ format: first.split(" ")[0] }, "outcomeJournal") ?? 1;
     if (version > FORMATS.outcomeJournal)
       throw new NewerFormatError(name, version, FORMATS.outcomeJournal);
-    if (second === undefined || !/^0x[\da-f]{64}$/.test(first))
+    const fingerprint = first.startsWith(LOCK_OUT_MARK) ? first.slice(LOCK_OUT_MARK.length) : first;
+    if (second === undefined || !/^0x[\da-f]{64}$/.test(fingerprint))
       throw lost(this.#path, "is damaged at line 1");
     // The line is not quoted: a key file looks the same.
-    if (first !== cluster)
+    if (fingerprint !== cluster)
       throw new Error(
         `${name} is not of this cluster: its first line is not the first charter's fingerprint ${cluster}. Correct "outcomesFile" or "charter"`,
       );

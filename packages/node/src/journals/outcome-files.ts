@@ -4,6 +4,7 @@ import {
   type Coverage,
   formatLine,
   isDamagedIndex,
+  LOCK_OUT_MARK,
   newSeal,
   OutcomeIndex,
   type OutcomeLine,
@@ -34,6 +35,7 @@ export class OutcomeFiles {
   #file: FileHandle | null = null;
   /** A failed append may have left bytes after the coverage. */
   #isTorn = false;
+  #locksOutOlderReleases = false;
 
   private constructor(path: string, cluster: Bytes32) {
     this.#path = path;
@@ -55,6 +57,7 @@ export class OutcomeFiles {
   static async #open(path: string, cluster: Bytes32): Promise<OutcomeFiles> {
     await using reader = await OutcomeReader.open(path, cluster);
     const files = new OutcomeFiles(path, cluster);
+    files.#locksOutOlderReleases = reader.locksOutOlderReleases;
     try {
       files.#coverage = files.index.coverage() ?? files.#coverage;
       const isIndexed = files.#coverage.bytes > 0 && (await reader.continues(files.#coverage));
@@ -81,6 +84,13 @@ export class OutcomeFiles {
     await file.datasync();
     this.#cover(lines, this.#coverage.bytes + text.length);
     this.#isTorn = false;
+  }
+
+  /** Rewrites the journal as version 2, unless it is that already. */
+  async lockOutOlderReleases(): Promise<void> {
+    if (this.#locksOutOlderReleases && this.#file !== null) return;
+    this.#locksOutOlderReleases = true;
+    await this.#compact();
   }
 
   async close(): Promise<void> {
@@ -136,7 +146,8 @@ export class OutcomeFiles {
     await replaced?.close();
     const { index, recordedAt } = this;
     const seal = newSeal();
-    const header = [`${this.#cluster}\n`, `${seal}\n`];
+    const mark = this.#locksOutOlderReleases ? LOCK_OUT_MARK : "";
+    const header = [`${mark}${this.#cluster}\n`, `${seal}\n`];
     if (recordedAt > 0n) header.push(formatLine({ recordedAt }));
     let bytes = 0;
     let lines = 0;

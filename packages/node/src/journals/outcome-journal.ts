@@ -40,10 +40,10 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): Outcome
       if (unwritten.get(change.txId) === change) unwritten.delete(change.txId);
   };
 
-  const flush = async (): Promise<void> => {
+  const inTurn = async (step: (target: OutcomeFiles) => Promise<void>): Promise<void> => {
     const target = files;
     if (target === null) throw new Error(`the outcome journal ${path} is not open`);
-    const next = lastWrite.then(() => write(target));
+    const next = lastWrite.then(() => step(target));
     lastWrite = next.catch(() => {});
     await next;
   };
@@ -76,15 +76,16 @@ export function createOutcomeJournal(path: string, owner: JournalOwner): Outcome
     },
     put: (entries) => {
       for (const { txId, outcome } of entries) unwritten.set(txId, { txId, outcome });
-      return flush();
+      return inTurn(write);
     },
     remove: (txIds, block) => {
       for (const txId of txIds)
         if (get(txId) !== undefined) unwritten.set(txId, { txId, outcome: null });
       if (block > recordedAt) recordedAt = block;
       // When it fails, the next `put` writes it.
-      flush().catch(() => {});
+      inTurn(write).catch(() => {});
     },
+    lockOutOlderReleases: () => inTurn((target) => target.lockOutOlderReleases()),
     close: async () => {
       const closing = files;
       files = null;

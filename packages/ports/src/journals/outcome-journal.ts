@@ -41,5 +41,10 @@ export interface OutcomeJournal {
    * harms nothing.
    */
   remove(txIds: readonly TxId[], block: bigint): void;
+  /**
+   * Marks the journal so that release 0.1.0 refuses to start on it. Atomic, idempotent and for ever.
+   * Absent where that release can't open the journal anyway.
+   */
+  lockOutOlderReleases?(): Promise<void>;
   close(): Promise<void>;
 }

@@ -1,0 +1,22 @@
+import { FORMATS, isRecord, NewerFormatError, ok, parseJson } from "@quorate/core";
+import type { AbortOptions, LedgerFiles } from "@quorate/ports";
+import { MANIFEST } from "./documents.ts";
+import { readText } from "./shard.ts";
+
+/**
+ * The manifest's unverified text, or null if there is none. Its major version marks the format of
+ * entries, tiles and checkpoint, so read it before those.
+ * @throws NewerFormatError
+ */
+export async function readManifest(
+  files: LedgerFiles,
+  options: AbortOptions = {},
+): Promise<string | null> {
+  const text = await readText(files, MANIFEST, options);
+  const json = parseJson(text ?? "", MANIFEST, ok);
+  const version = json.ok && isRecord(json.value) ? json.value["version"] : null;
+  const major = typeof version === "string" ? Number.parseInt(version, 10) : 1;
+  if (major > FORMATS.ledger)
+    throw new NewerFormatError(`${files.name}/${MANIFEST}`, major, FORMATS.ledger);
+  return text;
+}
