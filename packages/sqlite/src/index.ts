@@ -3,4 +3,5 @@ export {
   type SqliteAccess,
   SqliteFileError,
   type SqliteFormat,
+  verifySqlite,
 } from "./open-sqlite.ts";

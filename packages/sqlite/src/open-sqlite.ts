@@ -27,8 +27,13 @@ export type SqliteAccess = "exclusive" | "owner" | "guest";
 
 type Failure = keyof SqliteFormat["remedies"];
 
+const CORRUPT = 11;
 /** By SQLite's primary result code: BUSY, CORRUPT and NOTADB. */
-const FAILURES: Readonly<Record<number, Failure>> = { 5: "locked", 11: "damaged", 26: "damaged" };
+const FAILURES: Readonly<Record<number, Failure>> = {
+  5: "locked",
+  [CORRUPT]: "damaged",
+  26: "damaged",
+};
 
 const DEFAULT_REMEDIES = {
   locked: "another process uses it. Stop that one first",
@@ -72,6 +77,20 @@ export function openSqlite(path: string, format: SqliteFormat, access: SqliteAcc
     // Closing rolls a failed migration back.
     database?.close();
     throw cause instanceof NewerFormatError ? cause : new SqliteFileError(path, format, cause);
+  }
+}
+
+/**
+ * Reads every page of a file, as a guest. Opening alone reads only the first ones.
+ * @throws NewerFormatError, SqliteFileError
+ */
+export function verifySqlite(path: string, format: SqliteFormat): void {
+  using database = openSqlite(path, format, "guest");
+  try {
+    const verdict = database.prepare("PRAGMA quick_check(1)").get()?.["quick_check"];
+    if (verdict !== "ok") throw Object.assign(new Error("a page is damaged"), { errcode: CORRUPT });
+  } catch (cause) {
+    throw new SqliteFileError(path, format, cause);
   }
 }
 

@@ -6,6 +6,7 @@ export function memorySpentIndex(): SpentIndex {
   const values = new Map<Hex, Value>();
   let covered: SpentCoverage | null = null;
   let hasSeenRetirement = false;
+  let lineage: string | null = null;
   return {
     open: () => {},
     get: (key) => values.get(key),
@@ -17,6 +18,10 @@ export function memorySpentIndex(): SpentIndex {
     hasSeenRetirement: () => hasSeenRetirement,
     noteRetirement: () => {
       hasSeenRetirement = true;
+    },
+    lineage: () => lineage,
+    setLineage: (id) => {
+      lineage = id;
     },
     close: () => {},
   };

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { openSqlite, SqliteFileError, type SqliteFormat } from "@quorate/sqlite";
+import { SqliteFileError, type SqliteFormat, verifySqlite } from "@quorate/sqlite";
 
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS journal (id INTEGER PRIMARY KEY, cluster TEXT, has_gaps INTEGER);
@@ -30,14 +30,15 @@ export const SPENT_INDEX: SqliteFormat = {
        through_block TEXT,
        current_at_ms INTEGER
      );`,
+    "ALTER TABLE state ADD COLUMN lineage TEXT",
   ],
   remedies: { damaged: REBUILD, other: `check its disk and "charter", or ${REBUILD}` },
 };
 
-/** Opens a file of a stopped node, without creating or migrating it. @throws as the node would */
+/** Reads a file of a stopped node, without creating or migrating it. @throws as the node would */
 export function verifyDatabase(path: string, format: SqliteFormat): void {
   try {
-    if (existsSync(path)) openSqlite(path, format, "guest").close();
+    if (existsSync(path)) verifySqlite(path, format);
   } catch (error) {
     // A node that holds the lock has opened it.
     if (!(error instanceof SqliteFileError && error.code === "locked")) throw error;

@@ -1,4 +1,6 @@
 import { writeFileSync } from "node:fs";
+import { SPENT_INDEX } from "@quorate/files/journals";
+import { openSqlite } from "@quorate/sqlite";
 import { memorySpentIndex, scratchFile } from "@quorate/testkit";
 import { expect, test } from "vitest";
 import { createSpentIndex } from "./spent-index.ts";
@@ -21,10 +23,25 @@ test.each([
   index.add([{ key: A, value: 0n }], COVERAGE);
   index.add([A, B].map((key) => ({ key, value: 2n ** 64n - 1n })));
   index.noteRetirement();
+  expect(index.lineage()).toBeNull();
+  index.setLineage("18446744073709551615");
   index.close();
   index.open();
+  expect(index.lineage()).toBe("18446744073709551615");
   expect([A, B, C].map(index.get)).toEqual([0n, 2n ** 64n - 1n, undefined]);
   expect([index.coverage(), index.hasSeenRetirement()]).toEqual([COVERAGE, true]);
+  index.close();
+});
+
+test("an index of version 1 keeps its keys", () => {
+  const path = scratchFile("spent");
+  const first = { ...SPENT_INDEX, migrations: SPENT_INDEX.migrations.slice(0, 1) };
+  const database = openSqlite(path, first, "exclusive");
+  database.exec("INSERT INTO spent VALUES (zeroblob(32), '7')");
+  database.close();
+  const index = opened(createSpentIndex(path, OWNER));
+  index.setLineage("1");
+  expect(index.get(A)).toBe(7n);
   index.close();
 });
 

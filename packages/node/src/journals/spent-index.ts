@@ -13,6 +13,7 @@ interface OpenFile {
   readonly cover: StatementSync;
   coverage: SpentCoverage | null;
   hasSeenRetirement: boolean;
+  lineage: string | null;
 }
 
 const bytesOf = (key: Hex): Buffer => Buffer.from(key.slice(2), "hex");
@@ -46,6 +47,8 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
         if (coverage !== undefined)
           cover.run(`${coverage.fromBlock}`, `${coverage.throughBlock}`, coverage.currentAtMs);
         database.exec("COMMIT");
+      } catch (cause) {
+        throw new SqliteFileError(path, SPENT_INDEX, cause);
       } finally {
         if (database.isTransaction) database.exec("ROLLBACK");
       }
@@ -57,6 +60,11 @@ export function createSpentIndex(path: string, owner: JournalOwner): SpentIndex 
       // In memory first: a full disk must not keep the running node from knowing it.
       opened().hasSeenRetirement = true;
       opened().database.exec("UPDATE state SET has_seen_retirement = 1");
+    },
+    lineage: () => opened().lineage,
+    setLineage: (lineage) => {
+      opened().database.prepare("UPDATE state SET lineage = ?").run(lineage);
+      opened().lineage = lineage;
     },
     close: () => {
       file?.database.close();
@@ -85,6 +93,7 @@ function openFile(path: string, { cluster }: JournalOwner): OpenFile {
         ? { fromBlock: BigInt(from), throughBlock: BigInt(through), currentAtMs: Number(atMs) }
         : null,
       hasSeenRetirement: state["has_seen_retirement"] === 1,
+      lineage: typeof state["lineage"] === "string" ? state["lineage"] : null,
     };
   } catch (cause) {
     database.close();

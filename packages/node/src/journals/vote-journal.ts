@@ -25,6 +25,14 @@ export function createVoteJournal(
     assert(file !== null, "the vote journal is open");
     return file;
   };
+  /** A damaged page shows only when a query reaches it. */
+  const query = <T>(run: () => T): T => {
+    try {
+      return run();
+    } catch (cause) {
+      throw new SqliteFileError(path, VOTE_JOURNAL, cause);
+    }
+  };
   return {
     open: async () => {
       if (file !== null) return;
@@ -33,14 +41,16 @@ export function createVoteJournal(
       file = { ...parts, log: await open(`${parts.database.location()}-wal`, "r+") };
     },
     get: (txId) => {
-      const row = opened().select.get(txId);
+      const { select } = opened();
+      const row = query(() => select.get(txId));
       if (row === undefined) return undefined;
       const { value, epoch } = row;
       return { txId, value: unwrap(parseValue(value)), epoch: unwrap(parseEpoch(epoch)) };
     },
     append: async (entries) => {
       const { insert, log } = opened();
-      insert.run(JSON.stringify(entries.map((e) => [e.txId, `${e.value}`, e.epoch])));
+      const rows = JSON.stringify(entries.map((e) => [e.txId, `${e.value}`, e.epoch]));
+      query(() => insert.run(rows));
       await log.datasync();
     },
     get hasGaps() {

@@ -12,7 +12,7 @@ export interface SpentCoverage {
   /** 0 once the contract's deployment was seen: no event is older. */
   readonly fromBlock: bigint;
   readonly throughBlock: bigint;
-  /** When `throughBlock` was last the chain's final head, in ms since the Unix epoch. */
+  /** When `throughBlock` was last the chain's final head, in ms since the Unix epoch. 0: the index is behind. */
   readonly currentAtMs: number;
 }
 
@@ -31,5 +31,8 @@ export interface SpentIndex {
   /** Whether this node has ever learned that results leave etcd. A restored etcd may not say so. */
   hasSeenRetirement(): boolean;
   noteRetirement(): void;
+  /** The lineage of the etcd on which this node last started; null before the first start. */
+  lineage(): string | null;
+  setLineage(lineage: string): void;
   close(): void;
 }
