@@ -8,12 +8,12 @@ import {
   SharedTally,
   SimClock,
 } from "@quorate/testkit";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { CLUSTER } from "../testing/fixtures.ts";
 import { RetiredIds } from "./retired-ids.ts";
 
 /** A new node. The contract holds 7 for "paid", and etcd knows nothing of it. */
-async function setUp({ mark = 1n, dataVersion = 3, fault = null } = {}) {
+async function setUp({ mark = 1n, dataVersion = 3, fault = null, isFollowed = false } = {}) {
   const clock = new SimClock();
   const shared = new SharedTally({ clock });
   const store = new MemoryTallyStore(shared, { clock });
@@ -21,13 +21,22 @@ async function setUp({ mark = 1n, dataVersion = 3, fault = null } = {}) {
   shared.retiredThrough = mark;
   const config = { ...shared.config, dataVersion };
   const chain = new MemoryChain({ cluster: CLUSTER, fault: () => fault }, { clock });
-  chain.plant("paid", 7n);
-  const files = { index: memorySpentIndex(), journal: memoryVoteJournal() };
+  const files = { index: memorySpentIndex(), journal: memoryVoteJournal(), outcomes: {} };
   const ids = new RetiredIds(
-    { clusterId: CLUSTER.set.clusterId, finality: { kind: "finalized" } },
+    { clusterId: CLUSTER.set.clusterId, finality: { kind: "confirmations", blocks: 0 } },
     { ...files, store, mark: store, chain, clock, logger: memoryLogger(), config: () => config },
   );
   await ids.open({});
+  if (isFollowed) {
+    const stop = new AbortController();
+    onTestFinished(() => stop.abort());
+    chain.mine(1);
+    void ids.run({ signal: stop.signal });
+    await clock.advance(1_000);
+    ids.onChanges({ revision: 9n, changes: [{ kind: "claim", txId: "paid", value: 7n }] });
+  }
+  chain.plant("paid", 7n);
+  await clock.advance(6_000);
   const aborted = { record: null, decision: { kind: "ABORT", reason: "SILENT_FAILURE" } };
   const abortOf = (txId) => ({
     version: 0n,
@@ -66,7 +75,7 @@ test.each([
   { isFollowed: true, dissent: null },
   { isFollowed: false, dissent: "ARCHIVED" },
 ])("a paid id with its votes in etcd takes late votes: %o", async ({ isFollowed, dissent }) => {
-  const { ids, shared, refusalOf } = await setUp();
+  const { shared, refusalOf } = await setUp({ isFollowed });
   const decision = { kind: "SUBMIT", value: 7n };
   const votes = new Map([["node-001", {}]]);
   shared.transactions.set("paid", {
@@ -76,8 +85,6 @@ test.each([
     votes,
     violations: new Map(),
   });
-  if (isFollowed)
-    ids.onChanges({ revision: 9n, changes: [{ kind: "claim", txId: "paid", value: 7n }] });
   expect([await refusalOf("paid", 7n), await refusalOf("paid", 8n)]).toEqual([null, dissent]);
   // The watch has not told of it yet.
   shared.transactions.delete("paid");
@@ -87,7 +94,7 @@ test.each([
   ]);
 });
 
-test("before the upgrade nothing is refused, unless a mark shows that results have left", async () => {
-  expect(await (await setUp({ dataVersion: 2, mark: null })).refusalOf("paid", 8n)).toBeNull();
-  expect(await (await setUp({ dataVersion: 2 })).refusalOf("paid", 8n)).toBe("ARCHIVED");
+test("before the upgrade the paid value is signed again, unless a mark shows that results have left", async () => {
+  expect(await (await setUp({ dataVersion: 2, mark: null })).refusalOf("paid", 7n)).toBeNull();
+  expect(await (await setUp({ dataVersion: 2 })).refusalOf("paid", 7n)).toBe("ARCHIVED");
 });

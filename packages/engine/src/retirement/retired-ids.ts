@@ -10,6 +10,7 @@ import {
   type AbortOptions,
   type ChangeSet,
   type CommitOutcome,
+  type OutcomeJournal,
   StoreError,
   type TallyStore,
   type TxCommit,
@@ -19,15 +20,25 @@ import {
 import type { Options, Uses } from "../dependencies/uses.ts";
 import type { Check } from "../health/readiness.ts";
 import type { CastOutcome } from "../receipts/refusal.ts";
+import { Job, runTogether } from "../util/job.ts";
 import { forgetOldest } from "../util/lru.ts";
-import { SpentKeys, type SpentKeysDependencies, type SpentKeysOptions } from "./spent-keys.ts";
+import { Problems } from "../util/problems.ts";
+import {
+  type Caution,
+  SpentKeys,
+  type SpentKeysDependencies,
+  type SpentKeysOptions,
+} from "./spent-keys.ts";
 
 export interface RetiredIdsDependencies extends SpentKeysDependencies, Uses<"config"> {
-  readonly store: Pick<TallyStore, "read" | "commit">;
+  readonly store: Pick<TallyStore, "read" | "commit" | "lineage">;
+  readonly outcomes: Pick<OutcomeJournal, "lockOutOlderReleases">;
   readonly journal: Pick<VoteJournal, "get" | "hasGaps">;
 }
 
 type Ballot = Pick<Vote, "txId" | "value">;
+
+const LOCK_OUT_POLL_MS = 5_000;
 
 /**
  * Keeps a node from using a retired id again. An id is *spent* when the contract holds it, and
@@ -52,11 +63,19 @@ export class RetiredIds {
   async open(options: AbortOptions): Promise<void> {
     this.#deps.index.open();
     this.#isOpen = true;
+    const lineage = await this.#deps.store.lineage(options);
+    this.#spent.noteLineage(lineage.id);
     await this.#spent.readMark(options);
   }
 
   run(options: Options): Promise<void> {
-    return this.#spent.run(options);
+    const plan = {
+      name: "locking older releases out of this node's files",
+      everyMs: () => LOCK_OUT_POLL_MS,
+      work: () => this.#lockOutOlderReleases(),
+    };
+    const job = new Job(plan, { clock: this.#deps.clock, problems: new Problems(this.#deps) });
+    return runTogether([this.#spent, job], options);
   }
 
   close(): void {
@@ -66,7 +85,7 @@ export class RetiredIds {
 
   /** Empty while all is well. */
   checks(): readonly Check[] {
-    const detail = this.#isOpen ? this.#spent.problem : null;
+    const detail = this.#isOpen ? this.#spent.problem(this.#voteCaution) : null;
     return detail === null ? [] : [{ name: "spent", ok: false, advisory: true, detail }];
   }
 
@@ -77,14 +96,14 @@ export class RetiredIds {
       if (change.kind === "archived") this.#followed.delete(change.txId);
       if (change.kind !== "claim") continue;
       if (change.value === null) this.#followed.delete(change.txId);
-      else if (this.#spent.get(change.txId) === undefined) this.#followed.add(change.txId);
+      else if (this.#spent.isKnownFree(change.txId)) this.#followed.add(change.txId);
     }
     forgetOldest(this.#followed);
   }
 
   /** What the contract holds for an id, if this node knows it without asking. */
   spentValue(txId: TxId): Value | undefined {
-    return this.#isOn ? this.#spent.get(txId) : undefined;
+    return this.#isOpen ? this.#spent.get(txId) : undefined;
   }
 
   /** The value of a retired id; null for any other id. */
@@ -97,14 +116,16 @@ export class RetiredIds {
     return snapshot.claim === null ? value : null;
   }
 
-  /** The votes of one frame that must not be signed, each with its refusal. Never rejects. */
+  /**
+   * The votes of one frame that must not be signed, each with its refusal. Never rejects.
+   * It applies at every data version, because a restored or lying etcd can show an old one.
+   */
   async screen(votes: readonly Ballot[]): Promise<ReadonlyMap<TxId, CastOutcome>> {
     const { journal, logger } = this.#deps;
     const refused = new Map<TxId, CastOutcome>();
-    if (!this.#isOn) return refused;
     const txIds = votes.map(({ txId }) => txId);
     try {
-      const { spent, unknown } = await this.#spent.lookUp(txIds, journal.hasGaps);
+      const { spent, unknown } = await this.#spent.lookUp(txIds, this.#voteCaution);
       // A vote in the journal is binding already, and signing it again adds nothing.
       for (const txId of unknown)
         if (journal.get(txId) === undefined) refused.set(txId, { kind: "UNCHECKED" });
@@ -148,9 +169,25 @@ export class RetiredIds {
     return this.#isOpen && this.#spent.isRetiring;
   }
 
-  /** Before `cluster upgrade` the index is only filled. */
-  get #isOn(): boolean {
-    return this.#isRetiring || this.#deps.config().dataVersion !== DATA_VERSIONS.oldest;
+  get #isUpgraded(): boolean {
+    return this.#deps.config().dataVersion !== DATA_VERSIONS.oldest;
+  }
+
+  /** A founder, or a node that comes from release 0.1.0, may vote before it has ever had an index. */
+  get #voteCaution(): Caution {
+    const { journal, index, config } = this.#deps;
+    const mayBeNewcomer = this.#isUpgraded && config().set.epoch > 1;
+    const hasHadIndex = index.coverage()?.fromBlock === 0n;
+    return {
+      mustAsk: journal.hasGaps,
+      needsIndex: journal.hasGaps || mayBeNewcomer || hasHadIndex,
+    };
+  }
+
+  /** Release 0.1.0 has no index, so after a rollback it would vote on retired ids. */
+  async #lockOutOlderReleases(): Promise<void> {
+    const { index, outcomes } = this.#deps;
+    if (this.#isUpgraded && index.hasSeenRetirement()) await outcomes.lockOutOlderReleases?.();
   }
 
   /**
@@ -169,8 +206,10 @@ export class RetiredIds {
   }
 
   #needsLookup({ version, writes }: TxCommit): boolean {
+    // Before `cluster upgrade` no sweep removes a reopened id, so it must be able to end.
+    if (!this.#isRetiring && !this.#isUpgraded) return false;
     // Retirement changes the version, so the commit's own guard is enough.
-    if (!this.#isOn || (version > 0n && this.#followed.has(writes.txId))) return false;
+    if (version > 0n && this.#followed.has(writes.txId)) return false;
     // A new node on a restored etcd may not know of retirement yet.
     return this.#isRetiring || writes.decision !== null || writes.bans.length > 0;
   }

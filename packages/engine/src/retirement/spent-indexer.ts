@@ -58,6 +58,15 @@ export class SpentIndexer {
     return clock.nowMs() - coverage.currentAtMs < AGE_MS_MAX;
   }
 
+  /** Until it has reached the final head again, the index covers nothing, also after a restart. */
+  expire(): void {
+    const { index } = this.#deps;
+    const coverage = index.coverage();
+    this.#currentAtMs = Number.NEGATIVE_INFINITY;
+    if (coverage !== null && coverage.currentAtMs > 0)
+      index.add([], { ...coverage, currentAtMs: 0 });
+  }
+
   /**
    * Reads one span of blocks in each direction, at most.
    * @param final the final head, just read; null when the chain has none yet

@@ -50,7 +50,7 @@ function setUp() {
 }
 
 async function answer(keys, txId, mustAsk = false) {
-  const { spent, unknown } = await keys.lookUp([txId], mustAsk);
+  const { spent, unknown } = await keys.lookUp([txId], { mustAsk });
   return spent.get(txId) ?? (unknown.has(txId) ? "unknown" : "free");
 }
 
@@ -62,7 +62,7 @@ test("the index reads back to the deployment, follows final blocks only, and the
   expect([await answer(keys, "old"), await answer(keys, "new")]).toEqual([7n, "free"]);
   chain.mine(2);
   await clock.advance(6_000);
-  expect([await answer(keys, "new"), state.asked, keys.problem]).toEqual([8n, 0, null]);
+  expect([await answer(keys, "new"), state.asked, keys.problem()]).toEqual([8n, 0, null]);
 });
 
 test.each([1n, null])(
@@ -81,7 +81,7 @@ test("endpoints that have dropped old logs never complete the index, and are nam
   state.logsFrom = 50n;
   const keys = await start(60_000);
   expect(await answer(keys, "old")).toBe(7n);
-  expect(keys.problem).toMatch(/dropped old logs/);
+  expect(keys.problem()).toMatch(/dropped old logs/);
   state.fault = { fail: true };
   expect(await answer(keys, "new")).toBe("unknown");
 });
@@ -93,11 +93,12 @@ test("a current index outlasts an outage and a restart, until the mark passes it
   state.skewMs = 6 * DAY_MS;
   const keys = await start();
   expect([await answer(keys, "old"), await answer(keys, "new")]).toEqual([7n, "free"]);
-  state.mark = 600n;
+  state.skewMs = 8 * DAY_MS;
   expect(await answer(keys, "new")).toBe("unknown");
+  state.skewMs = 6 * DAY_MS;
   state.mark = null;
   expect(await answer(keys, "new")).toBe("free");
-  state.skewMs = 8 * DAY_MS;
+  state.mark = 600n;
   expect(await answer(keys, "new")).toBe("unknown");
 });
 
@@ -107,7 +108,7 @@ test("before the first retirement a hanging chain delays one lookup, and refuses
   const keys = await start();
   const first = answer(keys, "new");
   await clock.advance(3_000);
-  expect([await first, await answer(keys, "next"), keys.problem]).toEqual(["free", "free", null]);
+  expect([await first, await answer(keys, "next"), keys.problem()]).toEqual(["free", "free", null]);
 });
 
 test("endpoints that have not reached the mark call no id free", async () => {

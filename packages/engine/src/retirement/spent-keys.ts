@@ -29,6 +29,14 @@ export interface Lookup {
   readonly unknown: ReadonlySet<TxId>;
 }
 
+/** What a miss in the index needs, beyond the usual, to count as free. */
+export interface Caution {
+  /** Ask the contract even if the index is fresh. */
+  readonly mustAsk?: boolean;
+  /** Without the contract's answer, require a current index even if etcd shows no mark. */
+  readonly needsIndex?: boolean;
+}
+
 const POLL_MS = 5_000;
 /** The pause between two spans of blocks while the index catches up. */
 const CATCH_UP_MS = 50;
@@ -70,9 +78,10 @@ export class SpentKeys {
   }
 
   /** Why votes depend on the contract's answer at present; null when the index can do without it. */
-  get problem(): string | null {
+  problem({ needsIndex = false }: Caution = {}): string | null {
     const { index } = this.#deps;
-    if (!index.hasSeenRetirement() || this.#indexer.covers(this.#mark ?? 0n)) return null;
+    const isNeeded = index.hasSeenRetirement() || (needsIndex && this.#isChainAway);
+    if (!isNeeded || this.#indexer.covers(this.#mark ?? 0n)) return null;
     const coverage = index.coverage();
     const held =
       coverage === null ? "no block" : `blocks ${coverage.fromBlock} to ${coverage.throughBlock}`;
@@ -80,7 +89,11 @@ export class SpentKeys {
       ? "votes are refused until the chain endpoints answer"
       : "the node asks the contract before it votes";
     const causes = this.#problems.all.map(({ text }) => `; ${text}`).join("");
-    return `the index of spent keys holds ${held}, and results have left etcd through block ${this.#mark ?? "unknown"}: ${effect}${causes}`;
+    const lack =
+      this.#mark === null
+        ? "may lack results that etcd no longer has"
+        : `results have left etcd through block ${this.#mark}`;
+    return `the index of spent keys holds ${held}, and ${lack}: ${effect}${causes}`;
   }
 
   /** Follows the chain and the mark until aborted. */
@@ -104,6 +117,20 @@ export class SpentKeys {
     return this.#indexed(txId) ?? this.#answers.get(txId);
   }
 
+  /** Whether the index alone shows that the id has no final record. A miss in a partial one does not. */
+  isKnownFree(txId: TxId): boolean {
+    return this.#isTrusted && !this.#doubted.has(txId) && this.get(txId) === undefined;
+  }
+
+  /** A restored etcd has lost every result since its backup, and no mark says so. */
+  noteLineage(lineage: string): void {
+    const { index } = this.#deps;
+    const before = index.lineage();
+    if (before === lineage) return;
+    if (before !== null) this.#indexer.expire();
+    index.setLineage(lineage);
+  }
+
   /** The id's decision has left etcd. */
   noteRemoved(txId: TxId): void {
     this.#removals++;
@@ -116,7 +143,10 @@ export class SpentKeys {
     const removals = this.#removals;
     this.#mark = await this.#deps.mark.readRetiredThrough(options);
     this.#removalsAtMark = removals;
-    if (this.#mark !== null) this.#deps.index.noteRetirement();
+    if (this.#mark === null) return;
+    this.#deps.index.noteRetirement();
+    // etcd may lose this mark before the index has caught up.
+    if (this.#mark > (this.#deps.index.coverage()?.throughBlock ?? 0n)) this.#indexer.expire();
   }
 
   /** Whether results leave etcd. A decision that just left counts until the mark has been read again. */
@@ -124,17 +154,17 @@ export class SpentKeys {
     return this.#deps.index.hasSeenRetirement() || this.#removals > this.#removalsAtMark;
   }
 
-  /** Never rejects for a server. @param mustAsk ask the contract about a miss even if the index is fresh */
-  async lookUp(txIds: readonly TxId[], mustAsk = false): Promise<Lookup> {
+  /** Never rejects for a server. */
+  async lookUp(txIds: readonly TxId[], caution: Caution = {}): Promise<Lookup> {
     const misses = txIds.filter((txId) => this.get(txId) === undefined);
-    const isTrusted =
-      this.#indexer.isFresh && (this.#mark === null || this.#indexer.covers(this.#mark));
     const unsure =
-      isTrusted && !mustAsk ? misses.filter((txId) => this.#doubted.has(txId)) : misses;
+      this.#isTrusted && !caution.mustAsk
+        ? misses.filter((txId) => this.#doubted.has(txId))
+        : misses;
     if (unsure.length === 0 && misses.length === txIds.length)
       return { spent: new Map(), unknown: new Set() };
     const isAnswered = unsure.length === 0 || (await this.#ask(unsure));
-    const unknown = isAnswered ? [] : await this.#unknownWithoutChain(unsure);
+    const unknown = isAnswered ? [] : await this.#unknownWithoutChain(unsure, caution);
     // Read last: the index may have grown meanwhile, and its coverage has just been relied on.
     const spent = new Map<TxId, Value>();
     for (const txId of txIds) {
@@ -142,6 +172,10 @@ export class SpentKeys {
       if (value !== undefined) spent.set(txId, value);
     }
     return { spent, unknown: new Set(unknown.filter((txId) => !spent.has(txId))) };
+  }
+
+  get #isTrusted(): boolean {
+    return this.#indexer.isFresh && (this.#mark === null || this.#indexer.covers(this.#mark));
   }
 
   #indexed(txId: TxId): Value | undefined {
@@ -180,7 +214,11 @@ export class SpentKeys {
     return await readSpent(chain, txIds, head, options);
   }
 
-  async #unknownWithoutChain(txIds: readonly TxId[]): Promise<readonly TxId[]> {
+  async #unknownWithoutChain(
+    txIds: readonly TxId[],
+    { needsIndex }: Caution,
+  ): Promise<readonly TxId[]> {
+    if (needsIndex && !this.#indexer.covers(0n)) return txIds;
     if (!this.isRetiring) return [];
     try {
       await this.readMark();
