@@ -96,6 +96,10 @@ export const nodeStatus = z.object({
     settleMs: whole,
     deadlineMs: whole,
   }),
+  valueBits: z
+    .literal([64, 256])
+    .optional()
+    .describe("The width of the cluster's values. Release 0.1.0 leaves it out, and has 64."),
   threshold: whole,
   totalNodes: whole,
   faultBounds: z.object({

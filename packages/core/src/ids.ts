@@ -12,7 +12,7 @@ export type NodeId = Branded<string, "NodeId">;
 export type PeerId = Branded<string, "PeerId">;
 /** The cluster's name; keeps votes of one cluster from counting in another. */
 export type ClusterId = Branded<string, "ClusterId">;
-/** The voted value, a u64. */
+/** The voted value: a u64, or a u256 where the charter's `valueBits` says so. */
 export type Value = Branded<bigint, "Value">;
 /** The number of a charter; grows by one at each change. */
 export type Epoch = Branded<number, "Epoch">;
@@ -37,11 +37,13 @@ export interface ParseError {
 
 const DNS_LABEL = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const DECIMAL = /^(?:0|[1-9][0-9]{0,19})$/;
+const WIDE_DECIMAL = /^(?:0|[1-9][0-9]{0,77})$/;
 
 // Only this file may brand: everything else goes through a parser.
 const branded = <T>(value: unknown): T => value as T;
 
-function shown(input: unknown): string {
+/** Quotes bad input for an error message. */
+export function shown(input: unknown): string {
   if (typeof input !== "string") return `a ${input === null ? "null" : typeof input}`;
   // Control characters beyond ASCII are left alone by JSON, and a terminal may obey them.
   const printable = JSON.stringify(input.slice(0, 40)).replace(
@@ -108,7 +110,7 @@ export const parseBytes32 = textParser<Bytes32>(
 );
 
 /**
- * Reads a value: a bigint, or its canonical decimal text. Numbers are refused,
+ * Reads a 64-bit value: a bigint, or its canonical decimal text. Numbers are refused,
  * for a JavaScript number above 2^53 has already lost digits.
  */
 export function parseValue(input: unknown): Result<Value, ParseError> {
@@ -122,6 +124,21 @@ export function parseValue(input: unknown): Result<Value, ParseError> {
   return err({
     code: "VALUE_INVALID",
     message: `value must be a whole number from 0 to ${LIMITS.valueMax} in decimal digits without leading zeros, but got ${got}`,
+  });
+}
+
+/**
+ * Like `parseValue`, up to 256 bits. It is for stores and files, which serve clusters of both widths.
+ * Votes and certificates are held to their charter's width when they are verified.
+ */
+export function parseWideValue(input: unknown): Result<Value, ParseError> {
+  const value = typeof input === "string" && WIDE_DECIMAL.test(input) ? BigInt(input) : input;
+  if (typeof value === "bigint" && value >= 0n && value <= LIMITS.wideValueMax)
+    return ok(branded<Value>(value));
+  const got = typeof input === "bigint" ? input.toString() : shown(input);
+  return err({
+    code: "VALUE_INVALID",
+    message: `value must be a whole number from 0 to 2^256 - 1 in decimal digits without leading zeros, but got ${got}`,
   });
 }
 

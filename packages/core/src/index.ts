@@ -162,6 +162,7 @@ export {
   parsePeerId,
   parseTxId,
   parseValue,
+  parseWideValue,
   type PeerId,
   type TxId,
   type Value,
@@ -232,6 +233,13 @@ export {
 } from "./tally/tally.ts";
 export { isSettled, TX_STATUSES, type TxStatus } from "./tally/vote-fsm.ts";
 export { bytes32Of, signingDigest, type SigningDomain } from "./typed-data.ts";
+export {
+  fitsValueBits,
+  formatValue,
+  parseValueInput,
+  type ValueBits,
+  valueBitsOf,
+} from "./vote/value.ts";
 export { type FramePart, framePartsOf, isGenuinePart, votesOfPart } from "./vote/frame-part.ts";
 export { isGenuine, isSameVote } from "./vote/stored-votes.ts";
 export { isoTime, voteFromJson, type VoteJson, voteToJson } from "./vote/vote-json.ts";

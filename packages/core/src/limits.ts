@@ -9,11 +9,13 @@ export const LIMITS = {
   nodeIdCharsMax: 63,
   /** Longest cluster id, in characters: a DNS label. */
   clusterIdCharsMax: 63,
-  /** Largest value: a u64. */
+  /** Largest value of a 64-bit cluster. */
   valueMax: 2n ** 64n - 1n,
+  /** Largest value of a 256-bit cluster: one word of the EVM. */
+  wideValueMax: 2n ** 256n - 1n,
   /** Trustees in one set. A commit folds one transaction's votes into one etcd Txn of at most 128 operations. */
   trusteesMax: 100,
-  /** One canonical vote, in bytes: 7 length-prefixed fields at their longest are 276. */
+  /** One canonical vote, in bytes: 7 length-prefixed fields at their longest are 300. */
   voteLeafBytesMax: 512,
   /** Votes under one signature: 8 levels of Merkle path, and a frame that still fits `voteFrameBytesMax`. */
   votesPerFrameMax: 256,

@@ -14,6 +14,7 @@ import {
   wordOfHash,
   wordOfNumber,
 } from "../typed-data.ts";
+import { type ValueBits, valueBitsOf } from "../vote/value.ts";
 
 /** One member: the operator's name, its network key and its EVM account. */
 export interface Trustee {
@@ -35,6 +36,8 @@ export interface CharterTerms {
   readonly threshold: number;
   readonly trustees: readonly Trustee[];
   readonly rules: Rules;
+  /** The same in all charters of a cluster. Absent means 64: read it with `valueBitsOf`. */
+  readonly valueBits?: ValueBits | undefined;
   /** Until when the contract takes it, in seconds since the Unix epoch by block time; 0 in the first one. */
   readonly validUntilSeconds: number;
 }
@@ -97,6 +100,8 @@ export function makeCharter(terms: CharterTerms): Result<Charter, readonly strin
   const isTime = validUntilSeconds >= 0 && validUntilSeconds * 1_000 <= LIMITS.issuedAtMsMax;
   if (!Number.isSafeInteger(validUntilSeconds) || !isTime)
     problems.push(`validUntil must be a time in seconds, but is ${validUntilSeconds}`);
+  if (![64, 256].includes(valueBitsOf(terms)))
+    problems.push(`valueBits must be 64 or 256, but is ${terms.valueBits}`);
   const trustees = [...terms.trustees].sort((a, b) => (a.nodeId < b.nodeId ? -1 : 1));
   const byNodeId = new Map(trustees.map((t) => [t.nodeId, t]));
   const byPeerId = new Map(trustees.map((t) => [t.peerId, t]));

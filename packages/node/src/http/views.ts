@@ -10,6 +10,7 @@ import {
   type PeerId,
   type TxId,
   type TxSnapshot,
+  valueBitsOf,
 } from "@quorate/core";
 import { quorumSizeOf } from "@quorate/ordering";
 import type { Standing, TallyView, TrusteeNode } from "@quorate/engine";
@@ -134,6 +135,7 @@ export function statusJson(context: StatusContext): NodeStatus {
     epoch: set.epoch,
     charter: set.fingerprint,
     rules: set.rules,
+    valueBits: valueBitsOf(set),
     threshold: set.threshold,
     totalNodes: set.trustees.length,
     faultBounds: { ...bounds, liveness },
