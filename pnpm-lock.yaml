@@ -262,6 +262,9 @@ importers:
       '@quorate/files':
         specifier: workspace:*
         version: link:../files
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/ledger':
         specifier: workspace:*
         version: link:../ledger
@@ -371,6 +374,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/tlog':
         specifier: workspace:*
         version: link:../tlog
@@ -397,6 +403,37 @@ importers:
         specifier: workspace:*
         version: link:../sqlite
 
+  packages/http:
+    dependencies:
+      '@fastify/rate-limit':
+        specifier: 11.2.0
+        version: 11.2.0
+      '@fastify/websocket':
+        specifier: 11.3.6
+        version: 11.3.6
+      '@quorate/api':
+        specifier: workspace:*
+        version: link:../api
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/files':
+        specifier: workspace:*
+        version: link:../files
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+      fastify:
+        specifier: 5.12.8
+        version: 5.12.8
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
+
   packages/ledger:
     dependencies:
       '@quorate/core':
@@ -405,6 +442,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/tlog':
         specifier: workspace:*
         version: link:../tlog
@@ -424,6 +464,9 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/ledger':
         specifier: workspace:*
         version: link:../ledger
@@ -433,9 +476,6 @@ importers:
       '@quorate/sqlite':
         specifier: workspace:*
         version: link:../sqlite
-      '@quorate/telemetry':
-        specifier: workspace:*
-        version: link:../telemetry
       '@quorate/tlog':
         specifier: workspace:*
         version: link:../tlog
@@ -467,6 +507,9 @@ importers:
       '@quorate/devkit':
         specifier: workspace:*
         version: link:../devkit
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/network-libp2p':
         specifier: workspace:*
         version: link:../network-libp2p
@@ -565,6 +608,9 @@ importers:
       '@quorate/files':
         specifier: workspace:*
         version: link:../files
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/ledger-io':
         specifier: workspace:*
         version: link:../ledger-io
@@ -654,6 +700,9 @@ importers:
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       '@quorate/sqlite':
         specifier: workspace:*
         version: link:../sqlite
@@ -673,6 +722,19 @@ importers:
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
+
+  packages/runtime:
+    dependencies:
+      '@quorate/core':
+        specifier: workspace:*
+        version: link:../core
+      '@quorate/ports':
+        specifier: workspace:*
+        version: link:../ports
+    devDependencies:
+      '@quorate/testkit':
+        specifier: workspace:*
+        version: link:../testkit
 
   packages/settings:
     dependencies:
@@ -775,6 +837,9 @@ importers:
       '@quorate/engine':
         specifier: workspace:*
         version: link:../engine
+      '@quorate/http':
+        specifier: workspace:*
+        version: link:../http
       '@quorate/ledger-io':
         specifier: workspace:*
         version: link:../ledger-io
@@ -800,12 +865,6 @@ importers:
 
   packages/telemetry:
     dependencies:
-      '@fastify/rate-limit':
-        specifier: 11.2.0
-        version: 11.2.0
-      '@fastify/websocket':
-        specifier: 11.3.6
-        version: 11.3.6
       '@opentelemetry/api':
         specifier: 1.10.0
         version: 1.10.0
@@ -815,21 +874,18 @@ importers:
       '@opentelemetry/sdk-node':
         specifier: 0.301.0
         version: 0.301.0(@opentelemetry/api@1.10.0)
-      '@quorate/api':
-        specifier: workspace:*
-        version: link:../api
       '@quorate/core':
         specifier: workspace:*
         version: link:../core
-      '@quorate/files':
+      '@quorate/http':
         specifier: workspace:*
-        version: link:../files
+        version: link:../http
       '@quorate/ports':
         specifier: workspace:*
         version: link:../ports
-      fastify:
-        specifier: 5.12.8
-        version: 5.12.8
+      '@quorate/runtime':
+        specifier: workspace:*
+        version: link:../runtime
       pino:
         specifier: 10.4.0
         version: 10.4.0

@@ -1,7 +1,17 @@
 const BASE = ["core", "ports"];
 const LEDGER = [...BASE, "tlog", "ledger"];
 const STORES = ["store-etcd", "store-postgres"];
-const SERVICE = [...BASE, "api", "chain-evm", "crypto-sodium", "files", "store-etcd", "telemetry"];
+const SERVICE = [
+  ...BASE,
+  "api",
+  "chain-evm",
+  "crypto-sodium",
+  "files",
+  "http",
+  "runtime",
+  "store-etcd",
+  "telemetry",
+];
 const ADAPTERS = [...SERVICE, "network-libp2p", "store-postgres"];
 /** They start servers and kill processes. The command line needs them for `demo` and `dev`. */
 export const LOCAL_CLUSTERS = ["devkit", "localcluster"];
@@ -12,10 +22,11 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   core: [],
   ports: ["core"],
   tlog: ["core"],
-  ledger: [...BASE, "tlog"],
-  engine: LEDGER,
+  runtime: BASE,
+  ledger: [...BASE, "runtime", "tlog"],
+  engine: [...LEDGER, "runtime"],
   consensus: ["core"],
-  ordering: [...LEDGER, "consensus", "engine", "sqlite"],
+  ordering: [...LEDGER, "consensus", "engine", "runtime", "sqlite"],
   sqlite: ["core"],
   files: [...BASE, "sqlite"],
   // The HTTP contracts and their clients. An integrator installs it alone.
@@ -26,8 +37,10 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "network-libp2p": BASE,
   "store-etcd": BASE,
   "store-postgres": LEDGER,
-  telemetry: [...BASE, "api", "files"],
-  "ledger-io": [...LEDGER, "api", "sqlite", "telemetry"],
+  http: [...BASE, "api", "files", "runtime"],
+  // It re-exports the HTTP server, which it held in release 0.1.0.
+  telemetry: [...BASE, "http", "runtime"],
+  "ledger-io": [...LEDGER, "api", "http", "sqlite"],
   settings: [...BASE, "files"],
   // The web page: static files, which know the HTTP API only.
   dashboard: [],
@@ -72,6 +85,7 @@ export const LAUNCHERS = ["cli", "localcluster"];
 export const FIXED_VENDORS: Readonly<Record<string, readonly string[]>> = {
   core: ["@noble/hashes", "@scure/base", "hash-wasm"],
   ports: [],
+  runtime: [],
   tlog: [],
   consensus: [],
   ledger: [],
@@ -85,6 +99,7 @@ export const NODE_BUILTINS: Readonly<Record<string, "none" | "types">> = {
   consensus: "none",
   ledger: "none",
   ports: "types",
+  runtime: "none",
   engine: "none",
   api: "none",
 };

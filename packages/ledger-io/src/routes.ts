@@ -1,9 +1,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type {} from "@fastify/websocket";
 import { LEDGER_API, Refusal, refuse } from "@quorate/api";
+import { serve } from "@quorate/http";
 import { LedgerError, MANIFEST, receiptsDigest, tileIn } from "@quorate/ledger";
 import type { LedgerFiles, TallyFeed } from "@quorate/ports";
-import { serve } from "@quorate/telemetry";
 import type { FastifyInstance } from "fastify";
 import { LRUCache } from "lru-cache";
 import { certifiedIn } from "./views.ts";

@@ -1,14 +1,24 @@
 export { diskMetrics, watchDisks } from "./disk-space.ts";
-export { createOnsets } from "./http/onsets.ts";
-export { tokensOf } from "./http/api-access.ts";
-export { createApiToken, parseTokenList, roleOfToken } from "./http/api-tokens.ts";
-export { addEventRoute, createEventFeed, type EventFeed } from "./http/event-feed.ts";
-export { createOpsServer, type OpsServer } from "./http/ops-server.ts";
-export { type Handler, serve } from "./http/serve-route.ts";
-export { addStaticPage } from "./http/static-page.ts";
 export { createLogger } from "./logger.ts";
 export { createMetrics } from "./metrics.ts";
 export { systemClock } from "./system-clock.ts";
 export { traceShareOf } from "./trace-ids.ts";
 export { createTracing } from "./tracing.ts";
 export { diskOf, storageMetrics, watchStorageGrowth } from "./storage-growth.ts";
+
+// Release 0.1.0 had these here. New code imports them from their own package.
+export {
+  addEventRoute,
+  addStaticPage,
+  createApiToken,
+  createEventFeed,
+  createOnsets,
+  createOpsServer,
+  type EventFeed,
+  type Handler,
+  type OpsServer,
+  parseTokenList,
+  roleOfToken,
+  serve,
+  tokensOf,
+} from "@quorate/http";

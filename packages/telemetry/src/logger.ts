@@ -1,8 +1,8 @@
 import { createRequire } from "node:module";
 import { isatty } from "node:tty";
 import type { LogFields, Logger } from "@quorate/ports";
+import { systemErrorCode, TelemetryError } from "@quorate/runtime";
 import { pino } from "pino";
-import { systemErrorCode, TelemetryError } from "./errors.ts";
 import { TELEMETRY_LIMITS } from "./limits.ts";
 import { safeFields } from "./log-fields.ts";
 

@@ -1,15 +1,8 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { assert } from "@quorate/core";
+import type { MetricsText } from "@quorate/http";
 import type { MetricOptions, MetricsFactory } from "@quorate/ports";
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from "prom-client";
-
-/** Something that can be scraped. */
-export interface MetricsText {
-  /** Every series in Prometheus' text format. Runs the gauges' `collect`. */
-  text(): Promise<string>;
-  /** Content type of `text()`. */
-  readonly contentType: string;
-}
 
 /**
  * Makes metrics in a registry of their own, with Node's process metrics. A metric without labels, and each label set

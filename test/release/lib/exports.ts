@@ -8,26 +8,35 @@ export function* exportsOf(root: string): Iterable<string> {
     const { name, exports = {} } = JSON.parse(readFileSync(join(root, manifest), "utf8"));
     for (const [entry, targets] of Object.entries(exports)) {
       const file = join(root, dirname(manifest), targets["@quorate/source"] ?? targets);
-      for (const [exported, declaration] of declarationsIn(file))
+      for (const [exported, declaration] of declarationsIn(file, root))
         yield* describe(`export ${join(name, entry)} ${exported}`, declaration);
     }
   }
 }
 
-/** By exported name. A declaration is undefined where it lies in another package. */
-function declarationsIn(file: string) {
+/** By exported name. A declaration is undefined where it lies outside the repository. */
+function declarationsIn(file: string, root: string) {
   const found = new Map();
   for (const statement of parseAst(readFileSync(file, "utf8"), { lang: "ts" }).body) {
     if (statement.type !== "ExportNamedDeclaration") continue;
     const { declaration, specifiers, source } = statement;
     if (declaration?.id) found.set(declaration.id.name, declaration);
     for (const { id, init } of declaration?.declarations ?? []) found.set(id.name, init);
-    const origin = source?.value.startsWith(".")
-      ? declarationsIn(join(dirname(file), source.value))
-      : null;
+    const originFile = source && resolve(source.value, file, root);
+    const origin = originFile ? declarationsIn(originFile, root) : null;
     for (const { local, exported } of specifiers) found.set(exported.name, origin?.get(local.name));
   }
   return found;
+}
+
+/** Follows a re-export into another package too, so that what moves there stays guarded. */
+function resolve(specifier: string, from: string, root: string): string | null {
+  if (specifier.startsWith(".")) return join(dirname(from), specifier);
+  const [scope, name, ...entry] = specifier.split("/");
+  if (scope !== "@quorate") return null;
+  const folder = join(root, "packages", name);
+  const { exports } = JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
+  return join(folder, exports[[".", ...entry].join("/")]["@quorate/source"]);
 }
 
 function* describe(subject: string, declaration): Iterable<string> {

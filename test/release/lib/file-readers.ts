@@ -57,7 +57,7 @@ export const FILE_READERS: Readonly<Record<string, Reader>> = {
   "keys and tokens": async ({ load }, path) => {
     const { readSeed, readSecret } = await load("settings/src/index.ts");
     const { loadKeyFile } = await load("chain-evm/src/index.ts");
-    const { readTokensFile, holderOf } = await load("telemetry/src/http/api-tokens.ts");
+    const { readTokensFile, holderOf } = await load("http/src/api-tokens.ts");
     const tokens = readTokensFile(path(`${NODE}/tokens.json`));
     return {
       seed: readSeed(path(`${NODE}/node.key`)),

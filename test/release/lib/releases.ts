@@ -35,6 +35,11 @@ export const CURRENT: Release = {
 
 export const FIRST = { version: "0.1.0", commit: "8294ab888862a030d8047b891b4f5762623a9b7e" };
 
+/** Where the first release has the modules that have moved since. */
+const PATHS_IN_FIRST: Readonly<Record<string, string>> = {
+  "http/src/api-tokens.ts": "telemetry/src/http/api-tokens.ts",
+};
+
 /** Without its tests, which vitest would find and run. */
 const SOURCES = [
   "package.json",
@@ -73,7 +78,7 @@ export async function buildFirstRelease(say: (text: string) => void): Promise<Re
     version: FIRST.version,
     root,
     programOf: (app) => [join(root, "dist", PROGRAMS[app])],
-    load: (path) => import(join(root, "packages", path)),
+    load: (path) => import(join(root, "packages", PATHS_IN_FIRST[path] ?? path)),
   };
 }
 

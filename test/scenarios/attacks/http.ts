@@ -30,7 +30,7 @@ export const scenarios = [
     without: [
       {
         rule: "loopback needs a token too",
-        module: "telemetry/src/http/api-access.ts",
+        module: "http/src/api-access.ts",
         text: "const token = bearerOf(request);",
         instead: `
         const token = bearerOf(request);
@@ -85,13 +85,13 @@ export const scenarios = [
     without: [
       {
         rule: "a new connection displaces an old one",
-        module: "telemetry/src/http/connections.ts",
+        module: "http/src/connections.ts",
         text: "forget(oldest.destroy())",
         instead: "forget(socket.destroy())",
       },
       {
         rule: "no route sees a deep body or a repeated parameter",
-        module: "telemetry/src/http/ops-server.ts",
+        module: "http/src/ops-server.ts",
         text: "refuseOddShapes(app);",
         instead: "",
       },

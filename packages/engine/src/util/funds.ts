@@ -1,10 +1,8 @@
 import type { EvmAddress } from "@quorate/core";
 import type { Chain } from "@quorate/ports";
+import { FundsError } from "@quorate/runtime";
 
-/** The account can't pay. Somebody has to send money. */
-export class FundsError extends Error {
-  override readonly name = "FundsError";
-}
+export { FundsError };
 
 /**
  * Keeps from signing what the account can't pay for. That it is too poor is asked of two endpoints, where two agree. A balance that can't be read keeps from nothing: what endpoints

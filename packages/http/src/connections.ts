@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { FastifyInstance } from "fastify";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 
 const TOKENLESS = "";
 
@@ -23,7 +23,7 @@ export function limitConnections(app: FastifyInstance) {
     pools.set(caller, pool.add(socket));
     poolOf.set(socket, pool);
     const [oldest = socket] = pool;
-    if (pool.size > TELEMETRY_LIMITS.httpConnectionsPerCallerMax) forget(oldest.destroy());
+    if (pool.size > HTTP_LIMITS.httpConnectionsPerCallerMax) forget(oldest.destroy());
   };
   app.server.on("connection", (socket) => {
     // Node removes its own listener at a request to upgrade. A reset must not end the process then.

@@ -1,17 +1,18 @@
 import { once } from "node:events";
 import { connect } from "node:net";
 import { createNodeClient, fetchApi } from "@quorate/api";
+import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { TELEMETRY_LIMITS } from "../limits.ts";
-import { testServer } from "../testing/test-server.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import { testServer } from "./testing/test-server.ts";
 import { createApiToken } from "./api-tokens.ts";
 import { addEventRoute, createEventFeed } from "./event-feed.ts";
 
 const { token, entry } = createApiToken("test", "read");
 
 async function serve() {
-  const server = testServer({ tokens: () => [entry] });
+  const server = testServer({ metrics: createMetrics(), tokens: () => [entry] });
   const feed = createEventFeed({ hello: () => ({ type: "hello" }), logger: memoryLogger() });
   server.addRoutes((app) => addEventRoute(app, feed));
   await server.start();
@@ -69,7 +70,7 @@ test("a listener is told of a gap: after a restart, and after too many messages"
   const own = await visit(world);
   world.feed.publish({ n: 1 });
   expect(await world.listen(await visit(before)).next()).toMatchObject(gap);
-  const text = "x".repeat(TELEMETRY_LIMITS.feedKeptBytesMax / 16);
+  const text = "x".repeat(HTTP_LIMITS.feedKeptBytesMax / 16);
   for (let n = 0; n < 17; n++) world.feed.publish({ text });
   expect(Object(await world.listen(own).next()).resumed).toBe(false);
 });
@@ -80,10 +81,10 @@ test("messages are wanted from the first listener on, until none has come for lo
   const world = await serve();
   expect(world.feed.isWanted()).toBe(false);
   const after = await visit(world);
-  vi.advanceTimersByTime(TELEMETRY_LIMITS.feedKeptMs / 2);
+  vi.advanceTimersByTime(HTTP_LIMITS.feedKeptMs / 2);
   expect(world.feed.isWanted()).toBe(true);
   await vi.waitUntil(
-    () => (vi.advanceTimersByTime(TELEMETRY_LIMITS.feedKeptMs), !world.feed.isWanted()),
+    () => (vi.advanceTimersByTime(HTTP_LIMITS.feedKeptMs), !world.feed.isWanted()),
     10_000,
   );
   expect(await world.listen(after).next()).toMatchObject({ resumed: false });
@@ -91,7 +92,7 @@ test("messages are wanted from the first listener on, until none has come for lo
 
 test("one listener too many is refused by name", async () => {
   const { access, listen } = await serve();
-  const length = TELEMETRY_LIMITS.feedClientsMax;
+  const length = HTTP_LIMITS.feedClientsMax;
   const open = await Promise.all(Array.from({ length }, () => fetchApi(access, "/v1/events")));
   await expect(listen().next()).rejects.toMatchObject({ code: "TOO_MANY_LISTENERS" });
   expect(open.filter(({ ok }) => ok)).toHaveLength(length);
@@ -102,7 +103,7 @@ test("pipelined requests take no place", async () => {
   const socket = connect(Number(port()), "127.0.0.1");
   onTestFinished(() => void socket.destroy());
   const request = `GET /v1/events HTTP/1.1\r\nhost: x\r\nauthorization: Bearer ${token}\r\n\r\n`;
-  socket.write(request.repeat(TELEMETRY_LIMITS.feedClientsMax + 1));
+  socket.write(request.repeat(HTTP_LIMITS.feedClientsMax + 1));
   await once(socket, "data");
   expect(feed.isFull()).toBe(false);
 });
@@ -111,8 +112,8 @@ test("a listener that was too slow keeps its place until its buffer is freed", a
   const { feed } = await serve();
   const [terminate, none] = [vi.fn(), () => {}];
   const slow = { bufferedAmount: Infinity, send: none, ping: none, close: none, on: none };
-  for (let i = 0; i < TELEMETRY_LIMITS.feedClientsMax; i++) feed.add({ ...slow, terminate });
+  for (let i = 0; i < HTTP_LIMITS.feedClientsMax; i++) feed.add({ ...slow, terminate });
   expect(feed.isFull()).toBe(true);
-  await vi.waitUntil(() => terminate.mock.calls.length === TELEMETRY_LIMITS.feedClientsMax, 10_000);
+  await vi.waitUntil(() => terminate.mock.calls.length === HTTP_LIMITS.feedClientsMax, 10_000);
   expect(feed.isFull()).toBe(false);
 });

@@ -1,8 +1,8 @@
 import { type Answer, type Checked, checkRequest, Refusal, type Route } from "@quorate/api";
 import type { FastifyInstance, FastifyReply } from "fastify";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 
-const COSTLY = { rateLimit: { max: TELEMETRY_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
+const COSTLY = { rateLimit: { max: HTTP_LIMITS.apiCostlyPerSecondMax, timeWindow: 1_000 } };
 
 /** A text is JSON already, and is sent byte for byte. */
 type Outcome<R extends Route> = Answer<R> | Refusal | string;

@@ -1,8 +1,8 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { err, isRecord, ok, type Result, whyNewer } from "@quorate/core";
 import { FILE_BYTES_MAX, parseSavedJson, readText } from "@quorate/files";
-import { TelemetryError } from "../errors.ts";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { TelemetryError } from "@quorate/runtime";
+import { HTTP_LIMITS } from "./limits.ts";
 
 /**
  * What a token lets its holder do. Everyone may read; `vote` may also cast the trustee's votes, `operate` may also retry,
@@ -55,8 +55,8 @@ export function parseTokenList(text: string): Result<readonly ApiToken[], string
   const newer = whyNewer(list, "tokens", "it");
   if (newer !== null) return err(`is refused: ${newer}`);
   if (!Array.isArray(list)) return err("must be a JSON list of {name, role, sha256}");
-  if (list.length > TELEMETRY_LIMITS.apiTokensMax)
-    return err(`has more than ${TELEMETRY_LIMITS.apiTokensMax} tokens`);
+  if (list.length > HTTP_LIMITS.apiTokensMax)
+    return err(`has more than ${HTTP_LIMITS.apiTokensMax} tokens`);
   const tokens: ApiToken[] = [];
   for (const [index, item] of list.entries()) {
     const read = readEntry(item);

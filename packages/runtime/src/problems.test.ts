@@ -1,7 +1,7 @@
 import { ChainError, StoreError } from "@quorate/ports";
 import { type MemoryLogger, memoryLogger, SimClock } from "@quorate/testkit";
 import { beforeEach, expect, test } from "vitest";
-import { ReadableProblems } from "../testing/readable-problems.ts";
+import { ReadableProblems } from "./testing/readable-problems.ts";
 
 let clock: SimClock;
 let logger: MemoryLogger;

@@ -1,9 +1,10 @@
 import { once } from "node:events";
 import { chmodSync, utimesSync, writeFileSync } from "node:fs";
+import { createMetrics } from "@quorate/telemetry";
 import { memoryLogger, scratchFile } from "@quorate/testkit";
 import { describe, expect, it } from "vitest";
-import { TELEMETRY_LIMITS } from "../limits.ts";
-import { head, testServer } from "../testing/test-server.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import { head, testServer } from "./testing/test-server.ts";
 import { TOKEN_SUBPROTOCOL, tokensOf } from "./api-access.ts";
 import { EVENTS_SUBPROTOCOL } from "./api-plugins.ts";
 import { type ApiRole, createApiToken, parseTokenList, readTokensFile } from "./api-tokens.ts";
@@ -17,7 +18,10 @@ const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 const authorization = ({ token }: typeof read) => `authorization: Bearer ${token}`;
 
 function serve() {
-  const server = testServer({ tokens: () => [read, vote, operate].map(({ entry }) => entry) });
+  const server = testServer({
+    metrics: createMetrics(),
+    tokens: () => [read, vote, operate].map(({ entry }) => entry),
+  });
   const feed = createEventFeed({ hello: () => ({ hello: true }), logger });
   server.addRoutes((app) => {
     app.get("/state", ({ caller }) => ({ caller }));
@@ -105,7 +109,7 @@ describe("a connection", () => {
     };
     const kept = await used(vote);
     const displaced = once(await used(read), "close");
-    const length = TELEMETRY_LIMITS.httpConnectionsPerCallerMax;
+    const length = HTTP_LIMITS.httpConnectionsPerCallerMax;
     for (let i = 0; i < length; i += 100)
       await Promise.all(Array.from({ length: 100 }, () => used(read)));
     await displaced;
@@ -146,7 +150,7 @@ describe("a token file", () => {
     for (const [seconds, text] of [JSON.stringify([vote.entry]), "["].entries()) {
       writeFileSync(path, text);
       utimesSync(path, seconds, seconds);
-      await new Promise((done) => setTimeout(done, TELEMETRY_LIMITS.tokensLookIntervalMs + 50));
+      await new Promise((done) => setTimeout(done, HTTP_LIMITS.tokensLookIntervalMs + 50));
       expect(source()).toEqual([vote.entry]);
     }
   });
@@ -208,7 +212,7 @@ describe("the event feed", () => {
     };
     const [quick, slow] = [fake(0), fake(0)];
     for (const { socket } of [quick, slow]) feed.add(socket);
-    slow.socket.bufferedAmount = TELEMETRY_LIMITS.feedBufferBytesMax + 1;
+    slow.socket.bufferedAmount = HTTP_LIMITS.feedBufferBytesMax + 1;
     feed.publish({ a: 1 });
     feed.publish({ a: 2 });
     expect(slow.said).toMatchObject([{}, 1013]);

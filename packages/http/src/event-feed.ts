@@ -3,7 +3,7 @@ import type { ServerResponse } from "node:http";
 import { EVENT_STREAM, NODE_API, refuse } from "@quorate/api";
 import type { Logger } from "@quorate/ports";
 import type { FastifyInstance } from "fastify";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 
 /** One listener, as much of a WebSocket as is used. */
 interface FeedSocket {
@@ -44,7 +44,7 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
   };
   const send = (socket: FeedSocket, text: string): void => {
     if (!answered.has(socket)) return;
-    if (socket.bufferedAmount <= TELEMETRY_LIMITS.feedBufferBytesMax) return socket.send(text);
+    if (socket.bufferedAmount <= HTTP_LIMITS.feedBufferBytesMax) return socket.send(text);
     logger.warn("an event listener is too slow and is cut off");
     drop(socket, TRY_LATER, "too slow: connect again with the last position");
   };
@@ -54,23 +54,23 @@ export function createEventFeed({ hello, logger }: { hello: () => object; logger
     const text = JSON.stringify({ position, ...message });
     keptBytes = text.length + (kept.length === 0 ? 0 : keptBytes);
     kept.push({ position, text });
-    if (keptBytes > TELEMETRY_LIMITS.feedKeptBytesMax)
+    if (keptBytes > HTTP_LIMITS.feedKeptBytesMax)
       for (const old of kept.splice(0, Math.floor(kept.length / 2))) keptBytes -= old.text.length;
     for (const socket of answered.keys()) send(socket, text);
   };
   const timer = setInterval(() => {
-    idleMs = answered.size > 0 ? 0 : idleMs + TELEMETRY_LIMITS.feedPingIntervalMs;
-    if (idleMs > TELEMETRY_LIMITS.feedKeptMs) kept = [];
+    idleMs = answered.size > 0 ? 0 : idleMs + HTTP_LIMITS.feedPingIntervalMs;
+    if (idleMs > HTTP_LIMITS.feedKeptMs) kept = [];
     for (const [socket, isAlive] of answered) {
       answered.set(socket, false);
       if (isAlive) socket.ping();
       else if (answered.delete(socket)) socket.terminate();
     }
-  }, TELEMETRY_LIMITS.feedPingIntervalMs).unref();
+  }, HTTP_LIMITS.feedPingIntervalMs).unref();
   return {
     /** Whether a listener is here or may come back: without, nothing need be published. */
     isWanted: () => kept.length > 0,
-    isFull: () => answered.size + leaving.size >= TELEMETRY_LIMITS.feedClientsMax,
+    isFull: () => answered.size + leaving.size >= HTTP_LIMITS.feedClientsMax,
     publish,
     /** Takes a listener in. Sends it `hello`, and what came after its position if all of that is kept. */
     add: (socket: FeedSocket, after?: unknown) => {

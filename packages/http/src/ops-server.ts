@@ -15,14 +15,14 @@ import {
 } from "@quorate/api";
 import { LIMITS, LogPace } from "@quorate/core";
 import type { AbortOptions, Logger } from "@quorate/ports";
+import { systemErrorCode, TelemetryError } from "@quorate/runtime";
 import { type FastifyInstance, fastify } from "fastify";
 import { guardRoutes, type TokenSource } from "./api-access.ts";
 import { addApiPlugins } from "./api-plugins.ts";
 import { limitConnections } from "./connections.ts";
-import { systemErrorCode, TelemetryError } from "../errors.ts";
 import { refusalOf } from "./http-errors.ts";
-import { TELEMETRY_LIMITS } from "../limits.ts";
-import type { MetricsText } from "../metrics.ts";
+import { HTTP_LIMITS } from "./limits.ts";
+import type { MetricsText } from "./metrics-text.ts";
 import { createOnsets } from "./onsets.ts";
 import { refuseOddShapes } from "./request-shape.ts";
 import { sendRefusal } from "./serve-route.ts";
@@ -76,12 +76,12 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
   const app = fastify({
     logger: false,
     bodyLimit: LIMITS.httpBodyBytesMax,
-    requestTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
+    requestTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
     http: {
-      headersTimeout: TELEMETRY_LIMITS.httpRequestTimeoutMs,
-      connectionsCheckingInterval: TELEMETRY_LIMITS.httpGraceMs,
+      headersTimeout: HTTP_LIMITS.httpRequestTimeoutMs,
+      connectionsCheckingInterval: HTTP_LIMITS.httpGraceMs,
     },
-    keepAliveTimeout: TELEMETRY_LIMITS.httpKeepAliveTimeoutMs,
+    keepAliveTimeout: HTTP_LIMITS.httpKeepAliveTimeoutMs,
     connectionTimeout: 0,
     forceCloseConnections: "idle",
     // Fastify's own 503 has another error shape; the hook below answers instead.
@@ -92,7 +92,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
     trustProxy: false,
     onProtoPoisoning: "error",
     onConstructorPoisoning: "error",
-    routerOptions: { maxParamLength: TELEMETRY_LIMITS.httpParamCharsMax },
+    routerOptions: { maxParamLength: HTTP_LIMITS.httpParamCharsMax },
     frameworkErrors: (error, _request, reply) => {
       const { status, body } = refusalOf(error);
       // Sent raw, because this hook is generic over every route and so has no reply type to send.
@@ -119,7 +119,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
 
   const close = async (): Promise<void> => {
     await started?.catch(() => undefined);
-    const timer = setTimeout(() => connections.closeTokenless(), TELEMETRY_LIMITS.httpGraceMs);
+    const timer = setTimeout(() => connections.closeTokenless(), HTTP_LIMITS.httpGraceMs);
     await app.close().finally(() => clearTimeout(timer));
   };
   const stop = async ({ signal }: AbortOptions = {}): Promise<void> => {
@@ -146,7 +146,7 @@ export function createOpsServer(options: OpsServerOptions): OpsServer {
         problems();
         void options.heard?.();
       };
-      looking ??= setInterval(look, TELEMETRY_LIMITS.problemsMs.look).unref();
+      looking ??= setInterval(look, HTTP_LIMITS.problemsMs.look).unref();
       started ??= listen(app, options);
       await started;
     },
@@ -165,7 +165,7 @@ async function listen(
   { host, port, logger }: OpsServerOptions,
 ): Promise<void> {
   try {
-    await app.listen({ host, port, backlog: TELEMETRY_LIMITS.httpBacklog });
+    await app.listen({ host, port, backlog: HTTP_LIMITS.httpBacklog });
   } catch (cause) {
     const failed = `cannot listen on ${host.includes(":") ? `[${host}]` : host}:${port}`;
     throw systemErrorCode(cause) === "EADDRINUSE"
@@ -201,7 +201,7 @@ function summaryOf({ starting, checks, problems, logger }: OpsServerOptions) {
   return (shown?: readonly Check[]): Problem[] => {
     const atMs = performance.now();
     const failing = shown?.flatMap(({ ok, name }) => (ok ? [] : name)).join() ?? null;
-    const isOld = atMs - last.atMs > TELEMETRY_LIMITS.problemsMs.fresh;
+    const isOld = atMs - last.atMs > HTTP_LIMITS.problemsMs.fresh;
     if (isOld || (failing !== null && failing !== last.failing))
       last = { atMs, failing, problems: dated(look()) };
     return last.problems;
@@ -243,7 +243,7 @@ function sharedRendering(metrics: MetricsText): () => Promise<Buffer> {
   return () => {
     next ??= pause.then(async () => {
       next = null;
-      pause = sleep(TELEMETRY_LIMITS.metricsPauseMs);
+      pause = sleep(HTTP_LIMITS.metricsPauseMs);
       return Buffer.from(await metrics.text());
     });
     return next;

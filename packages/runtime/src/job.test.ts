@@ -1,7 +1,6 @@
 import { memoryLogger, SimClock } from "@quorate/testkit";
-import { beforeEach, expect, test } from "vitest";
-import { testScope } from "../testing/fixtures.ts";
-import { ReadableProblems } from "../testing/readable-problems.ts";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { ReadableProblems } from "./testing/readable-problems.ts";
 import { FencedError } from "./fenced-error.ts";
 import { eachAlone, Job, runTogether } from "./job.ts";
 
@@ -15,7 +14,9 @@ let work: () => Promise<void>;
 beforeEach(() => {
   clock = new SimClock();
   problems = new ReadableProblems({ clock, logger: memoryLogger() });
-  stop = testScope();
+  const scope = new AbortController();
+  onTestFinished(() => scope.abort(new Error("the test is over")));
+  stop = scope;
   runs = [];
   work = async () => {};
 });

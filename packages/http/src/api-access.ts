@@ -3,7 +3,7 @@ import { type Refusal, refuse } from "@quorate/api";
 import type { Logger } from "@quorate/ports";
 import type { FastifyInstance, FastifyRequest } from "fastify";
 import { type ApiRole, type ApiToken, holderOf, readTokensFile } from "./api-tokens.ts";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 import { sendRefusal } from "./serve-route.ts";
 
 /** Who may use a route: anybody at all, or the holders of a role. */
@@ -34,7 +34,7 @@ export function tokensOf(path: string, logger: Logger): TokenSource {
   let lookedMs = performance.now();
   return () => {
     const nowMs = performance.now();
-    if (nowMs - lookedMs < TELEMETRY_LIMITS.tokensLookIntervalMs) return tokens;
+    if (nowMs - lookedMs < HTTP_LIMITS.tokensLookIntervalMs) return tokens;
     lookedMs = nowMs;
     const present = versionOf(path);
     if (present === version) return tokens;

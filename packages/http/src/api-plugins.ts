@@ -2,7 +2,7 @@ import rateLimit from "@fastify/rate-limit";
 import websocket from "@fastify/websocket";
 import { refuse } from "@quorate/api";
 import type { FastifyInstance } from "fastify";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 
 /** What a WebSocket is answered with; the token that is offered beside it is never sent back. */
 export const EVENTS_SUBPROTOCOL = "quorate.events.v1";
@@ -12,9 +12,9 @@ export function addApiPlugins(app: FastifyInstance): void {
   app.register(rateLimit, {
     global: true,
     hook: "preParsing",
-    max: TELEMETRY_LIMITS.apiRequestsPerSecondMax,
+    max: HTTP_LIMITS.apiRequestsPerSecondMax,
     timeWindow: 1_000,
-    cache: TELEMETRY_LIMITS.apiCallersMax,
+    cache: HTTP_LIMITS.apiCallersMax,
     keyGenerator: (request) => request.caller,
     addHeadersOnExceeding: {
       "x-ratelimit-limit": false,
@@ -30,7 +30,7 @@ export function addApiPlugins(app: FastifyInstance): void {
       done();
     },
     options: {
-      maxPayload: TELEMETRY_LIMITS.feedRequestBytesMax,
+      maxPayload: HTTP_LIMITS.feedRequestBytesMax,
       handleProtocols: (offered: Set<string>) =>
         offered.has(EVENTS_SUBPROTOCOL) ? EVENTS_SUBPROTOCOL : false,
     },

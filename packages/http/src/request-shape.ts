@@ -1,11 +1,11 @@
 import { refuse } from "@quorate/api";
 import type { FastifyInstance } from "fastify";
-import { TELEMETRY_LIMITS } from "../limits.ts";
+import { HTTP_LIMITS } from "./limits.ts";
 
 /** Refuses shapes that no route takes. Routes can rely on it: a query parameter is one string, and a body is shallow. */
 export function refuseOddShapes(app: FastifyInstance): void {
   app.addHook("preValidation", async ({ query, body }) => {
-    const depthMax = TELEMETRY_LIMITS.httpBodyDepthMax;
+    const depthMax = HTTP_LIMITS.httpBodyDepthMax;
     const [repeated] = Object.entries(query ?? {}).find(([, value]) => Array.isArray(value)) ?? [];
     if (repeated !== undefined)
       throw refuse("QUERY_INVALID", { why: `${repeated} must be given once` });

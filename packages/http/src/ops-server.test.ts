@@ -2,9 +2,9 @@ import { text as textOf } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { type ErrorBody, NODE_API, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
+import { createMetrics } from "@quorate/telemetry";
 import { expect, test } from "vitest";
-import { createMetrics } from "../metrics.ts";
-import { head, testServer } from "../testing/test-server.ts";
+import { head, testServer } from "./testing/test-server.ts";
 import { createApiToken } from "./api-tokens.ts";
 import type { OpsServerOptions } from "./ops-server.ts";
 import { serve } from "./serve-route.ts";
@@ -13,7 +13,7 @@ const caller = createApiToken("test", "operate");
 const headers = { authorization: `Bearer ${caller.token}` };
 
 const makeServer = (options: Partial<OpsServerOptions> = {}) =>
-  testServer({ tokens: () => [caller.entry], ...options });
+  testServer({ metrics: createMetrics(), tokens: () => [caller.entry], ...options });
 
 /** A server with a GET on a kept-alive connection, whose handler is held until `release`. */
 async function inFlight() {

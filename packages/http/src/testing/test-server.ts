@@ -2,14 +2,15 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { memoryLogger } from "@quorate/testkit";
 import { onTestFinished } from "vitest";
-import { createOpsServer, type OpsServerOptions } from "../http/ops-server.ts";
-import { createMetrics } from "../metrics.ts";
+import { createOpsServer, type OpsServerOptions } from "../ops-server.ts";
 
 /** A server that is stopped when the running test ends. `open` starts it, and sends it raw text. */
-export function testServer(options: Partial<OpsServerOptions> & Pick<OpsServerOptions, "tokens">) {
+export function testServer(
+  options: Partial<OpsServerOptions> & Pick<OpsServerOptions, "tokens" | "metrics">,
+) {
   const logger = memoryLogger();
   const own = { host: "127.0.0.1", port: 0, version: "0.1.0", checks: () => [] };
-  const server = createOpsServer({ ...own, metrics: createMetrics(), logger, ...options });
+  const server = createOpsServer({ ...own, logger, ...options });
   onTestFinished(() => server.stop());
   const port = (): number => server.address()?.port ?? 0;
   const open = async (text: string) => {

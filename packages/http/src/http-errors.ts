@@ -1,6 +1,6 @@
 import { Refusal, refuse } from "@quorate/api";
 import { LIMITS } from "@quorate/core";
-import { systemErrorCode } from "../errors.ts";
+import { systemErrorCode } from "@quorate/runtime";
 
 const KNOWN: Readonly<Record<string, Refusal>> = {
   FST_ERR_CTP_EMPTY_JSON_BODY: refuse("INVALID_JSON", { problem: "is empty" }),

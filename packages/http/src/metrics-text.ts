@@ -1,0 +1,7 @@
+/** Something that can be scraped. */
+export interface MetricsText {
+  /** Every series in Prometheus' text format. Runs the gauges' `collect`. */
+  text(): Promise<string>;
+  /** Content type of `text()`. */
+  readonly contentType: string;
+}

@@ -1,0 +1,14 @@
+export { FencedError, throwIfFenced } from "./fenced-error.ts";
+export { FundsError } from "./funds-error.ts";
+export {
+  eachAlone,
+  Job,
+  type JobDependencies,
+  type JobPlan,
+  type Running,
+  runTogether,
+  untilDone,
+} from "./job.ts";
+export { News } from "./news.ts";
+export { type Need, NEEDS, type Problem, Problems } from "./problems.ts";
+export { systemErrorCode, TelemetryError } from "./system-errors.ts";
