@@ -1,6 +1,6 @@
-import { createPrivateKey, KeyObject, webcrypto } from "node:crypto";
-import { existsSync } from "node:fs";
-import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
+import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { mkdir, rm, writeFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import { basename, dirname, join, resolve } from "node:path";
 
@@ -30,13 +30,24 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 const AUTHORITY_DAYS = 7_300;
 const DAY_MS = 86_400_000;
 
-/** The authority of `ca.pem` and `ca.key` in a directory. Makes one when there is no `ca.pem`. */
-export async function openAuthority(directory: string): Promise<Authority> {
+/**
+ * The authority of `ca.pem` and `ca.key` in a directory. Makes one when neither is there.
+ * @param readText reads these files, for callers whose users may have saved them
+ */
+export async function openAuthority(
+  directory: string,
+  readText: (file: string) => string = (file) => readFileSync(file, "utf8"),
+): Promise<Authority> {
   // Loaded here: few commands need the library, and it needs this polyfill first.
   await import("reflect-metadata");
   const x509 = await import("@peculiar/x509");
   const caFile = join(directory, "ca.pem");
+  const keyFile = join(directory, "ca.key");
   if (!existsSync(caFile)) {
+    if (existsSync(keyFile))
+      throw new Error(
+        `${caFile} is missing: put it back, or remove ${keyFile} to begin a new authority`,
+      );
     const keys = await newKeys();
     const made = await x509.X509CertificateGenerator.createSelfSigned({
       name: [{ O: ["Quorate authority"] }, { OU: [basename(directory)] }],
@@ -50,7 +61,14 @@ export async function openAuthority(directory: string): Promise<Authority> {
     });
     await writePair(join(directory, "ca"), made.toString("pem"), keys);
   }
-  const issuer = new x509.X509Certificate(await readFile(caFile, "utf8"));
+  const certificate = parsePem(caFile, readText(caFile), (pem) => new X509Certificate(pem));
+  const issuer = new x509.X509Certificate(certificate.toString());
+  const readKey = (): webcrypto.CryptoKey => {
+    const key = parsePem(keyFile, readText(keyFile), createPrivateKey);
+    if (!certificate.checkPrivateKey(key))
+      throw new Error(`${keyFile} is not the key of ${caFile}: put the right file back`);
+    return key.toCryptoKey(ALGORITHM, false, ["sign"]);
+  };
   return {
     caFile,
     issue: async (path, { hosts, days = 730 }) => {
@@ -62,7 +80,7 @@ export async function openAuthority(directory: string): Promise<Authority> {
         subject: [{ O: ["Quorate"] }, { OU: [basename(dirname(target))] }],
         issuer: issuer.subjectName,
         publicKey: keys.publicKey,
-        signingKey: await readKey(join(directory, "ca.key")),
+        signingKey: readKey(),
         ...validFor(days),
         extensions: [
           new x509.BasicConstraintsExtension(false, undefined, true),
@@ -84,8 +102,16 @@ export async function openAuthority(directory: string): Promise<Authority> {
 const newKeys = (): Promise<webcrypto.CryptoKeyPair> =>
   webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
 
-const readKey = async (file: string): Promise<webcrypto.CryptoKey> =>
-  createPrivateKey(await readFile(file)).toCryptoKey(ALGORITHM, false, ["sign"]);
+/** OpenSSL's errors name no file. */
+function parsePem<T>(file: string, pem: string, parse: (pem: string) => T): T {
+  try {
+    return parse(pem);
+  } catch (cause) {
+    throw new Error(`${file} is damaged, encrypted or not in PEM: put the original back`, {
+      cause,
+    });
+  }
+}
 
 /** It begins in the past, for machines whose clocks are behind. */
 const validFor = (days: number) => ({

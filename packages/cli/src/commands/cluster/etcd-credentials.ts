@@ -1,6 +1,6 @@
-import { randomBytes, X509Certificate } from "node:crypto";
+import { createPrivateKey, randomBytes, X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { chmod, mkdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative, resolve } from "node:path";
 import { openAuthority } from "@quorate/devkit";
 import { isDue } from "../../doctor/certificates.ts";
@@ -21,7 +21,7 @@ export const CERTIFICATE_FILES = {
 
 /**
  * Gives each process and each member of etcd its certificates, and names them in the configurations. A certificate stays
- * unless it ends soon or is by another authority. The peer port has its own authority, since etcd checks no user there.
+ * unless it is damaged, ends soon or is by another authority. The peer port has its own authority, since etcd checks no user there.
  * @param also trustees that came after the first charter
  * @returns the certificates that it has issued, relative to the directory
  */
@@ -43,10 +43,10 @@ export async function writeCertificates(
   ];
   const issued: string[] = [];
   for (const [port, name, ownHosts] of wanted) {
-    const authority = await openAuthority(join(authorities, port));
-    const ca = await readFile(authority.caFile);
+    const authority = await openAuthority(join(authorities, port), readPem);
+    const ca = readPem(authority.caFile);
     const path = resolve(directory, name);
-    if (await isUsable(path, new X509Certificate(ca))) continue;
+    if (isUsable(path, new X509Certificate(ca))) continue;
     await mkdir(dirname(path), { recursive: true });
     await writeFile(`${path}-ca.pem`, ca);
     const { certFile } = await authority.issue(path, { hosts: ownHosts });
@@ -56,10 +56,22 @@ export async function writeCertificates(
   return issued;
 }
 
-async function isUsable(path: string, authority: X509Certificate): Promise<boolean> {
+const readPem = (file: string): string => readSavedText("the file", file);
+
+function isUsable(path: string, authority: X509Certificate): boolean {
   if (![".pem", ".key", "-ca.pem"].every((end) => existsSync(`${path}${end}`))) return false;
-  const certificate = new X509Certificate(readSavedText("certificate", `${path}.pem`));
-  return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
+  const pem = readPem(`${path}.pem`);
+  const key = readPem(`${path}.key`);
+  // It may list further authorities, which the operator has added.
+  if (!readPem(`${path}-ca.pem`).includes("-----END CERTIFICATE-----")) return false;
+  try {
+    const certificate = new X509Certificate(pem);
+    if (!certificate.checkPrivateKey(createPrivateKey(key))) return false;
+    return certificate.verify(authority.publicKey) && !isDue(certificate, Date.now());
+  } catch {
+    // The certificate or its key is damaged.
+    return false;
+  }
 }
 
 /** Names each process's user in its configuration, where that is on this machine. */
@@ -73,7 +85,13 @@ export const newPassword = (): string => randomBytes(24).toString("hex");
 
 /** Writes a file where there is none. @returns what it holds */
 export async function keepFile(file: string, content: string, mode = 0o600): Promise<string> {
-  if (existsSync(file)) return readSavedText("the file", file).trim();
+  if (existsSync(file)) {
+    const kept = readSavedText("the file", file).trim();
+    // etcd accepts an empty password, and then never lets that user log in.
+    if (kept === "")
+      throw new CliError(`${file} is empty: put the original back, or remove it to get a new one`);
+    return kept;
+  }
   await mkdir(dirname(file), { recursive: true });
   await writeFile(file, `${content}\n`, { flag: "wx", mode });
   // Whatever the umask was.
