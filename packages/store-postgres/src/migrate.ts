@@ -106,10 +106,47 @@ async function migrateOlder(
     );
   await beforeMigrating?.();
   logger.info("migrating the schema", { schema, from: version, to: SCHEMA_VERSION });
+  const sessions = await sessionsUsingSchema(connection);
+  if (sessions.length > 0)
+    logger.warn(
+      "the migration may wait for other PostgreSQL sessions: let them finish, or end them",
+      { schema, sessions },
+    );
   await connection.query(doing, "BEGIN");
   await connection.query(doing, migrationFrom(version));
+  await giveNewTablesToOwner(connection, version);
   await connection.query(doing, "COMMIT");
   logger.info("schema migrated", { schema, version: SCHEMA_VERSION });
+}
+
+/** Process id and program of each other session that locks a table, as a dump does until it ends. */
+async function sessionsUsingSchema(queries: Queries): Promise<readonly string[]> {
+  const rows = await queries
+    .query(
+      "looking for other sessions",
+      `SELECT DISTINCT format('%s (%s)', pid, application_name) AS session
+     FROM pg_locks JOIN pg_stat_activity USING (pid) JOIN pg_class ON pg_class.oid = relation
+     WHERE datname = current_database() AND pid <> pg_backend_pid()
+       AND relnamespace = to_regnamespace(current_setting('search_path'))`,
+    )
+    .catch(() => {
+      // Hardened servers hide these views, and the migration works without them.
+      return [];
+    });
+  return rows.map((row) => textOf(row, "session"));
+}
+
+/** An administrator who migrates would own them, and the usual user could not read them. */
+async function giveNewTablesToOwner(queries: Queries, fromVersion: number): Promise<void> {
+  const doing = "giving the new tables to the owner of the others";
+  // A regrole's text is a quoted identifier.
+  const [row = {}] = await queries.query(
+    doing,
+    "SELECT relowner::regrole::text AS owner FROM pg_class WHERE oid = 'schema_version'::regclass",
+  );
+  const before = schemaAt(fromVersion).tables;
+  for (const table of schemaAt(SCHEMA_VERSION).tables.filter((name) => !before.includes(name)))
+    await queries.query(doing, `ALTER TABLE ${table} OWNER TO ${textOf(row, "owner")}`);
 }
 
 async function create(

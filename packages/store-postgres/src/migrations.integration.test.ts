@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { postgresClientEnvironment } from "@quorate/devkit";
 import { SILENT } from "@quorate/ports";
+import { memoryLogger } from "@quorate/testkit";
 import { expect, onTestFinished, test } from "vitest";
 import { dumpPostgres } from "./backup/dump.ts";
 import { loadPostgres } from "./backup/load.ts";
@@ -105,4 +106,30 @@ test("an older schema is backed up as it is, and migrated when it is restored", 
     keepAs: null,
   });
   await expectMigrated("restored");
+});
+
+test("what an administrator migrates stays with the owner of the tables", async () => {
+  await server.pool("owned").query(`CREATE ROLE "The Owner";
+    CREATE SCHEMA owned AUTHORIZATION "The Owner"; SET LOCAL ROLE "The Owner";
+    ${schemaAt(BASE_VERSION).text}; INSERT INTO schema_version VALUES (${BASE_VERSION})`);
+  await run("owned");
+  const { rows } = await admin.query(`
+    SELECT pg_get_userbyid(relowner) AS owner FROM pg_class WHERE relnamespace = 'owned'::regnamespace
+    UNION SELECT pg_get_userbyid(proowner) FROM pg_proc WHERE pronamespace = 'owned'::regnamespace`);
+  expect(rows).toEqual([{ owner: "The Owner" }]);
+});
+
+test("a migration names the dump that it waits for, and finishes after it", async () => {
+  await createReleased("busy");
+  const dump = await admin.connect();
+  onTestFinished(() => dump.release(true));
+  await dump.query(`BEGIN; SET LOCAL application_name = 'pg_dump';
+    SET LOCAL idle_in_transaction_session_timeout = 0;
+    LOCK busy.certificate IN ACCESS SHARE MODE`);
+  const logger = memoryLogger();
+  const migrated = run("busy", { logger });
+  await expect.poll(() => JSON.stringify(logger.records)).toContain(`${dump.processID} (pg_dump)`);
+  await dump.query("ROLLBACK");
+  await migrated;
+  await expectMigrated("busy");
 });
