@@ -51,6 +51,12 @@ test("two fetches at once leave one program, which is fetched again only when it
   expect(execFileSync(await ensure(), { encoding: "utf8" })).toBe("1.0.0\n");
 });
 
+test("a program is fetched inside a script of npm's --dry-run", async () => {
+  const { ensure } = await publish();
+  vi.stubEnv("npm_config_dry_run", "true");
+  expect(execFileSync(await ensure(), { encoding: "utf8" })).toBe("1.0.0\n");
+});
+
 test("a package without the pinned hash is refused, and leaves nothing", async () => {
   const { ensure, cacheDir } = await publish({ pinned: "sha512-other" });
   await expect(ensure()).rejects.toThrow("does not have the pinned hash");

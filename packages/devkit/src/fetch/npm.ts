@@ -58,7 +58,8 @@ async function download(
   // With npm's cache inside the draft, the progress counts the bytes as they arrive.
   const places = ["--pack-destination", draft, "--cache", join(draft, "npm")];
   const flags = ["--ignore-scripts", "--no-update-notifier", "--loglevel=error", "--logs-max=0"];
-  await runProgram("npm", ["pack", spec, ...places, ...flags], { signal });
+  // An outer npm passes its --dry-run on through the environment.
+  await runProgram("npm", ["pack", spec, "--no-dry-run", ...places, ...flags], { signal });
   const archive = join(draft, (await readdir(draft)).find((file) => file.endsWith(".tgz")) ?? "");
   const hash = createHash("sha512").update(await readFile(archive));
   if (`sha512-${hash.digest("base64")}` !== build.integrity)
