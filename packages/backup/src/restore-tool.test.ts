@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { etcdRestoreCommand } from "./restore-etcd.ts";
 import { findRestoreTool } from "./restore-tool.ts";
 
 /** A directory of programs that print their version as etcd's do. */
@@ -43,4 +44,12 @@ test("QUORATE_ETCDCTL wins, unless it is too new to restore", async () => {
   expect(await find(`${old}-misspelled`)).toBe(`${old}-misspelled`);
   const current = release("3.6.14", "etcdctl", "etcdutl");
   expect(await find(join(current, "etcdctl"))).toBe(join(current, "etcdutl"));
+});
+
+test("etcdutl keeps the revisions between dump and snapshot, which the projector needs", () => {
+  const member = { name: "one", peerUrl: "https://one:2380" };
+  const places = { directory: "backup", dataDir: "data", member, members: [member] };
+  const command = etcdRestoreCommand({ ...places, tool: "etcdutl", token: "new" });
+  expect(command).toMatch(/^etcdutl snapshot restore /);
+  expect(command).not.toMatch(/--mark-compacted|--bump-revision/);
 });
