@@ -2,6 +2,7 @@ import { parseTxId, type Result, type Rules } from "@quorate/core";
 import { parseHttpUrl, splitCredentials } from "@quorate/ports";
 import { InvalidArgumentError } from "commander";
 import { argument, choice, flag, flagOr, type ValuesOf } from "./command.ts";
+import { durationIn } from "./duration-flags.ts";
 import { usageError } from "./failure.ts";
 
 export type Env = Readonly<Record<string, string | undefined>>;
@@ -91,11 +92,15 @@ export const RULES = {
     "strict-abort",
     "quarantine-and-continue",
   ]),
-  settleMs: flag("--settle-ms <ms>", "how long a reached threshold waits for dissent", anyNumber),
+  settleMs: flag(
+    "--settle-ms <duration>",
+    "how long a reached threshold waits for dissent: in ms, or such as 3s; at most 10m",
+    durationIn("ms"),
+  ),
   deadlineMs: flag(
-    "--deadline-ms <ms>",
-    "how long a transaction waits for every trustee",
-    anyNumber,
+    "--deadline-ms <duration>",
+    "how long a transaction waits for every trustee: in ms, or such as 8h; at most 24h",
+    durationIn("ms"),
   ),
 };
 

@@ -2,6 +2,7 @@ import { dirname, resolve } from "node:path";
 import { err, formatMark, isRecord, ok, type Result, whyNewer } from "@quorate/core";
 import { readJson } from "@quorate/files";
 import type { z } from "zod";
+import { DURATION_FORM, unitOfSetting } from "./duration.ts";
 import { didYouMean, envNameOf, unknownVariables } from "./environment.ts";
 import { nodeSchema, submitterSchema } from "./schemas.ts";
 import type { Problem } from "./problem.ts";
@@ -167,6 +168,8 @@ function problemsOf(
       message: `${why} (also settable by ${envNameOf(s.path)})`,
     }));
   }
+  if (issue.code === "invalid_type" && issue.expected === "number" && unitOfSetting(path) !== null)
+    return [{ path, message: `must be a number, or ${DURATION_FORM}` }];
   const message =
     issue.code === "invalid_type"
       ? `must be ${EXPECTED[issue.expected] ?? issue.expected}`

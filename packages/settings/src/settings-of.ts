@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { parseDuration, unitOfSetting } from "./duration.ts";
 import { bareText } from "./shell.ts";
 
 /** One setting, as its program's schema has it. */
@@ -69,7 +70,10 @@ function kindOf({ type, anyOf, isFile }: Shape): Setting["kind"] {
 }
 
 /** What a text means for this setting; undefined when it is empty. What can't be read stays as it is, for the schema to refuse. */
-export function meaningOf({ kind }: Pick<Setting, "kind">, given: unknown): unknown {
+export function meaningOf(
+  { kind, path = "" }: { readonly kind: Setting["kind"]; readonly path?: string },
+  given: unknown,
+): unknown {
   if (Array.isArray(given))
     return given
       .map((each) => meaningOf({ kind: "text" }, each))
@@ -79,5 +83,8 @@ export function meaningOf({ kind }: Pick<Setting, "kind">, given: unknown): unkn
   if (text === "") return undefined;
   if (kind === "list") return meaningOf({ kind }, text.split(","));
   if (kind === "boolean") return z.stringbool().safeParse(text).data ?? text;
+  const unit = unitOfSetting(path);
+  const duration = unit === null ? null : parseDuration(text, unit);
+  if (duration !== null) return duration;
   return kind !== "text" && kind !== "file" && /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 }

@@ -7,6 +7,7 @@ import {
 } from "@quorate/core";
 import { CONFIG, onCluster, PAY_WITH } from "../../cluster-access.ts";
 import { argument, command, flag, flagOr, group, toggle } from "../../command.ts";
+import { durationIn } from "../../duration-flags.ts";
 import { anyNumber, parsedBy, RULES, rulesFrom } from "../../options.ts";
 import { readCard } from "../card-file.ts";
 import { approveAction } from "./approval.ts";
@@ -32,7 +33,12 @@ const SIGNING = {
 };
 const PROPOSING = {
   ...SIGNING,
-  validFor: flagOr(7, "--valid-for <days>", "how long it may come into force", anyNumber),
+  validFor: flagOr(
+    7,
+    "--valid-for <duration>",
+    "how long it may come into force: in days, or such as 8h",
+    durationIn("d"),
+  ),
   dryRun: toggle("--dry-run", "show the next charter and what it tolerates, and propose nothing"),
 };
 

@@ -1,0 +1,18 @@
+import { DURATION_FORM, type DurationUnit, parseDuration } from "@quorate/settings/duration";
+import { InvalidArgumentError } from "commander";
+
+/** For commander: a duration, or a bare number that is in `unit` already. The caller checks bounds. */
+export function durationIn(unit: DurationUnit): (text: string) => number {
+  return (text) => {
+    const amount = parseDuration(text, unit) ?? Number(text);
+    if (text.trim() !== "" && Number.isFinite(amount)) return amount;
+    throw new InvalidArgumentError(`It must be ${DURATION_FORM}.`);
+  };
+}
+
+/** For commander: how long a command waits, in seconds. */
+export function timeoutSeconds(text: string): number {
+  const seconds = durationIn("s")(text);
+  if (seconds >= 1 && seconds <= 86_400) return seconds;
+  throw new InvalidArgumentError("It must be from 1s to 24h.");
+}
