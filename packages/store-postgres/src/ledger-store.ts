@@ -1,4 +1,4 @@
-import { assert, parseBytes32, parseTxId, parseValue, unwrap, utf8 } from "@quorate/core";
+import { assert, parseBytes32, parseTxId, parseWideValue, unwrap, utf8 } from "@quorate/core";
 import { judgeAppend, tileIn } from "@quorate/ledger";
 import type { LedgerAppend, LedgerDatabase, LedgerHead } from "@quorate/ports";
 import { cutTile, newPartOf } from "@quorate/tlog";
@@ -90,7 +90,7 @@ export function createLedgerDatabase(pool: Pool): LedgerDatabase {
         const hash = textOrNull(row, "submission");
         return {
           txId: unwrap(parseTxId(textOf(row, "tx_id"))),
-          value: unwrap(parseValue(bigintOf(row, "value"))),
+          value: unwrap(parseWideValue(bigintOf(row, "value"))),
           submission: hash === null ? null : unwrap(parseBytes32(hash)),
         };
       }),

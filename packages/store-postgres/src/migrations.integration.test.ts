@@ -133,3 +133,32 @@ test("a migration names the dump that it waits for, and finishes after it", asyn
   await migrated;
   await expectMigrated("busy");
 });
+
+test("values are widened without a rewrite, and the views keep their readers", async () => {
+  await createReleased("widened");
+  const rowsOf = async (text) => (await admin.query(text)).rows;
+  const columns = `FROM pg_class JOIN pg_attribute ON attrelid = pg_class.oid AND attname = 'value'
+    WHERE relnamespace = 'widened'::regnamespace`;
+  const state = `SELECT relname, relfilenode, relacl::text, pg_get_viewdef(oid) ${columns} ORDER BY 1`;
+  await admin.query(
+    `CREATE ROLE "a reader"; GRANT SELECT ON ALL TABLES IN SCHEMA widened TO "a reader"`,
+  );
+  const before = await rowsOf(state);
+  await run("widened");
+  expect(await rowsOf(state)).toEqual(before);
+  expect(await rowsOf(`SELECT DISTINCT atttypid::regtype::text AS type ${columns}`)).toEqual([
+    { type: "widened.u256" },
+  ]);
+});
+
+test.for(["blockchain_submissions", "vote_history"])(
+  "an operator's view of %s is named, and never dropped",
+  async (source) => {
+    await createReleased(source);
+    await admin.query(`CREATE VIEW ${source}.report AS SELECT value FROM ${source}.${source}`);
+    await expect(run(source)).rejects.toThrow(/view report depends .* Drop that object/);
+    await admin.query(`DROP VIEW ${source}.report`);
+    await run(source);
+    await expectMigrated(source);
+  },
+);

@@ -6,7 +6,7 @@ import {
   parseNodeId,
   parsePeerId,
   parseTxId,
-  parseValue,
+  parseWideValue,
   type Result,
 } from "@quorate/core";
 import type { Hex } from "@quorate/ports";
@@ -57,7 +57,7 @@ export const timeMsOf = reader("a time", (v) => (v instanceof Date ? v.getTime()
 export const txIdOf = reader("a transaction id", (v) => parsed(parseTxId(v)));
 export const peerIdOf = reader("a peer id", (v) => parsed(parsePeerId(v)));
 export const nodeIdOrNull = orNull(reader("a node id", (v) => parsed(parseNodeId(v))));
-export const valueOf = reader("a u64", (v) => parsed(parseValue(v)));
+export const valueOf = reader("a u256", (v) => parsed(parseWideValue(v)));
 export const epochOf = reader("an epoch", (v) => parsed(parseEpoch(asNumber(v))));
 export const textOrNull = orNull(textOf);
 export const bigintOrNull = orNull(bigintOf);

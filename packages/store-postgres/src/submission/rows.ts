@@ -2,7 +2,7 @@ import {
   ATTEMPT_KINDS,
   isRecord,
   parseTxId,
-  parseValue,
+  parseWideValue,
   readCertificate,
   type ResultItem,
   SLOT_STATES,
@@ -141,7 +141,7 @@ function itemsIn({ body }: Row): readonly ResultItem[] {
   const items: readonly unknown[] = Array.isArray(listed) ? listed : [];
   return items.flatMap((item) => {
     const [id, digits]: readonly unknown[] = Array.isArray(item) ? item : [];
-    const [txId, value] = [parseTxId(id), parseValue(digits)];
+    const [txId, value] = [parseTxId(id), parseWideValue(digits)];
     return txId.ok && value.ok ? [{ txId: txId.value, value: value.value }] : [];
   });
 }

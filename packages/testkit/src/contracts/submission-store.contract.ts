@@ -220,8 +220,8 @@ function queueLaws(): void {
     expect(await enqueue(A)).toEqual([exists("QUARANTINED")]);
   });
 
-  test("values up to 2^64 - 1 are kept exactly", async () => {
-    const values = [0n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n];
+  test("values up to 2^256 - 1 are kept exactly", async () => {
+    const values = [0n, 2n ** 53n + 1n, 2n ** 63n, 2n ** 64n - 1n, 2n ** 256n - 1n];
     await enqueue(...values.map((value, index) => submission(`tx-${index}`, value)));
     const items = await queued();
     expect(items.map(({ value }) => value)).toEqual(values);
